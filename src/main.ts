@@ -4,14 +4,14 @@
 import type { SignalHandler } from './commands/process.ts';
 
 const [, , command = 'serve'] = process.argv;
-const isAgent = command === 'serve' || command.startsWith('-');
+const isSidecar = command === 'serve' || command.startsWith('-');
 
 let handleSignal: SignalHandler = (signal) =>
-  process.exit(isAgent ? 0 : signal === 'SIGINT' ? 130 : 143);
+  process.exit(isSidecar ? 0 : signal === 'SIGINT' ? 130 : 143);
 process.on('SIGTERM', () => handleSignal('SIGTERM'));
 process.on('SIGINT', () => handleSignal('SIGINT'));
 
 const { runProcess } = await import('./commands/process.ts');
-await runProcess(isAgent, (next) => {
+await runProcess(isSidecar, (next) => {
   handleSignal = next;
 });

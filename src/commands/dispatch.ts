@@ -2,20 +2,23 @@ import type { SchemaName } from '../config/commands.ts';
 import { type Invocation, type InvocationInputs, resolveInvocation } from '../config/invocation.ts';
 import { chooseLineWidth } from '../util/text-layout.ts';
 
-/** The process's I/O, which tests replace. */
+/** The output streams, signals and file access that commands use. Tests pass in fakes. */
 interface ProgramIo extends Omit<InvocationInputs, 'argv' | 'environment'> {
   readonly out: (text: string) => void;
   readonly error: (text: string) => void;
   /**
-   * Takes over SIGTERM and SIGINT. Resolves on the first signal; a second signal terminates the
-   * process.
+   * Installs handlers for SIGTERM and SIGINT so that the command can shut down gracefully. Resolves
+   * on the first signal. A second signal terminates the process.
    */
   readonly stopSignal: () => Promise<'SIGTERM' | 'SIGINT'>;
   /** Whether colours may be used on the output. */
   readonly colour: boolean;
   /** Returns the terminal's width, or `undefined` if the output is not a terminal. */
   readonly columns?: () => number | undefined;
-  /** Overwrites the progress line. It is `null` if standard error is not a terminal. */
+  /**
+   * Replaces the progress message on the terminal's current line. The field is `null` if standard
+   * error is not a terminal.
+   */
   readonly progress?: ((line: string) => void) | null;
 }
 

@@ -59,7 +59,7 @@ function formatOverview(width: number): readonly string[] {
 }
 
 const SETTINGS_NOTE =
-  'A LIST has commas between its entries. A TIME is written as 500ms, 5s or 1m. Each option can also be set in the environment, as QUORUM_PROBE_POD_NAME for --pod-name, and in the file of --config, as pod-name. A flag overrides the environment, and the environment overrides the file.';
+  'A LIST is comma-separated. A TIME is a duration such as 500ms, 5s or 1m. Each option can also be set in the environment, as QUORUM_PROBE_POD_NAME for --pod-name, and in the file of --config, as pod-name. A flag overrides the environment, and the environment overrides the file.';
 
 function formatCommandHelp(command: Command, width: number): readonly string[] {
   const { purpose, usage, examples, exitCodes } = COMMAND_HELP[command];
@@ -92,7 +92,12 @@ function formatCommandOptions(command: Command, width: number): readonly string[
     ...formatOptionGroups(AGENT_OPTION_GROUPS, width, undefined, hasEffect),
     ...(names.length === 0
       ? []
-      : [formatParagraph(`Accepted and ignored: ${names.join(', ')}.`, width)]),
+      : [
+          formatParagraph(
+            `These options are accepted but have no effect on this command: ${names.join(', ')}.`,
+            width,
+          ),
+        ]),
     formatParagraph(SETTINGS_NOTE, width),
   ];
 }

@@ -12,12 +12,16 @@ export type SignalHandler = (signal: 'SIGTERM' | 'SIGINT') => void;
 const SHUTDOWN_TIMEOUT_MS = 7_000;
 const STDERR_FLUSH_TIMEOUT_MS = 1_000;
 
-/** Runs the command and exits. `onSignal` replaces the handler for SIGTERM and SIGINT. */
+/**
+ * Runs the command given on the command line and exits the process. `isSidecar` is true for
+ * `serve`, which exits with code 0 on a signal. `onSignal` replaces the handler for SIGTERM and
+ * SIGINT.
+ */
 export async function runProcess(
-  isAgent: boolean,
+  isSidecar: boolean,
   onSignal: (handler: SignalHandler) => void,
 ): Promise<never> {
-  onSignal((signal) => (isAgent ? void exitProcess(0) : exitWithSignal(signal)));
+  onSignal((signal) => (isSidecar ? void exitProcess(0) : exitWithSignal(signal)));
   const out = createOutput(() => process.stdout);
   const error = createOutput(() => process.stderr);
   const exitCode = await run(process.argv.slice(2), process.env, {
@@ -40,20 +44,27 @@ export async function runProcess(
       }),
   });
   // Exiting before a slow reader such as `less` has consumed the output would truncate it.
-  const fault = await out.written();
-  const isTruncated = fault !== null && !isClosedPipe(fault);
-  if (isTruncated) error.write(`quorum-probe: cannot write to standard output: ${fault.message}\n`);
+  const writeError = await out.written();
+  const isTruncated = writeError !== null && !isClosedPipe(writeError);
+  if (isTruncated)
+    error.write(`quorum-probe: cannot write to standard output: ${writeError.message}\n`);
   await Promise.race([error.written(), delay(STDERR_FLUSH_TIMEOUT_MS)]);
   return await exitProcess(isTruncated ? 2 : exitCode);
 }
 
 /** Whether the reader closed the pipe early, as `head` does. */
-function isClosedPipe(fault: Error): boolean {
-  return 'code' in fault && (fault.code === 'EPIPE' || fault.code === 'ERR_STREAM_DESTROYED');
+function isClosedPipe(writeError: Error): boolean {
+  return (
+    'code' in writeError &&
+    (writeError.code === 'EPIPE' || writeError.code === 'ERR_STREAM_DESTROYED')
+  );
 }
 
-/** Requests that run on the libuv thread pool, as `process.getActiveResourcesInfo` names them. */
-const POOL_WORK: ReadonlySet<string> = new Set([
+/**
+ * The file and DNS operations that run on the libuv thread pool and can therefore block
+ * `process.exit`. The names are those that `process.getActiveResourcesInfo` returns.
+ */
+const THREAD_POOL_REQUEST_TYPES: ReadonlySet<string> = new Set([
   'FSReqCallback',
   'FSReqPromise',
   'FileHandleCloseReq',
@@ -76,7 +87,7 @@ export async function exitProcess(code: number): Promise<never> {
 }
 
 function isPoolBusy(): boolean {
-  return process.getActiveResourcesInfo().some((name) => POOL_WORK.has(name));
+  return process.getActiveResourcesInfo().some((name) => THREAD_POOL_REQUEST_TYPES.has(name));
 }
 
 /**
@@ -98,8 +109,9 @@ export function forceExit(code: number): never {
 }
 
 /**
- * Re-raises the signal without a handler. PID 1 ignores that, so it exits with 128 plus the signal
- * number.
+ * Terminates the process by sending it the signal again with the handlers removed. The kernel does
+ * not deliver such a signal to PID 1 of a container, so the fallback is to exit with 128 plus the
+ * signal number.
  */
 function exitWithSignal(signal: NodeJS.Signals): void {
   process.removeAllListeners(signal);
@@ -120,19 +132,19 @@ export interface Output {
  */
 function createOutput(open: () => Writable): Output {
   let stream: Writable | null = null;
-  let fault: Error | null = null;
+  let writeError: Error | null = null;
   return {
     write(text) {
       // The write callback reports errors. This listener only prevents an uncaught exception.
       stream ??= open().on('error', () => {});
       stream.write(text, (error) => {
-        fault ??= error ?? null;
+        writeError ??= error ?? null;
       });
     },
     written: () =>
       new Promise((resolve) => {
         if (stream === null) resolve(null);
-        else stream.write('', (error) => resolve(fault ?? error ?? null));
+        else stream.write('', (error) => resolve(writeError ?? error ?? null));
       }),
   };
 }

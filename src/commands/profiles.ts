@@ -4,7 +4,10 @@ import { formatPorts } from '../profiles/index.ts';
 import { COLUMN_GAP, formatTable } from '../util/terminal.ts';
 import { wrapWithIndent } from '../util/text-layout.ts';
 
-/** If the last column would be narrower, the profiles are printed as a list instead. */
+/**
+ * The minimum width of the READY WHEN column. If the terminal leaves less room, the profiles are
+ * printed as a list instead of a table.
+ */
 const MIN_DESCRIPTION_WIDTH = 30;
 
 /** Formats a table of the profiles with their ports and readiness conditions. */
@@ -12,7 +15,9 @@ export function formatProfilesTable(profiles: Iterable<Profile>, width: number):
   const rows = [...profiles].map((profile): readonly [string, string, string] => [
     profile.name,
     formatPorts(new Map(profile.ports.map(({ role, ports }) => [role, ports]))) ?? '',
-    isTestedProfile(profile) ? profile.ready : `unproven, for observing only: ${profile.ready}`,
+    isTestedProfile(profile)
+      ? profile.ready
+      : `unproven (not tested with real servers), for monitoring only: ${profile.ready}`,
   ]);
   const widest = (column: 0 | 1) => Math.max(...rows.map((row) => row[column].length));
   const lines =
@@ -26,7 +31,9 @@ export function formatProfilesTable(profiles: Iterable<Profile>, width: number):
   return `${lines.join('\n')}\n`;
 }
 
-/** Formats a profile as a file for `--profile-file`. */
+/**
+ * Formats a profile (the description of a clustered system) as YAML that `--profile-file` accepts.
+ */
 export function formatProfileYaml(profile: Profile): string {
   return [
     `# The ${profile.name} profile, in the format of --profile-file.`,

@@ -21,26 +21,27 @@ interface CommandHelp {
 
 export const COMMAND_HELP: Readonly<Record<Command, CommandHelp>> = {
   serve: {
-    purpose: 'Watch this pod and serve health, metrics, the report and a status page.',
+    purpose:
+      'Monitor the quorum of the server in this pod, and serve health checks, metrics, a JSON report and a status page.',
     usage: 'quorum-probe [serve] [options]',
     exitCodes: '0 stopped, 1 crashed, 2 could not start or bad usage',
     examples: [
-      ['Watch this pod, which is one of three members.', 'quorum-probe --replicas 3'],
+      ['Monitor this pod, which is one of three members.', 'quorum-probe --replicas 3'],
       [
-        'Watch another system, and query the probes of the other members too.',
+        'Monitor a system other than the default, and also query the sidecars of the other members.',
         'quorum-probe --profile NAME --replicas 3 --ask peers',
       ],
       ['Take all settings from a file.', 'quorum-probe --config probe.yaml'],
     ],
   },
   scan: {
-    purpose: 'Scan the socket table once and print the report.',
+    purpose: 'Read the socket table once and report whether this member is in a quorum.',
     usage: 'quorum-probe scan [-o table|json|short] [--proc DIR | --input FILE|-] [options]',
     exitCodes: '0 ready, 1 not ready, 2 unknown (with a report) or bad usage (without one)',
     examples: [
       ['Scan this pod or host.', 'quorum-probe scan'],
       [
-        'Scan a pod that has no probe.',
+        'Check a pod that has no quorum-probe sidecar.',
         'kubectl exec POD -- cat /proc/net/tcp /proc/net/tcp6 |\n  quorum-probe scan --input - --ensemble-size 3',
       ],
       [
@@ -49,7 +50,7 @@ export const COMMAND_HELP: Readonly<Record<Command, CommandHelp>> = {
       ],
       ['Show only the critical problems.', "quorum-probe scan -o short | grep ': critical: '"],
       [
-        "Show the state that each member's probe reports.",
+        "Show the state that each member's sidecar reports.",
         'quorum-probe scan --ensemble --replicas 3',
       ],
     ],
@@ -75,26 +76,26 @@ export const COMMAND_HELP: Readonly<Record<Command, CommandHelp>> = {
         'kubectl logs POD --previous | quorum-probe diagnose --log -',
       ],
       [
-        'Diagnose pods whose containers have no cat.',
+        'Diagnose pods whose images do not include the cat command.',
         'quorum-probe diagnose statefulset/NAME --debug-image busybox',
       ],
     ],
   },
   inject: {
-    purpose: 'Add the probe to the StatefulSets in a manifest, or remove it.',
+    purpose: 'Add the quorum-probe sidecar to the StatefulSets in a manifest, or remove it.',
     usage: 'quorum-probe inject [FILE|-] [options]',
     exitCodes: '0 done, 2 bad usage or invalid input (with nothing on standard output)',
     note: 'The command reads YAML or JSON from FILE or standard input and prints it with the changes. It preserves comments and formatting. Standard error lists what was changed and what else you should change.',
     examples: [
       [
-        'Add the probe. Then run "quorum-probe rollout" to replace the pods safely.',
+        'Add the sidecar. Then run "quorum-probe rollout" to replace the pods safely.',
         'quorum-probe inject statefulset.yaml --image IMAGE --on-delete |\n  kubectl apply -f -',
       ],
       [
-        'Make readiness depend on the quorum too.',
+        'Add the sidecar, and make the readiness of the pods depend on the quorum.',
         'quorum-probe inject statefulset.yaml --image IMAGE --gate',
       ],
-      ['Remove the probe from a manifest.', 'quorum-probe inject --remove < injected.yaml'],
+      ['Remove the sidecar from a manifest.', 'quorum-probe inject --remove < injected.yaml'],
     ],
   },
   rollout: {
@@ -102,7 +103,7 @@ export const COMMAND_HELP: Readonly<Record<Command, CommandHelp>> = {
     usage: 'quorum-probe rollout statefulset/NAME [options]',
     exitCodes:
       '0 complete, 1 timed out, refused or cancelled, 2 bad usage or missing RBAC permissions',
-    note: 'The command evicts members that are already out first, then the followers, and the leader last. Before each eviction it checks the quorum as diagnose does, so it needs no installed probe. The StatefulSet must have updateStrategy OnDelete. After an interruption, run the command again to continue.',
+    note: 'The command evicts members that are already out of the quorum first, then the followers, and the leader last. Before each eviction it checks the quorum as diagnose does, so the sidecar does not have to be installed. The StatefulSet must have updateStrategy OnDelete. After an interruption, run the command again to continue.',
     examples: [
       [
         'Replace the outdated pods after an apply.',
@@ -117,7 +118,7 @@ export const COMMAND_HELP: Readonly<Record<Command, CommandHelp>> = {
   profiles: {
     purpose: 'List the built-in profiles, or print one as YAML.',
     usage: 'quorum-probe profiles [--show NAME]',
-    exitCodes: '0, or 2 for bad usage',
+    exitCodes: '0 success, 2 bad usage',
     examples: [
       ['List all built-in profiles.', 'quorum-probe profiles'],
       [
@@ -127,19 +128,24 @@ export const COMMAND_HELP: Readonly<Record<Command, CommandHelp>> = {
     ],
   },
   schema: {
-    purpose:
-      'Print the JSON Schema of a report, a profile, a listing of several hosts, an ensemble or a diagnosis.',
+    purpose: 'Print the JSON Schema of an output format, or of a custom profile file.',
     usage: `quorum-probe schema [${SCHEMAS.join('|')}]`,
-    exitCodes: '0, or 2 for bad usage',
+    exitCodes: '0 success, 2 bad usage',
     examples: [['Save the schema of the report.', 'quorum-probe schema > report.schema.json']],
   },
   completion: {
     purpose: 'Print a script that completes commands and options in a shell.',
     usage: `quorum-probe completion ${SHELLS.join('|')}`,
-    exitCodes: '0, or 2 for bad usage',
+    exitCodes: '0 success, 2 bad usage',
     examples: [
-      ['For bash, in ~/.bashrc.', 'source <(quorum-probe completion bash)'],
-      ['For zsh, in ~/.zshrc after compinit.', 'source <(quorum-probe completion zsh)'],
+      [
+        'Enable completion in bash by adding this line to ~/.bashrc.',
+        'source <(quorum-probe completion bash)',
+      ],
+      [
+        'Enable completion in zsh by adding this line to ~/.zshrc after compinit.',
+        'source <(quorum-probe completion zsh)',
+      ],
     ],
   },
 };

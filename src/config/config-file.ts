@@ -3,11 +3,11 @@ import { ALL_OPTIONS } from './options.ts';
 import type { RawSetting, RawSettings } from './sources.ts';
 import { didYouMean, quote, UsageError } from './usage-error.ts';
 
-/** The accepted YAML forms of each kind of value, for error messages. */
+/** Describes the YAML syntax that each type of option accepts. Error messages quote these texts. */
 const ACCEPTED_FORMS = {
   scalar: 'one value',
-  list: 'a list, or text with commas',
-  ports: 'a mapping of roles to ports, or text such as client=2181+2281',
+  list: 'a list or a comma-separated string',
+  ports: 'a mapping of port roles to port numbers, or a string such as client=2181+2281',
 };
 
 /** Converts a YAML value to command-line syntax. Returns `null` if it has the wrong form. */
@@ -30,7 +30,7 @@ export function readConfigFile(file: string, text: string): RawSettings {
   const root = parseYamlFile(file, text) ?? {};
   if (!isRecord(root)) {
     throw new UsageError(
-      `${file}: has no options; write one on each line, such as members: zk-0,zk-1,zk-2`,
+      `${file}: expected a YAML mapping of option names to values, such as members: zk-0,zk-1,zk-2`,
     );
   }
   const settings = new Map<string, RawSetting>();
@@ -44,7 +44,7 @@ export function readConfigFile(file: string, text: string): RawSettings {
     if (option === undefined) {
       const names = ALL_OPTIONS.map(({ name }) => name).filter((name) => name !== 'config');
       throw new UsageError(
-        `${file}: unknown key ${quote(key)}; ${didYouMean(key, names, 'a key is an option without its dashes, and "quorum-probe --help" lists them')}`,
+        `${file}: unknown key ${quote(key)}; ${didYouMean(key, names, 'the valid keys are the options in "quorum-probe --help" without the leading dashes')}`,
       );
     }
     if (value === null) continue;
@@ -52,7 +52,9 @@ export function readConfigFile(file: string, text: string): RawSettings {
     const where = `${option.name} in ${file}`;
     const written = toFlagSyntax(value, shape);
     if (written === null)
-      throw new UsageError(`${where}: cannot be read; write ${ACCEPTED_FORMS[shape]}`);
+      throw new UsageError(
+        `${where}: the value has the wrong type; expected ${ACCEPTED_FORMS[shape]}`,
+      );
     settings.set(option.name, { text: written, source: 'file', where });
   }
   return settings;
@@ -66,7 +68,8 @@ export function isRecord(value: unknown): value is Readonly<Record<string, unkno
 export function parseYamlFile(file: string, text: string): unknown {
   checkNestingDepth(file, text);
   const lines = new LineCounter();
-  // Pretty errors quote the source of every error, which takes seconds if a file has many.
+  // `prettyErrors` is disabled because it builds a source excerpt for every syntax error, which
+  // takes seconds if a file has many errors.
   const document = runWithoutStackTraces(() =>
     parseDocument(text, {
       prettyErrors: false,
@@ -86,7 +89,7 @@ export function parseYamlFile(file: string, text: string): unknown {
     return document.toJS();
   } catch {
     throw new UsageError(
-      `${file}: has YAML aliases that cannot be resolved; replace them with their values`,
+      `${file}: the file has YAML aliases that cannot be resolved; replace them with their values`,
     );
   }
 }
@@ -139,13 +142,16 @@ function checkNestingDepth(file: string, text: string): void {
     const isWide = lexeme.length > MAX_INDENT && /^ +$/.test(lexeme);
     if (flow + block > MAX_DEPTH || isWide) {
       throw new UsageError(
-        `${file}: is nested more than ${MAX_DEPTH} levels deep, or indented by more than ${MAX_INDENT} columns; write it more simply`,
+        `${file}: the YAML is nested more than ${MAX_DEPTH} levels deep, or indented by more than ${MAX_INDENT} columns; reduce the nesting or the indentation`,
       );
     }
   }
 }
 
-/** The parser creates an Error for each bad token, and capturing their stacks can take seconds. */
+/**
+ * Runs `parse` with stack trace capture disabled. The YAML parser creates an Error for each invalid
+ * token, and capturing all their stack traces can take seconds.
+ */
 function runWithoutStackTraces<Result>(parse: () => Result): Result {
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;

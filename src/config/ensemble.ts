@@ -54,7 +54,10 @@ export function resolveEnsemble(
   return { ensemble: { kind: 'unset' }, membersFile, service };
 }
 
-/** Returns `--service`, or the Service from /etc/hosts if only `--replicas` is set. */
+/**
+ * Returns the name of the StatefulSet's headless Service. The name comes from `--service`, or from
+ * the pod's DNS name in /etc/hosts if the user set only `--replicas`.
+ */
 function resolveServiceName(
   settings: RawSettings,
   membershipOption: Option | undefined,
@@ -68,7 +71,10 @@ function resolveServiceName(
     : { from: 'none' };
 }
 
-/** Rejects `--replicas` and `--first-ordinal` when no Service is known. */
+/**
+ * Throws a UsageError if `--replicas` or `--first-ordinal` is set although the headless Service is
+ * unknown, because the pods' DNS names cannot be derived without it.
+ */
 function rejectOptionsWithoutService(
   settings: RawSettings,
   membershipOption: Option | undefined,
@@ -81,7 +87,7 @@ function rejectOptionsWithoutService(
     ) {
       throw new UsageError(
         membershipOption === undefined && option === ENSEMBLE_OPTIONS.replicas
-          ? `${describeOptionSource(settings, option)}: requires --service here: /etc/hosts does not name the service of this pod (as with hostNetwork)`
+          ? `${describeOptionSource(settings, option)}: requires --service, because the pod's headless Service was not found in /etc/hosts (for example, with hostNetwork)`
           : `${describeOptionSource(settings, option)}: requires --service; add --service or remove this option`,
       );
     }
@@ -91,11 +97,13 @@ function rejectOptionsWithoutService(
 function rejectObservers(settings: RawSettings, membershipOption: Option | undefined): void {
   const where = describeOptionSource(settings, ENSEMBLE_OPTIONS.observers);
   if (membershipOption === undefined) {
-    throw new UsageError(`${where}: requires --members, which includes the observers`);
+    throw new UsageError(
+      `${where}: requires --members; list all members there, including the observers`,
+    );
   }
   if (hasEqualOrHigherPrecedence(settings, ENSEMBLE_OPTIONS.observers, membershipOption)) {
     throw new UsageError(
-      `${where}: is not allowed with ${describeOptionSource(settings, membershipOption)}, because that file marks the observers itself; remove the option`,
+      `${where}: is not allowed with ${describeOptionSource(settings, membershipOption)}, because that file already defines which members are observers; remove --observers`,
     );
   }
 }
@@ -111,12 +119,12 @@ function listPodHostNames(
   return withErrorContext(describeOptionSource(settings, membershipOption), () => {
     const replicas = parseOption(settings, ENSEMBLE_OPTIONS.replicas);
     if (replicas === null) {
-      throw new UsageError("needs the number of members too; give the StatefulSet's --replicas");
+      throw new UsageError("requires --replicas; set it to the StatefulSet's number of replicas");
     }
     const [, statefulSet] = /^([^.]+)-\d+(?:\.|$)/.exec(podName) ?? [];
     if (statefulSet === undefined) {
       throw new UsageError(
-        `needs the StatefulSet's name, and ${quote(podName)} is not the name of one of its pods; set --pod-name, such as zk-0`,
+        `cannot derive the StatefulSet's name, because ${quote(podName)} is not a StatefulSet pod name; set --pod-name to a name such as zk-0`,
       );
     }
     const first = parseOption(settings, ENSEMBLE_OPTIONS.firstOrdinal);
@@ -137,12 +145,13 @@ function markObservers(
   const observers = parseOption(settings, ENSEMBLE_OPTIONS.observers) ?? [];
   return withErrorContext(describeOptionSource(settings, ENSEMBLE_OPTIONS.observers), () => {
     const matched = new Set(observers.map((observer) => findMember(observer, hosts)));
-    if (matched.size === hosts.length) throw new UsageError(NO_VOTER);
+    if (matched.size === hosts.length) throw new UsageError(NO_VOTER_MESSAGE);
     return hosts.map((host) => ({ ...host, observer: matched.has(host) }));
   });
 }
 
-const NO_VOTER = 'leaves no member with a vote; name only the observers';
+const NO_VOTER_MESSAGE =
+  'all members are listed as observers, but at least one must vote; list only the non-voting members';
 
 /** Finds the member that an `--observers` entry refers to, by full name or unique DNS prefix. */
 function findMember(observer: HostName, hosts: readonly HostName[]): HostName {
@@ -155,12 +164,12 @@ function findMember(observer: HostName, hosts: readonly HostName[]): HostName {
   if (short === undefined) {
     const names = hosts.map(({ name }) => name);
     throw new UsageError(
-      `${quote(observer.name)} is not among the members; ${didYouMean(observer.name, names, 'write a name from the list of members')}`,
+      `${quote(observer.name)} is not among the members; ${didYouMean(observer.name, names, 'use a name from the member list')}`,
     );
   }
   if (another !== undefined) {
     throw new UsageError(
-      `${quote(observer.name)} may be ${quote(short.name)} or ${quote(another.name)}; write the whole name`,
+      `${quote(observer.name)} is ambiguous and could mean ${quote(short.name)} or ${quote(another.name)}; use the full host name`,
     );
   }
   return short;
@@ -170,7 +179,7 @@ function createSizedEnsemble(settings: RawSettings, size: number): Ensemble {
   const observers = parseOption(settings, ENSEMBLE_OPTIONS.observers)?.length ?? 0;
   if (observers >= size) {
     throw new UsageError(
-      `${describeOptionSource(settings, ENSEMBLE_OPTIONS.observers)}: ${NO_VOTER}`,
+      `${describeOptionSource(settings, ENSEMBLE_OPTIONS.observers)}: ${NO_VOTER_MESSAGE}`,
     );
   }
   return { kind: 'size', voters: size - observers, observers };
@@ -179,9 +188,12 @@ function createSizedEnsemble(settings: RawSettings, size: number): Ensemble {
 /**
  * The first line of a hosts file that the kubelet writes (`managedHostsHeader` in kubelet_pods.go).
  */
-const HEADER = /^# Kubernetes-managed hosts file\.\s*$/;
-/** Entries after this line come from `hostAliases` and do not identify the pod. */
-const ALIASES = /^# Entries added by HostAliases\./;
+const KUBELET_HOSTS_HEADER = /^# Kubernetes-managed hosts file\.\s*$/;
+/**
+ * Matches the comment in /etc/hosts after which the kubelet writes the pod's `hostAliases`. Those
+ * entries are ignored because they do not identify the pod.
+ */
+const HOST_ALIASES_HEADER = /^# Entries added by HostAliases\./;
 
 /**
  * Reads the pod's DNS identity from a line of /etc/hosts such as `10.244.0.3
@@ -190,8 +202,8 @@ const ALIASES = /^# Entries added by HostAliases\./;
  */
 export function parsePodIdentity(hostsFile: string, podName: string): PodIdentity {
   const lines = hostsFile.split(/\r?\n/);
-  if (!HEADER.test(lines[0] ?? '')) return UNKNOWN_POD;
-  const end = lines.findIndex((line) => ALIASES.test(line));
+  if (!KUBELET_HOSTS_HEADER.test(lines[0] ?? '')) return UNKNOWN_POD;
+  const end = lines.findIndex((line) => HOST_ALIASES_HEADER.test(line));
   const own = lines
     .slice(0, end === -1 ? lines.length : end)
     .map((line) => parseHostsLine(line, podName))
@@ -202,13 +214,13 @@ export function parsePodIdentity(hostsFile: string, podName: string): PodIdentit
     : UNKNOWN_POD;
 }
 
-/** Matches `ADDRESS POD.SERVICE.NAMESPACE.svc.DOMAIN POD`. */
-const OWN_LINE =
+/** Matches the pod's own entry in /etc/hosts: `ADDRESS POD.SERVICE.NAMESPACE.svc.DOMAIN POD`. */
+const POD_HOSTS_ENTRY =
   /^[\da-f.:]+\s+([\w-]+)\.([\w-]+)\.([\w-]+)\.svc\.([\w-]+(?:\.[\w-]+)*)\s+([\w-]+)\s*$/;
 
 function parseHostsLine(line: string, podName: string): PodIdentity {
   const [, pod, service = '', namespace = '', domain = '', shortName] =
-    OWN_LINE.exec(line.toLowerCase()) ?? [];
+    POD_HOSTS_ENTRY.exec(line.toLowerCase()) ?? [];
   return pod !== undefined && pod === shortName && pod === normalizeHostName(podName).split('.')[0]
     ? { kind: 'known', pod, service, namespace, domain }
     : UNKNOWN_POD;

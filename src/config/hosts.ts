@@ -23,7 +23,9 @@ export function isWildcard(address: Address): boolean {
 export function parsePodAddress(text: string): Address {
   const address = toCanonicalAddress(text);
   if (address === null) {
-    throw new UsageError(`${quote(text)} is not an IP address; write it as 10.0.0.7 or fd00::7`);
+    throw new UsageError(
+      `${quote(text)} is not an IP address; use a value such as 10.0.0.7 or fd00::7`,
+    );
   }
   if (isWildcard(address)) {
     throw new UsageError(`${quote(text)} is a wildcard address; use the pod's own address`);
@@ -48,26 +50,29 @@ export function parseHost(text: string): HostName {
 export function parseServiceName(text: string): string {
   if (isHostName(text)) return normalizeHostName(text);
   throw new UsageError(
-    `${quote(text)} is not the name of a service; write it as zk or zk.default.svc`,
+    `${quote(text)} is not a valid Service name; use a value such as zk or zk.default.svc`,
   );
 }
 
-/** Long enough for a host name of 254 characters followed by several ports. */
+/**
+ * The number of characters that are searched for a `host:port` pattern. The limit fits a host name
+ * of 254 characters followed by several ports.
+ */
 const MAX_HOST_WITH_PORTS_LENGTH = 300;
 
 function explainInvalidHost(text: string): string {
   if (/^server\.\d+\s*=/i.test(text)) {
-    return `${quote(text)} is a line of zoo.cfg; write only the name, or name the file with --members-file`;
+    return `${quote(text)} is a line of zoo.cfg; specify only the host name, or pass the whole file with --members-file`;
   }
   // The text is truncated because the regular expression backtracks at every colon.
   const withPort = /^(.*?):\d+(?::\d+)*$/.exec(text.slice(0, MAX_HOST_WITH_PORTS_LENGTH))?.[1];
   if (withPort !== undefined && (toCanonicalAddress(withPort) !== null || isHostName(withPort))) {
-    return `${quote(text)} has a port; write ${quote(withPort)}, and set other ports with --ports`;
+    return `${quote(text)} must not include a port; use ${quote(withPort)}, and set non-default ports with --ports`;
   }
   if (text.includes('%') && toCanonicalAddress(text.replace(/%[^\]]*/, '')) !== null) {
-    return `${quote(text)} names an interface; leave out the part from the % on`;
+    return `${quote(text)} must not include an IPv6 zone; remove the % and the interface name`;
   }
-  return `${quote(text)} is neither an IP address nor a host name; write it as 10.0.0.7, fd00::7 or zk-0.zk`;
+  return `${quote(text)} is neither an IP address nor a host name; use a value such as 10.0.0.7, fd00::7 or zk-0.zk`;
 }
 
 /**
@@ -98,11 +103,11 @@ interface HostPort {
 export function parseListen(text: string): HostPort {
   const [, host = '', digits] = /^(?:(.*):)?(\d{1,5})$/.exec(text) ?? [];
   if (digits === undefined) {
-    throw new UsageError(`${quote(text)} has no port; write it as 4888 or 127.0.0.1:4888`);
+    throw new UsageError(`${quote(text)} has no port; use a value such as 4888 or 127.0.0.1:4888`);
   }
   const port = Number(digits);
   if (port > 65_535) {
-    throw new UsageError(`${quote(text)} has no valid port; write a number from 0 to 65535`);
+    throw new UsageError(`${quote(text)} has no valid port; use a number from 0 to 65535`);
   }
   return { host: parseListenHost(host, text), port };
 }
@@ -117,7 +122,9 @@ function parseListenHost(host: string, text: string): string | null {
   const address = toCanonicalAddress(host);
   if (address !== null) return address;
   if (isHostName(host)) return host;
-  throw new UsageError(`${quote(text)} has no host; write it as 4888 or 127.0.0.1:4888`);
+  throw new UsageError(
+    `${quote(text)} has an invalid host; use a value such as 4888 or 127.0.0.1:4888`,
+  );
 }
 
 /**
@@ -133,7 +140,7 @@ export function parseEnvoyAdmin(text: string): HostPort {
   const isLoopback = address === '::1' || address?.startsWith('127.') === true;
   if (port < 1 || port > 65_535 || !(isLoopback || host === 'localhost')) {
     throw new UsageError(
-      `${quote(text)} is not the admin interface of this pod's proxy; write its port, such as 15000, or a loopback address and the port, such as 127.0.0.1:15000 or [::1]:15000`,
+      `${quote(text)} is not a valid address for this pod's Envoy admin interface; use a port, such as 15000, or a loopback address and the port, such as 127.0.0.1:15000 or [::1]:15000`,
     );
   }
   return { host: address, port };

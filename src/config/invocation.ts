@@ -85,14 +85,15 @@ async function parseInvocation(inputs: InvocationInputs): Promise<Invocation> {
   const [word, argument, ...more] = positionals;
   checkCommand(word);
   if (infoFlag === 'help') return { kind: 'help', command: word === command ? command : null };
-  // Options are checked first, because the value of a mistyped option looks like an extra argument.
+  // Extra arguments are reported only after unknown options. Otherwise the error for `--memebers
+  // a,b` would be about `a,b` instead of the typo.
   const takesArgument = command === 'schema' || command === 'completion';
   const [extra] = takesArgument ? more : [argument];
   if (extra !== undefined) {
     const remedy =
       command === 'scan'
-        ? 'to scan a saved listing, use --input FILE; write other options as --name=value'
-        : 'write options after the command, as --name=value';
+        ? 'to scan saved ss or netstat output, use --input FILE; pass other options as --name=value'
+        : 'pass options after the command, as --name=value';
     throw new UsageError(`unexpected argument ${quote(extra)}; ${remedy}`);
   }
   if (infoFlag === 'version' || word === 'version') return { kind: 'version' };
@@ -103,7 +104,7 @@ async function parseInvocation(inputs: InvocationInputs): Promise<Invocation> {
     case 'diagnose':
     case 'inject':
     case 'rollout':
-      throw new UsageError(`${command} must be the first argument; write its options after it`);
+      throw new UsageError(`${command} must be the first argument; put its options after it`);
     case 'profiles':
       return { kind: 'profiles', show: parseOption(given, SHOW_PROFILE_OPTION) };
     case 'schema':
@@ -127,7 +128,9 @@ async function resolveAgentCommand(
   const all = new Map([...(inFile ?? []), ...outside]);
   const ignored =
     inFile?.size === 0
-      ? [`${describeOptionSource(outside, SOURCE_OPTIONS.config)}: the file sets nothing`]
+      ? [
+          `${describeOptionSource(outside, SOURCE_OPTIONS.config)}: the configuration file contains no settings`,
+        ]
       : [];
   const settings = resolveExclusiveOptions(all, [
     ENSEMBLE_OPTIONS.profile,
@@ -138,7 +141,7 @@ async function resolveAgentCommand(
     if (command === 'scan')
       return { kind: 'scan-auto', settings: resolveAutoProfileScanSettings(settings, inputs) };
     throw new UsageError(
-      `${describeOptionSource(settings, ENSEMBLE_OPTIONS.profile)}: auto is for scan, diagnose and inject, because the sidecar must export its metrics before the server listens; give the name of a profile, such as ${DEFAULT_PROFILE}`,
+      `${describeOptionSource(settings, ENSEMBLE_OPTIONS.profile)}: serve does not support auto, because the sidecar must export metrics before the server opens the ports that would identify it; specify a profile, such as ${DEFAULT_PROFILE}`,
     );
   }
   const ownProfile = await readOptionFile(
@@ -158,7 +161,7 @@ async function resolveAgentCommand(
 
 function parseHelpCommand([word, more]: readonly string[]): Invocation {
   if (more !== undefined)
-    throw new UsageError(`unexpected argument ${quote(more)}; name one command`);
+    throw new UsageError(`unexpected argument ${quote(more)}; help accepts only one command name`);
   checkCommand(word);
   return { kind: 'help', command: COMMANDS.find((command) => command === word) ?? null };
 }
@@ -166,24 +169,22 @@ function parseHelpCommand([word, more]: readonly string[]): Invocation {
 function checkCommand(command: string | undefined): void {
   const known: readonly string[] = [...COMMANDS, 'help', 'version'];
   if (command === undefined || known.includes(command)) return;
-  const hint = didYouMean(command, known, '"quorum-probe help" lists them');
+  const hint = didYouMean(command, known, 'run "quorum-probe help" to list the commands');
   throw new UsageError(`unknown command ${quote(command)}; ${hint}`);
 }
 
 function parseSchemaName(command = 'report'): SchemaName {
   const name = SCHEMAS.find((candidate) => candidate === command);
   if (name !== undefined) return name;
-  throw new UsageError(`there is no schema of ${quote(command)}; write ${SCHEMAS.join(' or ')}`);
+  throw new UsageError(`unknown schema ${quote(command)}; valid values are ${SCHEMAS.join(', ')}`);
 }
 
 function parseShellName(command: string | undefined): Shell {
   const shell = SHELLS.find((candidate) => candidate === command);
   if (shell !== undefined) return shell;
   const problem =
-    command === undefined ? 'no shell is named' : `${quote(command)} is not supported`;
-  throw new UsageError(
-    `completion: ${problem}; write completion ${SHELLS.join(' or completion ')}`,
-  );
+    command === undefined ? 'a shell name is required' : `${quote(command)} is not supported`;
+  throw new UsageError(`completion: ${problem}; specify ${SHELLS.join(' or ')}`);
 }
 
 /** Reads and parses the file that an option names. Returns `null` if the option is not set. */
@@ -204,11 +205,11 @@ async function readOptionFile<Read>(
 }
 
 /**
- * Describes a read error. Errors without a system code, such as "too large", already have a
- * message.
+ * Returns the message for a file that could not be read. An error without an errno code, such as an
+ * exceeded size limit, keeps its own message.
  */
 function describeUnreadableFile(path: string, error: unknown): string {
   if (error instanceof Error && !('code' in error)) return error.message;
   const code = error instanceof Error && 'code' in error ? String(error.code) : 'unknown error';
-  return `cannot read ${quote(path)}: ${describeErrorCode(code)}; name a YAML file`;
+  return `cannot read ${quote(path)}: ${describeErrorCode(code)}; specify a readable YAML file`;
 }

@@ -42,7 +42,10 @@ export const COMMANDS = [
 ] as const;
 export type Command = (typeof COMMANDS)[number];
 
-/** The commands that scan sockets themselves and share one set of options. */
+/**
+ * The two commands that read a socket table directly and accept the same options: `serve` runs the
+ * sidecar, and `scan` checks once.
+ */
 export type AgentCommandName = 'serve' | 'scan';
 
 /** A command-line option. Help, parsing, completion and documentation are generated from it. */
@@ -88,7 +91,7 @@ function defineFlag(name: string, more: Omit<OptionDetails, 'default'>) {
 
 const KNOWN_MESHES = MESH_KINDS.filter((kind) => kind !== 'unknown');
 const SOCKET_SOURCES: readonly SocketSourceName[] = ['auto', 'proc', 'netlink'];
-const ASKED: readonly QuerySource[] = ['server', 'srvr', 'envoy', 'peers'];
+const QUERY_SOURCES: readonly QuerySource[] = ['server', 'srvr', 'envoy', 'peers'];
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
 
 const YES_OR_NO = scalarType(
@@ -100,7 +103,7 @@ const HOSTS = listType(parseHost, (host) => normalizeHostName(host.name));
  * The value type of options that give a number of members. The maximum exceeds any real ensemble
  * and limits the memory and metric series that members can use.
  */
-const MEMBERS = integerType(1, 1000);
+const MEMBER_COUNT = integerType(1, 1000);
 const POD_NAME = scalarType((name) => parseHost(name).name, 'NAME');
 const UID = integerType(0, 4_294_967_294);
 const RUN_AS_USER = scalarType(
@@ -125,41 +128,41 @@ export const OUTPUT_OPTIONS = {
   }),
   ensemble: defineScanOption('ensemble', flagType, {
     default: 'false',
-    help: "Query the other members' probes too, and show the state of the ensemble and every link. The exit code is 0 only if no member or link is missing.",
+    help: 'Also query the sidecars of the other members, and show the state of every member and of the connections between them. The exit code is 0 only if no member or connection is missing.',
   }),
   allowDegraded: defineScanOption('allow-degraded', flagType, {
     default: 'false',
-    help: 'With --ensemble, exit with 0 while there is a quorum, even if a member or a link is missing.',
+    help: 'With --ensemble, exit with code 0 if there is a quorum, even if a member or a connection between members is missing.',
   }),
 };
 
 export const SOURCE_OPTIONS = {
   proc: defineOption('proc', text('DIR'), {
     default: '/proc',
-    help: 'The proc file system. scan also accepts a copy that contains net/tcp; it then uses no data from this host and sends no requests.',
+    help: 'The path of the proc file system. The scan command also accepts a saved copy that contains net/tcp; it then uses no data from this host and sends no requests.',
   }),
   socketSource: defineOption('socket-source', choice(SOCKET_SOURCES), {
     default: 'auto',
-    help: 'How the socket table is read. auto starts with /proc and switches to netlink once both give the same result. Netlink uses less CPU and has more data for each connection. The option does not apply to a copied table.',
+    help: "How to read the kernel's socket table. With auto, quorum-probe starts with /proc and switches to netlink once both give the same result. Netlink uses less CPU and has more data for each connection. The option does not apply to saved input.",
   }),
   input: defineScanOption('input', text('FILE|-'), {
     help: 'Scan saved output of netstat, ss, lsof or /proc/net/tcp instead of this host; - is standard input.',
   }),
   config: defineOption('config', text('FILE'), {
-    help: 'A YAML file with any of these options as keys.',
+    help: 'A YAML configuration file whose keys are option names without the leading dashes.',
   }),
 };
 
 export const ENSEMBLE_OPTIONS = {
   profile: defineOption('profile', profileOrAutoType, {
     default: DEFAULT_PROFILE,
-    help: 'The clustered system; "quorum-probe profiles" lists them. scan also accepts auto, which detects the system from the listening ports and fails if they are ambiguous.',
+    help: 'The clustered system to monitor. Run "quorum-probe profiles" for the supported names. The scan command also accepts auto, which detects the system from the listening ports and fails if they are ambiguous.',
   }),
   profileFile: defineOption('profile-file', text('FILE'), {
-    help: 'Your own profile, in YAML; "quorum-probe profiles --show NAME" prints one to start from.',
+    help: 'A YAML file that describes the ports and the quorum rule of a custom system. Run "quorum-probe profiles --show NAME" for an example.',
   }),
   members: defineOption('members', HOSTS, {
-    help: 'The whole ensemble, including this member and observers, as names or addresses.',
+    help: 'The host names or IP addresses of all members, including this member and non-voting observers.',
   }),
   membersFile: defineOption('members-file', text('FILE'), {
     help: 'Read the members from the server.N= lines of zoo.cfg or its dynamic configuration file. The file is reloaded when it changes.',
@@ -167,53 +170,55 @@ export const ENSEMBLE_OPTIONS = {
   service: defineOption('service', scalarType(parseServiceName, 'NAME'), {
     help: "The StatefulSet's headless Service. The members' names are derived from it and --replicas. By default the Service name is read from the pod's /etc/hosts.",
   }),
-  replicas: defineOption('replicas', MEMBERS, {
+  replicas: defineOption('replicas', MEMBER_COUNT, {
     help: "The StatefulSet's number of replicas, including observers. The members' names are derived from it and --service.",
   }),
   firstOrdinal: defineOption('first-ordinal', integerType(0, 2_147_483_647, 'K'), {
     default: '0',
     help: 'The ordinal of the first pod (ordinals.start of the StatefulSet).',
   }),
-  ensembleSize: defineOption('ensemble-size', MEMBERS, {
+  ensembleSize: defineOption('ensemble-size', MEMBER_COUNT, {
     help: 'The number of members, including observers, if their names are not known.',
   }),
-  observers: defineOption('observers', HOSTS, { help: 'The members that have no vote.' }),
+  observers: defineOption('observers', HOSTS, {
+    help: 'The members that do not vote and therefore do not count toward the quorum.',
+  }),
 };
 
 export const POD_OPTIONS = {
   serverUids: defineOption('server-uid', listType(UID.parse, String, 'UID[,UID]'), {
-    help: 'The uids that the server runs as; by default the owner of its listeners. Sockets of other users on the watched ports are ignored.',
+    help: 'The user IDs that the monitored server runs as; by default the owner of its listening sockets. Sockets of other users on the monitored ports are ignored.',
   }),
   podName: defineOption('pod-name', POD_NAME, {
     help: "This pod's name, which identifies it in the member list; by default the host name.",
   }),
   podAddresses: defineOption('pod-ip', listType(parsePodAddress, String), {
-    help: "The pod's addresses; by default those of its interfaces, or those in a captured table.",
+    help: "The pod's IP addresses. By default they are read from its network interfaces, or from the sockets if the input is saved data.",
   }),
   ports: defineOption('ports', portOverrideType, {
-    help: "Ports that differ from the profile's, by role: client=2281,quorum=2889.",
+    help: 'Override the default ports of the monitored server, for example client=2281,quorum=2889.',
   }),
   mesh: defineOption(
     'mesh',
     choice<'auto' | MeshKind>(['auto', ...KNOWN_MESHES], 'auto|none|KIND'),
     {
       default: 'auto',
-      help: `The service mesh, if the probe cannot detect it from the proxy's listeners: ${KNOWN_MESHES.slice(1).join(', ')}.`,
+      help: `The service mesh that the pod uses: ${KNOWN_MESHES.slice(1).join(', ')}. Set this if the mesh is not detected from the listening ports of its proxy.`,
     },
   ),
   certificateFile: defineServeOption('certificate', text('FILE'), {
-    help: "The server's certificate chain in PEM format, such as a Secret's tls.crt, without the private key. The probe exports the expiry time as a metric and warns before the certificate expires.",
+    help: "The server's certificate chain in PEM format, such as a Secret's tls.crt, without the private key. The sidecar exports the expiry time as a metric and warns before the certificate expires.",
   }),
 };
 
 export const READINESS_OPTIONS = {
   settleMs: defineServeOption('settle', durationType('0s', '60m'), {
     default: '5s',
-    help: 'How long the quorum connection must be stable before the member is reported as ready.',
+    help: 'How long a member must stay connected to the quorum before it is reported as ready.',
   }),
   bootstrap: defineServeOption('bootstrap', booleanType, {
     default: 'true',
-    help: 'Chooses how a new StatefulSet gets past its first pod, which cannot have a quorum. Use true if the headless Service hides unready pods: the probe then waives the quorum until the first one forms, for at most ten minutes. Use false if the Service has publishNotReadyAddresses: the probe then waives the quorum only if DNS shows that a pod of the StatefulSet is missing.',
+    help: 'Controls when a member is reported as ready without a quorum, so that a new StatefulSet can start more than its first pod. Use true if the headless Service hides unready pods: readiness then needs no quorum until the first one forms, for at most ten minutes. Use false if the Service has publishNotReadyAddresses: readiness then needs a quorum unless DNS shows that a pod of the StatefulSet is missing.',
   }),
   leaderServes: defineOption('leader-serves', YES_OR_NO, {
     help: 'Whether the leader serves clients (leaderServes in zoo.cfg). With no, a leader is ready even though it reports that it is not serving. The default comes from the members file, and is otherwise yes.',
@@ -221,28 +226,28 @@ export const READINESS_OPTIONS = {
 };
 
 export const QUERY_OPTIONS = {
-  ask: defineOption('ask', listType(createChoiceParser(ASKED), String), {
-    help: `The sources to query over the network: ${ASKED.join(', ')}. By default the probe queries none.`,
+  ask: defineOption('ask', listType(createChoiceParser(QUERY_SOURCES), String), {
+    help: `The status sources to query over the network in addition to reading the socket table: ${QUERY_SOURCES.join(', ')}. By default none is queried.`,
   }),
   serverClientConfig: defineOption('server-client-config', text('FILE'), {
     help: 'TLS settings and credentials for --ask server, in the format of --peer-client-config. The file is reloaded when it changes.',
   }),
   serverStatusPort: defineOption('server-status-port', scalarType(parsePort, 'PORT'), {
-    help: "The port on which --ask server queries the local server, if it differs from the profile's.",
+    help: 'The port on which --ask server queries the status of the local server, if it is not the default port for that system.',
   }),
   envoyAdmin: defineOption('envoy-admin', scalarType(parseEnvoyAdmin, '[HOST:]PORT'), {
     default: '15000',
-    help: "The mesh proxy's admin interface, for --ask envoy: Istio's proxyAdminPort, on 127.0.0.1 or ::1.",
+    help: 'The address of the Envoy admin interface that --ask envoy queries (proxyAdminPort in Istio). The host must be a loopback address.',
   }),
   peerClientConfig: defineOption('peer-client-config', text('FILE'), {
-    help: "TLS settings and credentials for requests to the other members' probes: a YAML file with tls_config and either basic_auth or authorization, as in a Prometheus scrape configuration.",
+    help: "TLS settings and credentials for requests to the other members' sidecars: a YAML file with tls_config and either basic_auth or authorization, as in a Prometheus scrape configuration.",
   }),
 };
 
 export const SERVE_OPTIONS = {
   listen: defineServeOption('listen', scalarType(parseListen, '[HOST:]PORT'), {
     default: '4888',
-    help: 'The address to listen on. Without a host, the probe listens on all addresses.',
+    help: 'The address to listen on. Without a host, the sidecar listens on all addresses.',
   }),
   listenHealth: defineServeOption('listen-health', scalarType(parseListen, '[HOST:]PORT'), {
     help: "The address of a second listener that serves only the kubelet's endpoints: /livez, /readyz, /healthz and /stop-allowed.",
@@ -255,14 +260,14 @@ export const SERVE_OPTIONS = {
     help: `The least severe level to log: ${LOG_LEVELS.join(', ')}.`,
   }),
   runbookUrl: defineServeOption('runbook-url', scalarType(parseRunbookUrl, 'URL'), {
-    help: 'The URL of your copy of the runbook. Findings on the status page link to URL#code.',
+    help: 'The URL of your copy of the runbook. The status page links each detected problem to URL#code, such as URL#no-quorum.',
   }),
 };
 
 export const SCAN_OPTIONS = {
   hintIntervalMs: defineServeOption('scan-hint-interval', INTERVAL, {
     default: '1s',
-    help: "How often the probe polls the known connections and checks the kernel's counters for new ones.",
+    help: "How often the sidecar checks the known connections and the kernel's TCP counters for changes between full scans of the socket table.",
   }),
   minIntervalMs: defineServeOption('scan-min-interval', INTERVAL, {
     default: '1s',
@@ -280,7 +285,7 @@ export const SCAN_OPTIONS = {
   }),
   confirmDelayMs: defineServeOption('scan-confirm-delay', INTERVAL, {
     default: '200ms',
-    help: 'The delay before a second scan confirms that the verdict has become worse.',
+    help: "How long to wait after a socket scan shows that the member's health has become worse, before a second scan confirms the result.",
   }),
   sliceMs: defineOption('scan-slice', durationType('0.1ms', '1s'), {
     default: '4ms',
@@ -288,11 +293,11 @@ export const SCAN_OPTIONS = {
   }),
   busyShare: defineServeOption('scan-busy-share', percentType, {
     default: '2%',
-    help: 'The share of one core that scans may use while connections are changing.',
+    help: 'The percentage of one CPU core that socket scans may use while connections are changing.',
   }),
   idleShare: defineServeOption('scan-idle-share', percentType, {
     default: '0.4%',
-    help: 'The share of one core that scans may use while connections are stable.',
+    help: 'The percentage of one CPU core that socket scans may use while connections are stable.',
   }),
   rowCap: defineOption('scan-row-cap', integerType(1, 50_000), {
     default: '4096',
@@ -313,15 +318,15 @@ export const INSPECT_OPTIONS = {
     help: 'The groups that kubectl impersonates.',
   }),
   profile: defineOption('profile', profileOrAutoType, {
-    help: 'The clustered system. By default it is detected from images, commands and declared ports. auto also uses the ports that the pods listen on.',
+    help: 'The clustered system that the pods run. By default it is detected from their images, commands and container ports. With auto, their listening ports are used too.',
   }),
   profileFile: ENSEMBLE_OPTIONS.profileFile,
   ports: POD_OPTIONS.ports,
   members: defineOption('members', HOSTS, {
-    help: 'The names of the pods that are members; by default all pods of the target.',
+    help: 'The names of the pods that are members of the ensemble; by default all selected pods.',
   }),
   observers: ENSEMBLE_OPTIONS.observers,
-  ensembleSize: defineOption('ensemble-size', MEMBERS, {
+  ensembleSize: defineOption('ensemble-size', MEMBER_COUNT, {
     help: "The number of members, including observers. By default it comes from the servers' own member lists, or else from the StatefulSet's replicas.",
   }),
   mesh: POD_OPTIONS.mesh,
@@ -365,13 +370,13 @@ export const ROLLOUT_OPTIONS = {
     help: 'Replace only the listed pods.',
   }),
   departing: defineOption('departing', text('POD'), {
-    help: 'The voter that is being removed. Its pod keeps running while the other members get the new voter list.',
+    help: 'The pod of a voting member that you are removing from the ensemble. This pod keeps running while the other members restart with the new member list.',
   }),
   dryRun: defineFlag('dry-run', { help: 'Print the plan and change nothing.' }),
   yes: defineFlag('yes', { short: 'y', help: 'Do not ask for confirmation.' }),
   timeoutMs: defineOption('timeout', durationType('1s', '1440m'), {
     default: '10m',
-    help: 'How long to wait for each step before exiting with 1.',
+    help: 'How long to wait for each step of the rollout before exiting with code 1.',
   }),
   ...INSPECT_OPTIONS,
   debugImage: DIAGNOSE_OPTIONS.debugImage,
@@ -385,53 +390,55 @@ export const INJECT_OPTIONS = {
     help: 'The clustered system, if it cannot be detected from image, command and ports. If the input has several StatefulSets, also set --statefulset. With auto, an ambiguous detection is an error.',
   }),
   image: defineOption('image', scalarType(parseImage, 'IMAGE'), {
-    help: "The probe's image in your registry. The default is quorum-probe, tagged with this version.",
+    help: 'The container image of the sidecar. The default is quorum-probe, tagged with the version of this CLI.',
   }),
   gate: defineFlag('gate', {
-    help: "Add a readinessProbe that makes the pod's readiness depend on the quorum. By default the probe only watches.",
+    help: "Add a readinessProbe that makes the pod's readiness depend on the quorum. By default the sidecar only monitors the quorum.",
   }),
   hold: defineFlag('hold', {
-    help: 'Add a preStop hook that delays stopping the server until the other members can keep the quorum. The probe then queries its peers by default.',
+    help: "Add a preStop hook that delays stopping the server until the other members can keep the quorum. The sidecar then queries the other members' sidecars by default.",
   }),
   onDelete: defineFlag('on-delete', {
     help: 'Set updateStrategy: OnDelete, so that Kubernetes replaces no pod by itself. Then use "quorum-probe rollout", which replaces the pods without losing the quorum. Also works with --remove.',
   }),
   nativeSidecar: defineFlag('native-sidecar', {
-    help: 'Add the probe as a native sidecar (Kubernetes 1.29 and newer).',
+    help: 'Add quorum-probe as a native sidecar container (Kubernetes 1.29 and newer).',
   }),
   ask: defineOption('ask', QUERY_OPTIONS.ask.type, {
-    help: `The sources that the probe queries over the network: ${ASKED.join(', ')}. By default it queries none. With --gate it queries the server and its peers.`,
+    help: `The status sources that the sidecar queries over the network: ${QUERY_SOURCES.join(', ')}. By default it queries none. With --gate it queries the local server and the other members' sidecars.`,
   }),
   listenHealth: defineOption('listen-health', scalarType(parsePort, 'PORT'), {
     help: "A separate port for the kubelet's probes and the preStop hook of --hold. It serves only health endpoints and never requires TLS or a password.",
   }),
   webConfigSecret: defineOption('web-config-secret', scalarType(parseSecretName, 'NAME'), {
-    help: "Secure the probe with this Secret from the pod's namespace. Its key web.yaml is used as --web-config and, if peers are queried, peers.yaml as --peer-client-config. The kubelet then uses --listen-health, by default 4889.",
+    help: "A Secret in the pod's namespace with TLS and authentication settings for the sidecar. Its key web.yaml is used as --web-config and, if peers are queried, peers.yaml as --peer-client-config. The kubelet then uses --listen-health, by default 4889.",
   }),
   ports: defineOption('ports', portOverrideType, {
-    help: "The server's ports by role, such as client=2281,quorum=2889. Set this if the ports differ from the profile's and cannot be read from the manifest.",
+    help: "The server's ports, such as client=2281,quorum=2889. Set this if the server uses non-default ports that cannot be read from the manifest.",
   }),
   members: defineOption('members', HOSTS, {
-    help: "The whole ensemble, as names or addresses. Set this if the members differ from the StatefulSet's pods and cannot be read from the manifest.",
+    help: "The host names or IP addresses of all members. Set this if the members differ from the StatefulSet's pods and cannot be read from the manifest.",
   }),
   observers: ENSEMBLE_OPTIONS.observers,
   serverClientSecret: defineOption('server-client-secret', scalarType(parseSecretName, 'NAME'), {
-    help: 'Mount this Secret with the credentials and TLS settings for querying the server. Its key server.yaml is used as --server-client-config. The probe then queries the server by default.',
+    help: 'Mount this Secret with the credentials and TLS settings for querying the server. Its key server.yaml is used as --server-client-config. The sidecar then queries the server by default.',
   }),
   runAsUser: defineOption('run-as-user', RUN_AS_USER, {
-    help: "The probe's user and group ID, or none to omit both, as OpenShift requires. The default is 65532 if the pod sets a user ID outside OpenShift's range, and with --policy. Otherwise it is none.",
+    help: "The sidecar's user and group ID, or none to omit both, as OpenShift requires. The default is 65532 if the pod sets a user ID outside OpenShift's range, and with --policy. Otherwise it is none.",
   }),
   helm: defineFlag('helm', {
     help: "Run as a Helm post-renderer: show warnings and errors on Helm's console, because Helm hides standard error, and never switch to OnDelete without --on-delete. The Helm 4 plugin sets this.",
   }),
   policy: defineFlag('policy', {
-    help: 'Print a MutatingAdmissionPolicy that adds the probe to the pods that an operator creates for the custom resources in the input (Kubernetes 1.36 and newer).',
+    help: 'Print a MutatingAdmissionPolicy that adds the sidecar to the pods that an operator creates for the custom resources in the input (Kubernetes 1.36 and newer).',
   }),
-  remove: defineFlag('remove', { help: 'Remove what inject added.' }),
+  remove: defineFlag('remove', {
+    help: 'Remove the sidecar and the related settings that inject added to the manifest.',
+  }),
 };
 
 export const SHOW_PROFILE_OPTION = defineOption('show', scalarType(getBuiltInProfile, 'NAME'), {
-  help: 'Print this profile as YAML.',
+  help: 'Print the built-in profile with this name as YAML.',
 });
 
 /** Options, grouped by their heading in the help text. */

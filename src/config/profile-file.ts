@@ -11,7 +11,7 @@ export function readProfileFile(file: string, text: string): Profile {
   if (!parsed.success) {
     const [issue] = parsed.error.issues;
     throw new UsageError(
-      `${file}: ${issue === undefined ? 'is not a profile' : describeIssue(issue)}`,
+      `${file}: ${issue === undefined ? 'the file is not a valid profile' : describeIssue(issue)}`,
     );
   }
   try {
@@ -33,11 +33,14 @@ function addImpliedStatus(profile: Profile): Profile {
   return { ...profile, status: { protocol: SRVR_PROTOCOL, port: client.role } };
 }
 
-/** Checks that the status section refers only to ports and requests that exist. */
+/**
+ * Checks that a profile's `status` section, which defines how to query the server, refers only to
+ * ports and HTTP requests that the profile defines.
+ */
 function checkStatus({ status }: Profile, roles: readonly string[]): void {
   if (typeof status?.port === 'string' && !roles.includes(status.port)) {
     throw new UsageError(
-      `status.port: no port has the role ${quote(status.port)}; write a port number or one of ${roles.join(', ')}`,
+      `status.port: no port has the role ${quote(status.port)}; use a port number or one of ${roles.join(', ')}`,
     );
   }
   if (status?.protocol !== 'http') return;
@@ -58,7 +61,7 @@ function checkStatus({ status }: Profile, roles: readonly string[]): void {
   );
   if (unknown !== undefined) {
     throw new UsageError(
-      `status: the field ${quote(unknown)} names no request; start it with one of ${names.join(', ')}`,
+      `status: the field ${quote(unknown)} does not refer to an entry of status.requests; start it with one of these request names: ${names.join(', ')}`,
     );
   }
 }
@@ -78,7 +81,9 @@ function describeIssue(issue: Issue): string {
 }
 
 /**
- * Checks what the schema cannot: port roles are unique, and the quorum rule names suitable ports.
+ * Validates the references between a profile's fields, which the schema cannot express. For
+ * example, port names (roles) must be unique, and the `quorum` section must refer to existing
+ * ports.
  */
 function checkConsistency(profile: Profile): void {
   const roles = profile.ports.map(({ role }) => role);
@@ -89,7 +94,7 @@ function checkConsistency(profile: Profile): void {
   checkStatus(profile, roles);
   if (profile.ownWord !== null && getClientPort(profile) === null) {
     throw new UsageError(
-      `ownWord: ${profile.ownWord} is asked on the client port, and no port has links of kind clients; write null`,
+      `ownWord: ${profile.ownWord} is a status command that requires a client port; add a port whose links.kind is clients, or set ownWord to null`,
     );
   }
   for (const { field, role, shape } of listRulePorts(profile.quorum)) {
@@ -101,14 +106,15 @@ function checkConsistency(profile: Profile): void {
     }
     if (spec.links.kind !== shape) {
       throw new UsageError(
-        `quorum.${field}: the links of ${role} are ${spec.links.kind}; a quorum of kind ${profile.quorum.kind} needs ${shape}`,
+        `quorum.${field}: the port ${role} has links.kind ${spec.links.kind}, but quorum.kind ${profile.quorum.kind} requires links.kind ${shape}`,
       );
     }
   }
 }
 
 /**
- * Lists the port roles that a quorum rule refers to, with the link topology that each must have.
+ * Lists the ports that a profile's `quorum` section refers to. `shape` is the topology that each
+ * port must have: leader-follower (`hub`) or all-to-all (`pairwise`).
  */
 function listRulePorts(rule: QuorumRule) {
   if (rule.kind === 'none') return [];
@@ -123,14 +129,15 @@ function listRulePorts(rule: QuorumRule) {
  * Maps the legacy names for a topology in which all members connect to each other to the current
  * `bothWays` field, which says whether both members of a pair open a connection.
  */
-const PAIRWISE = new Map([
+const BOTH_WAYS_BY_LEGACY_TOPOLOGY = new Map([
   ['mesh', false],
   ['mesh-both-ways', true],
 ]);
 
 /**
- * Converts a profile from the legacy format, in which `links` was a string next to `perPair` and
- * pairwise links were called `mesh`. Any other value is returned unchanged.
+ * Converts a profile file from the legacy format to the current one. In the legacy format, a port's
+ * topology (`links`) was a string instead of an object, and the all-to-all topology was called
+ * `mesh`. Any other input is returned unchanged.
  */
 function upgradeLegacyProfile(profile: unknown): unknown {
   if (!isRecord(profile)) return profile;
@@ -139,9 +146,9 @@ function upgradeLegacyProfile(profile: unknown): unknown {
     Array.isArray(ports) &&
     ports.some((port) => isRecord(port) && typeof port['links'] === 'string');
   return {
-    // The legacy format had no `ownWord` field for the status command. The default is `srvr` if
-    // followers connect to a leader (`hub`), because the only legacy profile of that kind supported
-    // this command.
+    // The legacy format had no field for the server's status command (`ownWord`). A legacy profile
+    // with a leader-follower topology (`hub`) gets `srvr`, because the only such system at the time
+    // supported that command.
     ...(isOld && isRecord(quorum) && quorum['kind'] === 'hub' ? { ownWord: 'srvr' } : {}),
     ...profile,
     ...(Array.isArray(ports) ? { ports: ports.map(upgradeLegacyPort) } : {}),
@@ -155,7 +162,7 @@ function upgradeLegacyPort(port: unknown): unknown {
   if (!isRecord(port) || typeof port['links'] !== 'string') return port;
   const { perPair = null, ...rest } = port;
   const kind = port['links'];
-  const bothWays = PAIRWISE.get(kind);
+  const bothWays = BOTH_WAYS_BY_LEGACY_TOPOLOGY.get(kind);
   const shape = bothWays === undefined ? { kind } : { kind: 'pairwise', bothWays };
   return { ...rest, links: perPair === null ? shape : { ...shape, perPair } };
 }

@@ -90,7 +90,10 @@ export type ScanSource =
     }
   | { readonly kind: 'input'; readonly path: string };
 
-/** How long a full queue, unread bytes or a missing peer must last before the agent reports it. */
+/**
+ * How long a problem, such as a full accept queue, unread socket data or a missing peer, must last
+ * before the sidecar reports it.
+ */
 const PERSIST_MS = 10_000;
 
 /** Information about the host that the program runs on. */
@@ -149,17 +152,17 @@ function resolveOutput(given: RawSettings, live: boolean): OptionValues<typeof O
   const values = parseOptions(settings, OUTPUT_OPTIONS);
   if (values.ensemble && values.output === 'short') {
     throw new UsageError(
-      `${describeOptionSource(settings, OUTPUT_OPTIONS.output)} short shows this member only; leave out --ensemble`,
+      `${describeOptionSource(settings, OUTPUT_OPTIONS.output)} short cannot be combined with --ensemble; use the table or json format, or remove --ensemble`,
     );
   }
   if (values.ensemble && !live) {
     throw new UsageError(
-      `${describeOptionSource(settings, OUTPUT_OPTIONS.ensemble)} queries the members' probes, which is not possible with a capture; leave out --proc and --input`,
+      `${describeOptionSource(settings, OUTPUT_OPTIONS.ensemble)} queries the running sidecars of the other members, so it cannot be used with saved socket data; remove --proc and --input`,
     );
   }
   if (values.allowDegraded && !values.ensemble) {
     throw new UsageError(
-      `${describeOptionSource(settings, OUTPUT_OPTIONS.allowDegraded)} requires --ensemble; add it`,
+      `${describeOptionSource(settings, OUTPUT_OPTIONS.allowDegraded)} requires --ensemble; set both options or neither`,
     );
   }
   return values.json ? { ...values, output: 'json' } : values;
@@ -170,17 +173,24 @@ function resolveOutput(given: RawSettings, live: boolean): OptionValues<typeof O
  * which clustered system is running.
  */
 export interface AutoProfileScanSettings {
-  /** The flag, variable or file key that set `auto`, for error messages. */
+  /**
+   * The flag, environment variable or configuration key that requested automatic detection, such as
+   * `--profile`. Error messages quote it.
+   */
   readonly where: string;
   readonly source: ScanSource;
   /** The port numbers that the user set with `--ports`, keyed by purpose, such as `client`. */
   readonly ports: PortOverride;
-  /** Completes the settings for the detected profile. `by` describes how it was detected. */
+  /**
+   * Returns the complete scan settings once the clustered system has been detected. `by` describes
+   * the evidence, such as the listening ports.
+   */
   readonly resolve: (profile: Profile, by: string) => ScanCommand;
 }
 
 /**
- * Resolves the settings that do not depend on the profile. Throws a UsageError if they are invalid.
+ * Resolves the settings that `scan --profile auto` needs before it has detected the clustered
+ * system. Throws a UsageError if they are invalid.
  */
 export function resolveAutoProfileScanSettings(
   settings: RawSettings,
@@ -253,20 +263,20 @@ function resolveListeners(settings: RawSettings): OptionValues<typeof SERVE_OPTI
     (listen.host !== null && listenHealth.host !== null && listenHealth.host !== listen.host);
   if (apart) return values;
   throw new UsageError(
-    `${describeOptionSource(settings, SERVE_OPTIONS.listenHealth)} has port ${listen.port}, which --listen uses; choose another`,
+    `${describeOptionSource(settings, SERVE_OPTIONS.listenHealth)} has port ${listen.port}, which --listen already uses; choose a different port`,
   );
 }
 
 /**
- * Parses `--ask` and the related options. If the monitored system does not support `--ask srvr`,
- * that value causes a warning instead of an error, because already released Kustomize components
- * for readiness gating always set it.
+ * Parses the options for network queries. If `--ask` requests the status command `srvr` and the
+ * monitored system lacks it, the result is a warning instead of an error, because released
+ * Kustomize components set that value for every system.
  */
 function resolveQueries(settings: RawSettings, { name, ownWord }: Profile) {
   const values = parseOptions(settings, QUERY_OPTIONS);
   const given = values.ask ?? [];
   if (ownWord !== null || !given.includes('srvr')) return { ...values, ask: given, ignored: [] };
-  const why = `srvr is ignored, since a server of the profile ${name} does not answer it`;
+  const why = `srvr is ignored, because ${name} servers do not support that status command`;
   return {
     ...values,
     ask: given.filter((source) => source !== 'srvr'),

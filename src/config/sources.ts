@@ -14,7 +14,7 @@ import { didYouMean, findClosestMatch, quote, UsageError } from './usage-error.t
 /** The sources of settings, highest precedence first. */
 const SOURCES = ['flag', 'environment', 'file'] as const;
 
-/** A setting as the user wrote it. */
+/** An option's unparsed value, together with the flag, environment variable or file that set it. */
 export interface RawSetting {
   readonly text: string;
   readonly source: (typeof SOURCES)[number];
@@ -24,7 +24,7 @@ export interface RawSetting {
   readonly where: string;
 }
 
-/** Settings by option name. */
+/** The unparsed values of the options that the user set, keyed by option name. */
 export type RawSettings = ReadonlyMap<string, RawSetting>;
 
 /** The parsed type of an option. It includes `null` if the option has no default. */
@@ -82,7 +82,7 @@ export function resolveExclusiveOptions(
   );
   if (first !== undefined && second !== undefined) {
     throw new UsageError(
-      `${describeOptionSource(settings, first)} and ${describeOptionSource(settings, second)} exclude each other; use one of them`,
+      `${describeOptionSource(settings, first)} and ${describeOptionSource(settings, second)} are mutually exclusive; set only one of them`,
     );
   }
   const dropped = new Set(given.filter((option) => option !== first).map(({ name }) => name));
@@ -116,7 +116,8 @@ export type Environment = Readonly<Record<string, string | undefined>>;
  */
 export function readEnvironment(environment: Environment): RawSettings {
   const optionByVariable = new Map(ALL_OPTIONS.map((option) => [toEnvVarName(option), option]));
-  // The common prefix is removed, because it would make all variables look similar.
+  // Typo suggestions compare the names without the QUORUM_PROBE_ prefix, because the prefix would
+  // make all variables look similar.
   const stripPrefix = (variable: string) => variable.slice(VARIABLE_PREFIX.length);
   const settings = new Map<string, RawSetting>();
   for (const [variable, text] of Object.entries(environment)) {
@@ -131,9 +132,9 @@ export function readEnvironment(environment: Environment): RawSettings {
       );
       const remedy =
         closest === null
-          ? 'remove it; "quorum-probe --help" lists the options'
+          ? 'remove it, or run "quorum-probe --help" to list the options'
           : `did you mean ${VARIABLE_PREFIX}${closest}?`;
-      throw new UsageError(`unknown variable ${quote(variable)}; ${remedy}`);
+      throw new UsageError(`unknown environment variable ${quote(variable)}; ${remedy}`);
     }
   }
   return settings;
@@ -164,7 +165,7 @@ export interface CommandLine {
  * The option definitions for Node's `parseArgs`. All commands can share one table, because options
  * with the same name agree on whether they take a value.
  */
-const KINDS = Object.fromEntries(
+const PARSE_ARGS_OPTIONS = Object.fromEntries(
   COMMANDS.flatMap(listCommandOptions).map(({ name, short, type }) => [
     name,
     {
@@ -182,7 +183,7 @@ const KINDS = Object.fromEntries(
 export function parseCommandLine(args: readonly string[], knownCommand?: Command): CommandLine {
   const { tokens } = parseArgs({
     args: [...args],
-    options: KINDS,
+    options: PARSE_ARGS_OPTIONS,
     strict: false,
     allowPositionals: true,
     tokens: true,
@@ -206,7 +207,8 @@ export function parseCommandLine(args: readonly string[], knownCommand?: Command
     );
     if (option === undefined) throw createUnknownOptionError(command, args[token.index] ?? rawName);
     const where = `--${option.name}`;
-    if (given.has(option.name)) throw new UsageError(`${where} is given twice; give it once`);
+    if (given.has(option.name))
+      throw new UsageError(`${where} is specified more than once; remove the duplicate`);
     given.set(option.name, { text: readOptionValue(option, token), source: 'flag', where });
   }
   return { command, given, positionals, infoFlag };
@@ -230,7 +232,7 @@ function createUnknownOptionError(command: Command, word: string): UsageError {
   ];
   const all = command === 'serve' ? 'quorum-probe --help' : `quorum-probe ${command} --help`;
   return new UsageError(
-    `unknown option ${quote(written)}; ${didYouMean(written, flags, `"${all}" lists them`)}`,
+    `unknown option ${quote(written)}; ${didYouMean(written, flags, `run "${all}" to list the options`)}`,
   );
 }
 
@@ -240,12 +242,12 @@ function readOptionValue(
 ): string {
   if (form === null) return value ?? 'true';
   if (value === undefined || value.trim() === '') {
-    throw new UsageError(`--${name} needs a value; write --${name}=${form}`);
+    throw new UsageError(`--${name} needs a value; use --${name}=${form}`);
   }
   // "--members --json" is a forgotten value far more often than a value that begins with a dash.
   if (inlineValue === false && value.startsWith('-') && value !== '-') {
     throw new UsageError(
-      `--${name} needs a value, and ${quote(value)} looks like an option; write --${name}=${form}`,
+      `--${name} needs a value, and ${quote(value)} looks like an option; use --${name}=${form}`,
     );
   }
   return value;

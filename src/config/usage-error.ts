@@ -64,12 +64,18 @@ export function findClosestMatch(word: string, candidates: readonly string[]): s
   return near.find(({ edits }) => edits === fewest)?.candidate ?? null;
 }
 
-/** Removes leading dashes, which would make all options look similar. */
+/**
+ * Normalizes a word for typo suggestions. Leading dashes are removed because they would make all
+ * options look similar.
+ */
 function stripDashes(word: string): string {
   return word.slice(0, MAX_WORD_LENGTH).replace(/^-+/, '').toLowerCase();
 }
 
-/** Longer input is truncated because the comparison takes quadratic time. */
+/**
+ * Words are truncated to this length before their edit distance is computed, because that
+ * computation takes quadratic time.
+ */
 const MAX_WORD_LENGTH = 100;
 
 /** Counts insertions, deletions, substitutions and adjacent swaps (optimal string alignment). */

@@ -2,7 +2,10 @@ import { listConfigurablePorts, type Profile } from '../model/profile.ts';
 import { type PortOverride, PROFILES } from '../profiles/index.ts';
 import { didYouMean, quote, UsageError } from './usage-error.ts';
 
-/** The type of an option's value. `parse` throws a UsageError that says what to write instead. */
+/**
+ * Describes how an option's value is parsed and shown in the help. `parse` throws a UsageError for
+ * an invalid value.
+ */
 export interface ValueType<T> {
   /** The value's placeholder in the help text, or `null` for a flag that takes no value. */
   readonly form: string | null;
@@ -16,8 +19,8 @@ export function scalarType<T>(parse: (text: string) => T, form: string): ValueTy
 }
 
 /**
- * A comma-separated list without duplicates. Two entries are duplicates if they have the same
- * `key`.
+ * Creates the option type for a comma-separated list. The parser rejects two entries for which
+ * `key` returns the same string.
  */
 export function listType<T>(
   item: (text: string) => T,
@@ -30,9 +33,13 @@ export function listType<T>(
     parse: (text) => {
       const seen = new Set<string>();
       return text.split(',').map((entry) => {
-        if (entry.trim() === '') throw new UsageError('has an empty entry; remove the extra comma');
+        if (entry.trim() === '')
+          throw new UsageError('the list has an empty entry; remove the extra comma');
         const value = item(entry.trim());
-        if (seen.has(key(value))) throw new UsageError(`names ${quote(entry.trim())} twice`);
+        if (seen.has(key(value)))
+          throw new UsageError(
+            `the list contains ${quote(entry.trim())} twice; remove the duplicate`,
+          );
         seen.add(key(value));
         return value;
       });
@@ -53,7 +60,7 @@ export const booleanType = scalarType((text) => {
 /** A flag without a value. In the environment and in files it is written as `true` or `false`. */
 export const flagType: ValueType<boolean> = { ...booleanType, form: null };
 
-/** A value from a fixed list of choices. */
+/** Creates the option type for a value that must be one of `choices`. */
 export function choice<const T extends string>(choices: readonly T[], form = choices.join('|')) {
   return scalarType(createChoiceParser(choices), form);
 }
@@ -64,13 +71,13 @@ export function createChoiceParser<const T extends string>(
   return (text) => {
     const choice = choices.find((candidate) => candidate === text);
     if (choice === undefined) {
-      throw new UsageError(`${quote(text)} is unknown; write ${choices.join(', ')}`);
+      throw new UsageError(`${quote(text)} is unknown; valid values are ${choices.join(', ')}`);
     }
     return choice;
   };
 }
 
-/** A whole number within bounds. */
+/** Creates the option type for an integer from `min` to `max`, inclusive. */
 export function integerType(min: number, max: number, form = 'N'): ValueType<number> {
   return scalarType((text) => {
     const value = /^\d{1,15}$/.test(text) ? Number(text) : Number.NaN;
@@ -94,10 +101,10 @@ export function durationType(min: string, max: string): ValueType<number> {
   return scalarType((text) => {
     const ms = parseDurationMs(text);
     if (Number.isNaN(ms)) {
-      throw new UsageError(`${quote(text)} is not a duration; write it as 500ms, 5s or 1m`);
+      throw new UsageError(`${quote(text)} is not a duration; use a value such as 500ms, 5s or 1m`);
     }
     if (ms >= minMs && ms <= maxMs) return ms;
-    throw new UsageError(`${quote(text)} is out of range; write ${min} to ${max}`);
+    throw new UsageError(`${quote(text)} is out of range; use a duration from ${min} to ${max}`);
   }, 'TIME');
 }
 
@@ -111,17 +118,22 @@ export const percentType: ValueType<number> = scalarType((text) => {
   const figure = /^(\d{1,3}(?:\.\d{1,9})?)%$/.exec(text)?.[1];
   const percent = Number(figure ?? Number.NaN);
   if (percent > 0 && percent <= 100) return percent / 100;
-  throw new UsageError(`${quote(text)} is not a share of a core; write it as 2% or 0.5%`);
+  throw new UsageError(
+    `${quote(text)} is not a valid CPU percentage; use a value such as 2% or 0.5%`,
+  );
 }, 'PERCENT');
 
 /** Parses a TCP port number from 1 to 65535. */
 export function parsePort(text: string): number {
   const port = /^\d{1,5}$/.test(text) ? Number(text) : Number.NaN;
   if (port >= 1 && port <= 65_535) return port;
-  throw new UsageError(`${quote(text)} is not a port; write a number from 1 to 65535`);
+  throw new UsageError(`${quote(text)} is not a port; use a number from 1 to 65535`);
 }
 
-/** Port overrides in the form `role=port[+port],…`. */
+/**
+ * The option type of `--ports`, which overrides the server's default ports, as in
+ * `client=2181+2281,quorum=2889`.
+ */
 export const portOverrideType: ValueType<PortOverride> = {
   form: 'ROLE=PORT[+PORT],…',
   shape: 'ports',
@@ -131,11 +143,13 @@ export const portOverrideType: ValueType<PortOverride> = {
       const [, role, ports] = /^\s*([^=\s]+)\s*=\s*(\S+)\s*$/.exec(entry) ?? [];
       if (role === undefined || ports === undefined) {
         throw new UsageError(
-          `${quote(entry.trim())} is not a role with its ports; write it as client=2181+2281`,
+          `${quote(entry.trim())} does not have the format ROLE=PORT[+PORT]; use a value such as client=2181+2281`,
         );
       }
       if (override.has(role)) {
-        throw new UsageError(`names ${quote(role)} twice; join its ports as ${role}=2181+2281`);
+        throw new UsageError(
+          `the port role ${quote(role)} is specified twice; combine its ports, as in ${role}=2181+2281`,
+        );
       }
       override.set(role, ports.split('+').map(parsePort));
     }
@@ -148,23 +162,23 @@ export function parseRunbookUrl(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : null;
   if (url === null || !/^https?:$/.test(url.protocol)) {
     throw new UsageError(
-      `${quote(text)} is not a web address; write it as https://example.org/RUNBOOK.md`,
+      `${quote(text)} is not an HTTP or HTTPS URL; use a value such as https://example.org/RUNBOOK.md`,
     );
   }
   if (url.username !== '' || url.password !== '') {
     throw new UsageError(
-      `${quote(text)} holds a user name or a password, which the page would show; remove it`,
+      `${quote(text)} contains a user name or a password, which the status page would expose; remove the credentials`,
     );
   }
   if (text.includes('#')) {
     throw new UsageError(
-      `${quote(text)} has a fragment; remove the part from # on, because the probe appends the finding's code there`,
+      `${quote(text)} has a fragment; remove the # and the text after it, because the status page appends its own fragment, such as #no-quorum`,
     );
   }
   return url.href;
 }
 
-/** The value of `--profile` that requests automatic detection. */
+/** The value of `--profile` that makes quorum-probe detect which clustered system is running. */
 export const AUTO_PROFILE = 'auto' as const;
 
 /**
@@ -178,7 +192,7 @@ export function getBuiltInProfile(name: string): Profile {
   const fallback =
     expansions.length > 0
       ? `did you mean ${expansions.join(' or ')}?`
-      : '"quorum-probe profiles" lists them';
+      : 'run "quorum-probe profiles" to list the profiles';
   throw new UsageError(
     `${quote(name)} is not a built-in profile; ${didYouMean(name, names, fallback)}`,
   );
@@ -202,24 +216,27 @@ const createPatternParser =
   (pattern: RegExp, what: string, example: string) =>
   (text: string): string => {
     if (pattern.test(text)) return text;
-    throw new UsageError(`${quote(text)} is not ${what}; write it as ${example}`);
+    throw new UsageError(`${quote(text)} is not ${what}; use a value such as ${example}`);
   };
 
 /** Parses the name of a Secret, which must be an RFC 1123 subdomain. */
 export const parseSecretName = createPatternParser(
   /^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/,
-  'the name of a Secret',
+  'a valid Secret name',
   'quorum-probe-web, in lower case',
 );
 
 /** Parses an image reference. Whitespace and YAML's special characters are rejected. */
 export const parseImage = createPatternParser(
   /^\w[\w.:/@-]*$/,
-  'an image',
+  'a valid image reference',
   'registry.example.com/quorum-probe:0.1.0',
 );
 
-/** Throws a UsageError for a role that the profile does not have, or a port that is used twice. */
+/**
+ * Validates `--ports`. Throws a UsageError if the monitored system has no port with a given name
+ * (role), or if a port number is used twice.
+ */
 export function validatePortOverrides(profile: Profile, override: PortOverride): void {
   const specs = listConfigurablePorts(profile);
   const roles = specs.map((port) => port.role);
@@ -237,8 +254,8 @@ export function validatePortOverrides(profile: Profile, override: PortOverride):
       if (other !== undefined) {
         throw new UsageError(
           other === spec.role
-            ? `port ${port} is given twice to ${spec.role}`
-            : `port ${port} cannot be both ${other} and ${spec.role}; give each role its own`,
+            ? `port ${port} is listed twice for the port role ${spec.role}`
+            : `port ${port} cannot be both ${other} and ${spec.role}; use a different port number for each`,
         );
       }
       roleByPort.set(port, spec.role);

@@ -25,10 +25,13 @@ const TLS_KEYS = [
   'min_version',
   'max_version',
 ];
-/** Keys of the exporter-toolkit format that the probe does not support, with the reason. */
+/**
+ * Maps the keys of Prometheus' web configuration format that quorum-probe rejects to the reason
+ * shown in the error message.
+ */
 const UNSUPPORTED = new Map([
-  ['http_server_config', 'the probe speaks HTTP/1.1 and sets its own headers'],
-  ['rate_limit', 'the probe has its own limits'],
+  ['http_server_config', 'the sidecar serves only HTTP/1.1 and sets its own response headers'],
+  ['rate_limit', 'the sidecar has built-in request limits'],
   ['client_allowed_sans', 'every certificate that client_ca_file issued is accepted'],
   ['cipher_suites', 'Node.js selects a secure cipher suite'],
   ['prefer_server_cipher_suites', 'Node.js selects a secure cipher suite'],
@@ -74,12 +77,12 @@ function parseTlsServerConfig(file: string, mapping: Mapping): TlsServerConfig {
   if (!verifies && clientCa !== null) {
     fields.fail(
       'client_auth_type',
-      `${clientAuth} verifies nothing; write RequireAndVerifyClientCert, or remove client_ca_file`,
+      `${clientAuth} does not verify client certificates; use RequireAndVerifyClientCert, or remove client_ca_file`,
     );
   }
   const minVersion = VERSIONS[fields.word('min_version', VERSION_NAMES) ?? 'TLS12'];
   const maxVersion = VERSIONS[fields.word('max_version', VERSION_NAMES) ?? 'TLS13'];
-  if (minVersion > maxVersion) fields.fail('min_version', 'is above max_version');
+  if (minVersion > maxVersion) fields.fail('min_version', 'must not be higher than max_version');
   return { cert, key, clientAuth, clientCa, minVersion, maxVersion };
 }
 
@@ -88,14 +91,16 @@ function parseUsers(file: string, mapping: Mapping): ReadonlyMap<string, string>
   for (const [name, hash] of Object.entries(mapping)) {
     const where = `${file}: basic_auth_users, ${quote(name)}`;
     if (name === '' || name.includes(':'))
-      throw new UsageError(`${where}: is not a valid user name`);
+      throw new UsageError(`${where}: a user name must not be empty or contain a colon`);
     const cost = typeof hash === 'string' ? BCRYPT.exec(hash)?.[1] : undefined;
     if (typeof hash !== 'string' || cost === undefined) {
-      throw new UsageError(`${where}: has no bcrypt hash; make one with htpasswd -nBC 10 ''`);
+      throw new UsageError(
+        `${where}: the password is not a bcrypt hash; generate one with htpasswd -nBC 10 ''`,
+      );
     }
     if (Number(cost) < MIN_BCRYPT_COST || Number(cost) > MAX_BCRYPT_COST) {
       throw new UsageError(
-        `${where}: has a hash of cost ${Number(cost)}; make one of ${MIN_BCRYPT_COST} to ${MAX_BCRYPT_COST}, such as 10`,
+        `${where}: the password hash has the unsupported bcrypt cost ${Number(cost)}; use a cost from ${MIN_BCRYPT_COST} to ${MAX_BCRYPT_COST}, such as 10`,
       );
     }
     users.set(name, hash);
@@ -104,8 +109,8 @@ function parseUsers(file: string, mapping: Mapping): ReadonlyMap<string, string>
 }
 
 /**
- * Parses the keys `tls_config` and `basic_auth` of Prometheus' HTTP client configuration. Throws a
- * UsageError for any other key.
+ * Parses the keys `tls_config`, `basic_auth` and `authorization` of Prometheus' HTTP client
+ * configuration. Throws a UsageError for any other key.
  */
 export function readClientConfig(file: string, text: string) {
   const known = ['tls_config', 'basic_auth', 'authorization'];
@@ -171,12 +176,15 @@ function parseAuthorization(file: string, mapping: Mapping) {
 function parseRootMapping(file: string, text: string): Mapping {
   const root = parseYamlFile(file, text) ?? {};
   if (isRecord(root)) return root;
-  throw new UsageError(`${file}: is not a mapping; write keys such as tls_server_config:`);
+  throw new UsageError(
+    `${file}: the file is not a mapping; use YAML with top-level keys, as in a Prometheus configuration`,
+  );
 }
 
 /**
- * Returns typed accessors for one mapping of a file. `at` is the mapping's key, or empty for the
- * root. Throws a UsageError for an unknown or unsupported key.
+ * Returns functions that read and validate the fields of a YAML mapping. `at` is the mapping's key
+ * for error messages, or empty at the top level. Throws a UsageError for an unknown or unsupported
+ * key.
  */
 function createFieldReader(
   mapping: Mapping,
@@ -191,7 +199,7 @@ function createFieldReader(
     const why = UNSUPPORTED.get(name);
     if (why !== undefined) fail(name, `is not supported: ${why}; remove it`);
     if (!known.includes(name)) {
-      const remedy = didYouMean(name, known, `known are ${known.join(', ')}`);
+      const remedy = didYouMean(name, known, `valid keys are ${known.join(', ')}`);
       throw new UsageError(`${file}: unknown key ${quote(qualifyKey(name))}; ${remedy}`);
     }
   }
@@ -214,7 +222,7 @@ function createFieldReader(
       const given = text(key);
       if (given === null) return null;
       const found = words.find((word) => word === given);
-      return found ?? fail(key, `is ${quote(given)}; write one of ${words.join(', ')}`);
+      return found ?? fail(key, `is ${quote(given)}; valid values are ${words.join(', ')}`);
     },
     mapping(key: string): Mapping | null {
       const value = mapping[key] ?? null;

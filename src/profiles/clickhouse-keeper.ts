@@ -28,7 +28,7 @@ export const clickhouseKeeper: Profile = {
     listenEverywhere: '<listen_host>0.0.0.0</listen_host> in keeper_config.xml',
     memberList: 'raft_configuration in keeper_config.xml',
     ...OPTIONAL_ADVICE_DEFAULTS,
-    resolvesNames: 'at each new connection',
+    resolvesNames: 'Keeper resolves names again for each new connection',
     staleAddress:
       'Use pod names instead of IP addresses as the hostname in raft_configuration, because Keeper resolves a name for each connection.',
     givesUp: 'after an election timeout without a heartbeat (1 to 2 s)',

@@ -26,7 +26,7 @@ export const consul: Profile = {
   quorum: { kind: 'star', port: 'server', dials: 'leader' },
   advice: {
     listenEverywhere: 'bind_addr = "0.0.0.0" in the configuration',
-    memberList: 'retry_join, later consul operator raft list-peers',
+    memberList: 'retry_join or, in a running cluster, consul operator raft list-peers',
     ...OPTIONAL_ADVICE_DEFAULTS,
     staleAddress:
       'Run consul operator raft list-peers to see the stored addresses. Consul updates an address when the server rejoins with the same node ID.',
@@ -68,7 +68,7 @@ export const consulDetectionRules: DetectionRules = {
       image: /^consul(?:-enterprise)?$/,
       text: /^-?-server(?:=true)?$|\bconsul agent\b[\s\S]*\s-server\b|^server=true$|^CONSUL_AGENT_MODE=server$|^CONSUL_BOOTSTRAP_EXPECT=|\bbootstrap_expect\b/m,
     },
-    // Client agents do not open port 8300.
+    // Port 8300 distinguishes a Consul server from a client agent, which uses the same image.
     { image: /^consul(?:-enterprise)?$/, ports: [8300] },
   ],
   ports: {

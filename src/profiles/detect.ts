@@ -4,8 +4,8 @@ import { DETECTION_RULES, overridePorts, type PortOverride, PROFILES } from './i
 import type { ContainerMatcher } from './system.ts';
 
 /**
- * Maps the container names of mesh proxies to their admin ports. The port is null if the probe
- * cannot query that proxy.
+ * Maps the container names of service mesh proxies to their admin ports. The port is null if
+ * quorum-probe cannot query that proxy.
  */
 export const ADMIN_PORT_BY_MESH_CONTAINER: ReadonlyMap<string, number | null> = new Map([
   ['istio-proxy', 15_000],
@@ -15,7 +15,10 @@ export const ADMIN_PORT_BY_MESH_CONTAINER: ReadonlyMap<string, number | null> = 
   ['envoy-sidecar', null],
 ]);
 
-/** The parts of a container that identify the system it runs. */
+/**
+ * The fields of a container spec that are used to detect which clustered system, such as etcd, it
+ * runs.
+ */
 export interface ContainerSummary {
   readonly name: string;
   readonly image: string;
@@ -30,32 +33,44 @@ export type ContainerDetection =
    */
   | { readonly kind: 'known'; readonly profile: string; readonly by: string }
   | { readonly kind: 'unknown' }
-  /** Several systems match, so the user must choose one. */
+  /**
+   * The containers match more than one clustered system, so the user must choose with `--profile`.
+   */
   | { readonly kind: 'several'; readonly profiles: readonly string[] };
 
-/** Detects a pod's system from its images and commands, and falls back to its container ports. */
+/**
+ * Detects which clustered system, such as etcd, a pod runs. Images and commands take precedence
+ * over container ports.
+ */
 export function detectFromContainers(containers: readonly ContainerSummary[]): ContainerDetection {
   const found = containers.flatMap((container) =>
     [...DETECTION_RULES].flatMap(([profile, { containers: matchers }]) =>
       matchers
-        .filter((mark) => matchesContainer(mark, container))
-        .map((mark) => ({ profile, mark, container })),
+        .filter((matcher) => matchesContainer(matcher, container))
+        .map((matcher) => ({ profile, matcher, container })),
     ),
   );
-  const explicit = found.filter(({ mark }) => mark.image !== undefined || mark.text !== undefined);
+  const explicit = found.filter(
+    ({ matcher }) => matcher.image !== undefined || matcher.text !== undefined,
+  );
   const best = explicit.length > 0 ? explicit : found;
   const profiles = [...new Set(best.map(({ profile }) => profile))];
   const [first] = best;
   if (first === undefined) return { kind: 'unknown' };
   if (profiles.length > 1) return { kind: 'several', profiles };
-  return { kind: 'known', profile: first.profile, by: describeMatch(first.mark, first.container) };
+  return {
+    kind: 'known',
+    profile: first.profile,
+    by: describeMatch(first.matcher, first.container),
+  };
 }
 
-/** Whether a container runs the system of the given profile. */
+/** Returns true if the container runs the clustered system named by `profile`, such as `etcd`. */
 export function isContainerRunningSystem(profile: string, container: ContainerSummary): boolean {
   return (
-    DETECTION_RULES.get(profile)?.containers.some((mark) => matchesContainer(mark, container)) ===
-    true
+    DETECTION_RULES.get(profile)?.containers.some((matcher) =>
+      matchesContainer(matcher, container),
+    ) === true
   );
 }
 
@@ -70,10 +85,10 @@ function matchesContainer(
   );
 }
 
-function describeMatch(mark: ContainerMatcher, { name, image }: ContainerSummary): string {
-  if (mark.image !== undefined) return `image ${image}`;
-  if (mark.text !== undefined) return `the command of container ${name}`;
-  return `ports ${mark.ports?.join(' and ')} of container ${name}`;
+function describeMatch(matcher: ContainerMatcher, { name, image }: ContainerSummary): string {
+  if (matcher.image !== undefined) return `image ${image}`;
+  if (matcher.text !== undefined) return `the command of container ${name}`;
+  return `ports ${matcher.ports?.join(' and ')} of container ${name}`;
 }
 
 /** Extracts `name` from `registry.example.com/path/bitnami-name:1.2@sha256:…`. */
@@ -82,12 +97,14 @@ function parseImageName(image: string): string {
   return last.replace(/^bitnami-|:.*$/g, '');
 }
 
-/** The parts of a listening socket that identify the system. */
+/** The address and owner of a listening socket, which are used to detect the clustered system. */
 export type Listener = Pick<Socket, 'local' | 'owner'>;
 
 /** The result of detecting a system from the listening ports of one or more members. */
 export type ListenerDetection =
-  /** `by` describes the ports that matched. */
+  /**
+   * Exactly one clustered system matches. `by` tells the user which listening ports identified it.
+   */
   | {
       readonly kind: 'known';
       readonly name: string;
@@ -103,10 +120,16 @@ export type ListenerDetection =
   /** Nothing listens on a port of a known system. */
   | { readonly kind: 'nothing' };
 
-/** Detection considers at most this many listeners, which is far more than a pod has. */
+/**
+ * The maximum number of listening sockets that are examined to detect the clustered system. Real
+ * pods have far fewer.
+ */
 export const MAX_LISTENERS = 4_096;
 
-/** All default ports that can identify a system. */
+/**
+ * The well-known ports of all supported clustered systems, which are used to detect the system that
+ * a pod runs.
+ */
 export const DETECTION_PORTS: readonly number[] = [
   ...[...PROFILES.values()].flatMap(({ ports }) => ports.flatMap((spec) => spec.ports)),
   ...[...DETECTION_RULES.values()].flatMap(({ listening, distributions = [] }) => [
@@ -125,8 +148,8 @@ interface PortSignature {
   readonly name: string;
   readonly ports: readonly (readonly number[])[];
   /**
-   * The ports, by role, of the operator or chart that this signature identifies. Null if the
-   * signature is for the system's default ports.
+   * The non-default ports to monitor if this combination identifies an operator or chart, such as
+   * Strimzi. The value is null for a standard installation.
    */
   readonly own: PortOverride | null;
 }
@@ -151,8 +174,9 @@ function listSignatures(profile: Profile, hasDefaultPorts: boolean): PortSignatu
 }
 
 /**
- * Detects the system from each member's listeners. The result is `unclear` if the members run
- * different systems. Only profiles that have all roles of `override` are considered.
+ * Detects which clustered system is running from the listening sockets of each member. The result
+ * is `unclear` if the members run different systems. If the user set `--ports` (`override`), only
+ * systems that have all of those port names are considered.
  */
 export function detectFromListeners(
   hosts: readonly (readonly Listener[])[],
@@ -221,13 +245,19 @@ function matchSignatures(
   });
 }
 
-/** Processes are grouped by program name, because one server can consist of several processes. */
+/**
+ * Returns the key by which sockets are grouped by owner. The key uses the program name instead of
+ * the PID, because one server can consist of several processes.
+ */
 function getOwnerKey(owner: Listener['owner']): string {
   if (owner.kind === 'unknown') return owner.kind;
   return owner.kind === 'uid' ? `uid ${owner.uid}` : `process ${owner.program}`;
 }
 
-/** Drops each match whose ports are a proper subset of another match's ports. */
+/**
+ * Discards a detected system if another one matched the same ports and more. For example,
+ * OpenSearch (9200, 9300, 9600) takes precedence over Elasticsearch (9200, 9300).
+ */
 function keepMostSpecific(all: readonly SignatureMatch[]): SignatureMatch[] {
   return all.filter(
     ({ ports }) =>

@@ -41,7 +41,8 @@ export const elasticsearch: Profile = {
   status: {
     protocol: 'http',
     port: 'http',
-    // All requests use the node's own cluster state. /_cluster/health would hang without a master.
+    // The status requests use `local=true` to read the node's own copy of the cluster state. They
+    // avoid /_cluster/health, which hangs if no master is elected.
     requests: [
       { name: 'state', path: '/_cluster/state/master_node?local=true' },
       { name: 'master', path: '/_cat/master?local=true&format=json&h=ip' },

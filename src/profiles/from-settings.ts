@@ -25,20 +25,25 @@ export interface DeclaredPort {
 }
 
 export interface DetectedPorts {
-  /** The ports that differ from the profile's, by role. */
+  /**
+   * The detected ports that differ from the system's defaults, keyed by purpose, such as `client`.
+   */
   readonly ports: PortOverride;
   /** Whether any setting or container port identified a port of the server. */
   readonly isDeclared: boolean;
-  /** Container ports that appear to belong to the server but whose roles are unknown. */
+  /**
+   * Container ports that appear to belong to the server, but whose purpose, such as client or peer
+   * traffic, could not be determined.
+   */
   readonly unclear: readonly number[];
   /** Port settings whose values contain a variable that is expanded only at run time. */
   readonly unresolved: readonly (readonly [role: string, name: string])[];
 }
 
 /**
- * Derives the server's ports from its settings and container ports. Settings take precedence
- * because the server obeys them, and an earlier group of settings takes precedence over a later
- * one.
+ * Determines which ports the server uses from its configuration (`groups`) and its container ports
+ * (`declared`). The configuration takes precedence because container ports are only informational.
+ * An earlier group overrides a later one.
  */
 export function readDeclaredPorts(
   profile: Profile,
@@ -86,7 +91,7 @@ export function readDeclaredPorts(
   const known = profile.ports.flatMap(({ ports }) => ports);
   const taken = [...known, ...[...found.values()].flat()];
   const left = declared.filter(
-    ({ name, port }) => !taken.includes(port) && !OTHER_PORTS.test(name),
+    ({ name, port }) => !taken.includes(port) && !AUXILIARY_PORT_NAMES.test(name),
   );
   return {
     ports: new Map(
@@ -112,8 +117,11 @@ function listPortNumbers(ports: readonly DeclaredPort[]): number[] {
 
 const VARIABLE_REFERENCE = /\$[({\w]/;
 
-/** The names of auxiliary ports that no profile describes. */
-const OTHER_PORTS = /metric|prom|jmx|admin|monitor|health|debug|http|agent|exporter|stats/;
+/**
+ * Matches the names of container ports that are unrelated to the quorum, such as metrics and admin
+ * ports.
+ */
+const AUXILIARY_PORT_NAMES = /metric|prom|jmx|admin|monitor|health|debug|http|agent|exporter|stats/;
 
 /**
  * Extracts the non-loopback ports from values such as `2181`, `[::]:8200` or
@@ -155,11 +163,14 @@ function findListenerPorts(
 }
 
 export interface DeclaredVoters {
-  /** The listed members, without duplicates. */
+  /** The members that the server's configuration lists, without duplicates. */
   readonly listed: readonly DeclaredVoter[];
-  /** Whether the list names all voters. */
+  /** True if `listed` contains all voting members, and false if it may contain only seed nodes. */
   readonly isComplete: boolean;
-  /** The number of voters that the settings expect, or null if no setting states it. */
+  /**
+   * The number of voting members according to a server setting such as Consul's `bootstrap_expect`,
+   * or null if there is no such setting.
+   */
   readonly expected: number | null;
 }
 
@@ -201,7 +212,7 @@ export function findNonVoterSetting(profile: string, settings: readonly Setting[
   const { name } = first;
   const value = first.value.replace(/^[\s,[\]]+|[\s,[\]]+$/g, '');
   if (value === '') return `${name} is empty`;
-  return /^[\w.,: -]+$/.test(value) ? `${name} is ${value}` : `it has ${name}`;
+  return /^[\w.,: -]+$/.test(value) ? `${name} is ${value}` : `${name} is set`;
 }
 
 function parseMemberList(

@@ -25,7 +25,7 @@ export const hazelcast: Profile = {
     ...OPTIONAL_ADVICE_DEFAULTS,
     givesUp: 'after 60 s without a heartbeat (hazelcast.max.no.heartbeat.seconds)',
     withoutQuorum:
-      'The Hazelcast members do not reach one another: each serves what it holds, and data may diverge.',
+      'The Hazelcast members cannot reach one another, so each serves only its local data, and the data may diverge.',
   },
   ownWord: null,
   ready: 'the member port is open, and at least one peer responds if the member has any',

@@ -38,17 +38,26 @@ const SYSTEMS: readonly (readonly [Profile, DetectionRules])[] = [
   [vault, vaultDetectionRules],
 ];
 
-/** The built-in profiles by name. */
+/**
+ * The built-in profiles by name. A profile describes the ports and the quorum rule of one clustered
+ * system.
+ */
 export const PROFILES: ReadonlyMap<string, Profile> = new Map(
   SYSTEMS.map(([profile]) => [profile.name, profile]),
 );
 
-/** The detection rules by profile name. */
+/**
+ * The rules that recognize each clustered system from its containers and ports, keyed by a name
+ * such as `etcd`.
+ */
 export const DETECTION_RULES: ReadonlyMap<string, DetectionRules> = new Map(
   SYSTEMS.map(([{ name }, rules]) => [name, rules]),
 );
 
-/** Port numbers by role. */
+/**
+ * Port numbers that replace a system's defaults, keyed by the port's purpose (role), such as
+ * `client`.
+ */
 export type PortOverride = ReadonlyMap<string, readonly number[]>;
 
 /** Formats ports as a value for `--ports`. Returns null if there are none. */
@@ -57,7 +66,10 @@ export function formatPorts(ports: PortOverride): string | null {
   return text === '' ? null : text;
 }
 
-/** Replaces the port numbers of the given roles. Roles that the profile lacks are ignored. */
+/**
+ * Returns a copy of the profile in which `override` replaces the default port numbers. Port names
+ * (roles) that the profile does not define are ignored.
+ */
 export function overridePorts(profile: Profile, override: PortOverride): Profile {
   const numbers = new Map(
     listConfigurablePorts(profile).map(({ role, ports }) => [role, override.get(role) ?? ports]),
@@ -71,8 +83,8 @@ export function overridePorts(profile: Profile, override: PortOverride): Profile
     ? undefined
     : numbers.get(OBSERVER_RELAY_PORT_ROLE)?.[0];
   if (quorum.kind !== 'hub' || relayPort === undefined) return { ...profile, ports };
-  // The port on which followers relay commits to observers is added to the quorum ports, because
-  // its connections use the same protocol and heartbeats.
+  // ZooKeeper followers can relay commits to observers on `observerMasterPort`. That port is
+  // monitored like the leader's quorum port, because both use the same protocol and heartbeats.
   return {
     ...profile,
     quorum: { ...quorum, relayPort },

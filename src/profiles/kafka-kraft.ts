@@ -61,8 +61,8 @@ export const kafkaKraftDetectionRules: DetectionRules = {
     {
       name: 'Strimzi',
       ports: { client: [9092, 9093, 9094], controller: [9090] },
-      // Prometheus also uses 9090, so Strimzi's replication port (9091) or agent port (8443) must
-      // be open too.
+      // Port 9090 alone does not identify Strimzi, because Prometheus uses it too. Detection
+      // therefore also requires Strimzi's replication port (9091) or agent port (8443).
       detectedBy: [
         [9090, 9091],
         [9090, 8443],

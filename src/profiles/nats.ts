@@ -28,10 +28,10 @@ export const nats: Profile = {
     listenEverywhere: 'cluster { listen: "0.0.0.0:6222" } in the server configuration',
     memberList: 'cluster.routes in the server configuration',
     ...OPTIONAL_ADVICE_DEFAULTS,
-    resolvesNames: 'at each attempt to connect a route',
+    resolvesNames: 'NATS resolves names again for each attempt to connect a route',
     givesUp: 'after 4 to 9 s without a heartbeat of the meta leader',
     withoutQuorum:
-      'JetStream creates and stores nothing; core NATS keeps working between linked servers.',
+      'JetStream cannot create streams or store messages; core NATS keeps working between connected servers.',
   },
   ownWord: null,
   status: {
@@ -46,7 +46,7 @@ export const nats: Profile = {
       {
         when: { 'health.json.error': '.* meta (leader|layer).*' },
         state: 'not-serving',
-        reason: 'JetStream is not current with a meta leader',
+        reason: 'JetStream has no metadata leader or is not in sync with it',
       },
     ],
   },

@@ -25,7 +25,8 @@ export const opensearch: Profile = {
 
 export const opensearchDetectionRules: DetectionRules = {
   ...elasticsearchDetectionRules,
-  // Port 9600 belongs to the Performance Analyzer, which Elasticsearch does not have.
+  // Port 9600 distinguishes OpenSearch from Elasticsearch, because only OpenSearch has the
+  // Performance Analyzer that listens on it.
   listening: [
     ['http', 'transport'],
     ['http', 'transport', 9600],

@@ -6,7 +6,7 @@ export interface CustomResource {
   readonly kind: string;
   readonly name: string;
   readonly namespace: string | null;
-  /** The complete object. */
+  /** The complete parsed manifest of the custom resource. */
   readonly value: unknown;
 }
 
@@ -16,11 +16,14 @@ export interface OperatorKind {
   readonly kind: string;
   readonly operator: string;
   readonly profile: string;
-  /** The labels of the pods that vote. */
+  /** Returns the labels that select the voting members' pods, given the custom resource's name. */
   readonly labels: (name: string) => Readonly<Record<string, string>>;
-  /** The ports that differ from the profile's. */
+  /** Returns the ports that the operator configures instead of the system's defaults. */
   readonly ports?: (resource: CustomResource) => PortOverride;
-  /** The DNS names of the voting pods, or `null` if the resources do not determine them. */
+  /**
+   * Returns the DNS names of the voting members' pods, or `null` if the names cannot be derived
+   * from the custom resources.
+   */
   readonly members: (
     resource: CustomResource,
     all: readonly CustomResource[],
@@ -35,7 +38,10 @@ export interface OperatorKind {
    * function is absent, every resource of this kind qualifies.
    */
   readonly appliesTo?: (resource: CustomResource) => boolean;
-  /** Explains why readiness must not depend on the quorum, or returns `null` if it may. */
+  /**
+   * Returns the reason why a quorum-based readinessProbe is unsafe with this operator, or `null` if
+   * it is safe.
+   */
   readonly findGateObstacle: (resource: CustomResource) => string | null;
   /** Whether the operator creates a NetworkPolicy that only opens the server's own ports. */
   readonly createsNetworkPolicy?: boolean;
@@ -63,8 +69,11 @@ function listOrdinals(count: unknown, defaultCount: number): number[] {
   );
 }
 
-/** Returns a function that names one pod for each of `spec.replicas`. */
-const nameReplicas =
+/**
+ * Returns a function that lists the DNS names of a custom resource's pods, one for each replica in
+ * `spec.replicas`.
+ */
+const createPodNameLister =
   (defaultCount: number, pod: (name: string, index: number) => string) =>
   ({ name, value }: CustomResource): readonly string[] =>
     listOrdinals(getField(value, 'spec', 'replicas'), defaultCount).map((index) =>
@@ -100,7 +109,8 @@ const CONFLUENT_GATE_OBSTACLE =
 
 export const OPERATORS: readonly OperatorKind[] = [
   {
-    // Source: `KafkaCluster` and `KafkaResources` in the operator's code.
+    // The labels, ports and pod names follow the classes `KafkaCluster` and `KafkaResources` in
+    // Strimzi's source code.
     group: 'kafka.strimzi.io',
     kind: 'Kafka',
     operator: 'Strimzi',
@@ -142,7 +152,7 @@ export const OPERATORS: readonly OperatorKind[] = [
     findGateObstacle: () => CONFLUENT_GATE_OBSTACLE,
     labels: (name) => ({ app: name, 'platform.confluent.io/type': 'kraftcontroller' }),
     ports: () => new Map([['controller', [9074]]]),
-    members: nameReplicas(3, (name, index) => `${name}-${index}.${name}`),
+    members: createPodNameLister(3, (name, index) => `${name}-${index}.${name}`),
   },
   {
     group: 'platform.confluent.io',
@@ -152,7 +162,7 @@ export const OPERATORS: readonly OperatorKind[] = [
     findGateObstacle: () => CONFLUENT_GATE_OBSTACLE,
     labels: (name) => ({ app: name, 'platform.confluent.io/type': 'zookeeper' }),
     ports: () => new Map([['client', [2181, 2182]]]),
-    members: nameReplicas(3, (name, index) => `${name}-${index}.${name}`),
+    members: createPodNameLister(3, (name, index) => `${name}-${index}.${name}`),
   },
   {
     group: 'zookeeper.pravega.io',
@@ -160,7 +170,7 @@ export const OPERATORS: readonly OperatorKind[] = [
     operator: 'Pravega',
     profile: 'zookeeper',
     labels: (name) => ({ app: name, kind: 'ZookeeperMember' }),
-    members: nameReplicas(3, (name, index) => `${name}-${index}.${name}-headless`),
+    members: createPodNameLister(3, (name, index) => `${name}-${index}.${name}-headless`),
     findGateObstacle: () => PRAVEGA_GATE_OBSTACLE,
   },
   {
@@ -187,13 +197,14 @@ export const OPERATORS: readonly OperatorKind[] = [
       'app.kubernetes.io/name': name,
       'app.kubernetes.io/component': 'rabbitmq',
     }),
-    members: nameReplicas(1, (name, index) => `${name}-server-${index}.${name}-nodes`),
-    // Source: `internal/resource/statefulset.go` in the operator's code.
+    members: createPodNameLister(1, (name, index) => `${name}-server-${index}.${name}-nodes`),
+    // The RabbitMQ operator uses Parallel pod management (`internal/resource/statefulset.go` in its
+    // source), so a quorum-based readinessProbe is safe only with the OnDelete update strategy.
     findGateObstacle: ({ value }) =>
       getField(value, 'spec', 'override', 'statefulSet', 'spec', 'updateStrategy', 'type') ===
       'OnDelete'
         ? null
-        : "the RabbitMQ operator's StatefulSet is Parallel, so a rolling update can replace all unready members at once. To allow the gate, set spec.override.statefulSet.spec.updateStrategy.type to OnDelete, and replace pods with quorum-probe rollout",
+        : "the RabbitMQ operator's StatefulSet has podManagementPolicy Parallel, so a rolling update can replace all unready members at once. To use --gate, set spec.override.statefulSet.spec.updateStrategy.type to OnDelete, and replace pods with quorum-probe rollout",
   },
   {
     group: 'elasticsearch.k8s.elastic.co',
@@ -225,14 +236,15 @@ export const OPERATORS: readonly OperatorKind[] = [
     operator: 'Altinity',
     profile: 'clickhouse-keeper',
     findGateObstacle: () =>
-      'the Altinity operator gives each server its own StatefulSet and Service, so the probe cannot tell a first start from a lost quorum',
+      'the Altinity operator gives each server its own StatefulSet and Service, so the sidecar cannot distinguish the first startup from a lost quorum',
     labels: (name) => ({ 'clickhouse-keeper.altinity.com/chk': name }),
     ports: () =>
       new Map([
         ['client', [2181]],
         ['raft', [9444]],
       ]),
-    // Each server has its own StatefulSet and Service.
+    // The members are addressed by Service name, because the Altinity operator creates a separate
+    // StatefulSet and Service for each server.
     members: ({ name, value }) =>
       getList(value, 'spec', 'configuration', 'clusters').flatMap((cluster) =>
         listOrdinals(getField(cluster, 'layout', 'replicasCount'), 1).map(
@@ -242,6 +254,9 @@ export const OPERATORS: readonly OperatorKind[] = [
   },
 ];
 
-/** Custom resources that run a known system, but for which `inject --policy` has no policy. */
+/**
+ * Matches the kinds of custom resources that run a supported clustered system, but for which
+ * `inject --policy` cannot generate a MutatingAdmissionPolicy that adds the sidecar.
+ */
 export const UNSUPPORTED_OPERATOR_KINDS =
   /^(?:EtcdCluster|OpenSearchCluster|CassandraDatacenter|K8ssandraCluster|MariaDB|PerconaXtraDBCluster|RedisCluster|RedisSentinel|NifiCluster|Hazelcast|PulsarCluster|Milvus|RedisFailover|RedisReplication|Valkey|ValkeyCluster|NatsCluster|Vault|ClickHouseKeeper|KeeperCluster|Kafka|KafkaCluster|Zookeeper|ZookeeperCluster)$/i;

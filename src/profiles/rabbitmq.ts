@@ -34,7 +34,7 @@ export const rabbitmq: Profile = {
     ...OPTIONAL_ADVICE_DEFAULTS,
     givesUp: 'after net_ticktime (60 s by default)',
     withoutQuorum:
-      'Quorum queues stop, and nothing can be declared; before 4.3 every node pauses with pause_minority.',
+      'Quorum queues are unavailable, and clients cannot declare queues or exchanges. Before RabbitMQ 4.3, every node pauses if pause_minority is set.',
   },
   ownWord: null,
   ready:

@@ -22,7 +22,7 @@ export const redisCluster: Profile = {
   quorum: { kind: 'pairwise', port: 'bus', voters: 'moving' },
   advice: {
     listenEverywhere: 'bind * -::* in redis.conf, with a password or protected-mode no',
-    memberList: 'CLUSTER NODES, kept in nodes.conf; CLUSTER MEET joins them',
+    memberList: 'nodes.conf, which CLUSTER NODES prints and CLUSTER MEET extends',
     ...OPTIONAL_ADVICE_DEFAULTS,
     staleAddress:
       "Run redis-cli CLUSTER MEET ADDRESS PORT on this server with the node's new address.",

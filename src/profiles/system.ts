@@ -1,8 +1,8 @@
 import type { Advice, PortSpec } from '../model/profile.ts';
 
 /**
- * Sets the optional fields of a profile's `advice`, the system-specific hints in problem messages,
- * to null. A profile spreads this object and overrides the hints that it has.
+ * Default values (all null) for the optional system-specific hints that appear in problem
+ * descriptions. Each system's profile overrides the hints that apply to it.
  */
 export const OPTIONAL_ADVICE_DEFAULTS = {
   keepalive: null,
@@ -13,8 +13,9 @@ export const OPTIONAL_ADVICE_DEFAULTS = {
 } satisfies Partial<Advice>;
 
 /**
- * Defines a port. By default it is a client port on which every member listens. Idle connections
- * may be closed unless they are permanent connections between members.
+ * Describes one port of a clustered system. The default is a client port on which every member
+ * listens. Closing an idle connection counts as harmless, unless the port carries permanent
+ * connections between members.
  */
 export function definePort(
   role: string,
@@ -29,29 +30,43 @@ export function definePort(
 }
 
 /**
- * The rules that detect a system and read its ports and voters from manifests and configuration
- * files. Key patterns match the normalized `Setting.key` of from-settings.ts.
+ * The rules that recognize a clustered system and read its ports and voting members from manifests
+ * and configuration files. The `key` patterns match setting names in lower case with dots, such as
+ * `listen.peer.urls`.
  */
 export interface DetectionRules {
   /**
-   * Sets of ports, by role or number. The system is detected if one owner listens on all ports of
-   * any set. Empty if other programs commonly use the same ports.
+   * The combinations of listening ports that identify the system. Each port is a number or a name
+   * such as `client`. One user or program must listen on all ports of a combination. The list is
+   * empty if other programs commonly use the same ports.
    */
   readonly listening: readonly (readonly (string | number)[])[];
   readonly containers: readonly ContainerMatcher[];
   readonly distributions?: readonly Distribution[];
-  /** How to find the port of each role. */
+  /**
+   * The patterns that find each of the server's ports in a manifest, keyed by purpose, such as
+   * `client`.
+   */
   readonly ports: Readonly<Record<string, PortMatcher>>;
   readonly listeners?: ListenersSetting;
-  /** A setting that lists all voters. */
+  /** The server setting that lists all voting members, such as etcd's `--initial-cluster`. */
   readonly voters?: MembersSetting;
-  /** A setting that lists all voters without their ports. It is used if `voters` matches nothing. */
+  /**
+   * The server setting that lists the host names of all voting members without ports. It is the
+   * fallback if the `voters` setting is not found.
+   */
   readonly voterHosts?: MembersSetting;
-  /** A setting that lists only some voters. The other pods of their StatefulSets vote too. */
+  /**
+   * The server setting that lists seed nodes, such as Consul's `retry_join`. The list may be
+   * incomplete, so the other pods of the seeds' StatefulSets count as voting members too.
+   */
   readonly seeds?: MembersSetting;
-  /** A setting that holds the number of voters. */
+  /**
+   * Matches the server setting for the number of voting members, such as Consul's
+   * `bootstrap_expect`.
+   */
   readonly count?: RegExp;
-  /** Settings that make a server a non-voter. */
+  /** The settings that exclude a server from voting, such as ZooKeeper's `peerType=observer`. */
   readonly noVote?: readonly NonVoterSetting[];
 }
 
@@ -75,12 +90,12 @@ export interface ContainerMatcher {
 export interface Distribution {
   readonly name: string;
   readonly ports: Readonly<Record<string, readonly number[]>>;
-  /** The sets of listening ports that identify the distribution. */
+  /** The combinations of listening ports that identify this operator or chart. */
   readonly detectedBy: DetectionRules['listening'];
 }
 
 interface PortMatcher {
-  /** Names of container ports. */
+  /** Matches the names that manifests commonly give to this container port. */
   readonly name: RegExp;
   readonly key?: RegExp;
   /**
@@ -91,8 +106,8 @@ interface PortMatcher {
 }
 
 /**
- * A setting that lists all listeners as `NAME://HOST:PORT`. Other settings assign roles to the
- * names.
+ * Describes a server setting, such as Kafka's `listeners`, that lists all listeners as
+ * `NAME://HOST:PORT`. Other settings state what each named listener is used for.
  */
 interface ListenersSetting {
   readonly key: RegExp;
@@ -102,8 +117,8 @@ interface ListenersSetting {
    */
   readonly named: { readonly role: string; readonly key: RegExp; readonly defaultName: string };
   /**
-   * The role of the remaining listeners. The listener that `internalKey` names is excluded unless
-   * it is the only one.
+   * The purpose, such as `client`, of the listeners that `named` does not select. The inter-broker
+   * listener, which the setting `internalKey` names, is excluded unless it is the only one.
    */
   readonly defaultRole: string;
   readonly internalKey: RegExp;
@@ -112,8 +127,8 @@ interface ListenersSetting {
 interface MembersSetting {
   readonly key: RegExp;
   /**
-   * The pattern of one entry. Its named groups are `host`, `observer` for a non-voter, and one for
-   * each port role.
+   * The regular expression for one entry of the member list. It captures `host`, `observer` for a
+   * non-voting member, and each port under its name, such as `peer`.
    */
   readonly entry: string;
 }
@@ -121,9 +136,14 @@ interface MembersSetting {
 interface NonVoterSetting {
   readonly key: RegExp;
   readonly value: RegExp;
-  /** The rule does not apply if this setting is present. */
+  /**
+   * If the server also has a setting that matches this pattern, `key` and `value` do not make it a
+   * non-voting member.
+   */
   readonly unless?: RegExp;
 }
 
-/** Captures the host name in `MembersSetting.entry`. */
+/**
+ * A regular expression fragment that captures the host name in an entry of a server's member list.
+ */
 export const HOST_PATTERN = String.raw`(?<host>[A-Za-z0-9_][\w.-]*)`;

@@ -27,12 +27,13 @@ export const vault: Profile = {
   quorum: { kind: 'star', port: 'cluster', dials: 'leader' },
   advice: {
     listenEverywhere: 'cluster_address = "0.0.0.0:8201" in the listener "tcp" block',
-    memberList: 'retry_join in the storage "raft" block, later vault operator raft list-peers',
+    memberList:
+      'retry_join in the storage "raft" block or, in a running cluster, vault operator raft list-peers',
     ...OPTIONAL_ADVICE_DEFAULTS,
     staleAddress:
       "Run vault operator raft list-peers to see the stored addresses. Use the pod's DNS name in cluster_addr, so that the entry survives an address change.",
     givesUp:
-      'after an election timeout without a heartbeat (some seconds, times performance_multiplier)',
+      'after an election timeout without a heartbeat (a few seconds, multiplied by performance_multiplier)',
     withoutQuorum: 'Vault has no active node: every request that needs storage fails.',
   },
   ownWord: null,
@@ -42,7 +43,8 @@ export const vault: Profile = {
     requests: [
       { name: 'health', path: '/v1/sys/health' },
       { name: 'leader', path: '/v1/sys/leader' },
-      // This request needs a token, and it appears in the audit log.
+      // Reading the Raft configuration requires a Vault token, and each request appears in Vault's
+      // audit log.
       { name: 'raft', path: '/v1/sys/storage/raft/configuration', intervalMs: 10_000 },
     ],
     rules: [

@@ -77,7 +77,8 @@ export const zookeeperDetectionRules: DetectionRules = {
     key: /(?:^|\.)servers$|^server\.\d+$/,
     entry: `${HOST_PATTERN}:(?<quorum>\\d+):(?<election>\\d+)(?::(?:participant|(?<observer>observer))?)?(?:;(?:[\\w.]*:)?(?<client>\\d+)(?![\\w.:]))?`,
   },
-  // Pulsar's image, for example, generates the server.N lines from such a list.
+  // Some images, such as Pulsar's, take a plain list of host names and generate the server.N lines
+  // of zoo.cfg from it.
   voterHosts: {
     key: /^(?:zookeeper|zoo|zk)\.(?:servers|hosts|ensemble)$/,
     entry: String.raw`(?<=^|[\s,;])(?!\d+$)${HOST_PATTERN}(?::\d+)?(?=$|[\s,;])`,

@@ -4,14 +4,17 @@ import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 
 /** These flags keep `open` from blocking on a named pipe or acquiring a controlling terminal. */
-const FLAGS = constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOCTTY;
+const OPEN_FLAGS = constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOCTTY;
 
 /** The size limit for configuration files equals that of a ConfigMap. */
 export const MAX_CONFIG_BYTES = 1024 * 1024;
 
 export interface OpenFile {
   readonly fd: number;
-  /** The read limit. Files in /proc, which report size 0, have no limit. */
+  /**
+   * The maximum number of bytes to read. Files that report size 0, as those in /proc do, have no
+   * limit.
+   */
   readonly maxBytes: number;
 }
 
@@ -20,7 +23,7 @@ export interface OpenFile {
  * regular file or is larger than `maxBytes`.
  */
 export function openRegularFile(path: string, maxBytes: number): OpenFile {
-  const fd = openSync(path, FLAGS);
+  const fd = openSync(path, OPEN_FLAGS);
   try {
     const stats = fstatSync(fd);
     assertRegularFile(path, stats, maxBytes);
@@ -36,7 +39,7 @@ export function openRegularFile(path: string, maxBytes: number): OpenFile {
  * text.
  */
 export async function readRegularFile(path: string, maxBytes: number): Promise<string> {
-  return piped.get(path) ?? decodeText(await readBytes(path, maxBytes));
+  return pipeContents.get(path) ?? decodeText(await readBytes(path, maxBytes));
 }
 
 /** Number of bytes inspected to detect the encoding. */
@@ -67,7 +70,7 @@ export function detectEncoding(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-1
 }
 
 /** Caches the text of pipes, because a pipe can be read only once. */
-const piped = new Map<string, string>();
+const pipeContents = new Map<string, string>();
 /**
  * How long to wait for data if a configuration file is a pipe. The timeout is long because the
  * writer may be a `kubectl` command that is waiting for the API server.
@@ -76,7 +79,7 @@ const PIPE_TIMEOUT_MS = 30_000;
 
 /** Reads a configuration file, which may be a pipe, as in `--config <(…)`. */
 export async function readConfigFileOrPipe(path: string): Promise<string> {
-  if (!piped.has(path) && (await stat(path)).isFIFO()) {
+  if (!pipeContents.has(path) && (await stat(path)).isFIFO()) {
     const pipe = openPipe(path).setTimeout(PIPE_TIMEOUT_MS, () =>
       pipe.destroy(
         new Error(
@@ -84,19 +87,19 @@ export async function readConfigFileOrPipe(path: string): Promise<string> {
         ),
       ),
     );
-    piped.set(path, decodeText(await readStream(path, pipe, MAX_CONFIG_BYTES)));
+    pipeContents.set(path, decodeText(await readStream(path, pipe, MAX_CONFIG_BYTES)));
   }
   return await readRegularFile(path, MAX_CONFIG_BYTES);
 }
 
 /** Opens a pipe as a socket, because a blocked file read would prevent the process from exiting. */
 function openPipe(path: string): Socket {
-  return new Socket({ fd: openSync(path, FLAGS), readable: true, writable: false });
+  return new Socket({ fd: openSync(path, OPEN_FLAGS), readable: true, writable: false });
 }
 
 /** Reads a regular file of at most `maxBytes` asynchronously. Errors name the path. */
 export async function readBytes(path: string, maxBytes: number): Promise<Buffer> {
-  const file = await open(path, FLAGS);
+  const file = await open(path, OPEN_FLAGS);
   try {
     assertRegularFile(path, await file.stat(), maxBytes);
     return await readStream(path, file.createReadStream({ autoClose: false }), maxBytes);
@@ -107,7 +110,7 @@ export async function readBytes(path: string, maxBytes: number): Promise<Buffer>
 
 function assertRegularFile(path: string, stats: Stats, maxBytes: number): void {
   if (!stats.isFile())
-    throw new Error(`${path} is ${describeFileType(stats)}; give a regular file`);
+    throw new Error(`${path} is ${describeFileType(stats)}; expected a regular file`);
   if (stats.size > maxBytes) throw createTooLargeError(path, String(stats.size), maxBytes);
 }
 
@@ -120,7 +123,7 @@ export function describeFileType(stats: Stats): string {
 }
 
 export function createTooLargeError(path: string, bytes: string, maxBytes: number): Error {
-  return new Error(`${path} has ${bytes} bytes; at most ${maxBytes} are read`);
+  return new Error(`${path} has ${bytes} bytes, which exceeds the limit of ${maxBytes} bytes`);
 }
 
 /**
@@ -154,7 +157,7 @@ export async function openInput(path: string): Promise<Readable> {
 function assertInputFile(path: string, stats: Stats): void {
   if (stats.isFile()) return;
   throw new Error(
-    `${path} is ${describeFileType(stats)}; give a file, a pipe, or - for standard input`,
+    `${path} is ${describeFileType(stats)}; expected a file, a pipe, or - for standard input`,
   );
 }
 

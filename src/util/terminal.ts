@@ -62,7 +62,10 @@ function measureColumns(rows: readonly (readonly string[])[]): number[] {
   return (rows[0] ?? []).map((_, at) => Math.max(...rows.map((row) => row[at]?.length ?? 0)));
 }
 
-/** If less width remains for the last column, the rows are printed as records instead. */
+/**
+ * The minimum width of a table's last column. If the terminal leaves less room, each row is printed
+ * as a heading followed by labeled values.
+ */
 const MIN_LAST_COLUMN_WIDTH = 20;
 
 /**

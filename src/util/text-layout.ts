@@ -1,10 +1,16 @@
 /** The maximum line width, which also applies if the output is not a terminal. */
 export const MAX_LINE_WIDTH = 100;
 export const MIN_LINE_WIDTH = 50;
-/** Below this width, two columns no longer fit side by side. */
-const NARROW = 80;
+/**
+ * If the terminal is narrower than this, two-column text such as the option help is stacked
+ * vertically.
+ */
+const MIN_TWO_COLUMN_WIDTH = 80;
 
-/** Chooses the line width from `COLUMNS` or the terminal's width, within the limits above. */
+/**
+ * Returns the width at which output is wrapped: the `COLUMNS` environment variable or else the
+ * terminal's width, clamped to `MIN_LINE_WIDTH` and `MAX_LINE_WIDTH`.
+ */
 export function chooseLineWidth(
   variable: string | undefined,
   terminal: number | undefined,
@@ -26,7 +32,7 @@ export function formatTwoColumns(
   rows: readonly (readonly [string, string])[],
   width: number,
 ): readonly string[] {
-  return width < NARROW ? formatStacked(rows, width) : formatSideBySide(rows, width);
+  return width < MIN_TWO_COLUMN_WIDTH ? formatStacked(rows, width) : formatSideBySide(rows, width);
 }
 
 function formatSideBySide(

@@ -7,7 +7,7 @@ import { COMMANDS } from '../../src/config/options.ts';
 /**
  * Returns the completions that bash offers for the last word. Bash treats `=` as a separate word.
  */
-function offered(...words: readonly string[]): string[] {
+function listCompletions(...words: readonly string[]): string[] {
   const script = `${generateCompletionScript('bash')}
 COMP_WORDS=(quorum-probe "$@"); COMP_CWORD=$#
 _quorum_probe
@@ -18,30 +18,30 @@ printf '%s\\n' "\${COMPREPLY[@]}"`;
 }
 
 test('the first word completes to every command', () => {
-  const all = offered('');
+  const all = listCompletions('');
   for (const command of [...COMMANDS, 'help', 'version']) assert.ok(all.includes(command), command);
-  assert.deepEqual(offered('sca'), ['scan']);
+  assert.deepEqual(listCompletions('sca'), ['scan']);
 });
 
 test("completes a command's options and their values", () => {
-  assert.deepEqual(offered('scan', '--ou'), ['--output']);
-  assert.deepEqual(offered('scan', '--output', ''), ['table', 'json', 'short']);
-  assert.deepEqual(offered('scan', '--output', '=', 's'), ['short']);
-  assert.deepEqual(offered('scan', '-o', 'j'), ['json']);
-  assert.deepEqual(offered('serve', '--output', ''), offered('serve', ''));
-  assert.deepEqual(offered('inject', '--ga'), ['--gate']);
-  assert.deepEqual(offered('--profile', 'zoo'), ['zookeeper']);
-  assert.deepEqual(offered('--profile', 'au'), []);
+  assert.deepEqual(listCompletions('scan', '--ou'), ['--output']);
+  assert.deepEqual(listCompletions('scan', '--output', ''), ['table', 'json', 'short']);
+  assert.deepEqual(listCompletions('scan', '--output', '=', 's'), ['short']);
+  assert.deepEqual(listCompletions('scan', '-o', 'j'), ['json']);
+  assert.deepEqual(listCompletions('serve', '--output', ''), listCompletions('serve', ''));
+  assert.deepEqual(listCompletions('inject', '--ga'), ['--gate']);
+  assert.deepEqual(listCompletions('--profile', 'zoo'), ['zookeeper']);
+  assert.deepEqual(listCompletions('--profile', 'au'), []);
   for (const command of ['scan', 'diagnose', 'inject']) {
-    assert.deepEqual(offered(command, '--profile', 'au'), ['auto']);
+    assert.deepEqual(listCompletions(command, '--profile', 'au'), ['auto']);
   }
-  assert.deepEqual(offered('profiles', '--show', 'rabbit'), ['rabbitmq']);
+  assert.deepEqual(listCompletions('profiles', '--show', 'rabbit'), ['rabbitmq']);
 });
 
 test('schemas, shells and the commands of help complete too', () => {
-  assert.deepEqual(offered('schema', 'pro'), ['profile']);
-  assert.deepEqual(offered('completion', 'z'), ['zsh']);
-  assert.deepEqual(offered('help', 'inj'), ['inject']);
+  assert.deepEqual(listCompletions('schema', 'pro'), ['profile']);
+  assert.deepEqual(listCompletions('completion', 'z'), ['zsh']);
+  assert.deepEqual(listCompletions('help', 'inj'), ['inject']);
 });
 
 test('the zsh script is the bash script with bashcompinit', () => {

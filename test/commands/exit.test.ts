@@ -20,7 +20,7 @@ test('a thread that is blocked on a pipe does not delay the exit', (t) => {
     { timeout: 30_000, killSignal: 'SIGABRT' },
   );
   assert.equal(error, undefined);
-  // Node before 22.15 has no way to end with a code of its own then.
+  // Node.js before 22.15 has no `execve`, so the process kills itself and cannot set an exit code.
   if ('execve' in process) assert.deepEqual([status, signal], [7, null]);
   else assert.deepEqual([status, signal], [null, 'SIGKILL']);
 });

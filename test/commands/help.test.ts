@@ -45,12 +45,16 @@ const hosts =
   '# Kubernetes-managed hosts file.\n10.0.0.1\tzk-0.zk.default.svc.cluster.local\tzk-0\n';
 
 for (const command of COMMANDS) {
-  test(`every example in the help of ${command} is understood`, async () => {
+  test(`every example in the help of ${command} is valid`, async () => {
     for (const [, type] of COMMAND_HELP[command].examples) {
       const words = /quorum-probe ?([^|<>\n)]*)/.exec(type)?.[1]?.trim() ?? '';
       const argv = words.split(/\s+/).map((word) => (word === 'NAME' ? 'zookeeper' : word));
-      const asked = await invoke({ argv: argv.filter(Boolean), hosts, file: '{}' });
-      assert.equal(asked.kind, command, asked.kind === 'refused' ? asked.problem : type);
+      const invocation = await invoke({ argv: argv.filter(Boolean), hosts, file: '{}' });
+      assert.equal(
+        invocation.kind,
+        command,
+        invocation.kind === 'refused' ? invocation.problem : type,
+      );
     }
   });
 }

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readConfigFile } from '../../src/config/config-file.ts';
 
-function texts(yaml: string) {
+function readValues(yaml: string) {
   return Object.fromEntries([...readConfigFile('f', yaml)].map(([name, { text }]) => [name, text]));
 }
 
 test('converts YAML scalars, lists and port mappings to command-line syntax', () => {
   assert.deepEqual(
-    texts(`
+    readValues(`
 members: [zk-0.zk, 10.0.0.1]
 pod-ip: fd00::7
 replicas: 3
@@ -30,14 +30,14 @@ ports:
 });
 
 test('an empty file and a key without a value set nothing', () => {
-  assert.deepEqual(texts(''), {});
-  assert.deepEqual(texts('# nothing\n'), {});
-  assert.deepEqual(texts('members:\n'), {});
+  assert.deepEqual(readValues(''), {});
+  assert.deepEqual(readValues('# nothing\n'), {});
+  assert.deepEqual(readValues('members:\n'), {});
 });
 
 test('keys of the object prototype are unknown keys like any other', () => {
-  assert.throws(() => texts('__proto__: {}'), /unknown key "__proto__"/);
-  assert.throws(() => texts('constructor: x'), /unknown key "constructor"/);
+  assert.throws(() => readValues('__proto__: {}'), /unknown key "__proto__"/);
+  assert.throws(() => readValues('constructor: x'), /unknown key "constructor"/);
 });
 
 test('rejects aliases that would expand exponentially', () => {
@@ -47,7 +47,7 @@ test('rejects aliases that would expand exponentially', () => {
     const to = String.fromCharCode(98 + depth);
     nest.push(`${to}: &${to} [${Array(10).fill(`*${from}`).join(', ')}]`);
   }
-  assert.throws(() => texts(nest.join('\n')), /aliases/);
+  assert.throws(() => readValues(nest.join('\n')), /aliases/);
 });
 
 test("rejects deep nesting before it can overflow the parser's stack", () => {
@@ -58,10 +58,16 @@ test("rejects deep nesting before it can overflow the parser's stack", () => {
     '- '.repeat(50_000),
     steps.join('\n'),
   ]) {
-    assert.throws(() => texts(text), /^Error: f: is nested more than 30 levels deep[^\n]*$/);
+    assert.throws(
+      () => readValues(text),
+      /^Error: f: the YAML is nested more than 30 levels deep[^\n]*$/,
+    );
   }
 });
 
 test('reports only the first error of a file that has many', () => {
-  assert.throws(() => texts(`a: 1\n${']'.repeat(1000)}`), /not valid YAML: .* at line 2, column 1/);
+  assert.throws(
+    () => readValues(`a: 1\n${']'.repeat(1000)}`),
+    /not valid YAML: .* at line 2, column 1/,
+  );
 });

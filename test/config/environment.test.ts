@@ -27,7 +27,7 @@ test('ignores the service link variables of a Service whose name starts with quo
   assert.equal(readEnvironment(injected).size, 0);
   assert.throws(
     () => readEnvironment({ ...injected, QUORUM_PROBE_METRICS: 'x' }),
-    /unknown variable/,
+    /unknown environment variable/,
   );
 });
 
@@ -50,7 +50,7 @@ for (const variable of [
   test(`does not mistake ${variable} for a service link variable`, () => {
     assert.throws(
       () => readEnvironment({ [variable]: 'x' }),
-      /unknown variable .*; (?:did you mean|remove it)/,
+      /unknown environment variable .*; (?:did you mean|remove it)/,
     );
   });
 }

@@ -48,33 +48,42 @@ test('distinguishes member addresses from host names', () => {
 });
 
 for (const [text, message] of [
-  ['zk-0:2888', '"zk-0:2888" has a port; write "zk-0", and set other ports with --ports'],
-  ['zk-0:2888:3888', '"zk-0:2888:3888" has a port; write "zk-0", and set other ports with --ports'],
+  [
+    'zk-0:2888',
+    '"zk-0:2888" must not include a port; use "zk-0", and set non-default ports with --ports',
+  ],
+  [
+    'zk-0:2888:3888',
+    '"zk-0:2888:3888" must not include a port; use "zk-0", and set non-default ports with --ports',
+  ],
   [
     '10.0.0.1:2181',
-    '"10.0.0.1:2181" has a port; write "10.0.0.1", and set other ports with --ports',
+    '"10.0.0.1:2181" must not include a port; use "10.0.0.1", and set non-default ports with --ports',
   ],
   [
     '[fd00::1]:2181',
-    '"[fd00::1]:2181" has a port; write "[fd00::1]", and set other ports with --ports',
+    '"[fd00::1]:2181" must not include a port; use "[fd00::1]", and set non-default ports with --ports',
   ],
   [
     'server.1=zk-0:2888:3888',
-    '"server.1=zk-0:2888:3888" is a line of zoo.cfg; write only the name, or name the file with --members-file',
+    '"server.1=zk-0:2888:3888" is a line of zoo.cfg; specify only the host name, or pass the whole file with --members-file',
   ],
-  ['fe80::1%eth0', '"fe80::1%eth0" names an interface; leave out the part from the % on'],
+  [
+    'fe80::1%eth0',
+    '"fe80::1%eth0" must not include an IPv6 zone; remove the % and the interface name',
+  ],
   ['0.0.0.0', '"0.0.0.0" is a wildcard address; use the member\'s own address'],
   [
     '10.0.0.256',
-    '"10.0.0.256" is neither an IP address nor a host name; write it as 10.0.0.7, fd00::7 or zk-0.zk',
+    '"10.0.0.256" is neither an IP address nor a host name; use a value such as 10.0.0.7, fd00::7 or zk-0.zk',
   ],
   [
     '-zk',
-    '"-zk" is neither an IP address nor a host name; write it as 10.0.0.7, fd00::7 or zk-0.zk',
+    '"-zk" is neither an IP address nor a host name; use a value such as 10.0.0.7, fd00::7 or zk-0.zk',
   ],
   [
     'zk\n0',
-    '"zk\\n0" is neither an IP address nor a host name; write it as 10.0.0.7, fd00::7 or zk-0.zk',
+    '"zk\\n0" is neither an IP address nor a host name; use a value such as 10.0.0.7, fd00::7 or zk-0.zk',
   ],
 ] as const) {
   test(`rejects the member ${JSON.stringify(text)} and suggests a fix`, () => {

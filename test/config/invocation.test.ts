@@ -5,23 +5,23 @@ import { ALL_OPTIONS } from '../../src/config/options.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { invoke } from './invocation.ts';
 
-async function served(...argv: readonly string[]) {
+async function resolveServe(...argv: readonly string[]) {
   const invocation = await invoke({ argv });
   assert.ok(invocation.kind === 'serve', JSON.stringify(invocation));
   return invocation.settings;
 }
 
-async function scanned(...argv: readonly string[]) {
+async function resolveScan(...argv: readonly string[]) {
   const invocation = await invoke({ argv: ['scan', ...argv] });
   assert.ok(invocation.kind === 'scan', JSON.stringify(invocation));
   return invocation.settings;
 }
 
 test('runs serve with the defaults if there are no arguments', async () => {
-  const { evaluation: judge, ...rest } = await served();
-  assert.equal(judge.profile.name, 'zookeeper');
+  const { evaluation, ...rest } = await resolveServe();
+  assert.equal(evaluation.profile.name, 'zookeeper');
   assert.deepEqual(
-    { ...judge, profile: null, ...rest },
+    { ...evaluation, profile: null, ...rest },
     {
       profile: null,
       ensemble: { kind: 'unset' },
@@ -67,7 +67,7 @@ test('runs serve with the defaults if there are no arguments', async () => {
 });
 
 test('lowering --scan-min-interval also lowers the polling interval', async () => {
-  const { scan } = await served('--scan-min-interval=500ms');
+  const { scan } = await resolveServe('--scan-min-interval=500ms');
   assert.deepEqual([scan.hintIntervalMs, scan.minIntervalMs], [500, 500]);
 });
 
@@ -76,7 +76,9 @@ test('warns about a configuration file that sets nothing', async () => {
     const invocation = await invoke({ argv: ['--config=probe.yaml'], file });
     assert.equal(invocation.kind, 'serve');
     if (invocation.kind === 'serve') {
-      assert.deepEqual(invocation.settings.ignored, ['--config: the file sets nothing']);
+      assert.deepEqual(invocation.settings.ignored, [
+        '--config: the configuration file contains no settings',
+      ]);
     }
   }
 });
@@ -92,14 +94,14 @@ test('ignores --ask srvr for a profile that does not support it', async () => {
     else {
       assert.deepEqual(ask, ['peers']);
       assert.deepEqual(ignored, [
-        `QUORUM_PROBE_ASK: srvr is ignored, since a server of the profile ${name} does not answer it`,
+        `QUORUM_PROBE_ASK: srvr is ignored, because ${name} servers do not support that status command`,
       ]);
     }
   }
 });
 
 test('every option of serve reaches its setting', async () => {
-  const settings = await served(
+  const settings = await resolveServe(
     'serve',
     '--pod-name=zk-1',
     '--pod-ip=10.0.0.1,::ffff:10.0.0.2',
@@ -136,7 +138,7 @@ test('every option of serve reaches its setting', async () => {
 });
 
 test('scan has no settle time, and sends requests only for the live host', async () => {
-  const live = await scanned('--settle=5s', '--ask=srvr', '--json');
+  const live = await resolveScan('--settle=5s', '--ask=srvr', '--json');
   assert.equal(live.evaluation.settleMs, 0);
   assert.equal(live.evaluation.persistMs, 0);
   assert.equal(live.evaluation.bootstrap, false);
@@ -144,19 +146,19 @@ test('scan has no settle time, and sends requests only for the live host', async
   assert.deepEqual(live.ask, ['srvr']);
   assert.deepEqual(live.source, { kind: 'proc', root: '/proc', live: true });
 
-  const copy = await scanned('--proc', 'capture/', '--ask=srvr');
+  const copy = await resolveScan('--proc', 'capture/', '--ask=srvr');
   assert.deepEqual(copy.source, { kind: 'proc', root: 'capture', live: false });
   assert.deepEqual(copy.ask, []);
 
-  const listing = await scanned('--input', '-', '--ask=srvr');
+  const listing = await resolveScan('--input', '-', '--ask=srvr');
   assert.deepEqual(listing.source, { kind: 'input', path: '-' });
   assert.deepEqual(listing.ask, []);
 });
 
 test('treats /proc/ as the live host and any other folder as a copy', async () => {
-  const slash = await scanned('--proc=/proc/');
+  const slash = await resolveScan('--proc=/proc/');
   assert.deepEqual(slash.source, { kind: 'proc', root: '/proc', live: true });
-  const other = await scanned('--proc=/proc/1');
+  const other = await resolveScan('--proc=/proc/1');
   assert.deepEqual(other.source, { kind: 'proc', root: '/proc/1', live: false });
 });
 
@@ -177,11 +179,11 @@ test('rejects netlink for a copied socket table', async () => {
 });
 
 test('matches observers to members by full name or first label', async () => {
-  const { evaluation: judge } = await served(
+  const { evaluation } = await resolveServe(
     '--members=zk-0.zk,zk-1.zk,10.0.0.3',
     '--observers=zk-1,10.0.0.3',
   );
-  assert.deepEqual(judge.ensemble, {
+  assert.deepEqual(evaluation.ensemble, {
     kind: 'members',
     members: [
       { name: 'zk-0.zk', literal: false, observer: false },
@@ -192,14 +194,14 @@ test('matches observers to members by full name or first label', async () => {
 });
 
 test("a service's members are named after the pod's StatefulSet", async () => {
-  const { evaluation: judge } = await served(
+  const { evaluation } = await resolveServe(
     '--service=zk.default.svc',
     '--replicas=3',
     '--first-ordinal=1',
     '--pod-name=my-zk-2',
     '--observers=my-zk-3',
   );
-  assert.deepEqual(judge.ensemble, {
+  assert.deepEqual(evaluation.ensemble, {
     kind: 'members',
     members: [1, 2, 3].map((ordinal) => ({
       name: `my-zk-${ordinal}.zk.default.svc`,
@@ -213,7 +215,7 @@ const HOSTS = `# Kubernetes-managed hosts file.
 10.244.0.3\tzk-0.zk.data.svc.cluster.local\tzk-0
 `;
 
-test('the service is taken from the hosts file where only the replicas are given', async () => {
+test('reads the Service name from /etc/hosts if only --replicas is set', async () => {
   const invocation = await invoke({ argv: ['--replicas=2'], hosts: HOSTS });
   assert.ok(invocation.kind === 'serve');
   const { ensemble, service, identity } = invocation.settings.evaluation;
@@ -242,14 +244,14 @@ test('ignores /etc/hosts when scanning a capture', async () => {
 });
 
 test('--ensemble-size includes the observers', async () => {
-  const { evaluation: judge } = await served('--ensemble-size=5', '--observers=zk-3,zk-4');
-  assert.deepEqual(judge.ensemble, { kind: 'size', voters: 3, observers: 2 });
+  const { evaluation } = await resolveServe('--ensemble-size=5', '--observers=zk-3,zk-4');
+  assert.deepEqual(evaluation.ensemble, { kind: 'size', voters: 3, observers: 2 });
 });
 
 test('leaves the ensemble unset until the members file is read', async () => {
-  const { evaluation: judge, membersFile } = await served('--members-file=/conf/zoo.cfg');
+  const { evaluation, membersFile } = await resolveServe('--members-file=/conf/zoo.cfg');
   assert.equal(membersFile, '/conf/zoo.cfg');
-  assert.deepEqual(judge.ensemble, { kind: 'unset' });
+  assert.deepEqual(evaluation.ensemble, { kind: 'unset' });
 });
 
 test('flags override the environment, which overrides the file', async () => {
@@ -282,7 +284,7 @@ test('uses the membership option with the highest precedence and ignores the oth
   );
 });
 
-test('the file may be named in the environment', async () => {
+test('an environment variable can set the path of the configuration file', async () => {
   const invocation = await invoke({
     environment: { QUORUM_PROBE_CONFIG: 'f' },
     file: 'members: [zk-0, zk-1, zk-2]\n',
@@ -299,7 +301,7 @@ test('help and version are commands too', async () => {
   }
 });
 
-test('help and version win over settings that are wrong', async () => {
+test('help and version work even if a setting is invalid', async () => {
   const environment = { QUORUM_PROBE_SETTLE: 'soon' };
   assert.deepEqual(await invoke({ argv: ['--help'], environment }), {
     kind: 'help',
@@ -353,12 +355,13 @@ test('--envoy-admin defaults to loopback in both address families', async () => 
     ['127.0.0.2:15000', { host: '127.0.0.2', port: 15_000 }],
     ['[::1]:15000', { host: '::1', port: 15_000 }],
   ] as const) {
-    assert.deepEqual((await served(`--envoy-admin=${text}`)).envoyAdmin, expected);
+    assert.deepEqual((await resolveServe(`--envoy-admin=${text}`)).envoyAdmin, expected);
   }
 });
 
 test('a pod beyond --replicas runs with the configured members instead of exiting', async () => {
-  const { ensemble } = (await served('--service=zk', '--replicas=2', '--pod-name=zk-3')).evaluation;
+  const { ensemble } = (await resolveServe('--service=zk', '--replicas=2', '--pod-name=zk-3'))
+    .evaluation;
   assert.ok(ensemble.kind === 'members');
   assert.deepEqual(
     ensemble.members.map(({ name }) => name),

@@ -40,7 +40,7 @@ const UNKNOWN: readonly (readonly [why: string, hosts: string, podName?: string]
   ['has no subdomain', HOSTS.replace('nr-0.unpub.dnst.svc.cluster.local\t', '')],
   ['has a full name of another shape', HOSTS.replace('.svc.', '.pod.')],
   ['has lines that disagree', `${HOSTS}10.0.0.9\tnr-0.other.dnst.svc.cluster.local\tnr-0\n`],
-  ['has a name that is no host name', HOSTS.replace('unpub', 'un<b>pub')],
+  ['has an invalid host name', HOSTS.replace('unpub', 'un<b>pub')],
   ['has a name without an address', HOSTS.replace('10.244.0.3', 'ten.244.0.3')],
   ['has a full name that ends with svc', HOSTS.replace('.svc.cluster.local', '.svc')],
   ['has an empty hosts file', ''],

@@ -96,7 +96,7 @@ test('rejects ownWord in a profile without a client port', () => {
   assert.throws(
     () => readProfileFile('own.yaml', text),
     new UsageError(
-      'own.yaml: ownWord: srvr is asked on the client port, and no port has links of kind clients; write null',
+      'own.yaml: ownWord: srvr is a status command that requires a client port; add a port whose links.kind is clients, or set ownWord to null',
     ),
   );
 });
@@ -116,7 +116,12 @@ const REFUSALS: readonly (readonly [string, string | RegExp, string, string])[] 
   [ETCD, 'title: etcd\n', '', 'title: write a text'],
   [ETCD, '- 2380', '- 23800000', 'ports[1].ports[0]: write a port from 1 to 65535'],
   [ETCD, '- 2380', '- peer', 'ports[1].ports[0]: write a port number'],
-  [ETCD, '- 2380', '- 2379', 'port 2379 cannot be both client and peer; give each role its own'],
+  [
+    ETCD,
+    '- 2380',
+    '- 2379',
+    'port 2379 cannot be both client and peer; use a different port number for each',
+  ],
   [
     ETCD,
     'kind: pairwise',
@@ -127,7 +132,7 @@ const REFUSALS: readonly (readonly [string, string | RegExp, string, string])[] 
     ETCD,
     /kind: pairwise\n +bothWays: true/,
     'kind: hub',
-    'quorum.port: the links of peer are hub; a quorum of kind pairwise needs pairwise',
+    'quorum.port: the port peer has links.kind hub, but quorum.kind pairwise requires links.kind pairwise',
   ],
   [
     ETCD,
@@ -188,7 +193,7 @@ const REFUSALS: readonly (readonly [string, string | RegExp, string, string])[] 
     ZOOKEEPER,
     'election: election',
     'election: client',
-    'quorum.election: the links of client are clients; a quorum of kind hub needs pairwise',
+    'quorum.election: the port client has links.kind clients, but quorum.kind hub requires links.kind pairwise',
   ],
   [
     ETCD,
@@ -235,7 +240,7 @@ test('a profile by name and one by file exclude each other; a flag outranks the 
     await invoke({ argv: ['--profile=etcd', '--profile-file=own.yaml'], file: ETCD }),
     {
       kind: 'refused',
-      problem: '--profile and --profile-file exclude each other; use one of them',
+      problem: '--profile and --profile-file are mutually exclusive; set only one of them',
     },
   );
   const invocation = await invoke({
@@ -252,6 +257,7 @@ test('a profile by name and one by file exclude each other; a flag outranks the 
 test('names the option if the profile file cannot be read', async () => {
   assert.deepEqual(await invoke({ argv: ['--profile-file=nowhere'] }), {
     kind: 'refused',
-    problem: '--profile-file: cannot read "nowhere": there is no such file; name a YAML file',
+    problem:
+      '--profile-file: cannot read "nowhere": there is no such file; specify a readable YAML file',
   });
 });

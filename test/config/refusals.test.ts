@@ -8,44 +8,47 @@ const file = (text: string): TestInputs => ({ argv: ['--config=qp.yaml'], file: 
 
 const REFUSALS: readonly (readonly [TestInputs, string])[] = [
   // Unknown commands and options
-  [flags('bogus'), 'unknown command "bogus"; "quorum-probe help" lists them'],
-  [flags('bogus', '--help'), 'unknown command "bogus"; "quorum-probe help" lists them'],
-  [flags('help', 'scna'), 'unknown command "scna"; did you mean scan?'],
-  [flags('help', 'scan', 'serve'), 'unexpected argument "serve"; name one command'],
-  [flags('-x'), 'unknown option "-x"; "quorum-probe --help" lists them'],
-  [flags('completion'), 'completion: no shell is named; write completion bash or completion zsh'],
+  [flags('bogus'), 'unknown command "bogus"; run "quorum-probe help" to list the commands'],
   [
-    flags('completion', 'fish'),
-    'completion: "fish" is not supported; write completion bash or completion zsh',
+    flags('bogus', '--help'),
+    'unknown command "bogus"; run "quorum-probe help" to list the commands',
   ],
+  [flags('help', 'scna'), 'unknown command "scna"; did you mean scan?'],
+  [
+    flags('help', 'scan', 'serve'),
+    'unexpected argument "serve"; help accepts only one command name',
+  ],
+  [flags('-x'), 'unknown option "-x"; run "quorum-probe --help" to list the options'],
+  [flags('completion'), 'completion: a shell name is required; specify bash or zsh'],
+  [flags('completion', 'fish'), 'completion: "fish" is not supported; specify bash or zsh'],
   [flags('--profile=zk'), '--profile: "zk" is not a built-in profile; did you mean zookeeper?'],
   ...[flags('--profile=auto'), flags('serve', '--profile', 'auto')].map(
     (given) =>
       [
         given,
-        '--profile: auto is for scan, diagnose and inject, because the sidecar must export its metrics before the server listens; give the name of a profile, such as zookeeper',
+        '--profile: serve does not support auto, because the sidecar must export metrics before the server opens the ports that would identify it; specify a profile, such as zookeeper',
       ] as const,
   ),
   [
     variable('QUORUM_PROBE_PROFILE', 'auto'),
-    'QUORUM_PROBE_PROFILE: auto is for scan, diagnose and inject, because the sidecar must export its metrics before the server listens; give the name of a profile, such as zookeeper',
+    'QUORUM_PROBE_PROFILE: serve does not support auto, because the sidecar must export metrics before the server opens the ports that would identify it; specify a profile, such as zookeeper',
   ],
   [
     flags('profiles', '--show', 'auto'),
-    '--show: "auto" is not a built-in profile; "quorum-probe profiles" lists them',
+    '--show: "auto" is not a built-in profile; run "quorum-probe profiles" to list the profiles',
   ],
   [
     flags('scan', '--profile=auto', '--profile-file=own.yaml'),
-    '--profile and --profile-file exclude each other; use one of them',
+    '--profile and --profile-file are mutually exclusive; set only one of them',
   ],
   [
     flags('scan', '--ensemble', '-o', 'short'),
-    '--output short shows this member only; leave out --ensemble',
+    '--output short cannot be combined with --ensemble; use the table or json format, or remove --ensemble',
   ],
   [flags('scna'), 'unknown command "scna"; did you mean scan?'],
   [
     flags('scan', 'zk-0'),
-    'unexpected argument "zk-0"; to scan a saved listing, use --input FILE; write other options as --name=value',
+    'unexpected argument "zk-0"; to scan saved ss or netstat output, use --input FILE; pass other options as --name=value',
   ],
   [flags('--memebers', 'a,b'), 'unknown option "--memebers"; did you mean --members?'],
   [flags('-members', 'a,b'), 'unknown option "-members"; did you mean --members?'],
@@ -59,38 +62,41 @@ const REFUSALS: readonly (readonly [TestInputs, string])[] = [
   ],
   [
     flags('--members', '--json'),
-    '--members needs a value, and "--json" looks like an option; write --members=LIST',
+    '--members needs a value, and "--json" looks like an option; use --members=LIST',
   ],
   [
     flags('profiles', '--show=zoo'),
     '--show: "zoo" is not a built-in profile; did you mean zookeeper?',
   ],
-  [flags('profiles', '--show'), '--show needs a value; write --show=NAME'],
+  [flags('profiles', '--show'), '--show needs a value; use --show=NAME'],
   [
     flags('schema', 'reports'),
-    'there is no schema of "reports"; write report or profile or hosts or ensemble or diagnosis',
+    'unknown schema "reports"; valid values are report, profile, hosts, ensemble, diagnosis',
   ],
-  [flags('--members'), '--members needs a value; write --members=LIST'],
-  [flags('--members='), '--members needs a value; write --members=LIST'],
-  [flags('--bootstrap'), '--bootstrap needs a value; write --bootstrap=true|false'],
-  [flags('--settle=1s', '--settle=2s'), '--settle is given twice; give it once'],
+  [flags('--members'), '--members needs a value; use --members=LIST'],
+  [flags('--members='), '--members needs a value; use --members=LIST'],
+  [flags('--bootstrap'), '--bootstrap needs a value; use --bootstrap=true|false'],
+  [
+    flags('--settle=1s', '--settle=2s'),
+    '--settle is specified more than once; remove the duplicate',
+  ],
   [
     variable('QUORUM_PROBE_MEMBER', 'a'),
-    'unknown variable "QUORUM_PROBE_MEMBER"; did you mean QUORUM_PROBE_MEMBERS?',
+    'unknown environment variable "QUORUM_PROBE_MEMBER"; did you mean QUORUM_PROBE_MEMBERS?',
   ],
   [
     variable('QUORUM_PROBE_LISTEN_PORT', '1'),
-    'unknown variable "QUORUM_PROBE_LISTEN_PORT"; did you mean QUORUM_PROBE_LISTEN?',
+    'unknown environment variable "QUORUM_PROBE_LISTEN_PORT"; did you mean QUORUM_PROBE_LISTEN?',
   ],
 
   // The configuration file
   [
     flags('--config=nowhere'),
-    '--config: cannot read "nowhere": there is no such file; name a YAML file',
+    '--config: cannot read "nowhere": there is no such file; specify a readable YAML file',
   ],
   [
     variable('QUORUM_PROBE_CONFIG', 'nowhere'),
-    'QUORUM_PROBE_CONFIG: cannot read "nowhere": there is no such file; name a YAML file',
+    'QUORUM_PROBE_CONFIG: cannot read "nowhere": there is no such file; specify a readable YAML file',
   ],
   [file('podName: zk-0'), 'qp.yaml: unknown key "podName"; did you mean pod-name?'],
   [
@@ -99,7 +105,7 @@ const REFUSALS: readonly (readonly [TestInputs, string])[] = [
   ],
   [
     file('- members'),
-    'qp.yaml: has no options; write one on each line, such as members: zk-0,zk-1,zk-2',
+    'qp.yaml: expected a YAML mapping of option names to values, such as members: zk-0,zk-1,zk-2',
   ],
   [
     file('members: [a'),
@@ -109,57 +115,63 @@ const REFUSALS: readonly (readonly [TestInputs, string])[] = [
     file('settle: 1s\nsettle: 2s'),
     'qp.yaml: not valid YAML: Map keys must be unique at line 2, column 1',
   ],
-  [file('settle: [1s]'), 'settle in qp.yaml: cannot be read; write one value'],
+  [file('settle: [1s]'), 'settle in qp.yaml: the value has the wrong type; expected one value'],
   [
     file('members: {a: b}'),
-    'members in qp.yaml: cannot be read; write a list, or text with commas',
+    'members in qp.yaml: the value has the wrong type; expected a list or a comma-separated string',
   ],
   [
     file('ports: [2181]'),
-    'ports in qp.yaml: cannot be read; write a mapping of roles to ports, or text such as client=2181+2281',
+    'ports in qp.yaml: the value has the wrong type; expected a mapping of port roles to port numbers, or a string such as client=2181+2281',
   ],
-  [file('settle: 5'), 'settle in qp.yaml: "5" is not a duration; write it as 500ms, 5s or 1m'],
+  [
+    file('settle: 5'),
+    'settle in qp.yaml: "5" is not a duration; use a value such as 500ms, 5s or 1m',
+  ],
 
   // Values
   [
     flags('--profile=zookeper'),
     '--profile: "zookeper" is not a built-in profile; did you mean zookeeper?',
   ],
-  [flags('--members=a,,b'), '--members: has an empty entry; remove the extra comma'],
-  [flags('--members=a,A'), '--members: names "A" twice'],
+  [flags('--members=a,,b'), '--members: the list has an empty entry; remove the extra comma'],
+  [flags('--members=a,A'), '--members: the list contains "A" twice; remove the duplicate'],
   [
     flags('--members=a:2888'),
-    '--members: "a:2888" has a port; write "a", and set other ports with --ports',
+    '--members: "a:2888" must not include a port; use "a", and set non-default ports with --ports',
   ],
   [flags('--ensemble-size=0'), '--ensemble-size: "0" is not a whole number from 1 to 1000'],
   [
     flags('--pod-ip=zk-0'),
-    '--pod-ip: "zk-0" is not an IP address; write it as 10.0.0.7 or fd00::7',
+    '--pod-ip: "zk-0" is not an IP address; use a value such as 10.0.0.7 or fd00::7',
   ],
   [flags('--pod-ip=::'), '--pod-ip: "::" is a wildcard address; use the pod\'s own address'],
   [
     flags('--pod-name=a b'),
-    '--pod-name: "a b" is neither an IP address nor a host name; write it as 10.0.0.7, fd00::7 or zk-0.zk',
+    '--pod-name: "a b" is neither an IP address nor a host name; use a value such as 10.0.0.7, fd00::7 or zk-0.zk',
   ],
   [
     flags('--mesh=istio'),
-    '--mesh: "istio" is unknown; write auto, none, istio-sidecar, istio-ambient, linkerd, kuma, consul',
+    '--mesh: "istio" is unknown; valid values are auto, none, istio-sidecar, istio-ambient, linkerd, kuma, consul',
   ],
   [
     variable('QUORUM_PROBE_SETTLE', '5'),
-    'QUORUM_PROBE_SETTLE: "5" is not a duration; write it as 500ms, 5s or 1m',
+    'QUORUM_PROBE_SETTLE: "5" is not a duration; use a value such as 500ms, 5s or 1m',
   ],
   [flags('--bootstrap=no'), '--bootstrap: "no" is neither true nor false'],
-  [flags('--ask=srvr,envy'), '--ask: "envy" is unknown; write server, srvr, envoy, peers'],
+  [
+    flags('--ask=srvr,envy'),
+    '--ask: "envy" is unknown; valid values are server, srvr, envoy, peers',
+  ],
   [
     flags('--log-level=trace'),
-    '--log-level: "trace" is unknown; write debug, info, warn, error, silent',
+    '--log-level: "trace" is unknown; valid values are debug, info, warn, error, silent',
   ],
   [
     flags('--listen=localhost'),
-    '--listen: "localhost" has no port; write it as 4888 or 127.0.0.1:4888',
+    '--listen: "localhost" has no port; use a value such as 4888 or 127.0.0.1:4888',
   ],
-  [flags('--listen=65536'), '--listen: "65536" has no valid port; write a number from 0 to 65535'],
+  [flags('--listen=65536'), '--listen: "65536" has no valid port; use a number from 0 to 65535'],
   [
     flags('--listen=::1:4888'),
     '--listen: "::1:4888" is ambiguous; put an IPv6 address in brackets, as [::1]:4888',
@@ -168,84 +180,93 @@ const REFUSALS: readonly (readonly [TestInputs, string])[] = [
     (admin) =>
       [
         flags(`--envoy-admin=${admin}`),
-        `--envoy-admin: ${JSON.stringify(admin)} is not the admin interface of this pod's proxy; write its port, such as 15000, or a loopback address and the port, such as 127.0.0.1:15000 or [::1]:15000`,
+        `--envoy-admin: ${JSON.stringify(admin)} is not a valid address for this pod's Envoy admin interface; use a port, such as 15000, or a loopback address and the port, such as 127.0.0.1:15000 or [::1]:15000`,
       ] as const,
   ),
-  [flags('--listen=a b:1'), '--listen: "a b:1" has no host; write it as 4888 or 127.0.0.1:4888'],
+  [
+    flags('--listen=a b:1'),
+    '--listen: "a b:1" has an invalid host; use a value such as 4888 or 127.0.0.1:4888',
+  ],
   [
     flags('--listen-health=4888'),
-    '--listen-health has port 4888, which --listen uses; choose another',
+    '--listen-health has port 4888, which --listen already uses; choose a different port',
   ],
   [
     flags('--listen=127.0.0.1:4900', '--listen-health=4900'),
-    '--listen-health has port 4900, which --listen uses; choose another',
+    '--listen-health has port 4900, which --listen already uses; choose a different port',
   ],
   [
     flags('--scan-busy-share=2'),
-    '--scan-busy-share: "2" is not a share of a core; write it as 2% or 0.5%',
+    '--scan-busy-share: "2" is not a valid CPU percentage; use a value such as 2% or 0.5%',
   ],
-  [flags('--scan-interval-cap=2m'), '--scan-interval-cap: "2m" is out of range; write 10ms to 30s'],
+  [
+    flags('--scan-interval-cap=2m'),
+    '--scan-interval-cap: "2m" is out of range; use a duration from 10ms to 30s',
+  ],
   [flags('--scan-row-cap=many'), '--scan-row-cap: "many" is not a whole number from 1 to 50000'],
   [
     flags('--ports=2181'),
-    '--ports: "2181" is not a role with its ports; write it as client=2181+2281',
+    '--ports: "2181" does not have the format ROLE=PORT[+PORT]; use a value such as client=2181+2281',
   ],
-  [flags('--ports=client=0'), '--ports: "0" is not a port; write a number from 1 to 65535'],
+  [flags('--ports=client=0'), '--ports: "0" is not a port; use a number from 1 to 65535'],
   [
     flags('--ports=clint=1'),
     '--ports: the profile zookeeper has no port role "clint"; did you mean client?',
   ],
   [
     flags('--ports=client=1,client=2'),
-    '--ports: names "client" twice; join its ports as client=2181+2281',
+    '--ports: the port role "client" is specified twice; combine its ports, as in client=2181+2281',
   ],
   [
     flags('--ports=client=2888'),
-    '--ports: port 2888 cannot be both client and quorum; give each role its own',
+    '--ports: port 2888 cannot be both client and quorum; use a different port number for each',
   ],
-  [flags('--ports=client=1+1'), '--ports: port 1 is given twice to client'],
+  [flags('--ports=client=1+1'), '--ports: port 1 is listed twice for the port role client'],
 
   // Contradictions
   [
     flags('--members=a', '--ensemble-size=1'),
-    '--members and --ensemble-size exclude each other; use one of them',
+    '--members and --ensemble-size are mutually exclusive; set only one of them',
   ],
   [
     flags('--members-file=f', '--service=zk'),
-    '--members-file and --service exclude each other; use one of them',
+    '--members-file and --service are mutually exclusive; set only one of them',
   ],
   [
     { environment: { QUORUM_PROBE_MEMBERS: 'a', QUORUM_PROBE_ENSEMBLE_SIZE: '1' } },
-    'QUORUM_PROBE_MEMBERS and QUORUM_PROBE_ENSEMBLE_SIZE exclude each other; use one of them',
+    'QUORUM_PROBE_MEMBERS and QUORUM_PROBE_ENSEMBLE_SIZE are mutually exclusive; set only one of them',
   ],
   [
     flags('scan', '--proc=x', '--input=y'),
-    '--proc and --input exclude each other; use one of them',
+    '--proc and --input are mutually exclusive; set only one of them',
   ],
   [
     flags('--service=zk'),
-    "--service: needs the number of members too; give the StatefulSet's --replicas",
+    "--service: requires --replicas; set it to the StatefulSet's number of replicas",
   ],
   [
     flags('--service=zk:2181', '--replicas=3'),
-    '--service: "zk:2181" is not the name of a service; write it as zk or zk.default.svc',
+    '--service: "zk:2181" is not a valid Service name; use a value such as zk or zk.default.svc',
   ],
   [
     { argv: ['--service=zk', '--replicas=3'], hostname: 'laptop' },
-    '--service: needs the StatefulSet\'s name, and "laptop" is not the name of one of its pods; set --pod-name, such as zk-0',
+    '--service: cannot derive the StatefulSet\'s name, because "laptop" is not a StatefulSet pod name; set --pod-name to a name such as zk-0',
   ],
   [
     flags('--replicas=3'),
-    '--replicas: requires --service here: /etc/hosts does not name the service of this pod (as with hostNetwork)',
+    "--replicas: requires --service, because the pod's headless Service was not found in /etc/hosts (for example, with hostNetwork)",
   ],
   [
     flags('--members=a', '--first-ordinal=1'),
     '--first-ordinal: requires --service; add --service or remove this option',
   ],
-  [flags('--observers=a'), '--observers: requires --members, which includes the observers'],
+  [
+    flags('--observers=a'),
+    '--observers: requires --members; list all members there, including the observers',
+  ],
   [
     flags('--members-file=f', '--observers=a'),
-    '--observers: is not allowed with --members-file, because that file marks the observers itself; remove the option',
+    '--observers: is not allowed with --members-file, because that file already defines which members are observers; remove --observers',
   ],
   [
     flags('--members=a,b', '--observers=c'),
@@ -253,15 +274,15 @@ const REFUSALS: readonly (readonly [TestInputs, string])[] = [
   ],
   [
     flags('--members=a.x,a.y', '--observers=a'),
-    '--observers: "a" may be "a.x" or "a.y"; write the whole name',
+    '--observers: "a" is ambiguous and could mean "a.x" or "a.y"; use the full host name',
   ],
   [
     flags('--members=a,b', '--observers=a,b'),
-    '--observers: leaves no member with a vote; name only the observers',
+    '--observers: all members are listed as observers, but at least one must vote; list only the non-voting members',
   ],
   [
     flags('--ensemble-size=1', '--observers=a'),
-    '--observers: leaves no member with a vote; name only the observers',
+    '--observers: all members are listed as observers, but at least one must vote; list only the non-voting members',
   ],
   [
     flags('--scan-max-interval=500ms'),

@@ -12,10 +12,10 @@ test('accepts HTTP and HTTPS runbook URLs', () => {
 
 test('rejects runbook URLs with another scheme, credentials or a fragment', () => {
   const cases: readonly (readonly [string, RegExp])[] = [
-    ['RUNBOOK.md', /is not a web address; write it as https:/],
-    ['javascript:alert(1)', /is not a web address/],
-    ['file:///etc/passwd', /is not a web address/],
-    ['https://user:secret@example.org/', /holds a user name or a password/],
+    ['RUNBOOK.md', /is not an HTTP or HTTPS URL; use a value such as https:/],
+    ['javascript:alert(1)', /is not an HTTP or HTTPS URL/],
+    ['file:///etc/passwd', /is not an HTTP or HTTPS URL/],
+    ['https://user:secret@example.org/', /contains a user name or a password/],
     ['https://example.org/RUNBOOK.md#top', /has a fragment/],
   ];
   for (const [text, problem] of cases) assert.throws(() => parseRunbookUrl(text), problem, text);

@@ -59,7 +59,7 @@ test('throws a UsageError for an invalid duration', () => {
 
 test('names the bounds if a duration is out of range', () => {
   assert.throws(() => durationType('10ms', '30s').parse('31s'), {
-    message: '"31s" is out of range; write 10ms to 30s',
+    message: '"31s" is out of range; use a duration from 10ms to 30s',
   });
   assert.equal(durationType('10ms', '30s').parse('10ms'), 10);
   assert.equal(durationType('10ms', '30s').parse('30s'), 30_000);
@@ -97,7 +97,9 @@ test('lists are trimmed and refuse empty and repeated entries', () => {
   );
   assert.deepEqual(words.parse('a, b,c'), ['a', 'b', 'c']);
   assert.throws(() => words.parse('a,,b'), {
-    message: 'has an empty entry; remove the extra comma',
+    message: 'the list has an empty entry; remove the extra comma',
   });
-  assert.throws(() => words.parse('a,A'), { message: 'names "A" twice' });
+  assert.throws(() => words.parse('a,A'), {
+    message: 'the list contains "A" twice; remove the duplicate',
+  });
 });

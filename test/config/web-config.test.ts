@@ -53,19 +53,25 @@ const WRONG: readonly (readonly [string, RegExp])[] = [
   ['tls_server_config: {key_file: a}', /tls_server_config\.cert_file is missing/],
   ['tls_server_config: {cert_file: a}', /tls_server_config\.key_file is missing/],
   [`${TLS}  cert: a`, /cert and tls_server_config\.cert_file are both given/],
-  [`${TLS}  min_version: TLS10`, /min_version is "TLS10"; write one of TLS12, TLS13/],
-  [`${TLS}  min_version: TLS13\n  max_version: TLS12`, /min_version is above max_version/],
-  [`${TLS}  client_auth_type: yes`, /client_auth_type is "yes"; write one of NoClientCert/],
+  [`${TLS}  min_version: TLS10`, /min_version is "TLS10"; valid values are TLS12, TLS13/],
+  [
+    `${TLS}  min_version: TLS13\n  max_version: TLS12`,
+    /min_version must not be higher than max_version/,
+  ],
+  [`${TLS}  client_auth_type: yes`, /client_auth_type is "yes"; valid values are NoClientCert/],
   [`${TLS}  client_auth_type: VerifyClientCertIfGiven`, /client_ca_file is missing/],
-  [`${TLS}  client_ca_file: a`, /client_auth_type NoClientCert verifies nothing/],
+  [
+    `${TLS}  client_ca_file: a`,
+    /client_auth_type NoClientCert does not verify client certificates/,
+  ],
   ['tls_server_config: {cert_file: 1}', /cert_file must be a string/],
   ['tls_server_config: []', /tls_server_config must be a mapping/],
-  ['basic_auth_users: {a: plain}', /basic_auth_users, "a": has no bcrypt hash/],
-  [`basic_auth_users: {"": ${HASH}}`, /is not a valid user name/],
-  [`basic_auth_users: {"a:b": ${HASH}}`, /"a:b": is not a valid user name/],
+  ['basic_auth_users: {a: plain}', /basic_auth_users, "a": the password is not a bcrypt hash/],
+  [`basic_auth_users: {"": ${HASH}}`, /a user name must not be empty or contain a colon/],
+  [`basic_auth_users: {"a:b": ${HASH}}`, /"a:b": a user name must not be empty or contain a colon/],
   [
     `basic_auth_users: {a: ${HASH.replace('$10$', '$18$')}}`,
-    /hash of cost 18; make one of 4 to 14/,
+    /unsupported bcrypt cost 18; use a cost from 4 to 14/,
   ],
   ['- a', /is not a mapping/],
   ['a: [', /not valid YAML/],
@@ -103,7 +109,7 @@ basic_auth:
 });
 
 const WRONG_CLIENTS: readonly (readonly [string, RegExp])[] = [
-  ['scheme: https', /unknown key "scheme"; known are tls_config, basic_auth/],
+  ['scheme: https', /unknown key "scheme"; valid keys are tls_config, basic_auth/],
   ['tls_config: {cert_file: a}', /tls_config\.key_file is missing/],
   ['tls_config: {key_file: a}', /tls_config\.cert_file is missing/],
   ['tls_config: {insecure_skip_verify: no way}', /must be true or false/],

@@ -8,7 +8,7 @@ import { CAPTURES } from '../support/captures.ts';
 const MEMBERS = ['10.96.8.10', '10.96.6.11', '10.96.7.10'];
 
 /** The output with which each system's own tool reports a complete quorum. */
-const WHOLE = new Map([
+const HEALTHY_OUTPUT = new Map([
   ['redis-cluster', /^cluster_state:ok$/m],
   ['redis-sentinel', /^OK 3 usable Sentinels\. Quorum and failover authorization can be reached$/m],
   ['etcd', / is healthy: successfully committed proposal: /],
@@ -20,12 +20,12 @@ const COUNTED = { size: 3, majority: 2, votes: 3, margin: 1 };
 /** The systems that have no majority. */
 const UNCOUNTED = { size: 3, majority: null, votes: null, margin: null };
 
-for (const [system, whole] of WHOLE) {
+for (const [system, healthyOutput] of HEALTHY_OUTPUT) {
   for (const [pod, address] of MEMBERS.entries()) {
     const folder = join(CAPTURES, 'others', system, 'healthy', String(pod));
     test(`${system}, pod ${pod}: ready, as the server itself says`, async () => {
       const says = readFileSync(join(folder, 'says'), 'utf8');
-      assert.match(says, whole);
+      assert.match(says, healthyOutput);
       const { code, report } = await scan(system, folder, address);
       assert.equal(code, 0);
       assert.equal(report.ready, true);
@@ -45,10 +45,10 @@ const expectations = readFileSync(new URL('../fixtures/others/expect.tsv', impor
 for (const line of expectations) {
   const [system = '', scenario = '', moment = '', pod = '', role = '', ready = '', ...rest] =
     line.split('\t');
-  const [finding = '', word = ''] = rest;
+  const [finding = '', serverOutput = ''] = rest;
   const folder = join(CAPTURES, 'others', system, scenario, moment, pod);
   test(`${system}, ${scenario} for ${moment}, pod ${pod}: ${role}, ready ${ready}, ${finding}`, async () => {
-    assert.match(readFileSync(join(folder, 'says'), 'utf8'), new RegExp(word, 'm'));
+    assert.match(readFileSync(join(folder, 'says'), 'utf8'), new RegExp(serverOutput, 'm'));
     // The result must hold with the pod's address, without it, and with only the ensemble size.
     const known = ['--members', MEMBERS.join(',')];
     for (const args of [
@@ -60,17 +60,19 @@ for (const line of expectations) {
       assert.equal(report.role, role);
       assert.equal(String(report.ready), ready);
       assert.equal(code, report.ready ? 0 : 1);
-      const loud = report.findings
+      const problemCodes = report.findings
         .filter(({ severity }: { severity: string }) => severity !== 'info')
         .map((one: { code: string }) => one.code);
       const wanted = finding.split('|');
       assert.ok(
-        finding === '-' ? loud.length === 0 : wanted.some((each) => loud.includes(each)),
-        `${args.join(' ')}: ${loud}`,
+        finding === '-'
+          ? problemCodes.length === 0
+          : wanted.some((each) => problemCodes.includes(each)),
+        `${args.join(' ')}: ${problemCodes}`,
       );
       assert.equal(
         report.verdict,
-        report.ready ? (loud.length ? 'degraded' : 'healthy') : 'broken',
+        report.ready ? (problemCodes.length ? 'degraded' : 'healthy') : 'broken',
       );
     }
   });

@@ -163,5 +163,5 @@ test('a distribution is detected by its ports, and the result includes them', ()
       }
     }
   }
-  assert.notEqual(listening(9090).kind, 'known', 'where Prometheus listens');
+  assert.notEqual(listening(9090).kind, 'known', 'Prometheus also listens on port 9090');
 });

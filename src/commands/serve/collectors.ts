@@ -34,22 +34,26 @@ interface CollectorDependencies {
   readonly clock: () => number;
   /** Receives a failure to read a file or to resolve a name. */
   readonly onError: (error: ScanError, source: string, reason: string) => void;
-  /** Receives unexpected errors, which are bugs in the probe. */
+  /** Receives unexpected exceptions, which indicate a bug in quorum-probe. */
   readonly onFault: (error: unknown) => void;
-  /** Receives the increase in the mesh proxy's failed connection attempts to an address. */
+  /**
+   * Called if the service mesh proxy has failed to connect to `address`. `increase` is the number
+   * of new failures.
+   */
   readonly onFailedConnects: (address: Address, increase: number) => void;
 }
 
 /**
- * All inputs other than the socket table: the member list, DNS, network interfaces and `--ask`
- * queries.
+ * Gathers in the background everything that the sidecar needs besides the socket table: the member
+ * list, DNS records, network interfaces, and the responses to the network queries that `--ask`
+ * enables.
  */
 export interface Collectors extends PodContextSource {
   getQueryResults(): QueryResults;
   listOtherMembers(): QueryableMember[];
-  /** Names of the members without a vote. */
+  /** Returns the names of the observers, which are the members that do not vote. */
   listObservers(): ReadonlySet<string>;
-  /** Starts resolving names and watching files. */
+  /** Starts resolving the members' DNS names and watching the member list and certificate files. */
   start(): void;
   /**
    * Starts the periodic network queries that `--ask` enables. `probePort` is the HTTP port of the
@@ -68,8 +72,8 @@ const REFRESH_INTERVAL_MS = 1_000;
 const NODE_LOAD_INTERVAL_MS = 5_000;
 
 /**
- * Creates the collectors, which run independently of the socket scans. Rejects if a configured file
- * is unreadable or invalid.
+ * Creates the background tasks that poll DNS, configuration files and the sources enabled by
+ * `--ask`. Rejects if a configured file is unreadable or invalid.
  */
 export async function createCollectors(
   command: ServeCommand,
@@ -124,8 +128,9 @@ export async function createCollectors(
     onFailedConnects,
     envoyAdmin: command.envoyAdmin,
     schedule: (work, afterMs) => void setTimeout(work, afterMs).unref(),
-    // A local mesh proxy accepts connections for any destination, so a successful connect proves
-    // something only after a scan has ruled out a mesh.
+    // A service mesh proxy in this pod would accept a connection even if the destination is down. A
+    // successful TCP connect therefore shows that a peer is reachable only if the last socket scan
+    // found no mesh.
     isAnswered: async (...endpoint) =>
       last?.report.mesh.kind === 'none' && (await isReachable(...endpoint)),
     clientPort: getClientPort(profile),
@@ -145,7 +150,7 @@ export async function createCollectors(
           ...listServerHostNames(pollers.getResults().server),
         ]),
       ],
-      last === null || isWaiting(last),
+      last === null || needsFrequentDnsPolling(last),
       isUrgent,
     );
     isUrgent = false;
@@ -172,7 +177,7 @@ export async function createCollectors(
       if (scan.unknownAddresses.length > 0) isUrgent = true;
       last = scan;
       if (server === null) return;
-      const current = describeTopology(scan, pollers.getResults());
+      const current = fingerprintTopology(scan, pollers.getResults());
       if (current === topology) return;
       topology = current;
       server.invalidate();
@@ -208,7 +213,7 @@ function listListeners(scan: ScanFeedback | null) {
  * sizes that other members report. If the fingerprint changes, the local server is queried again
  * immediately, because its role or member list may have changed too.
  */
-function describeTopology(
+function fingerprintTopology(
   { report, unknownAddresses }: ScanFeedback,
   { peers }: QueryResults,
 ): string {
@@ -237,7 +242,9 @@ function needsConnectFailures({ report: { inQuorum, mesh }, unattributed }: Scan
  * Returns true if this member is not ready or not in a quorum, or if any voter is missing from the
  * quorum. DNS is then polled more often.
  */
-function isWaiting({ report: { ready, inQuorum, bootstrap, ensemble } }: ScanFeedback): boolean {
+function needsFrequentDnsPolling({
+  report: { ready, inQuorum, bootstrap, ensemble },
+}: ScanFeedback): boolean {
   const lacksVoter = ensemble.inQuorum !== null && ensemble.inQuorum < (ensemble.size ?? 0);
   return !ready || bootstrap || inQuorum !== true || lacksVoter;
 }
@@ -299,7 +306,7 @@ function listMembers(podName: string, context: MemberContext): Member[] {
   return resolveMembers(ensemble, context.names, podName, context.podAddresses ?? []);
 }
 
-/** Lists the members without a vote, under the names that the report uses. */
+/** Lists the non-voting members, with the same names as in the sidecar's JSON report. */
 export function listObservers(podName: string, context: MemberContext): ReadonlySet<string> {
   return listObserverNames(listMembers(podName, context), podName);
 }

@@ -15,7 +15,7 @@ import { readPackageVersion } from '../../util/version.ts';
 import type { Collectors } from './collectors.ts';
 
 interface Apps {
-  /** Serves everything, health included, on `--listen`. */
+  /** Handles all HTTP endpoints, including the health checks, on the `--listen` address. */
   readonly app: RequestListener;
   /** Serves only the health endpoints, on `--listen-health`. */
   readonly healthApp: RequestListener;
@@ -36,14 +36,17 @@ export interface Listeners extends HttpServer {
 
 /** Opens the configured listeners. If one fails, closes the other and rejects. */
 export async function openListeners(
-  { listen: mainPlace, listenHealth: healthPlace }: Pick<ServeCommand, 'listen' | 'listenHealth'>,
+  {
+    listen: mainAddress,
+    listenHealth: healthAddress,
+  }: Pick<ServeCommand, 'listen' | 'listenHealth'>,
   { app, healthApp }: Apps,
   { onError, factory }: ListenersOptions,
 ): Promise<Listeners> {
-  const main = await listen(app, { ...mainPlace, onError, ...(factory && { factory }) });
-  if (healthPlace === null) return { ...main, healthPort: null };
+  const main = await listen(app, { ...mainAddress, onError, ...(factory && { factory }) });
+  if (healthAddress === null) return { ...main, healthPort: null };
   const option = '--listen-health';
-  const health = await listen(healthApp, { ...healthPlace, option, onError }).catch(
+  const health = await listen(healthApp, { ...healthAddress, option, onError }).catch(
     async (error: unknown) => {
       await main.stop(0);
       throw error;
@@ -75,14 +78,14 @@ export function createApps(sources: AppDependencies): Apps {
   const { agent, history, podContext, profile, stopSignal } = sources;
   const { getQueryResults, listObservers } = podContext;
   const { transitions, onTransition } = history;
-  const shown = {
+  const viewSources = {
     ...sources,
     view: agent,
     transitions,
     asked: getQueryResults,
     observers: listObservers,
   };
-  const page = createPageView({ ...shown, onReport: agent.onReport });
+  const page = createPageView({ ...viewSources, onReport: agent.onReport });
   const watched = {
     ports: profile.ports.flatMap(({ role, ports }) => ports.map((port) => ({ port, role }))),
     checks: listCheckNames(profile),
@@ -93,7 +96,7 @@ export function createApps(sources: AppDependencies): Apps {
   const ensemble = () =>
     getQueryResults().peers === null
       ? null
-      : buildEnsembleDocument(agent.report(), readEnsembleView(shown));
+      : buildEnsembleDocument(agent.report(), readEnsembleView(viewSources));
   return {
     app: createApp(agent, {
       ...sources,

@@ -130,7 +130,8 @@ function openLogOutput(): number {
       return openSync('/proc/self/fd/1', O_WRONLY | O_NONBLOCK | O_NOCTTY);
     }
   } catch {
-    // The output belongs to another user or has no reader, or /proc is not mounted.
+    // Standard output cannot be reopened if it belongs to another user or has no reader, or if
+    // /proc is not mounted. The code below then uses the inherited descriptor.
   }
   process.stdout.on('error', () => {});
   return 1;
@@ -153,19 +154,22 @@ export function logTransitions(
   log: Pick<Log, 'info' | 'warn'>,
   schedule: (work: () => void, afterMs: number) => void,
 ): void {
-  /** Counts the changes of each kind in the minute after its first change. */
-  const changing = new Map<string, { lines: number; last: string }>();
+  /**
+   * The state of the log rate limiter. For each kind of state change, such as role or readiness,
+   * the map holds the number of changes in the current one-minute window and the latest value.
+   */
+  const rateLimitWindows = new Map<string, { lines: number; last: string }>();
 
   function admitLine(kind: string, to: string): boolean {
-    const minute = changing.get(kind) ?? { lines: 0, last: to };
+    const minute = rateLimitWindows.get(kind) ?? { lines: 0, last: to };
     if (minute.lines === 0) schedule(() => endMinute(kind), MINUTE_MS);
-    changing.set(kind, { lines: minute.lines + 1, last: to });
+    rateLimitWindows.set(kind, { lines: minute.lines + 1, last: to });
     return minute.lines < MAX_LINES_PER_MINUTE;
   }
 
   function endMinute(kind: string): void {
-    const { lines = 0, last = '' } = changing.get(kind) ?? {};
-    changing.delete(kind);
+    const { lines = 0, last = '' } = rateLimitWindows.get(kind) ?? {};
+    rateLimitWindows.delete(kind);
     const leftOut = lines - MAX_LINES_PER_MINUTE;
     if (leftOut <= 0) return;
     const { role, ready, verdict } = report();
@@ -176,7 +180,8 @@ export function logTransitions(
   history.onTransition((transition) => {
     if (!isNotableTransition(transition)) return;
     const { kind, from, to, lastedMs, detail } = transition;
-    // Each finding has its own limit, so that a flapping finding does not suppress the others.
+    // Each type of detected problem (finding) has its own log rate limit, so that one flapping
+    // problem does not suppress the log lines of the others.
     const what = kind === 'finding' ? `finding ${to === NO_FINDING ? from : to}` : kind;
     if (!admitLine(what, to)) return;
     const { role, ready, verdict, findings } = report();

@@ -8,7 +8,10 @@ import type { ServerResponse } from '../../collectors/server/adapter.ts';
 import type { LocalListeners } from '../../collectors/server/hosts.ts';
 import type { ServeCommand, Settings } from '../../config/settings.ts';
 
-/** Receives the reason why a changed client configuration could not be reloaded. */
+/**
+ * Called with the error message if a file with client TLS settings and credentials has changed but
+ * cannot be reloaded.
+ */
 type ReloadErrorHandler = (reason: string) => void;
 
 export interface ServerQuery {
@@ -60,7 +63,10 @@ export async function loadEnvoyQueries({ ask }: ServeCommand): Promise<EnvoyQuer
   return { all: queryEnvoy, failures: queryConnectFailures };
 }
 
-/** Returns a function that reloads the configuration if its files have changed, and returns the current one. */
+/**
+ * Loads a file with client TLS settings and credentials. Returns a getter that reloads these
+ * settings if they have changed on disk.
+ */
 async function openClientConfig(
   path: string | null,
   onError: ReloadErrorHandler,

@@ -30,21 +30,28 @@ const LOG_FLUSH_TIMEOUT_MS = 500;
 
 interface ServeIo {
   readonly error: (text: string) => void;
-  /** Takes over SIGTERM and SIGINT, and resolves on the first signal. */
+  /** Installs handlers for SIGTERM and SIGINT, and resolves on the first signal. */
   readonly stopSignal: () => Promise<string>;
 }
 
-interface Running {
-  /** Reports not ready, drains in-flight requests and stops. */
+interface RunningSidecar {
+  /**
+   * Shuts the sidecar down gracefully: fails `/readyz`, finishes in-flight requests and closes the
+   * listeners.
+   */
   stop(signal: string): Promise<void>;
 }
 
-/** Runs the agent until SIGTERM or SIGINT. Resolves to 0 when it was stopped, 2 when it could not start. */
+/**
+ * Runs the sidecar until SIGTERM or SIGINT. Resolves to the exit code, which is 0 after a shutdown
+ * and 2 if the sidecar could not start.
+ */
 export async function serve(command: ServeCommand, io: ServeIo): Promise<number> {
   const signalled = io.stopSignal();
   const log = createLog(command.logLevel);
   try {
-    // If the signal arrives before the first scan has finished, there is nothing to drain.
+    // If a stop signal arrives while the sidecar is still starting, the graceful shutdown is
+    // skipped, because there are no requests to drain yet.
     const running = await Promise.race([start(command, log), signalled]);
     if (typeof running !== 'string') await running.stop(await signalled);
     return 0;
@@ -56,7 +63,7 @@ export async function serve(command: ServeCommand, io: ServeIo): Promise<number>
   }
 }
 
-async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<Running> {
+async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<RunningSidecar> {
   const command = await loadMembersFile(given);
   const { evaluation, procRoot } = command;
   const clock = (): number => performance.now();

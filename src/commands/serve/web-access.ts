@@ -7,8 +7,11 @@ import { getErrorMessage } from '../../model/errors.ts';
 import type { TlsServerConfig, WebConfig } from '../../model/web-config.ts';
 import { MAX_CONFIG_BYTES } from '../../util/regular-file.ts';
 
-/** How often the files are checked for new certificates and passwords. */
-const POLL_MS = 2_000;
+/**
+ * How often the `--web-config` file and the certificates that it references are checked for
+ * changes.
+ */
+const RELOAD_INTERVAL_MS = 2_000;
 
 type AccessSettings = Pick<ServeCommand, 'webConfig' | 'ask' | 'peerClientConfig' | 'listenHealth'>;
 
@@ -29,7 +32,7 @@ export interface ListenerSecurity {
   stop(): void;
 }
 
-const OPEN: ListenerSecurity = { maker: null, authenticate: null, stop() {} };
+const NO_SECURITY: ListenerSecurity = { maker: null, authenticate: null, stop() {} };
 
 /** Loads the `--web-config` file and watches it for changes. Rejects if it is invalid. */
 export async function loadListenerSecurity(
@@ -37,28 +40,28 @@ export async function loadListenerSecurity(
   { onReloadError, onChange, onError }: WebAccessCallbacks,
 ): Promise<ListenerSecurity> {
   const { webConfig: path } = command;
-  if (path === null) return OPEN;
-  let first: WebMaterial | null = null;
+  if (path === null) return NO_SECURITY;
+  let first: LoadedWebConfig | null = null;
   let maker: TlsServerFactory | null = null;
   const read = async (text: ReadText) => {
-    const got = await readWebMaterial(path, text);
-    rejectLockout(command, path, got.config);
-    if (first !== null) rejectTlsModeChange(path, first, got);
-    return got;
+    const loaded = await loadWebConfig(path, text);
+    rejectLockout(command, path, loaded.config);
+    if (first !== null) rejectTlsModeChange(path, first, loaded);
+    return loaded;
   };
-  const change = ({ tls }: WebMaterial): void => {
+  const change = ({ tls }: LoadedWebConfig): void => {
     if (tls !== null) maker?.renew(tls);
     onChange();
   };
   const file = await watchFiles(read, {
     change,
     error: (reason) =>
-      onReloadError(`web configuration: ${reason}; the last good one stays in force`),
+      onReloadError(`web configuration: ${reason}; the last valid configuration remains in use`),
   });
   first = file.value();
   if (first.tls !== null)
     maker = (await import('../../http/tls.ts')).createTlsServerFactory(first.tls);
-  const timer = setInterval(() => void file.poll(), POLL_MS).unref();
+  const timer = setInterval(() => void file.poll(), RELOAD_INTERVAL_MS).unref();
   return {
     maker,
     authenticate: await createAuthenticator(() => file.value().config.users, onError),
@@ -85,7 +88,7 @@ function rejectLockout(
   const isPlain = tls === null && users.size === 0;
   if (!isPlain && ask.includes('peers') && peerClientConfig === null) {
     throw new UsageError(
-      `${path}: the other members' probes need the same settings, so --ask peers requires --peer-client-config; add it`,
+      `${path}: TLS or basic authentication is enabled, so --ask peers requires --peer-client-config to connect to the other members' sidecars`,
     );
   }
 }
@@ -94,11 +97,11 @@ function rejectLockout(
  * Throws a UsageError if a reloaded configuration turns TLS on or off or changes
  * `client_auth_type`, because a running listener cannot apply these changes.
  */
-function rejectTlsModeChange(path: string, { tls }: WebMaterial, next: WebMaterial): void {
-  const describeMode = (one: WebMaterial['tls']) => one?.config.clientAuth ?? 'plain HTTP';
+function rejectTlsModeChange(path: string, { tls }: LoadedWebConfig, next: LoadedWebConfig): void {
+  const describeMode = (one: LoadedWebConfig['tls']) => one?.config.clientAuth ?? 'plain HTTP';
   if (describeMode(tls) === describeMode(next.tls)) return;
   throw new UsageError(
-    `${path}: changes from ${describeMode(tls)} to ${describeMode(next.tls)}, which needs a restart of the probe`,
+    `${path}: the TLS mode changed from ${describeMode(tls)} to ${describeMode(next.tls)}, which requires a restart of the sidecar`,
   );
 }
 
@@ -119,15 +122,16 @@ async function createAuthenticator(
 }
 
 /** A web configuration together with the contents of the files that it references. */
-interface WebMaterial {
+interface LoadedWebConfig {
   readonly config: WebConfig;
   readonly tls: TlsMaterial | null;
 }
 
 /**
- * Reads the configuration and the files that it references. Rejects if any is missing or invalid.
+ * Reads the `--web-config` file and the TLS certificates and key that it references. Rejects if any
+ * of these files is missing or invalid.
  */
-async function readWebMaterial(path: string, read: ReadText): Promise<WebMaterial> {
+async function loadWebConfig(path: string, read: ReadText): Promise<LoadedWebConfig> {
   const { readWebConfig } = await import('../../config/web-config.ts');
   const config = readWebConfig(path, await read(path, MAX_CONFIG_BYTES));
   return {
@@ -154,7 +158,7 @@ async function readTlsMaterial(
   } catch (error) {
     const reason = getErrorMessage(error);
     throw new UsageError(
-      `${path}: certificate, key and client_ca of tls_server_config cannot be used: ${reason}; give PEM files that belong together`,
+      `${path}: the certificate, key or client CA in tls_server_config cannot be used: ${reason}; check that the files are in PEM format and that the key matches the certificate`,
     );
   }
   return material;

@@ -26,7 +26,7 @@ export const CASSANDRA_LOGS: LogRules = {
       code: 'corrupt-commit-log',
       pattern: /CommitLogRe(?:ad|play)Exception/.source,
       title: 'a commit log segment is corrupt',
-      cause: 'The segment was damaged, for example by a crash or a full disk.',
+      cause: 'A commit log segment was damaged, for example by a crash or a full disk.',
       remedy:
         'First check that the other members have a quorum: nodetool status must show them as UN. Only then move the segment that the log names to a backup folder, restart the pod, and run nodetool repair.',
     },

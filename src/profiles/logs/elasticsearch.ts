@@ -1,7 +1,10 @@
 import type { LogRules } from '../../model/log-schema.ts';
 import { DATA_DIR_NOT_WRITABLE, DISK_FULL, HEAP_EXHAUSTED, TOO_MANY_OPEN_FILES } from './common.ts';
 
-/** The patterns also match OpenSearch, which calls the master a cluster manager. */
+/**
+ * The patterns that identify problems in an Elasticsearch log. They also match OpenSearch, which
+ * calls the master a cluster manager.
+ */
 export const ELASTICSEARCH_LOGS: LogRules = {
   started: /version\[\d[^\]]{0,40}\], pid\[/.source,
   joined: /node changed \{previous \[.{0,2000}current \[\{/.source,
@@ -22,7 +25,7 @@ export const ELASTICSEARCH_LOGS: LogRules = {
       title: 'a bootstrap check failed',
       cause: 'A kernel limit or a setting does not meet the requirements for production.',
       remedy:
-        'Apply the change that the log names. The most common one is to raise the sysctl vm.max_map_count on the node.',
+        'Fix the failed bootstrap check that the log describes. The most common fix is to raise the sysctl vm.max_map_count on the node.',
       onlyWhileOut: true,
     },
     {
@@ -41,7 +44,7 @@ export const ELASTICSEARCH_LOGS: LogRules = {
           .source,
       title: 'the node has never joined a cluster',
       cause:
-        'The node finds no existing master, and it lacks the nodes that a first election needs.',
+        'The node finds no existing master, and it has not discovered enough master-eligible nodes for the first election.',
       remedy:
         'Check discovery.seed_hosts and the headless Service. Only for a new cluster, set cluster.initial_master_nodes to the exact node names.',
       onlyWhileOut: true,

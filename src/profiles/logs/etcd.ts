@@ -20,7 +20,7 @@ export const ETCD_LOGS: LogRules = {
       code: 'member-removed',
       pattern: /permanently removed from the cluster/.source,
       title: 'the member was removed from the cluster',
-      cause: 'Its data directory belongs to a member ID that the cluster has removed.',
+      cause: 'The data directory belongs to an etcd member ID that the cluster has removed.',
       remedy: REPLACE_MEMBER,
     },
     {

@@ -22,13 +22,14 @@ export const REDIS_LOGS: LogRules = {
       pattern: /FATAL CONFIG FILE ERROR/.source,
       title: 'the configuration is invalid',
       cause: 'The server does not accept a directive in its configuration file or arguments.',
-      remedy: 'Correct the directive that the next log lines quote, and restart the pod.',
+      remedy:
+        'Correct the directive that the log shows after FATAL CONFIG FILE ERROR, and restart the pod.',
     },
     {
       code: 'corrupt-append-only-file',
       pattern: /(?:Bad file format|Unexpected end of file) reading the append only file/.source,
       title: 'the append-only file is corrupt',
-      cause: 'The file was damaged, for example by a crash or a full disk.',
+      cause: 'The append-only file was damaged, for example by a crash or a full disk.',
       remedy: `${CHECK_FAILOVER} Only then move the append-only files to a backup folder and restart the pod. If no other member has the data, run redis-check-aof --fix on a copy.`,
     },
     {

@@ -111,7 +111,7 @@ export const ZOOKEEPER_LOGS: LogRules = {
       pattern: /Unreasonable length = \d{1,8}\b/.source,
       title: 'a record is larger than jute.maxbuffer',
       cause:
-        'The data contains a record above this limit, or a corrupt file has a wrong record length.',
+        'The data contains a record larger than jute.maxbuffer, or a corrupt file has a wrong record length.',
       remedy: `Set -Djute.maxbuffer above the logged length on all members. If the error remains, the file is corrupt. ${RESYNC}`,
     },
     {
@@ -147,13 +147,13 @@ export const ZOOKEEPER_LOGS: LogRules = {
       cause:
         'Another container, a process on the host network, or a second setting uses the same port.',
       remedy:
-        'Give the client, quorum, election and admin server ports numbers that nothing else in the pod uses.',
+        'Set the client, quorum, election and admin server ports to numbers that nothing else in the pod uses.',
     },
     {
       code: 'cannot-listen',
       pattern: /Couldn't bind to|Leader failed to initialize/.source,
       title: 'the server cannot listen on its own address',
-      cause: 'The name in its own server.N line does not resolve to this pod.',
+      cause: 'The host name in the server.N line for this member does not resolve to this pod.',
       remedy: CHECK_NAMES,
     },
     {
@@ -220,7 +220,7 @@ export const ZOOKEEPER_LOGS: LogRules = {
       pattern: /UnknownHostException|Failed to resolve address/.source,
       title: "a member's DNS name does not resolve",
       cause:
-        'The name is wrong, its pod does not exist, or the Service or the cluster DNS does not publish it.',
+        'A host name in the server list is wrong, the pod does not exist, or the Service or the cluster DNS does not publish the name.',
       remedy: CHECK_NAMES,
       onlyWhileOut: true,
       symptom: true,
@@ -274,7 +274,7 @@ export const ZOOKEEPER_LOGS: LogRules = {
       code: 'request-too-large',
       pattern: /Len error(?:.{0,120} length of)? \d{1,8}\b/.source,
       title: 'a client request is larger than jute.maxbuffer',
-      cause: 'The server disconnects clients whose requests exceed this limit.',
+      cause: 'The server disconnects clients whose requests are larger than jute.maxbuffer.',
       remedy:
         'Make the client send smaller requests, or raise -Djute.maxbuffer on all members and clients.',
       symptom: true,

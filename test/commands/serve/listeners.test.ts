@@ -16,31 +16,31 @@ function open(listen: Listen): Promise<Listeners> {
   return openListeners(listen, APPS, { onError: assert.fail, factory: null });
 }
 
-async function ask(port: number): Promise<string> {
+async function fetchBody(port: number): Promise<string> {
   const response = await fetch(`http://127.0.0.1:${port}/`, { headers: { connection: 'close' } });
   return response.text();
 }
 
-test('health is served on a listener of its own, and the connections of both count as own traffic', async (t) => {
+test('serves health checks on a separate listener, and counts the connections of both listeners', async (t) => {
   const listeners = await open({ listen: FREE, listenHealth: FREE });
   t.after(() => listeners.stop(0));
   assert.ok(listeners.healthPort !== null && listeners.healthPort !== listeners.port);
   assert.deepEqual(listeners.connections(), { accepted: 0, open: 0 });
-  assert.equal(await ask(listeners.port), 'all');
+  assert.equal(await fetchBody(listeners.port), 'all');
   await waitUntil(() => listeners.connections().open === 0);
-  assert.equal(await ask(listeners.healthPort), 'health');
+  assert.equal(await fetchBody(listeners.healthPort), 'health');
   await waitUntil(() => listeners.connections().open === 0);
   assert.deepEqual(listeners.connections(), { accepted: 2, open: 0 });
   await listeners.stop(0);
-  await assert.rejects(ask(listeners.port));
-  await assert.rejects(ask(listeners.healthPort));
+  await assert.rejects(fetchBody(listeners.port));
+  await assert.rejects(fetchBody(listeners.healthPort));
 });
 
-test('without a port for health there is one listener', async (t) => {
+test('opens only one listener if --listen-health is not set', async (t) => {
   const listeners = await open({ listen: FREE, listenHealth: null });
   t.after(() => listeners.stop(0));
   assert.equal(listeners.healthPort, null);
-  assert.equal(await ask(listeners.port), 'all');
+  assert.equal(await fetchBody(listeners.port), 'all');
 });
 
 test('if the health port is in use, the error names its option and the main listener is closed', async (t) => {
@@ -56,5 +56,5 @@ test('if the health port is in use, the error names its option and the main list
   await assert.rejects(opening, {
     message: `cannot listen on 127.0.0.1:${other.port}: the port is in use; stop the other listener or choose another port with --listen-health`,
   });
-  await assert.rejects(ask(address.port));
+  await assert.rejects(fetchBody(address.port));
 });

@@ -12,15 +12,19 @@ interface Logging {
   readonly pipe: Pipe;
   readonly lines: LogWriter;
   /** The reported counts of dropped lines, in order. */
-  readonly told: readonly number[];
+  readonly reportedDrops: readonly number[];
 }
 
-function logging(t: TestContext, mostBytes: number): Logging {
+function createPipeLogger(t: TestContext, maxBytes: number): Logging {
   const pipe = makePipe(t);
   const fd = openSync(pipe.path, O_WRONLY | O_NONBLOCK);
   t.after(() => closeSync(fd));
-  const told: number[] = [];
-  return { pipe, lines: createLogWriter(fd, mostBytes, (dropped) => told.push(dropped)), told };
+  const reportedDrops: number[] = [];
+  return {
+    pipe,
+    lines: createLogWriter(fd, maxBytes, (dropped) => reportedDrops.push(dropped)),
+    reportedDrops,
+  };
 }
 
 async function until(condition: () => boolean): Promise<void> {
@@ -28,7 +32,7 @@ async function until(condition: () => boolean): Promise<void> {
 }
 
 test('lines arrive whole and in order', async (t) => {
-  const { pipe, lines } = logging(t, 1 << 20);
+  const { pipe, lines } = createPipeLogger(t, 1 << 20);
   const written = Array.from({ length: 300 }, (_, index) => `${index} ${'y'.repeat(index * 7)}\n`);
   const long = `${'z'.repeat(20_000)}\n`;
   for (const line of [...written, long]) lines.write(line);
@@ -42,28 +46,28 @@ test('lines arrive whole and in order', async (t) => {
 });
 
 test('lines for a full pipe are dropped, counted and reported later', async (t) => {
-  const { pipe, lines, told } = logging(t, 10 * LINE.length);
+  const { pipe, lines, reportedDrops } = createPipeLogger(t, 10 * LINE.length);
   pipe.fill();
   for (let index = 0; index < 25; index += 1) lines.write(LINE);
   assert.equal(lines.dropped(), 15);
   await lines.flush(50);
-  assert.deepEqual(told, []);
+  assert.deepEqual(reportedDrops, []);
   pipe.read();
-  await until(() => told.length > 0);
-  assert.deepEqual(told, [15]);
+  await until(() => reportedDrops.length > 0);
+  assert.deepEqual(reportedDrops, [15]);
   assert.equal(pipe.read(), LINE.repeat(10));
   lines.write(LINE);
   await lines.flush(5_000);
   assert.equal(pipe.read(), LINE);
-  assert.deepEqual([told, lines.dropped()], [[15], 15]);
+  assert.deepEqual([reportedDrops, lines.dropped()], [[15], 15]);
 });
 
 test('lines keep their order after some were dropped', async (t) => {
-  const { pipe, lines } = logging(t, 3 * LINE.length);
+  const { pipe, lines } = createPipeLogger(t, 3 * LINE.length);
   pipe.fill();
   for (const line of ['1\n', LINE, LINE, LINE, '2\n']) lines.write(line);
   assert.equal(lines.dropped(), 1);
-  // The first write is under way, and may find the pipe emptied while that is being read.
+  // The first write is still in flight and may complete during this read, so the result is kept.
   const before = pipe.read();
   await lines.flush(5_000);
   const read = before + pipe.read();
@@ -71,7 +75,7 @@ test('lines keep their order after some were dropped', async (t) => {
 });
 
 test('flushing stops at its timeout', async (t) => {
-  const { pipe, lines } = logging(t, 1024);
+  const { pipe, lines } = createPipeLogger(t, 1024);
   pipe.fill();
   lines.write(LINE);
   const startMs = performance.now();
@@ -84,7 +88,7 @@ test('flushing stops at its timeout', async (t) => {
 });
 
 test('lines are dropped and counted after the reader closes the pipe', async (t) => {
-  const { pipe, lines } = logging(t, 10 * LINE.length);
+  const { pipe, lines } = createPipeLogger(t, 10 * LINE.length);
   pipe.closeReader();
   for (let index = 0; index < 30; index += 1) lines.write(LINE);
   await lines.flush(50);

@@ -6,10 +6,10 @@ import { createFakeClock } from '../../agent/fakes.ts';
 import { createLookingReport } from '../../http/sample-report.ts';
 
 /** Captures the log lines for transitions that the test emits. */
-function logging() {
+function captureLog() {
   const time = createFakeClock();
   const lines: string[] = [];
-  let tell: (transition: Transition) => void = () => {};
+  let notify: (transition: Transition) => void = () => {};
   const line =
     (level: string) =>
     (fields: unknown, text?: string): void => {
@@ -19,7 +19,7 @@ function logging() {
   logTransitions(
     {
       onTransition(listener) {
-        tell = listener;
+        notify = listener;
         return () => {};
       },
     },
@@ -31,13 +31,13 @@ function logging() {
     lines,
     time,
     changes(kind: Transition['kind'], from: string, to: string): void {
-      tell({ at: '2026-01-01T00:00:00.000Z', kind, from, to, lastedMs: 250, detail: '' });
+      notify({ at: '2026-01-01T00:00:00.000Z', kind, from, to, lastedMs: 250, detail: '' });
     },
   };
 }
 
 test('each transition is one line, and a deterioration is a warning', () => {
-  const { lines, changes } = logging();
+  const { lines, changes } = captureLog();
   changes('ready', 'ready', 'not-ready');
   changes('ready', 'not-ready', 'ready');
   changes('finding', 'none', 'stalled-link');
@@ -45,10 +45,10 @@ test('each transition is one line, and a deterioration is a warning', () => {
 });
 
 test('a flapping finding is limited to ten lines and a summary per minute', async () => {
-  const { lines, changes, time } = logging();
+  const { lines, changes, time } = captureLog();
   for (let change = 0; change < 240; change += 1) {
-    const comes = change % 2 === 0;
-    changes('finding', comes ? 'none' : 'mixed-owners', comes ? 'mixed-owners' : 'none');
+    const appears = change % 2 === 0;
+    changes('finding', appears ? 'none' : 'mixed-owners', appears ? 'mixed-owners' : 'none');
     await time.pass(250);
   }
   await time.pass(60_000);
@@ -60,7 +60,7 @@ test('a flapping finding is limited to ten lines and a summary per minute', asyn
 });
 
 test('the rate limit applies per kind and resets after a minute', async () => {
-  const { lines, changes, time } = logging();
+  const { lines, changes, time } = captureLog();
   for (let change = 0; change < 30; change += 1) changes('finding', 'none', 'mixed-owners');
   changes('finding', 'none', 'stalled-link');
   changes('ready', 'ready', 'not-ready');
@@ -72,20 +72,20 @@ test('the rate limit applies per kind and resets after a minute', async () => {
 });
 
 test('ten changes in a minute are logged without a summary', async () => {
-  const { lines, changes, time } = logging();
+  const { lines, changes, time } = captureLog();
   for (let change = 0; change < 10; change += 1) changes('role', 'leader', 'learner');
   await time.pass(120_000);
   assert.equal(lines.length, 10);
 });
 
 test('a finding that escalates to critical is logged as a warning', () => {
-  const { lines, changes } = logging();
+  const { lines, changes } = captureLog();
   changes('finding', 'no-quorum', 'no-quorum');
   assert.match(lines.join(), /^warn /);
 });
 
 test('the message for a new follower explains the role name in its fields', () => {
-  const { lines, changes } = logging();
+  const { lines, changes } = captureLog();
   changes('role', 'unknown', 'learner');
   assert.match(lines.join(), /unknown to follower .*learner/);
 });

@@ -18,7 +18,7 @@ tcp 0 0 ${SELF}:3888 0.0.0.0:* LISTEN
 tcp 0 0 ${SELF}:2888 10.0.0.1:40000 ESTABLISHED
 `;
 
-/** Scans a listing with a members file of these lines. */
+/** Runs `scan` on the netstat output in `listing`, with `members` as the content of zoo.cfg. */
 function scanWith(
   t: TestContext,
   listing: string,
@@ -89,7 +89,7 @@ group.1=1:2:3
 
 for (const [what, members, line] of [
   [
-    'a port of two roles',
+    'a port that is used for two roles',
     'server.1=10.0.0.1:2181:3888',
     'port 2181 cannot be both client and quorum',
   ],
@@ -98,7 +98,7 @@ for (const [what, members, line] of [
     'server.1=10.0.0.1:2888:3888\nweight.1=2',
     'server.1 is in no group',
   ],
-  ['a server that is none', 'server.1=10.0.0.1', 'line 1: "10.0.0.1" is not a server'],
+  ['a server line without ports', 'server.1=10.0.0.1', 'line 1: "10.0.0.1" is not a server'],
 ] as const) {
   test(`${what} is refused in one line, with exit code 2 and nothing on standard output`, async (t) => {
     const { code, out, error } = await scanWith(t, LEADER, members);

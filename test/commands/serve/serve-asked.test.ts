@@ -14,21 +14,29 @@ import { buildProgram } from '../../support/built-program.ts';
 
 const built = buildProgram();
 
-/** The pod and its peers: loopback addresses, so that the peers' probes share the port of this one. */
+/**
+ * The pod and its peers have different loopback addresses, so that all sidecars can use the same
+ * port.
+ */
 const POD = '127.0.0.1';
 const PEERS = ['127.0.0.2', '127.0.0.3'] as const;
 const ADMIN_PORT = 15_000;
 
-/** How long the program is under fire, and how long a probe's answer may take on a busy machine. */
-const FIRE_MS = 8_000;
-const ANSWER_MS = 1_500;
-/** A few hundred KiB of answers, and what the collector leaves lying about. */
-const GROWTH_KB = 48 * 1024;
+/**
+ * How long the fake servers send malformed responses, and how long a health check may take on a
+ * busy machine.
+ */
+const TEST_DURATION_MS = 8_000;
+const MAX_LATENCY_MS = 1_500;
+/**
+ * The allowed memory growth, which covers a few hundred KiB of responses and uncollected garbage.
+ */
+const MAX_GROWTH_KB = 48 * 1024;
 
 const OK = 'HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n';
 const HEALTHY = JSON.stringify(createLeaderReport());
 
-const HOSTILE: Readonly<Record<string, (socket: Socket) => void>> = {
+const MALFORMED_RESPONSES: Readonly<Record<string, (socket: Socket) => void>> = {
   'a gigabyte': (socket) => {
     socket.write(`${OK}Content-Length: 1073741824\r\n\r\n`);
     flood(socket, Buffer.alloc(65_536, 0x20));
@@ -45,9 +53,9 @@ const HOSTILE: Readonly<Record<string, (socket: Socket) => void>> = {
   silence: () => undefined,
 };
 
-/** Every connection meets the next kind of hostility. */
-function inTurn(): (socket: Socket) => void {
-  const kinds = Object.values(HOSTILE);
+/** Returns a handler that sends the next kind of malformed response on each new connection. */
+function createRotatingHandler(): (socket: Socket) => void {
+  const kinds = Object.values(MALFORMED_RESPONSES);
   let next = 0;
   return (socket) => {
     kinds[next % kinds.length]?.(socket);
@@ -55,23 +63,26 @@ function inTurn(): (socket: Socket) => void {
   };
 }
 
-interface Attacker {
+interface FakeServer {
   readonly port: number;
-  /** Connections that came. */
-  met(): number;
+  /** Returns the number of accepted connections. */
+  connectionCount(): number;
 }
 
-/** `null` where the address is taken already. */
-async function attacker(
+/**
+ * Starts a TCP server that passes each connection to `behave`. Returns `null` if the address is in
+ * use.
+ */
+async function startFakeServer(
   t: TestContext,
   host: string,
   port: number,
   behave: (socket: Socket) => void,
-): Promise<Attacker | null> {
+): Promise<FakeServer | null> {
   const sockets = new Set<Socket>();
-  let met = 0;
+  let connectionCount = 0;
   const server: Server = createServer((socket) => {
-    met += 1;
+    connectionCount += 1;
     sockets.add(socket);
     socket.on('error', () => undefined).on('close', () => sockets.delete(socket));
     socket.resume();
@@ -88,25 +99,25 @@ async function attacker(
   });
   const address: AddressInfo | string | null = server.address();
   assert.ok(typeof address === 'object' && address !== null);
-  return { port: address.port, met: () => met };
+  return { port: address.port, connectionCount: () => connectionCount };
 }
 
-/** Two peers on one free port of two loopback addresses. */
-async function hostilePeers(t: TestContext): Promise<readonly [Attacker, Attacker]> {
+/** Starts two fake peer sidecars on the same free port of two loopback addresses. */
+async function startFaultyPeers(t: TestContext): Promise<readonly [FakeServer, FakeServer]> {
   for (;;) {
-    const first = await attacker(t, PEERS[0], 0, inTurn());
+    const first = await startFakeServer(t, PEERS[0], 0, createRotatingHandler());
     assert.ok(first);
-    const second = await attacker(t, PEERS[1], first.port, inTurn());
+    const second = await startFakeServer(t, PEERS[1], first.port, createRotatingHandler());
     if (second !== null) return [first, second];
   }
 }
 
 async function get(port: number, path: string): Promise<{ status: number; body: string }> {
-  const asking = request({ host: POD, port, path, agent: false });
-  asking.end();
+  const httpRequest = request({ host: POD, port, path, agent: false });
+  httpRequest.end();
   return await new Promise((resolve, reject) => {
-    asking.on('error', reject);
-    asking.on('response', (response) => {
+    httpRequest.on('error', reject);
+    httpRequest.on('response', (response) => {
       let body = '';
       response.setEncoding('utf8').on('data', (chunk: string) => {
         body += chunk;
@@ -116,7 +127,7 @@ async function get(port: number, path: string): Promise<{ status: number; body: 
   });
 }
 
-async function hasLooked(port: number): Promise<boolean> {
+async function hasScanned(port: number): Promise<boolean> {
   try {
     const report: Report = JSON.parse((await get(port, '/api/v1/report')).body);
     return report.scan.at !== null;
@@ -125,18 +136,21 @@ async function hasLooked(port: number): Promise<boolean> {
   }
 }
 
-function rssKb(pid: number): number {
+function readRssKb(pid: number): number {
   const match = /VmRSS:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'));
   return Number(match?.[1] ?? Number.NaN);
 }
 
 test('malformed responses from peers, server and proxy do not affect the verdict, latency or memory', async (t) => {
-  const [first, second] = await hostilePeers(t);
-  const server = await attacker(t, POD, 0, (socket) => flood(socket, 'Zookeeper version: 3.9\n'));
+  const [first, second] = await startFaultyPeers(t);
+  const server = await startFakeServer(t, POD, 0, (socket) =>
+    flood(socket, 'Zookeeper version: 3.9\n'),
+  );
   assert.ok(server);
-  const proxy = await attacker(t, POD, ADMIN_PORT, () => undefined);
-  if (proxy === null) t.diagnostic(`port ${ADMIN_PORT} is taken: no proxy that hangs is asked`);
-  // Looking: neither leader nor linked with one, which no answer may change.
+  const proxy = await startFakeServer(t, POD, ADMIN_PORT, () => undefined);
+  if (proxy === null)
+    t.diagnostic(`port ${ADMIN_PORT} is in use, so the unresponsive proxy is not tested`);
+  // The member is neither the leader nor connected to one. No response may change that result.
   const pod = podFolder(t, [listens(`*:${server.port}`), listens(`${POD}:3888`)]);
 
   const child = built.start([
@@ -149,10 +163,10 @@ test('malformed responses from peers, server and proxy do not affect the verdict
     `--ask=${proxy === null ? 'srvr,peers' : 'srvr,envoy,peers'}`,
     '--log-level=warn',
   ]);
-  let complaints = '';
+  let logOutput = '';
   for (const output of [child.stdout, child.stderr]) {
     output?.setEncoding('utf8').on('data', (text: string) => {
-      complaints += text;
+      logOutput += text;
     });
   }
   const ended = once(child, 'exit');
@@ -161,8 +175,8 @@ test('malformed responses from peers, server and proxy do not affect the verdict
   assert.ok(pid !== undefined);
   const { port } = first;
   const deadlineMs = performance.now() + 20_000;
-  while (!(await hasLooked(port))) {
-    assert.ok(child.exitCode === null && performance.now() < deadlineMs, complaints);
+  while (!(await hasScanned(port))) {
+    assert.ok(child.exitCode === null && performance.now() < deadlineMs, logOutput);
     await delay(100);
   }
 
@@ -170,7 +184,7 @@ test('malformed responses from peers, server and proxy do not affect the verdict
   const states = new Set<string>();
   let startKb = 0;
   let slowestMs = 0;
-  const untilMs = performance.now() + FIRE_MS;
+  const untilMs = performance.now() + TEST_DURATION_MS;
   while (performance.now() < untilMs) {
     const askedMs = performance.now();
     const [live, ready] = await Promise.all([get(port, '/livez'), get(port, '/readyz')]);
@@ -185,20 +199,22 @@ test('malformed responses from peers, server and proxy do not affect the verdict
     if (report.asked.srvr !== null) states.add(`srvr ${report.asked.srvr.state}`);
     if (report.asked.envoy !== null) states.add(`envoy ${report.asked.envoy.state}`);
     scanAt.push(report.scan.at);
-    if (startKb === 0 && first.met() > 3) startKb = rssKb(pid);
+    if (startKb === 0 && first.connectionCount() > 3) startKb = readRssKb(pid);
     await delay(100);
   }
-  assert.ok(slowestMs < ANSWER_MS, `an answer took ${slowestMs} ms`);
-  assert.ok(new Set(scanAt).size >= 2, 'the scans stood still');
-  assert.ok(first.met() >= 3 && second.met() >= 3 && server.met() >= 1);
+  assert.ok(slowestMs < MAX_LATENCY_MS, `an answer took ${slowestMs} ms`);
+  assert.ok(new Set(scanAt).size >= 2, 'the sidecar stopped scanning');
+  assert.ok(
+    first.connectionCount() >= 3 && second.connectionCount() >= 3 && server.connectionCount() >= 1,
+  );
   assert.ok(states.has('srvr failed'), [...states].join());
   assert.ok(states.has('peer invalid'), [...states].join());
   if (proxy !== null) assert.ok(states.has('envoy failed'), [...states].join());
-  const grownKb = rssKb(pid) - startKb;
+  const grownKb = readRssKb(pid) - startKb;
   t.diagnostic(`grew by ${grownKb} KiB, slowest answer ${slowestMs.toFixed(0)} ms`);
-  assert.ok(startKb > 0 && grownKb < GROWTH_KB, `grew by ${grownKb} KiB`);
+  assert.ok(startKb > 0 && grownKb < MAX_GROWTH_KB, `grew by ${grownKb} KiB`);
 
   child.kill('SIGTERM');
   const [code] = await ended;
-  assert.equal(code, 0, complaints);
+  assert.equal(code, 0, logOutput);
 });

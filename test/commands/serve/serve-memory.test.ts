@@ -14,18 +14,21 @@ import { HEAP_LIMIT_MIB, IMAGE_FLAGS } from '../../support/image-flags.ts';
 
 const ROUNDS = 25;
 const SCHEMAS = 200;
-/** One after the other would take the longest of this test. */
-const AT_ONCE = 8;
+/**
+ * The schema is requested concurrently, because sequential requests would dominate the test's
+ * duration.
+ */
+const CONCURRENCY = 8;
 const CLIENTS = 1_000;
 
-/** A learner with a crowd of clients. */
+/** The sockets of a follower with many clients. */
 const ROWS = [
   ...member(POD, 'other'),
   row(`${POD}:40000`, `${PEERS[0]}:2888`),
   ...Array.from({ length: CLIENTS }, (_, index) => row(`${POD}:2181`, `10.0.0.9:${1024 + index}`)),
 ];
 
-test('with the shipped flags, 25 rounds over all paths with open streams and 200 schemas leave half of the heap free', async (t) => {
+test('half of the heap stays free under repeated requests to all endpoints, with the Node.js flags of the image', async (t) => {
   const program = buildProgram();
   const { root } = podFolder(t, ROWS);
   const options = ['--members', [POD, ...PEERS].join(), '--pod-ip', POD, '--listen', '127.0.0.1:0'];
@@ -44,7 +47,7 @@ test('with the shipped flags, 25 rounds over all paths with open streams and 200
     lines.on('line', (line) => {
       if (line.includes('"watching"')) resolve(JSON.parse(line).port);
     });
-    child.on('exit', () => reject(new Error('ended before it watched')));
+    child.on('exit', () => reject(new Error('the sidecar exited during startup')));
   });
   const liveMiB = async (): Promise<number> => {
     const line = new Promise<number>((resolve) => {
@@ -73,8 +76,8 @@ test('with the shipped flags, 25 rounds over all paths with open streams and 200
   for (let round = 0; round < ROUNDS; round += 1) await Promise.all(READ_PATHS.map(get));
   const served = await get('/api/v1/report/schema');
   const firstMiB = await liveMiB();
-  for (let fetched = 0; fetched < SCHEMAS; fetched += AT_ONCE) {
-    await Promise.all(Array.from({ length: AT_ONCE }, () => get('/api/v1/report/schema')));
+  for (let fetched = 0; fetched < SCHEMAS; fetched += CONCURRENCY) {
+    await Promise.all(Array.from({ length: CONCURRENCY }, () => get('/api/v1/report/schema')));
   }
   const lastMiB = await liveMiB();
   for (const response of open) await response.body?.cancel();

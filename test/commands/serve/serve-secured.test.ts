@@ -25,18 +25,18 @@ const OTHER_HOSTS = ['127.0.0.2', '127.0.0.3'];
 interface Agent {
   readonly port: number;
   readonly healthPort: number;
-  /** What curl prints for a path: the body, and the status or 000 in a line of its own. */
-  curl(path: string, ...words: readonly string[]): Promise<{ status: number; body: string }>;
+  /** Requests a path with curl. The status is 0 if curl received no HTTP response. */
+  curl(path: string, ...args: readonly string[]): Promise<{ status: number; body: string }>;
 }
 
-interface Site {
+interface TlsFixture {
   readonly by: Authority;
   readonly server: KeyPair;
   file(name: string, text: string): string;
 }
 
-/** An authority, and a certificate for every loopback address that is used here. */
-function site(t: TestContext): Site {
+/** Creates a CA and a server certificate for all loopback addresses that these tests use. */
+function createTlsFixture(t: TestContext): TlsFixture {
   const by = authority(t);
   const hosts = ['127.0.0.1', ...OTHER_HOSTS].map((host) => `IP:${host}`);
   return {
@@ -50,12 +50,12 @@ function site(t: TestContext): Site {
   };
 }
 
-const tlsOf = ({ cert, key }: KeyPair, more = '') =>
+const formatTlsConfig = ({ cert, key }: KeyPair, more = '') =>
   `tls_server_config:\n  cert_file: ${cert}\n  key_file: ${key}\n${more}`;
 
-async function starts(
+async function startSidecar(
   t: TestContext,
-  words: readonly string[],
+  args: readonly string[],
   host = '127.0.0.1',
   port = 0,
   members: readonly string[] = [POD, ...PEERS],
@@ -64,7 +64,7 @@ async function starts(
   const child = built.start([
     ...['serve', '--proc', root, '--members', members.join(), '--settle', '0s'],
     ...['--pod-ip', members[0] === POD ? POD : host, '--listen', `${host}:${port}`],
-    ...['--listen-health', `${host}:0`, ...words],
+    ...['--listen-health', `${host}:0`, ...args],
   ]);
   t.after(() => child.kill('SIGKILL'));
   const ports = await followLog(child).watching();
@@ -86,9 +86,9 @@ async function starts(
 }
 
 test('curl needs the CA and a password, except for the health endpoints', { skip }, async (t) => {
-  const { by, server, file } = site(t);
-  const config = file('web.yaml', tlsOf(server) + USERS);
-  const { curl, healthPort } = await starts(t, ['--web-config', config]);
+  const { by, server, file } = createTlsFixture(t);
+  const config = file('web.yaml', formatTlsConfig(server) + USERS);
+  const { curl, healthPort } = await startSidecar(t, ['--web-config', config]);
   const trusts = ['--cacert', by.ca];
   assert.equal((await curl('/metrics')).status, 0, 'the authority is not known');
   assert.equal((await curl('/metrics', ...trusts)).status, 401);
@@ -96,7 +96,8 @@ test('curl needs the CA and a password, except for the health endpoints', { skip
   const scraped = await curl('/metrics', ...trusts, '-u', `alice:${PASSWORD}`);
   assert.equal(scraped.status, 200);
   assert.match(scraped.body, /^quorum_probe_ready /m);
-  // As the kubelet asks with scheme HTTPS: it verifies nothing, and gives no password.
+  // These requests imitate the kubelet's HTTPS probes, which verify no certificate and send no
+  // password.
   for (const path of ['/livez', '/healthz', '/stop-allowed?wait=1s']) {
     assert.equal((await curl(path, '-k')).status, 200, path);
   }
@@ -106,10 +107,10 @@ test('curl needs the CA and a password, except for the health endpoints', { skip
 });
 
 test('a client certificate is required if the configuration demands one', { skip }, async (t) => {
-  const { by, server, file } = site(t);
+  const { by, server, file } = createTlsFixture(t);
   const more = `  client_auth_type: RequireAndVerifyClientCert\n  client_ca_file: ${by.ca}\n`;
-  const config = file('web.yaml', tlsOf(server, more));
-  const { curl, healthPort } = await starts(t, ['--web-config', config]);
+  const config = file('web.yaml', formatTlsConfig(server, more));
+  const { curl, healthPort } = await startSidecar(t, ['--web-config', config]);
   const { cert, key } = by.issue('client');
   assert.equal((await curl('/metrics', '--cacert', by.ca)).status, 0);
   const known = ['--cacert', by.ca, '--cert', cert, '--key', key];
@@ -120,9 +121,9 @@ test('a client certificate is required if the configuration demands one', { skip
 test('certificates and passwords are reloaded, and invalid updates are ignored', {
   skip,
 }, async (t) => {
-  const { by, server, file } = site(t);
-  const config = file('web.yaml', tlsOf(server) + USERS);
-  const { curl } = await starts(t, ['--web-config', config]);
+  const { by, server, file } = createTlsFixture(t);
+  const config = file('web.yaml', formatTlsConfig(server) + USERS);
+  const { curl } = await startSidecar(t, ['--web-config', config]);
   const trusts = ['--cacert', by.ca];
   const enter = [...trusts, '-u', `alice:${PASSWORD}`];
   assert.equal((await curl('/metrics', ...enter)).status, 200);
@@ -137,29 +138,36 @@ test('certificates and passwords are reloaded, and invalid updates are ignored',
   const users = `basic_auth_users:\n  alice: ${hashSync('another', 4)}\n`;
   copyFileSync(next.cert, server.cert);
   copyFileSync(next.key, server.key);
-  writeFileSync(config, tlsOf(server) + users);
+  writeFileSync(config, formatTlsConfig(server) + users);
   const renewed = ['--cacert', later.ca, '-u', 'alice:another'];
   while ((await curl('/metrics', ...renewed)).status !== 200) await delay(100);
   const before = ['--cacert', later.ca, '-u', `alice:${PASSWORD}`];
   assert.equal((await curl('/metrics', ...before)).status, 401);
 });
 
-test('probes query each other with TLS and a password, and reject an untrusted certificate', {
+test('sidecars query each other with TLS and a password, and reject an untrusted certificate', {
   skip,
 }, async (t) => {
-  const { by, server, file } = site(t);
-  const config = file('web.yaml', tlsOf(server) + USERS);
+  const { by, server, file } = createTlsFixture(t);
+  const config = file('web.yaml', formatTlsConfig(server) + USERS);
   const secret = file('password', `${PASSWORD}\n`);
   const auth = `basic_auth:\n  username: alice\n  password_file: ${secret}\n`;
   const client = file('client.yaml', `tls_config:\n  ca_file: ${by.ca}\n${auth}`);
   const members = ['127.0.0.1', ...OTHER_HOSTS];
-  const words = ['--web-config', config, '--peer-client-config', client, '--ask', 'peers'];
-  const first = await starts(t, words, '127.0.0.1', 0, members);
-  const stranger = authority(t, 'a stranger').issue('server', 'IP:127.0.0.3');
-  const strange = file('strange.yaml', tlsOf(stranger) + USERS);
-  await starts(t, words, '127.0.0.2', first.port, members);
-  const strangers = ['--web-config', strange, '--peer-client-config', client, '--ask', 'peers'];
-  await starts(t, strangers, '127.0.0.3', first.port, members);
+  const args = ['--web-config', config, '--peer-client-config', client, '--ask', 'peers'];
+  const first = await startSidecar(t, args, '127.0.0.1', 0, members);
+  const untrustedKeyPair = authority(t, 'an untrusted CA').issue('server', 'IP:127.0.0.3');
+  const untrusted = file('untrusted.yaml', formatTlsConfig(untrustedKeyPair) + USERS);
+  await startSidecar(t, args, '127.0.0.2', first.port, members);
+  const untrustedArgs = [
+    '--web-config',
+    untrusted,
+    '--peer-client-config',
+    client,
+    '--ask',
+    'peers',
+  ];
+  await startSidecar(t, untrustedArgs, '127.0.0.3', first.port, members);
   const states = async () => {
     const { body } = await first.curl('/api/v1/report', '-k', '-u', `alice:${PASSWORD}`);
     const report: Report = JSON.parse(body);
@@ -171,9 +179,9 @@ test('probes query each other with TLS and a password, and reject an untrusted c
 test('a real Prometheus scrapes over TLS with a password', {
   skip: skip || skipWithout('prometheus'),
 }, async (t) => {
-  const { by, server, file } = site(t);
-  const config = file('web.yaml', tlsOf(server) + USERS);
-  const { port } = await starts(t, ['--web-config', config]);
+  const { by, server, file } = createTlsFixture(t);
+  const config = file('web.yaml', formatTlsConfig(server) + USERS);
+  const { port } = await startSidecar(t, ['--web-config', config]);
   const scrape = {
     job_name: 'probe',
     scrape_interval: '1s',
@@ -194,9 +202,9 @@ test('a real Prometheus scrapes over TLS with a password', {
 test('password guessing does not lock out the kubelet or authenticated users', {
   skip,
 }, async (t) => {
-  const { by, server, file } = site(t);
-  const config = file('web.yaml', tlsOf(server) + USERS);
-  const { curl, healthPort } = await starts(t, ['--web-config', config]);
+  const { by, server, file } = createTlsFixture(t);
+  const config = file('web.yaml', formatTlsConfig(server) + USERS);
+  const { curl, healthPort } = await startSidecar(t, ['--web-config', config]);
   const known = ['--cacert', by.ca, '-u', `alice:${PASSWORD}`];
   assert.equal((await curl('/metrics', ...known)).status, 200);
   let isOver = false;
@@ -207,7 +215,7 @@ test('password guessing does not lock out the kubelet or authenticated users', {
       await curl('/metrics', '-k', '-u', `alice:${from} ${guesses}`);
     }
   };
-  const crowd = Array.from({ length: 8 }, (_, from) => guess(from));
+  const guessers = Array.from({ length: 8 }, (_, from) => guess(from));
   try {
     for (let count = 0; count < 4; count += 1) {
       assert.equal((await curl('/livez', '-k')).status, 200);
@@ -216,58 +224,64 @@ test('password guessing does not lock out the kubelet or authenticated users', {
     }
   } finally {
     isOver = true;
-    await Promise.all(crowd);
+    await Promise.all(guessers);
   }
-  assert.ok(guesses >= crowd.length);
+  assert.ok(guesses >= guessers.length);
 });
 
-const REFUSED: readonly (readonly [string, (site: Site) => readonly string[], RegExp])[] = [
+const REFUSED: readonly (readonly [string, (fixture: TlsFixture) => readonly string[], RegExp])[] =
   [
-    'an unknown key',
-    ({ file }) => ['--web-config', file('web.yaml', 'tls: {}')],
-    /web\.yaml: unknown key "tls"/,
-  ],
-  [
-    'a certificate that is not there',
-    ({ file, server }) => [
-      '--web-config',
-      file('web.yaml', tlsOf({ ...server, cert: 'none.crt' })),
+    [
+      'an unknown key',
+      ({ file }) => ['--web-config', file('web.yaml', 'tls: {}')],
+      /web\.yaml: unknown key "tls"/,
     ],
-    /none\.crt/,
-  ],
-  [
-    'a key of another certificate',
-    ({ file, server, by }) => [
-      ...['--web-config', file('web.yaml', tlsOf({ ...server, key: by.issue('other').key }))],
+    [
+      'a missing certificate file',
+      ({ file, server }) => [
+        '--web-config',
+        file('web.yaml', formatTlsConfig({ ...server, cert: 'none.crt' })),
+      ],
+      /none\.crt/,
     ],
-    /cannot be used: .*; give PEM files that belong together/,
-  ],
-  [
-    'certificates for clients and no way in for the kubelet',
-    ({ file, server, by }) => {
-      const more = `  client_auth_type: RequireAndVerifyClientCert\n  client_ca_file: ${by.ca}\n`;
-      return ['--web-config', file('web.yaml', tlsOf(server, more))];
-    },
-    /would lock out the kubelet, which has no certificate; add --listen-health=4889/,
-  ],
-  [
-    'TLS and no way to ask peers',
-    ({ file, server }) => [...['--web-config', file('web.yaml', tlsOf(server)), '--ask', 'peers']],
-    /--ask peers requires --peer-client-config; add it/,
-  ],
-  [
-    'a client configuration that is not understood',
-    ({ file }) => [...['--peer-client-config', file('client.yaml', 'tls: {}'), '--ask', 'peers']],
-    /client\.yaml: unknown key "tls"/,
-  ],
-];
+    [
+      'a key of another certificate',
+      ({ file, server, by }) => [
+        ...[
+          '--web-config',
+          file('web.yaml', formatTlsConfig({ ...server, key: by.issue('other').key })),
+        ],
+      ],
+      /cannot be used: .*; check that the files are in PEM format and that the key matches the certificate/,
+    ],
+    [
+      'mandatory client certificates without --listen-health',
+      ({ file, server, by }) => {
+        const more = `  client_auth_type: RequireAndVerifyClientCert\n  client_ca_file: ${by.ca}\n`;
+        return ['--web-config', file('web.yaml', formatTlsConfig(server, more))];
+      },
+      /would lock out the kubelet, which has no certificate; add --listen-health=4889/,
+    ],
+    [
+      'TLS and --ask peers without --peer-client-config',
+      ({ file, server }) => [
+        ...['--web-config', file('web.yaml', formatTlsConfig(server)), '--ask', 'peers'],
+      ],
+      /--ask peers requires --peer-client-config to connect/,
+    ],
+    [
+      'an invalid client configuration',
+      ({ file }) => [...['--peer-client-config', file('client.yaml', 'tls: {}'), '--ask', 'peers']],
+      /client\.yaml: unknown key "tls"/,
+    ],
+  ];
 
 test('an invalid web configuration gives one error line and exit code 2', { skip }, (t) => {
   const { root } = podFolder(t, LEARNER);
   const argv = ['serve', '--proc', root, '--members', POD, '--listen', '127.0.0.1:0'];
-  const files = site(t);
-  for (const [what, words, message] of REFUSED) {
-    const { status, stderr } = built.run([...argv, ...words(files)]);
+  const files = createTlsFixture(t);
+  for (const [what, args, message] of REFUSED) {
+    const { status, stderr } = built.run([...argv, ...args(files)]);
     assert.match(stderr, message, what);
     assert.equal(stderr.trimEnd().split('\n').length, 1, stderr);
     assert.equal(status, 2, what);

@@ -10,8 +10,8 @@ import { buildProgram } from '../../support/built-program.ts';
 
 const built = buildProgram();
 
-/** The leader of three, of whom the rows of the given peers are linked. */
-function leaderRows(peers: readonly string[]) {
+/** Returns the sockets of a leader that is connected to the given peers. */
+function buildLeaderSockets(peers: readonly string[]) {
   const links = peers.map((peer, index) => row(`${POD}:2888`, `${peer}:${41_000 + index}`));
   return [...member(POD, 'leader'), ...links];
 }
@@ -23,7 +23,7 @@ interface Agent {
   stop(): Promise<number | null>;
 }
 
-async function starts(t: TestContext, root: string): Promise<Agent> {
+async function startSidecar(t: TestContext, root: string): Promise<Agent> {
   const members = [POD, ...PEERS].slice(0, 3).join();
   const child = built.start([
     ...['serve', '--proc', root, '--members', members, '--pod-ip', POD],
@@ -34,16 +34,16 @@ async function starts(t: TestContext, root: string): Promise<Agent> {
   const { port } = await log.watching();
   const get = (path: string) =>
     new Promise<{ status: number; body: string }>((resolve, reject) => {
-      const asking = request({ host: '127.0.0.1', port, path, agent: false });
-      asking.on('error', reject);
-      asking.on('response', (response) => {
+      const httpRequest = request({ host: '127.0.0.1', port, path, agent: false });
+      httpRequest.on('error', reject);
+      httpRequest.on('response', (response) => {
         let body = '';
         response.setEncoding('utf8').on('data', (chunk: string) => {
           body += chunk;
         });
         response.on('end', () => resolve({ status: response.statusCode ?? 0, body }));
       });
-      asking.end();
+      httpRequest.end();
     });
   return {
     log,
@@ -56,18 +56,18 @@ async function starts(t: TestContext, root: string): Promise<Agent> {
   };
 }
 
-async function untilVotes(agent: Agent, votes: number): Promise<void> {
+async function waitForVotes(agent: Agent, votes: number): Promise<void> {
   while ((await agent.report()).quorum.votes !== votes) await delay(50);
 }
 
 test('a stop is delayed and reported while a voter is missing, then released', async (t) => {
-  const pod = podFolder(t, leaderRows(PEERS.slice(0, 1)));
-  const agent = await starts(t, pod.root);
-  await untilVotes(agent, 2);
+  const pod = podFolder(t, buildLeaderSockets(PEERS.slice(0, 1)));
+  const agent = await startSidecar(t, pod.root);
+  await waitForVotes(agent, 2);
   const asked = agent.get('/stop-allowed?wait=60s');
   while ((await agent.report()).stopping?.state !== 'held') await delay(20);
   assert.match((await agent.get('/metrics')).body, /^quorum_probe_stopping\{state="held"\} 1$/m);
-  pod.shows(leaderRows(PEERS.slice(0, 2)));
+  pod.shows(buildLeaderSockets(PEERS.slice(0, 2)));
   const answer = await asked;
   assert.deepEqual([answer.status, answer.body.slice(0, 8)], [200, 'allowed:']);
   const { stopping } = await agent.report();
@@ -86,9 +86,9 @@ test('a stop is delayed and reported while a voter is missing, then released', a
 });
 
 test('a delayed stop gets a response at its timeout, or immediately when the probe shuts down', async (t) => {
-  const pod = podFolder(t, leaderRows(PEERS.slice(0, 1)));
-  const agent = await starts(t, pod.root);
-  await untilVotes(agent, 2);
+  const pod = podFolder(t, buildLeaderSockets(PEERS.slice(0, 1)));
+  const agent = await startSidecar(t, pod.root);
+  await waitForVotes(agent, 2);
   const { status, body } = await agent.get('/stop-allowed?wait=500ms');
   assert.equal(status, 503);
   assert.match(body, /^timed-out: not spared within 0\.5 s: /);

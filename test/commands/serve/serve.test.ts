@@ -15,7 +15,7 @@ const LEARNER = [...member(POD, 'other'), row(`${POD}:40000`, `${PEERS[0]}:2888`
 
 const built = buildProgram();
 
-function serving(pod: PodFolder): string[] {
+function buildServeArgs(pod: PodFolder): string[] {
   return [
     'serve',
     '--proc',
@@ -35,12 +35,12 @@ interface Agent {
   readonly child: ChildProcess;
   readonly log: AgentLog;
   get(path: string): Promise<{ readonly status: number; readonly body: string }>;
-  /** Asks until the answer has this status. */
+  /** Polls the path until the response has this status. */
   until(path: string, status: number): Promise<void>;
 }
 
-/** The program, started and watching; ended at the test's end. */
-async function starts(
+/** Starts the sidecar and waits until it listens. The process is killed when the test ends. */
+async function startSidecar(
   t: TestContext,
   argv: readonly string[],
   environment?: Environment,
@@ -69,8 +69,8 @@ async function starts(
   };
 }
 
-test('every endpoint answers, and the probe stops with readiness refused first', async (t) => {
-  const agent = await starts(t, serving(podFolder(t, LEARNER)));
+test('serves every endpoint, and fails /readyz before it shuts down', async (t) => {
+  const agent = await startSidecar(t, buildServeArgs(podFolder(t, LEARNER)));
   await agent.until('/readyz', 200);
   for (const path of [
     '/livez',
@@ -96,7 +96,7 @@ test('every endpoint answers, and the probe stops with readiness refused first',
   assert.ok(agent.log.lines.some(({ msg, signal }) => msg === 'stopping' && signal === 'SIGTERM'));
 });
 
-test('two probes in one pod each watch their own service on their own port', async (t) => {
+test('two sidecars in one pod monitor different services and listen on different ports', async (t) => {
   const SENTINEL = 26_379;
   const sentinel = [
     listens(`*:${SENTINEL}`),
@@ -106,21 +106,25 @@ test('two probes in one pod each watch their own service on their own port', asy
     ]),
   ];
   const pod = podFolder(t, [...LEARNER, ...sentinel]);
-  const one = await starts(t, serving(pod));
-  const other = await starts(t, [...serving(pod), '--profile', 'redis-sentinel']);
+  const one = await startSidecar(t, buildServeArgs(pod));
+  const other = await startSidecar(t, [...buildServeArgs(pod), '--profile', 'redis-sentinel']);
   await Promise.all([one.until('/readyz', 200), other.until('/readyz', 200)]);
-  const profileOf = async (agent: Agent): Promise<unknown> =>
+  const getProfile = async (agent: Agent): Promise<unknown> =>
     JSON.parse((await agent.get('/api/v1/report')).body).profile;
-  assert.deepEqual(await Promise.all([one, other].map(profileOf)), ['zookeeper', 'redis-sentinel']);
-  // The loss of one service is that of its own probe alone.
+  assert.deepEqual(await Promise.all([one, other].map(getProfile)), [
+    'zookeeper',
+    'redis-sentinel',
+  ]);
+  // If one service fails, only the sidecar that monitors it becomes unready.
   pod.shows(LEARNER);
   await other.until('/readyz', 503);
   assert.equal((await one.get('/readyz')).status, 200);
 });
 
-test('a second signal ends the probe at once', async (t) => {
-  const agent = await starts(t, serving(podFolder(t, LEARNER)));
-  // A signal before the first scan is done ends it at once, by itself.
+test('a second signal terminates the sidecar immediately', async (t) => {
+  const agent = await startSidecar(t, buildServeArgs(podFolder(t, LEARNER)));
+  // The test waits for readiness, because during startup the first signal would already terminate
+  // the sidecar.
   await agent.until('/readyz', 200);
   agent.child.kill('SIGTERM');
   await agent.until('/readyz', 503);
@@ -128,9 +132,9 @@ test('a second signal ends the probe at once', async (t) => {
   assert.deepEqual(await agent.log.ended(), { code: null, signal: 'SIGINT' });
 });
 
-test('an unreadable table is unknown at run time, and recovers', async (t) => {
+test('reports unknown while the socket table is unreadable, and then recovers', async (t) => {
   const pod = podFolder(t, LEARNER);
-  const agent = await starts(t, serving(pod));
+  const agent = await startSidecar(t, buildServeArgs(pod));
   await agent.until('/readyz', 200);
   pod.shows(LEARNER);
   pod.breaks('tcp', null);
@@ -146,9 +150,9 @@ test('an unreadable table is unknown at run time, and recovers', async (t) => {
   await agent.until('/readyz', 200);
 });
 
-test('a lost link is followed in readiness and in the log', async (t) => {
+test('fails /readyz and logs a warning if the connection to the leader is lost', async (t) => {
   const pod = podFolder(t, LEARNER);
-  const agent = await starts(t, serving(pod));
+  const agent = await startSidecar(t, buildServeArgs(pod));
   await agent.until('/readyz', 200);
   pod.shows(member(POD, 'other'));
   await agent.until('/readyz', 503);
@@ -157,8 +161,8 @@ test('a lost link is followed in readiness and in the log', async (t) => {
   await agent.log.until(({ level }) => level === 'warn');
 });
 
-test('the variables that Kubernetes injects for a service of that name do no harm', async (t) => {
-  const agent = await starts(t, serving(podFolder(t, LEARNER)), {
+test('ignores the variables that Kubernetes injects for a Service named quorum-probe', async (t) => {
+  const agent = await startSidecar(t, buildServeArgs(podFolder(t, LEARNER)), {
     QUORUM_PROBE_SERVICE_HOST: '10.255.0.9',
     QUORUM_PROBE_SERVICE_PORT: '4888',
     QUORUM_PROBE_SERVICE_PORT_HTTP: '4888',
@@ -171,38 +175,47 @@ test('the variables that Kubernetes injects for a service of that name do no har
   await agent.until('/readyz', 200);
 });
 
-function refused(argv: readonly string[], environment?: Environment): string {
+function expectStartupError(argv: readonly string[], environment?: Environment): string {
   const { status, stdout, stderr } = built.run(argv, environment);
   assert.deepEqual([status, stdout], [2, ''], stderr);
   assert.match(stderr, /^quorum-probe: [^\n]+\n$/);
   return stderr;
 }
 
-test('a port in use is one line and exit code 2', async (t) => {
+test('prints one error line and exits with code 2 if the port is in use', async (t) => {
   const other = createServer().listen(0, '127.0.0.1');
   await once(other, 'listening');
   t.after(() => other.close());
   const address = other.address();
   assert.ok(address !== null && typeof address === 'object');
-  const argv = [...serving(podFolder(t, LEARNER)).slice(0, -1), `127.0.0.1:${address.port}`];
-  assert.match(refused(argv), new RegExp(`127\\.0\\.0\\.1:${address.port}: the port is in use`));
+  const argv = [...buildServeArgs(podFolder(t, LEARNER)).slice(0, -1), `127.0.0.1:${address.port}`];
+  assert.match(
+    expectStartupError(argv),
+    new RegExp(`127\\.0\\.0\\.1:${address.port}: the port is in use`),
+  );
 });
 
-test('a proc root without a readable table is one line and exit code 2', (t) => {
+test('prints one error line and exits with code 2 if the socket table is unreadable', (t) => {
   const pod = podFolder(t, LEARNER);
   rmSync(join(pod.root, 'net', 'tcp'));
-  assert.match(refused(serving(pod)), /net\/tcp/);
+  assert.match(expectStartupError(buildServeArgs(pod)), /net\/tcp/);
 });
 
-test('a members file that cannot be understood is one line and exit code 2', (t) => {
+test('prints one error line and exits with code 2 if the members file is missing or invalid', (t) => {
   const pod = podFolder(t, LEARNER);
   const argv = ['serve', '--proc', pod.root, '--listen', '127.0.0.1:0'];
-  assert.match(refused([...argv, '--members-file', join(pod.root, 'zoo.cfg')]), /zoo\.cfg/);
-  assert.match(refused([...argv, '--members-file', join(pod.root, 'net', 'tcp')]), /members file/);
+  assert.match(
+    expectStartupError([...argv, '--members-file', join(pod.root, 'zoo.cfg')]),
+    /zoo\.cfg/,
+  );
+  assert.match(
+    expectStartupError([...argv, '--members-file', join(pod.root, 'net', 'tcp')]),
+    /members file/,
+  );
 });
 
-test('a bad option, in either place, is one line and exit code 2', (t) => {
-  const argv = serving(podFolder(t, LEARNER));
-  assert.match(refused([...argv, '--settel', '5s']), /--settle/);
-  assert.match(refused(argv, { QUORUM_PROBE_SETTEL: '5s' }), /QUORUM_PROBE_SETTLE/);
+test('prints one error line and exits with code 2 for an unknown flag or environment variable', (t) => {
+  const argv = buildServeArgs(podFolder(t, LEARNER));
+  assert.match(expectStartupError([...argv, '--settel', '5s']), /--settle/);
+  assert.match(expectStartupError(argv, { QUORUM_PROBE_SETTEL: '5s' }), /QUORUM_PROBE_SETTLE/);
 });

@@ -9,25 +9,28 @@ import { makePipe } from '../../support/pipe.ts';
 
 const built = buildProgram();
 
-/** Loaded before the program: signals the process the moment it has a handler for that. */
+/** A preloaded module that sends SIGTERM to the process as soon as the handler is installed. */
 const PRELOAD = `data:text/javascript,${encodeURIComponent(`
   const on = process.on;
-  process.on = function (name, heed) {
-    on.call(process, name, heed);
+  process.on = function (name, handler) {
+    on.call(process, name, handler);
     if (name === 'SIGTERM') process.kill(process.pid, name);
     return process;
   };
 `)}`;
 
-function agentOptions(t: TestContext): string[] {
+function buildServeArgs(t: TestContext): string[] {
   const { root } = podFolder(t, [...member(POD, 'other'), row(`${POD}:40000`, `${PEERS[0]}:2888`)]);
   const members = ['--members', [POD, ...PEERS].join(), '--pod-ip', POD];
   return ['serve', '--proc', root, ...members, '--listen', '127.0.0.1:0'];
 }
 
-/** Runs the program, which gets SIGTERM as soon as it heeds it; as process 1 of a namespace where `isFirst`. */
-async function stoppedAtOnce(t: TestContext, argv: readonly string[], isFirst: boolean) {
-  const namespace = isFirst ? ['unshare', '--fork', '--pid', '--kill-child'] : [];
+/**
+ * Runs the program and sends it SIGTERM during startup. If `isPid1` is true, the program runs as
+ * PID 1 of a new PID namespace.
+ */
+async function runWithEarlySignal(t: TestContext, argv: readonly string[], isPid1: boolean) {
+  const namespace = isPid1 ? ['unshare', '--fork', '--pid', '--kill-child'] : [];
   const node = [process.execPath, '--import', PRELOAD, built.path];
   const [program = '', ...rest] = [...namespace, ...node, ...argv];
   const child = spawn(program, rest, { stdio: ['ignore', 'pipe', 'inherit'], env: {} });
@@ -41,16 +44,21 @@ async function stoppedAtOnce(t: TestContext, argv: readonly string[], isFirst: b
   return { code, signal, printed, tookMs: performance.now() - startMs };
 }
 
-const root = process.getuid?.() === 0 ? {} : { skip: 'a process namespace of its own needs root' };
+const root = process.getuid?.() === 0 ? {} : { skip: 'creating a PID namespace requires root' };
 
-for (const [title, isFirst, options] of [
-  ['a stop signal is heeded before anything is loaded', false, {}],
-  ['a stop signal is heeded before anything is loaded by process 1 of a container', true, root],
+for (const [title, isPid1, options] of [
+  ['handles a stop signal before the modules are loaded', false, {}],
+  ['handles a stop signal before the modules are loaded, as PID 1 of a container', true, root],
 ] as const) {
   test(title, options, async (t) => {
-    const { code, signal, printed, tookMs } = await stoppedAtOnce(t, agentOptions(t), isFirst);
+    const { code, signal, printed, tookMs } = await runWithEarlySignal(
+      t,
+      buildServeArgs(t),
+      isPid1,
+    );
     assert.deepEqual([code, signal], [0, null]);
-    // Node from 22 on loads much in one go, and may hand the signal over after that; the agent has nothing to end then.
+    // Node.js 22 and newer may deliver the signal only after loading the modules. The sidecar has
+    // not started by then either, so it must not log a graceful shutdown.
     assert.doesNotMatch(printed, /stopping/);
     assert.ok(tookMs < 8_000, `${tookMs} ms`);
   });
@@ -62,8 +70,8 @@ test(
   async (t) => {
     const { path } = makePipe(t);
     const scan = ['scan', '--input', path];
-    assert.equal((await stoppedAtOnce(t, scan, true)).code, 143);
-    const { code, signal } = await stoppedAtOnce(t, scan, false);
+    assert.equal((await runWithEarlySignal(t, scan, true)).code, 143);
+    const { code, signal } = await runWithEarlySignal(t, scan, false);
     assert.ok(code === 143 || signal === 'SIGTERM', `${code} ${signal}`);
   },
 );
