@@ -4,16 +4,17 @@ import type { Profile } from '../model/profile.ts';
 import { formatFourTuple, type Socket } from '../model/socket.ts';
 
 /**
- * After the sockets or query results change, every poll is evaluated for this long even if nothing
- * else changes, because most problems are reported only after they have lasted 10 s.
+ * After the pod's sockets or a status response change, the member's health is re-evaluated on every
+ * poll for this long. Most problems are reported only once they have lasted 10 s, so the report can
+ * change without any new input.
  */
 const EVALUATE_AFTER_CHANGE_MS = 15_000;
 
 /**
- * A connection that receives no data can change the member's health as time passes. It therefore
- * triggers evaluations once it has been silent for a heartbeat interval (at least
- * `MIN_SILENCE_MS`), and until the silence reaches `TIMEOUT_FACTOR` times the server's heartbeat
- * timeout.
+ * A connection that stops receiving heartbeats becomes a fault as time passes, even though its
+ * socket does not change. The member's health is therefore re-evaluated on every poll while the
+ * time since the last received data is between one heartbeat interval (at least `MIN_SILENCE_MS`)
+ * and `TIMEOUT_FACTOR` times the heartbeat timeout.
  */
 const MIN_SILENCE_MS = 500;
 const TIMEOUT_FACTOR = 2;
@@ -40,8 +41,9 @@ export function createChangeDetector({ ports }: Profile): (observation: Observat
       current.length === previous.length && current.every((value, at) => value === previous[at]);
     if (!isSame) changedMs = nowMs;
     previous = current;
-    // Queued bytes are usually a heartbeat in flight, so they matter only until the queue is empty.
-    const hasQueuedBytes = sockets.some((row) => row.txQueueBytes + row.rxQueueBytes > 0);
+    // Bytes in a socket's send or receive queue are usually just a heartbeat in transit. They
+    // trigger evaluations only until the queue is empty, not for `EVALUATE_AFTER_CHANGE_MS`.
+    const hasQueuedBytes = sockets.some((socket) => socket.txQueueBytes + socket.rxQueueBytes > 0);
     const isQueueActive = hasQueuedBytes || hadQueuedBytes;
     hadQueuedBytes = hasQueuedBytes;
     return (
@@ -52,16 +54,20 @@ export function createChangeDetector({ ports }: Profile): (observation: Observat
   };
 }
 
-/** Summarizes the fields of a socket that do not change merely because time passes. */
-function fingerprintSocket(row: Socket): string {
-  const { state, retransmits, unansweredProbes, owner } = row;
+/**
+ * Returns a string for detecting whether a socket has changed between two polls. It omits timers
+ * and other fields that change all the time.
+ */
+function fingerprintSocket(socket: Socket): string {
+  const { state, retransmits, unansweredProbes, owner } = socket;
   const uid = owner.kind === 'uid' ? owner.uid : '';
-  return `${formatFourTuple(row)} ${state} ${retransmits} ${unansweredProbes} ${uid}`;
+  return `${formatFourTuple(socket)} ${state} ${retransmits} ${unansweredProbes} ${uid}`;
 }
 
 /**
- * Lists values that stay identical while the server keeps serving and the peers keep reporting the
- * same state. A failed query is listed as its own object, so every failure counts as a change.
+ * Converts the latest responses of the local server, Envoy and the peers' sidecars to values that
+ * can be compared with `===` to detect a change between two polls. A failed request is a new object
+ * each time, so it always counts as a change.
  */
 function listQueryStates({ server, srvr, envoy, peers }: QueryResults): unknown[] {
   const isSteady = server?.status.state === 'serving' && server.stalledMs === 0;
@@ -69,8 +75,8 @@ function listQueryStates({ server, srvr, envoy, peers }: QueryResults): unknown[
   return [
     isSteady ? JSON.stringify({ ...server.status, commits: null }) : (server ?? srvr),
     envoy,
-    // Comparing `links` by identity detects any change in a peer's report, because the client
-    // reuses the same array until the peer sends a changed report.
+    // The `links` array (the peer's connections) stands in for the peer's whole report. It remains
+    // the same object until the peer sends a different report (see `peer-pool.ts`).
     ...responses.map((response) =>
       response.kind === 'answered' ? response.report.links : response,
     ),

@@ -14,9 +14,10 @@ import type { Address } from '../model/socket.ts';
  */
 const CONFIG_INTERVAL_MS = 15_000;
 /**
- * The interval and limits for polling Envoy's counts of failed connection attempts. The interval is
- * short because Envoy discards these counts after about 5 s. The small size limit detects a proxy
- * that ignores the request's filter and would be expensive to poll this often.
+ * The interval, timeout and response size limit for polling Envoy's counts of failed connection
+ * attempts. The interval is short because Envoy discards these counts after about 5 s. Older Envoy
+ * versions return statistics for the whole mesh; if that exceeds `maxBytes`, this poll is
+ * suspended.
  */
 const FAILURE_POLL = { everyMs: 3_000, timeoutMs: 1_000, maxBytes: 65_536 };
 /**
@@ -24,7 +25,7 @@ const FAILURE_POLL = { everyMs: 3_000, timeoutMs: 1_000, maxBytes: 65_536 };
  * The wait is long because the response grows with the mesh and is unlikely to shrink soon.
  */
 const OVERSIZE_BACKOFF_MS = 1_800_000;
-const PARTS: readonly EnvoyAdminRequestName[] = ['listeners', 'clusters', 'peers'];
+const ADMIN_REQUESTS: readonly EnvoyAdminRequestName[] = ['listeners', 'clusters', 'peers'];
 
 /**
  * The requests to Envoy's admin interface. `all` reads the configuration and statistics, and
@@ -53,13 +54,16 @@ export interface EnvoyPollerDependencies {
   readonly needsConnectFailures: () => boolean;
   readonly onResponse: (asked: TimedResponse<EnvoyResponse>) => void;
   /**
-   * Receives the increase in failed attempts for each address that the proxy reports. The increase
-   * can be 0.
+   * Called for each destination in Envoy's statistics with the number of connection attempts to it
+   * that have failed since the previous poll. The number can be 0.
    */
   readonly onFailedConnects: (address: Address, increase: number) => void;
 }
 
-/** How long failed connection attempts remain relevant after the proxy last reported them. */
+/**
+ * How long the sidecar remembers Envoy's failed connection attempts to a destination after Envoy
+ * last reported that destination.
+ */
 const RETENTION_MS = 600_000;
 /**
  * The maximum number of destinations (address and port) for which failed connection attempts are
@@ -85,11 +89,11 @@ export function createEnvoyPoller(dependencies: EnvoyPollerDependencies): () => 
   let allDueMs = clock();
   let failures: ReadonlyMap<string, FailureRecord> = new Map();
   /**
-   * When each oversized request may be retried. `often` stands for the frequent poll of failed
-   * attempts.
+   * For each Envoy admin request whose response was too large, the time at which it may be sent
+   * again. The key `failures` is the request for failed connection attempts in `pollFailures`.
    */
-  const retryAtMs = new Map<EnvoyAdminRequestName | 'often', number>();
-  const isTooLong = (part: EnvoyAdminRequestName | 'often'): boolean =>
+  const retryAtMs = new Map<EnvoyAdminRequestName | 'failures', number>();
+  const isBackingOff = (part: EnvoyAdminRequestName | 'failures'): boolean =>
     clock() < (retryAtMs.get(part) ?? 0);
 
   function publish(answer: EnvoyResponse, atMs: number): void {
@@ -98,7 +102,7 @@ export function createEnvoyPoller(dependencies: EnvoyPollerDependencies): () => 
   }
 
   async function pollAll(): Promise<void> {
-    const skip = PARTS.filter(isTooLong);
+    const skip = ADMIN_REQUESTS.filter(isBackingOff);
     const answer = await queries.all({ ...target, ...PROXY_REQUEST_LIMITS, skip });
     const nowMs = clock();
     allDueMs = nowMs + CONFIG_INTERVAL_MS;
@@ -112,15 +116,15 @@ export function createEnvoyPoller(dependencies: EnvoyPollerDependencies): () => 
   async function pollFailures({ answer, atMs }: TimedResponse<EnvoyResponse>): Promise<void> {
     const { timeoutMs, maxBytes } = FAILURE_POLL;
     const reported = await queries.failures({ ...target, timeoutMs, maxBytes });
-    if (reported.kind === 'too-long') retryAtMs.set('often', clock() + OVERSIZE_BACKOFF_MS);
+    if (reported.kind === 'too-long') retryAtMs.set('failures', clock() + OVERSIZE_BACKOFF_MS);
     if (reported.kind !== 'shown' || answer.kind === 'failed') return;
     publish({ ...answer, connectFailures: reported.failures }, atMs);
   }
 
   /**
-   * Envoy forgets the peers of a headless Service within seconds, so this function keeps the
-   * highest count of each peer for `RETENTION_MS`. If there are too many records, the oldest are
-   * dropped.
+   * Adds the connection failures from earlier polls to an Envoy response, because Envoy discards
+   * its counts for the pods of a headless Service within seconds. The highest count of each
+   * destination is kept for `RETENTION_MS`. If there are too many records, the oldest are dropped.
    */
   function mergeFailureHistory(answer: EnvoyStatus): EnvoyStatus {
     const { connectFailures: reported } = answer;
@@ -148,7 +152,11 @@ export function createEnvoyPoller(dependencies: EnvoyPollerDependencies): () => 
 
   return async () => {
     if (clock() >= allDueMs) await pollAll();
-    else if (last?.answer.kind === 'answered' && !isTooLong('often') && !isTooLong('peers')) {
+    else if (
+      last?.answer.kind === 'answered' &&
+      !isBackingOff('failures') &&
+      !isBackingOff('peers')
+    ) {
       if (dependencies.needsConnectFailures()) await pollFailures(last);
     }
     return Math.max(0, Math.min(FAILURE_POLL.everyMs, allDueMs - clock()));

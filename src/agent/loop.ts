@@ -32,14 +32,17 @@ export interface PodContext extends Omit<ObservationContext, 'awakeSinceMs'> {
  * local server and the mesh proxy.
  */
 export interface ScanFeedback {
-  /** The report that is published after the scan. */
+  /** This member's health report, as the HTTP endpoints serve it after the socket scan. */
   readonly report: Report;
   /**
    * True if a connection on a peer port cannot be attributed to a member, because the local mesh
    * proxy hides its remote address.
    */
   readonly unattributed: boolean;
-  /** Remote addresses on peer ports that belong to no known member. */
+  /**
+   * The remote IP addresses of connections on member-to-member ports that match no known member,
+   * for example because a pod has restarted with a new address.
+   */
   readonly unknownAddresses: readonly Address[];
 }
 
@@ -54,8 +57,8 @@ export interface PodContextSource {
 
 type ReportListener = (report: Report, previous: Report) => void;
 
-/** `/livez` fails if the loop has not run for this long. */
-const ALIVE_FOR_MS = 60_000;
+/** `/livez` fails if the sidecar has not started a poll of the pod's sockets for this long. */
+const LIVENESS_TIMEOUT_MS = 60_000;
 
 /**
  * If a poll starts this much later than scheduled, the sidecar assumes that its own process was
@@ -69,7 +72,10 @@ const SUSPENSION_THRESHOLD_MS = 1_500;
  */
 const FAST_POLL_FACTOR = 4;
 
-/** The agent's I/O, which tests and the demo replace. */
+/**
+ * The functions through which the polling loop reads sockets, time and pod data. Tests and the demo
+ * pass fake implementations.
+ */
 export interface AgentDependencies extends PollerDependencies {
   readonly podContext: PodContextSource;
   /**
@@ -81,7 +87,7 @@ export interface AgentDependencies extends PollerDependencies {
 }
 
 export interface Agent extends AgentView {
-  /** Starts the loop and resolves after the first poll. */
+  /** Starts polling the pod's sockets periodically. Resolves after the first poll. */
   start(): Promise<void>;
   /**
    * Polls the sockets immediately. The call does nothing if a poll is already running or if a scan
@@ -90,15 +96,19 @@ export interface Agent extends AgentView {
   pollNow(): void;
   /** Stops polling and reports not ready from now on. */
   stop(): void;
-  /** Records a pending shutdown of the server in the current report and all later ones. */
+  /**
+   * Sets the `stopping` field of this and all later health reports, which tells the other members
+   * that the local server is about to shut down.
+   */
   setStopping(stopping: StoppingReport): void;
   /** Subscribes to published reports. Returns a function that unsubscribes. */
   onReport(listener: ReportListener): () => void;
 }
 
 /**
- * Polls the pod's sockets, evaluates them and publishes the report. A worse result is published
- * only after a second scan confirms it.
+ * Creates the sidecar's main loop, which polls the pod's sockets, evaluates the member's health and
+ * publishes a report. If the health gets worse, the report is published only after a second socket
+ * scan confirms it.
  */
 export function createAgent(
   initialSettings: EvaluationSettings,
@@ -112,8 +122,8 @@ export function createAgent(
     createInitialObservation(deps, { ...podContext.now(), awakeSinceMs: null }),
     initialSettings,
   );
-  let memory: EvaluatorState = INITIAL_STATE;
-  /** Whether the last result is withheld until the next scan confirms it. */
+  let evaluatorState: EvaluatorState = INITIAL_STATE;
+  /** True if the latest health report is unpublished until a second socket scan confirms it. */
   let needsConfirmation = false;
   let rescan: PostScanActions['rescan'] = 'none';
   let polledMs = clock();
@@ -128,7 +138,7 @@ export function createAgent(
     polledMs = nowMs;
     const context = { ...podContext.now(), awakeSinceMs };
     const settings = { ...initialSettings, ensemble: context.ensemble };
-    const rowFilter = buildSocketPriorityFilter(settings, context.names, memory);
+    const rowFilter = buildSocketPriorityFilter(settings, context.names, evaluatorState);
     const observation = await pollSockets({
       context,
       rowFilter,
@@ -136,11 +146,13 @@ export function createAgent(
       confirms: needsConfirmation,
     });
     if (observation === null) return;
-    const assessment = assess(observation, memory, settings);
+    const assessment = assess(observation, evaluatorState, settings);
     const isFirst = observation.scan.reason === 'start';
     needsConfirmation = !needsConfirmation && (isFirst || isWorse(assessment.report, published));
-    ({ rescan: rescan } = assessment);
-    memory = needsConfirmation ? mergeUnconfirmedState(memory, assessment.state) : assessment.state;
+    rescan = assessment.rescan;
+    evaluatorState = needsConfirmation
+      ? mergeUnconfirmedState(evaluatorState, assessment.state)
+      : assessment.state;
     const report = needsConfirmation ? published : assessment.report;
     const { unattributed, unknownAddresses } = assessment;
     podContext.onScan({ report, unattributed, unknownAddresses });
@@ -195,7 +207,8 @@ export function createAgent(
     stop() {
       stopping = true;
     },
-    // This update does not reset the report's age, because no scan took place.
+    // `publishedMs` is not updated here. It is used to detect stale socket data, and announcing a
+    // shutdown does not read the sockets.
     setStopping: (stop) => publish({ ...published, stopping: stop }),
     onReport(listener) {
       listeners.add(listener);
@@ -206,13 +219,18 @@ export function createAgent(
       return ageMs > 2 * scan.intervalCapMs ? markReportStale(published, ageMs) : published;
     },
     totals: totals.read,
-    alive: () => clock() - polledMs < ALIVE_FOR_MS,
+    alive: () => clock() - polledMs < LIVENESS_TIMEOUT_MS,
     stopping: () => stopping,
     countError: (error) => totals.countError(error),
   };
 }
 
-const RANK: Readonly<Record<Verdict, number>> = { healthy: 0, degraded: 1, unknown: 2, broken: 3 };
+const VERDICT_RANK: Readonly<Record<Verdict, number>> = {
+  healthy: 0,
+  degraded: 1,
+  unknown: 2,
+  broken: 3,
+};
 
 /**
  * Returns true if the new report loses readiness or has a worse verdict than the published one. A
@@ -220,5 +238,7 @@ const RANK: Readonly<Record<Verdict, number>> = { healthy: 0, degraded: 1, unkno
  * is changing.
  */
 function isWorse(next: Report, published: Report): boolean {
-  return (published.ready && !next.ready) || RANK[next.verdict] > RANK[published.verdict];
+  return (
+    (published.ready && !next.ready) || VERDICT_RANK[next.verdict] > VERDICT_RANK[published.verdict]
+  );
 }

@@ -24,8 +24,9 @@ export interface SidecarConnectionCounts {
 }
 
 /**
- * Counts the connections that this process opens, so that querying the server or a peer does not
- * trigger a scan of the whole socket table. A connection that is not counted costs an extra scan.
+ * Counts the TCP connections that this process opens. The sidecar reads the whole socket table
+ * whenever the kernel's TCP counters change, and subtracts these counts so that its own requests do
+ * not trigger such a read.
  */
 export function trackOutboundConnections(): SidecarConnectionCounts {
   const counts = { dialed: 0, accepted: 0, open: 0 };

@@ -19,9 +19,12 @@ const CONNECT_TIMEOUT_MS = 800;
 
 export interface PeerPollerDependencies {
   readonly clock: () => number;
-  /** Tests whether a port responds to a connection attempt in any way. */
+  /**
+   * Resolves to true if the host accepts or refuses a TCP connection. Either proves that the host
+   * is reachable.
+   */
   readonly isAnswered: typeof isReachable;
-  /** The server's client port, or null if the system has none. */
+  /** The port on which the members serve clients, or null if the monitored system has none. */
   readonly clientPort: number | null;
   /** Lists the other members with their known addresses. */
   readonly members: () => readonly QueryableMember[];

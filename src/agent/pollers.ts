@@ -24,7 +24,10 @@ export interface PollerDependencies
 }
 
 export interface Pollers {
-  /** Returns the latest results. The object is replaced whenever a response arrives. */
+  /**
+   * Returns the latest responses of the local server, Envoy and the peers' sidecars. The result is
+   * a new object after each response.
+   */
   getResults(): QueryResults;
   /**
    * Queries the local server's status immediately. It is called when a socket scan suggests that
@@ -36,7 +39,10 @@ export interface Pollers {
   stop(): void;
 }
 
-/** Polls each source that `--ask` enables at its own interval, so that a slow source delays no other. */
+/**
+ * Creates the background pollers for the local server, Envoy and the peers' sidecars, as enabled by
+ * `--ask`. Each poller has its own timer, so that a slow one does not delay the others.
+ */
 export function createPollers(dependencies: PollerDependencies): Pollers {
   const { clock, schedule, onFault, server, envoy, peers } = dependencies;
   let results = NO_QUERY_RESULTS;

@@ -32,12 +32,15 @@ export interface ServerPollerDependencies {
   readonly schedule: (work: () => void, afterMs: number) => void;
   readonly query: () => Promise<ServerResponse>;
   readonly onResponse: (results: Pick<QueryResults, 'server' | 'srvr'>) => void;
-  /** Receives unexpected errors, which are bugs in the probe. */
+  /** Called if a poll throws an unexpected error, which indicates a bug in quorum-probe. */
   readonly onFault: (error: unknown) => void;
 }
 
 export interface ServerPoller {
-  /** Polls now, or right after the request in flight, and then continues at the regular interval. */
+  /**
+   * Queries the local server's status now, or as soon as the current request has finished. Polling
+   * then continues at the regular interval.
+   */
   refresh(): void;
   stop(): void;
 }

@@ -151,20 +151,26 @@ function validateTable({ rowsRead, malformed }: SocketTable): string | null {
   if (rowsRead > 0) return null;
   const lines = countMalformedRows(malformed);
   return lines > 0
-    ? `none of the ${lines} rows of the socket table could be read`
-    : 'the socket table has no rows: net/tcp and net/tcp6 are empty or only a header';
+    ? `cannot parse any of the ${lines} lines of the kernel's TCP socket table`
+    : "the kernel's TCP socket table is empty: net/tcp and net/tcp6 list no sockets";
 }
 
 function countMalformedRows(malformed: SocketTable['malformed']): number {
   return Object.values(malformed).reduce((sum, rows) => sum + rows, 0);
 }
 
-/** Lists the profile's ports and those of all supported mesh proxies. */
+/**
+ * Returns the ports whose sockets a scan must read: those of the monitored server, and the
+ * well-known ports of service mesh proxies.
+ */
 export function getWatchedPorts(profile: Profile): WatchedPorts {
   return groupWatchedPorts(profile, CAPTURE_PORTS, MESH_MARKER_PORTS);
 }
 
-/** Creates the empty observation that is reported until the first scan has been evaluated. */
+/**
+ * Creates a placeholder scan result without socket data. The sidecar builds its initial "unknown"
+ * health report from it, before the first socket scan has finished.
+ */
 export function createInitialObservation(
   deps: ObserveDependencies,
   context: ObservationContext,
@@ -187,7 +193,10 @@ export interface PollerDependencies extends ObserveDependencies {
    * `sockstat` may not match the socket tables, so they cannot be used to skip an empty table.
    */
   readonly isLiveProc: boolean;
-  /** Counts the probe's own connections, which also change the kernel's TCP counters. */
+  /**
+   * Counts the sidecar's own TCP connections, so that they can be subtracted from the kernel's TCP
+   * counters.
+   */
   readonly ownConnections: () => SidecarConnectionCounts;
   readonly totals: TotalsRecorder;
 }
@@ -201,16 +210,17 @@ interface PollRequest {
    */
   readonly expectsMore: boolean;
   /**
-   * True if the previous scan's result has not been published yet, because this poll must confirm
-   * it first.
+   * True if this poll repeats the previous socket scan to verify its result. The first health
+   * report, and any report that is worse than the published one, needs such a second scan.
    */
   readonly confirms: boolean;
 }
 
 /**
- * Creates a function that polls the sockets and returns `null` if there is nothing new to evaluate.
- * It reads the whole table after a change and at a maximum interval, limited by a CPU budget. In
- * between it refreshes only the known connections, if the source supports that.
+ * Creates a function that polls the pod's sockets and returns `null` if nothing relevant has
+ * changed. The function reads the whole socket table periodically and whenever the kernel's TCP
+ * counters change, within a CPU budget. Other polls update only the known connections, if netlink
+ * is available.
  */
 export function createSocketPoller(
   profile: Profile,
@@ -220,13 +230,13 @@ export function createSocketPoller(
   const { clock, totals, procRoot, sockets, ownConnections } = deps;
   const hasChanged = createChangeDetector(profile);
   /**
-   * The last full scan: its time, the counters at that time, and whether a connection has changed
-   * since.
+   * The latest read of the whole socket table: its time, a fingerprint of the kernel's TCP counters
+   * at that time, and whether a connection has changed since (`moved`).
    */
   let last: { atMs: number; fingerprint: string | null; moved: boolean } | null = null;
   let files = TABLE_FILES;
   let costsMs: readonly number[] = [0];
-  let wasWhole = true;
+  let wasFullScan = true;
   let evaluatedMs = 0;
 
   function chooseScanReason(
@@ -234,8 +244,9 @@ export function createSocketPoller(
     fingerprint: string | null,
   ): ScanReason {
     if (last === null) return 'start';
-    // Without netlink there are no cheap partial scans, so new query responses are evaluated only
-    // after a full scan. Responses therefore count as a change, which shortens the scan interval.
+    // Responses from the server, the peers and Envoy are evaluated only after a socket scan.
+    // Without netlink, the sidecar has no cheap scan that it can run on every poll, so it uses the
+    // shorter interval for full scans to evaluate those responses promptly.
     const hasResponses =
       !sockets.canRefresh() && (asked.server ?? asked.peers ?? asked.envoy) !== null;
     const isChanged =
@@ -253,7 +264,7 @@ export function createSocketPoller(
     const isDue = clock() - last.atMs >= computeScanIntervalMs(isChanged, costsMs, limits);
     // Only a second full scan can confirm the result of a full scan, because a partial scan checks
     // only known connections and cannot find a socket that the first scan missed.
-    if (confirms && (isDue || wasWhole || !sockets.canRefresh())) return 'confirm';
+    if (confirms && (isDue || wasFullScan || !sockets.canRefresh())) return 'confirm';
     if (!isDue) return 'tick';
     return isChanged ? 'change' : 'max-age';
   }
@@ -262,9 +273,9 @@ export function createSocketPoller(
     const counters = readConnectionCounters(procRoot);
     const fingerprint = fingerprintCounters(counters, ownConnections());
     const reason = chooseScanReason(before, fingerprint);
-    wasWhole = reason !== 'tick';
-    if (!wasWhole && !sockets.canRefresh()) return null;
-    if (last === null || wasWhole) {
+    wasFullScan = reason !== 'tick';
+    if (!wasFullScan && !sockets.canRefresh()) return null;
+    if (last === null || wasFullScan) {
       last = { atMs: clock(), fingerprint, moved: false };
       if (deps.isLiveProc) files = listTablesInUse(procRoot);
     }
@@ -274,10 +285,10 @@ export function createSocketPoller(
     if (reason !== 'tick') {
       totals.countScan(reason);
       countScanErrors(observation, totals);
-      // The first scan includes compilation time, so its cost is not representative.
+      // The CPU time of the first scan is not recorded, because JIT compilation inflates it.
       if (reason !== 'start') costsMs = [...costsMs, observation.scan.cpuMs].slice(-2);
     }
-    const isDue = wasWhole || before.expectsMore || before.confirms;
+    const isDue = wasFullScan || before.expectsMore || before.confirms;
     const isStale = observation.nowMs - evaluatedMs >= scan.maxIntervalMs;
     if (!hasChanged(observation) && !isDue && !isStale) return null;
     evaluatedMs = observation.nowMs;
@@ -286,8 +297,9 @@ export function createSocketPoller(
 }
 
 /**
- * Returns the interval between full scans that keeps them within their CPU budget. It uses the
- * lower of the last two costs, so that one outlier does not delay the next scan.
+ * Returns how long to wait between reads of the whole socket table to stay within the CPU budget.
+ * `costsMs` holds the CPU times of the last two reads. The lower one is used, so that one outlier
+ * does not delay the next read.
  */
 function computeScanIntervalMs(
   isChanged: boolean,
@@ -300,8 +312,9 @@ function computeScanIntervalMs(
 }
 
 /**
- * Summarizes the counters that change with the socket table, excluding the probe's own connections.
- * Returns `null` if the counters are unreadable, in which case every poll assumes a change.
+ * Combines the kernel's TCP counters, minus the sidecar's own connections, into a string. If the
+ * string differs between two polls, the sockets need to be read again. Returns `null` if the
+ * counters are unreadable, in which case every poll assumes a change.
  */
 function fingerprintCounters(
   { activeOpens, passiveOpens, currEstab, ...others }: Counters,

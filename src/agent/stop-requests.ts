@@ -26,8 +26,9 @@ const STOP_EXPIRY_MS = 120_000;
 const MIN_STABLE_MS = 5_000;
 
 /**
- * The response to a stop request. `timed-out` and `given-up` are not approvals, but Kubernetes stops the pod
- * anyway.
+ * The response to the preStop hook's `/stop-allowed` request. `allowed` means that the server may
+ * shut down, and `held` that it should wait. `timed-out` (the wait has expired) and `given-up` (the
+ * sidecar is exiting) are not approvals, but Kubernetes stops the pod anyway.
  */
 export interface PreStopResponse {
   readonly kind: 'allowed' | 'held' | 'timed-out' | 'given-up';
@@ -67,8 +68,8 @@ export interface PreStopCoordinator {
    */
   hold(waitMs: number, answer: (answer: PreStopResponse) => void): () => void;
   /**
-   * Responds to all waiting `/stop-allowed` requests with `given-up`. It is called when the sidecar
-   * itself shuts down.
+   * Ends all waiting `/stop-allowed` requests without approving the shutdown. It is called when the
+   * sidecar itself shuts down.
    */
   stop(): void;
 }
@@ -81,7 +82,7 @@ interface PendingRequest {
 
 type StoppingPeer = StopDecisionInput['stopping'][number];
 
-interface Stop {
+interface ShutdownTracker {
   readonly since: string;
   /**
    * How many polls of the other members' sidecars have finished since the shutdown was requested.
@@ -110,11 +111,11 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
   const { clock, wallClock, asked } = dependencies;
   const listRejoined = trackRejoinedVoters(dependencies);
   const waiting = new Set<PendingRequest>();
-  let stop: Stop | null = null;
-  let stopReading: () => void = () => {};
+  let stop: ShutdownTracker | null = null;
+  let stopPolling: () => void = () => {};
 
-  function begin(): Stop {
-    stopReading = dependencies.every(POLL_INTERVAL_MS, read);
+  function beginShutdown(): ShutdownTracker {
+    stopPolling = dependencies.every(POLL_INTERVAL_MS, pollShutdown);
     return {
       since: wallClock().toISOString(),
       roundEnds: 0,
@@ -125,36 +126,38 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
     };
   }
 
-  function end(): void {
+  function clearShutdown(): void {
     stop = null;
-    stopReading();
+    stopPolling();
     dependencies.publish(null);
   }
 
-  function read(): void {
+  function pollShutdown(): void {
     if (stop === null) return;
     const atMs = asked().peers?.atMs ?? null;
     if (atMs !== stop.lastRoundMs) stop.roundEnds += 1;
     stop.lastRoundMs = atMs;
-    if (waiting.size > 0) settle(stop);
-    else if (stop.answeredMs !== null && clock() - stop.answeredMs >= STOP_EXPIRY_MS) end();
+    if (waiting.size > 0) respondToWaitingRequests(stop);
+    else if (stop.answeredMs !== null && clock() - stop.answeredMs >= STOP_EXPIRY_MS)
+      clearShutdown();
   }
 
   /**
    * Responds to all waiting `/stop-allowed` requests if the shutdown is now safe, and otherwise
    * only to those that have timed out.
    */
-  function settle(now: Stop): void {
+  function respondToWaitingRequests(now: ShutdownTracker): void {
     const { kind, reason } = decide(dependencies, now, listRejoined());
     for (const request of [...waiting]) {
-      const isLate = clock() >= request.untilMs;
-      if (kind === 'held' && !isLate) continue;
-      const late = `not spared within ${request.waitMs / 1000} s: ${reason}`;
+      const hasTimedOut = clock() >= request.untilMs;
+      if (kind === 'held' && !hasTimedOut) continue;
+      const timeoutReason = `the server could not be stopped safely within ${request.waitMs / 1000} s: ${reason}`;
       const answer: PreStopResponse =
-        kind === 'allowed' ? { kind, reason } : { kind: 'timed-out', reason: late };
+        kind === 'allowed' ? { kind, reason } : { kind: 'timed-out', reason: timeoutReason };
       waiting.delete(request);
       now.answeredMs = clock();
-      // The peers must learn of the stop before the server begins to shut down.
+      // The shutdown is announced before the preStop hook gets its response, so that the other
+      // members can stop counting on this member's vote before the server exits.
       publishState(now, 'going', answer.reason);
       request.answer(answer);
     }
@@ -165,7 +168,7 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
    * Updates the shutdown state in this member's report if it has changed. `held` means that the
    * preStop hook is still waiting, and `going` means that the shutdown is proceeding.
    */
-  function publishState({ since }: Stop, state: 'held' | 'going', reason: string): void {
+  function publishState({ since }: ShutdownTracker, state: 'held' | 'going', reason: string): void {
     const published = dependencies.report().stopping;
     if (published?.state === state && published.reason === reason && published.since === since)
       return;
@@ -175,27 +178,30 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
   dependencies.onReport(({ inQuorum }) => {
     if (stop === null || stop.answeredMs === null) return;
     if (inQuorum === false) stop.hasLeft = true;
-    // The server has restarted in the same pod and has rejoined.
-    else if (inQuorum === true && stop.hasLeft) end();
+    // The server has restarted in the same pod and rejoined the quorum, so the shutdown is over.
+    else if (inQuorum === true && stop.hasLeft) clearShutdown();
   });
 
   return {
     decide: () => decide(dependencies, stop, listRejoined()),
     hold(waitMs, answer) {
-      stop ??= begin();
+      stop ??= beginShutdown();
       const request: PendingRequest = { untilMs: clock() + waitMs, waitMs, answer };
       waiting.add(request);
-      settle(stop);
+      respondToWaitingRequests(stop);
       return () => {
         if (!waiting.delete(request) || waiting.size > 0) return;
-        // The last request was cancelled before any was answered, so the server will not stop.
-        if (stop?.answeredMs === null) end();
+        // Every `/stop-allowed` client disconnected before it got a response, so the shutdown
+        // announcement is withdrawn.
+        if (stop?.answeredMs === null) clearShutdown();
       };
     },
     stop() {
-      const reason = 'the probe is stopping and cannot hold this any longer';
-      stopReading();
-      // The server stops together with the probe, so the peers must no longer count on it.
+      const reason =
+        'the quorum-probe sidecar is shutting down and can no longer delay the server shutdown';
+      stopPolling();
+      // The monitored server is terminated together with this sidecar, so the other members are
+      // told that the shutdown is proceeding (`going`).
       if (stop !== null) publishState(stop, 'going', reason);
       for (const request of [...waiting]) {
         waiting.delete(request);
@@ -211,7 +217,7 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
  */
 function decide(
   dependencies: StopDependencies,
-  stop: Stop | null,
+  stop: ShutdownTracker | null,
   rejoined: readonly string[],
 ): StopDecision {
   const asked = dependencies.asked();
@@ -275,7 +281,10 @@ function listUnresponsivePeers({ peers }: QueryResults): string[] {
     .map(([name]) => name);
 }
 
-/** Returns a function that lists the voters that a report has shown as failed within the last `MIN_STABLE_MS`. */
+/**
+ * Returns a function that lists the voting members that are out of the quorum or still syncing, or
+ * that recovered less than `MIN_STABLE_MS` ago. A shutdown must not rely on their votes.
+ */
 function trackRejoinedVoters({ onReport, clock }: StopDependencies): () => string[] {
   let stableAtMs = new Map<string, number>();
   onReport(({ ensemble: { voters } }) => {

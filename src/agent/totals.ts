@@ -17,13 +17,13 @@ import type { Address } from '../model/socket.ts';
  */
 const MAX_ADDRESSES = 256;
 
-/** Maintains the agent's cumulative counters. */
+/** Counts scans, errors, connections and health changes for the sidecar's Prometheus counters. */
 export interface TotalsRecorder {
   countScan(reason: FullScanReason): void;
   countError(error: ScanError, times?: number): void;
   /**
-   * Counts the connections opened and lost since the last call. `links` maps each connection's key
-   * to its port.
+   * Counts the connections to other members that were opened or lost since the last call. `links`
+   * maps the ID of each current connection to its server port.
    */
   recordLinks(links: ReadonlyMap<string, number>): void;
   recordVerdict(verdict: Verdict, previous: Verdict): void;

@@ -2,24 +2,32 @@ import type { Report } from '../model/report.ts';
 import type { Transition } from '../model/transition.ts';
 import type { Severity } from '../model/vocabulary.ts';
 
-/** A report value whose changes are tracked, with the text that describes a change to it. */
+/**
+ * A field of the health report, such as the role or the readiness, whose changes are recorded in
+ * the member's history. `detail` explains the current value to the user.
+ */
 interface TrackedValue {
   readonly kind: Transition['kind'];
   readonly value: string;
   readonly detail: string;
   /**
-   * The severity, if the tracked value is a finding. If only the severity changes, the recorded
-   * transition has the finding's code as both `from` and `to`.
+   * The severity, if the tracked value is a detected problem (a finding). A change of severity is
+   * recorded in the history even though the problem stays the same.
    */
   readonly severity?: Severity;
 }
 
 interface TimedValue extends TrackedValue {
-  /** When the value was first seen, or `null` if it was already in the first report. */
+  /**
+   * When the report field changed to this value, or `null` if it has had the value since startup.
+   */
   readonly sinceMs: number | null;
 }
 
-/** The latest values and the recent transitions, oldest first. */
+/**
+ * The state for detecting changes between health reports: the latest value of each tracked field,
+ * and the recent changes, oldest first.
+ */
 interface TransitionMemory {
   /**
    * The latest value of each tracked report field, under a key such as `role` or `finding CODE`.
@@ -36,7 +44,7 @@ export const NO_TRANSITIONS: TransitionMemory = { known: new Map(), recent: [] }
  */
 export const MAX_RECENT_TRANSITIONS = 256;
 
-/** The `stopping` value while no stop has been requested. */
+/** The shutdown state that the history records while no shutdown of the server is pending. */
 const NOT_STOPPING = 'none';
 
 /**
@@ -46,8 +54,9 @@ const NOT_STOPPING = 'none';
 export const NO_FINDING = 'none';
 
 /**
- * Compares a report with the previous one and returns the new transitions as `fresh`. The first report
- * produces none. `nowMs` must come from a monotonic clock.
+ * Compares a health report with the previous one. Returns the changes, such as a new role or lost
+ * readiness, as `fresh`, and the state for the next call as `memory`. The first report produces no
+ * changes. `nowMs` must come from a monotonic clock.
  */
 export function recordReportTransitions(
   memory: TransitionMemory,
@@ -86,7 +95,8 @@ function extractValues(report: Report): ReadonlyMap<string, TrackedValue> {
     ['stopping', extractStopping(report)],
     ['mesh', { kind: 'mesh', value: `${report.mesh.kind}/${report.mesh.inbound}`, detail: '' }],
   ]);
-  // Findings that share a code are tracked as one value.
+  // If the same kind of problem is reported several times, for example once for each peer, only the
+  // first occurrence is tracked.
   for (const { code, severity, summary } of report.findings) {
     const key = `finding ${code}`;
     if (!values.has(key))
@@ -123,11 +133,16 @@ function createTransition(
 export interface TransitionHistory {
   /** Returns the recent state changes of this member in chronological order. */
   transitions(): readonly Transition[];
-  /** Subscribes to transitions and returns a function that unsubscribes. */
+  /**
+   * Calls `listener` for each state change of this member. Returns a function that unsubscribes.
+   */
   onTransition(listener: (transition: Transition) => void): () => void;
 }
 
-/** Records the changes between the agent's reports, starting from its current report. */
+/**
+ * Keeps a history of this member's state changes, such as role and readiness, by comparing each new
+ * health report with the previous one.
+ */
 export function trackTransitions(
   agent: { report(): Report; onReport(listener: (report: Report) => void): unknown },
   clock: () => number,

@@ -23,7 +23,7 @@ export interface HttpClientConfig {
   readonly authorization: string | null;
 }
 
-const PLAIN: HttpClientConfig = { tls: null, authorization: null };
+const PLAIN_HTTP_CLIENT: HttpClientConfig = { tls: null, authorization: null };
 
 export interface BoundedGetOptions {
   readonly host: string;
@@ -52,8 +52,8 @@ export type HttpGetResult =
   /** The response is not valid HTTP, or was incomplete at the timeout. */
   | { readonly kind: 'invalid'; readonly reason: string }
   /**
-   * The failure is local: the name did not resolve, there is no route, or this process was
-   * suspended.
+   * The request failed for a local reason, which says nothing about the remote host: the host name
+   * did not resolve, there is no route, or this process was suspended.
    */
   | { readonly kind: 'not-asked'; readonly reason: string };
 
@@ -63,7 +63,7 @@ const MAX_HEADER_BYTES = 8192;
  * If the request's timeout fires more than this long after it was due, this process was suspended
  * and may have missed the response. The timeout is then not blamed on the remote host.
  */
-const LATE_MS = 100;
+const MAX_TIMER_DELAY_MS = 100;
 
 /**
  * Sends one GET request over a new connection, within the time and size limits. It never rejects.
@@ -90,21 +90,23 @@ export function sendBoundedGet(request: BoundedGetOptions): Promise<HttpGetResul
     // The quorum-probe sidecars never send 1xx responses. The request fails on the first one,
     // because an endless stream of them would keep this process busy.
     outgoing.on('information', () =>
-      settle({ kind: 'invalid', reason: 'an informational answer' }),
+      settle({ kind: 'invalid', reason: 'the server sent an unexpected HTTP 1xx response' }),
     );
     outgoing.on('response', (response) => {
-      const unwanted = checkResponseHead(response, maxBytes);
-      if (unwanted !== null) return settle(unwanted);
+      const failure = checkResponseHead(response, maxBytes);
+      if (failure !== null) return settle(failure);
       response.on('data', (chunk: Buffer) => {
-        // Chunk framing counts toward the limit, because a one-byte chunk takes six bytes on the
-        // wire.
-        const overWire = (outgoing.socket?.bytesRead ?? 0) > maxBytes + MAX_HEADER_BYTES;
-        if (overWire || !body.add(chunk)) settle(createTooLongResult(maxBytes));
+        // The raw bytes on the socket are limited too, because chunked transfer encoding can make a
+        // response six times as large as its body.
+        const exceedsRawLimit = (outgoing.socket?.bytesRead ?? 0) > maxBytes + MAX_HEADER_BYTES;
+        if (exceedsRawLimit || !body.add(chunk)) settle(createTooLongResult(maxBytes));
       });
       response.on('error', (error: NodeJS.ErrnoException) => settle(classifyError(error)));
       response.on('end', () => settle({ kind: 'body', text: body.text(), elapsedMs: elapsedMs() }));
     });
-    outgoing.on('close', () => settle({ kind: 'reset', reason: 'closed without an answer' }));
+    outgoing.on('close', () =>
+      settle({ kind: 'reset', reason: 'the connection was closed before a response arrived' }),
+    );
     outgoing.end();
   });
 }
@@ -114,7 +116,7 @@ export function createRequest({
   port,
   path,
   name = host,
-  client = PLAIN,
+  client = PLAIN_HTTP_CLIENT,
 }: BoundedGetOptions): ClientRequest {
   const { tls, authorization } = client;
   const options = {
@@ -149,25 +151,31 @@ export function classifyTimeout(
   timeoutMs: number,
   bytesRead: number,
 ): HttpGetResult {
-  if (elapsedMs > timeoutMs + LATE_MS) {
-    return { kind: 'not-asked', reason: 'this process was suspended while it waited' };
+  if (elapsedMs > timeoutMs + MAX_TIMER_DELAY_MS) {
+    return {
+      kind: 'not-asked',
+      reason: 'quorum-probe was paused or CPU-throttled while it waited for the response',
+    };
   }
   return bytesRead > 0
-    ? { kind: 'invalid', reason: `the answer was not complete within ${timeoutMs} ms` }
-    : { kind: 'timeout', reason: `no answer within ${timeoutMs} ms` };
+    ? { kind: 'invalid', reason: `the response was still incomplete after ${timeoutMs} ms` }
+    : { kind: 'timeout', reason: `the request timed out after ${timeoutMs} ms` };
 }
 
-/** Returns a failure if the status or the declared length makes the body unusable. */
+/**
+ * Returns a failure if the HTTP status is not 200 or Content-Length exceeds `maxBytes`, and null
+ * otherwise.
+ */
 function checkResponseHead(response: IncomingMessage, maxBytes: number): HttpGetResult | null {
   if (response.statusCode !== 200) {
     return { kind: 'http-error', reason: `HTTP status ${response.statusCode}` };
   }
-  const announced = Number(response.headers['content-length'] ?? 0);
-  return announced > maxBytes ? createTooLongResult(maxBytes) : null;
+  const contentLength = Number(response.headers['content-length'] ?? 0);
+  return contentLength > maxBytes ? createTooLongResult(maxBytes) : null;
 }
 
 function createTooLongResult(maxBytes: number): HttpGetResult {
-  return { kind: 'too-long', reason: `the answer is longer than ${maxBytes} bytes` };
+  return { kind: 'too-long', reason: `the response exceeds the size limit of ${maxBytes} bytes` };
 }
 
 /** OpenSSL's error codes for invalid certificates, and Node's for failed handshakes. */
@@ -178,10 +186,12 @@ function classifyError(error: NodeJS.ErrnoException): HttpGetResult {
   const code = error.code ?? error.name;
   if (code === 'ECONNREFUSED') return { kind: 'refused', reason: code };
   if (code === 'ECONNRESET' || code === 'EPIPE') return { kind: 'reset', reason: code };
-  if (code.startsWith('HPE_')) return { kind: 'invalid', reason: `not HTTP (${code})` };
+  if (code.startsWith('HPE_'))
+    return { kind: 'invalid', reason: `the response is not valid HTTP (${code})` };
   // The server is reachable, but it is not trusted or does not speak TLS.
-  if (TLS_FAILURE.test(code)) return { kind: 'invalid', reason: `TLS: ${code}` };
-  // The kernel's connect timeout expired before ours.
+  if (TLS_FAILURE.test(code))
+    return { kind: 'invalid', reason: `the TLS connection failed with ${code}` };
+  // The kernel gave up connecting before the request's own timeout expired.
   if (code === 'ETIMEDOUT') return { kind: 'timeout', reason: code };
   return { kind: 'not-asked', reason: code };
 }

@@ -1,8 +1,9 @@
 const INITIAL_BYTES = 4096;
 
 /**
- * Collects at most `maxBytes` of untrusted input. It uses one growing buffer, because a list of
- * chunks would cost about a hundred bytes for each byte that arrives separately.
+ * Creates a buffer that collects at most `maxBytes` of a network response. Chunks are copied into
+ * one growing buffer instead of a list, because each list entry has about a hundred bytes of
+ * overhead, which adds up if a server sends one byte at a time.
  */
 export function createBoundedBuffer(maxBytes: number) {
   let buffer = Buffer.allocUnsafe(Math.min(INITIAL_BYTES, maxBytes));
@@ -45,13 +46,13 @@ type BoundedJson =
  */
 export function parseBoundedJson(text: string, maxValues: number): BoundedJson {
   if (countValues(text) > maxValues) {
-    const reason = `the answer has more than ${maxValues} values`;
+    const reason = `the response exceeds the limit of ${maxValues} JSON values`;
     return { kind: 'refused', reason, tooLarge: true };
   }
   try {
     return { kind: 'json', value: JSON.parse(text) };
   } catch {
-    return { kind: 'refused', reason: 'the answer is not JSON', tooLarge: false };
+    return { kind: 'refused', reason: 'the response is not valid JSON', tooLarge: false };
   }
 }
 
@@ -62,8 +63,8 @@ const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 
 /**
- * Returns an upper bound for the number of values. Every value except the first follows a comma, an
- * opening bracket or an opening brace outside a string.
+ * Returns an upper bound for the number of values in a JSON text, without parsing it. The function
+ * counts commas, `[` and `{` outside strings, because one of them precedes every nested value.
  */
 function countValues(text: string): number {
   let values = 1;

@@ -10,19 +10,19 @@ import { MAX_CONFIG_BYTES, readRegularFile } from '../util/regular-file.ts';
 const RELOAD_INTERVAL_MS = 60_000;
 
 const PEM = /-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----/g;
-/** The subject is untrusted text, so it is truncated. */
+/** A certificate's subject name is truncated to this length, because it is untrusted input. */
 const MAX_SUBJECT_LENGTH = 200;
 
 export interface CertificateDependencies {
   /** A monotonic clock in milliseconds. */
   readonly clock: () => number;
-  /** Called whenever the file is unreadable or invalid. */
+  /** Called each time that the certificate file cannot be read or parsed. */
   readonly onError: (reason: string) => void;
 }
 
 /**
- * Returns the certificate of a PEM chain that expires first. Rejects if the file has no
- * certificate, or if it contains a private key, to which the probe should not have access.
+ * Reads a PEM file and returns the certificate that expires first. Rejects if the file has no
+ * certificate, or if it contains a private key, to which the sidecar should not have access.
  */
 export async function readCertificate(path: string): Promise<Certificate> {
   const text = await readRegularFile(path, MAX_CONFIG_BYTES).catch((error: unknown) => {
@@ -33,14 +33,14 @@ export async function readCertificate(path: string): Promise<Certificate> {
   });
   if (/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(text)) {
     throw new Error(
-      `certificate file ${path} holds a private key; give a file with the certificate alone, such as tls.crt`,
+      `certificate file ${path} contains a private key; use a file that contains only certificates, such as tls.crt`,
     );
   }
   const certificates = (text.match(PEM) ?? []).map((pem) => parseCertificate(pem, path));
   const [first, ...others] = certificates;
   if (first === undefined) {
     throw new Error(
-      `certificate file ${path} holds no certificate in PEM form (-----BEGIN CERTIFICATE-----)`,
+      `certificate file ${path} contains no PEM certificate; expected a block that starts with -----BEGIN CERTIFICATE-----`,
     );
   }
   return others.reduce((one, other) => (other.notAfter < one.notAfter ? other : one), first);
@@ -56,7 +56,7 @@ function parseCertificate(pem: string, path: string): Certificate {
     };
   } catch (error) {
     const reason = getErrorMessage(error);
-    throw new Error(`certificate file ${path} cannot be understood: ${reason}`);
+    throw new Error(`certificate file ${path} cannot be parsed: ${reason}`);
   }
 }
 
@@ -70,15 +70,15 @@ export async function watchCertificate(path: string, { clock, onError }: Certifi
   return {
     /** Returns the certificate that expires first, or null while the file is unreadable. */
     certificate: () => current,
-    /** Reloads the file if the interval has passed. Never rejects. */
+    /** Reads the certificate file again if `RELOAD_INTERVAL_MS` has passed. Never rejects. */
     async poll(): Promise<void> {
       if (clock() - readMs < RELOAD_INTERVAL_MS) return;
       readMs = clock();
       try {
         current = await readCertificate(path);
       } catch (error) {
-        // The previous certificate may have been renewed, so its expiry time must not be reported
-        // any more.
+        // The last certificate is discarded if the file is unreadable. It may have been renewed
+        // since, and reporting its old expiry time would raise a false alert.
         current = null;
         onError(getErrorMessage(error));
       }

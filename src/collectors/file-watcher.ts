@@ -15,11 +15,11 @@ export async function watchFiles<Value>(
   read: (text: ReadText) => Promise<Value>,
   on: {
     readonly change: (value: Value) => void;
-    /** Called once for each change that could not be loaded. */
+    /** Called if reloading fails after a file has changed. It is called once for each change. */
     readonly error: (reason: string) => void;
   },
 ) {
-  /** The version of each file at the last load. */
+  /** The modification time, inode and size of each watched file when it was last read, by path. */
   let loaded: ReadonlyMap<string, Promise<FileVersion>> = new Map();
   let value = await reload();
 
@@ -27,7 +27,8 @@ export async function watchFiles<Value>(
     const versions = new Map<string, Promise<FileVersion>>();
     loaded = versions;
     return read(async (path, maxBytes) => {
-      // The version is read before the text, so that the next poll notices a change in between.
+      // The file's metadata is read before its contents. If the file is modified between the two
+      // reads, the next poll sees different metadata and reloads it.
       const version = versions.get(path) ?? readFileVersion(path);
       versions.set(path, version);
       await version;
@@ -77,9 +78,15 @@ export function skipWhileRunning(poll: () => Promise<void>): () => Promise<void>
 }
 
 export interface FileVersion {
-  /** Changes whenever the file changes. Symbolic links, as in a mounted Secret, are followed. */
+  /**
+   * The file's modification time, inode and size as one string, for detecting changes. Symbolic
+   * links, as in a mounted Secret, are followed.
+   */
   readonly text: string;
-  /** Changes if the file is replaced rather than rewritten. Null if the file is missing. */
+  /**
+   * The file's inode number, which changes if the file is replaced instead of rewritten in place.
+   * Null if the file is missing.
+   */
   readonly inode: number | null;
 }
 
@@ -92,7 +99,7 @@ export async function readFileVersion(path: string): Promise<FileVersion> {
   }
 }
 
-/** A certificate chain or a key takes only a few kilobytes. */
+/** The size limit for a certificate, key or password file. Real files have only a few kilobytes. */
 const MAX_SECRET_BYTES = 256 * 1024;
 
 /** Returns an inline certificate, key or password, or reads it from its file. */

@@ -52,7 +52,10 @@ export function watchInterfaces(
       const addresses = listOrEmpty().flatMap((entry) => entry.addresses);
       return addresses.length === 0 ? null : addresses;
     },
-    /** Returns the interfaces that have a pod address, with their current counters. */
+    /**
+     * Returns the pod's network interfaces except loopback, with their byte, error and drop
+     * counters.
+     */
     interfaces(): InterfaceReport[] {
       const counters = readInterfaceCounters(procRoot);
       return listOrEmpty().map((entry) => ({
@@ -83,11 +86,11 @@ function readDeviceInfo(sysRoot: string, name: string): Pick<InterfaceInfo, 'mtu
 }
 
 /**
- * Reads the load and memory of the Kubernetes node. The load comes from Node.js because
- * systeminformation would start a shell for it, and the image has none.
+ * Reads the load average and memory of the Kubernetes node. The load average comes from `node:os`,
+ * because the `systeminformation` package would start a shell, which the container image lacks.
  */
 export async function readNodeLoad(): Promise<NodeLoad> {
-  // Loading only the memory module saves 1.6 MiB.
+  // Importing only this file of the `systeminformation` package saves 1.6 MiB of memory.
   const { mem }: Pick<typeof SystemInformation, 'mem'> = createRequire(import.meta.url)(
     'systeminformation/lib/memory.js',
   );

@@ -30,8 +30,8 @@ export function getList(value: unknown, ...path: readonly string[]): readonly un
 }
 
 /**
- * Returns the list of a protobuf message that has only this one field, or null for any other value.
- * Protobuf's JSON omits an empty list, so `{}` counts as an empty list.
+ * Returns the array in the top-level field `name`, such as `configs` in `{"configs": [...]}`, or
+ * null if there is none. `{}` gives an empty array, because Envoy omits empty arrays from its JSON.
  */
 export function getRootList(value: unknown, name: string): readonly unknown[] | null {
   const found = getField(value, name);

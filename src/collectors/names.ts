@@ -41,9 +41,9 @@ export function createDnsPoller({ lookup, isPodMissing, clock, onFailure }: DnsP
 
   async function resolveName(name: string, waiting: boolean): Promise<DnsAnswer> {
     const previous = received.get(name);
-    // If the name did not resolve last time, the direct DNS check for a missing pod runs before the
-    // normal lookup. `getaddrinfo` waits for both address families, and can take so long that the
-    // previous NXDOMAIN result expires in the meantime.
+    // If the name did not resolve last time, `isPodMissing` runs first because it is faster. The
+    // normal lookup (`getaddrinfo`) waits for both IPv4 and IPv6, and can take so long that the
+    // previous "pod does not exist" result becomes too old to be trusted.
     const checkFirst = waiting && previous !== undefined && previous.kind !== 'published';
     if (checkFirst && (await isPodMissing(name))) return markUnpublished(previous, clock(), true);
     const atMs = clock();
@@ -73,9 +73,9 @@ export function createDnsPoller({ lookup, isPodMissing, clock, onFailure }: DnsP
       return answers;
     },
     /**
-     * Resolves the names again if their interval has passed, and never rejects. `waiting` means that
-     * the member lacks a quorum or a voter, and `urgent` that an unknown address has connected.
-     * Each name is refreshed independently, so that a slow lookup does not delay the others.
+     * Resolves the members' host names if a lookup is due. Lookups are more frequent if `waiting`
+     * is true (the quorum or a voting member is missing), and most frequent if `urgent` is true (an
+     * unknown address has connected). A slow lookup does not delay the others. Never rejects.
      */
     async poll(names: readonly string[], waiting: boolean, urgent: boolean): Promise<void> {
       const intervalMs = urgent
@@ -176,9 +176,10 @@ async function queryBothFamilies(resolver: FamilyResolver, name: string): Promis
 }
 
 /**
- * Creates a lookup that resolves names inside the cluster as absolute names, so that no query depends
- * on the upstream resolver. The hosts file is the fallback for peers. It is not used for the pod's
- * own name, because it contains that name even if DNS does not publish it.
+ * Creates a DNS lookup that expands in-cluster names to fully qualified names, so that the search
+ * path never sends a query to a resolver outside the cluster. If DNS fails, it falls back to
+ * /etc/hosts. The pod's own name has no fallback, because /etc/hosts always contains it, which
+ * would hide a missing DNS record.
  */
 export function createClusterLookup(
   identity: PodIdentity,

@@ -27,7 +27,7 @@ export async function loadClientConfig(
       : `${token.type} ${secret.trim()}`;
   if (authorization !== null && /[^ -~]/.test(authorization)) {
     throw new Error(
-      `${path}: authorization must be one line of printable ASCII; check the credentials`,
+      `${path}: the authorization type and credentials must be a single line of printable ASCII characters`,
     );
   }
   return {

@@ -50,7 +50,10 @@ interface PeerConnection {
 
 function createPeerConnection(target: PeerTarget): PeerConnection {
   let channel: ReportChannel | null = null;
-  /** The last full report received over the channel. */
+  /**
+   * The peer's last full report on the persistent connection. While the report is unchanged, the
+   * peer sends only a new timestamp.
+   */
   let report: MemberReport | null = null;
   let pollsUntilUpgrade = 0;
 

@@ -32,7 +32,10 @@ export const PEER_REQUEST_LIMITS = {
   atOnce: 8,
 };
 
-/** Fetches each target's report and returns the results by member name. It never rejects. */
+/**
+ * Fetches the health reports of the other members' sidecars, and returns the results by member
+ * name. Never rejects.
+ */
 export async function queryPeers(
   targets: readonly PeerTarget[],
   limits = PEER_REQUEST_LIMITS,
@@ -95,14 +98,20 @@ export function readReport(text: string, rttMs: number): PeerResponse {
       return {
         kind: 'not-understood',
         rttMs,
-        reason: 'the report comes from an incompatible release',
+        reason: 'the report comes from an incompatible release of quorum-probe',
       };
     case 'none':
-      return { kind: 'invalid', reason: 'the response is not a report: it has no schemaVersion' };
+      return {
+        kind: 'invalid',
+        reason: 'the response is not a quorum-probe report because it has no schemaVersion field',
+      };
   }
 }
 
-/** Text from a peer is untrusted, so it is limited to the length of a host name. */
+/**
+ * Length limits for the strings in a peer's report, which is untrusted input. A DNS name has at
+ * most 253 characters.
+ */
 const MAX_NAME_LENGTH = 253;
 const MAX_ADDRESS_LENGTH = 64;
 const MAX_TIME_LENGTH = 64;
@@ -110,14 +119,16 @@ const PRINTABLE = /^\P{Cc}*$/u;
 
 type ReadMemberReport =
   | { readonly kind: 'report'; readonly report: MemberReport }
-  /** The value is a probe's report, but this release understands none of its fields. */
+  /**
+   * The JSON is a quorum-probe report, but from a release whose fields this release cannot read.
+   */
   | { readonly kind: 'not-understood' }
-  /** The value is not a probe's report. */
+  /** The JSON is not a quorum-probe report. */
   | { readonly kind: 'none' };
 
 /**
- * Reads another probe's report. Probes of different releases query each other during a rollout, so
- * each field is read separately, and a missing or unrecognized value becomes unknown.
+ * Validates the JSON report of a peer's sidecar. The peer may run another quorum-probe release
+ * during a rollout, so a missing or unrecognized field becomes unknown instead of causing an error.
  */
 export function readMemberReport(value: unknown): ReadMemberReport {
   const version = readCount(getField(value, 'schemaVersion'));
@@ -176,8 +187,9 @@ function hasKnownField({ role, inQuorum, ready, verdict, links, peers }: MemberR
 }
 
 /**
- * Reads the valid entries of a list. A list from another schema version is never assumed to be
- * complete.
+ * Parses an array in a peer's report and skips invalid entries. `isWhole` is false if an entry was
+ * skipped or the peer uses another schema version, so that callers draw no conclusion from a
+ * missing entry.
  */
 function readList<Entry>(
   value: unknown,
@@ -233,6 +245,6 @@ function readBoolean(found: unknown): boolean | null {
   return typeof found === 'boolean' ? found : null;
 }
 
-function readEnum<Word extends string>(found: unknown, allowed: readonly Word[]): Word | null {
-  return allowed.find((word) => word === found) ?? null;
+function readEnum<Value extends string>(found: unknown, allowed: readonly Value[]): Value | null {
+  return allowed.find((candidate) => candidate === found) ?? null;
 }

@@ -14,8 +14,8 @@ import {
  */
 export interface ReportChannel {
   /**
-   * Requests one line. Resolves to `null` if the connection is closed or the peer violates the
-   * protocol. Any result other than a body leaves the channel closed.
+   * Requests the peer's current report. Resolves to `null` if the connection is closed or the peer
+   * violates the protocol. Every failure, including a timeout, closes the connection.
    */
   poll(): Promise<HttpGetResult | null>;
   close(): void;

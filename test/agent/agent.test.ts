@@ -22,13 +22,13 @@ const LEADER = [
   ...ELECTION,
 ];
 
-async function ready(watching: Watching): Promise<void> {
-  await watching.agent.start();
-  await watching.pass(6_000);
-  assert.equal(watching.agent.report().ready, true);
+async function startUntilReady(harness: Watching): Promise<void> {
+  await harness.agent.start();
+  await harness.pass(6_000);
+  assert.equal(harness.agent.report().ready, true);
 }
 
-function roles({ published }: Watching): string[] {
+function listStateChanges({ published }: Watching): string[] {
   const all = published.map(
     ({ report }) => `${report.role} ${report.ready ? 'ready' : 'not ready'} ${report.verdict}`,
   );
@@ -48,236 +48,242 @@ test('before the first scan the report is unknown, not ready, and says why', (t)
 });
 
 test('a follower is recognized after two scans and is ready after the settle time', async (t) => {
-  const watching = watch(podFolder(t, LEARNER));
-  await watching.agent.start();
-  assert.deepEqual(watching.published, []);
-  await watching.pass(200);
-  assert.equal(watching.agent.report().role, 'learner');
-  assert.equal(watching.agent.report().ready, false);
-  await watching.pass(4_700);
-  assert.equal(watching.agent.report().ready, false);
-  await watching.pass(1_100);
-  assert.equal(watching.agent.report().ready, true);
-  assert.deepEqual(roles(watching), ['learner not ready healthy', 'learner ready healthy']);
+  const harness = watch(podFolder(t, LEARNER));
+  await harness.agent.start();
+  assert.deepEqual(harness.published, []);
+  await harness.pass(200);
+  assert.equal(harness.agent.report().role, 'learner');
+  assert.equal(harness.agent.report().ready, false);
+  await harness.pass(4_700);
+  assert.equal(harness.agent.report().ready, false);
+  await harness.pass(1_100);
+  assert.equal(harness.agent.report().ready, true);
+  assert.deepEqual(listStateChanges(harness), [
+    'learner not ready healthy',
+    'learner ready healthy',
+  ]);
 });
 
-test('a row that one scan misses does not affect readiness', async (t) => {
+test('a socket that one scan misses does not affect readiness', async (t) => {
   const pod = podFolder(t, LEARNER);
-  const watching = watch(pod);
-  await ready(watching);
-  const before = watching.published.length;
+  const harness = watch(pod);
+  await startUntilReady(harness);
+  const before = harness.published.length;
   pod.shows([...LISTENERS, ...ELECTION]);
-  await watching.untilScan();
-  assert.match(watching.scans.at(-1) ?? '', /change/);
+  await harness.untilScan();
+  assert.match(harness.scans.at(-1) ?? '', /change/);
   pod.shows(LEARNER);
-  await watching.pass(3_000);
-  assert.ok(watching.scans.some((scan) => scan.endsWith('confirm')));
-  for (const { report } of watching.published.slice(before)) {
+  await harness.pass(3_000);
+  assert.ok(harness.scans.some((scan) => scan.endsWith('confirm')));
+  for (const { report } of harness.published.slice(before)) {
     assert.deepEqual([report.role, report.ready], ['learner', true]);
   }
-  assert.equal(watching.agent.totals().linksLost.get(2888), 0);
+  assert.equal(harness.agent.totals().linksLost.get(2888), 0);
 });
 
-test('a link that the confirming scan misses too is lost, within 1.2 s', async (t) => {
+test('a connection that two consecutive scans miss is reported as lost within 1.2 s', async (t) => {
   const pod = podFolder(t, LEARNER);
-  const watching = watch(pod);
-  await ready(watching);
+  const harness = watch(pod);
+  await startUntilReady(harness);
   pod.shows([...LISTENERS, ...ELECTION]);
-  await watching.pass(1_200);
-  const { role, ready: isReady, verdict, findings } = watching.agent.report();
+  await harness.pass(1_200);
+  const { role, ready: isReady, verdict, findings } = harness.agent.report();
   assert.deepEqual([role, isReady, verdict], ['looking', false, 'broken']);
   assert.equal(findings[0]?.code, 'no-quorum');
-  assert.equal(watching.agent.totals().linksLost.get(2888), 1);
-  assert.equal(watching.agent.totals().linksOpened.get(2888), 1);
+  assert.equal(harness.agent.totals().linksLost.get(2888), 1);
+  assert.equal(harness.agent.totals().linksOpened.get(2888), 1);
 });
 
 test('a reconnect restarts the settle time', async (t) => {
   const pod = podFolder(t, LEARNER);
-  const watching = watch(pod);
-  await ready(watching);
+  const harness = watch(pod);
+  await startUntilReady(harness);
   pod.shows([...LISTENERS, ...ELECTION, row(`${POD}:40001`, `${OTHER}:2888`)]);
-  await watching.pass(1_500);
-  assert.equal(watching.agent.report().role, 'learner');
-  assert.equal(watching.agent.report().ready, false);
-  await watching.pass(3_000);
-  assert.equal(watching.agent.report().ready, false);
-  await watching.pass(3_500);
-  assert.equal(watching.agent.report().ready, true);
+  await harness.pass(1_500);
+  assert.equal(harness.agent.report().role, 'learner');
+  assert.equal(harness.agent.report().ready, false);
+  await harness.pass(3_000);
+  assert.equal(harness.agent.report().ready, false);
+  await harness.pass(3_500);
+  assert.equal(harness.agent.report().ready, true);
 });
 
-test('a peer that leaves data unanswered is stalled after repeated retransmission', async (t) => {
+test('a connection with unacknowledged data is stalled after repeated retransmissions', async (t) => {
   const pod = podFolder(t, LEARNER);
-  const watching = watch(pod);
-  await ready(watching);
+  const harness = watch(pod);
+  await startUntilReady(harness);
   pod.shows([...LISTENERS, unanswered(TO_LEADER, 1), ...ELECTION]);
-  await watching.pass(1_500);
-  assert.equal(watching.agent.report().ready, true);
+  await harness.pass(1_500);
+  assert.equal(harness.agent.report().ready, true);
   pod.showsQuietly([...LISTENERS, unanswered(TO_LEADER, 3), ...ELECTION]);
-  await watching.pass(1_500);
-  const { ready: isReady, findings } = watching.agent.report();
+  await harness.pass(1_500);
+  const { ready: isReady, findings } = harness.agent.report();
   assert.equal(isReady, false);
   assert.ok(findings.some(({ code }) => code === 'stalled-link'));
 });
 
 test('a closed listener makes the member unready within 1.2 s', async (t) => {
   const pod = podFolder(t, LEADER);
-  const watching = watch(pod);
-  await ready(watching);
+  const harness = watch(pod);
+  await startUntilReady(harness);
   pod.shows(LEADER.filter(({ state, local }) => state !== 'listen' || local.port !== 2888));
-  await watching.pass(1_200);
-  assert.equal(watching.agent.report().ready, false);
+  await harness.pass(1_200);
+  assert.equal(harness.agent.report().ready, false);
 });
 
 test('a connection seen in only one scan does not count as a peer', async (t) => {
   const alone = [...member(POD, 'leader'), ...ELECTION];
   const pod = podFolder(t, alone);
-  const watching = watch(pod);
-  await watching.agent.start();
-  await watching.pass(2_000);
+  const harness = watch(pod);
+  await harness.agent.start();
+  await harness.pass(2_000);
   const probe = row(`${POD}:2888`, `${PEER}:9`);
   pod.shows([...alone, probe]);
-  await watching.untilScan();
+  await harness.untilScan();
   pod.shows(alone);
-  await watching.pass(2_000);
-  assert.ok(watching.published.every(({ report }) => report.inQuorum !== true));
-  assert.equal(watching.agent.totals().linksOpened.get(2888), 0);
+  await harness.pass(2_000);
+  assert.ok(harness.published.every(({ report }) => report.inQuorum !== true));
+  assert.equal(harness.agent.totals().linksOpened.get(2888), 0);
 });
 
 test('an unreadable table is unknown and not ready after a second attempt, and recovers by itself', async (t) => {
   const pod = podFolder(t, LEARNER);
-  const watching = watch(pod);
-  await ready(watching);
+  const harness = watch(pod);
+  await startUntilReady(harness);
   pod.shows(LEARNER);
   pod.breaks('tcp', null);
-  await watching.pass(1_500);
-  const blind = watching.agent.report();
-  assert.deepEqual([blind.verdict, blind.role, blind.ready], ['unknown', 'unknown', false]);
-  assert.equal(blind.findings[0]?.code, 'stale-scan');
-  assert.match(blind.scan.error ?? '', /ENOENT/);
-  assert.equal(blind.checks.find(({ name }) => name === 'scan')?.status, 'fail');
-  assert.ok(watching.agent.totals().scanErrors['table-unreadable'] >= 2);
-  await watching.pass(90_000);
-  assert.equal(watching.agent.alive(), true);
+  await harness.pass(1_500);
+  const failedReport = harness.agent.report();
+  assert.deepEqual(
+    [failedReport.verdict, failedReport.role, failedReport.ready],
+    ['unknown', 'unknown', false],
+  );
+  assert.equal(failedReport.findings[0]?.code, 'stale-scan');
+  assert.match(failedReport.scan.error ?? '', /ENOENT/);
+  assert.equal(failedReport.checks.find(({ name }) => name === 'scan')?.status, 'fail');
+  assert.ok(harness.agent.totals().scanErrors['table-unreadable'] >= 2);
+  await harness.pass(90_000);
+  assert.equal(harness.agent.alive(), true);
   pod.shows(LEARNER);
-  await watching.pass(1_500);
-  assert.equal(watching.agent.report().ready, true);
-  assert.equal(watching.agent.totals().linksLost.get(2888), 0);
-  assert.equal(watching.agent.totals().linksOpened.get(2888), 1);
+  await harness.pass(1_500);
+  assert.equal(harness.agent.report().ready, true);
+  assert.equal(harness.agent.totals().linksLost.get(2888), 0);
+  assert.equal(harness.agent.totals().linksOpened.get(2888), 1);
 });
 
-test('a table without one readable row is unknown, not empty', async (t) => {
+test('a socket table without any valid line gives an unknown verdict', async (t) => {
   const pod = podFolder(t, LEARNER);
-  const watching = watch(pod);
-  await ready(watching);
+  const harness = watch(pod);
+  await startUntilReady(harness);
   pod.shows(LEARNER);
   pod.breaks('tcp', 'nothing of this\nis a table\n');
-  await watching.pass(1_500);
-  assert.equal(watching.agent.report().verdict, 'unknown');
-  assert.ok(watching.agent.totals().scanErrors['table-malformed'] >= 2);
+  await harness.pass(1_500);
+  assert.equal(harness.agent.report().verdict, 'unknown');
+  assert.ok(harness.agent.totals().scanErrors['table-malformed'] >= 2);
 });
 
 test('an empty or header-only table gives an unknown verdict', async (t) => {
   for (const text of ['', fileText([])]) {
     const pod = podFolder(t, LEARNER);
-    const watching = watch(pod);
-    await ready(watching);
+    const harness = watch(pod);
+    await startUntilReady(harness);
     pod.shows(LEARNER);
     pod.breaks('tcp', text);
     pod.breaks('tcp6', text);
-    await watching.pass(1_500);
-    const report = watching.agent.report();
+    await harness.pass(1_500);
+    const report = harness.agent.report();
     assert.deepEqual([report.verdict, report.role, report.ready], ['unknown', 'unknown', false]);
     assert.deepEqual(listCodes(report), ['stale-scan']);
     pod.shows(LEARNER);
-    await watching.pass(1_500);
-    assert.equal(watching.agent.report().ready, true);
+    await harness.pass(1_500);
+    assert.equal(harness.agent.report().ready, true);
   }
 });
 
 test('a single failed scan only increments the error counter', async (t) => {
   const pod = podFolder(t, LEARNER);
-  const watching = watch(pod);
-  await ready(watching);
+  const harness = watch(pod);
+  await startUntilReady(harness);
   pod.shows(LEARNER);
   pod.breaks('tcp', null);
-  await watching.untilScan();
+  await harness.untilScan();
   pod.shows(LEARNER);
-  await watching.pass(2_000);
-  assert.equal(watching.agent.totals().scanErrors['table-unreadable'], 1);
-  assert.ok(watching.published.every(({ report }) => report.verdict === 'healthy'));
+  await harness.pass(2_000);
+  assert.equal(harness.agent.totals().scanErrors['table-unreadable'], 1);
+  assert.ok(harness.published.every(({ report }) => report.verdict === 'healthy'));
 });
 
 test('a report expires after twice the maximum interval, and liveness fails after 60 s without a poll', async (t) => {
-  const watching = watch(podFolder(t, LEARNER));
-  await ready(watching);
-  watching.freeze(29_000);
-  assert.equal(watching.agent.report().ready, true);
-  watching.freeze(6_000);
-  const old = watching.agent.report();
+  const harness = watch(podFolder(t, LEARNER));
+  await startUntilReady(harness);
+  harness.freeze(29_000);
+  assert.equal(harness.agent.report().ready, true);
+  harness.freeze(6_000);
+  const old = harness.agent.report();
   assert.deepEqual([old.ready, old.inQuorum, old.verdict], [false, null, 'unknown']);
   assert.deepEqual(
     old.findings.map(({ code }) => code),
     ['stale-scan'],
   );
-  assert.equal(watching.agent.alive(), true);
-  watching.freeze(30_000);
-  assert.equal(watching.agent.alive(), false);
-  await watching.pass(0);
-  assert.equal(watching.agent.report().ready, true);
-  assert.equal(watching.agent.alive(), true);
+  assert.equal(harness.agent.alive(), true);
+  harness.freeze(30_000);
+  assert.equal(harness.agent.alive(), false);
+  await harness.pass(0);
+  assert.equal(harness.agent.report().ready, true);
+  assert.equal(harness.agent.alive(), true);
 });
 
-test('while nothing changes a scan comes every 5 s', async (t) => {
-  const watching = watch(podFolder(t, LEARNER));
-  await ready(watching);
-  const before = watching.scans.length;
-  await watching.pass(60_000);
-  const later = watching.scans.slice(before);
+test('the sockets are scanned every 5 s while nothing changes', async (t) => {
+  const harness = watch(podFolder(t, LEARNER));
+  await startUntilReady(harness);
+  const before = harness.scans.length;
+  await harness.pass(60_000);
+  const later = harness.scans.slice(before);
   assert.equal(later.length, 12);
   assert.ok(later.every((scan) => scan.endsWith('max-age')));
 });
 
-test('while things change a scan comes once a second', async (t) => {
+test('the sockets are scanned once a second while the TCP counters change', async (t) => {
   const pod = podFolder(t, LEARNER);
-  const watching = watch(pod);
-  await ready(watching);
-  const before = watching.scans.length;
+  const harness = watch(pod);
+  await startUntilReady(harness);
+  const before = harness.scans.length;
   for (let at = 0; at < 40; at += 1) {
     pod.shows(LEARNER);
-    await watching.pass(250);
+    await harness.pass(250);
   }
-  const later = watching.scans.slice(before);
+  const later = harness.scans.slice(before);
   assert.equal(later.length, 10);
   assert.ok(later.every((scan) => scan.endsWith('change')));
 });
 
 test('expensive scans lengthen the interval, but a single outlier does not', async (t) => {
   const pod = podFolder(t, LEARNER);
-  const watching = watch(pod);
-  await ready(watching);
+  const harness = watch(pod);
+  await startUntilReady(harness);
   const change = async (seconds: number): Promise<number> => {
-    const before = watching.scans.length;
+    const before = harness.scans.length;
     for (let at = 0; at < seconds; at += 1) {
       pod.shows(LEARNER);
-      await watching.pass(1_000);
+      await harness.pass(1_000);
     }
-    return watching.scans.length - before;
+    return harness.scans.length - before;
   };
-  watching.costs(200);
+  harness.costs(200);
   await change(1);
-  watching.costs(1);
+  harness.costs(1);
   assert.equal(await change(10), 10);
-  watching.costs(100);
+  harness.costs(100);
   await change(10);
   assert.equal(await change(50), 10);
 });
 
-test("the probe's own connections do not trigger a scan", async (t) => {
+test("the sidecar's own connections do not trigger a scan", async (t) => {
   const pod = podFolder(t, LEARNER);
   const own = { accepted: 0, open: 0 };
-  const watching = watch(pod, { ownConnections: () => ({ ...own, dialed: 0 }) });
-  await ready(watching);
-  const before = watching.scans.length;
+  const harness = watch(pod, { ownConnections: () => ({ ...own, dialed: 0 }) });
+  await startUntilReady(harness);
+  const before = harness.scans.length;
   for (let at = 0; at < 4; at += 1) {
     own.accepted += 1;
     own.open += 1;
@@ -285,44 +291,44 @@ test("the probe's own connections do not trigger a scan", async (t) => {
       row(`${POD}:4888`, `10.0.0.9:${port + 1}`),
     );
     pod.shows([...LEARNER, ...scrape], { passiveOpens: own.accepted, activeOpens: 1 });
-    await watching.pass(1_000);
+    await harness.pass(1_000);
   }
-  assert.ok(watching.scans.slice(before).every((scan) => scan.endsWith('max-age')));
+  assert.ok(harness.scans.slice(before).every((scan) => scan.endsWith('max-age')));
 });
 
 test('if the counters are unreadable, the table is scanned every second', async (t) => {
   const pod = podFolder(t, LEARNER);
   for (const file of ['snmp', 'sockstat', 'sockstat6'] as const) pod.breaks(file, null);
-  const watching = watch(pod);
-  await watching.agent.start();
-  await watching.pass(10_000);
-  assert.ok(watching.scans.filter((scan) => scan.endsWith('change')).length >= 9);
-  assert.equal(watching.agent.report().ready, true);
-  assert.ok(watching.agent.totals().scanErrors['counters-unreadable'] > 0);
+  const harness = watch(pod);
+  await harness.agent.start();
+  await harness.pass(10_000);
+  assert.ok(harness.scans.filter((scan) => scan.endsWith('change')).length >= 9);
+  assert.equal(harness.agent.report().ready, true);
+  assert.ok(harness.agent.totals().scanErrors['counters-unreadable'] > 0);
 });
 
 test('a protocol without a socket in use is not read', async (t) => {
   const pod = podFolder(t, LEARNER);
   pod.breaks('tcp6', 'not a table');
-  const watching = watch(pod);
-  await ready(watching);
-  assert.equal(watching.agent.totals().scanErrors['table-malformed'], 0);
+  const harness = watch(pod);
+  await startUntilReady(harness);
+  assert.equal(harness.agent.totals().scanErrors['table-malformed'], 0);
 });
 
 test('both tables of a capture are read regardless of its sockstat files', async (t) => {
   const pod = podFolder(t, LEARNER);
   pod.breaks('sockstat', 'TCP: inuse 0 orphan 0 tw 0 alloc 0 mem 0\n');
-  const blinded = watch(pod);
-  await blinded.agent.start();
-  assert.notEqual(blinded.agent.report().role, 'learner');
-  const watching = watch(pod, { isLiveProc: false });
-  await ready(watching);
-  assert.equal(watching.agent.report().role, 'learner');
+  const liveHarness = watch(pod);
+  await liveHarness.agent.start();
+  assert.notEqual(liveHarness.agent.report().role, 'learner');
+  const harness = watch(pod, { isLiveProc: false });
+  await startUntilReady(harness);
+  assert.equal(harness.agent.report().role, 'learner');
 });
 
 test('an unknown address is reported to the resolver until the names are resolved again', async (t) => {
   let answeredMs = -1;
-  const watching = watch(podFolder(t, LEARNER), {
+  const harness = watch(podFolder(t, LEARNER), {
     judge: {
       ensemble: {
         kind: 'members',
@@ -342,50 +348,50 @@ test('an unknown address is reported to the resolver until the names are resolve
       ),
     }),
   });
-  await watching.agent.start();
-  const strange = () =>
-    watching.seen.filter(({ unknownAddresses: strangers }) => strangers.length > 0).length;
-  assert.equal(strange(), 1);
+  await harness.agent.start();
+  const countScansWithUnknownAddresses = () =>
+    harness.seen.filter(({ unknownAddresses }) => unknownAddresses.length > 0).length;
+  assert.equal(countScansWithUnknownAddresses(), 1);
   answeredMs = 100;
-  await watching.pass(30_000);
-  assert.equal(strange(), 1);
-  assert.ok(watching.seen.length > 1);
+  await harness.pass(30_000);
+  assert.equal(countScansWithUnknownAddresses(), 1);
+  assert.ok(harness.seen.length > 1);
 });
 
 test('a stopped agent reports that it is stopping and no longer scans', async (t) => {
-  const watching = watch(podFolder(t, LEARNER));
-  await ready(watching);
-  watching.agent.stop();
-  const before = watching.published.length;
-  assert.equal(watching.agent.stopping(), true);
-  watching.freeze(10_000);
-  watching.agent.pollNow();
+  const harness = watch(podFolder(t, LEARNER));
+  await startUntilReady(harness);
+  harness.agent.stop();
+  const before = harness.published.length;
+  assert.equal(harness.agent.stopping(), true);
+  harness.freeze(10_000);
+  harness.agent.pollNow();
   await new Promise(setImmediate);
-  assert.equal(watching.published.length, before);
+  assert.equal(harness.published.length, before);
 });
 
 test('pollNow publishes a report without waiting for the timer', async (t) => {
-  const watching = watch(podFolder(t, LEARNER));
-  await ready(watching);
-  const before = watching.published.length;
-  watching.freeze(10_000);
-  watching.agent.pollNow();
-  watching.agent.pollNow();
+  const harness = watch(podFolder(t, LEARNER));
+  await startUntilReady(harness);
+  const before = harness.published.length;
+  harness.freeze(10_000);
+  harness.agent.pollNow();
+  harness.agent.pollNow();
   await new Promise(setImmediate);
-  assert.equal(watching.published.length, before + 1);
+  assert.equal(harness.published.length, before + 1);
 });
 
 test('an unsubscribed report listener is no longer called', async (t) => {
-  const watching = watch(podFolder(t, LEARNER));
+  const harness = watch(podFolder(t, LEARNER));
   let calls = 0;
-  const end = watching.agent.onReport(() => {
+  const end = harness.agent.onReport(() => {
     calls += 1;
   });
-  await ready(watching);
+  await startUntilReady(harness);
   const before = calls;
   assert.ok(before > 0);
   end();
-  await watching.pass(20_000);
+  await harness.pass(20_000);
   assert.equal(calls, before);
 });
 
@@ -393,53 +399,53 @@ test('client connections are not kept in memory', async (t) => {
   const clients: Socket[] = Array.from({ length: 3_000 }, (_, at) =>
     row(`${POD}:2181`, `10.97.${at >> 8}.${at & 255}:5`),
   );
-  const watching = watch(podFolder(t, [...LEARNER, listens('*:4888'), ...clients]));
-  await ready(watching);
-  const port = watching.agent.report().ports.find((one) => one.port === 2181);
+  const harness = watch(podFolder(t, [...LEARNER, listens('*:4888'), ...clients]));
+  await startUntilReady(harness);
+  const port = harness.agent.report().ports.find((one) => one.port === 2181);
   assert.equal(port?.links.inbound, 3_000);
-  assert.equal(watching.agent.report().scan.truncated, false);
+  assert.equal(harness.agent.report().scan.truncated, false);
 });
 
 test('a flood from unknown addresses does not displace the connection to the leader', async (t) => {
   const flood = Array.from({ length: 2 * SCAN.rowCap }, (_, at) =>
     row(`${POD}:3888`, `10.97.${at >> 8}.${at & 255}:5`),
   );
-  const watching = watch(podFolder(t, [...flood, ...LEARNER]));
-  await ready(watching);
-  assert.equal(watching.agent.report().scan.truncated, false);
+  const harness = watch(podFolder(t, [...flood, ...LEARNER]));
+  await startUntilReady(harness);
+  assert.equal(harness.agent.report().scan.truncated, false);
 });
 
 test('an evaluation error is counted and reported, and polling continues', async (t) => {
   const faults: unknown[] = [];
-  const looked = (): DnsAnswers => new Map();
-  let names = looked;
-  const watching = watch(podFolder(t, LEARNER), {
+  const getEmptyDnsAnswers = (): DnsAnswers => new Map();
+  let names = getEmptyDnsAnswers;
+  const harness = watch(podFolder(t, LEARNER), {
     around: () => ({ names: names() }),
     onFault: (error) => faults.push(error),
   });
-  await ready(watching);
+  await startUntilReady(harness);
   names = () => {
-    throw new Error('a fault of our own');
+    throw new Error('a simulated bug');
   };
-  await watching.pass(40_000);
+  await harness.pass(40_000);
   assert.ok(faults.length > 0);
-  assert.equal(watching.agent.totals().scanErrors['judging-failed'], faults.length);
-  assert.equal(watching.agent.report().verdict, 'unknown');
-  assert.equal(watching.agent.report().ready, false);
-  names = looked;
-  await watching.pass(20_000);
-  assert.equal(watching.agent.report().ready, true);
+  assert.equal(harness.agent.totals().scanErrors['judging-failed'], faults.length);
+  assert.equal(harness.agent.report().verdict, 'unknown');
+  assert.equal(harness.agent.report().ready, false);
+  names = getEmptyDnsAnswers;
+  await harness.pass(20_000);
+  assert.equal(harness.agent.report().ready, true);
 });
 
-test('whether a link with a peer ends at the local proxy is known from the first scan on', async (t) => {
+test('the first scan reports whether the local proxy hides the address of a peer', async (t) => {
   for (const [rows, expected] of [
     [endsAtProxy(), true],
     [LEARNER, false],
   ] as const) {
-    const watching = watch(podFolder(t, rows));
-    await watching.agent.start();
+    const harness = watch(podFolder(t, rows));
+    await harness.agent.start();
     assert.deepEqual(
-      watching.seen.map(({ unattributed }) => unattributed),
+      harness.seen.map(({ unattributed }) => unattributed),
       [expected],
     );
   }

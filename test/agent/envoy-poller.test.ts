@@ -46,7 +46,7 @@ function createResponse(
 /** Creates a poller with a fake proxy and a fake clock. */
 function startPoller(): Proxy {
   const time = createFakeClock();
-  const one: Proxy = {
+  const proxy: Proxy = {
     matters: false,
     all: createResponse([]),
     failures: { kind: 'shown', failures: [] },
@@ -56,137 +56,138 @@ function startPoller(): Proxy {
     taken: null,
     counted: new Map(),
     pass: time.pass,
-    shown: () => (one.taken?.answer.kind === 'answered' ? one.taken.answer.connectFailures : null),
+    shown: () =>
+      proxy.taken?.answer.kind === 'answered' ? proxy.taken.answer.connectFailures : null,
   };
-  const questions: EnvoyQueries = {
-    async all(question) {
-      one.asked.push(question);
-      one.askedAllMs.push(time.clock());
-      return one.all;
+  const fakeQueries: EnvoyQueries = {
+    async all(query) {
+      proxy.asked.push(query);
+      proxy.askedAllMs.push(time.clock());
+      return proxy.all;
     },
     async failures() {
-      one.askedFailuresMs.push(time.clock());
-      return one.failures;
+      proxy.askedFailuresMs.push(time.clock());
+      return proxy.failures;
     },
   };
-  const ask = createEnvoyPoller({
+  const poll = createEnvoyPoller({
     clock: time.clock,
-    queries: questions,
+    queries: fakeQueries,
     watchedPorts: [2181, 2888, 3888],
     peerPorts: [2888, 3888],
     envoyAdmin: { host: null, port: 15_000 },
-    needsConnectFailures: () => one.matters,
+    needsConnectFailures: () => proxy.matters,
     onResponse(asked) {
-      one.taken = asked;
+      proxy.taken = asked;
     },
     onFailedConnects(address, more) {
-      one.counted.set(address, (one.counted.get(address) ?? 0) + more);
+      proxy.counted.set(address, (proxy.counted.get(address) ?? 0) + more);
     },
   });
-  const repeat = (): void => void ask().then((afterMs) => time.schedule(repeat, afterMs));
+  const repeat = (): void => void poll().then((afterMs) => time.schedule(repeat, afterMs));
   // The first poll waits until the test has set the proxy's responses.
   time.schedule(repeat, 0);
-  return one;
+  return proxy;
 }
 
 test('connection failures are polled every 3 s while they matter, and the configuration every 15 s', async () => {
-  const one = startPoller();
-  await one.pass(15_000);
-  assert.deepEqual(one.askedFailuresMs, []);
-  one.matters = true;
-  await one.pass(15_000);
-  assert.deepEqual(one.askedAllMs, [0, 15_000, 30_000]);
-  assert.deepEqual(one.askedFailuresMs, [18_000, 21_000, 24_000, 27_000]);
+  const proxy = startPoller();
+  await proxy.pass(15_000);
+  assert.deepEqual(proxy.askedFailuresMs, []);
+  proxy.matters = true;
+  await proxy.pass(15_000);
+  assert.deepEqual(proxy.askedAllMs, [0, 15_000, 30_000]);
+  assert.deepEqual(proxy.askedFailuresMs, [18_000, 21_000, 24_000, 27_000]);
 });
 
 test('the highest failure count is kept after the proxy has forgotten it', async () => {
-  const one = startPoller();
-  one.matters = true;
+  const proxy = startPoller();
+  proxy.matters = true;
   const shown: number[] = [];
   for (const failures of [0, 4, 2, 7, 0]) {
-    one.failures = { kind: 'shown', failures: failures === 0 ? [] : [{ ...PEER, failures }] };
-    await one.pass(3_000);
-    shown.push(one.shown()?.[0]?.failures ?? 0);
+    proxy.failures = { kind: 'shown', failures: failures === 0 ? [] : [{ ...PEER, failures }] };
+    await proxy.pass(3_000);
+    shown.push(proxy.shown()?.[0]?.failures ?? 0);
   }
   assert.deepEqual(shown, [0, 4, 4, 7, 7]);
   // A lower count means that the proxy has reset its counter.
-  assert.deepEqual(one.counted, new Map([[PEER.address, 4 + 2 + 5]]));
+  assert.deepEqual(proxy.counted, new Map([[PEER.address, 4 + 2 + 5]]));
   // The full responses contain no failures.
-  await one.pass(60_000);
-  assert.deepEqual(one.shown(), [{ ...PEER, failures: 7 }]);
+  await proxy.pass(60_000);
+  assert.deepEqual(proxy.shown(), [{ ...PEER, failures: 7 }]);
 });
 
 test('the failure counter adds increases, and restarts from zero if the proxy forgot the peer', async () => {
-  const one = startPoller();
-  one.matters = true;
+  const proxy = startPoller();
+  proxy.matters = true;
   for (const failures of [[0], [3], [3], [], [4], [6]]) {
-    one.failures = {
+    proxy.failures = {
       kind: 'shown',
       failures: failures.map((each) => ({ ...PEER, failures: each })),
     };
-    await one.pass(3_000);
+    await proxy.pass(3_000);
   }
-  assert.deepEqual(one.counted, new Map([[PEER.address, 3 + 4 + 2]]));
+  assert.deepEqual(proxy.counted, new Map([[PEER.address, 3 + 4 + 2]]));
 });
 
 test('failures expire ten minutes after the proxy last reported them', async () => {
-  const one = startPoller();
-  one.all = createResponse([
+  const proxy = startPoller();
+  proxy.all = createResponse([
     { ...PEER, failures: 4 },
     { ...OTHER, failures: 1 },
   ]);
-  await one.pass(0);
-  one.all = createResponse([{ ...OTHER, failures: 1 }]);
-  await one.pass(570_000);
-  assert.equal(one.shown()?.length, 2);
-  await one.pass(60_000);
-  assert.deepEqual(one.shown(), [{ ...OTHER, failures: 1 }]);
+  await proxy.pass(0);
+  proxy.all = createResponse([{ ...OTHER, failures: 1 }]);
+  await proxy.pass(570_000);
+  assert.equal(proxy.shown()?.length, 2);
+  await proxy.pass(60_000);
+  assert.deepEqual(proxy.shown(), [{ ...OTHER, failures: 1 }]);
 });
 
 test('failures are unknown if the request fails and none are remembered', async () => {
-  const one = startPoller();
-  one.all = createResponse(null);
-  await one.pass(0);
-  assert.equal(one.shown(), null);
+  const proxy = startPoller();
+  proxy.all = createResponse(null);
+  await proxy.pass(0);
+  assert.equal(proxy.shown(), null);
 });
 
 test('an oversized request is skipped for half an hour, and so is the failure poll', async () => {
-  const one = startPoller();
-  one.matters = true;
-  one.all = createResponse(null, ['peers']);
-  await one.pass(0);
-  one.all = createResponse([]);
-  await one.pass(1_830_000);
-  assert.deepEqual(one.asked[0]?.skip, []);
-  assert.ok(one.asked.slice(1, 120).every(({ skip }) => skip?.join() === 'peers'));
-  assert.deepEqual(one.asked.at(-1)?.skip, []);
-  assert.ok(one.askedFailuresMs.every((atMs) => atMs >= 1_800_000));
+  const proxy = startPoller();
+  proxy.matters = true;
+  proxy.all = createResponse(null, ['peers']);
+  await proxy.pass(0);
+  proxy.all = createResponse([]);
+  await proxy.pass(1_830_000);
+  assert.deepEqual(proxy.asked[0]?.skip, []);
+  assert.ok(proxy.asked.slice(1, 120).every(({ skip }) => skip?.join() === 'peers'));
+  assert.deepEqual(proxy.asked.at(-1)?.skip, []);
+  assert.ok(proxy.askedFailuresMs.every((atMs) => atMs >= 1_800_000));
 });
 
 test('all parts are requested again after the proxy was unavailable', async () => {
-  const one = startPoller();
-  one.all = createResponse(null, ['peers']);
-  await one.pass(0);
-  one.all = { kind: 'failed', reason: 'ECONNREFUSED' };
-  await one.pass(30_000);
-  one.all = createResponse([]);
-  await one.pass(30_000);
-  assert.deepEqual(one.asked.at(-1)?.skip, []);
+  const proxy = startPoller();
+  proxy.all = createResponse(null, ['peers']);
+  await proxy.pass(0);
+  proxy.all = { kind: 'failed', reason: 'ECONNREFUSED' };
+  await proxy.pass(30_000);
+  proxy.all = createResponse([]);
+  await proxy.pass(30_000);
+  assert.deepEqual(proxy.asked.at(-1)?.skip, []);
 });
 
 test('the frequent poll stops if the proxy ignores the filter', async () => {
-  const one = startPoller();
-  one.matters = true;
-  one.failures = { kind: 'too-long' };
-  await one.pass(120_000);
-  assert.equal(one.askedFailuresMs.length, 1);
-  assert.equal(one.askedAllMs.length, 9);
+  const proxy = startPoller();
+  proxy.matters = true;
+  proxy.failures = { kind: 'too-long' };
+  await proxy.pass(120_000);
+  assert.equal(proxy.askedFailuresMs.length, 1);
+  assert.equal(proxy.askedAllMs.length, 9);
 });
 
 test('failures are not polled while the admin interface is unavailable', async () => {
-  const one = startPoller();
-  one.matters = true;
-  one.all = { kind: 'failed', reason: 'ECONNREFUSED' };
-  await one.pass(14_000);
-  assert.deepEqual(one.askedFailuresMs, []);
+  const proxy = startPoller();
+  proxy.matters = true;
+  proxy.all = { kind: 'failed', reason: 'ECONNREFUSED' };
+  await proxy.pass(14_000);
+  assert.deepEqual(proxy.askedFailuresMs, []);
 });

@@ -49,26 +49,26 @@ export function createFakeSource<Answer>(
   first: Answer | null,
 ): FakeSource<Answer> {
   const askedAtMs: number[] = [];
-  let held = first;
+  let response = first;
   let open = 0;
   let most = 0;
-  let tell: (() => void)[] = [];
+  let waiters: (() => void)[] = [];
   return {
     askedAtMs,
     most: () => most,
     says(answer) {
-      held = answer;
+      response = answer;
       if (answer === null) return;
-      for (const one of tell) one();
-      tell = [];
+      for (const one of waiters) one();
+      waiters = [];
     },
     async ask() {
       askedAtMs.push(time.clock());
       open += 1;
       most = Math.max(most, open);
-      while (held === null) await new Promise<void>((resolve) => tell.push(resolve));
+      while (response === null) await new Promise<void>((resolve) => waiters.push(resolve));
       open -= 1;
-      return held;
+      return response;
     },
   };
 }

@@ -64,7 +64,7 @@ function createEnvoyResponse(kind: 'loopback' | 'unknown'): EnvoyResponse {
 
 /** A proxy that fails the test if the poller requests only the connection failures. */
 function createEnvoyQueries(all: EnvoyQueries['all']): EnvoyQueries {
-  return { all, failures: () => assert.fail('asked for failures') };
+  return { all, failures: () => assert.fail('unexpected request for connection failures') };
 }
 
 function createServerQuery(query: () => Promise<SrvrResponse>): PollerDependencies['server'] {
@@ -96,8 +96,8 @@ function createTestPollers(time: FakeClock, sources: Partial<PollerDependencies>
 test('no source is queried unless it is enabled', async () => {
   const time = createFakeClock();
   const nothing = createTestPollers(time, {
-    isAnswered: () => assert.fail('tried'),
-    members: () => assert.fail('looked for members'),
+    isAnswered: () => assert.fail('unexpected connection attempt'),
+    members: () => assert.fail('unexpected request for the member list'),
   });
   nothing.start(4888);
   nothing.refreshServer();
@@ -224,7 +224,7 @@ test('no connection is attempted if the system has no client port', async () => 
   const asked = createTestPollers(time, {
     clientPort: null,
     peers: peers.ask,
-    isAnswered: () => assert.fail('tried'),
+    isAnswered: () => assert.fail('unexpected connection attempt'),
   });
   asked.start(4888);
   asked.refreshServer();
@@ -246,7 +246,7 @@ test('timeouts stop counting as isolation 30 s after the last response', async (
   assert.equal(getIsolation(asked, time), 'connected');
 });
 
-test('a blocked probe port is not isolation if the client port responds', async () => {
+test('a blocked sidecar port does not count as isolation if the client port responds', async () => {
   const time = createFakeClock();
   const peers = createFakeSource(time, respondFromBoth(createPeerResponse()));
   const asked = createTestPollers(time, { peers: peers.ask, isAnswered: async () => true });
@@ -284,7 +284,7 @@ test('observers are queried, but their timeouts do not count as isolation', asyn
   assert.equal(getIsolation(asked, time), 'connected');
 });
 
-test('members are queried on the probe port of their first address, if they have one', async () => {
+test('members are queried on the sidecar port of their first address, if they have one', async () => {
   const time = createFakeClock();
   const asked: string[] = [];
   const members: readonly QueryableMember[] = [

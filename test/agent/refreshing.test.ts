@@ -15,93 +15,100 @@ const TO_LEADER = row(`${POD}:40000`, `${PEER}:2888`);
 const ELECTION = [row(`${POD}:3888`, `${PEER}:1`), row(`${POD}:3888`, `${OTHER}:2`)];
 const LEARNER = [...LISTENERS, TO_LEADER, ...ELECTION];
 
-/** An agent that netlink serves, on a kernel whose rows a test changes without any counter. */
-async function refreshing(t: TestContext, rows: readonly Socket[] = LEARNER) {
+/**
+ * Creates an agent that reads sockets from a fake netlink source. A test can replace the sockets
+ * with or without changing the kernel's TCP counters.
+ */
+async function createNetlinkHarness(t: TestContext, rows: readonly Socket[] = LEARNER) {
   let now = rows;
   const { netlink } = fakeNetlink((request, writing) => answering(now)(request, writing));
   const sockets = await openNetlinkSource(async () => ({ kind: 'open', netlink }));
   const pod = podFolder(t, rows);
   return {
-    watching: watch(pod, { sockets }),
-    shows(next: readonly Socket[]): void {
+    harness: watch(pod, { sockets }),
+    setSockets(next: readonly Socket[]): void {
       now = next;
     },
-    moves(next: readonly Socket[]): void {
+    setSocketsAndCounters(next: readonly Socket[]): void {
       now = next;
       pod.shows(next);
     },
   };
 }
 
-async function ready(watching: Watching): Promise<void> {
-  await watching.agent.start();
-  await watching.pass(6_000);
-  assert.equal(watching.agent.report().ready, true);
+async function startUntilReady(harness: Watching): Promise<void> {
+  await harness.agent.start();
+  await harness.pass(6_000);
+  assert.equal(harness.agent.report().ready, true);
 }
 
-/** How many reports were published meanwhile. */
-async function reportsIn({ published, pass }: Watching, ms: number): Promise<number> {
+/** Advances the clock by `ms` and returns the number of reports published in that time. */
+async function countReportsDuring({ published, pass }: Watching, ms: number): Promise<number> {
   const before = published.length;
   await pass(ms);
   return published.length - before;
 }
 
-/** How long it took until the member was not ready any more. */
-async function msUntilUnready(watching: Watching): Promise<number> {
-  const fromMs = watching.nowMs();
-  while (watching.agent.report().ready && watching.nowMs() - fromMs < 20_000) {
-    await watching.pass(100);
+/** Advances the clock until the member is unready, and returns the elapsed milliseconds. */
+async function measureMsUntilUnready(harness: Watching): Promise<number> {
+  const fromMs = harness.nowMs();
+  while (harness.agent.report().ready && harness.nowMs() - fromMs < 20_000) {
+    await harness.pass(100);
   }
-  return watching.nowMs() - fromMs;
+  return harness.nowMs() - fromMs;
 }
 
 test('every poll is evaluated after a change, and one every five seconds otherwise', async (t) => {
-  const { watching } = await refreshing(t);
-  await ready(watching);
-  const soon = await reportsIn(watching, 5_000);
+  const { harness } = await createNetlinkHarness(t);
+  await startUntilReady(harness);
+  const soon = await countReportsDuring(harness, 5_000);
   assert.ok(soon >= 4 && soon <= 6, `${soon}`);
-  await watching.pass(10_000);
-  const later = await reportsIn(watching, 20_000);
+  await harness.pass(10_000);
+  const later = await countReportsDuring(harness, 20_000);
   assert.ok(later >= 3 && later <= 5, `${later}`);
 });
 
 test('known connections and their TCP info are refreshed between full scans', async (t) => {
-  const { watching } = await refreshing(t);
-  await ready(watching);
-  const scans = watching.scans.length;
-  await watching.pass(1_000);
-  assert.equal(watching.scans.length, scans, 'no table was read meanwhile');
-  const { scan, links } = watching.agent.report();
+  const { harness } = await createNetlinkHarness(t);
+  await startUntilReady(harness);
+  const scans = harness.scans.length;
+  await harness.pass(1_000);
+  assert.equal(harness.scans.length, scans, 'no table was read meanwhile');
+  const { scan, links } = harness.agent.report();
   assert.deepEqual([scan.reason, scan.source], ['tick', 'netlink']);
   assert.ok(links.length > 0 && links.every(({ vitals }) => vitals !== null));
 });
 
 test('every poll is evaluated while a peer misses its heartbeat', async (t) => {
-  const { watching, shows } = await refreshing(t);
-  await ready(watching);
-  await watching.pass(20_000);
-  shows(LEARNER.map((one) => (one === TO_LEADER ? silentFor(one, 1_200) : one)));
-  await watching.pass(20_000);
-  assert.ok((await reportsIn(watching, 5_000)) >= 4);
-  assert.equal(heardAgo(watching), 1_200);
+  const { harness, setSockets } = await createNetlinkHarness(t);
+  await startUntilReady(harness);
+  await harness.pass(20_000);
+  setSockets(
+    LEARNER.map((socket) => (socket === TO_LEADER ? withLastReceivedMs(socket, 1_200) : socket)),
+  );
+  await harness.pass(20_000);
+  assert.ok((await countReportsDuring(harness, 5_000)) >= 4);
+  assert.equal(getLastReceivedMs(harness), 1_200);
 });
 
-test('a silent peer is detected on time even if one scan missed its row', async (t) => {
-  const { watching, shows } = await refreshing(t);
-  const showsHeard = (agoMs: number) =>
-    shows(LEARNER.map((one) => (one === TO_LEADER ? silentFor(one, agoMs) : one)));
-  showsHeard(500);
-  await ready(watching);
-  await watching.pass(10_000);
-  const looks = watching.seen.length;
-  shows([...LISTENERS, ...ELECTION]);
-  while (watching.seen.length === looks) await watching.pass(50);
-  const fromMs = watching.nowMs();
-  while (watching.nowMs() - fromMs < 9_000) {
-    showsHeard(500 + watching.nowMs() - fromMs);
-    await watching.pass(100);
+test('a silent peer is detected on time even if one scan missed its socket', async (t) => {
+  const { harness, setSockets } = await createNetlinkHarness(t);
+  const setLeaderSilence = (agoMs: number) =>
+    setSockets(
+      LEARNER.map((socket) => (socket === TO_LEADER ? withLastReceivedMs(socket, agoMs) : socket)),
+    );
+  setLeaderSilence(500);
+  await startUntilReady(harness);
+  await harness.pass(10_000);
+  const scanCount = harness.seen.length;
+  setSockets([...LISTENERS, ...ELECTION]);
+  while (harness.seen.length === scanCount) await harness.pass(50);
+  const fromMs = harness.nowMs();
+  while (harness.nowMs() - fromMs < 9_000) {
+    setLeaderSilence(500 + harness.nowMs() - fromMs);
+    await harness.pass(100);
   }
-  assert.equal(watching.agent.report().ready, false);
+  assert.equal(harness.agent.report().ready, false);
 });
 
 test('a lost connection, a stall and a closed listener are reported within 1.2 s without a counter change', async (t) => {
@@ -110,65 +117,65 @@ test('a lost connection, a stall and a closed listener are reported within 1.2 s
     [...LISTENERS, unanswered(TO_LEADER, 3), ...ELECTION],
     LEARNER.filter(({ local }) => local.port !== 2181),
   ]) {
-    const { watching, shows } = await refreshing(t);
-    await ready(watching);
-    await watching.pass(30_000);
-    shows(rows);
-    const tookMs = await msUntilUnready(watching);
+    const { harness, setSockets } = await createNetlinkHarness(t);
+    await startUntilReady(harness);
+    await harness.pass(30_000);
+    setSockets(rows);
+    const tookMs = await measureMsUntilUnready(harness);
     assert.ok(tookMs <= 1_200, `${tookMs}`);
   }
 });
 
 test('a retransmission timeout speeds up polling', async (t) => {
-  const { watching, shows } = await refreshing(t);
-  await ready(watching);
-  await watching.pass(30_000);
-  shows([...LISTENERS, unanswered(TO_LEADER, 2), ...ELECTION]);
-  await watching.pass(1_000);
-  shows([...LISTENERS, unanswered(TO_LEADER, 3), ...ELECTION]);
-  const tookMs = await msUntilUnready(watching);
+  const { harness, setSockets } = await createNetlinkHarness(t);
+  await startUntilReady(harness);
+  await harness.pass(30_000);
+  setSockets([...LISTENERS, unanswered(TO_LEADER, 2), ...ELECTION]);
+  await harness.pass(1_000);
+  setSockets([...LISTENERS, unanswered(TO_LEADER, 3), ...ELECTION]);
+  const tookMs = await measureMsUntilUnready(harness);
   assert.ok(tookMs <= 500, `${tookMs}`);
 });
 
 test('a replacement connection counts after two scans', async (t) => {
-  const { watching, shows } = await refreshing(t);
-  await ready(watching);
-  shows([...LISTENERS, ...ELECTION, row(`${POD}:40001`, `${PEER}:2888`)]);
-  await watching.pass(2_200);
-  assert.equal(watching.agent.report().role, 'learner');
+  const { harness, setSockets } = await createNetlinkHarness(t);
+  await startUntilReady(harness);
+  setSockets([...LISTENERS, ...ELECTION, row(`${POD}:40001`, `${PEER}:2888`)]);
+  await harness.pass(2_200);
+  assert.equal(harness.agent.report().role, 'learner');
 });
 
-test('a new link is found by the counters, and is known from then on', async (t) => {
-  const { watching, moves, shows } = await refreshing(t);
-  await ready(watching);
+test('a change in the TCP counters reveals a new connection, which later polls then track', async (t) => {
+  const { harness, setSocketsAndCounters, setSockets } = await createNetlinkHarness(t);
+  await startUntilReady(harness);
   const added = row(`${POD}:40002`, `${OTHER}:3888`);
-  moves([...LEARNER, added]);
-  await watching.pass(2_000);
-  assert.equal(watching.agent.report().links.length, 4);
-  shows(LEARNER);
-  await watching.pass(2_000);
-  assert.equal(watching.agent.report().links.length, 3);
+  setSocketsAndCounters([...LEARNER, added]);
+  await harness.pass(2_000);
+  assert.equal(harness.agent.report().links.length, 4);
+  setSockets(LEARNER);
+  await harness.pass(2_000);
+  assert.equal(harness.agent.report().links.length, 3);
 });
 
 test('full scans stay within their CPU budget under connection churn', async (t) => {
-  const { watching, moves } = await refreshing(t);
-  await ready(watching);
-  watching.costs(100);
-  await watching.pass(20_000);
-  const before = watching.scans.length;
+  const { harness, setSocketsAndCounters } = await createNetlinkHarness(t);
+  await startUntilReady(harness);
+  harness.costs(100);
+  await harness.pass(20_000);
+  const before = harness.scans.length;
   for (let at = 0; at < 100; at += 1) {
-    moves(at % 2 === 0 ? [...LISTENERS, ...ELECTION] : LEARNER);
-    await watching.pass(1_000);
+    setSocketsAndCounters(at % 2 === 0 ? [...LISTENERS, ...ELECTION] : LEARNER);
+    await harness.pass(1_000);
   }
-  const scans = watching.scans.slice(before);
+  const scans = harness.scans.slice(before);
   assert.ok(scans.length * 100 <= 0.03 * 100_000, scans.join());
 });
 
-function silentFor(one: Socket, lastHeardMs: number): Socket {
-  return { ...one, vitals: { ...VITALS, lastHeardMs } };
+function withLastReceivedMs(socket: Socket, lastHeardMs: number): Socket {
+  return { ...socket, vitals: { ...VITALS, lastHeardMs } };
 }
 
-function heardAgo({ agent }: Watching): number | null {
+function getLastReceivedMs({ agent }: Watching): number | null {
   const link = agent.report().links.find(({ role }) => role === 'quorum');
   return link?.vitals?.lastHeardMs ?? null;
 }

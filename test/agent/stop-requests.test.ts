@@ -40,7 +40,7 @@ function describeMember(self: string): Partial<Report> {
 }
 
 /** Creates one of three members. The test controls its clock and the responses of its peers. */
-function member(own: Partial<Report> = {}) {
+function createMember(own: Partial<Report> = {}) {
   let nowMs = 0;
   let report: Report = createLeaderReport({
     ...describeMember('zk-1'),
@@ -73,13 +73,13 @@ function member(own: Partial<Report> = {}) {
     requests,
     states,
     report: () => report,
-    isReading: () => work !== null,
+    isPolling: () => work !== null,
     pass(ms: number) {
       nowMs += ms;
       work?.();
     },
     /** Completes a round of peer requests. A peer that is not listed does not respond. */
-    round(
+    completePeerPoll(
       answers: Readonly<Record<string, Partial<Report>>>,
       kind: 'timeout' | 'refused' = 'timeout',
     ) {
@@ -101,7 +101,7 @@ function member(own: Partial<Report> = {}) {
       asked = { ...asked, peers: { answer, atMs: nowMs } };
       work?.();
     },
-    becomes(changes: Partial<Report>) {
+    updateReport(changes: Partial<Report>) {
       report = { ...report, ...changes };
       for (const listener of listeners) listener(report);
     },
@@ -113,21 +113,21 @@ const LEARNER = {
   quorum: { size: 3, majority: 2, votes: null, margin: null },
 } as const;
 
-function collect() {
+function createResponseRecorder() {
   const answers: PreStopResponse[] = [];
-  return { answers, take: (answer: PreStopResponse) => void answers.push(answer) };
+  return { answers, recordResponse: (answer: PreStopResponse) => void answers.push(answer) };
 }
 
 test('a stop waits for two rounds of peer requests, and is then allowed and reported', () => {
-  const { requests, round, states, report } = member(LEARNER);
-  const { answers, take } = collect();
-  round({ 'zk-0': LEARNER, 'zk-2': {} });
-  requests.hold(60_000, take);
+  const { requests, completePeerPoll, states, report } = createMember(LEARNER);
+  const { answers, recordResponse } = createResponseRecorder();
+  completePeerPoll({ 'zk-0': LEARNER, 'zk-2': {} });
+  requests.hold(60_000, recordResponse);
   assert.equal(report().stopping?.state, 'held');
-  round({ 'zk-0': LEARNER, 'zk-2': {} });
-  round({ 'zk-0': LEARNER, 'zk-2': {} });
+  completePeerPoll({ 'zk-0': LEARNER, 'zk-2': {} });
+  completePeerPoll({ 'zk-0': LEARNER, 'zk-2': {} });
   assert.equal(answers.length, 0);
-  round({ 'zk-0': LEARNER, 'zk-2': {} });
+  completePeerPoll({ 'zk-0': LEARNER, 'zk-2': {} });
   assert.deepEqual(
     answers.map(({ kind }) => kind),
     ['allowed'],
@@ -135,28 +135,29 @@ test('a stop waits for two rounds of peer requests, and is then allowed and repo
   assert.deepEqual(states, ['held', 'going']);
 });
 
-test('a stop is held while another member is silent, and released when it is back', () => {
-  const { requests, round } = member(LEARNER);
-  const { answers, take } = collect();
-  round({ 'zk-2': {} });
-  requests.hold(60_000, take);
-  for (let count = 0; count < 8; count += 1) round({ 'zk-2': {} });
+test('a shutdown is delayed until an unresponsive member responds again', () => {
+  const { requests, completePeerPoll } = createMember(LEARNER);
+  const { answers, recordResponse } = createResponseRecorder();
+  completePeerPoll({ 'zk-2': {} });
+  requests.hold(60_000, recordResponse);
+  for (let count = 0; count < 8; count += 1) completePeerPoll({ 'zk-2': {} });
   assert.equal(answers.length, 0);
-  round({ 'zk-0': LEARNER, 'zk-2': {} });
+  completePeerPoll({ 'zk-0': LEARNER, 'zk-2': {} });
   assert.equal(answers[0]?.kind, 'allowed');
 });
 
-test('a held request times out with the reason', () => {
-  const { requests, round, pass, report } = member(LEARNER);
-  const { answers, take } = collect();
-  round({ 'zk-2': {} });
-  requests.hold(5_000, take);
-  for (let count = 0; count < 4; count += 1) round({ 'zk-2': {} });
+test('a waiting request times out and reports why the shutdown was unsafe', () => {
+  const { requests, completePeerPoll, pass, report } = createMember(LEARNER);
+  const { answers, recordResponse } = createResponseRecorder();
+  completePeerPoll({ 'zk-2': {} });
+  requests.hold(5_000, recordResponse);
+  for (let count = 0; count < 4; count += 1) completePeerPoll({ 'zk-2': {} });
   pass(1_000);
   assert.deepEqual(answers, [
     {
       kind: 'timed-out',
-      reason: 'not spared within 5 s: 1 working voter would remain, and a majority needs 2',
+      reason:
+        'the server could not be stopped safely within 5 s: 1 working voter would remain, and a majority needs 2',
     },
   ]);
   // The kubelet stops the server anyway, so the peers must be told.
@@ -164,41 +165,41 @@ test('a held request times out with the reason', () => {
 });
 
 test('a request whose client disconnects leaves no state behind', () => {
-  const { requests, round, report, isReading } = member(LEARNER);
-  round({ 'zk-2': {} });
-  const end = requests.hold(60_000, () => assert.fail('nobody is there to be answered'));
+  const { requests, completePeerPoll, report, isPolling } = createMember(LEARNER);
+  completePeerPoll({ 'zk-2': {} });
+  const end = requests.hold(60_000, () => assert.fail('a cancelled request got a response'));
   end();
   assert.equal(report().stopping, null);
-  assert.equal(isReading(), false);
+  assert.equal(isPolling(), false);
 });
 
 test('a second request keeps the stop active when the first is cancelled', () => {
-  const { requests, round, report } = member(LEARNER);
-  const { answers, take } = collect();
-  round({ 'zk-2': {} });
-  const end = requests.hold(60_000, () => assert.fail('its client has gone'));
-  requests.hold(60_000, take);
+  const { requests, completePeerPoll, report } = createMember(LEARNER);
+  const { answers, recordResponse } = createResponseRecorder();
+  completePeerPoll({ 'zk-2': {} });
+  const end = requests.hold(60_000, () => assert.fail('a cancelled request got a response'));
+  requests.hold(60_000, recordResponse);
   end();
   assert.equal(report().stopping?.state, 'held');
-  for (let count = 0; count < 3; count += 1) round({ 'zk-0': {}, 'zk-2': {} });
+  for (let count = 0; count < 3; count += 1) completePeerPoll({ 'zk-0': {}, 'zk-2': {} });
   assert.equal(answers[0]?.kind, 'allowed');
 });
 
-test('a server that comes back in the same pod ends the stop', () => {
-  const { requests, becomes, report, isReading } = member();
-  const { answers, take } = collect();
-  requests.hold(60_000, take);
+test('the shutdown announcement is cleared if the server rejoins in the same pod', () => {
+  const { requests, updateReport, report, isPolling } = createMember();
+  const { answers, recordResponse } = createResponseRecorder();
+  requests.hold(60_000, recordResponse);
   assert.equal(answers[0]?.kind, 'allowed');
-  becomes({ inQuorum: true });
+  updateReport({ inQuorum: true });
   assert.equal(report().stopping?.state, 'going');
-  becomes({ inQuorum: false });
-  becomes({ inQuorum: true });
+  updateReport({ inQuorum: false });
+  updateReport({ inQuorum: true });
   assert.equal(report().stopping, null);
-  assert.equal(isReading(), false);
+  assert.equal(isPolling(), false);
 });
 
-test('a stop expires if the server keeps running', () => {
-  const { requests, pass, report } = member();
+test('the shutdown announcement expires if the server keeps running', () => {
+  const { requests, pass, report } = createMember();
   requests.hold(60_000, () => {});
   pass(119_000);
   assert.equal(report().stopping?.state, 'going');
@@ -207,27 +208,27 @@ test('a stop expires if the server keeps running', () => {
 });
 
 test('a repeated request is decided again', () => {
-  const { requests, becomes, pass, report } = member();
-  const { answers, take } = collect();
-  requests.hold(60_000, take);
-  becomes({ quorum: { size: 3, majority: 2, votes: 2, margin: 0 } });
-  requests.hold(60_000, take);
+  const { requests, updateReport, pass, report } = createMember();
+  const { answers, recordResponse } = createResponseRecorder();
+  requests.hold(60_000, recordResponse);
+  updateReport({ quorum: { size: 3, majority: 2, votes: 2, margin: 0 } });
+  requests.hold(60_000, recordResponse);
   pass(1_000);
   assert.equal(answers.length, 1);
   assert.equal(report().stopping?.state, 'going');
 });
 
 test('a request without a wait is not announced to the peers', () => {
-  const { requests, states } = member();
+  const { requests, states } = createMember();
   assert.equal(requests.decide().kind, 'allowed');
   assert.deepEqual(states, []);
 });
 
-test('stopping the probe answers all pending requests', () => {
-  const { requests, round, report } = member(LEARNER);
-  const { answers, take } = collect();
-  round({ 'zk-2': {} });
-  requests.hold(60_000, take);
+test('the sidecar responds to all pending requests when it shuts down', () => {
+  const { requests, completePeerPoll, report } = createMember(LEARNER);
+  const { answers, recordResponse } = createResponseRecorder();
+  completePeerPoll({ 'zk-2': {} });
+  requests.hold(60_000, recordResponse);
   requests.stop();
   assert.equal(answers[0]?.kind, 'given-up');
   // The server stops too, so the report must keep announcing the stop.
@@ -238,37 +239,37 @@ const STOPPING = {
   stopping: { since: '2026-01-01T00:00:00.000Z', state: 'going', reason: '' },
 } as const;
 
-test('a peer that stops first counts as gone until its probe is back', () => {
-  const { requests, round } = member(LEARNER);
-  const { answers, take } = collect();
+test('a peer that shuts down first counts as unavailable until it reports that it has rejoined', () => {
+  const { requests, completePeerPoll } = createMember(LEARNER);
+  const { answers, recordResponse } = createResponseRecorder();
   const first = { ...LEARNER, ...STOPPING };
-  round({ 'zk-0': first, 'zk-2': {} });
-  requests.hold(60_000, take);
-  for (let count = 0; count < 4; count += 1) round({ 'zk-0': first, 'zk-2': {} });
+  completePeerPoll({ 'zk-0': first, 'zk-2': {} });
+  requests.hold(60_000, recordResponse);
+  for (let count = 0; count < 4; count += 1) completePeerPoll({ 'zk-0': first, 'zk-2': {} });
   assert.equal(answers.length, 0);
-  // The leader still counts the peer's vote, and no request to its probe has timed out.
-  for (let count = 0; count < 4; count += 1) round({ 'zk-2': {} }, 'refused');
+  // The leader still counts the peer's vote, and no request to the peer's sidecar has timed out.
+  for (let count = 0; count < 4; count += 1) completePeerPoll({ 'zk-2': {} }, 'refused');
   assert.equal(answers.length, 0);
-  round({ 'zk-0': { ...LEARNER, role: 'looking', inQuorum: false }, 'zk-2': {} });
+  completePeerPoll({ 'zk-0': { ...LEARNER, role: 'looking', inQuorum: false }, 'zk-2': {} });
   assert.equal(answers.length, 0);
-  round({ 'zk-0': LEARNER, 'zk-2': {} });
+  completePeerPoll({ 'zk-0': LEARNER, 'zk-2': {} });
   assert.equal(answers[0]?.kind, 'allowed');
 });
 
 test('all members may stop together even if the first is already gone', () => {
-  const { requests, round } = member(LEARNER);
-  const { answers, take } = collect();
-  round({ 'zk-0': { ...LEARNER, ...STOPPING }, 'zk-2': {} });
-  requests.hold(60_000, take);
-  for (let count = 0; count < 3; count += 1) round({ 'zk-2': STOPPING }, 'refused');
+  const { requests, completePeerPoll } = createMember(LEARNER);
+  const { answers, recordResponse } = createResponseRecorder();
+  completePeerPoll({ 'zk-0': { ...LEARNER, ...STOPPING }, 'zk-2': {} });
+  requests.hold(60_000, recordResponse);
+  for (let count = 0; count < 3; count += 1) completePeerPoll({ 'zk-2': STOPPING }, 'refused');
   assert.match(answers[0]?.reason ?? '', /3 of the 3 voters stop/);
 });
 
-test('a stop is held until a voter that rejoined has worked for five seconds', () => {
-  const { requests, becomes, report, pass } = member();
+test('a shutdown is delayed until a voter that rejoined has been healthy for five seconds', () => {
+  const { requests, updateReport, report, pass } = createMember();
   for (const state of ['out', 'working'] as const) {
     pass(10_000);
-    becomes({ ensemble: { ...report().ensemble, voters: [{ name: 'zk-0', state }] } });
+    updateReport({ ensemble: { ...report().ensemble, voters: [{ name: 'zk-0', state }] } });
   }
   pass(4_000);
   assert.equal(requests.decide().kind, 'held');

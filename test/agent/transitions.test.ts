@@ -10,25 +10,25 @@ import type { Transition } from '../../src/model/transition.ts';
 import { createLeaderReport, createLookingReport } from '../http/sample-report.ts';
 
 /** Records reports one second apart and returns the transitions of each. */
-function note(...reports: readonly Report[]): (readonly Transition[])[] {
+function recordReports(...reports: readonly Report[]): (readonly Transition[])[] {
   let memory = NO_TRANSITIONS;
   return reports.map((report, second) => {
-    const noted = recordReportTransitions(memory, report, second * 1000);
-    memory = noted.memory;
-    return noted.fresh;
+    const recorded = recordReportTransitions(memory, report, second * 1000);
+    memory = recorded.memory;
+    return recorded.fresh;
   });
 }
 
-const brief = ({ kind, from, to, lastedMs }: Transition): string =>
+const formatTransition = ({ kind, from, to, lastedMs }: Transition): string =>
   `${kind} ${from} > ${to} after ${lastedMs}`;
 
 test('the first report and an identical report produce no transition', () => {
-  assert.deepEqual(note(createLeaderReport(), createLeaderReport()), [[], []]);
+  assert.deepEqual(recordReports(createLeaderReport(), createLeaderReport()), [[], []]);
 });
 
 test('losing the quorum changes role, readiness and verdict and brings findings', () => {
-  const [, lost] = note(createLeaderReport(), createLookingReport());
-  assert.deepEqual(lost?.map(brief), [
+  const [, lost] = recordReports(createLeaderReport(), createLookingReport());
+  assert.deepEqual(lost?.map(formatTransition), [
     'role leader > looking after null',
     'ready ready > not-ready after null',
     'verdict healthy > broken after null',
@@ -45,7 +45,7 @@ test('a transition has a duration if the start of the previous state was observe
     createLookingReport(),
     createLeaderReport(),
   ];
-  assert.deepEqual(note(...reports)[3]?.map(brief), [
+  assert.deepEqual(recordReports(...reports)[3]?.map(formatTransition), [
     'role looking > leader after 2000',
     'ready not-ready > ready after 2000',
     'verdict broken > healthy after 2000',
@@ -60,20 +60,24 @@ test('a changed summary or a second finding with the same code is not a transiti
   assert.ok(finding);
   const more = [...looking.findings, { ...finding, summary: 'another peer' }];
   const other = looking.findings.map((one) => ({ ...one, summary: 'told otherwise' }));
-  const changes = note(looking, { ...looking, findings: more }, { ...looking, findings: other });
+  const changes = recordReports(
+    looking,
+    { ...looking, findings: more },
+    { ...looking, findings: other },
+  );
   assert.deepEqual(changes, [[], [], []]);
 });
 
-test('the mesh and its delivery are one value', () => {
+test('the mesh type and its inbound forwarding mode are tracked as one value', () => {
   const loopback = createLeaderReport({ mesh: { kind: 'istio-sidecar', inbound: 'loopback' } });
-  assert.deepEqual(note(createLeaderReport(), loopback)[1]?.map(brief), [
+  assert.deepEqual(recordReports(createLeaderReport(), loopback)[1]?.map(formatTransition), [
     'mesh istio-sidecar/passthrough > istio-sidecar/loopback after null',
   ]);
 });
 
-test('the wall clock stepping back makes no duration negative', () => {
+test('durations stay positive if the wall clock is set back', () => {
   const late = createLookingReport({ at: '2020-01-01T00:00:00.000Z' });
-  const [, , back] = note(
+  const [, , back] = recordReports(
     createLeaderReport(),
     late,
     createLeaderReport({ at: '2019-01-01T00:00:00.000Z' }),

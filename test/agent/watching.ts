@@ -54,7 +54,7 @@ export function watch(
     readonly scan?: Partial<ScanSettings>;
   } = {},
 ): Watching {
-  const { judge, scan, around = () => ({}), ...edges } = changes;
+  const { judge, scan, around = () => ({}), ...overrides } = changes;
   const settings = { ...AGENT, ...judge };
   let nowMs = 0;
   let costMs = 1;
@@ -95,12 +95,12 @@ export function watch(
       due = { work, atMs: nowMs + afterMs };
       rearmed();
     },
-    ...edges,
+    ...overrides,
   });
   let counted = { ...agent.totals().scans };
   agent.onReport((report) => published.push({ atMs: nowMs, report }));
 
-  function noteScans(): void {
+  function recordScans(): void {
     const now = agent.totals().scans;
     for (const reason of ['start', 'change', 'max-age', 'confirm'] as const) {
       if (now[reason] > counted[reason]) scans.push(`${nowMs} ${reason}`);
@@ -119,7 +119,7 @@ export function watch(
     due = null;
     work();
     await done;
-    noteScans();
+    recordScans();
   }
 
   return {
@@ -127,7 +127,7 @@ export function watch(
       ...agent,
       async start() {
         await agent.start();
-        noteScans();
+        recordScans();
       },
     },
     published,

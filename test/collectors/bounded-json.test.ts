@@ -3,12 +3,15 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { parseBoundedJson } from '../../src/collectors/bounded.ts';
 
-const WIDE = 100_000;
+const MAX_VALUES = 100_000;
 
 test('JSON within the limit gives the same result as JSON.parse', () => {
   fc.assert(
     fc.property(fc.json(), (text) => {
-      assert.deepEqual(parseBoundedJson(text, WIDE), { kind: 'json', value: JSON.parse(text) });
+      assert.deepEqual(parseBoundedJson(text, MAX_VALUES), {
+        kind: 'json',
+        value: JSON.parse(text),
+      });
     }),
   );
 });
@@ -40,7 +43,7 @@ test('JSON is accepted exactly up to the limit', () => {
       const text = JSON.stringify(value);
       // An empty list or object counts as one extra value.
       const empty = text.match(/\[\]|\{\}/g)?.length ?? 0;
-      const kind = (most: number) => parseBoundedJson(text, most).kind;
+      const kind = (limit: number) => parseBoundedJson(text, limit).kind;
       assert.equal(kind(maxValues + empty), 'json');
       if (empty === 0) assert.equal(kind(maxValues - 1), 'refused');
     }),
@@ -48,7 +51,7 @@ test('JSON is accepted exactly up to the limit', () => {
 });
 
 test('invalid JSON is rejected, and deep nesting does not overflow the stack', () => {
-  assert.equal(parseBoundedJson('<html>', WIDE).kind, 'refused');
+  assert.equal(parseBoundedJson('<html>', MAX_VALUES).kind, 'refused');
   const deep = `${'['.repeat(50_000)}${']'.repeat(50_000)}`;
-  assert.equal(parseBoundedJson(deep, WIDE).kind, 'json');
+  assert.equal(parseBoundedJson(deep, MAX_VALUES).kind, 'json');
 });

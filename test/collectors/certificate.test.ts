@@ -38,27 +38,27 @@ test('the text that openssl prints around a certificate is ignored', async (t) =
   assert.deepEqual(await readCertificate(path), LEAF);
 });
 
-for (const [what, text, complaint] of [
-  ['an empty file', '', /holds no certificate in PEM form/],
-  ['a key store', '\u0000\u0001binary', /holds no certificate in PEM form/],
+for (const [what, text, expectedError] of [
+  ['an empty file', '', /contains no PEM certificate/],
+  ['a key store', '\u0000\u0001binary', /contains no PEM certificate/],
   [
-    'a private key beside it',
+    'a certificate followed by a private key',
     `${leaf}-----BEGIN PRIVATE KEY-----\nMC4\n-----END PRIVATE KEY-----\n`,
-    /holds a private key; give a file with the certificate alone/,
+    /contains a private key; use a file that contains only certificates/,
   ],
   [
-    'an encrypted key of another kind',
+    'an EC private key followed by a certificate',
     `-----BEGIN EC PRIVATE KEY-----\nMC4\n-----END EC PRIVATE KEY-----\n${leaf}`,
-    /holds a private key/,
+    /contains a private key/,
   ],
   [
-    'half a certificate',
+    'a truncated certificate',
     leaf.slice(0, 200) + leaf.slice(-40),
-    /tls\.crt (cannot be understood|holds no certificate)/,
+    /tls\.crt (cannot be parsed|contains no PEM certificate)/,
   ],
 ] as const) {
-  test(`${what} is refused with a reason`, async (t) => {
-    await assert.rejects(readCertificate(writeTemporaryFile(t, text)), complaint);
+  test(`${what} is rejected with a reason`, async (t) => {
+    await assert.rejects(readCertificate(writeTemporaryFile(t, text)), expectedError);
   });
 }
 
@@ -90,30 +90,30 @@ test('any text is either parsed or rejected with a one-line error', async (t) =>
 test('a renewed file is reloaded after a minute, and an invalid file clears the certificate', async (t) => {
   const path = writeTemporaryFile(t, leaf);
   let nowMs = 0;
-  const told: string[] = [];
+  const errors: string[] = [];
   const watch = await watchCertificate(path, {
     clock: () => nowMs,
-    onError: (reason) => told.push(reason),
+    onError: (reason) => errors.push(reason),
   });
-  const after = async (ms: number, text: string): Promise<string | null> => {
+  const pollAfter = async (ms: number, text: string): Promise<string | null> => {
     writeFileSync(path, text);
     nowMs += ms;
     await watch.poll();
     return watch.certificate()?.subject ?? null;
   };
   assert.equal(watch.certificate()?.subject, LEAF.subject);
-  assert.equal(await after(59_000, authority), LEAF.subject);
-  assert.equal(await after(1_000, authority), 'O=Lab, CN=quorum CA');
-  assert.equal(await after(60_000, 'nothing'), null);
-  assert.equal(await after(60_000, 'nothing'), null);
-  assert.equal(told.length, 2);
-  assert.equal(await after(60_000, leaf), LEAF.subject);
+  assert.equal(await pollAfter(59_000, authority), LEAF.subject);
+  assert.equal(await pollAfter(1_000, authority), 'O=Lab, CN=quorum CA');
+  assert.equal(await pollAfter(60_000, 'nothing'), null);
+  assert.equal(await pollAfter(60_000, 'nothing'), null);
+  assert.equal(errors.length, 2);
+  assert.equal(await pollAfter(60_000, leaf), LEAF.subject);
 });
 
 test('an invalid file is rejected at start-up', async (t) => {
-  const edges = { clock: () => 0, onError: assert.fail };
+  const dependencies = { clock: () => 0, onError: assert.fail };
   await assert.rejects(
-    watchCertificate(writeTemporaryFile(t, 'nothing'), edges),
-    /holds no certificate/,
+    watchCertificate(writeTemporaryFile(t, 'nothing'), dependencies),
+    /contains no PEM certificate/,
   );
 });

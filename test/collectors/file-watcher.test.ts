@@ -35,15 +35,15 @@ test('a change right after a read is loaded by the next poll', async (t) => {
 
 test('an invalid change is reported once, and the previous value stays', async (t) => {
   const { settings, certificate } = writeTwoFiles(t);
-  const troubles: string[] = [];
+  const errors: string[] = [];
   const file = await watchFiles(
     async (read) => `${await read(settings, 99)} ${await read(certificate, 99)}`,
-    { change() {}, error: (reason) => troubles.push(reason) },
+    { change() {}, error: (reason) => errors.push(reason) },
   );
   rmSync(certificate);
   for (let polls = 0; polls < 3; polls += 1) await file.poll();
-  assert.equal(troubles.length, 1);
-  assert.match(troubles[0] ?? '', /ENOENT.*tls\.crt/);
+  assert.equal(errors.length, 1);
+  assert.match(errors[0] ?? '', /ENOENT.*tls\.crt/);
   assert.equal(file.value(), 'old old');
   writeFileSync(certificate, 'another');
   await file.poll();

@@ -6,26 +6,26 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { readHostsFile } from '../../src/commands/process.ts';
 
-function folder(t: TestContext): string {
+function createTemporaryDirectory(t: TestContext): string {
   const path = mkdtempSync(join(tmpdir(), 'quorum-probe-hosts-'));
   t.after(() => rmSync(path, { recursive: true, force: true }));
   return path;
 }
 
-test('the file is read whole', (t) => {
-  const path = join(folder(t), 'hosts');
+test('the whole hosts file is read', (t) => {
+  const path = join(createTemporaryDirectory(t), 'hosts');
   writeFileSync(path, '127.0.0.1\tlocalhost\n');
   assert.equal(readHostsFile(path), '127.0.0.1\tlocalhost\n');
 });
 
-test('a pipe that nobody writes to holds up nothing', (t) => {
-  const path = join(folder(t), 'hosts');
+test('a pipe without a writer does not block the read', (t) => {
+  const path = join(createTemporaryDirectory(t), 'hosts');
   execFileSync('mkfifo', [path]);
   assert.equal(readHostsFile(path), null);
 });
 
-test('a folder, a file that is not there and one of many megabytes are not read', (t) => {
-  const path = join(folder(t), 'hosts');
+test('a directory, a missing file and an oversized file are not read', (t) => {
+  const path = join(createTemporaryDirectory(t), 'hosts');
   assert.equal(readHostsFile(join(path, '..')), null);
   assert.equal(readHostsFile(path), null);
   writeFileSync(path, '');

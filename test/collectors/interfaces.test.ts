@@ -7,7 +7,7 @@ import { watchInterfaces } from '../../src/collectors/interfaces.ts';
 
 const IPV4 = { family: 'IPv4', netmask: '', mac: '', internal: false, cidr: null } as const;
 
-test('the addresses are unknown if the kernel denies the listing, and refresh throws the reason', () => {
+test('if the interfaces cannot be listed, the addresses are unknown and refresh throws the error', () => {
   const watch = watchInterfaces('/proc', () => {
     throw new Error('uv_interface_addresses returned EPERM');
   });

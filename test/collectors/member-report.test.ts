@@ -16,22 +16,22 @@ import {
 
 const REPORT: unknown = JSON.parse(JSON.stringify(createLeaderReport()));
 
-function understood(value: unknown): MemberReport {
+function parseValidReport(value: unknown): MemberReport {
   const read = readMemberReport(value);
   assert.ok(read.kind === 'report');
   return read.report;
 }
 
-/** The same value, with one more field in each of its objects. */
-function grown(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(grown);
+/** Returns a copy of the value in which every object has an additional, unknown field. */
+function addUnknownFields(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(addUnknownFields);
   if (typeof value !== 'object' || value === null) return value;
-  const entries = Object.entries(value).map(([key, held]) => [key, grown(held)]);
+  const entries = Object.entries(value).map(([key, field]) => [key, addUnknownFields(field)]);
   return { ...Object.fromEntries(entries), addedLater: { by: ['a newer probe'] } };
 }
 
 test('only the fields that the ensemble view needs are kept', () => {
-  const report = understood(REPORT);
+  const report = parseValidReport(REPORT);
   assert.deepEqual(report.links.entries[0], { role: 'quorum', peer: 'zk-0.zk', state: 'up' });
   assert.deepEqual(report.peers.entries[0], {
     name: 'zk-0.zk',
@@ -44,19 +44,19 @@ test('only the fields that the ensemble view needs are kept', () => {
   assert.ok(JSON.stringify(report).length < JSON.stringify(REPORT).length / 4);
 });
 
-test('a peer reads the same values from a report as the probe that wrote it', () => {
+test('a peer reads the same values from a report as the sidecar that wrote it', () => {
   const { links, peers, ...own } = toMemberReport(createLeaderReport());
-  const read = understood(REPORT);
+  const read = parseValidReport(REPORT);
   assert.deepEqual({ ...read, links: [], peers: [] }, { ...own, links: [], peers: [] });
   assert.equal(read.links.entries.length, links.entries.length);
   assert.equal(read.peers.entries.length, peers.entries.length);
 });
 
-test('the reports that the first release wrote are read whole', () => {
+test('reports from the first release are parsed completely', () => {
   const file = new URL('../fixtures/reports/older-release.json', import.meta.url);
   const reports: unknown = JSON.parse(readFileSync(file, 'utf8'));
   assert.ok(Array.isArray(reports) && reports.length === 3);
-  const read = reports.map(understood);
+  const read = reports.map(parseValidReport);
   assert.deepEqual(
     read.map(({ role, inQuorum, ready, verdict, schema }) => [
       ...[role, inQuorum, ready, verdict, schema],
@@ -70,8 +70,8 @@ test('the reports that the first release wrote are read whole', () => {
   assert.ok(read.every(({ links, peers }) => links.isWhole && peers.isWhole));
 });
 
-test('unknown fields from a newer probe are ignored', () => {
-  assert.deepEqual(readMemberReport(grown(REPORT)), readMemberReport(REPORT));
+test('unknown fields from a newer release are ignored', () => {
+  assert.deepEqual(readMemberReport(addUnknownFields(REPORT)), readMemberReport(REPORT));
 });
 
 test('a missing or malformed field becomes unknown without affecting the others', () => {
@@ -89,15 +89,19 @@ test('a missing or malformed field becomes unknown without affecting the others'
   };
   for (const key of Object.keys(createLeaderReport())) {
     if (key === 'schemaVersion') continue;
-    const expected = { ...understood(REPORT), ...UNKNOWN[key] };
+    const expected = { ...parseValidReport(REPORT), ...UNKNOWN[key] };
     if (key === 'ensemble') delete expected.voters;
-    assert.deepEqual(understood({ ...createLeaderReport(), [key]: undefined }), expected, key);
-    assert.deepEqual(understood({ ...createLeaderReport(), [key]: 17 }), expected, key);
+    assert.deepEqual(
+      parseValidReport({ ...createLeaderReport(), [key]: undefined }),
+      expected,
+      key,
+    );
+    assert.deepEqual(parseValidReport({ ...createLeaderReport(), [key]: 17 }), expected, key);
   }
 });
 
 test('new enum values become unknown, and an invalid entry marks its list as incomplete', () => {
-  const report = understood({
+  const report = parseValidReport({
     ...createLeaderReport(),
     role: 'witness',
     verdict: 'thriving',
@@ -125,7 +129,7 @@ test('new enum values become unknown, and an invalid entry marks its list as inc
 
 test('known fields of another schema version are read, but its lists count as incomplete', () => {
   for (const schemaVersion of [0, 2, 9]) {
-    const report = understood({ ...createLeaderReport(), schemaVersion });
+    const report = parseValidReport({ ...createLeaderReport(), schemaVersion });
     assert.equal(report.schema, 'other');
     assert.equal(report.role, 'leader');
     assert.equal(report.links.entries.length, createLeaderReport().links.length);
@@ -141,13 +145,16 @@ test('a report without known fields is still recognized as a report', () => {
 
 test('control characters and overlong names are rejected', () => {
   for (const name of ['\u001b[2J', 'a'.repeat(300)]) {
-    const report = understood({ ...createLeaderReport(), peers: [{ name, addresses: [name] }] });
+    const report = parseValidReport({
+      ...createLeaderReport(),
+      peers: [{ name, addresses: [name] }],
+    });
     assert.deepEqual(report.peers, { entries: [], isWhole: false });
-    assert.equal(understood({ ...createLeaderReport(), member: { name } }).member.name, null);
+    assert.equal(parseValidReport({ ...createLeaderReport(), member: { name } }).member.name, null);
   }
 });
 
-/** What the first release demands of a peer's report, or else takes it for nonsense. */
+/** The schema with which the first quorum-probe release validates a peer's report. */
 const firstRelease = z.object({
   schemaVersion: z.literal(1),
   member: z.object({ name: z.string(), addresses: z.array(z.string()) }),
@@ -166,10 +173,10 @@ const firstRelease = z.object({
   peers: z.array(z.object({ name: z.string(), addresses: z.array(z.string()) })),
 });
 
-test('the first release can read what this one reports', () => {
+test('the first release can parse the reports of this release', () => {
   for (const report of [createLeaderReport(), createLookingReport(), createBlankReport()])
     firstRelease.parse(report);
-  // Its words are these, and a further one would be nonsense to it.
+  // The first release rejects a report with any other enum value, so these lists must not grow.
   assert.deepEqual([...MEMBER_ROLES], firstRelease.shape.role.options);
   assert.deepEqual([...VERDICTS], firstRelease.shape.verdict.options);
   assert.deepEqual([...LINK_STATES], firstRelease.shape.links.element.shape.state.options);

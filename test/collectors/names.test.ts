@@ -122,7 +122,7 @@ test('other lookup errors are reported and leave the name unknown', async () => 
   assert.deepEqual(failures, ['zk-0: try again']);
 });
 
-test('names are looked up every 30 s while all is well, every 3 s while waiting, at most once a second', async () => {
+test('names are resolved every 30 s normally, every 3 s while waiting, and at most once a second', async () => {
   const { names, lookups, advanceClock } = createFakeDns();
   const ask = async (waiting: boolean, urgent: boolean): Promise<number> => {
     const before = lookups.length;

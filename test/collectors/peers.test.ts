@@ -24,7 +24,7 @@ async function serve(t: TestContext, behave: (socket: Socket) => void): Promise<
   return server;
 }
 
-async function ask(port: number, timeoutMs = 2000): Promise<PeerResponse> {
+async function queryPort(port: number, timeoutMs = 2000): Promise<PeerResponse> {
   const target = { name: 'zk-1.zk', address: '127.0.0.1', port };
   const answers = await queryPeers([target], { ...PEER_REQUEST_LIMITS, timeoutMs });
   const answer = answers.get('zk-1.zk');
@@ -32,20 +32,20 @@ async function ask(port: number, timeoutMs = 2000): Promise<PeerResponse> {
   return answer;
 }
 
-test("a peer's report comes back with the time it took", async (t) => {
-  const asked: string[] = [];
+test("a peer's report is returned with the round-trip time", async (t) => {
+  const requests: string[] = [];
   const server = await serve(t, (socket) => {
     socket.on('data', (data) => {
-      asked.push(data.toString().split('\r\n')[0] ?? '');
+      requests.push(data.toString().split('\r\n')[0] ?? '');
       socket.write(withBody(REPORT));
     });
   });
-  const answer = await ask(server.port);
+  const answer = await queryPort(server.port);
   assert.ok(answer.kind === 'answered');
   assert.equal(answer.report.role, 'leader');
   assert.deepEqual(answer.report.quorum, { size: 5, votes: 5 });
   assert.ok(answer.rttMs > 0 && answer.rttMs < 2000);
-  assert.deepEqual(asked, ['GET /api/v1/report HTTP/1.1']);
+  assert.deepEqual(requests, ['GET /api/v1/report HTTP/1.1']);
   await waitUntilClosed(server);
 });
 
@@ -56,24 +56,24 @@ const hostile: readonly {
   readonly timeoutMs?: number;
 }[] = [
   {
-    title: 'a peer that accepts and says nothing',
+    title: 'a peer that accepts the connection but never responds',
     behave: () => undefined,
     kind: 'timeout',
     timeoutMs: 100,
   },
   {
-    title: 'a slow drip, which proves that packets arrive',
+    title: 'a response that arrives too slowly',
     behave: (socket) => drip(socket, withBody(REPORT), 5),
     kind: 'invalid',
     timeoutMs: 500,
   },
   {
-    title: 'endless informational answers',
+    title: 'an endless stream of 1xx responses',
     behave: (socket) => flood(socket, 'HTTP/1.1 103 Early Hints\r\n\r\n'.repeat(100)),
     kind: 'invalid',
   },
   {
-    title: 'a gigabyte that announces itself',
+    title: 'a response with a Content-Length of 1 GiB',
     behave: (socket) => {
       socket.write(`${OK}Content-Length: 1073741824\r\n\r\n`);
       flood(socket, Buffer.alloc(65_536, 0x20));
@@ -81,7 +81,7 @@ const hostile: readonly {
     kind: 'invalid',
   },
   {
-    title: 'an endless answer in chunks',
+    title: 'an endless chunked response',
     behave: (socket) => {
       socket.write(`${OK}Transfer-Encoding: chunked\r\n\r\n`);
       flood(socket, '1\r\n[\r\n'.repeat(1000));
@@ -97,28 +97,28 @@ const hostile: readonly {
     kind: 'invalid',
   },
   {
-    title: 'an answer that is not JSON',
+    title: 'a response that is not JSON',
     behave: (socket) => socket.write(withBody('<html>')),
     kind: 'invalid',
   },
   {
-    title: 'JSON that is no report',
+    title: 'JSON that is not a report',
     behave: (socket) => socket.write(withBody('{"ready":true}')),
     kind: 'invalid',
   },
   {
-    title: 'a report whose version is no number',
+    title: 'a report with a non-numeric schema version',
     behave: (socket) =>
       socket.write(withBody(REPORT.replace('"schemaVersion":1', '"schemaVersion":"1"'))),
     kind: 'invalid',
   },
   {
-    title: 'a report of which nothing is understood',
+    title: 'a report without any known field',
     behave: (socket) => socket.write(withBody('{"schemaVersion":2,"standing":{}}')),
     kind: 'not-understood',
   },
   {
-    title: 'brackets nested without end',
+    title: 'deeply nested JSON',
     behave: (socket) => socket.write(withBody('['.repeat(200_000))),
     kind: 'invalid',
   },
@@ -142,14 +142,14 @@ const hostile: readonly {
     kind: 'reset',
   },
   {
-    title: 'the error of a proxy in between',
+    title: 'a 503 response from a proxy',
     behave: (socket) =>
       socket.write('HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n'),
     kind: 'http-error',
   },
   { title: 'a reset', behave: (socket) => socket.resetAndDestroy(), kind: 'reset' },
   {
-    title: 'a report cut short',
+    title: 'a truncated report',
     behave: (socket) => socket.end(withBody(REPORT).slice(0, 600)),
     kind: 'reset',
   },
@@ -158,7 +158,7 @@ const hostile: readonly {
 for (const { title, behave, kind, timeoutMs } of hostile) {
   test(`${title} is ${kind}, and the connection is dropped`, async (t) => {
     const server = await serve(t, behave);
-    const answer = await ask(server.port, timeoutMs);
+    const answer = await queryPort(server.port, timeoutMs);
     assert.equal(answer.kind, kind, JSON.stringify(answer));
     await waitUntilClosed(server);
     assert.ok(server.sentBytes() < 16_000_000, `took ${server.sentBytes()} bytes`);
@@ -177,7 +177,7 @@ for (const [title, entry] of [
     const server = await serve(t, (socket) => socket.write(withBody(report)));
     const lag = monitorEventLoopDelay({ resolution: 5 });
     lag.enable();
-    assert.equal((await ask(server.port)).kind, 'invalid');
+    assert.equal((await queryPort(server.port)).kind, 'invalid');
     lag.disable();
     assert.ok(lag.max / 1e6 < 250, `held for ${lag.max / 1e6} ms`);
   });
@@ -185,14 +185,14 @@ for (const [title, entry] of [
 
 for (const [title, field] of [
   ['a name of sixty thousand letters', { name: 'a'.repeat(60_000) }],
-  ['a name that would steer a terminal', { name: '\u001b[2J' }],
+  ['a name with a terminal escape sequence', { name: '\u001b[2J' }],
 ] as const) {
   test(`${title} is not accepted as a member's report`, async (t) => {
     const report = createLeaderReport({
       peers: [{ addresses: [], status: 'linked', reach: 'unknown', vitals: null, ...field }],
     });
     const server = await serve(t, (socket) => socket.write(withBody(JSON.stringify(report))));
-    const answer = await ask(server.port);
+    const answer = await queryPort(server.port);
     assert.ok(answer.kind === 'answered');
     assert.deepEqual(answer.report.peers, { entries: [], isWhole: false });
   });
@@ -201,7 +201,7 @@ for (const [title, field] of [
 test('a closed port is reported as refused, not as a timeout', async () => {
   const server = await startHostileServer(() => undefined);
   await server.close();
-  assert.equal((await ask(server.port)).kind, 'refused');
+  assert.equal((await queryPort(server.port)).kind, 'refused');
 });
 
 test('a name that does not resolve is not reported as a timeout', async () => {
@@ -212,7 +212,7 @@ test('a name that does not resolve is not reported as a timeout', async () => {
 
 test('a timeout is ignored if this process was suspended', async (t) => {
   const server = await serve(t, () => undefined);
-  const answering = ask(server.port, 100);
+  const answering = queryPort(server.port, 100);
   await new Promise((resolve) => setImmediate(resolve));
   const until = performance.now() + 300;
   while (performance.now() < until);
@@ -221,10 +221,10 @@ test('a timeout is ignored if this process was suspended', async (t) => {
 
 test('peers are queried concurrently, up to the limit', async (t) => {
   let waiting = 0;
-  let most = 0;
+  let maxConcurrent = 0;
   const server = await serve(t, (socket) => {
     waiting += 1;
-    most = Math.max(most, waiting);
+    maxConcurrent = Math.max(maxConcurrent, waiting);
     setTimeout(() => {
       waiting -= 1;
       socket.write(withBody(REPORT));
@@ -238,5 +238,5 @@ test('peers are queried concurrently, up to the limit', async (t) => {
   const answers = await queryPeers(targets, { ...PEER_REQUEST_LIMITS, timeoutMs: 5000, atOnce: 3 });
   assert.equal(answers.size, 9);
   assert.ok([...answers.values()].every(({ kind }) => kind === 'answered'));
-  assert.equal(most, 3);
+  assert.equal(maxConcurrent, 3);
 });

@@ -12,8 +12,8 @@ import { readInboundListeners } from './listeners.ts';
 import { describeEnvoyPort } from './ports.ts';
 
 /**
- * Istio binds the admin interface to loopback without authentication, and to `::1` in IPv6-only
- * pods (`envoy_bootstrap.json`).
+ * The addresses at which Envoy's admin API is tried. Istio binds it to 127.0.0.1, or to `::1` in
+ * IPv6-only pods, without authentication (see Istio's `envoy_bootstrap.json`).
  */
 const LOOPBACK_HOSTS = ['127.0.0.1', '::1'] as const;
 export const ENVOY_ADMIN_PORT = 15_000;
@@ -28,25 +28,29 @@ export interface EnvoyQuery {
    */
   readonly peerPorts?: readonly number[];
   /**
-   * The timeout for all requests together. Each request except the last may use half of the
-   * remaining time.
+   * The total timeout for the sequence of requests to Envoy's admin API. Each request except the
+   * last gets half of the remaining time, so that one slow request cannot starve the others.
    */
   readonly timeoutMs: number;
-  /** The size limit for one response. A larger response is reported as missing. */
+  /** The size limit for one admin API response. A larger response is discarded. */
   readonly maxBytes: number;
   /** The admin interface's loopback address. By default both address families are tried. */
   readonly host?: string | null;
-  /** Defaults to `ENVOY_ADMIN_PORT`. */
+  /** The port of Envoy's admin API. Defaults to `ENVOY_ADMIN_PORT`. */
   readonly port?: number;
-  /** Replaces the HTTP client. It is called once for each path. */
+  /**
+   * Sends a GET request for an admin API path. By default, the request goes to `host` and `port`
+   * over HTTP.
+   */
   readonly get?: (path: string, limits: GetLimits) => Promise<HttpGetResult>;
   /** The admin API requests to skip, because their previous response exceeded `maxBytes`. */
   readonly skip?: readonly EnvoyAdminRequestName[];
 }
 
 /**
- * Queries the pod's mesh proxy with sequential, read-only GET requests. The query fails if
- * `/server_info` fails. Any later request that fails is only listed as missing.
+ * Reads the configuration and connection statistics of the pod's Envoy proxy from its admin API.
+ * The whole query fails if `/server_info` fails. If a later request fails, the result is partial
+ * and lists that request in `missing`.
  */
 export async function queryEnvoy(query: EnvoyQuery): Promise<EnvoyResponse> {
   const endMs = performance.now() + query.timeoutMs;
@@ -57,7 +61,11 @@ export async function queryEnvoy(query: EnvoyQuery): Promise<EnvoyResponse> {
   if (first.kind !== 'json')
     return { kind: 'failed', reason: `${SERVER_INFO_PATH}: ${first.reason}` };
   const info = readServerInfo(first.value);
-  if (info === null) return { kind: 'failed', reason: `${SERVER_INFO_PATH}: not of Envoy` };
+  if (info === null)
+    return {
+      kind: 'failed',
+      reason: `${SERVER_INFO_PATH}: the response contains no Envoy or Istio version`,
+    };
   const peerPorts = query.peerPorts ?? query.watchedPorts;
   const paths = buildEnvoyPaths(query.watchedPorts, peerPorts, info.podAddresses, info.namespace);
   const missing: string[] = [];
@@ -66,7 +74,10 @@ export async function queryEnvoy(query: EnvoyQuery): Promise<EnvoyResponse> {
     const path = paths[part];
     const json: Json =
       query.skip?.includes(part) === true
-        ? { kind: 'refused', reason: 'skipped because its last response was too long' }
+        ? {
+            kind: 'refused',
+            reason: 'skipped this request because its previous response exceeded the size limit',
+          }
         : await getJson(query, first.host, path, part === 'peers' ? leftMs() : leftMs() / 2);
     if (json.kind === 'json') return json.value;
     missing.push(`${path.split('&')[0]}: ${json.reason}`);
@@ -94,7 +105,10 @@ export async function queryEnvoy(query: EnvoyQuery): Promise<EnvoyResponse> {
 
 export type ConnectFailuresResponse =
   | { readonly kind: 'shown'; readonly failures: readonly ConnectFailures[] }
-  /** The response exceeded `maxBytes`, which means that the proxy ignores the filter. */
+  /**
+   * The response exceeded `maxBytes`, because this Envoy version ignores the `filter` parameter and
+   * returns statistics for the whole mesh.
+   */
   | { readonly kind: 'too-long' }
   | { readonly kind: 'missing' };
 
@@ -116,13 +130,13 @@ export async function queryConnectFailures(query: EnvoyQuery): Promise<ConnectFa
  */
 async function getFromLoopback(query: EnvoyQuery, path: string, timeoutMs: () => number) {
   const reasons = new Set<string>();
-  let kind: RequestFailure['kind'] = 'nobody';
+  let kind: RequestFailure['kind'] = 'no-listener';
   for (const host of query.host == null ? LOOPBACK_HOSTS : [query.host]) {
     const json = await getJson(query, host, path, timeoutMs());
     if (json.kind === 'json') return { ...json, host };
     reasons.add(json.reason);
     kind = json.kind;
-    if (kind !== 'nobody') break;
+    if (kind !== 'no-listener') break;
   }
   return { kind, reason: [...reasons].join(', ') };
 }
@@ -132,8 +146,11 @@ const MAX_JSON_VALUES = 32_768;
 type Json = { readonly kind: 'json'; readonly value: unknown } | RequestFailure;
 
 interface RequestFailure {
-  /** `nobody`: nothing listens at that address. */
-  readonly kind: 'refused' | 'too-long' | 'nobody';
+  /**
+   * Why the request failed. `no-listener` means that no connection could be made, `too-long` that
+   * the response was too large, and `refused` covers every other error.
+   */
+  readonly kind: 'refused' | 'too-long' | 'no-listener';
   readonly reason: string;
 }
 
@@ -149,7 +166,11 @@ async function getJson(
   path: string,
   timeoutMs: number,
 ): Promise<Json> {
-  if (timeoutMs < MIN_TIMEOUT_MS) return { kind: 'refused', reason: 'no time was left to ask' };
+  if (timeoutMs < MIN_TIMEOUT_MS)
+    return {
+      kind: 'refused',
+      reason: 'the timeout for querying Envoy expired before this request was sent',
+    };
   const { port = ENVOY_ADMIN_PORT, maxBytes } = query;
   const { get = (_, limits) => sendBoundedGet({ host, port, path, ...limits }) } = query;
   const result = await get(path, { timeoutMs, maxBytes });
@@ -163,7 +184,7 @@ async function getJson(
       return { kind: 'too-long', reason: result.reason };
     case 'refused':
     case 'not-asked':
-      return { kind: 'nobody', reason: result.reason };
+      return { kind: 'no-listener', reason: result.reason };
     default:
       return { kind: 'refused', reason: result.reason };
   }
@@ -179,15 +200,19 @@ const CLUSTER_FIELDS = [
   'transport_socket',
   'metadata',
 ];
-/** Other pods can also reach a listener that is bound to a wildcard address. */
+/**
+ * Envoy listeners on these addresses accept connections from other pods, so they are requested
+ * along with the listeners on the pod's own addresses.
+ */
 const WILDCARD_ADDRESSES = ['0.0.0.0', '::'];
 
 /**
- * Builds request paths with filters, so that the response size does not depend on the size of the
- * mesh. `name_regex` is an RE2 expression that must match the whole name. The listener request has
- * no field mask because Envoy applies a mask only to the outermost `Any`
- * (`config_dump_handler.cc`). Envoy ignores parameters that it does not know, such as `filter`
- * before 1.38.
+ * Builds the paths for reading listeners, clusters and statistics from Envoy's admin API. The paths
+ * contain filters, so that the response size does not grow with the mesh.
+ *
+ * `name_regex` is an RE2 expression that must match the whole name. The listener request has no
+ * `mask` parameter, because Envoy cannot select fields inside a nested protobuf `Any`
+ * (`config_dump_handler.cc`). Envoy ignores unknown parameters, such as `filter` before 1.38.
  */
 export function buildEnvoyPaths(
   watchedPorts: readonly number[],
@@ -200,7 +225,8 @@ export function buildEnvoyPaths(
       ? '.*'
       : joinAlternatives([...podAddresses, ...WILDCARD_ADDRESSES].map(escapeAddress));
   const listener = `virtualInbound|${bound}_${joinAlternatives(watchedPorts)}`;
-  // Only Services in the pod's own namespace matter, because the members' Service is there.
+  // Envoy's outbound clusters are requested only for Services in this pod's namespace, because the
+  // headless Service through which the members connect is in that namespace.
   const outbound =
     namespace === null
       ? ''

@@ -17,8 +17,9 @@ import { findSourceResource } from './listeners.ts';
 export type InboundClusters = ReadonlyMap<number, InboundDelivery>;
 
 /**
- * Parses a full `/config_dump` or its `dynamic_active_clusters`. Returns null for any other JSON.
- * Istio generates these clusters in `buildInboundCluster` (`cluster_builder.go`).
+ * Reads where Envoy forwards each inbound port. `dump` is Envoy's full `/config_dump` or only its
+ * `dynamic_active_clusters`; any other JSON gives null. Istio generates the inbound clusters in
+ * `buildInboundCluster` (`cluster_builder.go`).
  */
 export function readInboundClusters(dump: unknown): InboundClusters | null {
   const clusters = listClusters(dump);
@@ -41,7 +42,7 @@ function parseInboundPort(name: string | null): number | null {
 }
 
 function readDelivery(cluster: unknown): InboundDelivery {
-  // The default of the enumeration is STATIC, and protobuf's JSON may leave defaults out.
+  // Envoy may omit the cluster type from the JSON if it has the default value, STATIC.
   const type = getString(cluster, 'type') ?? 'STATIC';
   if (type === 'ORIGINAL_DST') {
     const source = getString(cluster, 'upstream_bind_config', 'source_address', 'address');
@@ -57,7 +58,10 @@ function readDelivery(cluster: unknown): InboundDelivery {
   return { kind: loopback ? 'loopback' : 'fixed-address', ...target };
 }
 
-/** Accepts both a full configuration dump and a dump of the clusters alone. */
+/**
+ * Returns the clusters in Envoy's `/config_dump`, whether the dump is complete or limited to
+ * clusters.
+ */
 function listClusters(dump: unknown): readonly unknown[] | null {
   return (
     getRootList(dump, 'configs')
@@ -66,13 +70,13 @@ function listClusters(dump: unknown): readonly unknown[] | null {
   );
 }
 
-/** How the proxy sends traffic to the other members, by port. */
+/** Maps each port to whether Envoy uses TLS or plaintext for connections to other members. */
 export type OutboundTransports = ReadonlyMap<number, OutboundTransport>;
 
 /**
- * Parses the outbound clusters of headless Services, which have the type ORIGINAL_DST. Other
- * ensembles can use the same ports, so only the Services in the inbound cluster's metadata count,
- * if it lists any. Returns null if the JSON is not a configuration dump.
+ * Reads from Envoy's `/config_dump` whether outbound connections to headless Services (clusters of
+ * type ORIGINAL_DST) use TLS. Unrelated Services can use the same ports, so if the dump says which
+ * Services select this pod, only those count. Returns null for any other JSON.
  */
 export function readOutboundTransports(dump: unknown): OutboundTransports | null {
   const clusters = listClusters(dump);
@@ -92,7 +96,8 @@ export function readOutboundTransports(dump: unknown): OutboundTransports | null
     if (own !== undefined && own.size > 0 && !own.has(host)) continue;
     const kind = getField(cluster, 'transport_socket') === undefined ? 'plain' : 'tls';
     const before = sending.get(port);
-    // If two Services disagree, the probe cannot know which one a connection uses.
+    // If one Service on this port uses TLS and another uses plaintext, the result is unknown,
+    // because a connection could use either Service.
     sending.set(
       port,
       before !== undefined && before.kind !== kind
@@ -108,13 +113,17 @@ function readServiceHosts(cluster: unknown): ReadonlySet<string> {
   return new Set(services.flatMap((service) => getString(service, 'host') ?? []));
 }
 
-/** The maximum number of address and port pairs to keep. */
+/**
+ * The maximum number of destinations (address and port) whose failed connection attempts are read
+ * from one Envoy response.
+ */
 const MAX_FAILURES = 256;
 
 /**
- * Parses the failed outbound connection attempts on `ports` from `/clusters?format=json`. Returns
- * null for any other JSON. Envoy lists a peer of a headless Service for about 5 s after it was last
- * dialed. Ports that no Service declares appear in `PassthroughCluster`.
+ * Reads how often Envoy failed to connect to each destination on `ports`, from the response to
+ * `/clusters?format=json`. Returns null for any other JSON. Envoy lists a pod of a headless Service
+ * for only about 5 s after the last connection attempt. It counts ports that no Service declares
+ * under `PassthroughCluster`.
  */
 export function readConnectFailures(
   clusters: unknown,
@@ -132,7 +141,7 @@ export function readConnectFailures(
         (candidate) => getString(candidate, 'name') === 'cx_connect_fail',
       );
       const key = `${peer.address} ${peer.port}`;
-      // Protobuf's JSON omits a zero value.
+      // Envoy omits a counter's `value` from the JSON if it is zero.
       const failed =
         (getNonNegativeInteger(stat, 'value') ?? 0) + (failures.get(key)?.failures ?? 0);
       if (failures.has(key) || failures.size < MAX_FAILURES) {

@@ -16,9 +16,12 @@ export interface EnvoyInfo {
   readonly excludedOutbound: ReadonlySet<number>;
   /** The pod's Kubernetes namespace, or null if unknown. */
   readonly namespace: string | null;
-  /** The pod's addresses, which appear in the names of its listeners. Empty if unknown. */
+  /** The pod's IP addresses, which Istio uses in the names of Envoy listeners. Empty if unknown. */
   readonly podAddresses: readonly Address[];
-  /** The name of the SDS secret that holds the proxy's mesh certificate. */
+  /**
+   * The name of the secret in Envoy's secret discovery service (SDS) that holds the mTLS
+   * certificate.
+   */
   readonly meshCertificate: string;
 }
 
@@ -42,7 +45,10 @@ export function readServerInfo(info: unknown): EnvoyInfo | null {
   };
 }
 
-/** Extracts a version such as `1.20.3`, which is safe to use as a label. */
+/**
+ * Extracts a leading version such as `1.20.3` and drops other text, so that the result is safe to
+ * use as a metric label.
+ */
 function parseVersion(text: string | null): string | null {
   return (
     /^\d{1,4}\.\d{1,4}(?:\.\d{1,4})?(?:-(?:alpha|beta|rc)[\d.]{0,8})?/.exec(text ?? '')?.[0] ?? null
@@ -101,8 +107,9 @@ const EXCLUDE = 'traffic.sidecar.istio.io/excludeInboundPorts';
 const EXCLUDE_OUTBOUND = 'traffic.sidecar.istio.io/excludeOutboundPorts';
 
 /**
- * Parses `node.metadata`. By default Istio redirects every port. Exclusions apply only if the
- * included ports are `*` (`handleInboundPortsInclude` in Istio's `tools/istio-iptables`).
+ * Determines from Envoy's `node.metadata` which inbound ports Istio redirects to the proxy. The
+ * default is every port. The `excludeInboundPorts` annotation applies only if `includeInboundPorts`
+ * is `*` (`handleInboundPortsInclude` in Istio's `tools/istio-iptables`).
  */
 function readRedirection(metadata: unknown): Redirection {
   const annotations = getField(metadata, 'ANNOTATIONS');

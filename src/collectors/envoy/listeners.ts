@@ -12,12 +12,13 @@ export type FilterChains = readonly unknown[];
 
 export interface InboundListeners {
   /**
-   * The chains of the listener that receives redirected traffic, or null if there is no such
-   * listener.
+   * The filter chains of Istio's `virtualInbound` listener, to which iptables redirects inbound
+   * traffic. Null if Envoy has no such listener.
    */
   readonly virtualInbound: FilterChains | null;
   /**
-   * The chains of listeners that bind their own port (`captureMode` or `interceptionMode` NONE).
+   * The filter chains of Envoy listeners that bind an application port directly, by port. Istio
+   * creates them if iptables redirection is off (`captureMode` or `interceptionMode` is NONE).
    */
   readonly byPort: ReadonlyMap<number, FilterChains>;
 }
@@ -52,9 +53,9 @@ function listChains(listener: unknown): FilterChains {
 }
 
 /**
- * Whether other pods can connect to this listener directly. Without interception, some listeners
- * bind loopback (istio#40854), which no peer can reach. If a listener has no direction, its
- * clusters show whether it is inbound.
+ * Returns true if an Envoy listener accepts connections from other pods on its own port, without
+ * iptables redirection. Listeners on loopback (istio#40854) do not count. If `traffic_direction` is
+ * unset, the listener counts if it forwards only to inbound clusters.
  */
 function isBoundInbound(listener: unknown): boolean {
   const host = getString(listener, 'address', 'socket_address', 'address') ?? '';
@@ -82,7 +83,8 @@ export function readPortFilterChains(port: number, chains: FilterChains, meshCer
   const own = chains.filter((chain) => readChainPort(chain) === port);
   // If no chain matches the port, Envoy uses the chains that match any port.
   const serving = own.length > 0 ? own : chains.filter((chain) => readChainPort(chain) === null);
-  // Connections between members never use the chain that passes non-mesh TLS through.
+  // The filter chain that forwards an application's own TLS unchanged is ignored, because
+  // connections between members do not use it.
   const peerChains = own.filter(
     (chain) =>
       getField(chain, 'transport_socket') !== undefined ||
@@ -97,10 +99,10 @@ export function readPortFilterChains(port: number, chains: FilterChains, meshCer
 }
 
 /**
- * Derives the mTLS mode from the chains that Istio's `filterchain_options.go` generates. An mTLS
- * chain requires a client certificate, and a plaintext chain has no transport socket. A certificate
- * other than `meshCertificate` belongs to the user's own TLS (a Sidecar's `ingress.tls`), which
- * istiod configures only if mTLS is disabled.
+ * Infers Istio's mTLS mode for a port from its Envoy filter chains: `strict` if there are only mTLS
+ * chains, `disable` if there are only plaintext chains, and `permissive` if there are both (see
+ * Istio's `filterchain_options.go`). A chain with a user-supplied certificate (`ingress.tls` in a
+ * Sidecar resource) counts as plaintext, because istiod generates it only if mTLS is disabled.
  */
 function detectMtlsMode(chains: FilterChains, meshCertificate: string): MtlsMode {
   const kinds = new Set(chains.map((chain) => detectTls(chain, meshCertificate)));
@@ -124,9 +126,9 @@ function detectProtocol(chains: FilterChains): InboundProtocol {
 }
 
 /**
- * Whether the proxy retries while the server is not listening yet. Retries count only with
- * `backoff_options`, because they otherwise end within milliseconds. Null if the port has no chains
- * of its own.
+ * Returns true if Envoy retries an inbound connection while the local server is not listening yet.
+ * Retries without `backoff_options` do not count, because they end within milliseconds. Returns
+ * null if `chains` is empty.
  */
 function hasConnectRetries(chains: FilterChains): boolean | null {
   if (chains.length === 0) return null;
@@ -141,8 +143,9 @@ function hasConnectRetries(chains: FilterChains): boolean | null {
 
 function readChainPort(chain: unknown): number | null {
   const port = getNonNegativeInteger(chain, 'filter_chain_match', 'destination_port');
-  // The chain that prevents loops has this name since Istio 1.5. Earlier versions identify it only
-  // by its port.
+  // Istio's "blackhole" filter chain drops connections to Envoy's own port 15006, and must not be
+  // mistaken for a chain that matches every port. Before Istio 1.5 it has the port but not the
+  // name.
   if (getString(chain, 'name') === 'virtualInbound-blackhole') return CAPTURE_PORT;
   return port;
 }
@@ -165,7 +168,7 @@ function detectTls(chain: unknown, meshCertificate: string): 'none' | 'mutual' |
 /** The Istio resource from which a port's filter chains were generated. */
 export type FilterChainOrigin =
   | { readonly kind: 'sidecar'; readonly sidecar: ResourceName }
-  /** The port has chains of its own, and none of them names a Sidecar. */
+  /** Envoy has filter chains for this port, but their metadata names no Istio Sidecar resource. */
   | { readonly kind: 'no-sidecar' }
   | { readonly kind: 'unknown' };
 
@@ -192,8 +195,9 @@ function readSourcePath(config: unknown): string | null {
 }
 
 /**
- * Returns the resource of the given kind from which istiod generated a chain or a cluster. The
- * metadata has the form `/apis/networking.istio.io/v1/namespaces/NAMESPACE/KIND/NAME`.
+ * Returns the Istio Sidecar or DestinationRule from which an Envoy filter chain or cluster was
+ * generated, or null. Istiod records it in the metadata as
+ * `/apis/networking.istio.io/v1/namespaces/NAMESPACE/KIND/NAME`.
  */
 export function findSourceResource(
   config: unknown,

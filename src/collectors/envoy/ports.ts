@@ -91,9 +91,11 @@ function findDelivery({ listeners, clusters }: ProxyConfiguration, port: number)
   if (named !== undefined) return named;
   const isBound = listeners?.byPort.has(port) === true;
   if (clusters === null || isBound) return { kind: 'unknown' };
-  // The catch-all cluster can be assumed only if the configuration comes from Istio.
-  const catches = clusters.size > 0 || (listeners !== null && listeners.virtualInbound !== null);
-  return { kind: catches ? 'catch-all' : 'unknown' };
+  // Only Istio adds a catch-all cluster for undeclared ports. Inbound clusters or a
+  // `virtualInbound` listener show that Istio configured this Envoy.
+  const hasCatchAll =
+    clusters.size > 0 || (listeners !== null && listeners.virtualInbound !== null);
+  return { kind: hasCatchAll ? 'catch-all' : 'unknown' };
 }
 
 /**
@@ -105,7 +107,10 @@ interface CauseHints {
   /** The proxy's Istio minor version, or null if unknown. */
   readonly proxyMinor: number | null;
   readonly origin: FilterChainOrigin;
-  /** Whether istiod records the source resource of each filter chain. */
+  /**
+   * True if the metadata of Envoy's filter chains names the Istio resources that they were
+   * generated from.
+   */
   readonly configsNamed: boolean;
 }
 
@@ -133,10 +138,13 @@ const AFFECTED_MINOR_VERSIONS: Readonly<
 const SOURCE_METADATA_SINCE = 24;
 
 /**
- * Lists the settings that may make the proxy deliver `port` to loopback. The cause depends on
- * istiod's version, which can be up to two minor versions ahead of the proxy's. The result is exact
- * if istiod records source resources. Otherwise two signs point to a Sidecar's `defaultEndpoint`:
- * the destination port differs, or other ports are not delivered to loopback.
+ * Lists the Istio settings that could explain why Envoy forwards inbound connections on `port` to
+ * localhost. The candidates depend on istiod's version, which can be up to two minor versions ahead
+ * of the proxy's.
+ *
+ * If Envoy's metadata names the originating Istio resources, there is exactly one candidate.
+ * Otherwise, the `defaultEndpoint` of a Sidecar resource is identified as the cause if Envoy
+ * changes the port number, or if it does not forward the other ports to localhost.
  */
 export function findLoopbackCauses(
   port: number,

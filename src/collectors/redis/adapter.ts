@@ -22,7 +22,8 @@ export function createRedisAdapter(
     if (connection?.isOpen() === true && isSameTarget(connection.target, target)) return connection;
     connection?.close();
     connection = openConnection(target);
-    // The reply does not matter: a server without a password rejects AUTH, and a failed login fails the next command.
+    // The reply to AUTH is ignored. Redis rejects AUTH if it needs no password, which is harmless,
+    // and a wrong password shows up as an error on the next command.
     const authorization = target.client?.authorization;
     if (authorization != null) await send(connection, [buildAuthCommand(authorization)]);
     return connection;
@@ -47,17 +48,23 @@ function send(connection: Connection, commands: readonly Command[]): Promise<Rep
   );
 }
 
-/** Converts the Authorization header of a client configuration to the equivalent Redis login. */
+/**
+ * Builds the Redis AUTH command from the configured credentials, which are stored as an HTTP
+ * Authorization header (`Basic …` or `Bearer …`).
+ */
 function buildAuthCommand(authorization: string): Command {
   const credentials = authorization.slice(authorization.indexOf(' ') + 1);
   if (!authorization.startsWith('Basic ')) return ['AUTH', credentials];
   const [user = '', ...rest] = Buffer.from(credentials, 'base64').toString().split(':');
   const password = rest.join(':');
-  // Redis 5 has no users and accepts only the short form.
+  // The user name `default` is omitted, because Redis 5 accepts only `AUTH password`.
   return user === 'default' ? ['AUTH', password] : ['AUTH', user, password];
 }
 
-/** Converts an error, or any other reply that `command` should not return, to a status. */
+/**
+ * Derives the server's status from a Redis error or another unexpected reply to `command`. For
+ * example, LOADING gives `not-serving`, and NOAUTH gives `unauthorized`.
+ */
 export function convertUnexpectedReply(command: string, reply: Reply | undefined): ServerStatus {
   const code = getErrorCode(reply);
   if (code === 'LOADING')

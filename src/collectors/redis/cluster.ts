@@ -34,7 +34,8 @@ async function queryCluster(send: SendCommands): Promise<ServerStatus> {
   const members = validateMembers(nodes.map(({ member }) => member));
   const slotProblem = describeSlotProblem(info);
   if (/^cluster_state:ok$/m.test(info)) {
-    // With cluster-require-full-coverage off, the cluster serves the slots that it still has.
+    // If `cluster-require-full-coverage` is off, Redis reports `ok` even though some hash slots are
+    // unavailable, so those slots are reported as a warning.
     return createServerStatus('serving', {
       members,
       warning: slotProblem,
@@ -44,7 +45,7 @@ async function queryCluster(send: SendCommands): Promise<ServerStatus> {
   const cause = slotProblem ?? 'the node has not rejoined a majority of the masters';
   return createServerStatus('not-serving', {
     members,
-    reason: `cluster_state is fail because ${cause}`,
+    reason: `Redis reports cluster_state:fail because ${cause}`,
   });
 }
 
@@ -68,7 +69,8 @@ function describeStopRisk(nodes: readonly ClusterNode[], replication: string): s
     (node) =>
       node !== self && masterId !== '-' && (node.id === masterId || node.masterId === masterId),
   );
-  // A restarted replica looks healthy on the cluster bus long before it has the master's data.
+  // `INFO replication` is checked too, because `CLUSTER NODES` shows a restarted replica as healthy
+  // long before the replica has copied the master's data.
   const lacksSyncedReplica =
     replication.includes('role:master') && !replication.includes('state=online');
   return shardPeers.length > 0 &&
@@ -84,7 +86,8 @@ function parseNode(line: string): ClusterNode[] {
     .split(' ');
   const flags = flagList.split(',');
   if (link === undefined || flags.includes('handshake')) return [];
-  // Only masters that own a slot vote (`clusterUpdateState`). A slot in brackets is still being migrated.
+  // In Redis Cluster, only masters that own a hash slot vote (`clusterUpdateState` in the Redis
+  // source). A slot in brackets does not count, because it is still being migrated.
   const voter = flags.includes('master') && slots.some((slot) => !slot.startsWith('['));
   const self = flags.includes('myself');
   const [address = '', hostname] = endpoint.split(',');

@@ -10,7 +10,10 @@ interface MonitoredMaster {
    * `SENTINEL RESET` is run, so they still raise the size of the majority.
    */
   readonly knownSentinels: number;
-  /** A failover needs both the configured quorum and a majority of the known sentinels. */
+  /**
+   * The number of sentinels that a failover of this master needs: the configured quorum or a
+   * majority of the known sentinels, whichever is larger.
+   */
   readonly requiredSentinels: number;
 }
 
@@ -32,7 +35,8 @@ async function querySentinel(send: SendCommands): Promise<ServerStatus> {
 
   const usable = replies.map(parseUsableCount);
   const lost = masters.find((_, index) => usable[index] === null);
-  const problem = lost === undefined ? null : `${describeRequirement(lost)}, but fewer are usable`;
+  const problem =
+    lost === undefined ? null : `${describeRequirement(lost)}, but fewer than that are reachable`;
   if (usable.every((count) => count === null))
     return createServerStatus('not-serving', { reason: problem });
   const atRisk = masters.find(
@@ -41,7 +45,9 @@ async function querySentinel(send: SendCommands): Promise<ServerStatus> {
   return createServerStatus('serving', {
     warning: problem,
     stopRisk:
-      atRisk === undefined ? null : `${describeRequirement(atRisk)}, and no more are usable`,
+      atRisk === undefined
+        ? null
+        : `${describeRequirement(atRisk)}, and only that many are reachable`,
   });
 }
 
@@ -50,7 +56,10 @@ function parseUsableCount(reply: Reply): number | null {
   return match === null ? null : Number(match[1]);
 }
 
-/** Parses a flat list of alternating keys and values. */
+/**
+ * Parses one entry of the reply to `SENTINEL MASTERS`, which is a list of alternating keys and
+ * values.
+ */
 function parseMaster(entry: Reply): MonitoredMaster[] {
   if (!Array.isArray(entry)) return [];
   const getValue = (key: string) =>

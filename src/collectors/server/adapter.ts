@@ -8,13 +8,19 @@ import type { ServerTarget } from './connection.ts';
 
 export interface ServerResponse {
   readonly status: ServerStatus;
-  /** The full response to `srvr`, which the report and the metrics expose. Null for other protocols. */
+  /**
+   * The full response to the `srvr` status command, with statistics such as latency for the report
+   * and the metrics. Null if the server uses another status protocol.
+   */
   readonly srvr: SrvrResponse | null;
 }
 
 /** Queries a server's status in one protocol. An adapter can keep a connection and cached responses between queries. */
 export interface StatusAdapter {
-  /** Reports a failed request as a status instead of rejecting. Calls must not overlap. */
+  /**
+   * Requests the server's status. A failed request resolves to a status such as `unresponsive`
+   * instead of rejecting. Calls must not overlap.
+   */
   query(target: ServerTarget): Promise<ServerResponse>;
   /** Marks cached responses as outdated, because the membership may have changed. */
   invalidate?(): void;

@@ -17,7 +17,10 @@ export interface ServerTarget {
   readonly maxBytes: number;
 }
 
-/** A failed request. The message never quotes the server, because a server can echo credentials. */
+/**
+ * A failed status request to the monitored server. The message never includes the server's
+ * response, which could contain the credentials that were sent.
+ */
 export class RequestError extends Error {
   readonly reason: SrvrFailure;
 
@@ -27,7 +30,7 @@ export class RequestError extends Error {
   }
 }
 
-/** Classifies any error that a request raised. */
+/** Converts any thrown error to a `RequestError` with a reason such as `refused` or `reset`. */
 export function toRequestError(error: unknown): RequestError {
   if (error instanceof RequestError) return error;
   const code =
@@ -64,7 +67,7 @@ export function convertErrorToStatus(error: unknown): ServerStatus {
  */
 const MAX_TIMER_DELAY_MS = 500;
 
-/** Calls `onExpired` with the error to report once the timeout has passed. */
+/** Starts a request's timer, which calls `onExpired` with a timeout error after `timeoutMs`. */
 export function startDeadline(
   timeoutMs: number,
   onExpired: (error: RequestError) => void,
@@ -113,10 +116,13 @@ export function openSocket({ host, port, client }: ServerTarget): Socket {
 /** Returns the parsed response, or undefined if more bytes are needed. Throws if the bytes are invalid. */
 export type ResponseParser<Value> = (received: Buffer, hasEnded: boolean) => Value | undefined;
 
-/** A connection for protocols that alternate between a request and its response. */
+/** A TCP or TLS connection to the monitored server that carries one request at a time. */
 export interface Connection {
   readonly target: ServerTarget;
-  /** Rejects and closes the connection on any failure. */
+  /**
+   * Sends `data` and resolves to the parsed response. On any failure, it rejects and closes the
+   * connection.
+   */
   request<Value>(data: string | Buffer, parse: ResponseParser<Value>): Promise<Value>;
   isOpen(): boolean;
   close(): void;

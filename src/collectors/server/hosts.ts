@@ -19,10 +19,16 @@ export interface Endpoint {
   readonly port: number;
 }
 
-/** What the probe knows about where the local server listens. */
+/**
+ * The listening sockets and IP addresses of this pod, from which the address for status requests is
+ * chosen.
+ */
 export interface LocalListeners {
   readonly listeners: readonly { readonly address: string; readonly port: number }[];
-  /** The addresses of this network namespace. Credentials are never sent to any other address. */
+  /**
+   * The pod's own IP addresses. Status requests can carry credentials, so they are sent only to
+   * these addresses or to loopback.
+   */
   readonly localAddresses: readonly string[];
 }
 

@@ -20,14 +20,23 @@ export interface HttpResponse {
   readonly json: unknown;
 }
 
-/** The responses by request name. A failed request has no entry. */
+/**
+ * The server's responses to the HTTP status requests, by the name that the profile gives each
+ * request. A failed request has no entry.
+ */
 export type HttpResponses = Readonly<Record<string, HttpResponse>>;
 
 const MAX_HOSTS_PER_MEMBER = 8;
-/** Patterns see only the start of a longer value, which bounds the time that a match can take. */
+/**
+ * A response value is truncated to this length before a profile's regular expression is applied to
+ * it, which limits the time that the match can take.
+ */
 const MAX_MATCHED_LENGTH = 4_096;
 
-/** Applies a profile's rules to the responses. `code` is the HTTP status of the first request. */
+/**
+ * Derives the server's state, role and member list from its HTTP responses, using the matching
+ * rules in `query`. `code` is the HTTP status of the first response.
+ */
 export function evaluateHttpResponses(
   query: HttpStatusQuery,
   responses: HttpResponses,

@@ -33,7 +33,10 @@ interface Session {
   readonly cache: Map<string, { readonly response: HttpResponse; readonly expiresAtMs: number }>;
 }
 
-/** Creates the adapter for any server whose status a profile describes as HTTP requests and rules. */
+/**
+ * Creates a client that reads the monitored server's status over HTTP. `query` defines the requests
+ * to send and the rules for interpreting the responses.
+ */
 export function createHttpAdapter(query: HttpStatusQuery, clock: () => number): StatusAdapter {
   let session: Session | null = null;
 
@@ -46,7 +49,8 @@ export function createHttpAdapter(query: HttpStatusQuery, clock: () => number): 
       return createServerStatus('unauthorized', { reason });
     }
     const responses = { [first.name]: response };
-    // Further requests can hang while the server has no leader, which would delay the result.
+    // If the first response shows that the server is not serving, the optional requests are
+    // skipped, because they can hang while the cluster has no leader.
     const early = evaluateHttpResponses(query, responses, response.code);
     if (early.state === 'not-serving') return early;
     for (const request of optional) {
@@ -98,7 +102,10 @@ async function sendCachedRequest(
   return response;
 }
 
-/** Resolves with the body for every status code, and never follows a redirect. */
+/**
+ * Sends one HTTP request to the monitored server. Resolves to the response even if its status is an
+ * error, and never follows a redirect.
+ */
 function sendRequest(
   { target, agent }: Session,
   { path, body }: StatusRequest,
@@ -120,7 +127,7 @@ function sendRequest(
 
     request.on('error', fail);
     request.on('information', () =>
-      fail(new RequestError('not-understood', 'the server sent an informational response')),
+      fail(new RequestError('not-understood', 'the server sent an unexpected HTTP 1xx response')),
     );
     request.on('response', (response) => {
       const received = createBoundedBuffer(maxBytes);

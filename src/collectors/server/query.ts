@@ -8,16 +8,22 @@ import { chooseEndpoint, type Endpoint, type LocalListeners } from './hosts.ts';
 
 export interface AdapterOptions {
   readonly clock: () => number;
-  /** True for `--ask srvr`, which sends that one command and never opens a session. */
+  /**
+   * If true, only the `srvr` status command is sent, and no client session is opened to read the
+   * member list. It is set by `--ask srvr`.
+   */
   readonly srvrOnly: boolean;
   /**
-   * True if the server is queried only once. The adapter then waits for a slow member list instead
-   * of returning it with the next query.
+   * True if the server is queried only once instead of being polled. The query must then wait for
+   * the server's member list, which a poller would load in the background.
    */
   readonly isOneShot: boolean;
 }
 
-/** Creates the adapter for a protocol. The sidecar loads only the code that its profile needs. */
+/**
+ * Creates the client for the monitored server's status protocol. The module is imported on demand,
+ * so that the sidecar does not load code for other protocols.
+ */
 export async function loadStatusAdapter(
   query: StatusQuery,
   options: AdapterOptions,

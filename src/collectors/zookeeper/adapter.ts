@@ -5,7 +5,11 @@ import { type ServerTarget, toRequestError } from '../server/connection.ts';
 import { readConfigNode, type ServerConfig } from './config-node.ts';
 import { convertSrvrToStatus, querySrvr } from './srvr.ts';
 
-/** How often the member list is read. Each read opens and closes a session, which costs the ensemble two transactions. */
+/**
+ * How often ZooKeeper's member list is read: with a static configuration, with dynamic
+ * reconfiguration, and if the list may be outdated. Reads are infrequent because each one opens and
+ * closes a session, which ZooKeeper must commit as two transactions.
+ */
 const CONFIG_INTERVAL_MS = { static: 600_000, dynamic: 30_000, outdated: 5_000 };
 /**
  * How long a status query waits for the member list. Reading the list opens a ZooKeeper session,
@@ -13,7 +17,9 @@ const CONFIG_INTERVAL_MS = { static: 600_000, dynamic: 30_000, outdated: 5_000 }
  */
 const CONFIG_WAIT_MS = 300;
 
-/** Creates an adapter that sends only `srvr`. */
+/**
+ * Creates a status client that sends ZooKeeper's `srvr` command and does not read the member list.
+ */
 export function createSrvrAdapter(): StatusAdapter {
   return { query: queryStatus };
 }
@@ -23,7 +29,10 @@ async function queryStatus(target: ServerTarget): Promise<ServerResponse> {
   return { status: convertSrvrToStatus(srvr), srvr };
 }
 
-/** Creates an adapter that sends `srvr` with every query and reads the member list when it may have changed. */
+/**
+ * Creates a status client that sends ZooKeeper's `srvr` command with every query, and reads the
+ * member list from `/zookeeper/config` whenever it may have changed.
+ */
 export function createZooKeeperAdapter({
   clock,
   isOneShot,

@@ -3,7 +3,8 @@ import { validateMembers } from '../server/adapter.ts';
 import { openConnection, RequestError, type ServerTarget } from '../server/connection.ts';
 import { parseMembersFile } from './parse-members-file.ts';
 
-// The records are defined in zookeeper.jute. Each is prefixed with its length, and integers are big-endian.
+// These constants belong to ZooKeeper's binary client protocol (`zookeeper.jute` in its source).
+// Each message is prefixed with its length, and integers are big-endian.
 const CONFIG_PATH = '/zookeeper/config';
 const OP_GET_DATA = 4;
 const OP_CLOSE_SESSION = -11;
@@ -20,9 +21,12 @@ const REPLY_HEADER_BYTES = 16;
 const SELF = 'self.invalid';
 
 export interface ServerConfig {
-  /** Null if the list is empty, unreadable, or uses weights that a plain list of voters cannot express. */
+  /**
+   * The members that ZooKeeper reports. Null if its member list is empty or unreadable, or if it
+   * uses weighted votes, which this type cannot represent.
+   */
   readonly members: readonly ServerMember[] | null;
-  /** Whether dynamic reconfiguration can change the list while the server runs. */
+  /** True if ZooKeeper's dynamic reconfiguration can change the member list without a restart. */
   readonly isDynamic: boolean;
 }
 
@@ -34,7 +38,8 @@ export async function readConfigNode(target: ServerTarget): Promise<ServerConfig
       parseRecord(received, target.maxBytes),
     );
   try {
-    // Protocol version, last zxid (64 bits), timeout, session ID (64 bits), password and the read-only flag.
+    // The first request opens a ZooKeeper session. Its fields are the protocol version, last
+    // transaction ID (64 bits), timeout, session ID (64 bits), password and read-only flag.
     await send(
       encodeIntegers(0, 0, 0, SESSION_TIMEOUT_MS, 0, 0),
       prefixLength(Buffer.alloc(PASSWORD_BYTES)),
@@ -45,7 +50,7 @@ export async function readConfigNode(target: ServerTarget): Promise<ServerConfig
       prefixLength(Buffer.from(CONFIG_PATH)),
       Buffer.of(0),
     );
-    // If closing fails, the session expires by itself.
+    // An error while closing the session is ignored, because ZooKeeper expires the session anyway.
     await send(encodeIntegers(2, OP_CLOSE_SESSION)).catch(() => null);
     const data =
       reply.readInt32BE(ERROR_OFFSET) === 0
@@ -81,7 +86,10 @@ function parseRecord(received: Buffer, maxBytes: number): Buffer | undefined {
   if (received.length < 4) return undefined;
   const end = 4 + received.readUInt32BE(0);
   if (end > maxBytes)
-    throw new RequestError('not-understood', 'the response is not a ZooKeeper record');
+    throw new RequestError(
+      'not-understood',
+      'the response is not a valid ZooKeeper protocol message',
+    );
   return received.length < end ? undefined : received.subarray(4, end);
 }
 

@@ -9,7 +9,10 @@ import { type FileVersion, readFileVersion, skipWhileRunning } from '../file-wat
 import { describeUnwatchedPort, type MembersFile, parseMembersFile } from './parse-members-file.ts';
 import { getProperty, type Property, readProperties } from './properties.ts';
 
-/** A file that is rewritten in place must stay unchanged for this long, because it may be incomplete. */
+/**
+ * If the configuration file is modified in place, it is reloaded only after it has been unchanged
+ * for this long, because the writer may not have finished.
+ */
 const IN_PLACE_DELAY_MS = 2_000;
 /**
  * If members disappear from the configuration file, the change is applied only after the file has
@@ -17,7 +20,10 @@ const IN_PLACE_DELAY_MS = 2_000;
  */
 const SHRINK_DELAY_MS = 10_000;
 
-/** ZooKeeper names a dynamic file after its static file, followed by the version in hexadecimal. */
+/**
+ * Matches the suffix of ZooKeeper's dynamic configuration files, such as
+ * `zoo.cfg.dynamic.10000000a`. The last part is the configuration version in hexadecimal.
+ */
 const DYNAMIC_SUFFIX = /\.dynamic(?:\.[\da-f]+)?$/;
 
 type ReadFile = (path: string) => Promise<string>;
@@ -31,7 +37,7 @@ interface LoadedMembers extends Extract<MembersFile, { kind: 'members' }> {
 interface MembersFileDependencies {
   /** A monotonic clock in milliseconds. */
   readonly clock: () => number;
-  /** Called once for each change that cannot be applied. */
+  /** Called once for each change to the configuration file that cannot be loaded or applied. */
   readonly onError: (reason: string) => void;
   /**
    * The profile with the ports that the sidecar monitors. If the file changes to other ports, the
@@ -67,7 +73,10 @@ export async function readMembersFile(
   return (await readDynamicFile(path, properties, podName, read)) ?? parseFile(path, text, podName);
 }
 
-/** Returns null if the static file names no dynamic file, or if that file is unreadable. */
+/**
+ * Reads the members from the file that `dynamicConfigFile` in zoo.cfg points to. Returns null if
+ * that setting is absent or the file is unreadable.
+ */
 async function readDynamicFile(
   path: string,
   properties: readonly Property[],
@@ -76,7 +85,8 @@ async function readDynamicFile(
 ): Promise<LoadedMembers | null> {
   const named = getProperty(properties, 'dynamicConfigFile');
   if (named === null) return null;
-  // The probe's container can mount the volume at another path than the server's container does.
+  // The file is also searched for next to zoo.cfg, because the sidecar may mount the volume at a
+  // different path than the ZooKeeper container does.
   for (const candidate of new Set(
     [named, basename(named)].map((name) => resolve(dirname(path), name)),
   )) {
@@ -111,7 +121,10 @@ export async function watchMembersFile(
   podName: string,
   { clock, onError, profile, givenPorts }: MembersFileDependencies,
 ) {
-  /** The files that the last load tried to read, with their latest known versions. */
+  /**
+   * The modification time, inode and size of each configuration file, by path, for detecting
+   * changes.
+   */
   let versions = new Map<string, FileVersion>();
   let current = await load();
   let pending: { readonly sinceMs: number; readonly isInPlace: boolean } | null = null;
@@ -119,13 +132,17 @@ export async function watchMembersFile(
   function load(): Promise<LoadedMembers> {
     versions = new Map();
     return readMembersFile(path, podName, async (file) => {
-      // The version is read before the text, so that the next poll notices a change in between.
+      // The file's metadata is read before its contents. If the file is modified between the two
+      // reads, the next poll sees different metadata and reloads it.
       versions.set(file, await readFileVersion(file));
       return await readConfigFile(file);
     });
   }
 
-  /** Returns null while the new list may still be incomplete. Rejects if the list cannot be applied. */
+  /**
+   * Reloads the member list after the file has changed. Returns null if the file may still be
+   * half-written, so that the caller retries later. Rejects if the new list cannot be used.
+   */
   async function loadChange(
     unchangedMs: number,
     isInPlace: boolean,
@@ -134,14 +151,15 @@ export async function watchMembersFile(
     const next = await load();
     const names = new Set(next.ensemble.members.map(({ name }) => name));
     const lost = current.ensemble.members.find(({ name }) => !names.has(name));
-    // ZooKeeper completes a new dynamic file before it points zoo.cfg at it.
+    // A switch to a new dynamic configuration file is applied without delay, because ZooKeeper
+    // finishes writing that file before it points zoo.cfg at it.
     const isReconfiguration =
       next.source !== current.source && resolve(next.source) !== resolve(path);
     if (lost !== undefined && !isReconfiguration) {
       if (unchangedMs < SHRINK_DELAY_MS) return null;
       if (isInPlace && !next.endsWithNewline) {
         throw new Error(
-          `members file ${next.source} has no final line break and lacks ${lost.name}, so it may be half-written; the previous members are kept: write the whole file, with a final line break`,
+          `members file ${next.source} may be half-written, because it no longer lists ${lost.name} and does not end with a newline; quorum-probe keeps the previous member list until the file ends with a newline`,
         );
       }
     }
@@ -170,7 +188,10 @@ export async function watchMembersFile(
 
   return {
     ensemble: (): Ensemble => current.ensemble,
-    /** Applies a change to the files. If the change is invalid, the previous members stay. Never rejects. */
+    /**
+     * Reloads the member list if a configuration file has changed. If the new contents are invalid,
+     * the previous list is kept. Never rejects.
+     */
     poll: skipWhileRunning(poll),
   };
 }

@@ -23,7 +23,10 @@ export type MembersFile =
   /** `problem` is a one-line message that names the invalid line and the fix. */
   | { readonly kind: 'invalid'; readonly problem: string };
 
-/** The ports that the file sets. A field is empty or null if the file does not set it. */
+/**
+ * The ports in a ZooKeeper configuration file. A field is empty or null if the file does not set
+ * it.
+ */
 export interface ConfigFilePorts {
   readonly quorum: readonly number[];
   readonly election: readonly number[];
@@ -32,9 +35,9 @@ export interface ConfigFilePorts {
    * identified.
    */
   readonly client: readonly number[];
-  /** `secureClientPort` of a zoo.cfg. */
+  /** The port for TLS clients (`secureClientPort` in zoo.cfg). */
   readonly secureClient: number | null;
-  /** `observerMasterPort` of a zoo.cfg. */
+  /** The port on which followers serve non-voting members (`observerMasterPort` in zoo.cfg). */
   readonly observerMaster: number | null;
 }
 
@@ -49,7 +52,8 @@ export function parseMembersFile(
   podName: string,
   staticProperties: readonly Property[] = [],
 ): MembersFile {
-  // ZooKeeper ignores the membership in a static file that names a dynamic file.
+  // If zoo.cfg sets `dynamicConfigFile`, ZooKeeper takes the servers, groups and weights only from
+  // that file, so those keys of zoo.cfg are dropped.
   const inherited = staticProperties.filter(
     ({ key }) => !/^(?:server\.|group|weight|dynamicConfigFile$)/.test(key),
   );
@@ -59,7 +63,9 @@ export function parseMembersFile(
     if (servers.length === 0) throw new UsageError(explainMissingServers(properties));
     rejectDuplicates(servers);
     if (servers.every(({ entry }) => entry.observer)) {
-      throw new UsageError('has only observers; at least one server must be a participant');
+      throw new UsageError(
+        'all servers in the file are observers; at least one server must be a participant (a voting member)',
+      );
     }
     const verifier = parseVerifier(properties, servers);
     const leaderServes = getProperty(properties, 'leaderServes');
@@ -71,7 +77,7 @@ export function parseMembersFile(
         kind: 'members',
         members: servers.map(({ entry }) => toMember(entry)),
         ...(verifier === null ? {} : { verifier }),
-        // ZooKeeper's `Leader` treats every value other than "no" as yes.
+        // ZooKeeper treats every value of `leaderServes` other than "no" as yes (`Leader.java`).
         ...(leaderServes === null ? {} : { leaderServes: leaderServes !== 'no' }),
         ...(heartbeat === null ? {} : { heartbeat }),
         ...(/^\d{1,10}$/.test(clientLimit) ? { maxClientConnections: Number(clientLimit) } : {}),
@@ -85,8 +91,8 @@ export function parseMembersFile(
 }
 
 /**
- * Explains an error that a trailing comment caused. Java treats such a comment as part of the
- * value.
+ * Returns a more helpful error message if the invalid line ends in a comment, as in
+ * `clientPort=2181 # clients`, and null otherwise. Java treats such a comment as part of the value.
  */
 function explainTrailingComment(
   properties: readonly Property[],
@@ -98,15 +104,16 @@ function explainTrailingComment(
 }
 
 /**
- * Returns the file's ports by role, except for the roles in `given`, which `--ports` has set.
- * Throws if one port would have two roles.
+ * Returns the ports from zoo.cfg that replace the default ports, by purpose (`quorum`, `election`,
+ * `client` and so on). The purposes in `given` are skipped, because the user has set them with
+ * `--ports`. Throws if one port would have two purposes.
  */
 export function resolveConfigFilePorts(
   profile: Profile,
   ports: ConfigFilePorts,
   given: readonly string[],
 ): PortOverride {
-  if (!hasFileRoles(profile)) return new Map();
+  if (!hasQuorumAndElectionPorts(profile)) return new Map();
   const roles = new Map(listConfigurablePorts(profile).map((spec) => [spec.role, spec.ports]));
   const client = mergeClientPorts(ports, roles.get('client') ?? []);
   const relay = ports.observerMaster === null ? [] : [ports.observerMaster];
@@ -123,21 +130,21 @@ export function resolveConfigFilePorts(
 }
 
 /**
- * Returns an error message if a changed file uses a port that the running probe does not watch, and
- * null otherwise.
+ * Returns an error message if a reloaded zoo.cfg uses a port that the sidecar does not monitor, and
+ * null otherwise. The monitored ports are fixed at startup.
  */
 export function describeUnwatchedPort(
   profile: Profile,
   ports: ConfigFilePorts,
   given: readonly string[],
 ): string | null {
-  if (!hasFileRoles(profile)) return null;
+  if (!hasQuorumAndElectionPorts(profile)) return null;
   for (const { role, ports: watched } of profile.ports) {
     if (given.includes(role)) continue;
     const named = groupPortsByRole(ports).get(role) ?? [];
     const other = named.find((port) => !watched.includes(port));
     if (other !== undefined) {
-      return `the ${role} port ${other} is not one of those that are watched (${watched.join(', ')}); the previous members are kept: restart the probe to watch it`;
+      return `the new ${role} port ${other} is not among the monitored ports (${watched.join(', ')}), so the previous member list stays in use; restart the quorum-probe sidecar to apply the change`;
     }
   }
   return null;
@@ -147,7 +154,7 @@ export function describeUnwatchedPort(
  * Returns true if the profile has both a `quorum` and an `election` port, so that the ports in a
  * zoo.cfg apply to it.
  */
-function hasFileRoles({ ports }: Profile): boolean {
+function hasQuorumAndElectionPorts({ ports }: Profile): boolean {
   return ['quorum', 'election'].every((role) => ports.some((spec) => spec.role === role));
 }
 
@@ -181,7 +188,9 @@ function parseServers(properties: readonly Property[], podName: string): readonl
     if (!key.startsWith('server.')) return [];
     const id = key.slice('server.'.length);
     if (!/^\d{1,19}$/.test(id)) {
-      throw new UsageError(`line ${line}: ${quote(key)} has no number; write it as server.1=`);
+      throw new UsageError(
+        `line ${line}: the key ${quote(key)} has no numeric server ID; expected a key such as server.1`,
+      );
     }
     return [
       {
@@ -202,9 +211,9 @@ function runWithLineNumber<T>(line: number, read: () => T): T {
 }
 
 /**
- * Parses the settings that replace the simple majority, or returns null if none applies.
- * `oraclePath`, ZooKeeper's tie-breaker, takes precedence over weighted groups, and has an effect
- * only with exactly two voters.
+ * Parses the zoo.cfg settings that change how ZooKeeper counts a quorum, or returns null if it uses
+ * a simple majority. `oraclePath` (an external tie-breaker) takes precedence over weighted groups,
+ * and has an effect only with exactly two voting members.
  */
 function parseVerifier(
   properties: readonly Property[],
@@ -223,8 +232,8 @@ function parseVerifier(
 function explainMissingServers(properties: readonly Property[]): string {
   const dynamic = getProperty(properties, 'dynamicConfigFile');
   return dynamic === null
-    ? 'has no server.N= line; give a zoo.cfg or dynamic file that names the ensemble'
-    : `has no server.N= line; its dynamicConfigFile ${quote(dynamic)} cannot be read, so mount that file's directory in this container`;
+    ? 'the file has no server.N= lines; use a zoo.cfg or dynamic configuration file that lists the ZooKeeper servers'
+    : `the file has no server.N= lines, and its dynamicConfigFile ${quote(dynamic)} cannot be read; mount that file's directory in this container`;
 }
 
 function toMember({ hosts: [first, ...also], observer }: ServerLine): ConfiguredEnsembleMember {
@@ -261,7 +270,10 @@ function collectPorts(
   return [...new Set(servers.flatMap(({ entry }) => select(entry)))];
 }
 
-/** Returns null if the property is unset or 0, which disables the port. */
+/**
+ * Parses a port setting such as `clientPort`. Returns null if it is unset or 0, which disables the
+ * port.
+ */
 function parsePortProperty(properties: readonly Property[], key: string): number | null {
   const property = properties.findLast((one) => one.key === key);
   if (property === undefined || /^0+$/.test(property.value)) return null;
@@ -276,7 +288,7 @@ function rejectDuplicates(servers: readonly Server[]): void {
     const same = byId.get(id);
     if (same !== undefined) {
       throw new UsageError(
-        `line ${line}: server.${id} is already on line ${same.line}; remove one of them`,
+        `line ${line}: server.${id} is already defined on line ${same.line}; remove one of the two lines`,
       );
     }
     byId.set(id, server);
@@ -285,8 +297,8 @@ function rejectDuplicates(servers: readonly Server[]): void {
       if (earlier !== undefined) {
         throw new UsageError(
           isDeepStrictEqual(earlier.entry.electionPorts, entry.electionPorts)
-            ? `line ${line}: ${quote(name)} is already on line ${earlier.line}; remove one of them`
-            : `line ${line}: ${quote(name)} is already on line ${earlier.line}: several servers on one address cannot be told apart; the probe needs an address for each`,
+            ? `line ${line}: host ${quote(name)} is already listed on line ${earlier.line}; remove one of the two lines`
+            : `line ${line}: host ${quote(name)} is already listed on line ${earlier.line}; quorum-probe identifies servers by address, so each server needs its own host name or IP address`,
         );
       }
       byHost.set(normalizeHostName(name), server);
@@ -294,10 +306,16 @@ function rejectDuplicates(servers: readonly Server[]): void {
   }
 }
 
-/** The default of `tickTime` (`DEFAULT_TICK_TIME` in `ZooKeeperServer`). */
+/**
+ * ZooKeeper's default for `tickTime`, its unit for heartbeats and timeouts (`DEFAULT_TICK_TIME` in
+ * `ZooKeeperServer`).
+ */
 const DEFAULT_TICK_MS = 3_000;
-/** ZooKeeper has no default for `syncLimit`, so this is the value in `zoo_sample.cfg`. */
-const USUAL_SYNC_LIMIT = 5;
+/**
+ * The heartbeat timeout in ticks that is assumed if zoo.cfg has no `syncLimit`. ZooKeeper has no
+ * default, so the value comes from its `zoo_sample.cfg`.
+ */
+const FALLBACK_SYNC_LIMIT = 5;
 
 /**
  * Derives the heartbeat interval and timeout from `tickTime` and `syncLimit`. The leader pings its
@@ -311,7 +329,7 @@ function parseHeartbeat(
   const limit = getProperty(properties, 'syncLimit');
   if (tick === null && limit === null) return null;
   const tickMs = tick === null ? DEFAULT_TICK_MS : parsePositiveInteger(tick);
-  const ticks = limit === null ? USUAL_SYNC_LIMIT : parsePositiveInteger(limit);
+  const ticks = limit === null ? FALLBACK_SYNC_LIMIT : parsePositiveInteger(limit);
   return tickMs === null || ticks === null
     ? null
     : { everyMs: Math.max(1, Math.floor(tickMs / 2)), bearsMs: ticks * tickMs };

@@ -33,7 +33,8 @@ function splitLogicalLines(text: string): LogicalLine[] {
   for (const [index, raw] of text.split(/\r\n|\r|\n/).entries()) {
     const trimmed = raw.replace(/^[ \t\f]+/, '');
     if (!isContinuation) {
-      // A lone backslash starts no entry, so the next line can still be a comment.
+      // Comments and blank lines are skipped. As in Java, a line with only a backslash counts as
+      // blank and does not continue on the next line.
       if (/^(?:[#!]|\\?$)/.test(trimmed)) continue;
       lines.push({ line: index + 1, parts: [] });
     }
@@ -50,7 +51,7 @@ function endsWithContinuation(text: string): boolean {
   return (text.length - end) % 2 === 1;
 }
 
-/** The key ends at the first unescaped equals sign, colon or blank. */
+/** Splits a line into its key and value at the first unescaped equals sign, colon or whitespace. */
 function parseProperty({ line, parts }: LogicalLine): Property {
   const text = parts.join('');
   let end = 0;

@@ -5,12 +5,15 @@ import type { HostName } from '../../model/settings.ts';
 
 /** The parsed value of one `server.N=` line. */
 export interface ServerLine {
-  /** The distinct hosts of the server's addresses, in their original order. */
+  /**
+   * The server's host names or IP addresses, without duplicates. A line can list several, separated
+   * by `|`.
+   */
   readonly hosts: readonly [HostName, ...HostName[]];
   readonly observer: boolean;
   readonly quorumPorts: readonly number[];
   readonly electionPorts: readonly number[];
-  /** The port after the semicolon, or null if there is none. */
+  /** The client port, such as 2181 in `zk-0:2888:3888;2181`, or null if the line has none. */
   readonly clientPort: number | null;
 }
 
@@ -22,16 +25,21 @@ export interface ServerLine {
 export function parseServerLine(value: string, podName: string): ServerLine {
   const [servers = '', client = '', ...more] = value.split(';');
   if (more.length > 0) {
-    throw new UsageError(`${quote(value)} has more than one semicolon; write one client address`);
+    throw new UsageError(
+      `the server entry ${quote(value)} has more than one semicolon; expected at most one client address, as in zk-0.zk:2888:3888;2181`,
+    );
   }
   const [first, ...others] = servers
     .split('|')
     .map((one) => parseServerAddress(one.trim(), podName));
-  if (first === undefined) throw new UsageError(`${quote(value)} has no host`);
+  if (first === undefined)
+    throw new UsageError(`the server entry ${quote(value)} has no host name or IP address`);
   const all = [first, ...others];
   const types = new Set(all.flatMap(({ type }) => (type === null ? [] : [type])));
   if (types.size > 1) {
-    throw new UsageError('its addresses differ in participant or observer; write the same for all');
+    throw new UsageError(
+      'the server is marked as both participant and observer; use the same type for all of its addresses',
+    );
   }
   const further = new Map(others.map(({ host }) => [host.name, host]));
   further.delete(first.host.name);
@@ -49,17 +57,17 @@ function parseServerAddress(text: string, podName: string) {
     /^(\[[^\]]*\]|[^:[\]]+):(\d+):(\d+)(?::\s*(\w+)?)?$/.exec(text) ?? [];
   if (host === undefined || quorum === undefined || election === undefined) {
     throw new UsageError(
-      `${quote(text)} is not a server; write it as zk-0.zk:2888:3888, IPv6 addresses in brackets`,
+      `invalid server address ${quote(text)}; expected HOST:QUORUM_PORT:ELECTION_PORT, such as zk-0.zk:2888:3888 or [fd00::1]:2888:3888`,
     );
   }
   if (type !== null && !/^(?:participant|observer)$/i.test(type)) {
-    throw new UsageError(`${quote(type)} is not a type of server; write participant or observer`);
+    throw new UsageError(`invalid server type ${quote(type)}; expected participant or observer`);
   }
   const quorumPort = parsePort(quorum);
   const electionPort = parsePort(election);
   if (quorumPort === electionPort) {
     throw new UsageError(
-      `port ${quorumPort} cannot be both quorum and election; give each its own`,
+      `port ${quorumPort} is used as both the quorum port and the election port; use two different ports`,
     );
   }
   const kind = type?.toLowerCase() ?? null;
@@ -71,7 +79,7 @@ function parseClientPort(text: string): number {
   const [, host, port] = /^(?:(\[[^\]]*\]|[^:[\]]+):)?\s*(\d+)$/.exec(text) ?? [];
   if (port === undefined) {
     throw new UsageError(
-      `${quote(text)} is not a client address; write it as 2181 or 0.0.0.0:2181, IPv6 addresses in brackets`,
+      `invalid client address ${quote(text)}; expected PORT or HOST:PORT, such as 2181, 0.0.0.0:2181 or [::]:2181`,
     );
   }
   if (host !== undefined && !isAnyAddress(host.trim())) parseHost(host.trim());

@@ -13,7 +13,10 @@ import {
   toRequestError,
 } from '../server/connection.ts';
 
-/** Sends `srvr`, the only four-letter command that ZooKeeper allows by default. Never rejects. */
+/**
+ * Requests ZooKeeper's status with `srvr`, the only one of its "four-letter" admin commands that is
+ * enabled by default. Never rejects.
+ */
 export async function querySrvr(target: ServerTarget): Promise<SrvrResponse> {
   try {
     const connection = openConnection(target);
@@ -32,7 +35,7 @@ export async function querySrvr(target: ServerTarget): Promise<SrvrResponse> {
       parseSrvr(text) ?? {
         kind: 'failed',
         reason: 'not-understood',
-        detail: 'the response is not the output of srvr',
+        detail: 'cannot parse the response to the srvr status command',
       }
     );
   } catch (error) {
@@ -42,8 +45,9 @@ export async function querySrvr(target: ServerTarget): Promise<SrvrResponse> {
 }
 
 /**
- * Parses the output of ZooKeeper's `StatCommand` or ClickHouse Keeper's `ServerStatCommand`.
- * Returns null for any other text, or if a line is missing.
+ * Parses the response to the `srvr` status command (`StatCommand` in ZooKeeper's source,
+ * `ServerStatCommand` in ClickHouse Keeper's). Returns null for any other text, or if a required
+ * line is missing.
  */
 export function parseSrvr(text: string): ParsedSrvrResponse | null {
   if (/^This (?:ZooKeeper )?instance is not currently serving requests\s*$/.test(text)) {
@@ -116,7 +120,10 @@ function parseCount(text: string | null): number | null {
   return text !== null && /^\d{1,15}$/.test(text) ? Number(text) : null;
 }
 
-/** Converts a response to `srvr` to the system-neutral status. */
+/**
+ * Converts the response to ZooKeeper's `srvr` command to the `ServerStatus` type that all monitored
+ * systems share.
+ */
 export function convertSrvrToStatus(response: SrvrResponse): ServerStatus {
   switch (response.kind) {
     case 'serving': {
@@ -133,7 +140,9 @@ export function convertSrvrToStatus(response: SrvrResponse): ServerStatus {
         reason: 'the server is not currently serving requests',
       });
     case 'not-whitelisted':
-      return createServerStatus('unknown', { reason: 'srvr is not in 4lw.commands.whitelist' });
+      return createServerStatus('unknown', {
+        reason: 'the srvr status command is disabled because it is not in 4lw.commands.whitelist',
+      });
     case 'failed':
       return convertErrorToStatus(new RequestError(response.reason, response.detail));
   }

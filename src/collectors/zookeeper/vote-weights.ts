@@ -2,14 +2,19 @@ import { quote, UsageError } from '../../config/usage-error.ts';
 import type { VoteGroup, VoteWeights } from '../../model/settings.ts';
 import type { Property } from './properties.ts';
 
-/** A server that a `group.N` line can refer to by its ID. */
+/**
+ * A ZooKeeper server with the ID by which the `group.N` and `weight.N` lines of zoo.cfg refer to
+ * it.
+ */
 export interface GroupedServer {
   readonly id: string;
   readonly name: string;
   readonly observer: boolean;
 }
 
-/** With this limit, the sum of all weights stays a safe integer. */
+/**
+ * The largest vote weight of one server. It keeps the sum of all weights a safe JavaScript integer.
+ */
 const MAX_WEIGHT = 1_000_000_000;
 
 /**
@@ -26,7 +31,7 @@ export function parseVoteWeights(
   if (groups.length === 0 && weightProperties.length === 0) return null;
   const weights = new Map<string, number>();
   for (const property of weightProperties) addWeight(weights, property);
-  // Only voters have a default weight.
+  // A voting member without a `weight.N` line has the weight 1. Observers get no default weight.
   for (const { id, observer } of servers) {
     if (!observer && !weights.has(id)) weights.set(id, 1);
   }
@@ -35,7 +40,7 @@ export function parseVoteWeights(
   const ungrouped = servers.find(({ id, observer }) => !observer && !groupLines.has(id));
   if (ungrouped !== undefined) {
     throw new UsageError(
-      `server.${ungrouped.id} is in no group, and with weights or groups every participant must be in one; add it to a group.N line`,
+      `server.${ungrouped.id} is in no group; add it to a group.N line, because ZooKeeper requires a group for every voting member if weights or groups are set`,
     );
   }
   return { groups: read };
@@ -45,11 +50,11 @@ function addWeight(weights: Map<string, number>, { line, key, value }: Property)
   const id = parseId(line, key, 'weight', 'weight.1=2');
   if (!/^\d{1,10}$/.test(value) || Number(value) > MAX_WEIGHT) {
     throw new UsageError(
-      `line ${line}: ${quote(value)} is not a weight; write a whole number from 0 to ${MAX_WEIGHT}`,
+      `line ${line}: invalid vote weight ${quote(value)}; expected an integer from 0 to ${MAX_WEIGHT}`,
     );
   }
   if (weights.has(id))
-    throw new UsageError(`line ${line}: ${key} is given twice; remove one of them`);
+    throw new UsageError(`line ${line}: ${key} is set more than once; remove the duplicate line`);
   weights.set(id, Number(value));
 }
 
@@ -65,19 +70,21 @@ function parseVoteGroup(
   for (const text of value.split(':')) {
     if (!/^\d{1,19}$/.test(text)) {
       throw new UsageError(
-        `line ${line}: ${quote(text)} is not the number of a server; write the group as 1:2:3`,
+        `line ${line}: invalid server ID ${quote(text)} in a group; expected numeric IDs separated by colons, such as 1:2:3`,
       );
     }
     const id = String(BigInt(text));
     const earlier = groupLines.get(id);
     if (earlier !== undefined) {
-      throw new UsageError(`line ${line}: server.${id} is already in the group on line ${earlier}`);
+      throw new UsageError(
+        `line ${line}: server.${id} is already in the group on line ${earlier}; a server can belong to only one group`,
+      );
     }
     groupLines.set(id, line);
     const weight = weights.get(id);
     if (weight === undefined) {
       throw new UsageError(
-        `line ${line}: ${key} names server.${id}, which is not a participant and has no weight; leave it out`,
+        `line ${line}: ${key} includes server.${id}, which is not a voting member and has no weight; remove that server from the group`,
       );
     }
     totalWeight += weight;
@@ -90,5 +97,7 @@ function parseVoteGroup(
 function parseId(line: number, key: string, kind: string, example: string): string {
   const [, id] = /^[a-z]+\.(\d{1,19})$/.exec(key) ?? [];
   if (id !== undefined) return String(BigInt(id));
-  throw new UsageError(`line ${line}: ${quote(key)} is not a ${kind}; write it as ${example}`);
+  throw new UsageError(
+    `line ${line}: invalid ${kind} key ${quote(key)}; expected a line such as ${example}`,
+  );
 }

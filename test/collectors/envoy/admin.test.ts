@@ -12,7 +12,7 @@ import {
 } from '../hostile-server.ts';
 import { readEnvoyFixture } from './fixture.ts';
 
-const ANSWERS: readonly (readonly [string, string])[] = [
+const RESPONSES: readonly (readonly [string, string])[] = [
   ['/server_info', readEnvoyFixture('server_info')],
   ['/config_dump?resource=dynamic_active_clusters', readEnvoyFixture('clusters-loopback')],
   ['/config_dump?resource=dynamic_listeners', readEnvoyFixture('listeners')],
@@ -27,8 +27,8 @@ interface Admin {
 /** Serves recorded admin responses, except for the path that the test breaks. */
 async function startAdmin(
   t: TestContext,
-  spoilt: string | null,
-  spoil: (socket: Socket) => void = () => undefined,
+  faultyPath: string | null,
+  injectFault: (socket: Socket) => void = () => undefined,
   host?: string,
 ): Promise<Admin> {
   const requests: string[] = [];
@@ -36,8 +36,8 @@ async function startAdmin(
     socket.on('data', (data) => {
       const request = data.toString().split('\r\n')[0] ?? '';
       requests.push(request);
-      if (spoilt !== null && request.includes(spoilt)) return spoil(socket);
-      const body = ANSWERS.find(([path]) => request.includes(path))?.[1] ?? '{}';
+      if (faultyPath !== null && request.includes(faultyPath)) return injectFault(socket);
+      const body = RESPONSES.find(([path]) => request.includes(path))?.[1] ?? '{}';
       socket.write(`HTTP/1.1 200 OK\r\nContent-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`);
     });
   };
@@ -75,9 +75,9 @@ test('the responses yield the delivery, the mTLS mode, failures, versions and ca
   assert.ok(requests.every((request) => request.startsWith('GET /')));
 });
 
-const spoilers: readonly (readonly [string, (socket: Socket) => void])[] = [
+const faults: readonly (readonly [string, (socket: Socket) => void])[] = [
   ['hangs', () => undefined],
-  ['drips', (socket) => drip(socket, 'HTTP/1.1 200 OK\r\n\r\n ', 5)],
+  ['arrives too slowly', (socket) => drip(socket, 'HTTP/1.1 200 OK\r\n\r\n ', 5)],
   [
     'never ends',
     (socket) => {
@@ -89,7 +89,7 @@ const spoilers: readonly (readonly [string, (socket: Socket) => void])[] = [
     'redirects',
     (socket) => socket.write('HTTP/1.1 301 Moved\r\nLocation: /x\r\nContent-Length: 0\r\n\r\n'),
   ],
-  ['is no JSON', (socket) => socket.end('HTTP/1.1 200 OK\r\n\r\n<html>')],
+  ['is not JSON', (socket) => socket.end('HTTP/1.1 200 OK\r\n\r\n<html>')],
   ['resets', (socket) => socket.resetAndDestroy()],
   [
     'holds a hundred thousand values',
@@ -97,9 +97,9 @@ const spoilers: readonly (readonly [string, (socket: Socket) => void])[] = [
   ],
 ];
 
-for (const [title, spoil] of spoilers) {
+for (const [title, injectFault] of faults) {
   test(`a clusters response that ${title} leaves the delivery unknown`, async (t) => {
-    const { server } = await startAdmin(t, 'dynamic_active_clusters', spoil);
+    const { server } = await startAdmin(t, 'dynamic_active_clusters', injectFault);
     const answer = await query(server.port, 1_000);
     assert.ok(answer.kind === 'answered');
     const port = answer.ports.get(3888);
@@ -112,7 +112,7 @@ for (const [title, spoil] of spoilers) {
   });
 
   test(`the query fails within its timeout if the first response ${title}`, async (t) => {
-    const { server } = await startAdmin(t, '/', spoil);
+    const { server } = await startAdmin(t, '/', injectFault);
     const started = performance.now();
     const answer = await query(server.port, 200);
     assert.equal(answer.kind, 'failed');
@@ -122,12 +122,12 @@ for (const [title, spoil] of spoilers) {
 }
 
 test('the cheapest request is sent first, and a hanging request leaves time for the others', async (t) => {
-  for (const [spoilt, known] of [
+  for (const [faultyPath, known] of [
     ['dynamic_listeners', { delivery: 'loopback', mtls: 'unknown', failures: 2 }],
     ['dynamic_active_clusters', { delivery: 'unknown', mtls: 'strict', failures: 2 }],
     ['/clusters', { delivery: 'loopback', mtls: 'strict', failures: undefined }],
   ] as const) {
-    const { server, requests } = await startAdmin(t, spoilt);
+    const { server, requests } = await startAdmin(t, faultyPath);
     const answer = await query(server.port, 400);
     assert.ok(answer.kind === 'answered');
     const port = answer.ports.get(2888);
@@ -159,12 +159,12 @@ test('an oversized part is reported, and it can be skipped', async (t) => {
   const answer = await query(server.port);
   assert.ok(answer.kind === 'answered');
   assert.deepEqual(answer.tooLong, ['peers']);
-  const question = { watchedPorts: [3888], timeoutMs: 1000, maxBytes: 524_288, port: server.port };
-  const next = await queryEnvoy({ ...question, skip: ['peers'] });
+  const options = { watchedPorts: [3888], timeoutMs: 1000, maxBytes: 524_288, port: server.port };
+  const next = await queryEnvoy({ ...options, skip: ['peers'] });
   assert.ok(next.kind === 'answered');
   assert.match(next.missing.join(), /^\/clusters\?format=json: skipped/);
   assert.equal(requests.filter((request) => request.includes('/clusters')).length, 1);
-  assert.deepEqual(await queryConnectFailures(question), { kind: 'too-long' });
+  assert.deepEqual(await queryConnectFailures(options), { kind: 'too-long' });
 });
 
 test('too many JSON values count as oversized, but truncated JSON does not', async (t) => {

@@ -34,25 +34,25 @@ type Answered = Extract<EnvoyResponse, { readonly kind: 'answered' }>;
 
 async function queryRecording(
   t: TestContext,
-  one: Case,
+  recording: Case,
   changes: Partial<FakeAdminResponses> & {
     readonly metadata?: Readonly<Record<string, unknown>>;
   } = {},
 ): Promise<Answered> {
   const { metadata, ...answers } = changes;
-  const { node } = one.server_info;
+  const { node } = recording.server_info;
   const port = await startFakeAdmin(t, {
     serverInfo: {
-      ...one.server_info,
+      ...recording.server_info,
       node: { ...node, metadata: { ...node.metadata, ...metadata } },
     },
-    clusters: one.clusters_answer,
-    listeners: one.listeners_answer_all_inbound,
+    clusters: recording.clusters_answer,
+    listeners: recording.listeners_answer_all_inbound,
     statuses: { cluster_statuses: [] },
     ...answers,
   });
-  const question = { watchedPorts: PORTS, timeoutMs: 4000, maxBytes: 1_048_576 };
-  const answer = await queryEnvoy({ ...question, peerPorts: PEER_PORTS, port });
+  const options = { watchedPorts: PORTS, timeoutMs: 4000, maxBytes: 1_048_576 };
+  const answer = await queryEnvoy({ ...options, peerPorts: PEER_PORTS, port });
   assert.ok(answer.kind === 'answered');
   return answer;
 }
@@ -68,12 +68,12 @@ const listDeliveryKinds = ({ ports }: Answered): string[] =>
   PORTS.map((port) => `${ports.get(port)?.delivery.kind} ${ports.get(port)?.mtls}`);
 
 for (const name of readdirSync(CASES).filter((file) => file.endsWith('.json'))) {
-  const one = readRecording(name);
+  const recording = readRecording(name);
 
   test(`the delivery, the mTLS mode and the causes match: ${name}`, async (t) => {
-    const answer = await queryRecording(t, one);
+    const answer = await queryRecording(t, recording);
     assert.deepEqual(answer.missing, []);
-    for (const [port, expected] of Object.entries(one.expected.ports)) {
+    for (const [port, expected] of Object.entries(recording.expected.ports)) {
       const read = answer.ports.get(Number(port));
       assert.ok(read);
       assert.equal(read.delivery.kind, expected.delivery, port);
@@ -84,8 +84,8 @@ for (const name of readdirSync(CASES).filter((file) => file.endsWith('.json'))) 
     // The expectation lists the merged Sidecar too, but the chains name it only for port 2181,
     // which is not delivered to loopback.
     const expected = name.startsWith('sidecar-merge')
-      ? one.expected.causes.slice(0, 1)
-      : one.expected.causes;
+      ? recording.expected.causes.slice(0, 1)
+      : recording.expected.causes;
     assert.deepEqual([...new Set(causes)], expected);
   });
 }
@@ -94,25 +94,33 @@ const EXCLUDE = 'traffic.sidecar.istio.io/excludeInboundPorts';
 const INCLUDE = 'traffic.sidecar.istio.io/includeInboundPorts';
 const strict = readRecording('exclude-inbound-ports.json');
 const captured = 'original-destination strict';
-const past = 'not-captured not-captured';
+const bypassed = 'not-captured not-captured';
 const unknown = 'unknown unknown';
 
 for (const [title, annotations, expected] of [
-  ['nothing', {}, [captured, captured, captured]],
+  ['empty annotations', {}, [captured, captured, captured]],
   ['no annotations', undefined, [captured, captured, captured]],
-  ['an exclusion with spaces', { [EXCLUDE]: ' 2888 , 3888,' }, [captured, past, past]],
+  ['an exclusion with spaces', { [EXCLUDE]: ' 2888 , 3888,' }, [captured, bypassed, bypassed]],
   ['an empty exclusion', { [EXCLUDE]: '' }, [captured, captured, captured]],
   ['all ports included', { [INCLUDE]: '*' }, [captured, captured, captured]],
-  ['all but one', { [INCLUDE]: '*', [EXCLUDE]: '2181' }, [past, captured, captured]],
-  ['a list', { [INCLUDE]: '2181, 3888' }, [captured, past, captured]],
+  [
+    'all ports but one included',
+    { [INCLUDE]: '*', [EXCLUDE]: '2181' },
+    [bypassed, captured, captured],
+  ],
+  ['a list of included ports', { [INCLUDE]: '2181, 3888' }, [captured, bypassed, captured]],
   // istio-iptables applies exclusions only if the included ports are `*`.
-  ['a list and an exclusion', { [INCLUDE]: '2181', [EXCLUDE]: '2181' }, [captured, past, past]],
-  ['no port', { [INCLUDE]: '' }, [past, past, past]],
-  ['what is no list', { [EXCLUDE]: 'quorum' }, [unknown, unknown, unknown]],
-  ['what is no text', { [INCLUDE]: 2888 }, [unknown, unknown, unknown]],
+  [
+    'a list and an exclusion',
+    { [INCLUDE]: '2181', [EXCLUDE]: '2181' },
+    [captured, bypassed, bypassed],
+  ],
+  ['no port included', { [INCLUDE]: '' }, [bypassed, bypassed, bypassed]],
+  ['an invalid port list', { [EXCLUDE]: 'quorum' }, [unknown, unknown, unknown]],
+  ['a value that is not a string', { [INCLUDE]: 2888 }, [unknown, unknown, unknown]],
 ] as const) {
   for (const mode of ['REDIRECT', 'TPROXY', undefined]) {
-    test(`annotations that give ${title}, mode ${mode ?? 'not given'}`, async (t) => {
+    test(`port redirection with ${title} and interception mode ${mode ?? 'unset'}`, async (t) => {
       const metadata = { ANNOTATIONS: annotations, INTERCEPTION_MODE: mode };
       assert.deepEqual(listDeliveryKinds(await queryRecording(t, strict, { metadata })), expected);
     });
@@ -123,9 +131,9 @@ test('the interception mode falls back to the annotation, and an unrecognized mo
   const annotation = { 'sidecar.istio.io/interceptionMode': 'NONE' };
   const none = { ANNOTATIONS: annotation, INTERCEPTION_MODE: undefined };
   assert.deepEqual(listDeliveryKinds(await queryRecording(t, strict, { metadata: none })), [
-    past,
-    past,
-    past,
+    bypassed,
+    bypassed,
+    bypassed,
   ]);
   const other = { INTERCEPTION_MODE: 'EBPF' };
   assert.deepEqual(listDeliveryKinds(await queryRecording(t, strict, { metadata: other })), [
@@ -139,7 +147,7 @@ test('without interception a cluster whose listener was not seen leaves the port
   const answer = await queryRecording(t, readRecording('interception-none.json'), {
     listeners: 'cut',
   });
-  assert.deepEqual(listDeliveryKinds(answer), [past, unknown, past]);
+  assert.deepEqual(listDeliveryKinds(answer), [bypassed, unknown, bypassed]);
 });
 
 test('the redirection is known if the proxy reports annotations', async (t) => {
@@ -167,8 +175,8 @@ test('server_info needs only a version', async (t) => {
   assert.deepEqual([version, istioVersion], [null, '1.30.0']);
   assert.equal(ports.get(2181)?.delivery.kind, 'unix');
   const port = await startFakeAdmin(t, { serverInfo: { node: {} }, clusters: {}, listeners: {} });
-  const question = { watchedPorts: PORTS, timeoutMs: 4000, maxBytes: 1_048_576, port };
-  assert.equal((await queryEnvoy(question)).kind, 'failed');
+  const options = { watchedPorts: PORTS, timeoutMs: 4000, maxBytes: 1_048_576, port };
+  assert.equal((await queryEnvoy(options)).kind, 'failed');
 });
 
 /** Realistic names of the other services in a large mesh. */
@@ -180,7 +188,7 @@ function createLargeMesh(services: number): readonly string[] {
 }
 
 test('the filters exclude the clusters and listeners of thousands of other services', async (t) => {
-  const one = readRecording('sidecar-capture-none.json');
+  const recording = readRecording('sidecar-capture-none.json');
   const clusters = createLargeMesh(10_000).map((name) => ({ cluster: { name, type: 'EDS' } }));
   const listeners = createLargeMesh(5_000).map((_, at) => ({
     name: `10.${at >> 8}.${at & 255}.7_2888`,
@@ -195,13 +203,16 @@ test('the filters exclude the clusters and listeners of thousands of other servi
     })),
     { name: 'outbound|3888||zk-headless.lab.svc.cluster.local', host_statuses: [failed] },
   ];
-  const answer = await queryRecording(t, one, {
+  const answer = await queryRecording(t, recording, {
     serverInfo: {
-      ...one.server_info,
-      node: { ...one.server_info.node, id: 'sidecar~10.96.0.11~zk-0.lab~lab.svc.cluster.local' },
+      ...recording.server_info,
+      node: {
+        ...recording.server_info.node,
+        id: 'sidecar~10.96.0.11~zk-0.lab~lab.svc.cluster.local',
+      },
     },
-    clusters: { configs: [...clusters, ...one.clusters_answer.configs] },
-    listeners: { configs: [...listeners, ...one.listeners_answer_all_inbound.configs] },
+    clusters: { configs: [...clusters, ...recording.clusters_answer.configs] },
+    listeners: { configs: [...listeners, ...recording.listeners_answer_all_inbound.configs] },
     statuses: { cluster_statuses: statuses },
   });
   assert.deepEqual(answer.missing, []);
@@ -210,31 +221,31 @@ test('the filters exclude the clusters and listeners of thousands of other servi
 });
 
 test('the filter matches a listener on an IPv6 address', async (t) => {
-  const one = readRecording('sidecar-capture-none.json');
-  const text = JSON.stringify(one.listeners_answer_all_inbound).replaceAll(
+  const recording = readRecording('sidecar-capture-none.json');
+  const text = JSON.stringify(recording.listeners_answer_all_inbound).replaceAll(
     '10.96.0.11',
     'fd00::11',
   );
-  const answer = await queryRecording(t, one, {
+  const answer = await queryRecording(t, recording, {
     metadata: { INSTANCE_IPS: '10.96.0.11,fd00::11' },
     listeners: JSON.parse(text),
   });
   assert.deepEqual(listDeliveryKinds(answer), [captured, 'loopback disable', 'catch-all strict']);
 });
 
-test('the Sidecar that set a delivery is named', async (t) => {
+test('the result names the Sidecar resource that configured the forwarding', async (t) => {
   const answer = await queryRecording(t, readRecording('interception-none.json'));
   assert.deepEqual(answer.ports.get(2888)?.sidecar, { namespace: 'lab', name: 'zk' });
 });
 
 test('the ports of a pod without a Service use the catch-all cluster', async (t) => {
-  const caught = 'catch-all strict';
+  const catchAll = 'catch-all strict';
   const answer = await queryRecording(t, strict, {
     clusters: { configs: [] },
     metadata: { ANNOTATIONS: {} },
   });
   // The chains match specific ports, as they would with a Service, but the mTLS mode is the same.
-  assert.deepEqual(listDeliveryKinds(answer), [caught, caught, caught]);
+  assert.deepEqual(listDeliveryKinds(answer), [catchAll, catchAll, catchAll]);
   assert.deepEqual(answer.missing, []);
   assert.deepEqual(answer.connectFailures, []);
 });

@@ -88,7 +88,7 @@ test('polls share one connection, and a denied optional request is not repeated'
   assert.deepEqual([clientPorts.length, new Set(clientPorts).size], [4, 1]);
 });
 
-test('TLS and a token come from files, and no mistake in them means not serving', async (t) => {
+test('TLS settings and a token are read from files, and a misconfiguration never gives not-serving', async (t) => {
   const { folder, ca, issue, textOf } = authority(t);
   const { cert, key } = issue('server');
   issue('probe');

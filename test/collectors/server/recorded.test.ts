@@ -19,7 +19,8 @@ async function replay(t: TestContext, system: string, name: string): Promise<Ser
   const { responses } =
     readRecordings(system)[name] ?? assert.fail(`there is no recording ${name}`);
   const get = (request: string) => responses[request] ?? '';
-  // Two recorded requests differ from the probe's, but their responses contain the same fields.
+  // Two recorded requests differ from those that quorum-probe sends, but their responses contain
+  // the same fields.
   const port = system.startsWith('redis')
     ? await serveRedis(t, (command) =>
         command === 'SENTINEL MASTERS' ? [get('SENTINEL MASTER main').split(' ')] : get(command),
@@ -81,7 +82,7 @@ test('after two Redis failovers, the promoted replicas vote and the failed maste
   );
 });
 
-test('a sentinel reports a stop risk if no usable sentinel can be spared', async (t) => {
+test('a sentinel reports a stop risk if a failover needs every reachable sentinel', async (t) => {
   assert.equal((await replay(t, 'redis-sentinel', 'healthy/m0')).stopRisk, null);
   assert.notEqual((await replay(t, 'redis-sentinel', 'cut/m0')).stopRisk, null);
 });

@@ -31,11 +31,11 @@ function writeZooCfg(t: TestContext, text: string): string {
 }
 
 /** Watches the file with a fake clock. */
-async function follow(path: string, onTrouble: (reason: string) => void = assert.fail) {
+async function startWatcher(path: string, handleError: (reason: string) => void = assert.fail) {
   let nowMs = 0;
   const watch = await watchMembersFile(path, 'zk-0', {
     clock: () => nowMs,
-    onError: onTrouble,
+    onError: handleError,
     profile: zookeeper,
     givenPorts: [],
   });
@@ -61,92 +61,92 @@ function countMembers(ensemble: Ensemble): number {
 
 test('a replaced file is reloaded immediately, as in a mounted ConfigMap', async (t) => {
   const path = writeZooCfg(t, TWO);
-  const followed = await follow(path);
-  assert.equal(followed.members(), 2);
+  const watcher = await startWatcher(path);
+  assert.equal(watcher.members(), 2);
   replace(path, THREE);
-  await followed.polls(0);
-  assert.equal(followed.members(), 3);
+  await watcher.polls(0);
+  assert.equal(watcher.members(), 3);
 });
 
 test('a deleted or invalid file is reported once, and the previous members stay', async (t) => {
   const path = writeZooCfg(t, TWO);
-  const troubles: string[] = [];
-  const followed = await follow(path, (reason) => troubles.push(reason));
+  const reportedErrors: string[] = [];
+  const watcher = await startWatcher(path, (reason) => reportedErrors.push(reason));
   rmSync(path);
-  await followed.polls(3_000);
-  assert.equal(troubles.length, 1);
-  assert.match(troubles[0] ?? '', /ENOENT/);
+  await watcher.polls(3_000);
+  assert.equal(reportedErrors.length, 1);
+  assert.match(reportedErrors[0] ?? '', /ENOENT/);
   writeFileSync(path, 'nothing of that kind\n');
-  await followed.polls(60_000);
-  assert.equal(troubles.length, 2);
-  assert.equal(followed.members(), 2);
+  await watcher.polls(60_000);
+  assert.equal(reportedErrors.length, 2);
+  assert.equal(watcher.members(), 2);
   replace(path, THREE);
-  await followed.polls(3_000);
-  assert.equal(followed.members(), 3);
+  await watcher.polls(3_000);
+  assert.equal(watcher.members(), 3);
 });
 
 test('a file that is rewritten in place is applied once it stops changing', async (t) => {
   const path = writeZooCfg(t, TWO);
-  const followed = await follow(path);
+  const watcher = await startWatcher(path);
   writeFileSync(path, '');
-  await followed.polls(1_000);
+  await watcher.polls(1_000);
   writeFileSync(path, THREE);
-  await followed.polls(1_000);
-  assert.equal(followed.members(), 2);
-  await followed.polls(2_000);
-  assert.equal(followed.members(), 3);
+  await watcher.polls(1_000);
+  assert.equal(watcher.members(), 2);
+  await watcher.polls(2_000);
+  assert.equal(watcher.members(), 3);
 });
 
 test('a half-written file never becomes a smaller ensemble', async (t) => {
   const path = writeZooCfg(t, THREE);
-  const troubles: string[] = [];
-  const followed = await follow(path, (reason) => troubles.push(reason));
+  const reportedErrors: string[] = [];
+  const watcher = await startWatcher(path, (reason) => reportedErrors.push(reason));
   for (const half of [TWO.slice(0, -1), TWO.slice(0, 23), 'server.1=zk-0:2888:38']) {
     writeFileSync(path, half);
-    await followed.polls(3_600_000);
-    assert.equal(followed.members(), 3, half);
+    await watcher.polls(3_600_000);
+    assert.equal(watcher.members(), 3, half);
   }
-  assert.equal(troubles.length, 3);
-  assert.match(troubles[0] ?? '', /half-written/);
+  assert.equal(reportedErrors.length, 3);
+  assert.match(reportedErrors[0] ?? '', /half-written/);
   writeFileSync(path, THREE.replace('zk-2', 'zk-9'));
-  await followed.polls(12_000);
-  assert.deepEqual(followed.ensemble(), (await readMembersFile(path, 'zk-0')).ensemble);
+  await watcher.polls(12_000);
+  assert.deepEqual(watcher.ensemble(), (await readMembersFile(path, 'zk-0')).ensemble);
 });
 
 test('a complete, smaller list is applied after ten seconds', async (t) => {
   const path = writeZooCfg(t, THREE);
-  const followed = await follow(path);
+  const watcher = await startWatcher(path);
   writeFileSync(path, TWO);
-  await followed.polls(9_000);
-  assert.equal(followed.members(), 3);
-  await followed.polls(2_000);
-  assert.equal(followed.members(), 2);
+  await watcher.polls(9_000);
+  assert.equal(watcher.members(), 3);
+  await watcher.polls(2_000);
+  assert.equal(watcher.members(), 2);
 });
 
 test('a replaced file is applied even without a final line break', async (t) => {
   const path = writeZooCfg(t, THREE);
-  const followed = await follow(path);
+  const watcher = await startWatcher(path);
   replace(path, TWO.slice(0, -1));
-  await followed.polls(11_000);
-  assert.equal(followed.members(), 2);
+  await watcher.polls(11_000);
+  assert.equal(watcher.members(), 2);
 });
 
 test('a list with unwatched ports is reported, and the previous members stay', async (t) => {
   const path = writeZooCfg(t, TWO);
-  const troubles: string[] = [];
-  const followed = await follow(path, (reason) => troubles.push(reason));
+  const reportedErrors: string[] = [];
+  const watcher = await startWatcher(path, (reason) => reportedErrors.push(reason));
   replace(path, `${TWO}server.3=zk-2:2890:3888\n`);
-  await followed.polls(5_000);
-  assert.equal(followed.members(), 2);
-  assert.equal(troubles.length, 1);
+  await watcher.polls(5_000);
+  assert.equal(watcher.members(), 2);
+  assert.equal(reportedErrors.length, 1);
   assert.match(
-    troubles[0] ?? '',
-    /the quorum port 2890 is not one of those that are watched.*restart the probe/,
+    reportedErrors[0] ?? '',
+    /quorum port 2890 is not among the monitored ports.*restart the quorum-probe sidecar/,
   );
 });
 
-test('at the start a file without members is refused', async (t) => {
-  await assert.rejects(follow(writeZooCfg(t, '')), /members file .*zoo\.cfg/);
+test('a file without members is rejected at startup', async (t) => {
+  await assert.rejects(startWatcher(writeZooCfg(t, '')), /members file .*zoo\.cfg/);
 });
 
 test('a special or oversized file is reported in one line and does not block', async (t) => {
@@ -157,16 +157,16 @@ test('a special or oversized file is reported in one line and does not block', a
     [() => symlinkSync('/dev/zero', path), /zoo\.cfg is a device; give a regular file/],
     [() => writeFileSync(path, THREE + '#'.repeat(2 << 20)), /has 2\d* bytes; at most 1048576/],
   ] as const) {
-    const troubles: string[] = [];
+    const reportedErrors: string[] = [];
     replace(path, TWO);
-    const followed = await follow(path, (reason) => troubles.push(reason));
+    const watcher = await startWatcher(path, (reason) => reportedErrors.push(reason));
     rmSync(path);
     place();
-    await followed.polls(3_000);
-    assert.equal(troubles.length, 1);
-    assert.match(troubles[0] ?? '', expected);
-    assert.equal(followed.members(), 2);
-    await assert.rejects(follow(path), expected);
+    await watcher.polls(3_000);
+    assert.equal(reportedErrors.length, 1);
+    assert.match(reportedErrors[0] ?? '', expected);
+    assert.equal(watcher.members(), 2);
+    await assert.rejects(startWatcher(path), expected);
     rmSync(path, { recursive: true });
   }
 });
@@ -178,7 +178,7 @@ test('nested symbolic links are followed, as in a mounted ConfigMap', async (t) 
   renameSync(path, join(folder, '..v1', 'zoo.cfg'));
   symlinkSync('..v1', join(folder, '..data'));
   symlinkSync('..data/zoo.cfg', path);
-  assert.equal((await follow(path)).members(), 2);
+  assert.equal((await startWatcher(path)).members(), 2);
 });
 
 test('start-up waits until the file has been unchanged for two seconds', async (t) => {
@@ -222,14 +222,14 @@ for (const suffix of ['', '.dynamic.100000000']) {
   test(`zoo.cfg${suffix} follows each reconfiguration without a delay`, async (t) => {
     const path = writeZooCfg(t, '');
     reconfigure(path, '100000000', TWO);
-    const followed = await follow(`${path}${suffix}`);
-    assert.equal(followed.members(), 2);
+    const watcher = await startWatcher(`${path}${suffix}`);
+    assert.equal(watcher.members(), 2);
     reconfigure(path, '10000000a', THREE);
-    await followed.polls(0);
-    assert.equal(followed.members(), 3);
+    await watcher.polls(0);
+    assert.equal(watcher.members(), 3);
     reconfigure(path, '200000001', TWO);
-    await followed.polls(0);
-    assert.equal(followed.members(), 2);
+    await watcher.polls(0);
+    assert.equal(watcher.members(), 2);
   });
 }
 
@@ -244,11 +244,11 @@ test('a dynamic file is found next to zoo.cfg if the server mounts the volume el
 test('a missing dynamic file is reported once and applied when it appears', async (t) => {
   const path = writeZooCfg(t, TWO);
   const errors: string[] = [];
-  const followed = await follow(path, (reason) => errors.push(reason));
+  const watcher = await startWatcher(path, (reason) => errors.push(reason));
   replace(path, 'dynamicConfigFile=members.cfg\n');
-  await followed.polls(5_000);
-  assert.deepEqual([followed.members(), errors.length], [2, 1]);
+  await watcher.polls(5_000);
+  assert.deepEqual([watcher.members(), errors.length], [2, 1]);
   replace(join(dirname(path), 'members.cfg'), THREE.replaceAll(':', '\\:'));
-  await followed.polls(0);
-  assert.deepEqual([followed.members(), errors.length], [3, 1]);
+  await watcher.polls(0);
+  assert.deepEqual([watcher.members(), errors.length], [3, 1]);
 });

@@ -69,44 +69,50 @@ test('a server at the wildcard address is this member itself', () => {
 });
 
 for (const [text, problem] of [
-  ['', 'has no server.N= line; give a zoo.cfg or dynamic file that names the ensemble'],
+  [
+    '',
+    'the file has no server.N= lines; use a zoo.cfg or dynamic configuration file that lists the ZooKeeper servers',
+  ],
   [
     'tickTime=2000\ndynamicConfigFile=/conf/zoo.cfg.dynamic.100000000\n',
-    'has no server.N= line; its dynamicConfigFile "/conf/zoo.cfg.dynamic.100000000" cannot be read, so mount that file\'s directory in this container',
+    'the file has no server.N= lines, and its dynamicConfigFile "/conf/zoo.cfg.dynamic.100000000" cannot be read; mount that file\'s directory in this container',
   ],
   [
     '\nserver.1=zk-0',
-    'line 2: "zk-0" is not a server; write it as zk-0.zk:2888:3888, IPv6 addresses in brackets',
+    'line 2: invalid server address "zk-0"; expected HOST:QUORUM_PORT:ELECTION_PORT, such as zk-0.zk:2888:3888 or [fd00::1]:2888:3888',
   ],
   [
     'server.1=fd00::1:2888:3888',
-    'line 1: "fd00::1:2888:3888" is not a server; write it as zk-0.zk:2888:3888, IPv6 addresses in brackets',
+    'line 1: invalid server address "fd00::1:2888:3888"; expected HOST:QUORUM_PORT:ELECTION_PORT, such as zk-0.zk:2888:3888 or [fd00::1]:2888:3888',
   ],
   [
     'server.1=',
-    'line 1: "" is not a server; write it as zk-0.zk:2888:3888, IPv6 addresses in brackets',
+    'line 1: invalid server address ""; expected HOST:QUORUM_PORT:ELECTION_PORT, such as zk-0.zk:2888:3888 or [fd00::1]:2888:3888',
   ],
   ['server.1=a:2888:99999', 'line 1: "99999" is not a port; write a number from 1 to 65535'],
   [
     'server.1=a:2888:3888:leader',
-    'line 1: "leader" is not a type of server; write participant or observer',
+    'line 1: invalid server type "leader"; expected participant or observer',
   ],
   [
     'server.1=-a:2888:3888',
     'line 1: "-a" is neither an IP address nor a host name; write it as 10.0.0.7, fd00::7 or zk-0.zk',
   ],
-  ['server.one=a:2888:3888', 'line 1: "server.one" has no number; write it as server.1='],
+  [
+    'server.one=a:2888:3888',
+    'line 1: the key "server.one" has no numeric server ID; expected a key such as server.1',
+  ],
   [
     'server.1=a:2888:3888\nserver.01=b:2888:3888',
-    'line 2: server.1 is already on line 1; remove one of them',
+    'line 2: server.1 is already defined on line 1; remove one of the two lines',
   ],
   [
     'server.1=a:2888:3888\n\nserver.2=A.:2888:3888',
-    'line 3: "A." is already on line 1; remove one of them',
+    'line 3: host "A." is already listed on line 1; remove one of the two lines',
   ],
   [
     'server.1=localhost:2888:3888\nserver.2=localhost:2889:3889',
-    'line 2: "localhost" is already on line 1: several servers on one address cannot be told apart; the probe needs an address for each',
+    'line 2: host "localhost" is already listed on line 1; quorum-probe identifies servers by address, so each server needs its own host name or IP address',
   ],
   [
     'server.1=a:2888:3888 # the first',
@@ -118,23 +124,23 @@ for (const [text, problem] of [
   ],
   [
     'server.1=a:2888:3888:participant|b:2888:3888:observer',
-    'line 1: its addresses differ in participant or observer; write the same for all',
+    'line 1: the server is marked as both participant and observer; use the same type for all of its addresses',
   ],
   [
     'server.1=a:2888:3888:observer',
-    'has only observers; at least one server must be a participant',
+    'all servers in the file are observers; at least one server must be a participant (a voting member)',
   ],
   [
     'server.1=a:2888:2888',
-    'line 1: port 2888 cannot be both quorum and election; give each its own',
+    'line 1: port 2888 is used as both the quorum port and the election port; use two different ports',
   ],
   [
     'server.1=a:2888:3888;2181;2182',
-    'line 1: "a:2888:3888;2181;2182" has more than one semicolon; write one client address',
+    'line 1: the server entry "a:2888:3888;2181;2182" has more than one semicolon; expected at most one client address, as in zk-0.zk:2888:3888;2181',
   ],
   [
     'server.1=a:2888:3888;a:b:2181',
-    'line 1: "a:b:2181" is not a client address; write it as 2181 or 0.0.0.0:2181, IPv6 addresses in brackets',
+    'line 1: invalid client address "a:b:2181"; expected PORT or HOST:PORT, such as 2181, 0.0.0.0:2181 or [::]:2181',
   ],
   ['server.1=a:2888:3888;70000', 'line 1: "70000" is not a port; write a number from 1 to 65535'],
   [
@@ -143,35 +149,38 @@ for (const [text, problem] of [
   ],
   [
     'server.1=a:2888:3888\nweight.1=2',
-    'server.1 is in no group, and with weights or groups every participant must be in one; add it to a group.N line',
+    'server.1 is in no group; add it to a group.N line, because ZooKeeper requires a group for every voting member if weights or groups are set',
   ],
   [
     'server.1=a:2888:3888\nserver.2=b:2888:3888\ngroup.1=1',
-    'server.2 is in no group, and with weights or groups every participant must be in one; add it to a group.N line',
+    'server.2 is in no group; add it to a group.N line, because ZooKeeper requires a group for every voting member if weights or groups are set',
   ],
   [
     'server.1=a:2888:3888\ngroup.1=1\ngroup.2=1',
-    'line 3: server.1 is already in the group on line 2',
+    'line 3: server.1 is already in the group on line 2; a server can belong to only one group',
   ],
   [
     'server.1=a:2888:3888\ngroup.1=1:2',
-    'line 2: group.1 names server.2, which is not a participant and has no weight; leave it out',
+    'line 2: group.1 includes server.2, which is not a voting member and has no weight; remove that server from the group',
   ],
   [
     'server.1=a:2888:3888\ngroup.1=1,2',
-    'line 2: "1,2" is not the number of a server; write the group as 1:2:3',
+    'line 2: invalid server ID "1,2" in a group; expected numeric IDs separated by colons, such as 1:2:3',
   ],
-  ['server.1=a:2888:3888\ngroups=1', 'line 2: "groups" is not a group; write it as group.1=1:2:3'],
+  [
+    'server.1=a:2888:3888\ngroups=1',
+    'line 2: invalid group key "groups"; expected a line such as group.1=1:2:3',
+  ],
   [
     'server.1=a:2888:3888\ngroup.1=1\nweight.1=-1',
-    'line 3: "-1" is not a weight; write a whole number from 0 to 1000000000',
+    'line 3: invalid vote weight "-1"; expected an integer from 0 to 1000000000',
   ],
   [
     'server.1=a:2888:3888\ngroup.1=1\nweight.1=1\nweight.01=2',
-    'line 4: weight.01 is given twice; remove one of them',
+    'line 4: weight.01 is set more than once; remove the duplicate line',
   ],
 ] as const) {
-  test(`a members file is refused: ${problem}`, () => {
+  test(`an invalid members file is rejected: ${problem}`, () => {
     assert.deepEqual(parseMembersFile(text, 'zk-0'), { kind: 'invalid', problem });
   });
 }
@@ -310,14 +319,14 @@ test('tickTime and syncLimit determine the heartbeat interval and timeout', () =
 });
 
 const PORTS: readonly (readonly [what: string, text: string, ports: Record<string, number[]>])[] = [
-  ['the usual ones', 'server.1=zk-0:2888:3888', { quorum: [2888], election: [3888] }],
+  ['the default ports', 'server.1=zk-0:2888:3888', { quorum: [2888], election: [3888] }],
   [
-    'those of each server and each of its addresses',
+    'the ports of every address of every server',
     'server.1=zk-0:2890:3890|10.0.0.1:2891:3891\nserver.2=zk-1:2888:3888',
     { quorum: [2890, 2891, 2888], election: [3890, 3891, 3888] },
   ],
   [
-    "this member's client port in the place of the plain one",
+    "this member's client port instead of the default plaintext port",
     'server.1=zk-0:2888:3888;0.0.0.0:2182\nserver.2=zk-1:2888:3888;2183',
     { quorum: [2888], election: [3888], client: [2182, 2281] },
   ],
@@ -339,7 +348,7 @@ const PORTS: readonly (readonly [what: string, text: string, ports: Record<strin
 ];
 
 for (const [what, text, expected] of PORTS) {
-  test(`the ports that are watched are ${what}`, () => {
+  test(`the monitored ports include ${what}`, () => {
     assert.deepEqual(
       Object.fromEntries(resolveConfigFilePorts(zookeeper, read(text).ports, [])),
       expected,

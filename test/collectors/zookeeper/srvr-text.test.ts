@@ -29,7 +29,7 @@ for (const mode of ['leader', 'observer'] as const) {
   });
 }
 
-test('a server without a quorum says that it does not serve', () => {
+test('the response of a server without a quorum is parsed as not serving', () => {
   assert.deepEqual(parseSrvr(readFixture('not-serving')), { kind: 'not-serving' });
 });
 

@@ -24,16 +24,16 @@ const query = (port: number, timeoutMs = 2000): Promise<SrvrResponse> =>
   querySrvr({ host: '127.0.0.1', port, timeoutMs, maxBytes: 8192 });
 
 test("srvr is sent without a line break, and a leader's response is parsed", async (t) => {
-  const asked: string[] = [];
+  const requests: string[] = [];
   const server = await serve(t, (socket) => {
     socket.on('data', (data) => {
-      asked.push(data.toString());
+      requests.push(data.toString());
       socket.end(leader);
     });
   });
   const answer = await query(server.port);
   assert.equal(answer.kind === 'serving' && answer.mode, 'leader');
-  assert.deepEqual(asked, ['srvr']);
+  assert.deepEqual(requests, ['srvr']);
   await waitUntilClosed(server);
 });
 
@@ -48,32 +48,32 @@ test('a response in many chunks is reassembled', async (t) => {
   assert.equal((await query(server.port)).kind, 'serving');
 });
 
-const refusals: readonly {
+const failures: readonly {
   readonly title: string;
   readonly behave: (socket: Socket) => void;
   readonly reason: string;
   readonly timeoutMs?: number;
 }[] = [
   {
-    title: 'a server that never says a word',
+    title: 'a server that never responds',
     behave: () => undefined,
     reason: 'timeout',
     timeoutMs: 100,
   },
   {
-    title: 'a true answer whose connection is kept open',
+    title: 'a valid response on a connection that stays open',
     behave: (socket) => socket.write(leader),
     reason: 'timeout',
     timeoutMs: 100,
   },
   {
-    title: 'a slow drip of a true answer',
+    title: 'a valid response that arrives too slowly',
     behave: (socket) => drip(socket, leader, 5),
     reason: 'timeout',
     timeoutMs: 100,
   },
   {
-    title: 'an endless answer',
+    title: 'an endless response',
     behave: (socket) => flood(socket, leader.repeat(100)),
     reason: 'too-long',
   },
@@ -84,13 +84,13 @@ const refusals: readonly {
   },
   { title: 'a reset', behave: (socket) => socket.resetAndDestroy(), reason: 'reset' },
   {
-    title: 'a reset after a true answer',
+    title: 'a reset after a valid response',
     behave: (socket) => socket.write(leader, () => socket.resetAndDestroy()),
     reason: 'reset',
   },
-  { title: 'a close without a word', behave: (socket) => socket.end(), reason: 'empty' },
+  { title: 'a close without a response', behave: (socket) => socket.end(), reason: 'empty' },
   {
-    title: 'half an answer',
+    title: 'a truncated response',
     behave: (socket) => socket.end(leader.slice(0, 100)),
     reason: 'not-understood',
   },
@@ -101,7 +101,7 @@ const refusals: readonly {
   },
 ];
 
-for (const { title, behave, reason, timeoutMs } of refusals) {
+for (const { title, behave, reason, timeoutMs } of failures) {
   test(`${title} is a failure (${reason}) and its connection is dropped`, async (t) => {
     const server = await serve(t, behave);
     const answer = await query(server.port, timeoutMs);
