@@ -7,7 +7,7 @@ import type { Transition } from '../model/transition.ts';
 import { createEventStreams } from './event-streams.ts';
 import { memoizeLast } from './memoize.ts';
 
-/** Serves the report as JSON, and its JSON Schema. */
+/** Serves this member's latest health report as JSON, and the JSON Schema of that report. */
 export function createReportRouter(view: AgentView): Router {
   const serializeReport = memoizeLast((report: Report) => Buffer.from(JSON.stringify(report)));
   let schema: Promise<Buffer> | null = null;
@@ -23,8 +23,8 @@ export function createReportRouter(view: AgentView): Router {
 }
 
 /**
- * The build writes the schema to this file, because loading the schema generator costs 3 MiB of
- * heap.
+ * The report's JSON Schema, generated at build time. Generating it at runtime would need 3 MiB of
+ * additional heap.
  */
 const BUILT_SCHEMA_FILE = new URL('../report.schema.json', import.meta.url);
 
@@ -40,10 +40,13 @@ async function loadReportSchema(): Promise<Buffer> {
 
 export interface EnsembleApiSources {
   readonly onTransition: (listener: (transition: Transition) => void) => () => void;
-  /** Aborted when the agent stops. */
+  /** Aborted when the sidecar shuts down, which ends all open event streams. */
   readonly stopSignal: AbortSignal;
   readonly transitions: () => readonly Transition[];
-  /** Returns the combined reports of all members, or `null` without `--ask peers`. */
+  /**
+   * Returns the combined health reports of all members, or `null` if this sidecar does not query
+   * the other sidecars (`--ask peers`).
+   */
   readonly ensemble: () => EnsembleDocument | null;
 }
 

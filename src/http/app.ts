@@ -30,8 +30,9 @@ export interface AppOptions extends MetricsOptions {
 }
 
 /**
- * Creates the app that serves the health endpoints, metrics, API and status page. It accepts only
- * GET and HEAD. Handlers read the agent's latest report and never trigger a scan.
+ * Creates the Express app that serves the health endpoints, metrics, API and status page. The app
+ * accepts only GET and HEAD. Its handlers serve the latest health report, so a request never causes
+ * the socket table to be read.
  */
 export function createApp(view: AgentView, options: AppOptions): Express {
   const app = createBaseApp(view, options);
@@ -47,21 +48,28 @@ export function createApp(view: AgentView, options: AppOptions): Express {
   return app;
 }
 
-/** Creates an app with only the endpoints that the kubelet calls, for a separate listener. */
+/**
+ * Creates the Express app for the `--listen-health` port, which serves only the endpoints that the
+ * kubelet calls.
+ */
 export function createHealthApp(
   view: AgentView,
   { onError, ...options }: Pick<AppOptions, 'watched' | 'stops' | 'onError'>,
 ): Express {
   const app = createBaseApp(view, options);
   app.use((_request, response) => {
-    response.status(404).type('text/plain').send('not found; only health is served here\n');
+    response
+      .status(404)
+      .type('text/plain')
+      .send('not found; this port serves only /livez, /readyz, /healthz and /stop-allowed\n');
   });
   app.use(createErrorHandler(onError));
   return app;
 }
 
 /**
- * Registers the kubelet's endpoints first, so that later middleware cannot reject them under load.
+ * Creates an Express app with the endpoints that the kubelet calls. They are registered first, so
+ * that middleware that is added later, such as authentication, cannot reject the kubelet.
  */
 function createBaseApp(
   view: AgentView,
@@ -93,7 +101,11 @@ const rejectWriteMethods: RequestHandler = (request, response, next) => {
   if (request.method === 'GET' || request.method === 'HEAD') {
     next();
   } else {
-    response.status(405).set('Allow', 'GET, HEAD').type('text/plain').send('GET and HEAD only\n');
+    response
+      .status(405)
+      .set('Allow', 'GET, HEAD')
+      .type('text/plain')
+      .send('method not allowed; use GET or HEAD\n');
   }
 };
 

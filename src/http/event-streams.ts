@@ -32,7 +32,11 @@ export function createEventStreams({ maxStreams, heartbeatMs, createHeartbeat }:
     open(request: Request, response: Response, createFirst: () => string): void {
       if (isClosed || readers.size >= maxStreams) {
         response.status(503).set('Retry-After', '10').type('text/plain');
-        response.send(isClosed ? 'stopping\n' : `already ${readers.size} open streams\n`);
+        response.send(
+          isClosed
+            ? 'quorum-probe is shutting down\n'
+            : `the limit of ${maxStreams} open event streams is reached; retry later\n`,
+        );
         return;
       }
       const first = createFirst();

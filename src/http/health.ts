@@ -9,14 +9,14 @@ const MAX_EXCLUDE_CHARS = 64;
 const MAX_EXCLUDES = 16;
 
 /**
- * Serves the health endpoints, which respond with 200 or 503. The body has the text format of the
- * Kubernetes API server, or is JSON for `Accept: application/json`. `?verbose` also lists the
- * checks on success.
+ * Serves `/livez`, `/readyz` and `/healthz`, which respond with 200 or 503. The body has the text
+ * format of the Kubernetes API server, or is JSON for `Accept: application/json`. `?verbose` also
+ * lists the checks on success.
  *
- * `?exclude=CHECK` hides a check but does not change the result, because readiness is not the sum
- * of the current checks: it requires a quorum that has lasted for the settling time. If exclusion
- * changed the result, a member could be ready before it has synced, or while the probe cannot read
- * the sockets.
+ * `?exclude=CHECK` hides a check in the body but does not change the status code. Readiness
+ * requires a quorum that has been stable for some time, not only checks that pass right now. If
+ * exclusion changed the status code, a member could become ready before it has synced with the
+ * leader, or while the sidecar cannot read the socket table.
  */
 export function createHealthRouter(view: AgentView, watched: MonitoredTargets): Router {
   const router = Router({ caseSensitive: true });
@@ -30,7 +30,7 @@ export function createHealthRouter(view: AgentView, watched: MonitoredTargets): 
     sendResult(request, response, checkHealth(view.report(), watched));
   });
   router.get('/readyz/:check', (request, response) => {
-    const checks = listChecks(view.report(), watched);
+    const checks = listHealthChecks(view.report(), watched);
     const check = checks.find(({ name }) => name === request.params.check);
     if (check) {
       const passed = check.status === 'pass' || check.status === 'warn';
@@ -50,20 +50,20 @@ function checkLiveness(view: AgentView): HealthResult {
   const passed = view.alive();
   const [status, reason] = passed
     ? (['pass', 'the scan loop is running'] as const)
-    : (['fail', 'no scan attempt has begun in the last 60 s'] as const);
+    : (['fail', 'quorum-probe has not started a socket scan in the last 60 s'] as const);
   const checks = [{ name: 'scan-loop', status, reason }];
   return { endpoint: 'livez', passed, checks, reason: null };
 }
 
 function checkReadiness(view: AgentView, watched: MonitoredTargets): HealthResult {
   const report = view.report();
-  const result = { endpoint: 'readyz', checks: listChecks(report, watched) };
+  const result = { endpoint: 'readyz', checks: listHealthChecks(report, watched) };
   const explanation = describeReadiness(report.readiness, Date.now());
   if (isReady(view, report)) {
     return { ...result, passed: true, reason: report.bootstrap ? explanation : null };
   }
   const reason = view.stopping()
-    ? 'the probe is stopping: it is not ready while connections drain'
+    ? 'quorum-probe is shutting down and reports not ready while connections drain'
     : explanation;
   return { ...result, passed: false, reason, ...describeConsequences(report) };
 }
@@ -73,7 +73,7 @@ function checkHealth(report: Report, watched: MonitoredTargets): HealthResult {
   return {
     endpoint: 'healthz',
     passed,
-    checks: listChecks(report, watched),
+    checks: listHealthChecks(report, watched),
     reason: formatPrimaryFinding(report.findings),
     ...describeConsequences(report),
   };
@@ -87,11 +87,17 @@ function describeConsequences({ findings }: Report): Pick<HealthResult, 'followi
 /**
  * Returns the report's checks, followed by the checks that have not run yet, with status `unknown`.
  */
-function listChecks(report: Report, watched: MonitoredTargets): readonly Check[] {
+function listHealthChecks(report: Report, watched: MonitoredTargets): readonly Check[] {
   const reported = new Set(report.checks.map(({ name }) => name));
   const missing = watched.checks
     .filter((name) => !reported.has(name))
-    .map((name): Check => ({ name, status: 'unknown', reason: 'not scanned yet' }));
+    .map(
+      (name): Check => ({
+        name,
+        status: 'unknown',
+        reason: 'the first socket scan has not finished yet',
+      }),
+    );
   return [...report.checks, ...missing];
 }
 
@@ -136,9 +142,15 @@ interface HealthResult {
   readonly endpoint: string;
   readonly passed: boolean;
   readonly checks: readonly Check[];
-  /** The main finding and its remedy in one line, or `null` if the checks explain the result. */
+  /**
+   * One line that describes the most important detected problem and how to fix it, or `null` if the
+   * list of checks already explains the result.
+   */
   readonly reason: string | null;
-  /** One line that lists the findings that are probably consequences of the main finding. */
+  /**
+   * One line that lists the other detected problems that are probably symptoms of the one in
+   * `reason`.
+   */
   readonly following?: string;
 }
 
@@ -197,7 +209,7 @@ function listWarnings({ passed, checks }: HealthResult, excluded: readonly strin
     lines.push(`warn: some health checks cannot be excluded: no matches for ${names}`);
   }
   if (unknown.length < excluded.length && !passed) {
-    lines.push('warn: excluding a check hides its line; it never turns a failure into a success');
+    lines.push('warn: ?exclude only hides the output of a check; it does not change the result');
   }
   return lines;
 }
@@ -213,7 +225,10 @@ function sanitizeLine(text: string): string {
  */
 export interface MonitoredTargets {
   readonly ports: readonly { readonly port: number; readonly role: string }[];
-  /** The profile's checks in display order, such as `client-port` and `quorum-link`. */
+  /**
+   * The names of the health checks for the monitored system, such as `client-port`, in display
+   * order.
+   */
   readonly checks: readonly string[];
   /**
    * The configured names or addresses of the other members. Empty if only the ensemble size is

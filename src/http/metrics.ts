@@ -43,8 +43,8 @@ export function createMetricsRouter(
     return Buffer.from(text);
   }
 
-  // The output for a report is cached for up to a second, so that many scrapers cost no more than
-  // one.
+  // The rendered metrics are cached for up to a second, or until the health report changes, so that
+  // many scrapers cost no more CPU than one.
   const renderCached = memoizeLast((_second: number) =>
     memoizeLast((report: Report) => memoizeLast((ready: boolean) => write(report, ready))),
   );
@@ -86,14 +86,14 @@ export function createMetricsRenderer(
     async render(source: MetricSource): Promise<string> {
       for (const entry of all) {
         entry.samples = collect(entry, source, onFailure);
-        // Reset the metric first, because stale labels must disappear and counter samples are
-        // already totals.
+        // Reset the metric before setting its values. This removes series that no longer exist, and
+        // prevents `inc` from adding a counter's new total to its old total.
         entry.metric.reset();
         for (const { labels, value } of entry.samples) {
           entry.metric.inc(labels, value ?? Number.NaN);
         }
       }
-      // prom-client writes `Nan`; the format spells it `NaN`.
+      // prom-client writes `Nan`, but the Prometheus text format specifies `NaN`.
       return (await registry.metrics()).replaceAll(/ Nan$/gm, ' NaN');
     },
   };

@@ -15,8 +15,9 @@ interface ReportChannelOptions {
 }
 
 /**
- * A channel closes after about five minutes of normal polling, so that changed passwords and
- * certificates take effect. The request limit also bounds the work that one connection can cause.
+ * Limits on a persistent connection over which another sidecar polls this one. The connection is
+ * closed after about five minutes of normal polling, so that changed passwords and certificates
+ * take effect. The request limit also bounds the work that one connection can cause.
  */
 const MAX_REQUESTS = 300;
 const MAX_AGE_MS = 300_000;
@@ -46,7 +47,8 @@ export function createReportChannelRouter(options: ReportChannelOptions): Router
     socket.on('data', (chunk: Buffer) => {
       requests += 1;
       const isExpired = requests > MAX_REQUESTS || performance.now() > expiresMs;
-      // A client must read each response before it sends the next request.
+      // Close the connection if it has expired, or if the client sent a new request before it read
+      // the previous response.
       if (isExpired || chunk.length > 1 || socket.writableLength > 0) {
         socket.destroy();
         return;
@@ -65,7 +67,9 @@ export function createReportChannelRouter(options: ReportChannelOptions): Router
       serveChannel(request.socket);
     } else {
       response.status(426).set('Upgrade', REPORT_CHANNEL.protocol).type('text/plain');
-      response.send('this endpoint is for other probes; use /api/v1/report\n');
+      response.send(
+        'this endpoint is reserved for other quorum-probe sidecars; use /api/v1/report instead\n',
+      );
     }
   });
   return router;

@@ -21,8 +21,8 @@ export interface ServerFactory {
 }
 
 /**
- * Counts of the probe's own HTTP connections, which the agent must not attribute to the monitored
- * server.
+ * Counts of the connections to the sidecar's own HTTP server. The pod's TCP counters include these
+ * connections, so they must not be mistaken for activity of the monitored server.
  */
 export interface ConnectionCounts {
   /** Total number of connections accepted since startup. */
@@ -70,8 +70,9 @@ export async function listen(
     { maxHeaderSize: MAX_HEADER_BYTES, headersTimeout: headersMs, noDelay: true },
     listener,
   );
-  // Node allocates objects for all pipelined requests at once, so 120 clients that each send 1,000
-  // requests would exhaust the heap. Node therefore receives only the headers of the first request.
+  // Pass only the first request of each connection to Node.js, which disables HTTP pipelining.
+  // Node.js allocates objects for all pipelined requests at once, so 120 clients that each send
+  // 1,000 requests would exhaust the heap.
   interceptFirstBytes(
     server,
     factory === http ? 'connection' : 'secureConnection',
@@ -177,9 +178,9 @@ function bind(server: Server, host: string | null, port: number, option: string)
 
 const LISTEN_REMEDIES: Readonly<Record<string, string>> = {
   EADDRINUSE: 'the port is in use; stop the other listener or choose another port with',
-  EACCES: 'not permitted; choose a port from 1024 up with',
-  EADDRNOTAVAIL: 'this machine has no such address; choose one it has with',
-  ENOTFOUND: 'no such host; give an address with',
+  EACCES: 'permission denied; choose a port of 1024 or higher with',
+  EADDRNOTAVAIL: 'the address is not assigned to this host; specify a local address with',
+  ENOTFOUND: 'the host name cannot be resolved; specify an IP address with',
 };
 
 function createListenError(error: Error, host: string | null, port: number, option: string): Error {
@@ -222,9 +223,9 @@ export function keepConnectionOpen({ socket }: IncomingMessage): void {
 }
 
 /**
- * The connection limit may be exceeded by this factor for one iteration of the event loop. Node
- * accepts a burst of connections before it reads any of them, and the kubelet's connection must not
- * be evicted unread.
+ * The connection limit may be exceeded by this factor for one iteration of the event loop. Node.js
+ * accepts a burst of connections before it reads any of them, so a strict limit could close the
+ * kubelet's connection before its request has been read.
  */
 const BURST_FACTOR = 3;
 
@@ -239,8 +240,9 @@ interface Client {
  */
 function trackClients(server: Server, maxConnections: number) {
   /**
-   * Evictable connections, oldest first. The key is the address tuple, because TLS wraps a
-   * connection in a second socket object.
+   * The connections that may be closed if the limit is exceeded, oldest first. They are keyed by
+   * address and port instead of by socket object, because TLS wraps a connection in a second socket
+   * object.
    */
   const waiting = new Map<string, Client>();
   let [accepted, open] = [0, 0];
@@ -250,8 +252,8 @@ function trackClients(server: Server, maxConnections: number) {
     for (const [key, { transport }] of waiting) {
       if (waiting.size <= limit) return;
       waiting.delete(key);
-      // A reset leaves no TIME_WAIT entry, which would enlarge the socket table that the probe
-      // scans.
+      // Close the connection with a TCP reset. A normal close would leave a TIME_WAIT socket, which
+      // makes the sidecar's reads of the socket table more expensive.
       transport.resetAndDestroy();
     }
   }
@@ -289,8 +291,8 @@ function trackClients(server: Server, maxConnections: number) {
   return {
     count: (): ConnectionCounts => ({ accepted, open }),
     /**
-     * Closes the connections that match the predicate, except for event streams and delayed stop
-     * requests.
+     * Closes the connections that match the predicate. Event streams and `/stop-allowed` requests
+     * that are still waiting for a response stay open.
      */
     end(matches: (client: Client) => boolean): void {
       for (const client of waiting.values()) if (matches(client)) client.transport.destroy();

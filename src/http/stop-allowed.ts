@@ -29,12 +29,13 @@ const MAX_PENDING_REQUESTS = 8;
  * termination grace period.
  */
 const MAX_WAIT_MS = 600_000;
-const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000 };
+const MS_PER_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000 };
 
 /**
  * Serves `GET /stop-allowed?wait=60s` for a container's `preStop.httpGet` hook. It responds with
- * 200 as soon as the ensemble keeps its quorum without this member, or with 503 after the timeout.
- * Without `wait`, it returns the current decision and does not announce a stop to the peers.
+ * 200 as soon as the other members can keep the quorum without this one, or with 503 after the
+ * timeout. Without `wait`, the request is a dry run: it returns immediately, and the other sidecars
+ * are not told that this member is about to stop.
  */
 export function createStopRouter(handler: StopRequestHandler): Router {
   const router = Router({ caseSensitive: true });
@@ -54,7 +55,10 @@ export function createStopRouter(handler: StopRequestHandler): Router {
       evict() {
         cancel();
         pending.delete(response);
-        answer({ kind: 'given-up', reason: 'too many requests are waiting; try again' });
+        answer({
+          kind: 'given-up',
+          reason: 'too many requests are waiting on /stop-allowed; retry later',
+        });
       },
     });
     response.once('close', () => {
@@ -66,7 +70,8 @@ export function createStopRouter(handler: StopRequestHandler): Router {
   router.get('/stop-allowed', (request, response) => {
     const waitMs = parseWaitMs(request.query['wait']);
     if (waitMs === null) {
-      const text = 'wait must be a duration of at most 10m, such as /stop-allowed?wait=60s\n';
+      const text =
+        'the "wait" parameter must be a duration of at most 10m, such as /stop-allowed?wait=60s\n';
       response.status(400).type('text/plain').send(text);
       return;
     }
@@ -76,7 +81,10 @@ export function createStopRouter(handler: StopRequestHandler): Router {
   return router;
 }
 
-/** A request that is waiting until the member may stop. */
+/**
+ * A `/stop-allowed` request whose response is delayed until the server in this pod can shut down
+ * safely.
+ */
 interface PendingRequest {
   /** The client's address. */
   readonly from: string;
@@ -85,8 +93,9 @@ interface PendingRequest {
 }
 
 /**
- * Returns the oldest request of the busiest client, so that one client cannot evict the others.
- * Behind a mesh proxy, all requests come from the same address.
+ * Selects the waiting request to reject when too many are waiting. It is the oldest request from
+ * the IP address that has the most, so that one client cannot displace the others. Behind a mesh
+ * proxy all clients share one address, so the oldest request overall is selected.
  */
 function findRequestToEvict(pending: readonly PendingRequest[]): PendingRequest | undefined {
   const count = (address: string) => pending.filter(({ from }) => from === address).length;
@@ -102,7 +111,7 @@ function parseWaitMs(value: unknown): number | null {
   if (value === undefined) return 0;
   const [, digits = '', unit = ''] =
     typeof value === 'string' ? (/^(\d{1,6})(ms|s|m)$/.exec(value) ?? []) : [];
-  const factor = UNITS[unit];
+  const factor = MS_PER_UNIT[unit];
   if (factor === undefined) return null;
   const waitMs = Number(digits) * factor;
   return waitMs <= MAX_WAIT_MS ? waitMs : null;

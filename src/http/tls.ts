@@ -51,15 +51,15 @@ export function createTlsServerFactory(material: TlsMaterial): TlsServerFactory 
 
 /** The type of a TLS record that begins a handshake (RFC 8446, section 5.1). */
 const HANDSHAKE = 22;
-const PLAIN_HTTP =
-  'HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Type: text/plain\r\n\r\nthis port speaks TLS; use https\n';
+const TLS_REQUIRED_RESPONSE =
+  'HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Type: text/plain\r\n\r\nthis port requires TLS; use https\n';
 
 /**
  * Passes a TLS handshake through, or returns an error response for a client that sent plain HTTP.
  * Because TLS starts only after the first byte, idle connections allocate no TLS state.
  */
 function requireHandshake(sent: Buffer): Buffer | string {
-  return sent[0] === HANDSHAKE ? sent : PLAIN_HTTP;
+  return sent[0] === HANDSHAKE ? sent : TLS_REQUIRED_RESPONSE;
 }
 
 function buildContextOptions({ config: { minVersion, maxVersion }, cert, key, ca }: TlsMaterial) {

@@ -2,8 +2,8 @@ import type { Address } from '../model/socket.ts';
 import type { TableRow } from './table.ts';
 
 /**
- * A client counts as busy once it has this many connections to one port. Only the addresses of busy
- * clients are parsed, which keeps large scans cheap.
+ * A client's IP address is recorded only once the client has this many connections to one port.
+ * Skipping the other addresses saves CPU in a pod with thousands of clients.
  */
 const MIN_BUSY_CONNECTIONS = 8;
 /**

@@ -1,8 +1,8 @@
 import type { Counters, InterfaceReport } from '../model/report.ts';
 
 /**
- * Parses one group of `snmp` or `netstat`: a line of names followed by a line of values
- * (`net/ipv4/proc.c`).
+ * Parses one group of kernel counters, such as `Tcp`, from `/proc/net/snmp` or `/proc/net/netstat`.
+ * A group is a line of names followed by a line of values (`net/ipv4/proc.c`).
  */
 export function parseCounterGroup(text: string, group: string): ReadonlyMap<string, number> {
   const [header = '', line = ''] = findLinesWithPrefix(`\n${text}`, `\n${group}: `);
@@ -19,7 +19,8 @@ export function parseCounterGroup(text: string, group: string): ReadonlyMap<stri
 
 /**
  * Returns the first two lines that begin with `prefix`, which must include the preceding newline.
- * It avoids splitting the text because `snmp` is read on every poll.
+ * The function avoids splitting the whole text, because the sidecar parses `/proc/net/snmp` very
+ * often.
  */
 function findLinesWithPrefix(text: string, prefix: string): readonly string[] {
   const lines: string[] = [];
@@ -50,8 +51,8 @@ export function parseCounters(snmp: string | null, netstat: string | null): Coun
 }
 
 /**
- * Parses the number of sockets in use from `sockstat` or `sockstat6`. The kernel excludes
- * TIME_WAIT.
+ * Parses the number of TCP sockets in use from `/proc/net/sockstat` or `sockstat6`. The number does
+ * not include TIME_WAIT sockets.
  */
 export function parseSocketsInUse(text: string, protocol: 'TCP' | 'TCP6'): number | null {
   const match = new RegExp(`^${protocol}: inuse (\\d+)`, 'm').exec(text);
@@ -63,11 +64,14 @@ export type InterfaceCounters = Pick<InterfaceReport, 'receive' | 'transmit'>;
 /** `/proc/net/dev` has eight receive columns and eight transmit columns. */
 const COLUMNS = 16;
 
-/** Parses `/proc/net/dev` (`net/core/net-procfs.c dev_seq_printf_stats`). */
+/**
+ * Parses the byte, error and drop counters of each network interface from `/proc/net/dev`. The
+ * kernel defines the format in `dev_seq_printf_stats` (`net/core/net-procfs.c`).
+ */
 export function parseInterfaceCounters(text: string): ReadonlyMap<string, InterfaceCounters> {
   const interfaces = new Map<string, InterfaceCounters>();
   for (const line of text.split('\n')) {
-    // The name of an interface alias contains a colon too.
+    // Split at the last colon, because an interface name such as `eth0:1` can also contain one.
     const colon = line.lastIndexOf(':');
     const name = line.slice(0, Math.max(0, colon)).trim();
     const columns = line

@@ -19,7 +19,9 @@ type DumpQuery = Omit<DumpRequest, 'sequence' | 'comparison'>;
  * The error that is thrown if the socket table changed while the kernel was sending it. Sockets may
  * be missing from the response, so the caller should retry.
  */
-export const DUMP_INTERRUPTED = new Error('the kernel interrupted a dump');
+export const DUMP_INTERRUPTED = new Error(
+  'the socket table changed while it was being read through netlink',
+);
 
 /**
  * The size of the receive buffer. It is large enough because the kernel sends a socket list in
@@ -39,7 +41,7 @@ const MAX_CHUNKS = 16 * 1024;
  */
 const MAX_STALE_RESPONSES = 16;
 
-/** Maximum number of destroy notifications that one poll reads. */
+/** The maximum number of kernel notifications about closed sockets that are read at one time. */
 const MAX_EVENTS = 64;
 /** The kernel sends notifications with sequence number 0. */
 const NOTIFICATION_SEQUENCE = 0;
@@ -56,14 +58,19 @@ const EAGAIN = 11;
 export type NetlinkClient = ReturnType<typeof createNetlinkClient>;
 
 /**
- * Sends sock_diag requests to the kernel, one at a time. The methods throw `DUMP_INTERRUPTED`, or an
- * error if the kernel rejects the request or its response is malformed.
+ * Creates a client that queries the kernel for TCP sockets through netlink (sock_diag, the API that
+ * `ss` uses). Requests must not overlap. The methods throw `SOCKET_DUMP_INTERRUPTED_ERROR` if the sockets
+ * changed during a read, and another error if the kernel rejects the request or sends a malformed
+ * response.
  */
 export function createNetlinkClient(netlink: NetlinkSocket, littleEndian: boolean) {
   const responses = createResponseReader(littleEndian);
   const buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES);
   let comparison: PortComparison = 'equal';
-  /** The sequence number matches a response to the last request. It is never 0. */
+  /**
+   * The sequence number of the latest request, which the kernel repeats in its response. It is
+   * never 0, because notifications use 0.
+   */
   let sequence = Math.floor(Math.random() * 2 ** 30);
 
   function nextSequence(): number {
@@ -88,18 +95,24 @@ export function createNetlinkClient(netlink: NetlinkSocket, littleEndian: boolea
       const length = netlink.receive(buffer);
       if (length < 0) return { kind: 'refused', errno: -length };
       if (length === 0 || length > BUFFER_BYTES) {
-        return { kind: 'garbled', reason: `a piece of ${length} bytes` };
+        return {
+          kind: 'garbled',
+          reason: `a response chunk has an invalid size of ${length} bytes`,
+        };
       }
       const chunk = responses.read(buffer.subarray(0, length), sequence, sink);
       interrupted ||= chunk.interrupted;
       if (chunk.end.kind === 'done' && interrupted) throw DUMP_INTERRUPTED;
       if (chunk.end.kind !== 'more') return chunk.end;
     }
-    return { kind: 'garbled', reason: `more than ${MAX_CHUNKS} pieces` };
+    return { kind: 'garbled', reason: `the response has more than ${MAX_CHUNKS} chunks` };
   }
 
-  /** Reads the response to a lookup. Returns `null` if the socket no longer exists. */
-  function receiveRow(): Socket | null {
+  /**
+   * Reads the kernel's response to a query for one socket. Returns `null` if the socket no longer
+   * exists.
+   */
+  function receiveSocket(): Socket | null {
     const found: (Socket | string)[] = [];
     const sink: SocketRowConsumer = {
       keep: (row) => void found.push(row.socket()),
@@ -112,28 +125,30 @@ export function createNetlinkClient(netlink: NetlinkSocket, littleEndian: boolea
         length < 0
           ? { kind: 'refused', errno: -length }
           : responses.read(chunk, sequence, sink).end;
-      if (isRefusedBy(end, ENOENT, ESTALE)) return null;
+      if (hasErrno(end, ENOENT, ESTALE)) return null;
       if (end.kind === 'refused' || end.kind === 'garbled') throw toError(end);
       const [row] = found;
-      if (typeof row === 'string') throw createMalformedError(`a malformed row (${row})`);
+      if (typeof row === 'string')
+        throw createMalformedError(`a socket entry is malformed (${row})`);
       if (row !== undefined) return row;
       if (end.kind === 'done')
         throw createMalformedError('the response ended without a socket entry');
     }
-    throw createMalformedError('no response to a lookup');
+    throw createMalformedError('the query for a single socket received no matching response');
   }
 
   return {
     /** Requests all sockets that match `query` from the kernel, and passes each one to `sink`. */
     async dump(query: DumpQuery, sink: SocketRowConsumer, slices: TimeSlicer): Promise<void> {
       let end = await dumpOnce(query, sink, slices);
-      if (query.ports !== null && comparison === 'equal' && isRefusedBy(end, EINVAL)) {
-        // Older kernels reject the equality filter before they send any row, so a retry is safe.
+      if (query.ports !== null && comparison === 'equal' && hasErrno(end, EINVAL)) {
+        // Older kernels do not support filtering by an exact port, so retry with a port range. The
+        // retry cannot produce duplicates, because the rejected request returned no sockets.
         comparison = 'range';
         end = await dumpOnce(query, sink, slices);
       }
       // A kernel without IPv6 responds with ENOENT.
-      const isAbsent = query.family === ADDRESS_FAMILIES.tcp6 && isRefusedBy(end, ENOENT);
+      const isAbsent = query.family === ADDRESS_FAMILIES.tcp6 && hasErrno(end, ENOENT);
       if (end.kind !== 'done' && !isAbsent) throw toError(end);
     },
     /**
@@ -145,13 +160,14 @@ export function createNetlinkClient(netlink: NetlinkSocket, littleEndian: boolea
       if (kernelId === undefined) return socket;
       const sent = netlink.send(encodeLookupRequest(kernelId, nextSequence(), littleEndian));
       if (sent < 0) throw toError({ kind: 'refused', errno: -sent });
-      const found = receiveRow();
+      const found = receiveSocket();
       // If an inbound connection is gone, the kernel returns the port's listener instead.
       return found !== null && isSameSocket(found, socket) ? found : null;
     },
     /**
-     * Passes the sockets destroyed since the last call to `sink`. Returns `some` if notifications
-     * were lost.
+     * Reads the kernel's notifications about sockets that were closed since the last call, and
+     * passes those sockets to `sink`. Returns `'all'` if the list is complete, or `'some'` if
+     * notifications were lost or remain unread.
      */
     drain(sink: SocketRowConsumer): 'all' | 'some' {
       for (let chunks = 0; chunks < MAX_EVENTS; chunks += 1) {
@@ -165,15 +181,16 @@ export function createNetlinkClient(netlink: NetlinkSocket, littleEndian: boolea
   };
 }
 
-function isRefusedBy(end: ResponseStatus, ...errnos: readonly number[]): boolean {
+function hasErrno(end: ResponseStatus, ...errnos: readonly number[]): boolean {
   return end.kind === 'refused' && errnos.includes(end.errno);
 }
 
 function toError(end: ResponseStatus): Error {
-  if (end.kind === 'refused') return new Error(`the kernel answered ${getErrnoName(end.errno)}`);
-  return createMalformedError(end.kind === 'garbled' ? end.reason : 'an incomplete response');
+  if (end.kind === 'refused')
+    return new Error(`the netlink request failed with ${getErrnoName(end.errno)}`);
+  return createMalformedError(end.kind === 'garbled' ? end.reason : 'the response is incomplete');
 }
 
 function createMalformedError(reason: string): Error {
-  return new Error(`the kernel's answer cannot be read: ${reason}`);
+  return new Error(`invalid netlink response from the kernel: ${reason}`);
 }

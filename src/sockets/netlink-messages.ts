@@ -10,7 +10,10 @@ import type { SocketRowConsumer } from './table.ts';
 /** The values of AF_INET and AF_INET6. */
 export const ADDRESS_FAMILIES = { tcp: 2, tcp6: 10 } as const;
 
-/** How the filter compares ports. All kernels support `range`; `equal` needs about Linux 4.16. */
+/**
+ * How the kernel's socket filter matches a port: with one equality test (`equal`, since about Linux
+ * 4.16), or with a lower and an upper bound (`range`, on all kernels).
+ */
 export type PortComparison = 'equal' | 'range';
 
 export interface DumpRequest {
@@ -38,7 +41,10 @@ const NLM_F_REQUEST = 1;
 const NLM_F_DUMP = 0x300;
 const IPPROTO_TCP = 6;
 const INET_DIAG_REQ_BYTECODE = 1;
-/** The bit that requests attribute 2, INET_DIAG_INFO. */
+/**
+ * The request flag that makes the kernel include each socket's TCP statistics (attribute 2,
+ * INET_DIAG_INFO).
+ */
 const WITH_INFO = 1 << 1;
 
 /**
@@ -62,7 +68,7 @@ export function encodeDumpRequest(request: DumpRequest, littleEndian: boolean): 
   return bytes;
 }
 
-/** Encodes a request for one known socket and its `tcp_info`. */
+/** Encodes a netlink request for the current state and TCP statistics of a single socket. */
 export function encodeLookupRequest(
   kernelId: Uint8Array,
   sequence: number,
@@ -138,18 +144,26 @@ function encodePortFilter(
   return bytes;
 }
 
-/** The status of a response after one chunk has been parsed. */
+/**
+ * The status of a netlink response after one chunk has been parsed: more chunks follow, the
+ * response is complete, or it has failed.
+ */
 export type ResponseStatus =
   | { readonly kind: 'more' }
   | { readonly kind: 'done' }
-  /** The kernel's error number, positive (`include/uapi/asm-generic/errno.h`). */
+  /**
+   * The request failed. `errno` is the positive error number (`include/uapi/asm-generic/errno.h`).
+   */
   | { readonly kind: 'refused'; readonly errno: number }
   /** The bytes are not valid netlink messages. */
   | { readonly kind: 'garbled'; readonly reason: string };
 
 export interface ParsedChunk {
   readonly end: ResponseStatus;
-  /** Whether the table changed during the dump, so that rows may be missing (NLM_F_DUMP_INTR). */
+  /**
+   * True if the socket table changed while the kernel was sending it, so sockets may be missing
+   * from the response (NLM_F_DUMP_INTR).
+   */
   readonly interrupted: boolean;
 }
 
@@ -167,7 +181,10 @@ const SOCK_DIAG_BY_FAMILY = 20;
 const MORE: ResponseStatus = { kind: 'more' };
 const DONE: ResponseStatus = { kind: 'done' };
 
-/** Parses NETLINK_SOCK_DIAG responses chunk by chunk. It never throws. */
+/**
+ * Creates a parser for the kernel's responses to socket queries (NETLINK_SOCK_DIAG). The parser
+ * returns errors as values and never throws.
+ */
 export function createResponseReader(littleEndian: boolean) {
   const integers = getIntegerReader(littleEndian);
   const rows = createRowReader(integers);
@@ -188,7 +205,7 @@ export function createResponseReader(littleEndian: boolean) {
         return to - from >= HEADER_BYTES + 4 ? decodeStatus(u32(chunk, from + HEADER_BYTES)) : DONE;
       case NLMSG_ERROR:
         if (to - from < HEADER_BYTES + 4)
-          return markMalformed('an error message has no error number');
+          return markMalformed('a netlink error message contains no error number');
         return decodeStatus(u32(chunk, from + HEADER_BYTES));
       case SOCK_DIAG_BY_FAMILY: {
         const error = rows.moveTo(chunk, from + HEADER_BYTES, to);
@@ -197,21 +214,27 @@ export function createResponseReader(littleEndian: boolean) {
         return MORE;
       }
       default:
-        return markMalformed(`a message of type ${type}`);
+        return markMalformed(`unexpected netlink message type ${type}`);
     }
   }
 
   return {
-    /** Passes the rows that respond to request `sequence` to `sink`, and skips other messages. */
+    /**
+     * Parses one chunk of a netlink response and passes each socket in it to `sink`. Messages with
+     * another sequence number belong to other requests and are skipped.
+     */
     read(chunk: Uint8Array, sequence: number, sink: SocketRowConsumer): ParsedChunk {
       let interrupted = false;
       for (let from = 0; from < chunk.length; ) {
         if (from + HEADER_BYTES > chunk.length) {
-          return { end: markMalformed('a truncated message'), interrupted };
+          return { end: markMalformed('a netlink message is truncated'), interrupted };
         }
         const length = u32(chunk, from);
         if (length < HEADER_BYTES || from + length > chunk.length) {
-          return { end: markMalformed(`a message of ${length} bytes`), interrupted };
+          return {
+            end: markMalformed(`a netlink message has an invalid length of ${length} bytes`),
+            interrupted,
+          };
         }
         if (u32(chunk, from + 8) === sequence) {
           if ((u16(chunk, from + 6) & NLM_F_DUMP_INTR) !== 0) interrupted = true;
@@ -234,7 +257,7 @@ function decodeStatus(number: number): ResponseStatus {
   return number === 0
     ? DONE
     : errno > 4095
-      ? markMalformed(`error ${number}`)
+      ? markMalformed(`the error number ${number} is out of range`)
       : { kind: 'refused', errno };
 }
 

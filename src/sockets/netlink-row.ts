@@ -6,19 +6,20 @@ import type { SocketQueuesAndUid, TableRow } from './table.ts';
  * The size of `struct inet_diag_msg`, which describes one socket
  * (`include/uapi/linux/inet_diag.h`).
  */
-const ROW_BYTES = 72;
+const SOCKET_ENTRY_BYTES = 72;
 /**
- * The first 52 bytes identify a socket: the family, three bytes of changing state, and `struct
- * inet_diag_sockid`, which ends with the cookie.
+ * The number of bytes at the start of a netlink socket entry that are saved to query the same
+ * socket again. They hold the address family, three bytes of state, and `struct inet_diag_sockid`
+ * (the addresses, the ports and the kernel's unique socket ID).
  */
 const ID_BYTES = 52;
 export const SOCKET_ID_OFFSET = 4;
-const UID_AT = 64;
+const UID_OFFSET = 64;
 /**
  * The byte offset of the socket's inode number. The inode is 0 if no process holds the socket, and
  * the uid field is then meaningless.
  */
-const INODE_AT = 68;
+const INODE_OFFSET = 68;
 const INET_DIAG_INFO = 2;
 const AF_INET = 2;
 const AF_INET6 = 10;
@@ -59,10 +60,11 @@ export function createRowReader(integers: IntegerReader) {
   return {
     row,
     /**
-     * Moves the cursor to the row in `chunk[from, to)`. Returns an error if the row is malformed.
+     * Moves the cursor to the socket entry in `chunk[from, to)`. Returns an error code if the entry
+     * is malformed, and otherwise `null`.
      */
     moveTo(chunk: Uint8Array, from: number, to: number): string | null {
-      if (to - from < ROW_BYTES) return 'short';
+      if (to - from < SOCKET_ENTRY_BYTES) return 'short';
       const family = u8(chunk, from);
       if (family !== AF_INET && family !== AF_INET6) return 'bad-address';
       const name = STATE_BY_NUMBER[u8(chunk, from + 1)];
@@ -94,8 +96,8 @@ interface RowPosition {
 
 function readSocket(position: RowPosition, integers: IntegerReader): Socket {
   const { bytes, at, state } = position;
-  // Linux 7.3 has an additional timer that runs briefly after data arrives. An unknown timer must
-  // not make the row unreadable.
+  // Treat an unknown TCP timer type as no timer instead of rejecting the socket. For example, Linux
+  // 7.3 has an additional timer that runs briefly after data arrives.
   const timer = TIMER_BY_NUMBER[u8(bytes, at + 2)] ?? 'none';
   const info = findTcpInfo(position, integers);
   const pending = u8(bytes, at + 3);
@@ -108,11 +110,13 @@ function readSocket(position: RowPosition, integers: IntegerReader): Socket {
     txQueueBytes: queues.tx,
     rxQueueBytes: queues.rx,
     timer,
-    // The message's retransmit field counts probes while a keepalive or window-probe timer runs.
+    // Without `tcp_info`, both counts come from one kernel field. That field counts retransmissions
+    // or unanswered TCP keepalive and zero-window probes, depending on which timer is running.
     retransmits: info?.retransmits ?? (timer === 'retransmit' ? pending : 0),
     unansweredProbes: info?.unansweredProbes ?? (probing ? pending : 0),
     ...getSocketOwner(queues),
-    // A destroyed socket is in state CLOSE and carries its final statistics.
+    // Keep the TCP statistics of closed sockets too, because the kernel's notification about a
+    // closed socket contains its final byte counts.
     ...((state === 'established' || state === 'close') && info !== null
       ? { vitals: info.vitals }
       : {}),
@@ -128,14 +132,18 @@ function readQueues(
   { u32 }: IntegerReader,
 ): SocketQueuesAndUid {
   return {
-    // For a listener this field holds the backlog limit, whereas /proc prints 0.
+    // Report an empty send queue for a listening socket, as /proc does. Netlink uses this field for
+    // the listener's backlog limit.
     tx: state === 'listen' ? 0 : u32(bytes, at + 60),
     rx: u32(bytes, at + 56),
-    uid: u32(bytes, at + INODE_AT) === 0 ? -1 : u32(bytes, at + UID_AT),
+    uid: u32(bytes, at + INODE_OFFSET) === 0 ? -1 : u32(bytes, at + UID_OFFSET),
   };
 }
 
-/** Reads one endpoint. `address` and `port` are offsets from the start of the row. */
+/**
+ * Reads the local or remote IP address and port of a socket. `address` and `port` are byte offsets
+ * from the start of the socket entry.
+ */
 function readEndpoint(bytes: Uint8Array, at: number, address: number, port: number): Endpoint {
   const octets = u8(bytes, at) === AF_INET ? 4 : 16;
   return {
@@ -153,7 +161,7 @@ function findTcpInfo(
   integers: IntegerReader,
 ): ParsedTcpInfo | null {
   const { u16 } = integers;
-  for (let attribute = at + ROW_BYTES; attribute + 4 <= end; ) {
+  for (let attribute = at + SOCKET_ENTRY_BYTES; attribute + 4 <= end; ) {
     const length = u16(bytes, attribute);
     if (length < 4 || attribute + length > end) return null;
     if (u16(bytes, attribute + 2) === INET_DIAG_INFO) {
@@ -164,7 +172,10 @@ function findTcpInfo(
   return null;
 }
 
-/** Whether two rows describe the same socket: their endpoints and unique kernel cookies match. */
+/**
+ * Returns true if two entries describe the same kernel socket, which means that their addresses,
+ * ports and unique socket IDs (cookies) match.
+ */
 export function isSameSocket({ kernelId: a }: Socket, { kernelId: b }: Socket): boolean {
   if (a === undefined || b === undefined) return false;
   return a[0] === b[0] && a.every((byte, at) => at < SOCKET_ID_OFFSET || byte === b[at]);
@@ -174,7 +185,10 @@ export function isSameSocket({ kernelId: a }: Socket, { kernelId: b }: Socket): 
 interface ParsedTcpInfo {
   /** Consecutive retransmission timeouts (`icsk_retransmits`). */
   readonly retransmits: number;
-  /** Keepalive or window probes not yet answered (`icsk_probes_out`). */
+  /**
+   * The number of TCP keepalive or zero-window probes that the remote end has not acknowledged
+   * (`icsk_probes_out`).
+   */
   readonly unansweredProbes: number;
   readonly vitals: TcpInfo;
 }
@@ -193,7 +207,8 @@ function readTcpInfo(
   if (end < 4) return null;
   const word = (field: number): number | null => (field + 4 <= end ? u32(bytes, at + field) : null);
   const long = (field: number): number | null => (field + 8 <= end ? u64(bytes, at + field) : null);
-  // The numbers are byte offsets, and the comments give the kernel's field names.
+  // Each number below is a byte offset in `struct tcp_info`. The trailing comment names the
+  // kernel's field.
   return {
     retransmits: u8(bytes, at + 2), // tcpi_retransmits
     unansweredProbes: u8(bytes, at + 3), // tcpi_probes
@@ -250,7 +265,7 @@ function u8(bytes: Uint8Array, at: number): number {
   return bytes[at] ?? 0;
 }
 
-/** Ports are in network byte order on every machine. */
+/** Reads a port number. Ports are big-endian (network byte order) regardless of the CPU. */
 const networkU16 = BIG.u16;
 
 export function getIntegerReader(littleEndian: boolean): IntegerReader {

@@ -44,7 +44,7 @@ export function createNetlinkTable(netlink: NetlinkSocket, littleEndian = endian
     try {
       result =
         known === null || request.whole
-          ? await readWhole(client, request, known, slices, nowMs)
+          ? await readFullTable(client, request, known, slices, nowMs)
           : await refresh(client, request, known, slices, nowMs);
     } finally {
       slices.end();
@@ -54,7 +54,10 @@ export function createNetlinkTable(netlink: NetlinkSocket, littleEndian = endian
   }
 
   return {
-    /** Whether an earlier scan provided connections that can be looked up individually. */
+    /**
+     * Returns true once the socket table has been read in full. Later reads can then update only
+     * the connections that are already known.
+     */
     canRefresh: () => known !== null,
     async read(request: ReadRequest, timing: TimeSliceOptions): Promise<SocketSourceResult> {
       for (let attempts = 0; attempts < MAX_ATTEMPTS; attempts += 1) {
@@ -64,7 +67,9 @@ export function createNetlinkTable(netlink: NetlinkSocket, littleEndian = endian
           if (error !== DUMP_INTERRUPTED) throw error;
         }
       }
-      throw new Error(`the kernel interrupted ${MAX_ATTEMPTS} dumps in a row`);
+      throw new Error(
+        `the socket table changed during each of ${MAX_ATTEMPTS} attempts to read it`,
+      );
     },
     close: netlink.close,
   };
@@ -73,10 +78,11 @@ export function createNetlinkTable(netlink: NetlinkSocket, littleEndian = endian
 type ScanResult = Pick<SocketSourceResult, 'table' | 'moved'>;
 
 /**
- * Dumps the whole table, then fetches `tcp_info` only for the connections that were kept.
- * Requesting it in the dump would make the kernel compute it for every client.
+ * Reads all listeners and all sockets on the monitored ports, and then fetches TCP statistics only
+ * for the connections that are stored individually. Requesting statistics in the first step would
+ * make the kernel compute them for every client connection.
  */
-async function readWhole(
+async function readFullTable(
   client: NetlinkClient,
   request: ReadRequest,
   before: SocketTable | null,
@@ -116,8 +122,9 @@ async function readWhole(
 }
 
 /**
- * Updates the listeners and the known connections, which takes microseconds regardless of the
- * table's size. It does not discover new connections or update the per-port counts.
+ * Rereads only the listening sockets and the connections that an earlier read found. This takes
+ * microseconds regardless of the number of sockets, but it does not discover new connections or
+ * update the socket counts of each port.
  */
 async function refresh(
   client: NetlinkClient,
@@ -166,7 +173,10 @@ async function lookUpAll(
   return now;
 }
 
-/** Updates the queued-byte totals of the peer ports from the refreshed connections. */
+/**
+ * Updates the totals of unread and unacknowledged bytes for each member-to-member port. `now` holds
+ * the current state of each connection in the previous table.
+ */
 function updateQueueTotals(
   { connections, ports }: SocketTable,
   now: readonly (Socket | null)[],
@@ -197,7 +207,10 @@ const MAX_DESTROYED_PER_SCAN = 64;
 const MAX_SHORT_LIVED = 256;
 const SHORT_LIVED_RETENTION_MS = 60_000;
 
-/** Collects the sockets that were destroyed since the last scan. */
+/**
+ * Creates a collector for the kernel's notifications about sockets that were closed since the
+ * socket table was last read.
+ */
 export function createDestroyedSocketSink({
   peer,
   capture,
@@ -219,7 +232,9 @@ export function createDestroyedSocketSink({
      * port to which the mesh redirects traffic.
      */
     sawWatched: () => saw,
-    /** A sample of the destroyed sockets on peer ports. */
+    /**
+     * Returns the closed sockets that used a member-to-member port, up to `MAX_DESTROYED_PER_SCAN`.
+     */
     between: (): readonly Socket[] => taken,
   };
 }
@@ -244,7 +259,10 @@ export function recordShortLivedConnections(
   ].slice(-MAX_SHORT_LIVED);
 }
 
-/** The kernel counts a FIN as one received byte. */
+/**
+ * The kernel counts a TCP FIN as one received byte, so a closed connection that carried no data can
+ * still report this many bytes.
+ */
 const FIN_BYTES = 1;
 
 function hasTransferredData({ vitals }: Socket): boolean {

@@ -17,7 +17,10 @@ export interface NetlinkSocket {
 
 export type NetlinkOpenResult =
   | { readonly kind: 'open'; readonly netlink: NetlinkSocket }
-  /** The optional `koffi` package or the kernel's support is missing, which is not an error. */
+  /**
+   * Netlink is unavailable because the optional FFI package `koffi` is not installed or the kernel
+   * does not support socket queries. This is not treated as an error.
+   */
   | { readonly kind: 'absent'; readonly reason: string }
   | { readonly kind: 'denied'; readonly reason: string };
 
@@ -53,7 +56,7 @@ export async function openNetlink(): Promise<NetlinkOpenResult> {
     return open(loaded);
   } catch (error) {
     const reason = getErrorMessage(error);
-    return { kind: 'denied', reason: `the C library cannot be called: ${reason}` };
+    return { kind: 'denied', reason: `cannot call libc to open a netlink socket: ${reason}` };
   }
 }
 
@@ -128,7 +131,7 @@ async function loadLibc() {
     return { libc: koffi.load(null), errno: () => koffi.errno() };
   } catch (error) {
     const reason = error instanceof Error ? error.message.split('\n')[0] : String(error);
-    return `koffi cannot be loaded: ${reason}`;
+    return `cannot load the optional npm package koffi, which netlink access requires: ${reason}`;
   }
 }
 

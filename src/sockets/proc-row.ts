@@ -24,12 +24,14 @@ const COLON = 0x3a;
 export const STATE_BY_NUMBER: readonly (TcpState | null)[] = [
   null,
   ...TCP_STATES,
-  // TCP_NEW_SYN_RECV. /proc prints it as SYN_RECV, but other sources may report it unchanged.
+  // State 12 is TCP_NEW_SYN_RECV, a variant of SYN_RECV. /proc prints it as SYN_RECV, but other
+  // kernel interfaces may report 12.
   'syn_recv',
 ];
 
 /**
- * Timers, indexed by the value of the `tr` column (`Documentation/networking/proc_net_tcp.rst`).
+ * The TCP timer types, indexed by the value of the `tr` column of `/proc/net/tcp`
+ * (`Documentation/networking/proc_net_tcp.rst`).
  */
 export const TIMER_BY_NUMBER: readonly SocketTimer[] = [
   'none',
@@ -59,9 +61,9 @@ function getQueuesOffset(head: SocketLinePrefix): number {
 }
 
 /**
- * Parses the ports and state of the row in `bytes[from, end)` into `head`. Offsets are relative to
- * the first colon, because the slot number before it widens above 9999. Returns an error if the row
- * is malformed.
+ * Parses the ports and TCP state from the `/proc/net/tcp` line in `bytes[from, end)` and writes
+ * them to `head`. Returns an error code if the line is malformed. Columns are located relative to
+ * the first colon, because the line number before it gets wider above 9999.
  */
 export function parseSocketLinePrefix(
   bytes: Uint8Array,
@@ -91,7 +93,10 @@ export function parseSocketLinePrefix(
   return null;
 }
 
-/** Parses the queue sizes and the owner. The uid is -1 if no process holds the socket. */
+/**
+ * Parses the send and receive queue sizes and the owner's uid from a line of `/proc/net/tcp`. The
+ * uid is -1 if no process holds the socket.
+ */
 export function readQueues(
   bytes: Uint8Array,
   end: number,
@@ -102,14 +107,16 @@ export function readQueues(
   const timeoutEnd = findColumnEnd(bytes, uidEnd, end);
   const inodeEnd = findColumnEnd(bytes, timeoutEnd, end);
   const uid = parseDecimal(bytes, queues + 38, uidEnd);
-  // The column is named `timeout`, and holds `icsk_probes_out` (`net/ipv4/tcp_ipv4.c`).
+  // Despite its name, the `timeout` column holds the number of unanswered TCP keepalive or
+  // zero-window probes (`icsk_probes_out` in `net/ipv4/tcp_ipv4.c`).
   const probes = parseDecimal(bytes, uidEnd, timeoutEnd);
   const inode = parseDecimal(bytes, timeoutEnd, inodeEnd);
   if (inodeEnd >= end && inode < 0) return 'short';
   const tx = parseHex(bytes, queues, 8);
   const rx = parseHex(bytes, queues + 9, 8);
   if (uid < 0 || probes < 0 || inode < 0 || tx < 0 || rx < 0) return 'bad-number';
-  // Orphaned, request and unaccepted sockets have inode 0 and a meaningless uid.
+  // Inode 0 means that no process holds the socket, because it was closed or has not been accepted
+  // yet. Its uid is then meaningless.
   return { tx, rx, uid: inode === 0 ? -1 : uid, probes };
 }
 
@@ -120,8 +127,11 @@ export function hashRemoteAddress(bytes: Uint8Array, head: SocketLinePrefix): nu
   return head.digits === 8 ? last : (parseHex(bytes, end - 16, 8) % 2 ** 21) * 2 ** 32 + last;
 }
 
-/** 127.0.0.6 as the kernel prints it on machines of either byte order. */
-const PASSTHROUGH = { little: 0x0600_007f, big: 0x7f00_0006 } as const;
+/**
+ * The source address 127.0.0.6 that mesh proxies use, as `/proc/net/tcp` prints it on little-endian
+ * and big-endian machines.
+ */
+const MESH_PROXY_SOURCE_ADDRESS = { little: 0x0600_007f, big: 0x7f00_0006 } as const;
 
 /** Whether the local address is 127.0.0.6, from which Istio and Kuma dial the application. */
 export function isFromMeshPassthrough(
@@ -130,7 +140,10 @@ export function isFromMeshPassthrough(
   littleEndian: boolean,
 ): boolean {
   if (head.digits !== 8) return false;
-  return parseHex(bytes, head.at, 8) === (littleEndian ? PASSTHROUGH.little : PASSTHROUGH.big);
+  return (
+    parseHex(bytes, head.at, 8) ===
+    (littleEndian ? MESH_PROXY_SOURCE_ADDRESS.little : MESH_PROXY_SOURCE_ADDRESS.big)
+  );
 }
 
 export function readSocket(

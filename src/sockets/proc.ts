@@ -55,9 +55,9 @@ const LAST_READ_BYTES = 3500;
 export const TABLE_FILES: readonly TableFile[] = ['tcp', 'tcp6'];
 
 /**
- * Reads the socket tables under `root` (`/proc` or a capture of it), yielding to the event loop
- * regularly. Throws if a file is unreadable, except for a missing `tcp6`, which means that IPv6 is
- * disabled.
+ * Reads `net/tcp` and `net/tcp6` under `root` (`/proc` or a saved copy of it), yielding to the
+ * event loop regularly. Throws if a file is unreadable, except for a missing `tcp6`, which means
+ * that IPv6 is disabled.
  */
 export async function readTables(
   root: string,
@@ -91,7 +91,7 @@ async function readTable(
       scanner.push(buffer.subarray(0, length));
       last = length < LAST_READ_BYTES;
       bytes += length;
-      // The size check at open time does not cover a file that keeps growing.
+      // Check the size again while reading, because the file may have grown since it was opened.
       if (bytes > maxBytes) {
         throw createTooLargeError(getTablePath(root, file), `more than ${maxBytes}`, maxBytes);
       }
@@ -172,7 +172,10 @@ export function assertSocketTableReadable(root: string): void {
 
 const MAX_VERSION_BYTES = 4_096;
 
-/** Identifies the kernel from `/proc/version`, which a capture may lack. */
+/**
+ * Identifies the kind of kernel from `/proc/version`. Returns `unknown` if the file is unreadable,
+ * for example because a saved copy of /proc does not include it.
+ */
 export async function readKernelKind(root: string): Promise<Kernel> {
   try {
     return detectKernel(await readRegularFile(`${root}/version`, MAX_VERSION_BYTES));
@@ -182,7 +185,10 @@ export async function readKernelKind(root: string): Promise<Kernel> {
 }
 
 export interface TableOptions extends TableBuilderOptions {
-  /** Byte order of the machine that wrote the table. */
+  /**
+   * The byte order of the machine that produced the `/proc/net/tcp` text. The default is this
+   * machine's byte order.
+   */
   readonly littleEndian?: boolean;
 }
 

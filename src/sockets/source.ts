@@ -31,8 +31,8 @@ interface SourceDependencies {
 }
 
 /**
- * Opens the source that `--socket-source` selects. Rejects if `netlink` is required but
- * unavailable.
+ * Creates the socket table reader that `--socket-source` selects: /proc, netlink or automatic.
+ * Rejects if `netlink` is selected but unavailable.
  */
 export async function openSocketSource(
   name: SocketSourceName,
@@ -63,7 +63,10 @@ export function createProcSource(root: string): SocketSource {
   };
 }
 
-/** Reads the tables through netlink only. Rejects immediately if netlink is unavailable. */
+/**
+ * Creates a socket table reader that uses netlink and never falls back to /proc. Rejects
+ * immediately if netlink is unavailable.
+ */
 export async function openNetlinkSource(open: SourceDependencies['open']): Promise<SocketSource> {
   let table: NetlinkTable | null = null;
 
@@ -82,12 +85,12 @@ export async function openNetlinkSource(open: SourceDependencies['open']): Promi
       return await table.read(request, timing);
     } catch (error) {
       close();
-      throw new Error(`the socket table cannot be read by netlink: ${getErrorMessage(error)}`);
+      throw new Error(`cannot read the socket table through netlink: ${getErrorMessage(error)}`);
     }
   }
 
   try {
-    await read(TRIAL, TRIAL_TIMING);
+    await read(NETLINK_TEST_REQUEST, NETLINK_TEST_TIMING);
   } catch (error) {
     throw new Error(`${getErrorMessage(error)}; use --socket-source auto or proc`);
   }
@@ -99,26 +102,29 @@ export async function openNetlinkSource(open: SourceDependencies['open']): Promi
  * A cheap request that tests at startup whether the kernel can list sockets filtered by port
  * through netlink.
  */
-const TRIAL: ReadRequest = {
+const NETLINK_TEST_REQUEST: ReadRequest = {
   files: TABLE_FILES,
   whole: true,
   watched: { counted: [], peer: [1], capture: [], markers: [] },
   rowCap: 1,
 };
 
-const TRIAL_TIMING: TimeSliceOptions = {
+const NETLINK_TEST_TIMING: TimeSliceOptions = {
   sliceMs: 4,
   clock: () => performance.now(),
   pause: () => new Promise((resolve) => setImmediate(resolve)),
   meter: createCpuMeter(),
 };
 
-/** How long after a failure netlink is tried again. */
+/**
+ * After a netlink failure, the sidecar reads sockets from /proc for this long before it tries
+ * netlink again.
+ */
 const NETLINK_RETRY_MS = 600_000;
 
 /**
- * Starts with /proc and switches to netlink once both have returned the same sockets. Falls back to
- * /proc after any netlink failure.
+ * Creates a socket table reader that starts with /proc and switches to the cheaper netlink API once
+ * both have returned the same sockets. The reader falls back to /proc after any netlink failure.
  */
 export function createNetlinkSourceWithProcFallback(
   root: string,
@@ -154,7 +160,7 @@ export function createNetlinkSourceWithProcFallback(
     if (found === null) {
       netlink = table;
       reportedError = null;
-      return deps.onChange('netlink', 'it agrees with /proc');
+      return deps.onChange('netlink', 'netlink and /proc report the same sockets');
     }
     table.close();
     fallBackToProc(found.code, found.reason);
@@ -177,7 +183,10 @@ export function createNetlinkSourceWithProcFallback(
   };
 }
 
-/** The reason for falling back to /proc although netlink is installed. */
+/**
+ * The reason why sockets are read from /proc instead of netlink: a netlink call failed, or the two
+ * returned different sockets.
+ */
 type SourceError = 'netlink-failed' | 'sources-differ';
 
 /**
@@ -193,8 +202,8 @@ const MAX_ATTEMPTS = 3;
 const MAX_COMPARED_ROWS = 1_024;
 
 /**
- * Compares a netlink dump with /proc tables read just before and after it. Returns `null` if they
- * agree. Rejects if /proc is unreadable.
+ * Verifies that netlink returns the same sockets as /proc, which is read just before and just
+ * after. Returns `null` if they agree, and otherwise the error. Rejects if /proc is unreadable.
  */
 async function compareSources(
   root: string,
@@ -228,17 +237,22 @@ function findDifference(
   between: SocketTable,
   after: SocketTable,
 ): string | null {
-  // Truncated tables cannot be compared, because each source may have kept different rows.
+  // Skip the comparison if the socket limit was reached, because netlink and /proc may then have
+  // kept different subsets of the sockets.
   if (between.coverage.kind !== 'whole' || between.listeners.length >= MAX_COMPARED_ROWS)
     return null;
   const [was, is, stays] = [listListeners(before), listListeners(between), listListeners(after)];
   const lacking = [...was].find((one) => stays.has(one) && !is.has(one));
-  if (lacking !== undefined) return `netlink lacks a listener that /proc has: ${lacking}`;
+  if (lacking !== undefined)
+    return `a listening socket appears in /proc but not in the netlink response: ${lacking}`;
   const more = [...is].find((one) => !was.has(one) && !stays.has(one));
-  if (more !== undefined) return `netlink has a listener that /proc lacks: ${more}`;
+  if (more !== undefined)
+    return `a listening socket appears in the netlink response but not in /proc: ${more}`;
   const [linked, stillLinked] = [listConnections(between), listConnections(after)];
   const lost = [...listConnections(before)].find((one) => stillLinked.has(one) && !linked.has(one));
-  return lost === undefined ? null : `netlink lacks a connection that /proc has: ${lost}`;
+  return lost === undefined
+    ? null
+    : `a connection appears in /proc but not in the netlink response: ${lost}`;
 }
 
 function listListeners({ listeners }: SocketTable): ReadonlySet<string> {

@@ -12,9 +12,9 @@ import {
 import { createClientCounter } from './client-counter.ts';
 import type { TableBuilderOptions, TableRow, WatchedPorts } from './table.ts';
 
-const COUNTED = 1;
-const PEER = 2;
-const CAPTURE = 3;
+const CLIENT_PORT = 1;
+const PEER_PORT = 2;
+const MESH_REDIRECT_PORT = 3;
 
 /**
  * The maximum number of TIME_WAIT sockets that a scan stores. A sample is enough, because they only
@@ -56,15 +56,16 @@ export function createTableBuilder(options: TableBuilderOptions) {
   function addConnection(row: TableRow): AddResult {
     const local = kindOfPort[row.localPort] ?? 0;
     const remote = kindOfPort[row.remotePort] ?? 0;
-    if (local === COUNTED || remote === COUNTED) {
-      const error = ports.countOwned(local === COUNTED ? row.localPort : row.remotePort, row);
+    if (local === CLIENT_PORT || remote === CLIENT_PORT) {
+      const error = ports.countOwned(local === CLIENT_PORT ? row.localPort : row.remotePort, row);
       if (error !== null) return { unreadable: error };
       // Store the connection attempt as an example for diagnostics. The result of `offer` is
       // ignored, because the socket is counted whether or not it is stored.
-      if (remote === COUNTED && row.state === 'syn_sent') attempts.offer(row);
+      if (remote === CLIENT_PORT && row.state === 'syn_sent') attempts.offer(row);
     }
-    const onPeerPort = local === PEER || remote === PEER;
-    if (!onPeerPort && local !== CAPTURE && remote !== CAPTURE) return 'counted';
+    const onPeerPort = local === PEER_PORT || remote === PEER_PORT;
+    if (!onPeerPort && local !== MESH_REDIRECT_PORT && remote !== MESH_REDIRECT_PORT)
+      return 'counted';
     if (row.state === 'time_wait') return onPeerPort ? timeWaits.offer(row) : 'counted';
     return onPeerPort ? connections.offerPeerRow(row) : connections.offerCaptureRow(row);
   }
@@ -90,7 +91,7 @@ export function createTableBuilder(options: TableBuilderOptions) {
   };
 }
 
-/** Keeps the first `cap` rows and skips the rest without parsing them. */
+/** Creates a store that keeps the first `cap` sockets and skips the rest without parsing them. */
 function createSample(cap: number) {
   const rows: Socket[] = [];
   return {
@@ -105,12 +106,15 @@ function createSample(cap: number) {
   };
 }
 
-/** Builds a lookup table from port number to COUNTED, PEER or CAPTURE. */
+/**
+ * Builds a lookup table from each port number to its purpose: client traffic, member-to-member
+ * traffic, or traffic that the service mesh redirects to its proxy.
+ */
 function classifyPorts({ counted, peer, capture }: WatchedPorts): Uint8Array {
   const kinds = new Uint8Array(65_536);
-  for (const port of capture) kinds[port] = CAPTURE;
-  for (const port of counted) kinds[port] = COUNTED;
-  for (const port of peer) kinds[port] = PEER;
+  for (const port of capture) kinds[port] = MESH_REDIRECT_PORT;
+  for (const port of counted) kinds[port] = CLIENT_PORT;
+  for (const port of peer) kinds[port] = PEER_PORT;
   return kinds;
 }
 
@@ -145,7 +149,7 @@ function createPortCounter(ports: readonly number[]) {
   }
 
   return {
-    /** Counts a row by state on both of its ports. */
+    /** Increments the count of the socket's TCP state for both its local and its remote port. */
     count(row: TableRow): void {
       const { localPort, remotePort, state } = row;
       countOn(localPort, state);
@@ -153,8 +157,8 @@ function createPortCounter(ports: readonly number[]) {
       if (state !== 'close') countPassthrough(row);
     },
     /**
-     * Adds the row's owner and queues to the port's totals. Returns an error if the row is
-     * malformed.
+     * Adds an inbound socket to the port's totals of queued bytes and of connections per uid and
+     * per client. Returns an error code if the socket entry is malformed.
      */
     countOwned(port: number, row: TableRow): string | null {
       const one = counting.get(port);
@@ -187,7 +191,10 @@ function createPortCounts(): MutablePortCounts {
   };
 }
 
-/** The outcome of adding a row. Malformed and duplicate rows are not counted. */
+/**
+ * The result of adding a socket to the table: it was counted, it was skipped as a duplicate, or it
+ * could not be parsed.
+ */
 type AddResult = 'counted' | 'repeated' | { readonly unreadable: string };
 
 /**
@@ -196,7 +203,10 @@ type AddResult = 'counted' | 'repeated' | { readonly unreadable: string };
  */
 const MAX_LISTENERS_PER_OWNER = 32;
 
-/** Keeps up to `maxRows` listeners on watched ports, and the same number on all other ports. */
+/**
+ * Creates a store for listening sockets. It keeps up to `maxRows` on the monitored ports, and up to
+ * `maxRows` more on all other ports together.
+ */
 export function createListenerStore(
   maxRows: number,
   { counted, peer, capture, markers }: WatchedPorts,
@@ -227,13 +237,16 @@ export function createListenerStore(
       if (typeof socket === 'string') return { unreadable: socket };
       const key = formatFourTuple(socket);
       const twin = rows.get(key);
-      // Envoy's workers share a port with one socket each (SO_REUSEPORT), so their queues are
-      // summed.
+      // Merge listeners with the same address and port by adding up their accept queues. For
+      // example, each Envoy worker thread has its own listening socket (SO_REUSEPORT).
       if (twin !== undefined) rows.set(key, addAcceptQueue(twin, socket));
       else if (hasRoomFor(socket)) rows.set(key, socket);
       return 'counted';
     },
-    /** Whether a listener on a watched port was dropped. */
+    /**
+     * Returns true if a listening socket on a monitored port was dropped because the store was
+     * full.
+     */
     isTruncated: () => isTruncated,
     rows: () => [...rows.values()],
   };
@@ -263,8 +276,9 @@ const MAX_CAPTURE_ROWS_PER_ADDRESS = 16;
 type Kind = 'member' | 'unknown' | 'foreign' | 'captured';
 
 /**
- * Keeps connections with a separate quota for members, unknown addresses, other users and the mesh
- * proxy, so that a flood of one kind cannot displace the others.
+ * Creates a store for connections with four separate limits, so that a flood of one kind cannot
+ * displace the others. The kinds are connections with cluster members, connections with unknown
+ * addresses, sockets of other uids, and sockets on the mesh proxy's redirection ports.
  */
 function createConnectionStore(maxRows: number, { uids, isMember }: SocketRetentionFilter) {
   const unknownQuota = isMember === null ? 0 : Math.floor(maxRows / 4);
@@ -293,7 +307,10 @@ function createConnectionStore(maxRows: number, { uids, isMember }: SocketRetent
     return 'counted';
   }
 
-  /** Whether the socket belongs to the server or its proxy, or has not been accepted yet. */
+  /**
+   * Returns true if the socket belongs to the monitored server or its mesh proxy, or has no owner
+   * yet because no process has accepted it.
+   */
   function isOwnedByServer(row: TableRow): boolean {
     const queues = row.queues();
     return typeof queues === 'string' || queues.uid < 0 || uids.has(queues.uid);
@@ -328,7 +345,8 @@ function createConnectionStore(maxRows: number, { uids, isMember }: SocketRetent
 }
 
 /**
- * Returns a function that counts a row and reports whether its remote address exceeds the limit.
+ * Returns a function that counts sockets by remote IP address. That function returns true once an
+ * address has more than `limit` sockets.
  */
 function createAddressLimiter(limit: number): (row: TableRow) => boolean {
   const seen = new Map<number, number>();

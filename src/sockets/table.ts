@@ -10,8 +10,9 @@ export interface SocketQueuesAndUid {
 }
 
 /**
- * A lazily parsed row of the kernel's socket table. Only the ports and state are parsed up front.
- * The methods return an error string if the rest of the row is malformed.
+ * One socket from the kernel's socket table. To save CPU, only the ports and the TCP state are
+ * parsed up front. The methods parse the other fields on demand, and return an error code if those
+ * are malformed.
  */
 export interface TableRow {
   readonly state: TcpState;
@@ -53,7 +54,10 @@ export interface WatchedPorts {
    * A scan stores at most `rowCap / 2` of their sockets.
    */
   readonly capture: readonly number[];
-  /** Ports whose listeners identify the service mesh. */
+  /**
+   * Ports that reveal which service mesh runs in the pod, because that mesh's proxy listens on
+   * them.
+   */
   readonly markers: readonly number[];
 }
 
@@ -70,8 +74,8 @@ export function groupWatchedPorts(
 export interface ReadRequest extends TableBuilderOptions {
   readonly files: readonly TableFile[];
   /**
-   * Whether to read the whole table. If false, the source may refresh only the listeners and the
-   * known connections.
+   * Whether to read the whole socket table. If false, the reader may update only the listening
+   * sockets and the connections that an earlier read found.
    */
   readonly whole: boolean;
 }
@@ -85,11 +89,16 @@ export interface SocketSourceResult extends SocketTableReadResult {
   readonly moved: boolean;
 }
 
-/** A source of the socket table. Calls must not overlap. */
+/**
+ * Reads the pod's TCP sockets from /proc or netlink. A read must finish before the next one starts.
+ */
 export interface SocketSource {
-  /** Whether the source can refresh known connections without walking the host's whole table. */
+  /**
+   * Returns true if the reader can cheaply update the connections that it found earlier, without
+   * making the kernel iterate over all sockets on the node.
+   */
   canRefresh(): boolean;
-  /** Rejects if the table cannot be read. */
+  /** Reads the pod's TCP sockets. Rejects if the socket table cannot be read. */
   read(request: ReadRequest, timing: TimeSliceOptions): Promise<SocketSourceResult>;
 }
 

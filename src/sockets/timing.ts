@@ -40,7 +40,10 @@ export interface TimeSliceOptions {
 
 export type TimeSlicer = ReturnType<typeof createTimeSlicer>;
 
-/** Divides a scan into time slices, so that HTTP requests are served in between. */
+/**
+ * Divides a long read of the socket table into time slices, so that the event loop can serve HTTP
+ * requests in between.
+ */
 export function createTimeSlicer({ sliceMs, clock, pause, meter }: TimeSliceOptions) {
   let longestHoldMs = 0;
   let beganMs = clock();

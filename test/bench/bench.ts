@@ -1,6 +1,6 @@
 /**
- * `npm run bench`: what the agent costs, in network namespaces of the bench's own, as Markdown. Needs
- * root. Says what it could not run.
+ * `npm run bench` measures the sidecar's CPU and memory use in dedicated network namespaces and
+ * prints Markdown. It needs root, and it reports the benchmarks that it had to skip.
  */
 import { existsSync } from 'node:fs';
 import { cpus, release } from 'node:os';
@@ -44,7 +44,8 @@ const FULL = {
   ],
   tickRounds: 21,
   judge: { rounds: 9, every: 1 },
-  // The probes evaluate every second until about 90 s after the first election.
+  // The warm-up is long because the sidecars evaluate every second until about 90 s after the first
+  // election.
   installed: { warmUpMs: 120_000, durationMs: 60_000 },
   idleMs: 60_000,
   pageMs: 30_000,
@@ -69,7 +70,9 @@ const QUICK: typeof FULL = {
     rounds: 4,
   })),
 };
-/** V8 tidies up after the start, and the agent learns what a scan costs. */
+/**
+ * The warm-up lets V8 collect its startup garbage and lets the sidecar measure the cost of a scan.
+ */
 const WARM_UP_MS = 15_000;
 
 const HELP = `npm run bench -- [--only installed,scan,tick,judge,idle,page,memory,fleet,accuracy] [--against MAIN] [--quick]
@@ -97,13 +100,13 @@ if (values.help) {
   process.stdout.write(`${HELP}\n`);
 } else {
   const parts = new Set(values.only.split(','));
-  const obstacle = whyNot(parts);
+  const obstacle = findUnmetRequirement(parts);
   if (obstacle === null) await bench(parts, values.quick ? QUICK : FULL);
   else process.stderr.write(`bench: ${obstacle}\n`);
   process.exitCode = obstacle === null ? 0 : 2;
 }
 
-function whyNot(parts: ReadonlySet<string>): string | null {
+function findUnmetRequirement(parts: ReadonlySet<string>): string | null {
   const unknown = [...parts].filter((part) => !PARTS.some((known) => known === part));
   if (unknown.length > 0) return `no part "${unknown.join(',')}"; there are ${PARTS.join(', ')}`;
   try {
@@ -115,7 +118,10 @@ function whyNot(parts: ReadonlySet<string>): string | null {
   return whyNoNamespaces() ?? (parts.has('memory') ? whyNoMemoryCgroup() : null);
 }
 
-/** Quiet idling is measured before the crowd is there, the neighbour's after the scans filled it. */
+/**
+ * Runs the selected benchmarks. The idle cost is measured twice: before the scan benchmark fills a
+ * neighbouring namespace with sockets, and afterwards.
+ */
 async function bench(parts: ReadonlySet<string>, plan: typeof FULL): Promise<void> {
   const undo: (() => Promise<void>)[] = [];
   const model = cpus()[0]?.model ?? 'unknown';

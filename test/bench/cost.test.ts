@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { measureCost, parseTimes, readCpuMs } from './cost.ts';
 
-/** By the process's own CPU time: of the time that passes, a busy machine may give it little. */
+/** Uses `forMs` of CPU time. Wall-clock time would be unreliable on a busy machine. */
 function spin(forMs: number): void {
   const begin = process.cpuUsage();
   while (usedMs(process.cpuUsage(begin)) < forMs);
@@ -16,7 +16,10 @@ function usedMs({ user, system }: NodeJS.CpuUsage): number {
 test("bash's times are read from the last line", () => {
   const cost = parseTimes('ss: a complaint\n0.246 0.010 0.230\n');
   assert.deepEqual([cost.wallMs, Math.round(cost.cpuMs)], [246, 240]);
-  assert.throws(() => parseTimes('bash: ss: command not found'), /bash's time said/);
+  assert.throws(
+    () => parseTimes('bash: ss: command not found'),
+    /cannot parse the output of bash's time:/,
+  );
 });
 
 test('the measured CPU time includes child processes', async () => {

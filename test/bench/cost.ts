@@ -28,12 +28,12 @@ export async function measureProgramCost(command: string): Promise<Cost> {
   return parseTimes(stderr);
 }
 
-/** `0.246 0.010 0.236`: real, user and system seconds, on the last line. */
+/** Parses the real, user and system seconds from the last line, such as `0.246 0.010 0.236`. */
 export function parseTimes(text: string): Cost {
   const last = text.trim().split('\n').at(-1) ?? '';
   const [real, user, system] = last.split(' ').map((seconds) => Number(seconds) * 1_000);
   if (real === undefined || user === undefined || system === undefined || Number.isNaN(real)) {
-    throw new Error(`bash's time said "${text.trim()}"`);
+    throw new Error(`cannot parse the output of bash's time: "${text.trim()}"`);
   }
   return { wallMs: real, cpuMs: user + system };
 }

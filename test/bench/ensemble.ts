@@ -1,4 +1,4 @@
-/** `ensemble.ts`: the demo's stand-in, healthy and quiet, until the standard input ends. */
+/** Runs the demo's fake ensemble in a healthy, idle state until standard input closes. */
 import { startStandIn } from '../demo/stand-in.ts';
 import { untilStdinEnds } from '../support/programs.ts';
 import { ENSEMBLE } from './pod.ts';

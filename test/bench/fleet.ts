@@ -14,7 +14,7 @@ export interface FleetPlan {
   readonly pods: number;
   readonly intervalSeconds: number;
   readonly isKeepList: boolean;
-  /** Scrapes of every pod in each of the two states, healthy and lost. */
+  /** The number of scrapes of each pod, first with a quorum and then again without one. */
   readonly rounds: number;
 }
 
@@ -29,7 +29,10 @@ export interface FleetCost {
   readonly firing: number;
 }
 
-/** Two rounds pass before the first that is measured: series are new, and alerts become pending. */
+/**
+ * The first scrapes are not measured, because Prometheus is still creating series and pending
+ * alerts.
+ */
 const UNMEASURED = 2;
 const DISCOVERY_MS = 30_000;
 
@@ -66,7 +69,7 @@ export async function benchFleet(plans: readonly FleetPlan[]): Promise<string> {
   );
 }
 
-/** Scrapes one fleet for its rounds, first healthy and then lost, and stops. */
+/** Measures Prometheus while it scrapes one fleet, first with a quorum and then without one. */
 export async function measureFleet(
   plan: FleetPlan,
 ): Promise<{ readonly healthy: FleetCost; readonly lost: FleetCost }> {

@@ -1,6 +1,6 @@
 /**
- * `holder.ts ADDRESS N`: a server on ADDRESS's client port and its N clients, so 2 N sockets, held
- * until the standard input ends.
+ * `holder.ts ADDRESS N` opens N connections to its own server on ADDRESS, which creates 2 N
+ * sockets. They stay open until standard input closes.
  */
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
@@ -8,14 +8,18 @@ import { ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
 import { untilStdinEnds } from '../support/programs.ts';
 
 const AT_ONCE = 256;
-/** Several batches may wait to be accepted; a SYN that finds the queue full is retried after 1 s only. */
+/**
+ * The accept queue holds several batches of connections, because a dropped SYN is retried only
+ * after 1 s.
+ */
 const BACKLOG = 4_096;
 
 const [address = '', count] = process.argv.slice(2);
 const port = ZOOKEEPER_PORTS.client;
 const wanted = Number(count);
 
-// An IPv4-mapped address, so that accepted ends are rows of tcp6, as those of a default JVM are.
+// Listen on an IPv4-mapped address, so that accepted sockets appear in `/proc/net/tcp6`, as a JVM's
+// do by default.
 const server = createServer().listen({ host: `::ffff:${address}`, port, backlog: BACKLOG });
 await once(server, 'listening');
 const clients: Socket[] = [];

@@ -27,7 +27,9 @@ for (const profile of PROFILES.values()) {
   const costs: { readonly crowd: string; readonly cpuMs: number }[] = [];
   for (const [at, crowd] of CROWDS.entries()) {
     if (at % Number(every) > 0) continue;
-    const judging = createEvaluator(profile, crowd, ROWS, { membership: membershipOf(membership) });
+    const judging = createEvaluator(profile, crowd, ROWS, {
+      membership: parseMembership(membership),
+    });
     for (let run = 0; run < WARM_UP; run += 1) judging.once();
     const all: number[] = [];
     for (let run = 0; run < Number(rounds); run += 1) {
@@ -43,6 +45,6 @@ for (const profile of PROFILES.values()) {
 }
 process.stdout.write(`${JSON.stringify(judged)}\n`);
 
-function membershipOf(text: string): Membership {
+function parseMembership(text: string): Membership {
   return text === 'thousands' ? 'thousands' : 'literal';
 }

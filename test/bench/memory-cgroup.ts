@@ -2,17 +2,17 @@ import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'n
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** A memory cgroup of one container, as Kubernetes makes one, version 1 or 2. */
+/** A memory cgroup (v1 or v2) like the one that Kubernetes creates for a container. */
 export interface MemoryCgroup {
-  /** The command that runs `command` inside. */
+  /** Wraps `command` so that it runs in the cgroup. */
   inside(command: readonly string[]): string[];
-  /** The processes inside. */
+  /** Lists the processes in the cgroup. */
   pids(): number[];
   /** The working set, which Kubernetes uses for eviction: usage minus inactive page cache. */
   workingSetMiB(): number;
-  /** How often the limit was met and made the kernel reclaim. */
+  /** Returns how often usage reached the limit and forced the kernel to reclaim memory. */
   limitHits(): number;
-  /** Waits until it is empty and removes it. */
+  /** Waits until the cgroup is empty and removes it. */
   close(): Promise<void>;
 }
 
@@ -20,7 +20,10 @@ interface Version {
   readonly root: string;
   readonly limitFile: string;
   readonly usageFile: string;
-  /** The key of `memory.stat`; version 1 has one without `total_` that leaves out children. */
+  /**
+   * The key for inactive page cache in `memory.stat`. In cgroup v1, only the key with the prefix
+   * `total_` includes child cgroups.
+   */
   readonly inactiveFile: string;
   hits(folder: string): number;
 }
@@ -52,13 +55,13 @@ export function whyNoMemoryCgroup(): string | null {
     mkdirSync(probe);
     const usable = existsSync(join(probe, version.usageFile));
     rmdirSync(probe);
-    return usable ? null : 'the memory controller is not given to child cgroups';
+    return usable ? null : 'the memory controller is not enabled for child cgroups';
   } catch (error) {
     return `no memory cgroup can be made: ${error instanceof Error ? error.message : error}`;
   }
 }
 
-/** Makes a cgroup with the limit that the container has. Needs root. */
+/** Creates a cgroup with the given memory limit. This requires root. */
 export function openMemoryCgroup(limitMiB: number): MemoryCgroup {
   const version = present();
   if (version === null) throw new Error('there is no memory cgroup controller');
@@ -99,7 +102,7 @@ function statistic(file: string, key: string): number {
   return Number(line?.slice(key.length + 1) ?? Number.NaN);
 }
 
-/** A process that has just ended still counts as inside for a moment. */
+/** Removes a cgroup with retries, because a process remains in it for a moment after exiting. */
 async function remove(folder: string): Promise<void> {
   for (let tries = 0; tries < 50; tries += 1) {
     try {

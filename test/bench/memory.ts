@@ -13,7 +13,7 @@ import { figure, markdown } from './table.ts';
 
 export interface MemoryPlan {
   readonly scrapes: number;
-  /** How long the readers of the worst case go on. */
+  /** How long the HTTP clients run in the worst-case scenario. */
   readonly readersSeconds: number;
 }
 
@@ -33,8 +33,9 @@ const READERS = 64;
 const COLLECTIONS = 8;
 
 /**
- * The agent's memory with the image's flags on each Node given, in a memory cgroup of its own: under scrapes
- * in a quiet pod, and in the busiest pod under many readers. `against` is another build to measure beside.
+ * Measures the sidecar's memory in a dedicated cgroup, with the image's flags, on each given
+ * Node.js release. The scenarios are an idle pod that is scraped and a worst-case pod with many
+ * HTTP clients. `against` is a second build to compare with.
  */
 export async function benchMemory(
   releases: readonly NodeRelease[],
@@ -48,17 +49,19 @@ export async function benchMemory(
     const byProc = ['--socket-source=proc'];
     quiet.push([
       `${name}, by /proc alone`,
-      ...(await contained(path, (...held) => inQuietPod([BUILT_PROGRAM, byProc], plan, ...held))),
+      ...(await contained(path, (...held) =>
+        measureIdlePod([BUILT_PROGRAM, byProc], plan, ...held),
+      )),
     ]);
     for (const program of programs) {
       const label = program === BUILT_PROGRAM ? name : `${name}, ${program}`;
       quiet.push([
         label,
-        ...(await contained(path, (...held) => inQuietPod([program, []], plan, ...held))),
+        ...(await contained(path, (...held) => measureIdlePod([program, []], plan, ...held))),
       ]);
       worst.push([
         label,
-        ...(await contained(path, (...held) => inWorstPod(program, plan, ...held))),
+        ...(await contained(path, (...held) => measureWorstCasePod(program, plan, ...held))),
       ]);
     }
   }
@@ -92,7 +95,7 @@ async function contained(
   }
 }
 
-async function inQuietPod(
+async function measureIdlePod(
   [program, options]: readonly [program: string, options: readonly string[]],
   { scrapes }: MemoryPlan,
   node: FreshNode,
@@ -102,18 +105,18 @@ async function inQuietPod(
   try {
     await scrape(pod, 1);
     await sleep(SETTLE_MS);
-    const idle = figuresOf(pod, cgroup);
+    const idle = formatMemoryUsage(pod, cgroup);
     const cpuBeforeMs = readCpuMs(pod.pid);
     const answered = await scrape(pod, scrapes);
     if (answered < scrapes) return [...idle, `died after ${answered}`, '–', '–'];
     const perScrapeMs = (readCpuMs(pod.pid) - cpuBeforeMs) / scrapes;
-    return [...idle, ...figuresOf(pod, cgroup), figure(perScrapeMs)];
+    return [...idle, ...formatMemoryUsage(pod, cgroup), figure(perScrapeMs)];
   } finally {
     await pod.close();
   }
 }
 
-async function inWorstPod(
+async function measureWorstCasePod(
   program: string,
   { readersSeconds }: MemoryPlan,
   node: FreshNode,
@@ -126,12 +129,12 @@ async function inWorstPod(
   );
   try {
     await scrape(pod, 1, WORST_ORIGIN);
-    const highest = await underReaders(pod, readersSeconds, () => ({
+    const highest = await sampleUnderLoad(pod, readersSeconds, () => ({
       residentMiB: statusMiB(pod.pid, 'VmRSS'),
       workingSetMiB: cgroup.workingSetMiB(),
     }));
     // This needs a second round, because a forced garbage collection would lower the figures above.
-    const liveMiB = await liveUnderReaders(pod);
+    const liveMiB = await measureLiveHeapUnderLoad(pod);
     return [
       Math.max(...highest.map(({ residentMiB }) => residentMiB)).toFixed(0),
       Math.max(...highest.map(({ workingSetMiB }) => workingSetMiB)).toFixed(0),
@@ -145,7 +148,7 @@ async function inWorstPod(
   }
 }
 
-async function underReaders<Sample>(
+async function sampleUnderLoad<Sample>(
   pod: Pod,
   seconds: number,
   sample: () => Sample,
@@ -165,7 +168,7 @@ async function underReaders<Sample>(
 }
 
 /** Returns the peak live heap in MiB while requests are in flight. */
-async function liveUnderReaders(pod: Pod): Promise<number> {
+async function measureLiveHeapUnderLoad(pod: Pod): Promise<number> {
   const readers = startReaders(pod, COLLECTIONS * 2);
   const live: number[] = [];
   while (live.length < COLLECTIONS) {
@@ -192,11 +195,11 @@ function startReaders(pod: Pod, seconds: number) {
   return startProgram(pod.namespace.inside(program));
 }
 
-function figuresOf(pod: Pod, cgroup: MemoryCgroup): string[] {
+function formatMemoryUsage(pod: Pod, cgroup: MemoryCgroup): string[] {
   return [statusMiB(pod.pid, 'VmRSS'), cgroup.workingSetMiB()].map((mib) => mib.toFixed(0));
 }
 
-/** Resolves to how many scrapes were answered. */
+/** Scrapes the sidecar repeatedly and resolves to the number of responses. */
 async function scrape(
   pod: Pod,
   times: number,
@@ -207,7 +210,7 @@ async function scrape(
   return Number(await scraper.nextLine());
 }
 
-/** A figure of proc_pid_status(5), which is in kB. */
+/** Reads a value from proc_pid_status(5) and converts it from kB to MiB. */
 export function statusMiB(pid: number, key: string): number {
   const status = readFileSync(`/proc/${pid}/status`, 'latin1');
   return Number(new RegExp(`^${key}:\\s+(\\d+) kB`, 'm').exec(status)?.[1]) / 1_024;

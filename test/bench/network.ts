@@ -1,11 +1,11 @@
 import { run, startProgram } from '../support/programs.ts';
 import { isInstalled } from '../support/tools.ts';
 
-/** A network namespace without a name: it vanishes with the last process inside. */
+/** An anonymous network namespace, which the kernel removes when its last process exits. */
 export interface Namespace {
-  /** The command that runs `command` inside. */
+  /** Wraps `command` so that it runs in the namespace. */
   inside(command: readonly string[]): string[];
-  /** A process inside, by which other tools find the namespace. */
+  /** The ID of a process in the namespace, which other tools use to refer to the namespace. */
   readonly pid: number;
   close(): Promise<void>;
 }
@@ -17,7 +17,7 @@ export function whyNoNamespaces(): string | null {
   return missing.length > 0 ? `not installed: ${missing.join(', ')}` : null;
 }
 
-/** Opens a namespace that has the loopback interface alone. */
+/** Creates a network namespace that has only a loopback interface. */
 export async function openNamespace(): Promise<Namespace> {
   const script = 'ip link set lo up && echo up && exec cat';
   const keeper = startProgram(['unshare', '--net', 'sh', '-c', script]);

@@ -31,7 +31,7 @@ export async function nodeRelease(major: number): Promise<NodeRelease> {
   return await fetchRelease(major);
 }
 
-/** Fetches a Node by npm into the user's cache, outside the tree. */
+/** Downloads a Node.js release with npm into the user's cache, outside the repository. */
 async function fetchRelease(major: number): Promise<NodeRelease> {
   const cache = process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache');
   const folder = join(cache, 'quorum-probe-bench', `node-${major}`);

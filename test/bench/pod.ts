@@ -4,7 +4,10 @@ import { ownProgram, startProgram } from '../support/programs.ts';
 import { type Namespace, openNamespace } from './network.ts';
 
 export const MEMBERS = ['127.0.0.11', '127.0.0.12', '127.0.0.13'];
-/** IPv4-mapped, so that their sockets are rows of tcp6 alone, as those of a default JVM are. */
+/**
+ * The members use IPv4-mapped addresses, so that their sockets appear only in `/proc/net/tcp6`, as
+ * a JVM's do by default.
+ */
 export const ENSEMBLE = MEMBERS.map((address) => `::ffff:${address}`);
 export const PORT = 4888;
 
@@ -39,7 +42,7 @@ export async function openPod(
   };
 }
 
-/** The built agent watching the pod's ensemble, on a given Node. */
+/** Returns the command that runs the compiled sidecar with the given Node.js executable. */
 export function agentCommand(node: string, program = BUILT_PROGRAM): string[] {
   const options = { program, addresses: MEMBERS, ports: ZOOKEEPER_PORTS };
   return [node, ...buildAgentArguments({ ...options, listen: `${PORT}`, settleMs: 1_000 })];

@@ -1,4 +1,7 @@
-/** `prober.ts INTERVAL_MS URL…`: asks each URL on a connection of its own, as the kubelet does. */
+/**
+ * `prober.ts INTERVAL_MS URL…` requests each URL periodically over a new connection, as the kubelet
+ * does.
+ */
 import { get } from 'node:http';
 import { untilStdinEnds } from '../support/programs.ts';
 

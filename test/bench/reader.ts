@@ -1,6 +1,6 @@
 /**
- * `reader.ts ORIGIN N`: opens the status page and its stream of changes N times, as N browser tabs would,
- * and reads on until its starter ends it. Says `open` once all N streams have begun.
+ * `reader.ts ORIGIN N` simulates N browser tabs that show the status page and receive its live
+ * updates. It prints `open` once all streams have started, and runs until its parent stops it.
  */
 import { get, type IncomingMessage } from 'node:http';
 import { untilStdinEnds } from '../support/programs.ts';

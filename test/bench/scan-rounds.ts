@@ -8,7 +8,10 @@ import { scanByNetlink, scanOnce } from './ours.ts';
 /** The results for each contender. The contenders alternate, so that noise affects them equally. */
 export interface ScanRounds {
   readonly costs: Readonly<Record<string, readonly Cost[]>>;
-  /** By round, in milliseconds: the event loop's longest gap during our scans, and the longest bare read. */
+  /**
+   * For each round, the longest time that a quorum-probe scan blocked the event loop and the
+   * longest single read, in milliseconds.
+   */
   readonly loop: readonly {
     readonly gapMs: number;
     readonly netlinkGapMs: number;

@@ -1,6 +1,6 @@
 /**
- * `scraper.ts URL N`: waits until URL answers, then scrapes it N times, each on a fresh connection.
- * Says how many were answered: fewer than N where the server died.
+ * `scraper.ts URL N` waits until URL responds and then requests it N times, each over a new
+ * connection. It prints the number of responses, which is below N if the server died.
  */
 import { get } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -14,7 +14,7 @@ export function figure(value: number): string {
   return value >= 1 ? value.toFixed(1) : value.toFixed(2);
 }
 
-/** A Markdown table; the first column is text, the others are figures. */
+/** Formats a Markdown table whose first column holds text and whose other columns hold numbers. */
 export function markdown(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const rule = head.map((_, index) => (index === 0 ? '---' : '---:'));
   return [head, rule, ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n');

@@ -11,7 +11,7 @@ export interface TickRounds {
 }
 
 const TICKS = 100;
-/** V8 compiles what runs often. */
+/** The number of unmeasured runs that let V8 optimize the code first. */
 const WARM_UP = 300;
 
 const rounds = Number(process.argv[2]);

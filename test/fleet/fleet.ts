@@ -5,7 +5,7 @@ export interface Fleet {
   readonly pods: readonly FleetPod[];
   /** Returns the metrics of the pod at `path`, or `null` for an unknown path. */
   answer(path: string): Promise<string | null>;
-  /** From now on no member of any ensemble is in a quorum. */
+  /** Makes every ensemble lose its quorum. */
   lose(): void;
 }
 
@@ -15,7 +15,7 @@ export interface FleetPod {
 }
 
 /** Placeholders for the counters in a rendered scrape. */
-const PLACES: Growing = {
+const PLACEHOLDERS: Growing = {
   nowSeconds: 1_600_000_007,
   cpuSeconds: 987_654_321.25,
   scans: 987_654_329,
@@ -23,22 +23,25 @@ const PLACES: Growing = {
   logLinesDropped: 0,
 };
 
-/** A pod scans about each 5 s, and uses about 2 ms of CPU in a second. */
+/**
+ * The counters' growth per second. A sidecar scans about every 5 s and uses about 2 ms of CPU per
+ * second.
+ */
 const RATES = { scans: 0.2, cpuSeconds: 0.002 };
 
 /** Creates `count` fake pods. Their metrics are rendered once for each state and ordinal. */
 export async function createFakeFleet(count: number): Promise<Fleet> {
   const startedMs = Date.now();
-  const healthy = await writtenOnce((index) =>
+  const healthy = await renderTemplates((index) =>
     index === 0 ? { role: 'leader', inQuorum: true } : { role: 'learner', inQuorum: true },
   );
-  const lost = await writtenOnce(() => ({
+  const lost = await renderTemplates(() => ({
     role: 'looking',
     inQuorum: false,
     findings: ['no-quorum', 'peer-missing'],
   }));
   let templates = healthy;
-  const pods = Array.from({ length: count }, (_, index) => podAt(index));
+  const pods = Array.from({ length: count }, (_, index) => createPod(index));
   const indexes = new Map(pods.map(({ path }, index) => [path, index]));
   return {
     pods,
@@ -49,23 +52,23 @@ export async function createFakeFleet(count: number): Promise<Fleet> {
       const index = indexes.get(path);
       const template = templates[(index ?? 0) % MEMBERS.length];
       if (index === undefined || template === undefined) return null;
-      // No two pods are of the same age.
+      // Give each pod a different uptime, so that the pods' counters differ.
       const seconds = (Date.now() - startedMs) / 1000 + index;
       return template
-        .replace(`${PLACES.nowSeconds}`, (Date.now() / 1000).toFixed(3))
-        .replace(`${PLACES.cpuSeconds}`, (seconds * RATES.cpuSeconds).toFixed(3))
-        .replace(`${PLACES.scans}`, `${Math.floor(seconds * RATES.scans)}`);
+        .replace(`${PLACEHOLDERS.nowSeconds}`, (Date.now() / 1000).toFixed(3))
+        .replace(`${PLACEHOLDERS.cpuSeconds}`, (seconds * RATES.cpuSeconds).toFixed(3))
+        .replace(`${PLACEHOLDERS.scans}`, `${Math.floor(seconds * RATES.scans)}`);
     },
   };
 }
 
-function writtenOnce(stateOf: (index: number) => Omit<PodState, 'member'>): Promise<string[]> {
+function renderTemplates(stateOf: (index: number) => Omit<PodState, 'member'>): Promise<string[]> {
   return Promise.all(
-    MEMBERS.map((member, index) => podExposition()({ member, ...stateOf(index) }, PLACES)),
+    MEMBERS.map((member, index) => podExposition()({ member, ...stateOf(index) }, PLACEHOLDERS)),
   );
 }
 
-function podAt(index: number): FleetPod {
+function createPod(index: number): FleetPod {
   const number = Math.floor(index / MEMBERS.length);
   const ensemble = `ensemble-${number}`;
   return {

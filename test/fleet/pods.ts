@@ -31,7 +31,7 @@ export interface PodState {
   readonly certificate?: Report['certificate'];
 }
 
-/** Figures that grow from one scrape to the next. */
+/** The metric values that increase from one scrape to the next. */
 export interface Growing {
   readonly nowSeconds: number;
   readonly cpuSeconds: number;
@@ -46,11 +46,11 @@ export function podExposition(): (state: PodState, growing: Growing) => Promise<
     throw new Error('a metric could not be collected');
   };
   const { render } = createMetricsRenderer(METRICS, failed);
-  return (state, growing) => render(sourceOf(state, growing));
+  return (state, growing) => render(buildMetricsInput(state, growing));
 }
 
-function sourceOf(state: PodState, growing: Growing): MetricSource {
-  const report = reportOf(state, growing);
+function buildMetricsInput(state: PodState, growing: Growing): MetricSource {
+  const report = buildReport(state, growing);
   const peers = MEMBERS.filter((name) => name !== state.member);
   const watched: MonitoredTargets = { ...WATCHED, peers };
   const totals: AgentTotals = {
@@ -75,7 +75,7 @@ function sourceOf(state: PodState, growing: Growing): MetricSource {
   };
 }
 
-function reportOf(state: PodState, { nowSeconds }: Growing): Report {
+function buildReport(state: PodState, { nowSeconds }: Growing): Report {
   const { member, role, inQuorum, margin, bootstrap = false, findings = [] } = state;
   const isLeader = role === 'leader';
   const { ports, scan } = createLeaderReport();

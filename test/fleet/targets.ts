@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import * as z from 'zod';
 
-/** Fake probes that share one loopback port, each under its own path. */
+/** Fake sidecars that share one loopback port, each under its own path. */
 export interface Targets {
   readonly port: number;
   close(): void;
@@ -13,7 +13,7 @@ export type Answering = (path: string) => Promise<string | null>;
 
 const addressSchema = z.object({ port: z.int() });
 
-/** Serves until it is closed; scrapers may keep their connections. */
+/** Starts the HTTP server for the fake scrape targets. It allows keep-alive connections. */
 export async function serveTargets(answer: Answering): Promise<Targets> {
   const server = createServer((request, response) => {
     answer(request.url ?? '').then(

@@ -19,7 +19,9 @@ export interface Probe {
   readonly tookMs: number;
 }
 
-/** The built program with the image's own flags, watching a healthy learner. */
+/**
+ * The compiled sidecar, which runs with the image's Node.js flags and monitors a healthy follower.
+ */
 export interface HostileAgent {
   readonly port: number;
   readonly healthPort: number;

@@ -9,8 +9,11 @@ import { type BuiltProgram, buildProgram } from '../support/built-program.ts';
 import { ownProgram, type Program, startProgram } from '../support/programs.ts';
 
 const CLIENTS = 64;
-/** What is promised: a member that lost its quorum is called ready for no longer, whoever asks for what. */
-const TOLD_WITHIN_MS = 1_500;
+/**
+ * A member that has lost its quorum must become unready within this time, regardless of the HTTP
+ * load.
+ */
+const MAX_DETECTION_MS = 1_500;
 const KILLS = 5;
 
 const obstacle = whyNoNamespaces();
@@ -61,16 +64,17 @@ test('a killed leader is reported within 1.5 s while 64 clients ask for every pa
   const clients = start(ownProgram('hostile/clients.ts', `${PORT}`, `${CLIENTS}`));
   for (let second = 0; second < 5; second += 1) await clients.nextLine();
 
-  const toldMs: number[] = [];
+  const detectionMs: number[] = [];
   for (let kill = 0; kill < KILLS; kill += 1) {
-    toldMs.push(await ask('kill'));
+    detectionMs.push(await ask('kill'));
     await ask('restore');
   }
   t.diagnostic(
-    `reported after ${toldMs.join(', ')} ms, with ${await clients.nextLine()} answers a second`,
+    `reported after ${detectionMs.join(', ')} ms, with ${await clients.nextLine()} answers a second`,
   );
-  const said = `reported after ${toldMs.join(', ')} ms`;
-  assert.ok(median(toldMs) <= TOLD_WITHIN_MS, said);
-  // Where other work takes the processors away, one of some may come late; it was never twice as late.
-  assert.ok(Math.max(...toldMs) <= 2 * TOLD_WITHIN_MS, said);
+  const said = `reported after ${detectionMs.join(', ')} ms`;
+  assert.ok(median(detectionMs) <= MAX_DETECTION_MS, said);
+  // A single attempt may exceed the limit on a busy machine, but none has been observed to take
+  // twice as long.
+  assert.ok(Math.max(...detectionMs) <= 2 * MAX_DETECTION_MS, said);
 });

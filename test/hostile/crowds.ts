@@ -12,7 +12,7 @@ export interface Crowd {
   readonly rows: (profile: Profile, count: number) => readonly Socket[];
 }
 
-/** The rows of one index, on a port between members. */
+/** Generates the socket with the given index on a member-to-member port. */
 type RowAt = (index: number, port: number) => Socket;
 
 /** Returns distinct addresses that belong to no member. */
@@ -20,7 +20,10 @@ export function strangerAt(index: number): string {
   return `10.${100 + (index >> 16)}.${(index >> 8) & 255}.${index & 255}`;
 }
 
-/** Distinct source ports and, once these are used up, the next address. */
+/**
+ * Returns a unique source endpoint for each index, and moves to the next address when the ports run
+ * out.
+ */
 function from(address: (turn: number) => string, index: number): string {
   const ports = 60_000;
   return `${address(Math.floor(index / ports))}:${1024 + (index % ports)}`;
@@ -128,7 +131,7 @@ export const CROWDS: readonly Crowd[] = [
   ...Object.entries(SHAPES).flatMap(([name, rowAt]) => [
     { name, rows: beside(own, rowAt) },
     // If only the leader listens on the quorum port, followers are evaluated by different rules.
-    { name: `${name}, as a learner`, rows: beside(ownAsLearner, rowAt) },
+    { name: `${name}, as a learner`, rows: beside(listLearnerListeners, rowAt) },
   ]),
   ...Object.entries(BEHIND_PROXY).map(([name, rowAt]) => ({
     name,
@@ -145,14 +148,14 @@ function own(profile: Profile): Socket[] {
   return profile.ports.flatMap(({ ports }) => ports.map((port) => listens(`*:${port}`)));
 }
 
-function ownAsLearner(profile: Profile): Socket[] {
+function listLearnerListeners(profile: Profile): Socket[] {
   return profile.ports
     .filter(({ listens: who }) => who !== 'leader')
     .flatMap(({ ports }) => ports.map((port) => listens(`*:${port}`)));
 }
 
 /** Alternates between the quorum port and the other peer ports. */
-function portsOf({ ports, quorum }: Profile): number[] {
+function listPeerPorts({ ports, quorum }: Profile): number[] {
   const peer = ports.filter(isPeerPort);
   const deciding = peer.filter(({ role }) => quorum.kind !== 'none' && role === quorum.port);
   return [...deciding, ...peer].flatMap((spec) => spec.ports.slice(0, 1));
@@ -160,7 +163,7 @@ function portsOf({ ports, quorum }: Profile): number[] {
 
 function beside(listeners: (profile: Profile) => readonly Socket[], rowAt: RowAt): Crowd['rows'] {
   return (profile, count) => {
-    const [deciding = 1] = portsOf(profile);
+    const [deciding = 1] = listPeerPorts(profile);
     return [
       ...listeners(profile),
       ...Array.from({ length: count }, (_, index) => rowAt(index, deciding)),
@@ -168,9 +171,12 @@ function beside(listeners: (profile: Profile) => readonly Socket[], rowAt: RowAt
   };
 }
 
-/** Nothing keeps a neighbour from binding a watched port on every loopback address, or with IP_FREEBIND on any. */
+/**
+ * Generates many listeners. Another container can bind a monitored port on every loopback address,
+ * or on any address with IP_FREEBIND.
+ */
 function thousandsOfListeners(profile: Profile, count: number): readonly Socket[] {
-  const [deciding = 1] = portsOf(profile);
+  const [deciding = 1] = listPeerPorts(profile);
   return [
     ...own(profile),
     ...Array.from({ length: count }, (_, index) =>

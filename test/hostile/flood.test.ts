@@ -20,9 +20,12 @@ import { LEADER, LEARNER } from '../quorum/zookeeper-rows.ts';
 import { familyOf, fileText } from '../sockets/kernel-text.ts';
 
 const MATE = 2000;
-const CROWD = 4_500;
+const FLOOD_SIZE = 4_500;
 
-/** The agent's scans of the same rows, a second apart; each begins with what the one before has learned. */
+/**
+ * Scans the same sockets several times, one second apart. Each scan uses the state from the
+ * previous one.
+ */
 function watch(rows: readonly Socket[], before: readonly Socket[], ensemble: Ensemble): Report {
   let memory: EvaluatorState = INITIAL_STATE;
   const settings = { ...AGENT, ensemble };
@@ -57,31 +60,32 @@ function scanned(
 
 const port = (at: number): number => 1_024 + at;
 
-/** What a neighbour container, or a host of its friends, can put into the table. */
+/** Socket floods that another container in the pod or a remote host can cause. */
 const FLOODS: Readonly<Record<string, readonly Socket[]>> = {
-  'connections within the pod over loopback': Array.from({ length: CROWD }, (_, index) => [
+  'connections within the pod over loopback': Array.from({ length: FLOOD_SIZE }, (_, index) => [
     row(`127.0.0.1:${port(index)}`, '127.0.0.1:3888', MATE),
     row('127.0.0.1:3888', `127.0.0.1:${port(index)}`, MATE),
   ]).flat(),
-  'connections within the pod to the server': Array.from({ length: CROWD }, (_, index) => [
+  'connections within the pod to the server': Array.from({ length: FLOOD_SIZE }, (_, index) => [
     row(`${POD}:${port(index)}`, `${POD}:3888`, MATE),
     row(`${POD}:3888`, `${POD}:${port(index)}`),
   ]).flat(),
-  'connections from as many loopback addresses': Array.from({ length: CROWD }, (_, index) => [
+  'connections from as many loopback addresses': Array.from({ length: FLOOD_SIZE }, (_, index) => [
     row(`127.1.${index >> 8}.${index & 255}:5`, '127.0.0.1:3888', MATE),
     row('127.0.0.1:3888', `127.1.${index >> 8}.${index & 255}:5`),
   ]).flat(),
-  'connections from one foreign host to the server': Array.from({ length: CROWD }, (_, index) =>
-    row(`${POD}:2888`, `192.0.2.1:${port(index)}`),
+  'connections from one foreign host to the server': Array.from(
+    { length: FLOOD_SIZE },
+    (_, index) => row(`${POD}:2888`, `192.0.2.1:${port(index)}`),
   ),
   'connections from as many foreign hosts to the server': Array.from(
-    { length: CROWD },
+    { length: FLOOD_SIZE },
     (_, index) => row(`${POD}:3888`, `198.18.${index >> 8}.${index & 255}:5`),
   ),
-  'listeners on watched ports': Array.from({ length: CROWD }, (_, index) =>
+  'listeners on watched ports': Array.from({ length: FLOOD_SIZE }, (_, index) =>
     listens(`127.2.${index >> 8}.${index & 255}:3888`, MATE),
   ),
-  'listeners elsewhere': Array.from({ length: CROWD }, (_, index) =>
+  'listeners elsewhere': Array.from({ length: FLOOD_SIZE }, (_, index) =>
     listens(`127.0.0.1:${10_000 + index}`, MATE),
   ),
 };
@@ -94,7 +98,7 @@ for (const [what, flood] of Object.entries(FLOODS)) {
     assert.deepEqual([learner.role, learner.ready], ['learner', true]);
   });
 
-  test(`${what} make no member without a quorum ready`, () => {
+  test(`${what} do not make a member without a quorum ready`, () => {
     const alone = LEADER.filter(({ state }) => state === 'listen');
     const report = watch([...flood, ...alone], alone, listByAddress(POD, ...PEERS));
     assert.equal(report.ready, false);

@@ -6,11 +6,14 @@ import { type HostileAgent, type Probe, startAgent } from './agent.ts';
 import { type Crowd, crowd } from './crowd.ts';
 
 const PROBES = 8;
-/** While requests are unfinished, however many. */
+/** The response time limit while any number of other clients have sent incomplete requests. */
 const ANSWERED_WITHIN_MS = 1_000;
-/** While a thousand clients ask for real and come again at once: each costs an answer. */
+/**
+ * The response time limit while 1,000 clients send complete requests in a loop, each of which needs
+ * a response.
+ */
 const ANSWERED_WHEN_BUSY_MS = 10_000;
-/** A crowd must not need more than this, of the 128 MiB that the manifests allow. */
+/** The memory limit during a flood of clients. The manifests allow 128 MiB. */
 const MAX_BYTES = 110 * 1024 * 1024;
 const PATHS = ['/livez', '/readyz', '/readyz/quorum-link', '/healthz'];
 
@@ -20,7 +23,7 @@ before(() => {
   program = buildProgram();
 });
 
-/** What a kubelet gets, with a new connection each time. */
+/** Sends health requests as the kubelet does, each over a new connection. */
 async function kubelet(agent: HostileAgent, port: number): Promise<Probe[]> {
   const probes: Probe[] = [];
   for (let count = 0; count < PROBES; count += 1) {
@@ -33,8 +36,8 @@ async function kubelet(agent: HostileAgent, port: number): Promise<Probe[]> {
 const UNFINISHED = 'GET /livez HTTP/1.1\r\nX: y';
 const ask = (path: string) => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`;
 
-/** `withinMs` is how soon each probe must be answered. */
-const CROWDS: readonly (readonly [string, Crowd & { readonly withinMs: number }])[] = [
+/** The client floods to test. `withinMs` is the response time limit for each health request. */
+const CLIENT_FLOODS: readonly (readonly [string, Crowd & { readonly withinMs: number }])[] = [
   [
     '128 unfinished requests',
     { many: 128, sends: UNFINISHED, reads: true, withinMs: ANSWERED_WITHIN_MS },
@@ -44,7 +47,7 @@ const CROWDS: readonly (readonly [string, Crowd & { readonly withinMs: number }]
     { many: 1_000, sends: UNFINISHED, reads: true, withinMs: ANSWERED_WITHIN_MS },
   ],
   [
-    '1,000 connections that say nothing',
+    '1,000 connections that send nothing',
     { many: 1_000, sends: '', reads: true, withinMs: ANSWERED_WITHIN_MS },
   ],
   [
@@ -52,11 +55,11 @@ const CROWDS: readonly (readonly [string, Crowd & { readonly withinMs: number }]
     { many: 1_000, sends: ask('/livez'), reads: true, withinMs: ANSWERED_WHEN_BUSY_MS },
   ],
   [
-    '1,000 clients that take scrapes',
+    '1,000 clients that scrape the metrics',
     { many: 1_000, sends: ask('/metrics'), reads: true, withinMs: ANSWERED_WHEN_BUSY_MS },
   ],
   [
-    '1,000 clients that ask for what is not there',
+    '1,000 clients that request an unknown path',
     { many: 1_000, sends: ask('/none'), reads: true, withinMs: ANSWERED_WHEN_BUSY_MS },
   ],
   [
@@ -86,11 +89,11 @@ const CROWDS: readonly (readonly [string, Crowd & { readonly withinMs: number }]
     { many: 1_000, sends: ask('/api/v1/stream'), reads: false, withinMs: ANSWERED_WHEN_BUSY_MS },
   ],
   [
-    '300 headers that drip',
+    '300 clients that send headers slowly',
     { many: 300, sends: UNFINISHED, reads: true, drips: 'y', withinMs: ANSWERED_WITHIN_MS },
   ],
   [
-    '300 bodies that drip',
+    '300 clients that send a body slowly',
     {
       many: 300,
       sends: 'POST /livez HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n',
@@ -101,8 +104,8 @@ const CROWDS: readonly (readonly [string, Crowd & { readonly withinMs: number }]
   ],
 ];
 
-for (const [name, clients] of CROWDS) {
-  test(`probes are answered beside ${name} from one address`, async (t) => {
+for (const [name, clients] of CLIENT_FLOODS) {
+  test(`health endpoints respond despite ${name} from one address`, async (t) => {
     const agent = await startAgent(t, program);
     await crowd(t, agent.port, clients);
     const probes = await kubelet(agent, agent.port);

@@ -25,7 +25,10 @@ import { createSizedEnsemble, listByAddress, listByName, startScans } from '../q
 import { ADDRESSES, anyRows } from './any-rows.ts';
 import { iterations } from './iterations.ts';
 
-/** The limit that REFERENCE.md documents for three members, and the series of each further one. */
+/**
+ * The series limit that REFERENCE.md documents for three members, and the allowance for each
+ * additional member.
+ */
 const MAX_SERIES = 380;
 const MORE_SERIES = 9;
 const NAMES = ['zk-0.zk', 'zk-1.zk', `zk-2.${'x'.repeat(200)}`, HOSTILE] as const;
@@ -109,7 +112,7 @@ interface Campaign {
   readonly report: Report;
 }
 
-/** Some scans one after the other; every report goes to `check`. */
+/** Evaluates sequences of random scans and passes every report to `check`. */
 function campaign(profile: Profile, runs: number, check: (campaign: Campaign) => void): void {
   const step = fc.record({
     rows: anyRows(profile, 14),
@@ -214,7 +217,7 @@ for (const profile of PROFILES.values()) {
   test(`${profile.name}: arbitrary input yields a complete and consistent report`, () => {
     campaign(profile, 250, (one) => {
       assertConsistent(one);
-      // As others receive it.
+      // Validate the report after a JSON round trip, because clients receive it in that form.
       reportSchema.parse(JSON.parse(JSON.stringify(one.report)));
     });
   });

@@ -12,7 +12,7 @@ import { iterations } from './iterations.ts';
 import { referenceTable } from './reference-table.ts';
 
 const WATCHED = groupWatchedPorts(zookeeper, CAPTURE_PORTS, MESH_MARKER_PORTS);
-/** Few enough that no cap of the scanner drops any. */
+/** The number of sockets is below all of the scanner's limits, so that none is dropped. */
 const ROWS = 12;
 
 const files = anyRows(zookeeper, ROWS).map((rows) =>
@@ -50,7 +50,7 @@ function pieces(text: string, sizes: readonly number[]): Uint8Array[] {
   return [...cut, bytes.subarray(from)];
 }
 
-test('the scanner reads what a plain parser reads, whole and in pieces of any size', () => {
+test('the scanner agrees with the reference parser for any chunk size', () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 300 }), { maxLength: 30 });
   fc.assert(
     fc.property(files, sizes, (texts, cuts) => {
@@ -73,7 +73,7 @@ test('a table split at any byte gives the same result', () => {
   );
 });
 
-test('a table that ends at any byte shows no row that was not there', () => {
+test('a table that is truncated at any byte yields no invented socket', () => {
   fc.assert(
     fc.property(files, (texts) => {
       const whole = new Set(referenceTable(texts, WATCHED).connections.map(ends));

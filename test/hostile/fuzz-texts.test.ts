@@ -18,11 +18,17 @@ import { row } from '../links/rows.ts';
 import { fileText } from '../sockets/kernel-text.ts';
 import { iterations } from './iterations.ts';
 
-/** How long reading one small text may take, several times what a busy machine makes of a few milliseconds. */
+/**
+ * The time limit for parsing a small text. Parsing takes a few milliseconds, and the rest is a
+ * margin for busy machines.
+ */
 const SLOW_MS = 1_000;
 const LONGEST = 20_000;
 
-/** What breaks readers: separators, escapes, names with a meaning, numbers out of range, long runs. */
+/**
+ * Fragments that often break parsers: separators, escapes, reserved names, out-of-range numbers and
+ * long repetitions.
+ */
 const ODD: readonly string[] = [
   ...['\0', '\u202e', '\r', '\n', '\t', ' ', '%', '"', "'", '{', '}', '[', ']', ':', '=', '|', ';'],
   ...['-', '*', '&a', '*a', '!!', '__proto__', 'constructor', 'toString', '1e999', '-1', '0x10'],
@@ -37,7 +43,7 @@ const change = fc.record({
   text: fc.oneof(fc.constantFrom(...ODD), fc.string({ maxLength: 4 })),
 });
 
-/** The text with some changes, of bounded length. */
+/** Generates randomly mutated copies of `text`, with a bounded length. */
 function damaged(text: string): fc.Arbitrary<string> {
   return fc.array(change, { maxLength: 6 }).map((changes) => {
     let changed = text;

@@ -6,7 +6,10 @@ import { findExcessGrowth, MEMBERSHIPS } from './judging.ts';
 
 const ROWS = 2048;
 
-/** One profile of each shape: those alike are judged by the same code. */
+/**
+ * One profile for each kind of quorum rule, because profiles of the same kind are evaluated by the
+ * same code.
+ */
 const SHAPES = new Map(
   [...PROFILES.values()].toReversed().map((profile) => {
     const { quorum, ports } = profile;
@@ -15,20 +18,26 @@ const SHAPES = new Map(
   }),
 );
 
-/** Of a shape, all but the ports' names and the number of links. */
+/**
+ * A JSON replacer that omits port names and connection counts, so that similar profiles compare as
+ * equal.
+ */
 function withoutNames(key: string, value: unknown): unknown {
   return ['port', 'election', 'perPair'].includes(key) ? undefined : value;
 }
 
-/** Every crowd meets each third shape, and every shape a crowd of each kind: all with all would take minutes. */
-function isMet(crowd: number, shape: number): boolean {
+/**
+ * Selects a third of the combinations of flood pattern and profile, because testing all of them
+ * would take minutes.
+ */
+function isSelected(crowd: number, shape: number): boolean {
   return (Math.floor(crowd / MEMBERSHIPS.length) + shape) % 3 === 0;
 }
 
 for (const [shape, profile] of [...SHAPES.values()].entries()) {
   test(`${profile.name}: evaluation time grows linearly with the socket table`, () => {
     const outgrown = CROWDS.flatMap((crowd, at) => {
-      if (!isMet(at, shape)) return [];
+      if (!isSelected(at, shape)) return [];
       const membership = MEMBERSHIPS[at % MEMBERSHIPS.length] ?? 'literal';
       const pace = at % 3 === 0 ? 'look-once' : 'agent';
       return (

@@ -32,7 +32,7 @@ export function createEvaluator(
   const { membership = 'literal', pace = 'agent', knowsPod = true, members = 5_000 } = given;
   const settings: EvaluationSettings = {
     profile,
-    ensemble: ensembleOf(membership, members),
+    ensemble: createEnsemble(membership, members),
     podName: POD,
     identity: UNKNOWN_POD,
     service: { from: 'none' },
@@ -60,7 +60,7 @@ export function createEvaluator(
   };
 }
 
-function ensembleOf(membership: Membership, members: number): Ensemble {
+function createEnsemble(membership: Membership, members: number): Ensemble {
   const literal = (name: string) => ({ name, literal: true, observer: false });
   switch (membership) {
     case 'literal':
@@ -88,7 +88,7 @@ function ensembleOf(membership: Membership, members: number): Ensemble {
 }
 
 /** The factor by which the input grows, and the factor by which the time may grow. */
-const MORE = 8;
+const INPUT_GROWTH_FACTOR = 8;
 const LONGER = 24;
 /** Shorter times are measurement noise. */
 const MIN_MS = 1;
@@ -104,7 +104,7 @@ export function findExcessGrowth(
   count: number,
   given: Parameters<typeof createEvaluator>[3] = {},
 ): string | null {
-  const few = costMs(profile, crowd, count / MORE, given);
+  const few = costMs(profile, crowd, count / INPUT_GROWTH_FACTOR, given);
   const allowedMs = Math.max(few, MIN_MS) * LONGER;
   let many = Number.POSITIVE_INFINITY;
   // Noise slows down one measurement, but a quadratic algorithm slows down all of them.
@@ -113,7 +113,7 @@ export function findExcessGrowth(
   }
   return many <= allowedMs
     ? null
-    : `${profile.name}, ${crowd.name}: ${few.toFixed(1)} ms, and ${many.toFixed(0)} ms for ${MORE} times the rows`;
+    : `${profile.name}, ${crowd.name}: ${few.toFixed(1)} ms, and ${many.toFixed(0)} ms for ${INPUT_GROWTH_FACTOR} times the rows`;
 }
 
 function costMs(
@@ -128,7 +128,7 @@ function costMs(
   return measureBestMs(() => judging.once(), RUNS);
 }
 
-/** The least CPU time of some runs, in milliseconds. */
+/** Returns the lowest CPU time of several runs, in milliseconds. */
 export function measureBestMs(work: () => unknown, runs: number): number {
   let best = Number.POSITIVE_INFINITY;
   for (let run = 0; run < runs; run += 1) {
@@ -139,7 +139,7 @@ export function measureBestMs(work: () => unknown, runs: number): number {
   return best;
 }
 
-/** CPU time of this process: what else runs on the machine does not count. */
+/** Returns the CPU time of this process, which excludes other load on the machine. */
 function cpuMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1_000;

@@ -33,12 +33,12 @@ async function msUntil(status: number): Promise<number> {
   const beganMs = performance.now();
   for (;;) {
     const tookMs = performance.now() - beganMs;
-    if (tookMs > GIVE_UP_MS || (await statusNow()) === status) return Math.round(tookMs);
+    if (tookMs > GIVE_UP_MS || (await fetchStatus()) === status) return Math.round(tookMs);
     await pause(POLL_MS);
   }
 }
 
-function statusNow(): Promise<number | null> {
+function fetchStatus(): Promise<number | null> {
   return new Promise((resolve) => {
     const request = get({ port, path: '/readyz', agent: false, timeout: 5_000 }, (response) => {
       response.resume().on('end', () => resolve(response.statusCode ?? null));

@@ -15,8 +15,8 @@ const built = buildProgram();
 
 const LINKED = [...member(POD, 'other'), row(`${POD}:40000`, `${PEERS[0]}:2888`)];
 /**
- * Each change is several lines of the log, of findings of its own: one that comes and goes has ten lines a
- * minute, which alone do not fill what is kept of the log.
+ * The socket table cycles through states that cause different findings. A single flapping finding
+ * logs only ten lines a minute, which would not fill the log buffer.
  */
 const STATES = [
   member(POD, 'other'),
@@ -30,9 +30,12 @@ const DROPPED = /^quorum_probe_log_lines_dropped_total (\d+)$/m;
 
 interface Agent {
   readonly child: ChildProcess;
-  /** Gives the table its states in turn until `done`, while every probe must be answered within a second. */
+  /**
+   * Cycles the socket table through its states until `done` returns true. Every health request must
+   * get a response within a second.
+   */
   changesUntil(done: (metrics: string, changes: number) => boolean): Promise<void>;
-  /** Sends SIGTERM; resolves to how long the end took. */
+  /** Sends SIGTERM and resolves to the duration of the shutdown. */
   stops(): Promise<number>;
 }
 
@@ -66,7 +69,7 @@ async function starts(t: TestContext, output: number | 'pipe'): Promise<Agent> {
         await delay(100);
         assert.match(await get('/livez'), /^ok/);
         if (done(await get('/metrics'), changes)) return;
-        assert.ok(changes < 600, 'it did not come to that');
+        assert.ok(changes < 600, 'the condition was not met after 600 changes');
       }
     },
     async stops() {
@@ -79,7 +82,7 @@ async function starts(t: TestContext, output: number | 'pipe'): Promise<Agent> {
   };
 }
 
-function droppedIn(metrics: string): number {
+function parseDroppedLines(metrics: string): number {
   return Number(DROPPED.exec(metrics)?.[1]);
 }
 
@@ -87,7 +90,7 @@ test('a full log pipe does not block probes, and the dropped lines are counted a
   const pipe = makePipe(t);
   pipe.fill();
   const agent = await starts(t, pipe.writeEnd);
-  await agent.changesUntil((metrics) => droppedIn(metrics) > 5);
+  await agent.changesUntil((metrics) => parseDroppedLines(metrics) > 5);
   let read = pipe.read();
   await agent.changesUntil(() => {
     read += pipe.read();
@@ -101,9 +104,9 @@ test('a full log pipe does not block probes, and the dropped lines are counted a
   assert.ok((await agent.stops()) < 8_000);
 });
 
-test('an unread log socket does not block the probe', async (t) => {
+test('an unread log socket does not block the sidecar', async (t) => {
   const agent = await starts(t, 'pipe');
-  await agent.changesUntil((metrics, changes) => droppedIn(metrics) > 0 || changes > 40);
+  await agent.changesUntil((metrics, changes) => parseDroppedLines(metrics) > 0 || changes > 40);
   assert.ok((await agent.stops()) < 8_000);
 });
 
@@ -111,7 +114,7 @@ test('a closed log pipe only loses log lines', async (t) => {
   const pipe = makePipe(t);
   const agent = await starts(t, pipe.writeEnd);
   pipe.closeReader();
-  await agent.changesUntil((metrics) => droppedIn(metrics) > 5);
+  await agent.changesUntil((metrics) => parseDroppedLines(metrics) > 5);
   assert.ok((await agent.stops()) < 8_000);
 });
 
@@ -119,6 +122,6 @@ test('a full disk only loses log lines', async (t) => {
   const full = openSync('/dev/full', 'w');
   t.after(() => closeSync(full));
   const agent = await starts(t, full);
-  await agent.changesUntil((metrics) => droppedIn(metrics) > 5);
+  await agent.changesUntil((metrics) => parseDroppedLines(metrics) > 5);
   assert.ok((await agent.stops()) < 8_000);
 });

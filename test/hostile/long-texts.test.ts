@@ -17,14 +17,15 @@ import {
 const BYTES = 100_000;
 
 /**
- * Milliseconds of CPU that a text of 100 KB may take. A reader that is linear takes a few, the YAML parser up
- * to a second; an expression that tries all ways took from four seconds up to hours.
+ * The CPU time limit for parsing 100 KB, in milliseconds. A linear parser takes a few milliseconds
+ * and the YAML parser up to a second. Regular expressions with catastrophic backtracking took
+ * between four seconds and hours.
  */
 const MAX_MS = 3_500;
 
 type Reader = (text: string) => unknown;
 
-/** What reads a text, and how such a text may begin. */
+/** Each parser under test, followed by prefixes of its input. */
 const READERS: Readonly<Record<string, readonly [Reader, ...string[]]>> = {
   snmp: [(text) => parseCounters(text, text), 'Tcp: '],
   sockstat: [(text) => parseSocketsInUse(text, 'TCP'), 'TCP: inuse '],
@@ -47,7 +48,7 @@ const READERS: Readonly<Record<string, readonly [Reader, ...string[]]>> = {
   ),
 };
 
-/** The fault first: each digit more doubled the time that the end of this line took. */
+/** A regression case in which each additional digit used to double the parsing time. */
 const NET_DEV = `  eth0: ${'1'.repeat(40)}x`;
 
 const REPEATED = [
@@ -105,7 +106,10 @@ const REPEATED = [
   'é',
 ];
 
-/** Texts that have made expressions of this kind slow: a long run, and an end that fits nothing. */
+/**
+ * Generates texts that provoke regular expression backtracking: a long repetition followed by a
+ * suffix that does not match.
+ */
 function* longTexts(beginnings: readonly string[]): Generator<string> {
   yield NET_DEV;
   for (const beginning of ['', ...beginnings]) {
@@ -121,7 +125,7 @@ function cpuMs(work: () => unknown): number {
   try {
     work();
   } catch {
-    // Refused: how long that took is what counts.
+    // The parser may reject the text, because only the duration matters.
   }
   const { user, system } = process.cpuUsage(before);
   return (user + system) / 1_000;

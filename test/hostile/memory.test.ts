@@ -10,11 +10,17 @@ import { HEAP_LIMIT_MIB, IMAGE_FLAGS } from '../support/image-flags.ts';
 import { ownProgram, startProgram } from '../support/programs.ts';
 
 const SCHEMAS = 200;
-/** Garbage aside, answers leave code behind that was compiled for them, once. */
+/**
+ * The heap may grow by this much, because V8 keeps the code that it compiles for the first
+ * responses.
+ */
 const GROWTH_MIB = 1;
 const STREAMERS = 3;
 const ROUNDS_SECONDS = 10;
-/** An odd number of samples has a middle one; so far apart, most of them lie between scans. */
+/**
+ * The number of heap samples is odd, so that one is the median. They are spaced so that most fall
+ * between scans.
+ */
 const COLLECTIONS = 9;
 const APART_MS = 250;
 
@@ -30,24 +36,24 @@ before(async () => {
     [process.execPath, ...agent, ...worstArguments()],
     ownProgram('load/worst-pod.ts'),
   );
-  assert.equal(await inPod('bench/scraper.ts', `${WORST_ORIGIN}/metrics`, '1'), '1');
+  assert.equal(await runInPod('bench/scraper.ts', `${WORST_ORIGIN}/metrics`, '1'), '1');
 });
 
 after(async () => {
   if (skip === false) await pod.close();
 });
 
-/** The first line that a program in the pod says. */
-async function inPod(file: string, ...args: readonly string[]): Promise<string> {
+/** Runs a program in the pod and returns its first line of output. */
+async function runInPod(file: string, ...args: readonly string[]): Promise<string> {
   const program = startProgram(pod.namespace.inside(ownProgram(file, ...args)));
   return await program.nextLine();
 }
 
 /**
- * Half of the heap is free between scans, and a third of it at any moment: a collection in the middle of a
- * scan also finds the rows and links that this scan is about to let go, some 3 MiB here.
+ * Asserts that half of the heap is free between scans, and a third at any time. A sample during a
+ * scan includes about 3 MiB of temporary socket data.
  */
-async function assertRoom(t: { diagnostic(text: string): void }): Promise<number> {
+async function assertHeapHeadroom(t: { diagnostic(text: string): void }): Promise<number> {
   const samples: number[] = [];
   while (samples.length < COLLECTIONS) {
     samples.push(await liveHeapOf(pod));
@@ -55,21 +61,22 @@ async function assertRoom(t: { diagnostic(text: string): void }): Promise<number
   }
   samples.sort((a, b) => a - b);
   const usualMiB = samples[COLLECTIONS >> 1] ?? Number.NaN;
-  const mostMiB = samples.at(-1) ?? Number.NaN;
-  const alive = `${usualMiB.toFixed(1)} MiB alive of ${HEAP_LIMIT_MIB}, at most ${mostMiB.toFixed(1)}`;
+  const maxMiB = samples.at(-1) ?? Number.NaN;
+  const alive = `${usualMiB.toFixed(1)} MiB alive of ${HEAP_LIMIT_MIB}, at most ${maxMiB.toFixed(1)}`;
   t.diagnostic(alive);
   assert.ok(usualMiB <= HEAP_LIMIT_MIB / 2, alive);
-  assert.ok(mostMiB <= (HEAP_LIMIT_MIB * 2) / 3, alive);
+  assert.ok(maxMiB <= (HEAP_LIMIT_MIB * 2) / 3, alive);
   return usualMiB;
 }
 
 test('the schema, fetched 200 times, leaves nothing in memory', { skip }, async (t) => {
   const url = `${WORST_ORIGIN}/api/v1/report/schema`;
-  // The agent's own memory of its members grows in its first seconds too: that is not the schema's.
-  assert.equal(await inPod('bench/scraper.ts', url, `${SCHEMAS}`), `${SCHEMAS}`);
-  const beforeMiB = await assertRoom(t);
-  assert.equal(await inPod('bench/scraper.ts', url, `${SCHEMAS}`), `${SCHEMAS}`);
-  const afterMiB = await assertRoom(t);
+  // Warm up first, because the sidecar's state about the members also grows during its first
+  // seconds.
+  assert.equal(await runInPod('bench/scraper.ts', url, `${SCHEMAS}`), `${SCHEMAS}`);
+  const beforeMiB = await assertHeapHeadroom(t);
+  assert.equal(await runInPod('bench/scraper.ts', url, `${SCHEMAS}`), `${SCHEMAS}`);
+  const afterMiB = await assertHeapHeadroom(t);
   assert.ok(afterMiB - beforeMiB < GROWTH_MIB, `grew from ${beforeMiB} to ${afterMiB} MiB`);
 });
 
@@ -77,12 +84,12 @@ for (const readers of [STREAMERS * 8, 36, 64]) {
   test(`${readers} readers of all paths and streams, 4,000 sockets and nine members leave half of the heap free`, {
     skip,
   }, async (t) => {
-    const reading = inPod('load/readers.ts', WORST_ORIGIN, `${readers}`, String(ROUNDS_SECONDS));
-    await assertRoom(t);
+    const reading = runInPod('load/readers.ts', WORST_ORIGIN, `${readers}`, String(ROUNDS_SECONDS));
+    await assertHeapHeadroom(t);
     const answers: Record<string, number> = JSON.parse(await reading);
     t.diagnostic(JSON.stringify(answers));
-    assert.ok(Number(answers['200']) > readers, 'hardly anything was answered');
-    await assertRoom(t);
-    assert.equal(await inPod('bench/scraper.ts', `${WORST_ORIGIN}/livez`, '1'), '1');
+    assert.ok(Number(answers['200']) > readers, 'too few requests succeeded');
+    await assertHeapHeadroom(t);
+    assert.equal(await runInPod('bench/scraper.ts', `${WORST_ORIGIN}/livez`, '1'), '1');
   });
 }

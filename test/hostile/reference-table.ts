@@ -31,7 +31,7 @@ export function referenceTable(files: readonly string[], watched: WatchedPorts):
   let duplicates = 0;
   const peer = new Set(watched.peer);
   const capture = new Set(watched.capture);
-  for (const row of files.flatMap(rowsOf)) {
+  for (const row of files.flatMap(parseRows)) {
     rowsRead += 1;
     const key = JSON.stringify([row.local, row.remote]);
     const ports = [row.local.port, row.remote.port];
@@ -56,7 +56,7 @@ export function referenceTable(files: readonly string[], watched: WatchedPorts):
   };
 }
 
-function rowsOf(file: string): Socket[] {
+function parseRows(file: string): Socket[] {
   return file
     .split('\n')
     .filter((line) => line.trim() !== '' && !/^ *sl/.test(line))
@@ -74,8 +74,8 @@ function readRow(line: string): Socket {
   const accepted = at(12) !== '0';
   const owner: Owner = accepted ? { kind: 'uid', uid: Number(at(10)) } : { kind: 'unknown' };
   return {
-    local: { address: addressOf(at(1)), port: number(2) },
-    remote: { address: addressOf(at(3)), port: number(4) },
+    local: { address: parseAddress(at(1)), port: number(2) },
+    remote: { address: parseAddress(at(3)), port: number(4) },
     state,
     txQueueBytes: number(6),
     rxQueueBytes: number(7),
@@ -87,7 +87,7 @@ function readRow(line: string): Socket {
   };
 }
 
-function addressOf(hex: string): string {
+function parseAddress(hex: string): string {
   const words = hex.match(/.{8}/g) ?? [];
   const octets = words.flatMap((word) => [...Buffer.from(word, 'hex').reverse()]);
   if (octets.every((octet) => octet === 0)) return '*';

@@ -11,9 +11,9 @@ import { startAgent } from './agent.ts';
 import { crowd } from './crowd.ts';
 
 const PROBES = 8;
-/** Beside TLS, on the listener for health. */
-const ANSWERED_APART_MS = 1_000;
-/** Over TLS, where each of a thousand costs a beginning of a handshake. */
+/** The response time limit on the separate plaintext health port. */
+const MAX_HEALTH_PORT_RESPONSE_MS = 1_000;
+/** The response time limit on the TLS port, on which 1,000 other clients each start a handshake. */
 const ANSWERED_WITHIN_MS = 5_000;
 const LEADER_OF_TWO = [...member(POD, 'leader'), row(`${POD}:2888`, `${PEERS[0]}:41000`)];
 
@@ -40,15 +40,17 @@ async function probeOverTls(port: number): Promise<{ status: number; tookMs: num
   };
 }
 
-/** The first bytes of a record that promises more, and a client's hello that is nonsense. */
+/**
+ * The bytes that the clients send: nothing, an incomplete TLS record, or a malformed ClientHello.
+ */
 const HANDSHAKES: readonly (readonly [string, string])[] = [
   ['1,000 connections that begin no handshake', ''],
   ['1,000 handshakes that are not finished', '\u0016\u0003\u0001\u0002\u0000\u0001\u0000'],
-  ['1,000 handshakes that are nonsense', '\u0016\u0003\u0001\u0000\u0005\u0001nonsense'],
+  ['1,000 malformed handshakes', '\u0016\u0003\u0001\u0000\u0005\u0001nonsense'],
 ];
 
 for (const [name, sends] of HANDSHAKES) {
-  test(`probes are answered over TLS and beside it, with ${name}`, {
+  test(`health endpoints respond on the TLS port and the health port despite ${name}`, {
     skip: skipWithout('openssl'),
   }, async (t) => {
     const by = authority(t);
@@ -63,7 +65,10 @@ for (const [name, sends] of HANDSHAKES) {
       const apart = await agent.probe('/livez', agent.healthPort);
       assert.deepEqual([secured.status, apart.status], [200, 200]);
       took.push(secured.tookMs);
-      assert.ok(apart.tookMs < ANSWERED_APART_MS, `${apart.tookMs} ms on the other listener`);
+      assert.ok(
+        apart.tookMs < MAX_HEALTH_PORT_RESPONSE_MS,
+        `${apart.tookMs} ms on the other listener`,
+      );
     }
     const most = Math.max(...took);
     t.diagnostic(
@@ -74,7 +79,7 @@ for (const [name, sends] of HANDSHAKES) {
   });
 }
 
-test('a stop is held while 1,000 hostile clients come and go', async (t) => {
+test('a /stop-allowed request keeps waiting while 1,000 hostile clients reconnect', async (t) => {
   const agent = await startAgent(t, program, { rows: LEADER_OF_TWO });
   const beganMs = performance.now();
   const held = agent.probe('/stop-allowed?wait=8s');
@@ -85,6 +90,6 @@ test('a stop is held while 1,000 hostile clients come and go', async (t) => {
   });
   const { status } = await held;
   const heldMs = performance.now() - beganMs;
-  assert.equal(status, 503, 'the time is over');
+  assert.equal(status, 503, 'the request must time out');
   assert.ok(heldMs >= 8_000, `${heldMs} ms`);
 });

@@ -1,5 +1,6 @@
-// Run by stopping.test.ts in network and mount namespaces of its own: a DNS server that never answers,
-// the agent whose members have names, and SIGTERM while a lookup waits. Prints the exit code and the time.
+// stopping.test.ts runs this script in new network and mount namespaces. It starts a DNS server
+// that never responds, and sends SIGTERM to the sidecar during a lookup. It prints the exit code
+// and the duration of the shutdown.
 import { spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';

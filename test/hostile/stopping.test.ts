@@ -11,7 +11,7 @@ import { buildProgram } from '../support/built-program.ts';
 const built = buildProgram();
 const SILENT_DNS = fileURLToPath(new URL('silent-dns.mjs', import.meta.url));
 
-const isRoot = process.getuid?.() === 0 ? {} : { skip: 'namespaces of its own need root' };
+const isRoot = process.getuid?.() === 0 ? {} : { skip: 'creating namespaces requires root' };
 
 test('a silent DNS server does not delay the shutdown', isRoot, (t) => {
   const pod = podFolder(t, member(POD, 'other'));
@@ -29,7 +29,7 @@ test('a silent DNS server does not delay the shutdown', isRoot, (t) => {
   );
   assert.equal(stderr, '');
   const { code, signal, tookMs } = JSON.parse(stdout);
-  // Before Node 22.15 nothing but a kill ends it then.
+  // Before Node.js 22.15, only a signal can end a process that has a pending DNS lookup.
   if ('execve' in process) assert.deepEqual([code, signal], [0, null]);
   else assert.ok(code === 0 || signal === 'SIGKILL', stdout);
   assert.ok(tookMs < 8_000, `${tookMs} ms`);

@@ -34,7 +34,7 @@ test('reasons, findings and query parameters cannot add lines to the response', 
           `[${MARKS[status]}]client-port `,
           '[+]scan excluded: ok',
           'warn: some health checks cannot be excluded: no matches for "',
-          ...(passed ? [] : ['warn: excluding a check hides its line']),
+          ...(passed ? [] : ['warn: ?exclude only hides the output of a check']),
           `readyz check ${passed ? 'passed' : 'failed'}`,
           '',
         ];

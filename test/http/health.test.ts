@@ -86,7 +86,10 @@ test('before the first scan, every check is unknown and the member is not ready'
   const { status, body } = await get('/readyz');
   assert.equal(status, 503);
   for (const name of WATCHED.checks) {
-    assert.ok(body.includes(`[?]${name} unknown: not scanned yet\n`), name);
+    assert.ok(
+      body.includes(`[?]${name} unknown: the first socket scan has not finished yet\n`),
+      name,
+    );
   }
   assert.equal((await get('/livez')).status, 200);
 });
@@ -97,7 +100,7 @@ test('readiness fails during shutdown, but liveness does not', async (t) => {
   view.isStopping = true;
   const { status, body } = await get('/readyz');
   assert.equal(status, 503);
-  assert.match(body, /^the probe is stopping/m);
+  assert.match(body, /^quorum-probe is shutting down/m);
   assert.equal((await get('/livez')).status, 200);
 });
 
@@ -111,7 +114,7 @@ test('liveness depends on the scan loop and never on the quorum', async (t) => {
   assert.equal(status, 503);
   assert.equal(
     body,
-    '[-]scan-loop failed: no scan attempt has begun in the last 60 s\nlivez check failed\n',
+    '[-]scan-loop failed: quorum-probe has not started a socket scan in the last 60 s\nlivez check failed\n',
   );
 });
 
@@ -173,7 +176,10 @@ test('excluding a check hides it but never makes a member ready', async (t) => {
   assert.match(body, /^\[\+\]quorum-link excluded: ok$/m);
   assert.match(body, /^\[\+\]peers excluded: ok$/m);
   assert.match(body, /^peer-connecting: /m);
-  assert.match(body, /^warn: excluding a check hides its line; it never turns a failure/m);
+  assert.match(
+    body,
+    /^warn: \?exclude only hides the output of a check; it does not change the result/m,
+  );
 });
 
 test('an excluded check leaves a ready member ready', async (t) => {

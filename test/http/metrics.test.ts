@@ -134,7 +134,7 @@ test('the number of series does not depend on the state and stays within the doc
   assert.equal(await seriesWith(PEERS.slice(0, 4)), three + 2 * 10);
 });
 
-test("a leader's exposition is the golden one, process metrics aside", async (t) => {
+test("a leader's metrics match the golden file, except for the process metrics", async (t) => {
   const { get } = await serve(t, createFakeView());
   const { status, headers, body } = await get('/metrics');
   assert.equal(status, 200);

@@ -58,7 +58,7 @@ export async function serve(
   };
 }
 
-/** Every stop is allowed at once. */
+/** A `/stop-allowed` handler that allows every shutdown immediately. */
 export const NO_STOPS: AppOptions['stops'] = {
   decide: () => ({ kind: 'allowed', reason: 'nobody is needed' }),
   hold(_waitMs, answer) {

@@ -101,13 +101,16 @@ test('plain HTTP on a TLS port gets an explanatory error', { skip }, async (t) =
   const { server } = await startTlsServer(t);
   const client = await connectRawClient(t, server.port);
   client.send(formatRequest('/'));
-  assert.match(await client.closed(), /^HTTP\/1\.1 400 [\s\S]*this port speaks TLS; use https\n$/);
+  assert.match(
+    await client.closed(),
+    /^HTTP\/1\.1 400 [\s\S]*this port requires TLS; use https\n$/,
+  );
 });
 
 const CLIENTS: readonly (readonly [
   ClientAuthType,
   none: boolean,
-  stranger: boolean,
+  untrusted: boolean,
   known: boolean,
 ])[] = [
   ['NoClientCert', true, true, true],
@@ -117,12 +120,16 @@ const CLIENTS: readonly (readonly [
   ['RequireAndVerifyClientCert', false, false, true],
 ];
 
-for (const [clientAuth, none, stranger, known] of CLIENTS) {
+for (const [clientAuth, none, untrusted, known] of CLIENTS) {
   test(`${clientAuth} accepts exactly the documented clients`, { skip }, async (t) => {
     const { get, by } = await startTlsServer(t, { clientAuth });
-    const foreign = authority(t, 'another authority').issue('stranger');
+    const foreign = authority(t, 'another authority').issue('untrusted');
     assert.equal((await get('/')) === 200, none, 'without a certificate');
-    assert.equal((await get('/', foreign)) === 200, stranger, 'with a certificate of another');
+    assert.equal(
+      (await get('/', foreign)) === 200,
+      untrusted,
+      'with a certificate from another CA',
+    );
     assert.equal((await get('/', by.issue('client'))) === 200, known, 'with a certificate of ours');
   });
 }

@@ -1,6 +1,7 @@
 /**
- * `node --import …/live-heap.mjs`: on SIGUSR2 collects all garbage and writes what is left of the heap as a
- * line of JSON to standard output. Plain JavaScript, so that any Node runs it with the shipped flags alone.
+ * A preload script (`node --import`) that forces a garbage collection on SIGUSR2 and prints the
+ * live heap size as a JSON line. It is plain JavaScript, so that it needs no additional Node.js
+ * flags.
  */
 import { writeSync } from 'node:fs';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';

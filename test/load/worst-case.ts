@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
 
-/** The watched member first. */
+/** The members' addresses. The sidecar monitors the first one. */
 export const WORST_MEMBERS: readonly string[] = Array.from(
   { length: 9 },
   (_, index) => `127.0.0.${11 + index}`,

@@ -1,4 +1,4 @@
-# What an agent in the busiest pod is configured with, in part.
+# Part of the sidecar's configuration for the worst-case load test.
 profile: zookeeper
 settle: 1s
 log-level: error

@@ -19,19 +19,19 @@ const CHANGE_EVERY_MS = 5_000;
 const [watched = '', ...others] = WORST_MEMBERS;
 const ensemble = await startStandIn({ addresses: WORST_MEMBERS, srvr: fixture('srvr/leader.txt') });
 const probes = new Map<string, Server>();
-for (const address of others) probes.set(address, probeOf(address));
-createHttpServer((request, response) => response.end(adminAnswer(request.url ?? ''))).listen(
+for (const address of others) probes.set(address, createPeerSidecar(address));
+createHttpServer((request, response) => response.end(getAdminResponse(request.url ?? ''))).listen(
   ADMIN_PORT,
   '127.0.0.1',
 );
 const crowd: Socket[] = [];
 while (crowd.length < SOCKETS / 2) await Promise.all(Array.from({ length: AT_ONCE }, join));
 process.stdout.write('up\n');
-void comeAndGo();
+void flapLeader();
 await untilStdinEnds();
 process.exit(0);
 
-async function comeAndGo(): Promise<void> {
+async function flapLeader(): Promise<void> {
   for (;;) {
     await sleep(CHANGE_EVERY_MS);
     const lost = await ensemble.loseLeader();
@@ -40,7 +40,7 @@ async function comeAndGo(): Promise<void> {
     await ensemble.elect();
     await sleep(CHANGE_EVERY_MS);
     await ensemble.restore();
-    probes.set(lost.address, probeOf(lost.address));
+    probes.set(lost.address, createPeerSidecar(lost.address));
   }
 }
 
@@ -56,7 +56,7 @@ function join(): Promise<void> {
   });
 }
 
-function probeOf(address: string): Server {
+function createPeerSidecar(address: string): Server {
   const report = createLeaderReport({ member: { name: address, addresses: [address] } });
   const body = JSON.stringify({
     ...report,
@@ -68,7 +68,7 @@ function probeOf(address: string): Server {
   }).listen(WORST_PORT, address);
 }
 
-function adminAnswer(url: string): string {
+function getAdminResponse(url: string): string {
   if (url.startsWith('/server_info')) return fixture('envoy/server_info.json');
   return fixture(
     url.startsWith('/clusters') ? 'envoy/clusters-sidecar.json' : 'envoy/listeners.json',

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** A part of the tests, which `npm run test:NAME` runs. */
+/** A group of test files that `npm run test:NAME` runs. */
 export interface Part {
   /** Test files and folders, relative to `test/`. A folder ends with `/`. */
   readonly paths: readonly string[];

@@ -82,7 +82,7 @@ async function statusOf(path: string, timeoutMs: number): Promise<number | null>
   }
 }
 
-/** A request on a connection of its own, as the kubelet's are. */
+/** Sends a request over a new connection, as the kubelet does. */
 function open(path: string, timeoutMs: number, accept = '*/*'): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const asking = get(

@@ -3,7 +3,7 @@ import { markdown, median } from '../bench/table.ts';
 /** One sample of the agent. All values except the live heap are taken before garbage collection. */
 export interface SoakSample {
   readonly atSeconds: number;
-  /** After a collection. */
+  /** The heap size after a forced garbage collection. */
   readonly liveHeapMiB: number;
   readonly residentMiB: number;
   readonly workingSetMiB: number;
@@ -14,12 +14,12 @@ export interface SoakSample {
 /** The clients' cumulative counts. */
 export interface ClientCounts {
   readonly probes: number;
-  /** Probes that had no answer within a second. */
+  /** The number of health requests that got no response within a second. */
   readonly probesUnanswered: number;
   readonly slowestProbeMs: number;
   readonly scrapes: number;
   readonly scrapesFailed: number;
-  /** Answers of any other path. */
+  /** The number of responses on all other paths. */
   readonly answers: number;
   readonly answersFailed: number;
   readonly streams: number;
@@ -29,7 +29,10 @@ const ROWS = 12;
 const MAX_GROWTH_MIB = 1;
 const MAX_GROWTH_FILES = 2;
 
-/** How far a figure's median rose from the second quarter of a soak to the last; the first one warms up. */
+/**
+ * Returns how much a value's median rose from the second quarter of the soak test to the last. The
+ * first quarter is the warm-up.
+ */
 export function growth(samples: readonly SoakSample[], figure: keyof SoakSample): number {
   const quarter = (number: number): number => {
     const from = Math.floor((samples.length * number) / 4);
@@ -44,7 +47,7 @@ export function faultsOf(samples: readonly SoakSample[], counts: ClientCounts): 
   const heap = growth(samples, 'liveHeapMiB');
   const files = growth(samples, 'files');
   return [
-    // Written so that a figure that is missing counts as a fault.
+    // The comparisons use `<=`, so that a missing value (NaN) counts as a failure.
     ...(heap <= MAX_GROWTH_MIB ? [] : [`the live heap grew by ${heap.toFixed(2)} MiB`]),
     ...(files <= MAX_GROWTH_FILES ? [] : [`${files} more files are open`]),
     ...(counts.probesUnanswered === 0 ? [] : [`${counts.probesUnanswered} probes had no answer`]),
@@ -54,7 +57,7 @@ export function faultsOf(samples: readonly SoakSample[], counts: ClientCounts): 
   ];
 }
 
-/** A soak as Markdown: a dozen of its samples, evenly spread. */
+/** Formats twelve evenly spaced samples as a Markdown table. */
 export function soakMarkdown(samples: readonly SoakSample[]): string {
   const step = Math.max(1, (samples.length - 1) / (ROWS - 1));
   const shown = Array.from(

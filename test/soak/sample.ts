@@ -32,17 +32,17 @@ export async function takeSample(of: {
 
 /** Forces a garbage collection and reads the live heap from the agent's log. */
 async function collected(member: Member, pid: number): Promise<number> {
-  const before = (await figuresIn(member)).length;
+  const before = (await listLoggedHeapSizes(member)).length;
   process.kill(pid, 'SIGUSR2');
   for (let waitedMs = 0; waitedMs < COLLECTION_MS; waitedMs += POLL_MS) {
     await sleep(POLL_MS);
-    const figures = await figuresIn(member);
+    const figures = await listLoggedHeapSizes(member);
     if (figures.length > before) return figures.at(-1) ?? Number.NaN;
   }
-  throw new Error('the agent did not say what is left of its heap');
+  throw new Error('the sidecar did not log its live heap size');
 }
 
-async function figuresIn(member: Member): Promise<number[]> {
+async function listLoggedHeapSizes(member: Member): Promise<number[]> {
   return (await member.agentLog())
     .split('\n')
     .map(liveHeapMiB)

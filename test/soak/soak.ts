@@ -112,7 +112,7 @@ async function watch({ ensemble, cgroup, forMs, keep }: Watch): Promise<Watched>
     counts = JSON.parse(line);
   });
   const startMs = performance.now();
-  const faults = comeAndGo(peers, startMs + forMs);
+  const faults = restartPeers(peers, startMs + forMs);
   const intervalMs = Math.max(SHORTEST_INTERVAL_MS, forMs / SAMPLES);
   const samples: SoakSample[] = [];
   for (let next = startMs; next <= startMs + forMs; next += intervalMs) {
@@ -122,12 +122,15 @@ async function watch({ ensemble, cgroup, forMs, keep }: Watch): Promise<Watched>
   }
   const restarts = await faults;
   await clients.stop();
-  if (counts === null) throw new Error('the clients said nothing');
+  if (counts === null) throw new Error('the load generator printed no request counts');
   return { samples, counts, restarts };
 }
 
-/** Kills one peer after the other, server and probe at once, and starts it again; one at a time, so that the quorum holds. */
-async function comeAndGo(peers: readonly Member[], untilMs: number): Promise<number> {
+/**
+ * Kills and restarts each peer's server and sidecar. Only one peer is down at a time, so that the
+ * quorum is kept.
+ */
+async function restartPeers(peers: readonly Member[], untilMs: number): Promise<number> {
   const everyMs = Math.max(
     SHORTEST_FAULT_EVERY_MS,
     Math.min(FAULT_EVERY_MS, (untilMs - performance.now()) / 4),

@@ -17,7 +17,7 @@ interface Taken {
   readonly refused: string[];
 }
 
-/** Everything that can be asked of each row is asked. */
+/** Parses a netlink response and calls every accessor of each socket entry. */
 function read(bytes: Uint8Array, littleEndian = true, sequence = SEQUENCE): Taken {
   const sockets: (Socket | string)[] = [];
   const refused: string[] = [];
@@ -59,7 +59,7 @@ const socket: fc.Arbitrary<Socket> = fc
     },
     { noNullPrototype: true },
   )
-  // A row has one family: IPv4 addresses in an IPv6 row are mapped ones, which read as IPv4.
+  // Both addresses must have the same family, because IPv4-mapped addresses are parsed as IPv4.
   .filter(({ local, remote }) => local.address.includes(':') === remote.address.includes(':'))
   .map(({ uid, ...rest }) => ({
     ...rest,
@@ -67,7 +67,7 @@ const socket: fc.Arbitrary<Socket> = fc
     accepted: uid !== null,
   }));
 
-test('rows are read back as either byte order writes them', () => {
+test('sockets survive encoding and parsing in both byte orders', () => {
   fc.assert(
     fc.property(fc.array(socket, { maxLength: 8 }), fc.boolean(), (sockets, littleEndian) => {
       const writing = { littleEndian, sequence: SEQUENCE };

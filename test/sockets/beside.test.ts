@@ -7,7 +7,7 @@ import type { Step } from './beside.ts';
 
 const built = buildProgram();
 
-test('two agents on one pod, by /proc and by netlink, answer the same through the loss of a leader and its return', {
+test('sidecars that use /proc and netlink report the same results while the leader fails and returns', {
   skip: whyNoNamespaces() ?? false,
   timeout: 180_000,
 }, async (t) => {

@@ -11,7 +11,7 @@ import { withVitals } from '../links/vitals.ts';
 
 const LINK = row('10.96.8.10:40000', '10.96.6.11:3888');
 
-/** As it is destroyed, with what it carried. */
+/** Creates a closed socket with its final TCP statistics. */
 function destroyed(figures: Partial<TcpInfo>, link: Socket = LINK): Socket {
   const [socket] = withVitals(buildTable([link]), () => figures).connections;
   assert.ok(socket);
@@ -42,7 +42,7 @@ test('a connection that transferred data between two scans is recorded as short-
   assert.deepEqual(
     recordShortLivedConnections([], [spoken], [LINK], 5),
     [],
-    'a reading has shown it',
+    'a connection that a scan has seen is not short-lived',
   );
 });
 

@@ -1,7 +1,7 @@
 import ipaddr from 'ipaddr.js';
 import type { Address, Endpoint, Socket, SocketTimer, TcpState } from '../../src/model/socket.ts';
 
-/** Column header of either file, padded as the kernel pads it. */
+/** The header line of `/proc/net/tcp` and `tcp6`, with the kernel's padding. */
 export const HEADER =
   '  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode                                                     \n';
 
@@ -33,7 +33,7 @@ export interface Print {
   readonly family?: Family;
   readonly slot?: number;
   readonly littleEndian?: boolean;
-  /** The holder that the kernel prints for rows whose inode is 0. */
+  /** The uid that the kernel prints for sockets whose inode is 0. */
   readonly uidWithoutInode?: number;
 }
 
@@ -58,12 +58,12 @@ export function rowText(row: Socket, print: Print = {}): string {
   return `${family === 'tcp' ? columns.padEnd(149) : columns}\n`;
 }
 
-/** A whole file of one family, header first. */
+/** Formats a complete `/proc/net/tcp` or `tcp6` file, including the header. */
 export function fileText(rows: readonly Socket[], print: Print = {}): string {
   return HEADER + rows.map((row, slot) => rowText(row, { slot, ...print })).join('');
 }
 
-/** Where the kernel lists a row: IPv6 rows in `tcp6`. */
+/** Returns the file in which the kernel lists the socket: `tcp6` for IPv6, and otherwise `tcp`. */
 export function familyOf({ local, remote }: Socket): Family {
   return local.address.includes(':') || remote.address.includes(':') ? 'tcp6' : 'tcp';
 }

@@ -15,7 +15,7 @@ import { portable, replay, WATCHED } from './recording.ts';
 
 const OPTIONS = { watched: WATCHED, rowCap: 1000 };
 
-/** The table, or why there is none. */
+/** Returns the socket table, or the error message if the read fails. */
 async function read(netlink: NetlinkSocket): Promise<SocketTable | string> {
   const timing: TimeSliceOptions = {
     sliceMs: 4,
@@ -61,7 +61,7 @@ test('missing IPv6 support is tolerated, but missing TCP diagnostics is an error
     request[16] === family ? errorMessage(2, writing) : doneMessage(writing),
   ];
   assert.notEqual(typeof (await readingOf(without(10))), 'string');
-  assert.equal(await readingOf(without(2)), 'the kernel answered ENOENT');
+  assert.equal(await readingOf(without(2)), 'the netlink request failed with ENOENT');
 });
 
 test('a rejected, truncated or endless dump is an error', async () => {
@@ -70,13 +70,13 @@ test('a rejected, truncated or endless dump is an error', async () => {
     [(_request, writing) => [errorMessage(1, writing)], /EPERM/],
     [() => [], /EAGAIN/],
     [() => [Buffer.alloc(5)], /truncated/],
-    [() => [big], /a piece of 70000 bytes/],
+    [() => [big], /invalid size of 70000 bytes/],
     [
       (_request, writing) => {
         const rows = rowMessage(row('10.0.0.1:3888', '10.0.0.2:40000'), writing);
         return Array.from({ length: 16_385 }, () => rows);
       },
-      /more than 16384 pieces/,
+      /more than 16384 chunks/,
     ],
   ];
   for (const [answer, reason] of failures) {
@@ -88,7 +88,7 @@ test('a repeatedly interrupted dump is an error', async () => {
   const reading = await readingOf((_request, writing) => [
     doneMessage({ ...writing, flags: 0x10 }),
   ]);
-  assert.equal(reading, 'the kernel interrupted 3 dumps in a row');
+  assert.equal(reading, 'the socket table changed during each of 3 attempts to read it');
 });
 
 test('arbitrary kernel responses yield a table or a handled error', async () => {
@@ -103,7 +103,8 @@ test('arbitrary kernel responses yield a table or a handled error', async () => 
       for (const [exchange, at, value] of changed) {
         const { pieces } = exchanges[exchange % exchanges.length] ?? { pieces: [] };
         const bytes = Buffer.from(pieces[0] ?? '', 'base64');
-        // The length of the first message stays, so that its sequence number is where it is looked for.
+        // Leave the length field of the first message intact, so that the replay can still find its
+        // sequence number.
         bytes[4 + (at % (bytes.length - 4))] = value;
         pieces[0] = bytes.toString('base64');
       }

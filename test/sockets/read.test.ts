@@ -31,7 +31,10 @@ function folder(t: TestContext, files: Readonly<Record<string, string>>): string
   return root;
 }
 
-/** A clock on which each asking takes `stepMs`, and what was let run in between. */
+/**
+ * Creates timing options with a clock that advances by `stepMs` on each call, and counts the yields
+ * to the event loop.
+ */
 function timing(sliceMs: number, stepMs: number): TimeSliceOptions & { pauses(): number } {
   let nowMs = 0;
   let pauses = 0;
@@ -129,7 +132,8 @@ test('a long table is read in slices, and the loop runs between them', async (t)
   const slow = timing(4, 5);
   const sliced = await readTables(root, ['tcp', 'tcp6'], OPTIONS, slow);
   assert.deepEqual(sliced.table, table);
-  // 450,000 bytes in buffers of 65,536, an end and an empty file, each of them longer than a slice.
+  // Every read exceeds the time slice. The scan reads 450,000 bytes in seven chunks of up to
+  // 65,536, then the end of the file, and then an empty file.
   assert.equal(slow.pauses(), 9);
   assert.equal(sliced.longestHoldMs, 5);
 });

@@ -10,7 +10,7 @@ export const WATCHED = {
   markers: [],
 };
 
-/** One request and the pieces of its answer, in base64. */
+/** One netlink request and the chunks of its response, in Base64. */
 export interface Exchange {
   readonly request: string;
   readonly pieces: string[];
@@ -21,7 +21,7 @@ export interface Recording {
   readonly tcp: string;
   readonly tcp6: string;
   readonly exchanges: readonly Exchange[];
-  /** The table as netlink gave it then. */
+  /** The socket table that netlink returned at the time of the recording. */
   readonly table: PortableTable;
 }
 
@@ -55,7 +55,7 @@ export function replay(exchanges: readonly Exchange[], requests: Buffer[] = []):
   };
 }
 
-/** The messages of a piece under another sequence number. */
+/** Replaces the sequence number of every message in a chunk. */
 function renumbered(piece: Buffer, sequence: number): Buffer {
   for (let at = 0; at + 16 <= piece.length; ) {
     piece.writeUInt32LE(sequence, at + 8);

@@ -33,7 +33,10 @@ const TIMING: TimeSliceOptions = {
 };
 const DUMP = 0x300;
 
-/** Netlink alone, of a kernel whose rows a test changes, after one reading of them. */
+/**
+ * Creates a netlink-only source on a fake kernel whose sockets the test can change, and reads it
+ * once.
+ */
 async function watching(rows: readonly Socket[] = ROWS) {
   let answer: Answer = answering(rows);
   const { netlink, requests, destroys } = fakeNetlink((request, writing) =>
@@ -75,7 +78,11 @@ test('a refresh returns current listeners and connections with their TCP info', 
   assert.deepEqual(ends(table.connections), ends([INBOUND, LINK]));
   assert.deepEqual([link?.txQueueBytes, link?.retransmits], [44, 2]);
   assert.ok(table.connections.every(({ vitals }) => vitals !== undefined));
-  assert.equal(table.ports.get(2181)?.states.established, 1, 'clients are as they were counted');
+  assert.equal(
+    table.ports.get(2181)?.states.established,
+    1,
+    'a refresh must not change the client counts',
+  );
 });
 
 test('a refresh does not dump the connection table', async () => {
@@ -99,7 +106,7 @@ test('a closed connection is removed and triggers one full scan', async () => {
   assert.equal((await sees()).moved, false);
 });
 
-test('an inbound link that is gone is not mistaken for the listener that the kernel answers with', async () => {
+test('a closed inbound connection is not mistaken for the listener that the kernel returns instead', async () => {
   const { answers, sees } = await watching();
   answers((request, writing) =>
     (request.readUInt16LE(6) & DUMP) === 0 && request.readUInt16BE(26) === 50_000
@@ -192,9 +199,12 @@ test('the first scan and every /proc scan read the whole table', async (t) => {
   }
 });
 
-/** An automatic source that netlink serves, of a kernel that then answers otherwise. */
+/**
+ * Creates an automatic source that has switched to netlink. The fake kernel handles later requests
+ * with `then`.
+ */
 async function served(t: TestContext, then: Answer) {
-  const said: string[] = [];
+  const sourceEvents: string[] = [];
   let answer: Answer = answering(ROWS);
   const source = createNetlinkSourceWithProcFallback(podFolder(t, ROWS).root, {
     first: 'compare',
@@ -203,21 +213,23 @@ async function served(t: TestContext, then: Answer) {
       return { kind: 'open', netlink };
     },
     clock: () => 0,
-    onError: (trouble) => void said.push(trouble),
-    onChange: (name) => void said.push(`now ${name}`),
+    onError: (trouble) => void sourceEvents.push(trouble),
+    onChange: (name) => void sourceEvents.push(`now ${name}`),
   });
   assert.equal((await source.read(OPTIONS, TIMING)).source, 'netlink');
   assert.equal(source.canRefresh(), true);
   answer = then;
-  return { source, said };
+  return { source, sourceEvents };
 }
 
 test('a rejected refresh falls back to /proc', async (t) => {
-  const { source, said } = await served(t, (_request, writing) => [errorMessage(13, writing)]);
+  const { source, sourceEvents } = await served(t, (_request, writing) => [
+    errorMessage(13, writing),
+  ]);
   assert.equal((await source.read(KNOWN, TIMING)).source, 'proc');
   assert.equal(source.canRefresh(), false);
   assert.equal((await source.read(OPTIONS, TIMING)).source, 'proc');
-  assert.deepEqual(said, ['now netlink', 'now proc', 'netlink-failed']);
+  assert.deepEqual(sourceEvents, ['now netlink', 'now proc', 'netlink-failed']);
 });
 
 const BAD: [string, Answer][] = [
@@ -238,13 +250,13 @@ function shortRow(sequence: number): Buffer {
 
 for (const [what, bad] of BAD) {
   test(`a lookup that returns ${what} falls back to /proc without losing connections`, async (t) => {
-    const { source, said } = await served(t, (request, writing) =>
+    const { source, sourceEvents } = await served(t, (request, writing) =>
       (request.readUInt16LE(6) & DUMP) === 0
         ? bad(request, writing)
         : answering(ROWS)(request, writing),
     );
     const { table } = await source.read(KNOWN, TIMING);
     assert.deepEqual(ends(table.connections), ends([INBOUND, LINK]));
-    assert.deepEqual(said, ['now netlink', 'now proc', 'netlink-failed']);
+    assert.deepEqual(sourceEvents, ['now netlink', 'now proc', 'netlink-failed']);
   });
 }

@@ -15,7 +15,7 @@ const built = buildProgram();
 const REFUSING = ['python3', resolveTestPath('sockets/without-netlink.py')];
 const WITHOUT_NETLINK = [...REFUSING, 'open'];
 const noPython = isInstalled('python3') ? false : 'python3 is missing: install the Debian package';
-/** As in a pod: an ordinary user without any capability. */
+/** Runs a command as a non-root user without capabilities, as in a pod. */
 const AS_IN_A_POD = [
   ...['setpriv', '--reuid', '65532', '--regid', '65532', '--clear-groups'],
   ...['--no-new-privs', '--inh-caps=-all', '--bounding-set=-all'],
@@ -27,7 +27,7 @@ const OFTEN = [
   '--scan-max-interval=100ms',
 ];
 
-/** The agent on this network namespace, started by `launcher`. */
+/** Starts the sidecar in the current network namespace through `launcher`. */
 async function serves(
   t: TestContext,
   { launcher = [], program = built.path }: { launcher?: string[]; program?: string },
@@ -58,11 +58,11 @@ async function serves(
 type Serving = Awaited<ReturnType<typeof serves>>;
 
 /** Waits for a line of the log, and for a scan after it. */
-async function afterLine(agent: Serving, isWanted: (line: LogLine) => boolean) {
+async function waitForLogLineAndScan(agent: Serving, isWanted: (line: LogLine) => boolean) {
   await agent.log.until(isWanted);
   const { at } = (await agent.report()).scan;
   for (;;) {
-    // Each question leaves a row of TIME_WAIT behind, which the next scans have to read.
+    // Poll slowly, because each request leaves a TIME_WAIT socket that later scans must read.
     await sleep(250);
     const report = await agent.report();
     if (report.scan.at !== at) return report;
@@ -74,7 +74,7 @@ test('an unprivileged agent switches to netlink once it agrees with /proc', {
   timeout: 60_000,
 }, async (t) => {
   const agent = await serves(t, { launcher: readableBy(t) });
-  const report = await afterLine(agent, ({ source }) => source === 'netlink');
+  const report = await waitForLogLineAndScan(agent, ({ source }) => source === 'netlink');
   assert.equal(report.scan.source, 'netlink');
   assert.equal(report.scan.error, null);
   const metrics = await agent.get('/metrics');
@@ -84,7 +84,10 @@ test('an unprivileged agent switches to netlink once it agrees with /proc', {
   await agent.ends();
 });
 
-/** A test's folders may belong to root alone: then root itself is what serves, without its capabilities. */
+/**
+ * Returns an unprivileged launcher. If only root can read the test's folders, the sidecar runs as
+ * root without capabilities.
+ */
 function readableBy(_t: TestContext): string[] {
   const tried = spawnSync('setpriv', [...AS_IN_A_POD.slice(1), 'test', '-r', built.path]);
   return tried.status === 0 ? AS_IN_A_POD : ['setpriv', '--no-new-privs', '--bounding-set=-all'];
@@ -95,7 +98,7 @@ test('if netlink is denied, the fallback to /proc is logged once and counted', {
   timeout: 60_000,
 }, async (t) => {
   const agent = await serves(t, { launcher: WITHOUT_NETLINK });
-  const report = await afterLine(agent, ({ what }) => what === 'netlink');
+  const report = await waitForLogLineAndScan(agent, ({ what }) => what === 'netlink');
   assert.equal(report.scan.source, 'proc');
   assert.equal(report.scan.error, null);
   assert.match(await agent.get('/metrics'), /scan_errors_total\{reason="netlink-failed"\} 1$/m);
@@ -112,7 +115,7 @@ test('if the kernel rejects all requests, the fallback to /proc is logged once a
   timeout: 60_000,
 }, async (t) => {
   const agent = await serves(t, { launcher: [...REFUSING, 'ask'] });
-  const report = await afterLine(agent, ({ what }) => what === 'netlink');
+  const report = await waitForLogLineAndScan(agent, ({ what }) => what === 'netlink');
   assert.equal(report.scan.source, 'proc');
   assert.equal(report.scan.error, null);
   assert.match(await agent.get('/metrics'), /scan_errors_total\{reason="netlink-failed"\} 1$/m);
@@ -120,14 +123,14 @@ test('if the kernel rejects all requests, the fallback to /proc is logged once a
   const reasons = agent.log.lines
     .filter(({ what }) => what === 'netlink')
     .map(({ reason }) => reason);
-  assert.deepEqual(reasons, ['the kernel answered EPERM']);
+  assert.deepEqual(reasons, ['the netlink request failed with EPERM']);
 });
 
 test('if koffi is not installed, /proc is used without an error', {
   timeout: 60_000,
 }, async (t) => {
   const agent = await serves(t, { program: withoutKoffi(t) });
-  const report = await afterLine(agent, ({ msg }) => msg === 'socket source');
+  const report = await waitForLogLineAndScan(agent, ({ msg }) => msg === 'socket source');
   assert.equal(report.scan.source, 'proc');
   assert.match(await agent.get('/metrics'), /scan_errors_total\{reason="netlink-failed"\} 0$/m);
   await agent.ends();
@@ -135,12 +138,12 @@ test('if koffi is not installed, /proc is used without an error', {
   assert.equal(lines.length, 1);
   assert.match(
     String(lines[0]?.['reason']),
-    /^koffi cannot be loaded: Cannot find package 'koffi'/,
+    /^cannot load the optional npm package koffi, which netlink access requires: Cannot find package 'koffi'/,
   );
   assert.ok(agent.log.lines.every(({ what }) => what !== 'netlink'));
 });
 
-/** A copy of the program beside all packages but koffi. */
+/** Creates a copy of the program with all dependencies except koffi. */
 function withoutKoffi(t: TestContext): string {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-without-koffi-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
@@ -169,7 +172,7 @@ test('if netlink is required but denied, startup fails with a one-line remedy', 
     assert.equal(ran.status, 2, ran.stderr);
     assert.equal(
       ran.stderr,
-      'quorum-probe: the socket table cannot be read by netlink: socket(AF_NETLINK): EPERM; use --socket-source auto or proc\n',
+      'quorum-probe: cannot read the socket table through netlink: socket(AF_NETLINK): EPERM; use --socket-source auto or proc\n',
     );
   }
 });

@@ -27,11 +27,14 @@ const OPTIONS = {
 const DUMP = 0x300;
 const TEN_MINUTES_MS = 600_000;
 
-/** An automatic source on a folder of `rows`, beside a kernel that answers netlink as it is told. */
+/**
+ * Creates an automatic source with a fake /proc folder and a fake kernel whose netlink responses
+ * the test controls.
+ */
 function auto(t: TestContext, first: 'compare' | 'proc' = 'proc') {
   const rows = ROWS;
   const pod = podFolder(t, rows);
-  const said: string[] = [];
+  const sourceEvents: string[] = [];
   let nowMs = 0;
   let answer: Answer = answering(rows);
   let opened: (() => NetlinkOpenResult) | null = null;
@@ -45,12 +48,12 @@ function auto(t: TestContext, first: 'compare' | 'proc' = 'proc') {
       return { kind: 'open', netlink };
     },
     clock: () => nowMs,
-    onError: (trouble) => void said.push(trouble),
-    onChange: (name) => void said.push(`now ${name}`),
+    onError: (trouble) => void sourceEvents.push(trouble),
+    onChange: (name) => void sourceEvents.push(`now ${name}`),
   });
   return {
     pod,
-    said,
+    sourceEvents,
     opens: () => opens,
     answers(next: Answer): void {
       answer = next;
@@ -77,7 +80,7 @@ const TIMING = {
 };
 
 test('the first scan uses /proc, and later scans use netlink once both agree', async (t) => {
-  const { read, said, opens } = auto(t);
+  const { read, sourceEvents, opens } = auto(t);
   const first = await read();
   assert.equal(first.source, 'proc');
   assert.equal(opens(), 0);
@@ -85,7 +88,7 @@ test('the first scan uses /proc, and later scans use netlink once both agree', a
   assert.equal(second.source, 'netlink');
   assert.deepEqual(portable(second.table), portable(first.table));
   assert.equal((await read()).source, 'netlink');
-  assert.deepEqual(said, ['now netlink']);
+  assert.deepEqual(sourceEvents, ['now netlink']);
   assert.equal(opens(), 1);
 });
 
@@ -99,7 +102,7 @@ test('a one-shot scan uses netlink only if it agrees with /proc', async (t) => {
 
 const CHANGED: [string, readonly Socket[]][] = [
   ['lacks a listener', [LINK, CLIENT]],
-  ['has a listener more', [...ROWS, listens('10.96.8.10:2888')]],
+  ['has an extra listener', [...ROWS, listens('10.96.8.10:2888')]],
   ['gives a listener to another uid', [listens('10.96.8.10:3888', 0), ...ROWS.slice(1)]],
   ['lacks a link', ROWS.filter((one) => one !== LINK)],
   ['lacks a client', ROWS.filter((one) => one !== CLIENT)],
@@ -108,49 +111,49 @@ const CHANGED: [string, readonly Socket[]][] = [
 
 for (const [what, rows] of CHANGED) {
   test(`a dump that ${what} is rejected, and netlink is retried after ten minutes`, async (t) => {
-    const { read, said, answers, passes, opens } = auto(t);
+    const { read, sourceEvents, answers, passes, opens } = auto(t);
     answers(answering(rows));
     await read();
     assert.equal((await read()).source, 'proc');
-    assert.deepEqual(said, ['sources-differ']);
+    assert.deepEqual(sourceEvents, ['sources-differ']);
     passes(TEN_MINUTES_MS - 1);
     answers(answering(ROWS));
     assert.equal((await read()).source, 'proc');
     assert.equal(opens(), 1);
     passes(1);
     assert.equal((await read()).source, 'netlink');
-    assert.deepEqual(said, ['sources-differ', 'now netlink']);
+    assert.deepEqual(sourceEvents, ['sources-differ', 'now netlink']);
   });
 }
 
 test('the comparison is repeated if the table changed meanwhile', async (t) => {
-  const { read, said, answers } = auto(t);
+  const { read, sourceEvents, answers } = auto(t);
   const dumps: Socket[][] = [[...ROWS].filter((one) => one !== LINK), [...ROWS]];
   let requests = 0;
   answers((request, writing) => {
-    // Four dumps are one reading: of listeners and of connections, in either family.
+    // One scan sends four requests: listeners and connections, each for IPv4 and IPv6.
     const dump = dumps[Math.min(Math.floor(requests / 4), 1)] ?? [];
     if ((request.readUInt16LE(6) & DUMP) !== 0) requests += 1;
     return answering(dump)(request, writing);
   });
   await read();
   assert.equal((await read()).source, 'netlink');
-  assert.deepEqual(said, ['now netlink']);
+  assert.deepEqual(sourceEvents, ['now netlink']);
 });
 
 test('without koffi, /proc is used permanently and without an error', async (t) => {
-  const { read, said, opens, opensAs, passes } = auto(t);
+  const { read, sourceEvents, opens, opensAs, passes } = auto(t);
   opensAs({ kind: 'absent', reason: 'koffi cannot be loaded' });
   for (let reading = 0; reading < 3; reading += 1) {
     assert.equal((await read()).source, 'proc');
     passes(TEN_MINUTES_MS);
   }
-  assert.deepEqual(said, ['now proc']);
+  assert.deepEqual(sourceEvents, ['now proc']);
   assert.equal(opens(), 1);
 });
 
 test('if netlink is denied, /proc is used and netlink is retried after ten minutes', async (t) => {
-  const { read, said, opens, opensAs, passes } = auto(t);
+  const { read, sourceEvents, opens, opensAs, passes } = auto(t);
   opensAs({ kind: 'denied', reason: 'socket(AF_NETLINK): EPERM' });
   await read();
   assert.equal((await read()).source, 'proc');
@@ -159,18 +162,22 @@ test('if netlink is denied, /proc is used and netlink is retried after ten minut
   passes(TEN_MINUTES_MS);
   await read();
   assert.equal(opens(), 2);
-  assert.deepEqual(said, ['netlink-failed'], 'a failed retry must not keep the alert firing');
+  assert.deepEqual(
+    sourceEvents,
+    ['netlink-failed'],
+    'a failed retry must not keep the alert firing',
+  );
 });
 
 test('a netlink error falls back to /proc within the same scan', async (t) => {
-  const { read, said, answers, passes } = auto(t);
+  const { read, sourceEvents, answers, passes } = auto(t);
   const { table } = await read();
   assert.equal((await read()).source, 'netlink');
   answers((_request, writing) => [errorMessage(13, writing)]);
   const reading = await read();
   assert.equal(reading.source, 'proc');
   assert.deepEqual(portable(reading.table), portable(table));
-  assert.deepEqual(said, ['now netlink', 'now proc', 'netlink-failed']);
+  assert.deepEqual(sourceEvents, ['now netlink', 'now proc', 'netlink-failed']);
   answers(answering(ROWS));
   assert.equal((await read()).source, 'proc');
   passes(TEN_MINUTES_MS);
@@ -178,7 +185,7 @@ test('a netlink error falls back to /proc within the same scan', async (t) => {
 });
 
 test('a libc error falls back to /proc within the same scan', async (t) => {
-  const { read, said, opensAs } = auto(t);
+  const { read, sourceEvents, opensAs } = auto(t);
   const { netlink } = fakeNetlink(answering(ROWS));
   const fails = (): never => {
     throw new Error('too many calls');
@@ -186,7 +193,7 @@ test('a libc error falls back to /proc within the same scan', async (t) => {
   opensAs({ kind: 'open', netlink: { ...netlink, receive: fails } });
   await read();
   assert.equal((await read()).source, 'proc');
-  assert.deepEqual(said, ['netlink-failed']);
+  assert.deepEqual(sourceEvents, ['netlink-failed']);
 });
 
 test('the netlink-only source fails at startup if netlink is unavailable', async () => {
@@ -216,7 +223,10 @@ test('the netlink-only source recovers after a failed scan', async (t) => {
   const { table } = await proc.read(OPTIONS, TIMING);
   assert.deepEqual(portable((await read()).table), portable(table));
   answer = (_request, writing) => [errorMessage(1, writing)];
-  await assert.rejects(read(), /cannot be read by netlink: the kernel answered EPERM/);
+  await assert.rejects(
+    read(),
+    /cannot read the socket table through netlink: the netlink request failed with EPERM/,
+  );
   answer = answering(ROWS);
   assert.deepEqual(portable((await read()).table), portable(table));
   assert.deepEqual(

@@ -44,7 +44,7 @@ const OPEN_STATES: readonly TcpState[] = [
   'closing',
 ];
 
-/** Rows on the election port, held by somebody or by nobody. */
+/** Generates sockets on the election port, with or without an owner. */
 const connection: fc.Arbitrary<Socket> = fc
   .oneof(fc.tuple(v4, v4), fc.tuple(v6, v6))
   .chain(([here, there]) =>
@@ -120,7 +120,7 @@ test('a valid row with any one byte changed is read or refused, and its neighbou
     fc.property(connection, fc.nat(), fc.integer({ min: 0, max: 255 }), (one, at, byte) => {
       fc.pre(byte !== MARK && formatFourTuple(one) !== formatFourTuple(LINK));
       const text = Buffer.from(rowText(one, { family: familyOf(one) }));
-      // The newline stays: without it two rows become one line.
+      // Leave the newline intact, because two sockets would otherwise share one line.
       text[at % (text.length - 1)] = byte;
       const good = Buffer.from(rowText(LINK));
       const table = scan([

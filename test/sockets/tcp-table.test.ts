@@ -13,7 +13,7 @@ const OPTIONS: TableOptions = {
   littleEndian: true,
 };
 
-/** Reads whole texts, one a file, each in the given pieces. */
+/** Scans each text as one file, split into chunks by `pieces`. */
 function read(
   texts: readonly string[],
   options: Partial<TableOptions> = {},
@@ -68,7 +68,7 @@ test('rows without inode have no owner, whatever uid the kernel prints', () => {
   }
 });
 
-test('state 12, the number of a request socket before it is printed as SYN_RECV, is SYN_RECV', () => {
+test('state 12 (TCP_NEW_SYN_RECV) is parsed as SYN_RECV', () => {
   const text = rowText(LINK).replace(' 01 ', ' 0C ');
   assert.equal(only(read([text]).connections).state, 'syn_recv');
 });
@@ -92,7 +92,7 @@ test('IPv6 addresses are read in their shortest form', () => {
   }
 });
 
-test('the wildcard of either family, and the mapped one, is *', () => {
+test('the IPv4, IPv6 and IPv4-mapped wildcard addresses are parsed as *', () => {
   const text = [
     rowText(listens('*:2181')),
     rowText(listens('*:3888'), { family: 'tcp6' }),
@@ -102,7 +102,7 @@ test('the wildcard of either family, and the mapped one, is *', () => {
   assert.deepEqual(wildcards, ['*:2181', '*:3888', '*:2888']);
 });
 
-test('a big-endian machine prints the same addresses the other way round', () => {
+test('addresses from a big-endian machine are parsed correctly', () => {
   const rows = [LINK, row('[fd00::a]:3888', '[fd00::b]:50000')];
   for (const littleEndian of [true, false]) {
     const text = rows.map((one) => rowText(one, { littleEndian })).join('');
@@ -110,7 +110,7 @@ test('a big-endian machine prints the same addresses the other way round', () =>
   }
 });
 
-test('listeners of one address and port, a socket for each worker, add their queues up', () => {
+test('the accept queues of listeners that share an address and port are summed', () => {
   const twins = [listens('*:15006', 1337, 2), listens('*:15006', 1337, 3)];
   assert.equal(only(read([fileText(twins)]).listeners).rxQueueBytes, 5);
 });
@@ -259,13 +259,13 @@ test('a sample of pending connects to a client port is kept', () => {
   assert.deepEqual(table.attempts[0]?.remote, { address: '10.96.9.9', port: 2181 });
 });
 
-test('rows of other ports are counted as read and nothing else', () => {
+test('sockets on unmonitored ports only increase the total count', () => {
   const table = read([fileText([row('10.96.8.10:22', '10.96.9.9:5'), listens('*:22')])]);
   assert.equal(table.rowsRead, 2);
   assert.equal(table.connections.length, 0);
 });
 
-test('more rows than the cap are counted, and the table says that it is truncated', () => {
+test('sockets above the limit are counted, and the table is marked as truncated', () => {
   const links = Array.from({ length: 12 }, (_, at) =>
     row(`10.96.8.10:${at + 1}`, '10.96.8.11:3888'),
   );
@@ -276,7 +276,7 @@ test('more rows than the cap are counted, and the table says that it is truncate
   assert.equal(read([fileText(links.slice(0, 10))], { rowCap: 10 }).coverage.kind, 'whole');
 });
 
-test("a proxy's rows take no more than half of the cap from the peers'", () => {
+test("a proxy's sockets are limited to half of the socket limit", () => {
   const proxied = Array.from({ length: 9 }, (_, at) =>
     row('10.96.8.10:15006', `10.96.9.${at}:1`, 1337),
   );

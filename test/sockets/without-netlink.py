@@ -13,7 +13,8 @@ PR_SET_NO_NEW_PRIVS, PR_SET_SECCOMP, SECCOMP_MODE_FILTER = 38, 22, 2
 LOAD, JUMP_IF_EQUAL, RETURN = 0x20, 0x15, 0x06
 ALLOW, REFUSE_WITH_EPERM = 0x7FFF0000, 0x00050001
 AF_NETLINK = 16
-# The audit architecture, and the numbers of socket(2) and sendto(2) there. Node sends by sendto on no other socket.
+# The audit architecture and the syscall numbers of socket(2) and sendto(2) for each CPU. Node.js
+# uses sendto only for the netlink socket.
 ARCHITECTURE, SOCKET, SENDTO = {
     "x86_64": (0xC000003E, 41, 44),
     "aarch64": (0xC00000B7, 198, 206),

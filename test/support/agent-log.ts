@@ -24,7 +24,7 @@ export function followLog(child: ChildProcess): AgentLog {
   const lines: LogLine[] = [];
   const reader = createInterface({ input: child.stdout });
   reader.on('line', (text) => lines.push(JSON.parse(text)));
-  // A child process closes after its streams have.
+  // The `close` event fires only after the child's output has been read completely.
   const closed = once(child, 'close');
   const until: AgentLog['until'] = (isWanted) =>
     new Promise((resolve, reject) => {
@@ -34,7 +34,7 @@ export function followLog(child: ChildProcess): AgentLog {
       };
       reader.on('line', search);
       closed.then(
-        () => reject(new Error('the agent ended without the line that is wanted')),
+        () => reject(new Error('the sidecar exited without logging the expected line')),
         reject,
       );
       search();

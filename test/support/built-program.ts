@@ -17,11 +17,11 @@ import { join } from 'node:path';
 // Builds live in node_modules, where they can resolve their dependencies and linters ignore them.
 const CACHE = join('node_modules', '.cache');
 /** Older builds are kept this long because other test runs may still use them. */
-const KEPT_MS = 60 * 60_000;
+const BUILD_RETENTION_MS = 60 * 60_000;
 /** The program serves the runbook at /runbook. */
 const RUNBOOK = join('deploy', 'RUNBOOK.md');
 /** The build's inputs in addition to `src/`. */
-const MADE_FROM = [
+const BUILD_INPUTS = [
   RUNBOOK,
   'deploy/build.ts',
   'package.json',
@@ -49,7 +49,7 @@ export interface BuiltProgram {
 
 /** Compiles the program, or reuses a cached build of the same sources. */
 export function buildProgram(): BuiltProgram {
-  const home = join(CACHE, `program-${digestOfSources()}`);
+  const home = join(CACHE, `program-${hashSources()}`);
   if (!existsSync(home)) compileInto(home);
   const path = join(home, 'dist', 'main.js');
   return {
@@ -92,7 +92,7 @@ function compileInto(home: string): void {
 }
 
 function removeOld(): void {
-  const before = Date.now() - KEPT_MS;
+  const before = Date.now() - BUILD_RETENTION_MS;
   for (const name of readdirSync(CACHE)) {
     const folder = join(CACHE, name);
     if (!/^(?:program|draft)-/.test(name) || statSync(folder).mtimeMs > before) continue;
@@ -100,12 +100,12 @@ function removeOld(): void {
   }
 }
 
-function digestOfSources(): string {
+function hashSources(): string {
   const sources = readdirSync('src', { recursive: true, encoding: 'utf8' })
     .map((path) => join('src', path))
     .filter((path) => statSync(path).isFile());
   const digest = createHash('sha256').update(process.version);
-  for (const path of [...MADE_FROM, ...sources.sort()]) {
+  for (const path of [...BUILD_INPUTS, ...sources.sort()]) {
     digest.update(`\0${path}\0`).update(readFileSync(path));
   }
   return digest.digest('hex').slice(0, 16);

@@ -6,7 +6,10 @@ export function readStartFlags(path: string | URL): string[] {
   return command.split(' ').filter((argument) => argument.startsWith('--'));
 }
 
-/** A test checks that the Dockerfile uses the same flags. */
+/**
+ * The Node.js flags of the container image. They are read from package.json, and a test checks that
+ * the Dockerfile matches.
+ */
 export const IMAGE_FLAGS: readonly string[] = readStartFlags(
   new URL('../../package.json', import.meta.url),
 );

@@ -56,7 +56,7 @@ export function startProgram(command: readonly string[]): Program {
     pid: child.pid,
     async nextLine() {
       const line = await lines.next();
-      if (line.done) throw new Error(`${command.join(' ')} ended before it said anything more`);
+      if (line.done) throw new Error(`${command.join(' ')} exited before it printed the next line`);
       return String(line.value[0]);
     },
     tell: (line) => void child.stdin.write(`${line}\n`),

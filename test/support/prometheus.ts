@@ -8,7 +8,7 @@ import { freePort } from './free-port.ts';
 import { startProgram } from './programs.ts';
 import { toolPath } from './tools.ts';
 
-/** One series of an answer: its labels, and its value as Prometheus prints it. */
+/** One series of a query result, with its labels and its value as Prometheus prints it. */
 export interface Series {
   readonly labels: Readonly<Record<string, string>>;
   readonly value: string;
@@ -16,7 +16,7 @@ export interface Series {
 
 /** A client for the Prometheus API. */
 export interface Prometheus {
-  /** Evaluates an expression, now unless told otherwise. */
+  /** Evaluates a PromQL expression at `atSeconds`, or by default at the current time. */
   query(expression: string, atSeconds?: number): Promise<readonly Series[]>;
   /**
    * Repeats a query until the result meets a condition. Throws with the last result at the timeout.
@@ -26,10 +26,10 @@ export interface Prometheus {
     withinMs: number,
     condition: (answer: readonly Series[]) => boolean,
   ): Promise<readonly Series[]>;
-  /** The alerts that fire, with their texts. */
+  /** Returns the firing alerts with their annotations. */
   alerts(): Promise<readonly Alert[]>;
   groups(): Promise<readonly RuleGroup[]>;
-  /** Series that it has in memory. */
+  /** Returns the number of series that Prometheus has in memory. */
   headSeries(): Promise<number>;
 }
 
@@ -117,7 +117,7 @@ export async function startPrometheus(
   place?: Place,
 ): Promise<LocalPrometheus> {
   const { folder, listen, inside, get } = place ?? (await onLoopback());
-  // JSON is YAML.
+  // The files are written as JSON, which is also valid YAML.
   const write = (name: string, content: unknown): string => {
     writeFileSync(join(folder, name), JSON.stringify(content));
     return join(folder, name);

@@ -36,7 +36,9 @@ function sendUnauthorized(response: Response): void {
 
 function sendBusy(response: Response): void {
   response.status(503).set({ 'Retry-After': '1', Connection: 'close' }).type('text/plain');
-  response.send('another password from your address is being checked; retry in a second\n');
+  response.send(
+    'another authentication attempt from your IP address is in progress; retry in one second\n',
+  );
 }
 
 /** Parses an `Authorization` header. Returns `null` if it is missing, malformed or not Basic. */
@@ -82,8 +84,8 @@ export interface PasswordCheckerDependencies {
 }
 
 /**
- * Size of each result cache. Wrong passwords have a separate cache, so that guesses cannot evict
- * correct ones.
+ * The maximum number of entries in each of the two password caches. Correct and wrong passwords are
+ * cached separately, so that a brute-force attack cannot evict the correct ones.
  */
 const MAX_CACHED_RESULTS = 128;
 /**
@@ -96,7 +98,7 @@ export function createPasswordChecker(dependencies: PasswordCheckerDependencies)
   const secret = randomBytes(32);
   const right = new Set<string>();
   const wrong = new Set<string>();
-  /** The pending check of each client address. */
+  /** The password check that is queued or running for each client IP address. */
   const pending = new Map<
     string,
     { readonly key: string; readonly answer: Promise<PasswordCheckResult> }
@@ -104,14 +106,14 @@ export function createPasswordChecker(dependencies: PasswordCheckerDependencies)
   /** Checks run one at a time. This promise resolves when the last queued check has finished. */
   let turn: Promise<void> = Promise.resolve();
 
-  async function checkInTurn(
+  async function runQueuedCheck(
     key: string,
     isRight: () => Promise<boolean>,
   ): Promise<PasswordCheckResult> {
     const before = turn;
-    let endTurn = (): void => {};
+    let releaseQueue = (): void => {};
     turn = new Promise((resolve) => {
-      endTurn = resolve;
+      releaseQueue = resolve;
     });
     await before;
     const beganMs = dependencies.nowMs();
@@ -123,8 +125,11 @@ export function createPasswordChecker(dependencies: PasswordCheckerDependencies)
       dependencies.onError(error);
       return 'busy';
     } finally {
-      if (right.has(key)) endTurn();
-      else void dependencies.pause(BACKOFF_FACTOR * (dependencies.nowMs() - beganMs)).then(endTurn);
+      if (right.has(key)) releaseQueue();
+      else
+        void dependencies
+          .pause(BACKOFF_FACTOR * (dependencies.nowMs() - beganMs))
+          .then(releaseQueue);
     }
   }
 
@@ -140,7 +145,7 @@ export function createPasswordChecker(dependencies: PasswordCheckerDependencies)
       if (wrong.has(key)) return 'wrong';
       const before = pending.get(from);
       if (before !== undefined) return before.key === key ? await before.answer : 'busy';
-      const answer = checkInTurn(
+      const answer = runQueuedCheck(
         key,
         async () => (await dependencies.verify(password, hash)) && own !== undefined,
       );
@@ -173,8 +178,12 @@ function addToCache(keys: Set<string>, key: string): void {
  */
 export type PasswordVerifier = (password: string, hash: string) => Promise<boolean>;
 
-const LIMITS = { maxOldGenerationSizeMb: 16, maxYoungGenerationSizeMb: 2, stackSizeMb: 1 };
-const PROGRAM = new URL('./password-worker.js', import.meta.url);
+const WORKER_RESOURCE_LIMITS = {
+  maxOldGenerationSizeMb: 16,
+  maxYoungGenerationSizeMb: 2,
+  stackSizeMb: 1,
+};
+const WORKER_SCRIPT = new URL('./password-worker.js', import.meta.url);
 
 /**
  * Checks a password in a worker thread, because bcrypt would block scans and health checks for
@@ -182,10 +191,17 @@ const PROGRAM = new URL('./password-worker.js', import.meta.url);
  */
 export function verifyInThread(password: string, hash: string): Promise<boolean> {
   const workerData = { password, hash };
-  const thread = new Worker(PROGRAM, { workerData, resourceLimits: LIMITS, env: {}, execArgv: [] });
+  const thread = new Worker(WORKER_SCRIPT, {
+    workerData,
+    resourceLimits: WORKER_RESOURCE_LIMITS,
+    env: {},
+    execArgv: [],
+  });
   return new Promise((resolve, reject) => {
     thread.once('message', (isRight: unknown) => resolve(isRight === true));
     thread.once('error', reject);
-    thread.once('exit', () => reject(new Error('the password worker exited without a result')));
+    thread.once('exit', () =>
+      reject(new Error('the worker thread that verifies passwords exited without a result')),
+    );
   });
 }

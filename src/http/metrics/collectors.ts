@@ -13,8 +13,8 @@ import {
 const connectFailures = defineSeriesPerPeer((name, { report, totals }) => {
   const addresses = report.peers.find((peer) => peer.name === name)?.addresses ?? [];
   const counts = addresses.flatMap((address) => totals.failedConnects.get(address) ?? []);
-  // If the proxy lists no host for the peer, the count is unknown rather than 0, because the proxy
-  // may have removed a failing host.
+  // If Envoy has no statistics for the peer's addresses, report the failure count as unknown
+  // instead of 0, because Envoy may have removed a failing upstream host.
   return counts.length === 0 ? null : counts.reduce((sum, each) => sum + each, 0);
 });
 

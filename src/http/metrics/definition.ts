@@ -10,7 +10,7 @@ export interface BuildInfo {
   readonly node: string;
 }
 
-/** The resource usage of the probe's own process. */
+/** The resource usage of the quorum-probe process. */
 export interface ProcessStats {
   readonly cpuSeconds: number;
   readonly residentBytes: number;
@@ -19,7 +19,7 @@ export interface ProcessStats {
   readonly eventLoopLagSeconds: number;
 }
 
-/** The data from which one scrape is rendered. */
+/** The data from which the response to one Prometheus scrape is computed. */
 export interface MetricSource {
   readonly report: Report;
   /** Whether `/readyz` responds with 200. Unlike `report.ready`, this is false during shutdown. */
@@ -47,7 +47,10 @@ export interface Series {
   samples(source: MetricSource): readonly Sample[];
 }
 
-/** Defines a metric for both the `/metrics` endpoint and the generated reference. */
+/**
+ * Defines a metric. Both the `/metrics` endpoint and the generated documentation use this
+ * definition.
+ */
 export interface MetricDefinition extends Series {
   readonly name: string;
   readonly type: 'gauge' | 'counter';
@@ -92,7 +95,7 @@ export function defineInfoSeries<Label extends string>(
   return { labels, samples: (source) => [createSample(getLabels(source), 1)] };
 }
 
-/** Defines one series for each of `states`. */
+/** Defines one time series for each entry of `states`, with that entry as the value of `label`. */
 export function defineSeriesPerState<State extends string>(
   label: string,
   states: readonly State[],

@@ -45,7 +45,10 @@ const findings: Series = {
   },
 };
 
-/** Metrics about this member's readiness, role, checks, findings, quorum, peers and mesh. */
+/**
+ * Metrics about the cluster member in this pod: its readiness, role, health checks, detected
+ * problems, quorum, peers and service mesh.
+ */
 export const memberMetrics: readonly MetricDefinition[] = [
   defineGauge(
     'quorum_probe_ready',

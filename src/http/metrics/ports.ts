@@ -12,7 +12,7 @@ import {
   type Series,
 } from './definition.ts';
 
-const REACHES = ['wildcard', 'pod', 'loopback'] as const satisfies readonly ListenerBindScope[];
+const BIND_SCOPES = ['wildcard', 'pod', 'loopback'] as const satisfies readonly ListenerBindScope[];
 const DIRECTIONS = ['inbound', 'outbound'] as const;
 
 /** Metrics about the listener, sockets, connections and queues of each monitored port. */
@@ -25,7 +25,7 @@ export const portMetrics: readonly MetricDefinition[] = [
   defineGauge(
     'quorum_probe_listener_reach',
     'Kind of address that the listener is bound to: 1 for the current kind. All series are 0 without a listener.',
-    defineSeriesPerPortAndState('reach', REACHES, (port, reach, source) => {
+    defineSeriesPerPortAndState('reach', BIND_SCOPES, (port, reach, source) => {
       const found = findPortReport(port, source);
       return found && found.listener?.reach === reach;
     }),

@@ -80,7 +80,9 @@ export function watchProcess(): () => ProcessStats {
 const SCAN_SOURCES = ['proc', 'netlink'] as const;
 const SCAN_REASONS = ['start', 'change', 'max-age', 'confirm'] as const;
 
-/** Metrics about the probe's scans, logging and build. */
+/**
+ * Metrics about quorum-probe itself: its reads of the socket table, dropped log lines and version.
+ */
 export const scanMetrics: readonly MetricDefinition[] = [
   defineGauge(
     'quorum_probe_scan_duration_seconds',

@@ -15,7 +15,9 @@ export function renderTable(
 <tbody>${body}</tbody></table></div>`;
 }
 
-/** Renders a status in the colour of the CSS class `tone`. */
+/**
+ * Renders a coloured status label. `tone` is the CSS class that sets the colour, such as `fail`.
+ */
 export function renderStatus(tone: string, label: string | number = tone): Markup {
   return markup`<span class="status ${tone}">${label}</span>`;
 }

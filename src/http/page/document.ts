@@ -11,7 +11,10 @@ function readAsset(path: string): string {
   return readFileSync(new URL(path, import.meta.url), 'utf8');
 }
 
-/** Allows only the page's inline style and script (by hash), its icon and its event stream. */
+/**
+ * The status page's Content-Security-Policy header. It allows only the inline style and script (by
+ * hash), the favicon and the stream of live updates.
+ */
 export const CONTENT_SECURITY_POLICY = [
   "default-src 'none'",
   `style-src '${computeHash(STYLE)}'`,

@@ -2,8 +2,9 @@ import type { CheckStatus, Severity, Verdict } from '../../model/report.ts';
 import { type Markup, markup, trustMarkup } from './markup.ts';
 
 /**
- * The status that determines the colour and icon of the page: the member's health verdict, or
- * `settling` during startup and while a healthy member is not ready yet.
+ * The status that determines the colour and icon of the status page. It is the member's overall
+ * health, such as `degraded`, or `settling` if the sidecar is starting or a healthy member is not
+ * ready yet.
  */
 export type DisplayStatus = Verdict | 'settling';
 
@@ -21,7 +22,9 @@ const SHAPES = {
   note: '<circle cx="12" cy="12" r="11"/><path d="M12 11v6M12 7h.01"/>',
 } as const;
 
-/** `skipped` is the status of a check that does not apply. */
+/**
+ * Every status that has an icon. `skipped` marks a health check that does not apply to this member.
+ */
 type IconStatus = DisplayStatus | CheckStatus | Severity | 'skipped';
 
 const SHAPE_BY_STATUS: Readonly<Record<IconStatus, keyof typeof SHAPES>> = {

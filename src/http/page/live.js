@@ -1,6 +1,12 @@
-/** Runs in the browser. It applies the probe's live updates and implements the copy buttons. */
+/**
+ * The status page's browser script. It applies live updates from the sidecar and implements the
+ * copy buttons.
+ */
 
-/** A dead port forward raises no error, so three missed heartbeats count as a lost connection. */
+/**
+ * The page reconnects if the sidecar sends nothing for this long (three heartbeats). The timeout is
+ * needed because a broken `kubectl port-forward` raises no error in the browser.
+ */
 const HEARTBEAT_TIMEOUT_MS = 15_000;
 const RETRY_MS = 2_000;
 
@@ -12,8 +18,10 @@ let timer;
 /** @type {Map<string, string>} Section updates that have not been applied yet. */
 const pendingSections = new Map();
 
-/** Returns the probe's time at the last event. The browser's clock may differ. */
-function getProbeTime() {
+/**
+ * Returns the sidecar's clock time at the last update, which may differ from the browser's clock.
+ */
+function getSidecarTime() {
   return new Date(Number(root.dataset['now']));
 }
 
@@ -49,7 +57,7 @@ function connect() {
 function handleDisconnect() {
   source?.close();
   root.dataset['stream'] = 'lost';
-  const time = getProbeTime().toISOString().slice(11, 19);
+  const time = getSidecarTime().toISOString().slice(11, 19);
   setText('stream', `Connection lost, retrying. Last update: ${time} UTC.`);
   resetTimer(connect, RETRY_MS);
 }
@@ -62,7 +70,8 @@ function refresh(nowMs) {
   const selection = getSelection();
   for (const [id, html] of pendingSections) {
     const section = document.getElementById(id);
-    // A section does not change while the user has selected text in it.
+    // Postpone the update of a section in which the user has selected text, so that the selection
+    // is not lost.
     if (!section || (selection?.type === 'Range' && selection.containsNode(section, true)))
       continue;
     const template = document.createElement('template');
@@ -112,11 +121,11 @@ function patchNode(target, desired) {
   patchChildren(target, desired);
 }
 
-/** Marks the time in the URL's `#at=` fragment in every row of the timeline. */
+/** If the URL ends in `#at=TIMESTAMP`, draws a marker at that time on each member's timeline. */
 function markLinkedTime() {
   for (const marker of document.querySelectorAll('.moment')) marker.remove();
   const rangeSeconds = Number(document.querySelector('.ranges :checked')?.getAttribute('value'));
-  const ageMs = getProbeTime().getTime() - Date.parse(location.hash.replace('#at=', ''));
+  const ageMs = getSidecarTime().getTime() - Date.parse(location.hash.replace('#at=', ''));
   const position = 1 - ageMs / 1_000 / rangeSeconds;
   if (!(position >= 0 && position <= 1)) return;
   for (const track of document.querySelectorAll('.track')) {
@@ -136,7 +145,7 @@ function scrollToLinkedTime() {
 /** @param {HTMLButtonElement} button */
 async function copyToClipboard(button) {
   const text = button.hasAttribute('data-copy-moment')
-    ? new URL(`#at=${getProbeTime().toISOString()}`, location.href).href
+    ? new URL(`#at=${getSidecarTime().toISOString()}`, location.href).href
     : (button.previousElementSibling?.textContent?.trim() ?? '');
   try {
     await navigator.clipboard.writeText(text);
@@ -153,7 +162,7 @@ addEventListener('click', ({ target }) => {
   if (target instanceof HTMLButtonElement) void copyToClipboard(target);
 });
 
-// Runbook pages use the copy buttons but have no stream.
+// Only the status page receives live updates. Runbook pages load this script for the copy buttons.
 if (root.hasAttribute('data-stream')) {
   addEventListener('change', markLinkedTime);
   addEventListener('hashchange', scrollToLinkedTime);

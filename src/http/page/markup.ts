@@ -1,4 +1,4 @@
-/** Text that is safe to send as HTML or SVG. Only `markup` and `trustMarkup` create it. */
+/** Text that is safe to send as HTML or SVG. Only the functions in this module create it. */
 export interface Markup {
   readonly text: string;
 }

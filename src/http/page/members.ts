@@ -5,20 +5,23 @@ import { formatRole } from '../../model/vocabulary.ts';
 import { type DisplayedVoterState, getVoterState } from './timeline.ts';
 import type { PageState } from './view.ts';
 
-/** A member of the ensemble, with the labels that all sections of the page use for it. */
+/** A cluster member, with the name, role and state that the status page displays for it. */
 export interface DisplayedMember extends EnsembleMember {
   readonly shortName: string;
   readonly isLeader: boolean;
   /** The member's role, or an empty string if it is unknown or the server is not running. */
   readonly roleLabel: string;
-  /** Whether the member contributes to the quorum. The value is both a label and a CSS class. */
+  /**
+   * The member's state in the quorum, such as `working` or `out`. The page uses the value both as
+   * text and as a CSS class.
+   */
   readonly state: DisplayedVoterState;
   readonly isFaulty: boolean;
 }
 
 /**
- * Lists the members, sorted by name. If there are more than `limit`, the list is truncated, and
- * this member, the leader and faulty members have priority.
+ * Lists the cluster members for display, sorted by name. If there are more than `limit`, the local
+ * member, the leader and faulty members are kept in preference to the others.
  */
 export function listMembers(
   state: PageState,
@@ -59,7 +62,10 @@ function describeRole({ voter, report }: EnsembleMember): string {
     : formatRole(report.role);
 }
 
-/** Returns the members that report that they lead, or else the member that this follower is connected to. */
+/**
+ * Returns the names of the members that report being the leader. If there is none and the local
+ * member is a follower, the leader is inferred from the follower's outbound connection.
+ */
 function findLeaders({ report, profile: { quorum }, ensemble }: PageState): readonly string[] {
   if (ensemble.leaders.length > 0 || quorum.kind !== 'hub' || report.role !== 'learner')
     return ensemble.leaders;

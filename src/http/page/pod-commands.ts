@@ -3,7 +3,10 @@ import type { Report } from '../../model/report.ts';
 import { renderCommand } from './components.ts';
 import { type Markup, markup } from './markup.ts';
 
-/** Users paste these commands into a shell, so only a valid Kubernetes name may appear in them. */
+/**
+ * Matches a valid pod or namespace name. Names are validated before they appear in a `kubectl`
+ * command on the status page, because users paste those commands into a shell.
+ */
 const DNS_LABEL = /^(?=.*[a-z])[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?$/;
 
 /** Returns the pod name in `POD` or `POD.SERVICE…`, or `null` for an IP address or an invalid name. */
@@ -28,7 +31,9 @@ export function findNamespace({ member, peers }: Report): string | null {
   return another === undefined ? namespace : null;
 }
 
-/** Replaces the placeholder in the `kubectl exec POD` commands of a remedy with this pod's name. */
+/**
+ * Inserts this pod's name and namespace into each `kubectl exec POD` command of a suggested fix.
+ */
 export function fillInPodName(remedy: string, report: Report): string {
   const pod = parsePodName(report.member.name);
   return pod === null
@@ -44,8 +49,8 @@ function formatNamespaceFlag(namespace: string | null): string {
 }
 
 /**
- * Renders the commands that forward a free local port to each member's page. Links would not work,
- * because users usually reach this page through a port forward too.
+ * Renders a `kubectl port-forward` command for each member's status page. Hyperlinks would not
+ * work, because the user's browser usually cannot reach pod addresses.
  */
 export function renderPortForwards(
   members: readonly EnsembleMember[],

@@ -23,13 +23,16 @@ import {
 } from './text.ts';
 import type { PageState } from './view.ts';
 
-/** The sections in display order. The keys are element IDs, which `/api/v1/stream` publishes. */
+/**
+ * The sections of the status page, in display order. Each key is the section's HTML element ID,
+ * which also identifies the section in live updates from `/api/v1/stream`.
+ */
 export const SECTIONS = {
   verdict: { label: 'Verdict', render: renderVerdict },
   findings: { label: 'Findings', render: renderFindings },
   ports: { label: 'Ports', render: renderPorts },
   graph: { label: 'Quorum', render: renderQuorum },
-  ensemble: { label: 'Who sees whom', render: renderConnectivityMatrix },
+  ensemble: { label: 'Connectivity between members', render: renderConnectivityMatrix },
   picture: { label: 'Connection diagram', render: renderDiagram },
   timeline: { label: 'Timeline', render: renderTimeline },
   checks: { label: 'Checks', render: renderChecks },
@@ -38,7 +41,10 @@ export const SECTIONS = {
   scan: { label: 'Last scan', render: renderScan },
 } as const;
 
-/** The dynamic content of the page, which is also the payload of the stream's `page` event. */
+/**
+ * The parts of the status page that change over time. Browsers receive them as live updates in the
+ * `page` event of `/api/v1/stream`.
+ */
 export interface PageUpdate {
   readonly title: string;
   readonly verdict: Verdict;
@@ -54,7 +60,8 @@ export function renderPageUpdate(state: PageState): PageUpdate {
   const { report } = state;
   const tone = getDisplayStatus(report);
   const status = getTransientPhase(report) ?? report.verdict;
-  // Before the first scan, the other sections would show every port as closed.
+  // Until the socket table has been read once, render only the health summary, because the other
+  // sections would wrongly show every port as closed.
   const sections = Object.entries(SECTIONS).map(([id, { render }]) => [
     id,
     status === 'starting' && id !== 'verdict' ? '' : render(state).text,
@@ -91,12 +98,13 @@ export function renderPage(state: PageState): string {
 }
 
 function renderScan({ report: { scan } }: PageState): Markup {
-  const cost = `${formatCount(scan.rows, 'row')} in ${scan.durationMs.toFixed(1)} ms, using ${scan.cpuMs.toFixed(1)} ms of CPU`;
+  const cost = `${formatCount(scan.rows, 'socket')} in ${scan.durationMs.toFixed(1)} ms, using ${scan.cpuMs.toFixed(1)} ms of CPU`;
   const sentences = [
     scan.at === null
-      ? 'No scan has succeeded yet.'
+      ? 'The socket table has not been read successfully yet.'
       : `The scan at ${formatClockTime(scan.at)} read ${cost} (trigger: ${scan.reason}).`,
-    scan.truncated && 'Rows beyond the row limit were dropped.',
+    scan.truncated &&
+      'Some sockets were ignored because the pod has more sockets than quorum-probe can store.',
     scan.error !== null && `Last error: ${scan.error}`,
   ];
   return markup`<p class="muted">${sentences.filter(Boolean).join(' ')}</p>`;

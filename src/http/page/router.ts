@@ -16,7 +16,10 @@ export function createPageRouter(
   limits: StreamLimits = STREAM_LIMITS,
   getNowMs: () => number = Date.now,
 ): Router {
-  /** Renders each report at most once per second, however many clients request it. */
+  /**
+   * Caches the output of `render` for up to a second, or until the health report changes, so that
+   * many clients cost no more CPU than one.
+   */
   function cacheRendering<Output>(render: (state: PageState) => Output): () => Output {
     const cached = memoizeLast((_second: number) =>
       memoizeLast((_report: Report) => render(view.state(getNowMs()))),
@@ -38,7 +41,9 @@ export function createPageRouter(
       response
         .status(404)
         .type('text/plain')
-        .send('there is no such section, or this installation has no runbook\n');
+        .send(
+          'runbook section not found; either the name is wrong or the runbook is not installed\n',
+        );
     } else if (request.accepts(['text/plain', 'text/html']) === 'text/html') {
       const { renderRunbookPage } = await import('./runbook-page.ts');
       sendHtml(response, await renderRunbookPage(section, view.report()));

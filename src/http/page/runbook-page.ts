@@ -10,13 +10,14 @@ import { type RunbookSection, readRunbookSection } from './runbook.ts';
 const markdown = new Marked({
   renderer: {
     heading({ tokens, depth }) {
-      // The page renders the section's own heading, so only subheadings remain.
+      // Omit the title of the runbook section, because the page template already shows it. Deeper
+      // headings become `h2`.
       return depth <= 3 ? '' : `<h2>${this.parser.parseInline(tokens)}</h2>`;
     },
     link({ href, tokens }) {
       const label = trustMarkup(this.parser.parseInline(tokens));
       if (href.startsWith('#')) return markup`<a href="./${href.slice(1)}">${label}</a>`.text;
-      // Returning false selects the default rendering.
+      // Returning false makes the Markdown library render an external link in its default way.
       if (/^https?:/.test(href)) return false;
       // The container image includes the runbook but no other documentation, so a link to another
       // file is rendered as plain text.
@@ -34,10 +35,13 @@ const markdown = new Marked({
   },
 });
 
-/** Each section is converted only once, so that repeated requests cost little CPU. */
+/** Caches the HTML of each runbook section, so that its Markdown is converted only once. */
 const renderedSections = new WeakMap<RunbookSection, Markup>();
 
-/** Renders a runbook section, followed by the shell definitions that its commands use. */
+/**
+ * Renders one runbook section as an HTML page. The page ends with the "Start here" section, which
+ * defines the shell variables and functions that the runbook's commands use.
+ */
 export async function renderRunbookPage(section: RunbookSection, report: Report): Promise<string> {
   const setup = await readRunbookSection('start-here');
   const links = section.subsections.map(
@@ -65,7 +69,10 @@ function renderSection(section: RunbookSection, report: Report): Markup {
   return section.anchor === 'start-here' ? fillInVariables(html, report) : html;
 }
 
-/** Replaces the example values of the shell variables with this pod's validated names. */
+/**
+ * Replaces the runbook's example values of `POD`, `ENSEMBLE` and `NAMESPACE` with the values for
+ * this pod, so that users can paste the commands unchanged.
+ */
 function fillInVariables({ text }: Markup, report: Report): Markup {
   const pod = parsePodName(report.member.name);
 

@@ -16,9 +16,10 @@ export interface StreamLimits {
 export const STREAM_LIMITS: StreamLimits = { maxStreams: 16, heartbeatMs: 5_000, debounceMs: 200 };
 
 /**
- * Serves `/api/v1/stream`. The events `page` and `beat` update an open status page, and `changed`
- * and `alive` notify clients that fetch the data themselves. The page is rendered only while a
- * client is connected, and once for all clients.
+ * Serves the server-sent events at `/api/v1/stream`. An open status page uses `page` (new HTML) and
+ * `beat` (a heartbeat). Clients that fetch the report themselves use `changed` (a new report
+ * exists) and `alive` (a heartbeat). The HTML is rendered once for all clients, and only while at
+ * least one is connected.
  */
 export function createStreamHandler(
   view: PageView,
@@ -38,7 +39,8 @@ export function createStreamHandler(
   const streams = createEventStreams({
     ...limits,
     createHeartbeat() {
-      // Durations and the timeline advance even if no new report arrives.
+      // Update the page on every heartbeat, because the displayed durations and the timeline
+      // advance even without a new health report.
       scheduleUpdate();
       return formatEvent('beat') + formatEvent('alive');
     },
@@ -60,8 +62,9 @@ export function createStreamHandler(
       current = next;
       streams.sendAll(formatEvent('page', { ...next, sections: Object.fromEntries(changed) }));
     } catch {
-      // An exception in a timer would crash the probe. When the clients reconnect, the request
-      // fails with the same error, which the app then logs.
+      // Rendering failed. Disconnect the browsers instead of throwing, because an exception in a
+      // timer would crash the sidecar. When they reconnect, the HTTP error handler logs the same
+      // error.
       streams.disconnectAll();
     }
   }

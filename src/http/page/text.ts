@@ -46,14 +46,14 @@ export function formatClockTime(iso: string): string {
 const IN_QUORUM: Readonly<Partial<Record<MemberRole, string>>> = {
   leader: 'Leading the quorum',
   learner: 'Following in the quorum',
-  standalone: 'Serving alone',
+  standalone: 'Serving in standalone mode',
 };
 
 const OUT_OF_QUORUM: Readonly<Partial<Record<MemberRole, string>>> = {
   leader: 'Leading without a majority',
   learner: 'Following, but the connection to the leader does not work',
   looking: 'Not in the quorum: looking for a leader',
-  standalone: 'Running alone, outside its quorum',
+  standalone: 'Running in standalone mode instead of joining the quorum',
   absent: 'The server is not running',
 };
 
@@ -88,13 +88,13 @@ export function getDisplayStatus(report: Report): DisplayStatus {
   return getTransientPhase(report) === null ? report.verdict : 'settling';
 }
 
-/** Describes this member's verdict in one line. */
+/** Returns the status page's headline, which summarizes the local member's health in one line. */
 export function formatHeadline(report: Report): string {
   if (getTransientPhase(report) === 'starting') return 'Starting';
   if (report.verdict === 'unknown') {
     return canReadSockets(report)
       ? 'Unknown: the sockets do not show whether there is a quorum'
-      : 'Unknown: the probe cannot read the sockets';
+      : 'Unknown: quorum-probe cannot read the sockets';
   }
   if (report.bootstrap) return 'Ready without a quorum, so that the other pods can start';
   const { fault } = report.quorum;
@@ -109,8 +109,9 @@ export function formatHeadline(report: Report): string {
 }
 
 /**
- * Returns the finding that explains the verdict. During startup and elections, some findings are
- * reduced to `info` so that they raise no alert, but they still explain why a member is unhealthy.
+ * Returns the detected problem that best explains the member's health status. For an unhealthy
+ * member this can be a problem with severity `info`, because some problems are downgraded during
+ * startup and leader elections to avoid alerts.
  */
 export function findMainFinding({ findings, verdict }: Report): Finding | null {
   const { first, notes } = groupFindingsByCause(findings);
@@ -118,7 +119,11 @@ export function findMainFinding({ findings, verdict }: Report): Finding | null {
   return notes.find(({ code }) => code in REDUCED_SEVERITIES) ?? null;
 }
 
-/** Explains the verdict with the main finding, the first failed check, or the reason for readiness. */
+/**
+ * Returns one sentence that explains the member's health status. It describes the main detected
+ * problem if there is one, otherwise the first failed check, and otherwise why the member is or is
+ * not ready.
+ */
 export function explainVerdict(report: Report, profile: Profile, nowMs: number): string {
   return formatSentence(findReason(report, profile, nowMs));
 }

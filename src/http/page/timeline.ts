@@ -1,6 +1,7 @@
 /**
- * Records the recent status of each member. This file and `view.ts` are always loaded, because the
- * history must exist before anyone opens the page. The rest of the page loads on the first request.
+ * Records the status history of each member for the status page's timeline. This module and
+ * `view.ts` are loaded at startup, because recording must begin before anyone opens the page. The
+ * page's other modules are loaded on the first request.
  */
 import type { MemberReport, PeerResponse } from '../../model/evidence.ts';
 import type { Report } from '../../model/report.ts';
@@ -72,7 +73,10 @@ export function sampleMembers(
  */
 export type DisplayedVoterState = VoterState | 'absent';
 
-/** Returns a member's state in the quorum model, or `null` if the model lists no such voter. */
+/**
+ * Returns the state of the named voting member, such as `working` or `syncing`, or `null` if the
+ * report lists no voting member with that name.
+ */
 export function getVoterState(
   { voters, troubles }: Report['ensemble'],
   name: string,
@@ -84,7 +88,7 @@ export function getVoterState(
 
 interface ReportingMember {
   readonly name: string;
-  /** The report of the member's own probe, or `null` if there is none. */
+  /** The health report from that member's own sidecar, or `null` if none was received. */
   readonly report: Pick<MemberReport, 'role' | 'ready' | 'inQuorum' | 'verdict'> | null;
 }
 
@@ -105,7 +109,10 @@ function getMemberStatus(
   return report.inQuorum ? 'settling' : 'out';
 }
 
-/** Adds the samples that were taken at the wall-clock time `atMs`, and drops expired periods. */
+/**
+ * Adds each member's status at the wall-clock time `atMs` to the timeline, and drops history that
+ * is older than the retention time.
+ */
 export function recordSamples(
   timeline: Timeline,
   samples: ReadonlyMap<string, MemberSample>,
@@ -114,7 +121,8 @@ export function recordSamples(
   const second = Math.floor(atMs / 1_000);
   return new Map(
     [...samples].slice(0, MAX_DISPLAYED_MEMBERS).map(([name, sample]) => {
-      // A period can start in the future if the clock was set back.
+      // Drop expired periods, and periods that start in the future because the system clock was set
+      // back.
       const periods = (timeline.get(name) ?? []).filter(
         ({ startSeconds, endSeconds }) =>
           startSeconds <= second && endSeconds > second - TIMELINE_RETENTION_SECONDS,

@@ -16,7 +16,10 @@ export interface PageState {
   readonly timeline: Timeline;
   /** The recent state changes of this member, such as a new role or verdict, oldest first. */
   readonly transitions: readonly Transition[];
-  /** The combined reports of all members. Without `--ask peers`, only this member has a report. */
+  /**
+   * The combined health reports of all members. It contains only the local member's report unless
+   * this sidecar queries the other sidecars (`--ask peers`).
+   */
   readonly ensemble: EnsembleView;
   /**
    * The value of `--runbook-url`. If it is `null`, findings link to the runbook that this sidecar
@@ -27,19 +30,19 @@ export interface PageState {
   readonly probePort: number;
 }
 
-/** The status page's read-only interface to the agent. */
+/** Gives the status page read-only access to the sidecar's monitoring results. */
 export interface PageView extends Pick<PageSources, 'onReport' | 'stopSignal'> {
   report(): Report;
   /** Collects the page's data at the wall-clock time `nowMs`. */
   state(nowMs: number): PageState;
 }
 
-/** The parts of the agent that supply the page's data. */
+/** The monitoring results and settings from which the status page gets its data. */
 export interface PageSources {
   readonly view: AgentView;
   /** Subscribes to new reports. Returns a function that unsubscribes. */
   readonly onReport: (listener: (report: Report) => void) => () => void;
-  /** Aborted when the agent stops. */
+  /** Aborted when the sidecar shuts down, which ends the page's live updates. */
   readonly stopSignal: AbortSignal;
   readonly profile: Profile;
   readonly transitions: () => readonly Transition[];
@@ -50,7 +53,9 @@ export interface PageSources {
   readonly probePort: () => number;
 }
 
-/** Creates the page's view of the agent and starts recording the timeline. */
+/**
+ * Creates the data provider for the status page, and starts recording each member's status history.
+ */
 export function createPageView(sources: PageSources): PageView {
   let timeline = EMPTY_TIMELINE;
   sources.onReport((report) => {

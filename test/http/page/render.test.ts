@@ -102,7 +102,7 @@ test('a finding shows evidence, cause, remedy and its section of the runbook', (
   );
 });
 
-test('the page does not claim health if the probe cannot read the sockets', () => {
+test('the page does not claim health if the sidecar cannot read the sockets', () => {
   assert.doesNotMatch(renderPage(STATES.unknown), /found no problem/);
   assert.match(renderPage(STATES.leader), /found no problem/);
 });

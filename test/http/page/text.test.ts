@@ -93,7 +93,7 @@ test('every state has a headline and a reason', () => {
     ],
     [
       'unknown',
-      'Unknown: the probe cannot read the sockets',
+      'Unknown: quorum-probe cannot read the sockets',
       '/proc/net/tcp: permission denied; mount /proc readable for the probe’s user.',
     ],
     ['asked', 'Following in the quorum', 'The link with the leader zk-2 on 2888 is up.'],

@@ -11,7 +11,10 @@ import type { PageState } from '../view.ts';
 const VISIBLE_CHANGES = 8;
 const MAX_CHANGES = 40;
 
-/** Renders one line per change, newest first, and collapses the older ones. Each time is a permalink. */
+/**
+ * Renders the member's recent state changes, such as a new role, newest first. Older changes are
+ * collapsed, and each timestamp is a permalink.
+ */
 export function renderChanges({ transitions }: PageState): Markup {
   const changes = transitions.filter(isNotableTransition).slice(-MAX_CHANGES).reverse();
   if (changes.length === 0) return EMPTY_MARKUP;

@@ -4,7 +4,10 @@ import { renderIcon } from '../icons.ts';
 import { type Markup, markup } from '../markup.ts';
 import type { PageState } from '../view.ts';
 
-/** Renders every check with its reason. A check that does not apply is not shown as passed. */
+/**
+ * Renders the status and explanation of every health check. A check that does not apply to this
+ * member is labelled as such instead of as passed.
+ */
 export function renderChecks({ report }: PageState): Markup {
   return markup`<h2>Checks</h2><ul class="checks">${report.checks.map(renderCheck)}</ul>`;
 }

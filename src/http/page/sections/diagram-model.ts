@@ -6,14 +6,18 @@ import type { PageState } from '../view.ts';
 type ReportLink = Report['links'][number];
 
 /**
- * The state of a connection, or the reason why none is visible: it is required but `missing`, it is
- * `idle` and not required now, it is `hidden` by the mesh proxy, or the reason is `unknown`.
+ * The state that the connection diagram shows for a line to a peer. It is the state of the
+ * connection, or the reason why there is none to show:
+ * - `missing`: the connection is required but does not exist.
+ * - `idle`: the connection is not required at the moment.
+ * - `hidden`: the connection exists, but the service mesh proxy hides it.
+ * - `unknown`: the sidecar cannot determine the reason.
  */
 export type LineState = ReportLink['state'] | 'missing' | 'idle' | 'hidden' | 'unknown';
 
 /** One line of the diagram: the connections to a peer that share a port, direction and state. */
 export interface DiagramLine {
-  /** The port's role and number, if they are known. */
+  /** The purpose of the port, such as `election`, and its number, if they are known. */
   readonly label: string;
   readonly direction: 'inbound' | 'outbound' | null;
   readonly state: LineState;
@@ -29,7 +33,7 @@ export interface DiagramPeer {
   readonly name: string;
   readonly addresses: readonly string[];
   readonly status: PeerReport['status'] | 'unlisted';
-  /** The role's label, or an empty string if it is unknown. */
+  /** The peer's role, such as `leader`, or an empty string if it is unknown. */
   readonly role: string;
   readonly member: DisplayedMember | undefined;
   readonly lines: readonly DiagramLine[];
@@ -68,7 +72,10 @@ export function buildDiagramPeers(state: PageState): readonly DiagramPeer[] {
   return [...members, ...unlisted];
 }
 
-/** Derives a status from the best of a peer's connections, unless one of them has stalled. */
+/**
+ * Derives a peer's status from the connections to it. The peer is `stalled` if any connection has
+ * stalled. Otherwise, the healthiest connection determines the status.
+ */
 function inferPeerStatus(links: readonly ReportLink[]): PeerReport['status'] {
   const states = new Set(links.map(({ state }) => state));
   if (states.has('stalled')) return 'stalled';
@@ -90,7 +97,10 @@ function groupIntoLines(links: readonly ReportLink[]): readonly DiagramLine[] {
   );
 }
 
-/** Builds a line for each peer port on which this member has no connection to the peer. */
+/**
+ * Builds a placeholder line in the diagram for each member-to-member port on which the local member
+ * has no connection to `peer`.
+ */
 function buildAbsentLines(
   { report, profile, ensemble }: PageState,
   peer: PeerReport,
@@ -150,7 +160,8 @@ export function isOptionalPeer({ status, lines }: DiagramPeer): boolean {
 export function describePeerStatus(peer: DiagramPeer): string {
   if (peer.status === 'unlisted') return 'not a member';
   if (peer.status === 'linked') return 'connected';
-  // Either end can cause a stall, so the label must not blame the peer.
+  // Either end can cause a connection to stall, so the label describes the connection and not the
+  // peer.
   if (peer.status === 'stalled') return 'connection stalled';
   if (!isOptionalPeer(peer)) return peer.status;
   if (peer.lines.some(({ state }) => state === 'up')) return 'connected';

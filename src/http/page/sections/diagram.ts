@@ -51,7 +51,10 @@ function drawPeer(peer: DiagramPeer, formatName: NameShortener): Markup {
 <p class="status">${role === '' ? '' : `${role} · `}${fault ?? describePeerStatus(peer)}</p></div></li>`;
 }
 
-/** These symbols appear in the middle of a line, so that colour is not the only cue. */
+/**
+ * The symbol that the diagram draws on a connection in each state, so that readers do not have to
+ * rely on colour.
+ */
 const LINE_SYMBOLS: Partial<Record<LineState, string>> = {
   stalled: '‖',
   missing: '✕',
@@ -89,7 +92,7 @@ function describeLine({ state, links }: DiagramLine): string {
     case 'idle':
       return 'not connected';
     case 'hidden':
-      return 'seen at the proxy';
+      return 'connected via the proxy';
     default:
       return state;
   }

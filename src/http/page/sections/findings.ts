@@ -13,8 +13,9 @@ const MAX_FINDINGS = 12;
 const MAX_EVIDENCE_ROWS = 8;
 
 /**
- * Renders the cause and remedy of the main finding, whose summary is in the verdict directly above.
- * Unrelated findings follow, and informational findings are collapsed.
+ * Renders the problems that the sidecar has detected. The most important problem comes first, with
+ * its cause and suggested fix but without its summary, which the page shows directly above.
+ * Unrelated problems follow, and informational ones are collapsed.
  */
 export function renderFindings(state: PageState): Markup {
   const { report, runbookUrl } = state;
@@ -35,10 +36,10 @@ ${renderOmittedCount(remaining.length - visible.length)}`;
 
 function renderNoFinding({ report }: PageState): Markup {
   if (report.verdict === 'healthy')
-    return markup`<p class="muted">The probe found no problem with this member.</p>`;
+    return markup`<p class="muted">quorum-probe found no problem with this member.</p>`;
   if (!canReadSockets(report))
-    return markup`<p>The probe cannot read the sockets, so it cannot identify a cause.</p>`;
-  return markup`<p>The probe has not identified a cause yet. The <a href="#checks">checks</a> show what it has observed.</p>`;
+    return markup`<p>quorum-probe cannot read the sockets of this pod, so it cannot identify a cause.</p>`;
+  return markup`<p>quorum-probe has not identified a cause yet. The <a href="#checks">checks</a> show what it has observed.</p>`;
 }
 
 /**
@@ -89,7 +90,10 @@ function renderEvidence(evidence: readonly string[]): Markup {
   return markup`<ul class="evidence scroll" tabindex="0" aria-label="Evidence">${rows}</ul>${renderOmittedCount(evidence.length - rows.length)}`;
 }
 
-/** Links to the runbook at `--runbook-url`, or else to the copy that this probe serves. */
+/**
+ * Renders a link to the runbook section for a problem code. The link points to `--runbook-url` if
+ * that is set, and otherwise to the runbook that this sidecar serves.
+ */
 function renderRunbookLink(code: string, runbookUrl: string | null): Markup {
   const url = runbookUrl === null ? `runbook/${code}` : `${runbookUrl}#${code}`;
   return markup`<a href="${url}" rel="noreferrer">${code}</a>`;

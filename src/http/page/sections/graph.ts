@@ -6,10 +6,13 @@ import { FAULTY_LINK_STATUSES, LINK_STATUS_LABELS } from '../text.ts';
 import type { PageState } from '../view.ts';
 
 const MAX_NODES = 9;
-/** The drawing is as wide as a phone's screen, so its text is never scaled down much. */
+/**
+ * The width of the SVG graph in pixels. It matches a phone's screen, so that the text stays
+ * readable there.
+ */
 const WIDTH = 360;
 const NODE_HEIGHT = 44;
-/** Leaves room for the "this member" label above a node. */
+/** The top margin of the graph in pixels, which leaves room for the "this member" label. */
 const MARGIN = 18;
 const CHAR_WIDTH = 9;
 
@@ -72,7 +75,8 @@ function drawEdge(view: EnsembleView, from: GraphNode, to: GraphNode): Markup {
 function drawNode({ member, x, y }: GraphNode, width: number, isCompact: boolean): Markup {
   const { name, shortName, state, self, isLeader } = member;
   const maxChars = Math.floor(width / CHAR_WIDTH) - (isLeader ? 2 : 0);
-  // The end of a name holds the ordinal, which distinguishes the members.
+  // Truncate a long pod name at the start, because the StatefulSet ordinal at the end distinguishes
+  // the members.
   const label = shortName.length > maxChars ? `…${shortName.slice(2 - maxChars)}` : shortName;
   return markup`<g class="node ${state}${self ? ' self' : ''}" transform="translate(${x} ${y})"><title>${name}</title>
 <rect x="${-width / 2}" y="${-NODE_HEIGHT / 2}" width="${width}" height="${NODE_HEIGHT}" rx="8"/>

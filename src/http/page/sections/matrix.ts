@@ -22,7 +22,10 @@ const SYMBOLS = new Map<LinkStatus, string>([
   ['unknown', '?'],
 ]);
 
-/** Renders how each member sees its connections to the others. This requires `--ask peers`. */
+/**
+ * Renders a table of the connection status that each member reports for every other member. The
+ * table appears only if this sidecar queries the other sidecars (`--ask peers`).
+ */
 export function renderConnectivityMatrix(state: PageState): Markup {
   const { ensemble, probePort } = state;
   if (!ensemble.asked) return EMPTY_MARKUP;
@@ -44,7 +47,7 @@ export function renderConnectivityMatrix(state: PageState): Markup {
     members.filter(({ self }) => !self),
     probePort,
   );
-  return markup`<h2>Who sees whom</h2>
+  return markup`<h2>Connectivity between members</h2>
 <div class="matrix">${renderTable('Connections between members', ['Seen by', ...members.map(({ shortName }) => shortName)], rows)}</div>
 <p class="legend">Each cell has one symbol per port: ${ensemble.roles.join(', ')}.<br>${legend}</p>
 ${renderOmittedCount(ensemble.members.length - members.length)}

@@ -4,7 +4,10 @@ import { formatCount } from '../text.ts';
 import type { PageState } from '../view.ts';
 import { drawEnsembleGraph } from './graph.ts';
 
-/** Renders the state of each voter, the quorum's figures and the status of the local server. */
+/**
+ * Renders the Quorum section of the status page: a graph of the members, the numbers of working and
+ * required voters, and the status of the server in this pod.
+ */
 export function renderQuorum(state: PageState): Markup {
   const { report } = state;
   const { size, inQuorum, spare } = report.ensemble;

@@ -29,7 +29,7 @@ function renderPeers(state: PageState): Markup {
       state.ensemble.asked ? (probe ?? '–') : 'not queried',
     ];
   });
-  const headers = ['Member', 'State', 'Role', 'Connection', 'Addresses', 'Probe response'];
+  const headers = ['Member', 'State', 'Role', 'Connection', 'Addresses', 'Sidecar response'];
   return markup`<h2>Peers</h2>${renderTable('Peers', headers, rows)}${renderOmittedCount(peers.length - rows.length)}`;
 }
 

@@ -13,7 +13,10 @@ import {
 } from '../timeline.ts';
 import type { PageState } from '../view.ts';
 
-/** The chart has at most this many columns, which limits its size however often a status changes. */
+/**
+ * The timeline chart divides its time range into at most this many intervals (columns), which
+ * limits the size of the SVG even if a member's status changes often.
+ */
 const MAX_COLUMNS = 300;
 const MIN_RANGE_SECONDS = 10;
 const ROW_HEIGHT = 18;
@@ -48,8 +51,9 @@ const BAR_Y: Readonly<Record<Bar, number>> = {
 };
 
 /**
- * Renders each member's recent status. The default range fits the recorded data. Radio buttons
- * select the other ranges through CSS, so they work without JavaScript.
+ * Renders a chart of each member's status over time. By default, the chart spans the recorded
+ * history. Radio buttons switch to the last 15 or 30 minutes through CSS, so they work without
+ * JavaScript.
  */
 export function renderTimeline(state: PageState): Markup {
   const endSeconds = Math.floor(state.nowMs / 1_000) + 1;
@@ -100,7 +104,10 @@ export function renderTimeline(state: PageState): Markup {
 <p class="legend">${legend.map(drawLegendItem)}</p>`;
 }
 
-/** The worst sample in each column, oldest first. `null` is a column without data. */
+/**
+ * A member's worst status in each time interval of the chart, oldest first. `null` marks an
+ * interval without data.
+ */
 type Columns = readonly (MemberSample | null)[];
 
 function downsample(

@@ -12,7 +12,10 @@ import {
 } from '../text.ts';
 import type { PageState } from '../view.ts';
 
-/** Renders the verdicts of the ensemble and of this member. */
+/**
+ * Renders the banner at the top of the status page, which shows the health of the whole cluster and
+ * of the local member.
+ */
 export function renderVerdict(state: PageState): Markup {
   const { report, profile, nowMs } = state;
   const tone = getDisplayStatus(report);
@@ -30,8 +33,9 @@ export function renderVerdict(state: PageState): Markup {
 }
 
 /**
- * Renders the health of the whole ensemble. Without `--ask peers`, the verdict "unknown" is hidden,
- * because a follower normally has too little data to evaluate the ensemble.
+ * Renders the health of the whole cluster. If this sidecar does not query the other sidecars
+ * (`--ask peers`), an "unknown" result is hidden, because it is normal for a follower to have too
+ * little data.
  */
 function renderEnsembleVerdict({ report, ensemble: { asked }, nowMs }: PageState): Markup {
   const { verdict } = report.ensemble;
@@ -40,7 +44,7 @@ function renderEnsembleVerdict({ report, ensemble: { asked }, nowMs }: PageState
   return markup`<p class="ensemble-verdict ${verdict}">${renderIcon(verdict)}<span><strong>Ensemble ${verdict}</strong> ${formatEnsembleLine(report.ensemble, nowMs)}</span></p>`;
 }
 
-/** Renders the time since the role, readiness or verdict last changed. */
+/** Renders the time since the member's role, readiness or overall health last changed. */
 function renderDuration({ report, transitions, nowMs }: PageState): Markup {
   const last = transitions.findLast(
     ({ kind }) => kind === 'role' || kind === 'ready' || kind === 'verdict',
