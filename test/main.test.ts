@@ -95,9 +95,9 @@ test('special and oversized files are rejected in one line without blocking', (t
   writeFileSync(long, '');
   truncateSync(long, 300_000_000);
   const wrong = [
-    ['/dev/zero', /is a device; give a regular file/],
-    [folder, /is a folder; give a regular file/],
-    [long, /has 300000000 bytes; at most 1048576 are read/],
+    ['/dev/zero', /is a device; expected a regular file/],
+    [folder, /is a folder; expected a regular file/],
+    [long, /has 300000000 bytes, which exceeds the limit of 1048576 bytes/],
   ] as const;
   // One function reads all three files: each option of each command meets one of these.
   for (const [offset, command] of ['serve', 'scan'].entries()) {
@@ -110,9 +110,9 @@ test('special and oversized files are rejected in one line without blocking', (t
     }
   }
   for (const [path, reason] of [
-    ['/dev/zero', /is a device; give a file, a pipe, or - for standard input/],
-    [folder, /is a folder; give a file, a pipe, or - for standard input/],
-    [long, /has 300000000 bytes; at most 268435456 are read/],
+    ['/dev/zero', /is a device; expected a file, a pipe, or - for standard input/],
+    [folder, /is a folder; expected a file, a pipe, or - for standard input/],
+    [long, /has 300000000 bytes, which exceeds the limit of 268435456 bytes/],
   ] as const) {
     const { status, stdout, stderr } = program('scan', `--input=${path}`);
     assert.deepEqual([status, stdout], [2, ''], stderr);

@@ -834,7 +834,7 @@ tests:
               severity: critical
               ensemble: rabbitmq
             exp_annotations:
-              description: "None of the scraped members of data/rabbitmq is in a quorum: rabbitmq-0. Quorum queues stop, and nothing can be declared; before 4.3 every node pauses with pause_minority. Critical findings: none."
+              description: "None of the scraped members of data/rabbitmq is in a quorum: rabbitmq-0. Quorum queues are unavailable, and clients cannot declare queues or exchanges. Before RabbitMQ 4.3, every node pauses if pause_minority is set. Critical findings: none."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
               summary: data/rabbitmq has no quorum.
           - exp_labels:

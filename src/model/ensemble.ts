@@ -113,7 +113,7 @@ export type EnsembleProblem = EnsembleReport['troubles'][number];
 const MAX_LISTED_PROBLEMS = 4;
 
 /**
- * Formats the ensemble's state as one line, such as "2 of 3 voters in quorum; one more failure loses it; zk-2
+ * Formats the ensemble's state as one line, such as "2 of 3 voters in quorum; cannot tolerate another failure; zk-2
  * absent for 4 min". Durations extend to the wall-clock time `nowMs`.
  */
 export function formatEnsembleLine({ summary, troubles }: EnsembleReport, nowMs: number): string {

@@ -43,7 +43,7 @@ test('before the first scan the report is unknown, not ready, and says why', (t)
     report.peers.map(({ name }) => name),
     [...PEERS],
   );
-  assert.match(report.checks[0]?.reason ?? '', /under way/);
+  assert.match(report.checks[0]?.reason ?? '', /has not finished yet/);
   assert.equal(agent.alive(), true);
 });
 

@@ -262,7 +262,7 @@ test('all members may stop together even if the first is already gone', () => {
   completePeerPoll({ 'zk-0': { ...LEARNER, ...STOPPING }, 'zk-2': {} });
   requests.hold(60_000, recordResponse);
   for (let count = 0; count < 3; count += 1) completePeerPoll({ 'zk-2': STOPPING }, 'refused');
-  assert.match(answers[0]?.reason ?? '', /3 of the 3 voters stop/);
+  assert.match(answers[0]?.reason ?? '', /3 of the 3 voters are stopping/);
 });
 
 test('a shutdown is delayed until a voter that rejoined has been healthy for five seconds', () => {

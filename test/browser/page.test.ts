@@ -65,7 +65,7 @@ describe('the status page in a real browser', () => {
     ],
     ['looking', '✗ broken · zk-0', ['looking for a leader', 'connecting', 'missing', 'no-quorum']],
     ['stalled', '⚠ degraded · zk-0', ['stalled 12 s · 468 B', 'Cause', 'Remedy', 'stalled-link']],
-    ['mesh', '✓ healthy · zk-0', ['istio-sidecar proxy', 'seen at the proxy', 'mTLS']],
+    ['mesh', '✓ healthy · zk-0', ['istio-sidecar proxy', 'connected via the proxy', 'mTLS']],
     ['hung', '⚠ degraded · zk-0', ['8.4 KiB', 'accept-queue-backlog']],
     ['unknown', '? unknown · zk-0', ['cannot read the sockets', 'permission denied']],
     ['asked', '✓ healthy · zk-0', ['Ensemble degraded', 'this member', 'zk-1 – zk-2']],

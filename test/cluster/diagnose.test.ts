@@ -133,8 +133,8 @@ clusterCase(
     const loopback = (text: string) => text.replace(/^(server\.1=)[^:]+/m, '$1127.0.0.1');
     const typo = (text: string) => text.replaceAll('zookeeper-headless', 'zk-typo');
     const faults: readonly (readonly [string, (text: string) => string, RegExp])[] = [
-      ['loopback', loopback, /listens only on loopback on zookeeper-0/],
-      ['names', typo, /the configuration names zookeeper-0\.zk-typo/],
+      ['loopback', loopback, /the server on zookeeper-0.* listens for peers only on a loopback address/],
+      ['names', typo, /the server configuration lists zookeeper-0\.zk-typo/],
     ];
     for (const [name, zooCfg, line] of faults) {
       const own = await makeNamespace(`diagnose-${name}`);

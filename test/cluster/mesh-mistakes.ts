@@ -25,7 +25,7 @@ export const MISTAKES: readonly Mistake[] = [
     code: 'mesh-refuses-peers',
     endedBy: 'election',
     make: makeBare,
-    remedy: /^Delete .*zookeeper-2.*gets a sidecar/,
+    remedy: /^Delete .*zookeeper-2.*gets an Istio sidecar/,
     follow: (namespace) => runKubectl(namespace, ['delete', 'pod', 'zookeeper-2']),
   },
   {

@@ -96,7 +96,7 @@ test("inject accepts the kind workflow's manifests without warnings", () => {
     '--image=registry.example.com/quorum-probe:test',
   );
   const [added = '', ...advice] = report;
-  assert.match(added, /added the probe beside zookeeper with profile zookeeper/);
+  assert.match(added, /added the quorum-probe sidecar next to zookeeper with profile zookeeper/);
   assert.deepEqual(advice, []);
 });
 

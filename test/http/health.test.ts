@@ -253,7 +253,7 @@ test('a member reports how long it has been waiting for its server', async (t) =
   const { get } = await serve(t, createFakeView(createLeaderReport({ ready: false, readiness })));
   const { status, body } = await get('/readyz');
   assert.equal(status, 503);
-  assert.match(body, /^the server says that it does not serve yet, for 60 s$/m);
+  assert.match(body, /^the server reports that it is not serving yet, for 60 s$/m);
 });
 
 function settling(untilMs: number): ReadinessReport {

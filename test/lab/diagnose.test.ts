@@ -122,7 +122,7 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
     const loopback = configFiles.get(index)?.replace(`=${address}:`, '=127.0.0.1:') ?? '';
     await writeFile(configOf(name), loopback);
     await Promise.all(ensemble.members.map(({ server }) => server.start()));
-    await expect(t, /listens only on loopback on zookeeper-0$/, 1);
+    await expect(t, /the server on zookeeper-0 listens for peers only on a loopback address$/, 1);
     await stop();
     await writeFile(configOf(name), configFiles.get(index) ?? '');
   });
@@ -139,9 +139,9 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
       );
     }
     await Promise.all(ensemble.members.map(({ server }) => server.start()));
-    const line = /^NOT HEALTHY {2}No quorum: .*; the configuration names zookeeper-0\.zk-typo/;
+    const line = /^NOT HEALTHY {2}No quorum: .*; the server configuration lists zookeeper-0\.zk-typo/;
     const out = await expect(t, line, 1, servers.join('\n'));
-    assert.match(out, /its service is zookeeper-headless, not zk-typo/);
+    assert.match(out, /the pod's headless Service is zookeeper-headless, not zk-typo/);
     await stop();
   });
 });

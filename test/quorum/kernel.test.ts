@@ -19,7 +19,7 @@ test('the queues check is unknown if the kernel reports no queues', () => {
   const report = scanOnce(LEARNER, {}, { kernel: 'gvisor' });
   const queues = report.checks.find(({ name }) => name === 'queues');
   assert.equal(queues?.status, 'unknown');
-  assert.match(queues?.reason ?? '', /^gVisor reports no queues and no timers/);
+  assert.match(queues?.reason ?? '', /^gVisor does not report socket queues or TCP timers/);
   assert.deepEqual([report.role, report.ready], ['learner', true]);
   const onLinux = scanOnce(LEARNER).checks.find(({ name }) => name === 'queues');
   assert.equal(onLinux?.status, 'pass');

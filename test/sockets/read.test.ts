@@ -78,14 +78,14 @@ test('tcp6 may be missing, tcp may not', async (t) => {
 
 test('a table that is not a regular file fails in one line without blocking', async (t) => {
   for (const [file, place, expected] of [
-    ['tcp', makeFifo, /net\/tcp is a pipe; give a regular file/],
-    ['tcp6', makeFifo, /net\/tcp6 is a pipe; give a regular file/],
-    ['tcp6', (path: string) => mkdirSync(path), /net\/tcp6 is a folder; give a regular file/],
+    ['tcp', makeFifo, /net\/tcp is a pipe; expected a regular file/],
+    ['tcp6', makeFifo, /net\/tcp6 is a pipe; expected a regular file/],
+    ['tcp6', (path: string) => mkdirSync(path), /net\/tcp6 is a folder; expected a regular file/],
     ['tcp', (path: string) => symlinkSync('/dev/zero', path), /net\/tcp is a device/],
     [
       'tcp',
       (path: string) => sparseFile(path, 300_000_000),
-      /has 300000000 bytes; at most 268435456/,
+      /has 300000000 bytes, which exceeds the limit of 268435456/,
     ],
   ] as const) {
     const root = folder(t, { tcp: fileText([]) });

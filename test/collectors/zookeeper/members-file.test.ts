@@ -152,10 +152,10 @@ test('a file without members is rejected at startup', async (t) => {
 test('a special or oversized file is reported in one line and does not block', async (t) => {
   const path = writeZooCfg(t, TWO);
   for (const [place, expected] of [
-    [() => makeFifo(path), /zoo\.cfg is a pipe; give a regular file/],
-    [() => mkdirSync(path), /zoo\.cfg is a folder; give a regular file/],
-    [() => symlinkSync('/dev/zero', path), /zoo\.cfg is a device; give a regular file/],
-    [() => writeFileSync(path, THREE + '#'.repeat(2 << 20)), /has 2\d* bytes; at most 1048576/],
+    [() => makeFifo(path), /zoo\.cfg is a pipe; expected a regular file/],
+    [() => mkdirSync(path), /zoo\.cfg is a folder; expected a regular file/],
+    [() => symlinkSync('/dev/zero', path), /zoo\.cfg is a device; expected a regular file/],
+    [() => writeFileSync(path, THREE + '#'.repeat(2 << 20)), /has 2\d* bytes, which exceeds the limit of 1048576/],
   ] as const) {
     const reportedErrors: string[] = [];
     replace(path, TWO);

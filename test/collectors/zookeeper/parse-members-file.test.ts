@@ -89,14 +89,14 @@ for (const [text, problem] of [
     'server.1=',
     'line 1: invalid server address ""; expected HOST:QUORUM_PORT:ELECTION_PORT, such as zk-0.zk:2888:3888 or [fd00::1]:2888:3888',
   ],
-  ['server.1=a:2888:99999', 'line 1: "99999" is not a port; write a number from 1 to 65535'],
+  ['server.1=a:2888:99999', 'line 1: "99999" is not a port; use a number from 1 to 65535'],
   [
     'server.1=a:2888:3888:leader',
     'line 1: invalid server type "leader"; expected participant or observer',
   ],
   [
     'server.1=-a:2888:3888',
-    'line 1: "-a" is neither an IP address nor a host name; write it as 10.0.0.7, fd00::7 or zk-0.zk',
+    'line 1: "-a" is neither an IP address nor a host name; use a value such as 10.0.0.7, fd00::7 or zk-0.zk',
   ],
   [
     'server.one=a:2888:3888',
@@ -142,10 +142,10 @@ for (const [text, problem] of [
     'server.1=a:2888:3888;a:b:2181',
     'line 1: invalid client address "a:b:2181"; expected PORT or HOST:PORT, such as 2181, 0.0.0.0:2181 or [::]:2181',
   ],
-  ['server.1=a:2888:3888;70000', 'line 1: "70000" is not a port; write a number from 1 to 65535'],
+  ['server.1=a:2888:3888;70000', 'line 1: "70000" is not a port; use a number from 1 to 65535'],
   [
     'clientPort=client\nserver.1=a:2888:3888',
-    'line 1: "client" is not a port; write a number from 1 to 65535',
+    'line 1: "client" is not a port; use a number from 1 to 65535',
   ],
   [
     'server.1=a:2888:3888\nweight.1=2',

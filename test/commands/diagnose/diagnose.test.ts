@@ -262,7 +262,7 @@ test('a Service that does not publish a member is reported', async () => {
   assert.match(out, /zookeeper-2: 10\.96\.7\.10 is not an endpoint of zookeeper-headless/);
   // The ensemble still works, so the first line does not mention the Service.
   assert.equal(code, 0);
-  assert.match(first, /^HEALTHY {2}3 of 3 voters in quorum; it survives one failure$/);
+  assert.match(first, /^HEALTHY {2}3 of 3 voters in quorum; can tolerate one failure$/);
   const all = withObjects(healthy(), { endpointslices: [slice(ADDRESSES)] });
   assert.doesNotMatch((await runDiagnose(all, [TARGET])).out, /is not an endpoint/);
 });
@@ -412,11 +412,11 @@ test('a usage error prints one line and exits with code 2', async () => {
       /a StatefulSet cannot be diagnosed together with another target/,
     ],
     [['x', '-l', 'a=b'], /mutually exclusive/],
-    [['x', '-o', 'yaml'], /--output: "yaml" is unknown; write table, json, short/],
+    [['x', '-o', 'yaml'], /--output: "yaml" is unknown; valid values are table, json, short/],
     [['--from', 'x', '--save', 'y'], /--save has no effect with --from/],
     [['--from', '/nowhere'], /cannot read collection\.json in ".*" \(ENOENT\)/],
     [['x', '--profile', 'zk'], /--profile: "zk" is not a built-in profile/],
-    [['-n'], /--namespace needs a value; write --namespace=NAME/],
+    [['-n'], /--namespace needs a value; use --namespace=NAME/],
   ];
   for (const [args, line] of cases) {
     const { code, out, error } = await runDiagnoseWith(args);

@@ -587,7 +587,7 @@ test('rejects derived ports with which the sidecar would not start', () => {
   );
   assert.throws(
     () => runInject(taken),
-    /StatefulSet e: --ports: port 2380 cannot be both client and peer; give each role its own/,
+    /StatefulSet e: --ports: port 2380 cannot be both client and peer; use a different port number for each/,
   );
   assert.match(runInject(taken, '--ports=client=2380,peer=2381').text, /client=2380,peer=2381/);
 });

@@ -421,9 +421,9 @@ const REFUSED: readonly (readonly [string, string | Uint8Array, readonly string[
   ['an unknown profile', 'a: 1', ['--profile=zoo'], /--profile: "zoo" is not a built-in profile/],
   ['an unknown option', 'a: 1', ['--gated'], /unknown option "--gated"; did you mean --gate/],
   ['an unknown --ask source', 'a: 1', ['--ask=ruok'], /--ask: "ruok" is unknown/],
-  ['an invalid image', 'a: 1', ['--image=a b'], /is not an image/],
+  ['an invalid image', 'a: 1', ['--image=a b'], /is not a valid image reference/],
   ['a missing option value', 'a: 1', ['--image', '--gate'], /--image needs a value/],
-  ['a repeated option', 'a: 1', ['--gate', '--gate'], /given twice/],
+  ['a repeated option', 'a: 1', ['--gate', '--gate'], /specified more than once/],
   [
     '--remove with an incompatible option',
     'a: 1',

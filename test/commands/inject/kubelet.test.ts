@@ -108,7 +108,7 @@ for (const [flag, expected] of [
   ['--listen-health=4888', /4888 is already the sidecar's main HTTP port/],
   ['--listen-health=0', /"0" is not a port/],
   ['--listen-health=127.0.0.1:4889', /is not a port/],
-  ['--web-config-secret=Zk', /"Zk" is not the name of a Secret/],
+  ['--web-config-secret=Zk', /"Zk" is not a valid Secret name/],
 ] as const) {
   test(`${flag} is refused`, () => {
     assert.throws(() => runInject(zookeeper(), flag), expected);

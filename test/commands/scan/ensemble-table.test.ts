@@ -16,7 +16,7 @@ const PLAIN = { colour: false, width: 100 };
 test('a healthy ensemble is printed with its members and matrices', async () => {
   assert.equal(
     formatEnsembleTable(await capturedDocument('none-basic/healthy'), PLAIN),
-    `HEALTHY  3 of 3 voters in quorum; it survives one failure
+    `HEALTHY  3 of 3 voters in quorum; can tolerate one failure
 10.96.7.10 is the leader; received reports from 3 of 3 members
 
 MEMBER      ROLE      QUORUM  READY  PROBE

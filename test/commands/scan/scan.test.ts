@@ -202,7 +202,7 @@ test('-o conflicts with --json, and a flag overrides the environment', async () 
   const proc = `--proc=${CAPTURES}/none-basic/healthy/1`;
   const both = await scan([proc, '--json', '--output=short']);
   assert.equal(both.code, 2);
-  assert.match(both.error, /--output and --json exclude each other/);
+  assert.match(both.error, /--output and --json are mutually exclusive/);
   const replaced = await scan([proc, '-o', 'json'], false, { QUORUM_PROBE_OUTPUT: 'short' });
   assert.equal(parseReport(replaced.out).role, 'learner');
 });

@@ -91,13 +91,13 @@ test('a delayed stop gets a response at its timeout, or immediately when the pro
   await waitForVotes(agent, 2);
   const { status, body } = await agent.get('/stop-allowed?wait=500ms');
   assert.equal(status, 503);
-  assert.match(body, /^timed-out: not spared within 0\.5 s: /);
+  assert.match(body, /^timed-out: the server could not be stopped safely within 0\.5 s: /);
   const held = agent.get('/stop-allowed?wait=60s');
   while (!(await agent.report()).stopping) await delay(20);
   await delay(0);
   const code = agent.stop();
   const last = await held;
   assert.equal(last.status, 503);
-  assert.match(last.body, /^given-up: the probe is stopping/);
+  assert.match(last.body, /^given-up: the quorum-probe sidecar is shutting down/);
   assert.equal(await code, 0);
 });

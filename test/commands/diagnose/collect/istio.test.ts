@@ -81,7 +81,7 @@ function loadIstioCluster(
 const TARGET = 'statefulset/zookeeper';
 
 const RISK = 'NOT HEALTHY  3 of 3 voters are in a quorum that would not survive an election; ';
-const LOST = 'NOT HEALTHY  No quorum: it needs 2 of 3 voters; ';
+const LOST = 'NOT HEALTHY  No quorum: 2 of 3 voters are required; ';
 const REFUSED = `${LOST}the service mesh rejects connections between members: `;
 const BY_NAME = 'the name or the appProtocol of these Service ports';
 const BY_RULE = 'DestinationRule zookeeper in namespace mesh applies to';
@@ -92,19 +92,19 @@ for (const [situation, first, excluded = {}] of [
   ['latent-destinationrule-disable', `${RISK}${BY_RULE}`],
   [
     'strict-one-member-without-sidecar',
-    'NOT HEALTHY  2 of 3 voters are in a quorum that would not survive an election; there is no sidecar in zookeeper-2',
+    'NOT HEALTHY  2 of 3 voters are in a quorum that would not survive an election; there is no Istio sidecar in zookeeper-2',
   ],
   ['loopback-delivery', `${LOST}the mesh delivers peer traffic to loopback on zookeeper-0`],
   ['ports-named-http', `${REFUSED}${BY_NAME}`],
   ['destinationrule-disable', `${REFUSED}${BY_RULE}`],
   [
     'excluded-inbound-only',
-    `${REFUSED}the pods exclude these ports from redirection inbound, but not outbound`,
+    `${REFUSED}the pods exclude these ports from the mesh for inbound traffic, but not for outbound traffic`,
     { inbound: '2888,3888,4888' },
   ],
-  ['strict-one-member-without-sidecar-no-quorum', `${REFUSED}there is no sidecar in zookeeper-2`],
+  ['strict-one-member-without-sidecar-no-quorum', `${REFUSED}there is no Istio sidecar in zookeeper-2`],
   ['two-servers-down', `${LOST}zookeeper-0 and zookeeper-1 are not running`],
-  ['healthy-strict', 'HEALTHY  3 of 3 voters in quorum; it survives one failure'],
+  ['healthy-strict', 'HEALTHY  3 of 3 voters in quorum; can tolerate one failure'],
 ] as const) {
   test(`the first line names the mesh fault: ${situation}`, async (t) => {
     const result = await runDiagnose(loadIstioCluster(t, situation, 'forward', excluded), [TARGET]);
