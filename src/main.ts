@@ -11,7 +11,7 @@ let handleSignal: SignalHandler = (signal) =>
 process.on('SIGTERM', () => handleSignal('SIGTERM'));
 process.on('SIGINT', () => handleSignal('SIGINT'));
 
-const { runProcess } = await import('./commands/process.ts');
+const { runCommandAndExit: runProcess } = await import('./commands/process.ts');
 await runProcess(isSidecar, (next) => {
   handleSignal = next;
 });

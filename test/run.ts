@@ -8,7 +8,13 @@ import { relative } from 'node:path';
 import { run } from 'node:test';
 import { parseArgs } from 'node:util';
 import { fetchTools } from './deploy/tools.ts';
-import { ALONE, groupFilesByPart, PARTS, resolveTestPath, testFolder } from './runner/parts.ts';
+import {
+  groupFilesByPart,
+  PARTS,
+  resolveTestPath,
+  SERIAL_TEST_FILES,
+  testFolder,
+} from './runner/parts.ts';
 import { report } from './runner/report.ts';
 import { retryTimingTest } from './runner/retries.ts';
 
@@ -37,7 +43,7 @@ async function runParts(names: readonly string[]): Promise<number> {
     console.log(`there is no test in ${names.join(', ')} yet`);
     return 0;
   }
-  const alone = files.filter((file) => ALONE.has(toRelativePath(file)));
+  const alone = files.filter((file) => SERIAL_TEST_FILES.has(toRelativePath(file)));
   const failed = await runRounds([
     { files: files.filter((file) => !alone.includes(file)), concurrency: AT_ONCE },
     { files: alone, concurrency: 1 },

@@ -8,12 +8,12 @@ import {
   buildSidecarContainer,
   CONTAINER_NAME,
   type Json,
-  NO_TOKEN_VOLUME,
   PRE_STOP_GRACE_PERIOD_SECONDS,
-  PROBE_LABEL,
-  PROBE_PORT,
-  PROBE_UID,
   QUORUM_READINESS_SPEC_FIELDS,
+  SERVICE_ACCOUNT_TOKEN_MASK_VOLUME,
+  SIDECAR_HTTP_PORT,
+  SIDECAR_POD_LABEL,
+  SIDECAR_USER_ID,
   type SidecarPlan,
 } from '../../src/commands/inject/sidecar.ts';
 import { readPackageVersion } from '../../src/util/version.ts';
@@ -33,7 +33,7 @@ const COMPONENT_PLAN: SidecarPlan = {
   healthPort: null,
   webConfigSecret: null,
   serverClientSecret: null,
-  uid: PROBE_UID,
+  uid: SIDECAR_USER_ID,
 };
 const HELM_PLAN: SidecarPlan = { ...COMPONENT_PLAN, service: 'zookeeper-headless', replicas: 3 };
 
@@ -42,7 +42,10 @@ export function generateSidecarFiles(): ReadonlyMap<string, string> {
   const native: SidecarPlan = { ...COMPONENT_PLAN, placement: 'native-sidecar' };
   return new Map([
     ['components/observe/container.yaml', formatObservePatch()],
-    ['components/observe/volume.yaml', joinLines(formatMergePatch({ volumes: [NO_TOKEN_VOLUME] }))],
+    [
+      'components/observe/volume.yaml',
+      joinLines(formatMergePatch({ volumes: [SERVICE_ACCOUNT_TOKEN_MASK_VOLUME] })),
+    ],
     ['components/gate/gate.yaml', formatGatePatch('containers')],
     ['components/native-sidecar/container.yaml', formatNativePatch(native)],
     ['components/native-sidecar/label.yaml', joinLines(formatBlockYaml([buildLabelPatch()]))],
@@ -68,8 +71,8 @@ function joinLines(all: readonly string[]): string {
 }
 
 function buildLabelPatch(): Json {
-  const path = `/spec/template/metadata/labels/${PROBE_LABEL.key}`;
-  return { op: 'add', path, value: PROBE_LABEL.value };
+  const path = `/spec/template/metadata/labels/${SIDECAR_POD_LABEL.key}`;
+  return { op: 'add', path, value: SIDECAR_POD_LABEL.value };
 }
 
 function formatObservePatch(): string {
@@ -97,7 +100,10 @@ function formatMergePatch(
 
 function formatNativePatch(plan: SidecarPlan): string {
   return joinLines(
-    formatMergePatch({ initContainers: [buildSidecarContainer(plan)], volumes: [NO_TOKEN_VOLUME] }),
+    formatMergePatch({
+      initContainers: [buildSidecarContainer(plan)],
+      volumes: [SERVICE_ACCOUNT_TOKEN_MASK_VOLUME],
+    }),
   );
 }
 
@@ -119,12 +125,14 @@ function formatGatePatch(list: 'containers' | 'initContainers'): string {
 /** The patch addresses the first container by index, because the server container's name varies. */
 function formatHookPatch(): readonly string[] {
   const path = '/spec/template/spec/containers/0/lifecycle';
-  return formatBlockYaml([{ op: 'add', path, value: { preStop: buildPreStopHook(PROBE_PORT) } }]);
+  return formatBlockYaml([
+    { op: 'add', path, value: { preStop: buildPreStopHook(SIDECAR_HTTP_PORT) } },
+  ]);
 }
 
 function formatServerReadinessPatch(): readonly string[] {
   const path = '/spec/template/spec/containers/0/readinessProbe';
-  return formatBlockYaml([{ op: 'add', path, value: buildReadinessProbe(PROBE_PORT) }]);
+  return formatBlockYaml([{ op: 'add', path, value: buildReadinessProbe(SIDECAR_HTTP_PORT) }]);
 }
 
 function formatHoldPatch(): string {
@@ -182,9 +190,9 @@ function formatValues(key: string, plan: SidecarPlan): string {
       replicaCount: plan.replicas,
       // The chart's own default may be Parallel, with which a rollout can lose the quorum.
       ...(plan.gate ? { podManagementPolicy: 'OrderedReady' } : {}),
-      podLabels: { [PROBE_LABEL.key]: PROBE_LABEL.value },
+      podLabels: { [SIDECAR_POD_LABEL.key]: SIDECAR_POD_LABEL.value },
       [key]: [buildSidecarContainer(plan)],
-      extraVolumes: [NO_TOKEN_VOLUME],
+      extraVolumes: [SERVICE_ACCOUNT_TOKEN_MASK_VOLUME],
     }),
   );
 }

@@ -23,7 +23,9 @@ const TIMEOUT_FACTOR = 2;
  * Creates a function that returns true if the latest sockets and query results could change the
  * member's health report. The agent saves CPU by skipping the evaluation otherwise.
  */
-export function createChangeDetector({ ports }: Profile): (observation: Observation) => boolean {
+export function createHealthInputChangeDetector({
+  ports,
+}: Profile): (observation: Observation) => boolean {
   const heartbeats = ports.flatMap(({ heartbeat }) => heartbeat ?? []);
   const fromMs = Math.max(MIN_SILENCE_MS, Math.min(...heartbeats.map(({ everyMs }) => everyMs)));
   const untilMs = TIMEOUT_FACTOR * Math.max(...heartbeats.map(({ bearsMs }) => bearsMs));

@@ -1,10 +1,10 @@
 import { PROXY_REQUEST_LIMITS } from '../collectors/bounded.ts';
 import type { queryConnectFailures, queryEnvoy } from '../collectors/envoy/admin.ts';
 import type {
-  ConnectFailures,
   EnvoyAdminRequestName,
+  EnvoyConnectFailureCount,
   EnvoyResponse,
-  TimedResponse,
+  TimestampedResponse,
 } from '../model/evidence.ts';
 import type { Address } from '../model/socket.ts';
 
@@ -52,7 +52,7 @@ export interface EnvoyPollerDependencies {
    * example why it is out of the quorum. The poller then reads the failure counts more often.
    */
   readonly needsConnectFailures: () => boolean;
-  readonly onResponse: (asked: TimedResponse<EnvoyResponse>) => void;
+  readonly onResponse: (asked: TimestampedResponse<EnvoyResponse>) => void;
   /**
    * Called for each destination in Envoy's statistics with the number of connection attempts to it
    * that have failed since the previous poll. The number can be 0.
@@ -73,7 +73,7 @@ const MAX_FAILURE_RECORDS = 256;
 
 /** The highest and the latest count of failed connection attempts to one address and port. */
 interface FailureRecord {
-  readonly peak: ConnectFailures;
+  readonly peak: EnvoyConnectFailureCount;
   readonly last: number;
   readonly atMs: number;
 }
@@ -85,7 +85,7 @@ interface FailureRecord {
 export function createEnvoyPoller(dependencies: EnvoyPollerDependencies): () => Promise<number> {
   const { clock, queries, watchedPorts, peerPorts, envoyAdmin } = dependencies;
   const target = { watchedPorts, peerPorts, ...envoyAdmin };
-  let last: TimedResponse<EnvoyResponse> | null = null;
+  let last: TimestampedResponse<EnvoyResponse> | null = null;
   let allDueMs = clock();
   let failures: ReadonlyMap<string, FailureRecord> = new Map();
   /**
@@ -113,7 +113,7 @@ export function createEnvoyPoller(dependencies: EnvoyPollerDependencies): () => 
     publish(answer, nowMs);
   }
 
-  async function pollFailures({ answer, atMs }: TimedResponse<EnvoyResponse>): Promise<void> {
+  async function pollFailures({ answer, atMs }: TimestampedResponse<EnvoyResponse>): Promise<void> {
     const { timeoutMs, maxBytes } = FAILURE_POLL;
     const reported = await queries.failures({ ...target, timeoutMs, maxBytes });
     if (reported.kind === 'too-long') retryAtMs.set('failures', clock() + OVERSIZE_BACKOFF_MS);

@@ -1,28 +1,28 @@
-import type { AgentView } from '../model/agent-view.ts';
-import type { Report, StoppingReport, Verdict } from '../model/report.ts';
+import type { SidecarStateReader } from '../model/agent-view.ts';
+import type { Report, ShutdownRequestStatus, Verdict } from '../model/report.ts';
 import type { Ensemble, EvaluationSettings, ScanSettings } from '../model/settings.ts';
 import type { Address } from '../model/socket.ts';
-import type { PostScanActions } from '../quorum/follow-up.ts';
+import type { PostScanActions } from '../quorum/post-scan-actions.ts';
 import {
   buildSocketPriorityFilter,
   type EvaluatorState,
-  INITIAL_STATE,
-  mergeUnconfirmedState,
+  INITIAL_EVALUATOR_STATE,
+  retainSocketHistoryUntilRescan,
 } from '../quorum/state.ts';
-import { assess } from '../report/assess.ts';
-import { buildFailedScanReport, markReportStale } from '../report/unobservable.ts';
+import { assessMemberHealth } from '../report/assess.ts';
+import { buildFailedScanReport, markReportStale } from '../report/failed-scan.ts';
 import {
-  createInitialObservation,
+  createEmptySocketObservation,
   createSocketPoller,
-  type ObservationContext,
-  type PollerDependencies,
+  type NonSocketHealthInputs,
+  type SocketPollerDependencies,
 } from './socket-poller.ts';
 
 /**
  * The latest data about the pod other than its sockets: the member list, DNS results, network
  * interfaces and responses to status queries.
  */
-export interface PodContext extends Omit<ObservationContext, 'awakeSinceMs'> {
+export interface PodEnvironmentSnapshot extends Omit<NonSocketHealthInputs, 'awakeSinceMs'> {
   /** The current member list. It is updated when the file given by `--members-file` changes. */
   readonly ensemble: Ensemble;
 }
@@ -31,7 +31,7 @@ export interface PodContext extends Omit<ObservationContext, 'awakeSinceMs'> {
  * The results of a socket scan that the background collectors use to decide when to query DNS, the
  * local server and the mesh proxy.
  */
-export interface ScanFeedback {
+export interface SocketScanOutcome {
   /** This member's health report, as the HTTP endpoints serve it after the socket scan. */
   readonly report: Report;
   /**
@@ -50,9 +50,9 @@ export interface ScanFeedback {
  * Connects the scan loop to the background collectors of DNS results, interface data and query
  * responses. `now` returns their latest data, and `onScan` passes a scan result to them.
  */
-export interface PodContextSource {
-  now(): PodContext;
-  onScan(observation: ScanFeedback): void;
+export interface PodEnvironmentProvider {
+  now(): PodEnvironmentSnapshot;
+  onScan(observation: SocketScanOutcome): void;
 }
 
 type ReportListener = (report: Report, previous: Report) => void;
@@ -76,8 +76,8 @@ const FAST_POLL_FACTOR = 4;
  * The functions through which the polling loop reads sockets, time and pod data. Tests and the demo
  * pass fake implementations.
  */
-export interface AgentDependencies extends PollerDependencies {
-  readonly podContext: PodContextSource;
+export interface AgentDependencies extends SocketPollerDependencies {
+  readonly podContext: PodEnvironmentProvider;
   /**
    * Called if a scan or its evaluation throws an unexpected error, which indicates a bug in
    * quorum-probe.
@@ -86,7 +86,7 @@ export interface AgentDependencies extends PollerDependencies {
   readonly schedule: (work: () => void, afterMs: number) => void;
 }
 
-export interface Agent extends AgentView {
+export interface Agent extends SidecarStateReader {
   /** Starts polling the pod's sockets periodically. Resolves after the first poll. */
   start(): Promise<void>;
   /**
@@ -100,7 +100,7 @@ export interface Agent extends AgentView {
    * Sets the `stopping` field of this and all later health reports, which tells the other members
    * that the local server is about to shut down.
    */
-  setStopping(stopping: StoppingReport): void;
+  setStopping(stopping: ShutdownRequestStatus): void;
   /** Subscribes to published reports. Returns a function that unsubscribes. */
   onReport(listener: ReportListener): () => void;
 }
@@ -119,10 +119,10 @@ export function createAgent(
   const pollSockets = createSocketPoller(initialSettings.profile, scan, deps);
   const listeners = new Set<ReportListener>();
   let published = buildFailedScanReport(
-    createInitialObservation(deps, { ...podContext.now(), awakeSinceMs: null }),
+    createEmptySocketObservation(deps, { ...podContext.now(), awakeSinceMs: null }),
     initialSettings,
   );
-  let evaluatorState: EvaluatorState = INITIAL_STATE;
+  let evaluatorState: EvaluatorState = INITIAL_EVALUATOR_STATE;
   /** True if the latest health report is unpublished until a second socket scan confirms it. */
   let needsConfirmation = false;
   let rescan: PostScanActions['rescan'] = 'none';
@@ -146,12 +146,12 @@ export function createAgent(
       confirms: needsConfirmation,
     });
     if (observation === null) return;
-    const assessment = assess(observation, evaluatorState, settings);
+    const assessment = assessMemberHealth(observation, evaluatorState, settings);
     const isFirst = observation.scan.reason === 'start';
     needsConfirmation = !needsConfirmation && (isFirst || isWorse(assessment.report, published));
     rescan = assessment.rescan;
     evaluatorState = needsConfirmation
-      ? mergeUnconfirmedState(evaluatorState, assessment.state)
+      ? retainSocketHistoryUntilRescan(evaluatorState, assessment.state)
       : assessment.state;
     const report = needsConfirmation ? published : assessment.report;
     const { unattributed, unknownAddresses } = assessment;

@@ -1,10 +1,10 @@
-import type { isReachable } from '../collectors/bounded-get.ts';
+import type { isHostReachable } from '../collectors/bounded-get.ts';
 import type { queryPeers } from '../collectors/peers.ts';
 import type { PeerQueryHistory, PeerQueryResults, QueryableMember } from '../model/evidence.ts';
-import { updateReportTimings } from '../quorum/ensemble/report-timing.ts';
+import { updatePeerReportTimestamps } from '../quorum/ensemble/report-timing.ts';
 import {
   EMPTY_PEER_HISTORY,
-  type PeerHistory,
+  type RequestHistoryByPeer,
   recordPeerReachable,
   recordPeerResponse,
 } from '../quorum/reachability.ts';
@@ -23,7 +23,7 @@ export interface PeerPollerDependencies {
    * Resolves to true if the host accepts or refuses a TCP connection. Either proves that the host
    * is reachable.
    */
-  readonly isAnswered: typeof isReachable;
+  readonly isPortReachable: typeof isHostReachable;
   /** The port on which the members serve clients, or null if the monitored system has none. */
   readonly clientPort: number | null;
   /** Lists the other members with their known addresses. */
@@ -51,7 +51,7 @@ export async function pollPeers(
     address === undefined ? [] : [{ name, address, port }],
   );
   const askedMs = dependencies.clock();
-  const known: PeerHistory = before?.history ?? new Map();
+  const known: RequestHistoryByPeer = before?.history ?? new Map();
   const silent = members.filter(({ name }) => (known.get(name)?.timeouts ?? 0) > 0);
   const [answers, reachable] = await Promise.all([
     query(targets),
@@ -65,8 +65,13 @@ export async function pollPeers(
     const next = answer === undefined ? memory : recordPeerResponse(memory, answer, askedMs);
     history.set(name, reachable.has(name) ? recordPeerReachable(next) : next);
   }
-  const sights = updateReportTimings(before?.sights, answers, askedMs, dependencies.clock());
-  return { answers, history, sights };
+  const sights = updatePeerReportTimestamps(
+    before?.reportTimings,
+    answers,
+    askedMs,
+    dependencies.clock(),
+  );
+  return { answers, history, reportTimings: sights };
 }
 
 /**
@@ -75,7 +80,7 @@ export async function pollPeers(
  * from being mistaken for a network partition.
  */
 async function findReachableMembers(
-  { isAnswered, clientPort }: PeerPollerDependencies,
+  { isPortReachable: isAnswered, clientPort }: PeerPollerDependencies,
   silent: readonly QueryableMember[],
 ): Promise<ReadonlySet<string>> {
   if (clientPort === null) return new Set();

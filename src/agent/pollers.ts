@@ -14,7 +14,7 @@ const RETRY_AFTER_FAULT_MS = 5_000;
  * The dependencies for polling the local server, the Envoy proxy and the other members' sidecars.
  * The query functions `server`, `envoy` and `peers` are each null unless `--ask` enables them.
  */
-export interface PollerDependencies
+export interface StatusPollerDependencies
   extends Omit<EnvoyPollerDependencies, 'queries' | 'onResponse'>,
     Omit<ServerPollerDependencies, 'query' | 'onResponse'>,
     PeerPollerDependencies {
@@ -23,7 +23,7 @@ export interface PollerDependencies
   readonly peers: typeof queryPeers | null;
 }
 
-export interface Pollers {
+export interface StatusPollers {
   /**
    * Returns the latest responses of the local server, Envoy and the peers' sidecars. The result is
    * a new object after each response.
@@ -43,7 +43,7 @@ export interface Pollers {
  * Creates the background pollers for the local server, Envoy and the peers' sidecars, as enabled by
  * `--ask`. Each poller has its own timer, so that a slow one does not delay the others.
  */
-export function createPollers(dependencies: PollerDependencies): Pollers {
+export function createStatusPollers(dependencies: StatusPollerDependencies): StatusPollers {
   const { clock, schedule, onFault, server, envoy, peers } = dependencies;
   let results = NO_QUERY_RESULTS;
   let isStopped = false;

@@ -2,8 +2,8 @@ import type { ServerResponse } from '../collectors/server/adapter.ts';
 import type { QueryResults } from '../model/evidence.ts';
 import {
   recordServerStatus,
-  type ServerEvidence,
   type ServerStatus,
+  type TrackedServerStatus,
 } from '../model/server-status.ts';
 
 const INTERVAL_MS = {
@@ -53,7 +53,7 @@ export function createServerPoller({
   onResponse,
   onFault,
 }: ServerPollerDependencies): ServerPoller {
-  let evidence: ServerEvidence | null = null;
+  let evidence: TrackedServerStatus | null = null;
   let changedAtMs = clock();
   let pollCount = 0;
   let isPolling = false;

@@ -1,35 +1,35 @@
-import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../links/mesh.ts';
+import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../links/mesh.ts';
 import type { ScanReason } from '../model/agent-view.ts';
 import { getErrorMessage } from '../model/errors.ts';
 import { NO_QUERY_RESULTS } from '../model/evidence.ts';
 import type { Observation } from '../model/observation.ts';
 import type { Profile } from '../model/profile.ts';
-import type { Counters, ScanReport } from '../model/report.ts';
+import type { KernelTcpCounters, ScanReport } from '../model/report.ts';
 import type { ScanSettings } from '../model/settings.ts';
 import type { Kernel, SocketRetentionFilter, SocketTable } from '../model/socket.ts';
 import {
-  listTablesInUse,
+  listNonEmptySocketTables,
+  PROC_NET_TCP_FILES,
   readConnectionCounters,
-  readCounters,
-  TABLE_FILES,
+  readKernelTcpCounters,
 } from '../sockets/proc.ts';
 import {
-  groupWatchedPorts,
+  groupPortsByPurpose,
+  type ProcNetTcpFile,
   type SocketSource,
   type SocketSourceResult,
-  type TableFile,
   type WatchedPorts,
 } from '../sockets/table.ts';
 import type { CpuMeter } from '../sockets/timing.ts';
-import { createChangeDetector } from './change-detector.ts';
+import { createHealthInputChangeDetector } from './change-detector.ts';
 import type { SidecarConnectionCounts } from './outbound-connections.ts';
-import type { TotalsRecorder } from './totals.ts';
+import type { MetricCounterRecorder } from './totals.ts';
 
 /**
  * The inputs of a health evaluation that do not come from the socket table, such as DNS results,
  * network interfaces and responses to status queries.
  */
-export type ObservationContext = Pick<
+export type NonSocketHealthInputs = Pick<
   Observation,
   'names' | 'podAddresses' | 'interfaces' | 'node' | 'asked' | 'certificate' | 'awakeSinceMs'
 >;
@@ -38,7 +38,7 @@ export type ObservationContext = Pick<
  * A context without DNS results, interfaces or query responses. It is used to evaluate saved socket
  * data, such as a copy of /proc or the output of `ss`.
  */
-export const EMPTY_OBSERVATION_CONTEXT: ObservationContext = {
+export const EMPTY_NON_SOCKET_HEALTH_INPUTS: NonSocketHealthInputs = {
   names: new Map(),
   podAddresses: null,
   interfaces: [],
@@ -68,10 +68,10 @@ interface ScanRequest {
    * known connections. Every other trigger reads the whole socket table.
    */
   readonly reason: ScanReason;
-  readonly counters: Counters;
-  readonly files: readonly TableFile[];
+  readonly counters: KernelTcpCounters;
+  readonly files: readonly ProcNetTcpFile[];
   readonly rowFilter: SocketRetentionFilter;
-  readonly context: ObservationContext;
+  readonly context: NonSocketHealthInputs;
 }
 
 export const EMPTY_SCAN_REPORT: ScanReport = {
@@ -94,7 +94,7 @@ export const EMPTY_SCAN_REPORT: ScanReport = {
  * the error instead. `moved` is true if a partial scan noticed that connections have changed, so
  * the caller should read the whole table soon.
  */
-export async function observeSockets(
+export async function scanPodSockets(
   deps: ObserveDependencies,
   { profile, scan, reason, counters, files, rowFilter, context }: ScanRequest,
 ): Promise<{ readonly observation: Observation; readonly moved: boolean }> {
@@ -120,7 +120,7 @@ export async function observeSockets(
     ...context,
     table: error === null ? (reading?.table ?? null) : null,
     scan: {
-      ...(reading === null ? EMPTY_SCAN_REPORT : summarizeScan(reading.table)),
+      ...(reading === null ? EMPTY_SCAN_REPORT : summarizeSocketScan(reading.table)),
       ...(reading && { source: reading.source, longestHoldMs: reading.longestHoldMs }),
       at,
       reason,
@@ -131,7 +131,7 @@ export async function observeSockets(
   return { observation, moved: reading?.moved ?? false };
 }
 
-export function summarizeScan(table: SocketTable): ScanReport {
+export function summarizeSocketScan(table: SocketTable): ScanReport {
   const { rowsRead: rows, malformed, duplicates, coverage } = table;
   return {
     ...EMPTY_SCAN_REPORT,
@@ -164,16 +164,16 @@ function countMalformedRows(malformed: SocketTable['malformed']): number {
  * well-known ports of service mesh proxies.
  */
 export function getWatchedPorts(profile: Profile): WatchedPorts {
-  return groupWatchedPorts(profile, CAPTURE_PORTS, MESH_MARKER_PORTS);
+  return groupPortsByPurpose(profile, MESH_REDIRECT_PORTS, MESH_DETECTION_PORTS);
 }
 
 /**
  * Creates a placeholder scan result without socket data. The sidecar builds its initial "unknown"
  * health report from it, before the first socket scan has finished.
  */
-export function createInitialObservation(
+export function createEmptySocketObservation(
   deps: ObserveDependencies,
-  context: ObservationContext,
+  context: NonSocketHealthInputs,
 ): Observation {
   const { procRoot, clock, wallClock, kernel } = deps;
   return {
@@ -183,11 +183,11 @@ export function createInitialObservation(
     scan: EMPTY_SCAN_REPORT,
     nowMs: clock(),
     at: wallClock().toISOString(),
-    counters: readCounters(procRoot),
+    counters: readKernelTcpCounters(procRoot),
   };
 }
 
-export interface PollerDependencies extends ObserveDependencies {
+export interface SocketPollerDependencies extends ObserveDependencies {
   /**
    * True if `procRoot` is the running kernel's /proc. In a saved copy, the socket counts in
    * `sockstat` may not match the socket tables, so they cannot be used to skip an empty table.
@@ -198,11 +198,11 @@ export interface PollerDependencies extends ObserveDependencies {
    * counters.
    */
   readonly ownConnections: () => SidecarConnectionCounts;
-  readonly totals: TotalsRecorder;
+  readonly totals: MetricCounterRecorder;
 }
 
 interface PollRequest {
-  readonly context: ObservationContext;
+  readonly context: NonSocketHealthInputs;
   readonly rowFilter: SocketRetentionFilter;
   /**
    * True if the last health evaluation requested another scan, to see whether a suspected problem
@@ -225,16 +225,16 @@ interface PollRequest {
 export function createSocketPoller(
   profile: Profile,
   scan: ScanSettings,
-  deps: PollerDependencies,
+  deps: SocketPollerDependencies,
 ): (before: PollRequest) => Promise<Observation | null> {
   const { clock, totals, procRoot, sockets, ownConnections } = deps;
-  const hasChanged = createChangeDetector(profile);
+  const hasChanged = createHealthInputChangeDetector(profile);
   /**
    * The latest read of the whole socket table: its time, a fingerprint of the kernel's TCP counters
    * at that time, and whether a connection has changed since (`moved`).
    */
   let last: { atMs: number; fingerprint: string | null; moved: boolean } | null = null;
-  let files = TABLE_FILES;
+  let files = PROC_NET_TCP_FILES;
   let costsMs: readonly number[] = [0];
   let wasFullScan = true;
   let evaluatedMs = 0;
@@ -277,10 +277,10 @@ export function createSocketPoller(
     if (!wasFullScan && !sockets.canRefresh()) return null;
     if (last === null || wasFullScan) {
       last = { atMs: clock(), fingerprint, moved: false };
-      if (deps.isLiveProc) files = listTablesInUse(procRoot);
+      if (deps.isLiveProc) files = listNonEmptySocketTables(procRoot);
     }
     const request = { profile, scan, reason, counters, files, ...before };
-    const { observation, moved } = await observeSockets(deps, request);
+    const { observation, moved } = await scanPodSockets(deps, request);
     last.moved ||= moved;
     if (reason !== 'tick') {
       totals.countScan(reason);
@@ -292,7 +292,7 @@ export function createSocketPoller(
     const isStale = observation.nowMs - evaluatedMs >= scan.maxIntervalMs;
     if (!hasChanged(observation) && !isDue && !isStale) return null;
     evaluatedMs = observation.nowMs;
-    return { ...observation, counters: readCounters(procRoot) };
+    return { ...observation, counters: readKernelTcpCounters(procRoot) };
   };
 }
 
@@ -317,7 +317,7 @@ function computeScanIntervalMs(
  * counters are unreadable, in which case every poll assumes a change.
  */
 function fingerprintCounters(
-  { activeOpens, passiveOpens, currEstab, ...others }: Counters,
+  { activeOpens, passiveOpens, currEstab, ...others }: KernelTcpCounters,
   own: SidecarConnectionCounts,
 ): string | null {
   if (activeOpens === null || passiveOpens === null || currEstab === null) return null;
@@ -326,7 +326,7 @@ function fingerprintCounters(
   return [...opened, attemptFails, estabResets, retransSegs, outRsts].join(' ');
 }
 
-function countScanErrors({ scan, counters }: Observation, totals: TotalsRecorder): void {
+function countScanErrors({ scan, counters }: Observation, totals: MetricCounterRecorder): void {
   if (scan.error !== null) totals.countError('table-unreadable');
   if (scan.truncated) totals.countError('table-truncated');
   totals.countError('table-malformed', countMalformedRows(scan.malformed));

@@ -1,6 +1,6 @@
 import type { QueryResults } from '../model/evidence.ts';
 import type { Profile } from '../model/profile.ts';
-import type { Report, StoppingReport } from '../model/report.ts';
+import type { Report, ShutdownRequestStatus } from '../model/report.ts';
 import { buildQuorumModel } from '../quorum/ensemble/quorum-model.ts';
 import { buildEnsembleView } from '../quorum/ensemble/view.ts';
 import {
@@ -46,7 +46,7 @@ interface StopDependencies {
    * Records the pending shutdown in this member's report, where the other members' sidecars can see
    * it. `null` clears the record.
    */
-  readonly publish: (stopping: StoppingReport) => void;
+  readonly publish: (stopping: ShutdownRequestStatus) => void;
   /** A monotonic clock in milliseconds. */
   readonly clock: () => number;
   readonly wallClock: () => Date;

@@ -1,8 +1,8 @@
 import {
-  type AgentTotals,
   type FullScanReason,
   SCAN_ERRORS,
   type ScanError,
+  type SidecarCounters,
   toVerdictChangeKey,
 } from '../model/agent-view.ts';
 import { createZeroCounts } from '../model/collections.ts';
@@ -18,7 +18,7 @@ import type { Address } from '../model/socket.ts';
 const MAX_ADDRESSES = 256;
 
 /** Counts scans, errors, connections and health changes for the sidecar's Prometheus counters. */
-export interface TotalsRecorder {
+export interface MetricCounterRecorder {
   countScan(reason: FullScanReason): void;
   countError(error: ScanError, times?: number): void;
   /**
@@ -32,10 +32,10 @@ export interface TotalsRecorder {
    * 0 creates the counter, so that the metric shows 0 instead of an unknown value.
    */
   countFailedConnects(address: Address, more: number): void;
-  read(): AgentTotals;
+  read(): SidecarCounters;
 }
 
-export function createTotalsRecorder(profile: Profile): TotalsRecorder {
+export function createMetricCounterRecorder(profile: Profile): MetricCounterRecorder {
   const ports = profile.ports.flatMap((spec) => spec.ports);
   const scans = { start: 0, change: 0, 'max-age': 0, confirm: 0 };
   const scanErrors = createZeroCounts(SCAN_ERRORS);

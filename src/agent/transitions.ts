@@ -37,7 +37,7 @@ interface TransitionMemory {
   readonly recent: readonly Transition[];
 }
 
-export const NO_TRANSITIONS: TransitionMemory = { known: new Map(), recent: [] };
+export const EMPTY_TRANSITION_HISTORY: TransitionMemory = { known: new Map(), recent: [] };
 
 /**
  * The maximum number of state changes that are kept in memory. Each one takes a few hundred bytes.
@@ -51,14 +51,14 @@ const NOT_STOPPING = 'none';
  * The placeholder for "finding not present" in a transition. A new finding changes from this value
  * to its code, and a resolved finding changes from its code to this value.
  */
-export const NO_FINDING = 'none';
+export const ABSENT_FINDING_CODE = 'none';
 
 /**
  * Compares a health report with the previous one. Returns the changes, such as a new role or lost
  * readiness, as `fresh`, and the state for the next call as `memory`. The first report produces no
  * changes. `nowMs` must come from a monotonic clock.
  */
-export function recordReportTransitions(
+export function recordHealthTransitions(
   memory: TransitionMemory,
   report: Report,
   nowMs: number,
@@ -77,7 +77,12 @@ export function recordReportTransitions(
   for (const [key, before] of memory.known) {
     if (before.kind !== 'finding' || values.has(key)) continue;
     fresh.push(
-      createTransition(report.at, before, { ...before, value: NO_FINDING, detail: '' }, nowMs),
+      createTransition(
+        report.at,
+        before,
+        { ...before, value: ABSENT_FINDING_CODE, detail: '' },
+        nowMs,
+      ),
     );
   }
   const recent = fresh.length === 0 ? memory.recent : [...memory.recent, ...fresh];
@@ -120,7 +125,7 @@ function createTransition(
   return {
     at,
     kind: after.kind,
-    from: before?.value ?? NO_FINDING,
+    from: before?.value ?? ABSENT_FINDING_CODE,
     to: after.value,
     lastedMs: sinceMs === null ? null : Math.round(nowMs - sinceMs),
     detail:
@@ -130,7 +135,7 @@ function createTransition(
   };
 }
 
-export interface TransitionHistory {
+export interface HealthTransitionHistory {
   /** Returns the recent state changes of this member in chronological order. */
   transitions(): readonly Transition[];
   /**
@@ -143,18 +148,18 @@ export interface TransitionHistory {
  * Keeps a history of this member's state changes, such as role and readiness, by comparing each new
  * health report with the previous one.
  */
-export function trackTransitions(
+export function trackHealthTransitions(
   agent: { report(): Report; onReport(listener: (report: Report) => void): unknown },
   clock: () => number,
-): TransitionHistory {
-  let { memory }: { memory: TransitionMemory } = recordReportTransitions(
-    NO_TRANSITIONS,
+): HealthTransitionHistory {
+  let { memory }: { memory: TransitionMemory } = recordHealthTransitions(
+    EMPTY_TRANSITION_HISTORY,
     agent.report(),
     clock(),
   );
   const listeners = new Set<(transition: Transition) => void>();
   agent.onReport((report) => {
-    const recorded = recordReportTransitions(memory, report, clock());
+    const recorded = recordHealthTransitions(memory, report, clock());
     memory = recorded.memory;
     for (const transition of recorded.fresh) for (const listener of listeners) listener(transition);
   });

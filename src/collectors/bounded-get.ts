@@ -73,7 +73,7 @@ export function sendBoundedGet(request: BoundedGetOptions): Promise<HttpGetResul
   return new Promise((resolve) => {
     const startedMs = performance.now();
     const body = createBoundedBuffer(maxBytes);
-    const outgoing = createRequest(request);
+    const outgoing = createHttpGetRequest(request);
     const settle = (result: HttpGetResult): void => {
       clearTimeout(deadline);
       outgoing.destroy();
@@ -82,7 +82,7 @@ export function sendBoundedGet(request: BoundedGetOptions): Promise<HttpGetResul
     const elapsedMs = (): number => performance.now() - startedMs;
 
     const deadline = setTimeout(
-      () => settle(classifyTimeout(elapsedMs(), timeoutMs, outgoing.socket?.bytesRead ?? 0)),
+      () => settle(classifyRequestTimeout(elapsedMs(), timeoutMs, outgoing.socket?.bytesRead ?? 0)),
       timeoutMs,
     );
 
@@ -111,7 +111,7 @@ export function sendBoundedGet(request: BoundedGetOptions): Promise<HttpGetResul
   });
 }
 
-export function createRequest({
+export function createHttpGetRequest({
   host,
   port,
   path,
@@ -146,7 +146,7 @@ export function createRequest({
   });
 }
 
-export function classifyTimeout(
+export function classifyRequestTimeout(
   elapsedMs: number,
   timeoutMs: number,
   bytesRead: number,
@@ -200,7 +200,11 @@ function classifyError(error: NodeJS.ErrnoException): HttpGetResult {
  * Checks whether a host responds on a port, without sending data. A refusal or a reset also counts,
  * because it proves that packets travel in both directions.
  */
-export function isReachable(address: Address, port: number, timeoutMs: number): Promise<boolean> {
+export function isHostReachable(
+  address: Address,
+  port: number,
+  timeoutMs: number,
+): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host: address, port });
     const end = (answered: boolean): void => {

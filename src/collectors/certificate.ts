@@ -13,7 +13,7 @@ const PEM = /-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE---
 /** A certificate's subject name is truncated to this length, because it is untrusted input. */
 const MAX_SUBJECT_LENGTH = 200;
 
-export interface CertificateDependencies {
+export interface CertificateWatcherDependencies {
   /** A monotonic clock in milliseconds. */
   readonly clock: () => number;
   /** Called each time that the certificate file cannot be read or parsed. */
@@ -64,7 +64,10 @@ function parseCertificate(pem: string, path: string): Certificate {
  * Reloads a certificate file periodically. Rejects if the file is unreadable or invalid at the
  * start.
  */
-export async function watchCertificate(path: string, { clock, onError }: CertificateDependencies) {
+export async function watchCertificate(
+  path: string,
+  { clock, onError }: CertificateWatcherDependencies,
+) {
   let current: Certificate | null = await readCertificate(path);
   let readMs = clock();
   return {

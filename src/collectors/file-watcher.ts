@@ -4,7 +4,7 @@ import type { Pem } from '../model/web-config.ts';
 import { readRegularFile } from '../util/regular-file.ts';
 
 /** Reads a regular file up to a size limit. Rejects with a message that names the file. */
-export type ReadText = typeof readRegularFile;
+export type TextFileReader = typeof readRegularFile;
 
 /**
  * Loads a value by calling `read` with a function that reads files. The watcher records the files
@@ -12,7 +12,7 @@ export type ReadText = typeof readRegularFile;
  * if the first load fails.
  */
 export async function watchFiles<Value>(
-  read: (text: ReadText) => Promise<Value>,
+  read: (text: TextFileReader) => Promise<Value>,
   on: {
     readonly change: (value: Value) => void;
     /** Called if reloading fails after a file has changed. It is called once for each change. */
@@ -59,12 +59,12 @@ export async function watchFiles<Value>(
      * Reloads the value if a file has changed. If that fails, the previous value stays. Never
      * rejects.
      */
-    poll: skipWhileRunning(poll),
+    poll: skipOverlappingCalls(poll),
   };
 }
 
 /** Wraps `poll` so that a call does nothing while the previous call is still running. */
-export function skipWhileRunning(poll: () => Promise<void>): () => Promise<void> {
+export function skipOverlappingCalls(poll: () => Promise<void>): () => Promise<void> {
   let isRunning = false;
   return async () => {
     if (isRunning) return;
@@ -103,6 +103,6 @@ export async function readFileVersion(path: string): Promise<FileVersion> {
 const MAX_SECRET_BYTES = 256 * 1024;
 
 /** Returns an inline certificate, key or password, or reads it from its file. */
-export function readSecretText(pem: Pem, read: ReadText): Promise<string> {
+export function readSecretText(pem: Pem, read: TextFileReader): Promise<string> {
   return pem.kind === 'inline' ? Promise.resolve(pem.text) : read(pem.path, MAX_SECRET_BYTES);
 }

@@ -13,7 +13,7 @@ type InterfaceInfo = Pick<InterfaceReport, 'name' | 'addresses' | 'mtu' | 'state
 const NONE = { bytes: 0, errors: 0, drops: 0 };
 const NO_TRAFFIC = { receive: NONE, transmit: NONE };
 
-export function watchInterfaces(
+export function watchNetworkInterfaces(
   procRoot: string,
   list: typeof networkInterfaces = networkInterfaces,
   sysRoot = '/sys',

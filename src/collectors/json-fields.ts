@@ -33,7 +33,7 @@ export function getList(value: unknown, ...path: readonly string[]): readonly un
  * Returns the array in the top-level field `name`, such as `configs` in `{"configs": [...]}`, or
  * null if there is none. `{}` gives an empty array, because Envoy omits empty arrays from its JSON.
  */
-export function getRootList(value: unknown, name: string): readonly unknown[] | null {
+export function getTopLevelArray(value: unknown, name: string): readonly unknown[] | null {
   const found = getField(value, name);
   if (Array.isArray(found)) return found;
   const isEmpty = typeof value === 'object' && value !== null && Object.keys(value).length === 0;

@@ -1,7 +1,7 @@
 import { readClientConfig } from '../config/web-config.ts';
 import { MAX_CONFIG_BYTES, readRegularFile } from '../util/regular-file.ts';
 import type { HttpClientConfig } from './bounded-get.ts';
-import { type ReadText, readSecretText, watchFiles } from './file-watcher.ts';
+import { readSecretText, type TextFileReader, watchFiles } from './file-watcher.ts';
 
 /**
  * Loads TLS settings and credentials from a file in Prometheus' HTTP client format, and reloads it
@@ -14,7 +14,7 @@ export function watchClientConfig(path: string, onError: (reason: string) => voi
 /** Reads a client configuration file and the certificates and password that it references. */
 export async function loadClientConfig(
   path: string,
-  read: ReadText = readRegularFile,
+  read: TextFileReader = readRegularFile,
 ): Promise<HttpClientConfig> {
   const { tls, basicAuth, token } = readClientConfig(path, await read(path, MAX_CONFIG_BYTES));
   const pems = [tls?.ca, tls?.cert, tls?.key, basicAuth?.password ?? token?.credentials];

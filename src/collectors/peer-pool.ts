@@ -7,7 +7,7 @@ import {
   queryPeers,
   toPeerResponse,
 } from './peers.ts';
-import { openReportChannel, type ReportChannel } from './report-channel.ts';
+import { openPeerReportConnection, type PeerReportConnection } from './report-channel.ts';
 
 /**
  * The number of polls to wait before retrying a failed HTTP upgrade to a persistent connection.
@@ -21,7 +21,7 @@ const TIMESTAMP = /^[\dT:.-]{19,32}Z$/;
  * Creates a function that fetches the reports of the other members' sidecars over one persistent
  * connection to each. It falls back to a plain HTTP request if a peer has no working connection.
  */
-export function createPeerPool(): typeof queryPeers {
+export function createPeerConnectionPool(): typeof queryPeers {
   const connections = new Map<string, PeerConnection>();
   const getKey = ({ name, address, port }: PeerTarget): string => `${name} ${address} ${port}`;
   const query: typeof queryPeer = (target, limits, client) => {
@@ -49,7 +49,7 @@ interface PeerConnection {
 }
 
 function createPeerConnection(target: PeerTarget): PeerConnection {
-  let channel: ReportChannel | null = null;
+  let channel: PeerReportConnection | null = null;
   /**
    * The peer's last full report on the persistent connection. While the report is unchanged, the
    * peer sends only a new timestamp.
@@ -85,7 +85,12 @@ function createPeerConnection(target: PeerTarget): PeerConnection {
       pollsUntilUpgrade -= 1;
       if (response.kind === 'answered' && pollsUntilUpgrade <= 0) {
         pollsUntilUpgrade = UPGRADE_RETRY_POLLS;
-        channel = await openReportChannel({ ...target, ...limits, host: target.address, client });
+        channel = await openPeerReportConnection({
+          ...target,
+          ...limits,
+          host: target.address,
+          client,
+        });
       }
       return response;
     },

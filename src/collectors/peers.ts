@@ -3,14 +3,14 @@ import { LINK_STATES, MESH_KINDS } from '../model/link.ts';
 import type { Report } from '../model/report.ts';
 import type { Address } from '../model/socket.ts';
 import {
+  HEALTH_VERDICTS,
   MEMBER_ROLES,
   PEER_REACHABILITY_STATES,
   PEER_STATUSES,
   SCHEMA_VERSION,
   SERVER_FAULTS,
   type ServerFault,
-  STOP_STATES,
-  VERDICTS,
+  SHUTDOWN_REQUEST_STATES,
 } from '../model/vocabulary.ts';
 import { parseBoundedJson } from './bounded.ts';
 import { type HttpClientConfig, type HttpGetResult, sendBoundedGet } from './bounded-get.ts';
@@ -67,7 +67,7 @@ export async function queryPeer(
  * why the request failed.
  */
 export function toPeerResponse(result: HttpGetResult): PeerResponse {
-  if (result.kind === 'body') return readReport(result.text, result.elapsedMs);
+  if (result.kind === 'body') return parsePeerReportResponse(result.text, result.elapsedMs);
   return result.kind === 'too-long' ? { kind: 'invalid', reason: result.reason } : result;
 }
 
@@ -87,7 +87,7 @@ const MAX_REPORT_VALUES = 8_192;
 const MAX_REPORT_ENTRIES = 256;
 
 /** Parses the JSON report that another member's sidecar returned. */
-export function readReport(text: string, rttMs: number): PeerResponse {
+export function parsePeerReportResponse(text: string, rttMs: number): PeerResponse {
   const json = parseBoundedJson(text, MAX_REPORT_VALUES);
   if (json.kind === 'refused') return { kind: 'invalid', reason: json.reason };
   const read = readMemberReport(json.value);
@@ -148,8 +148,8 @@ export function readMemberReport(value: unknown): ReadMemberReport {
     role: readEnum(getField(value, 'role'), MEMBER_ROLES) ?? 'unknown',
     inQuorum: readBoolean(getField(value, 'inQuorum')),
     ready: readBoolean(getField(value, 'ready')),
-    verdict: readEnum(getField(value, 'verdict'), VERDICTS) ?? 'unknown',
-    stopping: readEnum(getField(value, 'stopping', 'state'), STOP_STATES),
+    verdict: readEnum(getField(value, 'verdict'), HEALTH_VERDICTS) ?? 'unknown',
+    stopping: readEnum(getField(value, 'stopping', 'state'), SHUTDOWN_REQUEST_STATES),
     quorum: {
       size: readCount(getField(value, 'quorum', 'size')),
       votes: readCount(getField(value, 'quorum', 'votes')),

@@ -1,10 +1,10 @@
 import type { Socket } from 'node:net';
-import { REPORT_CHANNEL } from '../model/report-channel.ts';
+import { PEER_REPORT_POLLING_ENDPOINT } from '../model/report-channel.ts';
 import { createBoundedBuffer } from './bounded.ts';
 import {
   type BoundedGetOptions,
-  classifyTimeout,
-  createRequest,
+  classifyRequestTimeout,
+  createHttpGetRequest,
   type HttpGetResult,
 } from './bounded-get.ts';
 
@@ -12,7 +12,7 @@ import {
  * A persistent connection for polling the report of another member's sidecar. The client sends a
  * newline and receives one line in response. Calls to `poll` must not overlap.
  */
-export interface ReportChannel {
+export interface PeerReportConnection {
   /**
    * Requests the peer's current report. Resolves to `null` if the connection is closed or the peer
    * violates the protocol. Every failure, including a timeout, closes the connection.
@@ -29,10 +29,12 @@ const NEWLINE = 0x0a;
  * Opens a persistent connection to another member's sidecar with an HTTP upgrade. Resolves to
  * `null` if that sidecar, or a proxy in between, does not accept the upgrade.
  */
-export function openReportChannel(options: ChannelOptions): Promise<ReportChannel | null> {
+export function openPeerReportConnection(
+  options: ChannelOptions,
+): Promise<PeerReportConnection | null> {
   return new Promise((resolve) => {
-    const { path, protocol } = REPORT_CHANNEL;
-    const request = createRequest({ ...options, path });
+    const { path, protocol } = PEER_REPORT_POLLING_ENDPOINT;
+    const request = createHttpGetRequest({ ...options, path });
     const fail = (): void => {
       clearTimeout(timer);
       request.destroy();
@@ -48,7 +50,10 @@ export function openReportChannel(options: ChannelOptions): Promise<ReportChanne
   });
 }
 
-function createChannel(socket: Socket, { timeoutMs, maxBytes }: ChannelOptions): ReportChannel {
+function createChannel(
+  socket: Socket,
+  { timeoutMs, maxBytes }: ChannelOptions,
+): PeerReportConnection {
   /** Receives the response to the current request, or `null` when the connection closes. */
   let receive: ((chunk: Buffer | null) => void) | null = null;
   const close = (): void => void socket.destroy();
@@ -71,7 +76,7 @@ function createChannel(socket: Socket, { timeoutMs, maxBytes }: ChannelOptions):
         resolve(result);
       };
       const timer = setTimeout(
-        () => settle(classifyTimeout(performance.now() - startedMs, timeoutMs, line.size())),
+        () => settle(classifyRequestTimeout(performance.now() - startedMs, timeoutMs, line.size())),
         timeoutMs,
       );
       receive = (chunk) => {

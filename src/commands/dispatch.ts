@@ -23,7 +23,7 @@ interface ProgramIo extends Omit<InvocationInputs, 'argv' | 'environment'> {
 }
 
 /** Loads and runs the requested command. Resolves to the exit code. */
-export async function run(
+export async function dispatchCommand(
   argv: readonly string[],
   environment: InvocationInputs['environment'],
   io: ProgramIo,
@@ -90,9 +90,11 @@ async function renderStaticOutput(
 }
 
 async function loadSchema(name: SchemaName): Promise<unknown> {
-  const { hostsReportSchema, toPublishedJsonSchema, reportSchema } = await import(
-    '../model/report-schema.ts'
-  );
+  const {
+    multiHostReportSchema: hostsReportSchema,
+    toPublishedJsonSchema,
+    reportSchema,
+  } = await import('../model/report-schema.ts');
   switch (name) {
     case 'profile':
       return (await import('../model/profile-schema.ts')).buildProfileJsonSchema();

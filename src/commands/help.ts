@@ -1,16 +1,21 @@
-import { COMMAND_HELP, SCHEMAS, SHELLS, type Shell } from '../config/commands.ts';
 import {
-  AGENT_OPTION_GROUPS,
+  COMMAND_HELP,
+  COMPLETION_SHELLS,
+  JSON_SCHEMA_NAMES,
+  type Shell,
+} from '../config/commands.ts';
+import {
   COMMANDS,
   type Command,
   GENERAL_OPTIONS,
   listCommandOptions,
   type Option,
   type OptionGroups,
+  SERVE_AND_SCAN_OPTION_GROUPS,
 } from '../config/options.ts';
-import { AUTO_PROFILE } from '../config/values.ts';
+import { AUTO_DETECT_PROFILE } from '../config/values.ts';
 import { PROFILES } from '../profiles/index.ts';
-import { formatTwoColumns, wrap, wrapWithIndent } from '../util/text-layout.ts';
+import { formatTwoColumns, wrapTextToWidth, wrapWithIndent } from '../util/text-layout.ts';
 
 /**
  * Formats the help of one command or of the whole program. Lines are wrapped at `width`, except for
@@ -50,7 +55,7 @@ function formatOverview(width: number): readonly string[] {
         width,
       ),
     ]),
-    ...formatOptionGroups(AGENT_OPTION_GROUPS, width, ({ only }) =>
+    ...formatOptionGroups(SERVE_AND_SCAN_OPTION_GROUPS, width, ({ only }) =>
       only === undefined ? '' : ` [${only}]`,
     ),
     ...formatOptionGroups(GENERAL_OPTIONS, width),
@@ -89,7 +94,7 @@ function formatCommandOptions(command: Command, width: number): readonly string[
   const ignored = listCommandOptions(command).filter((option) => !hasEffect(option));
   const names = ignored.map(({ name }) => `--${name}`);
   return [
-    ...formatOptionGroups(AGENT_OPTION_GROUPS, width, undefined, hasEffect),
+    ...formatOptionGroups(SERVE_AND_SCAN_OPTION_GROUPS, width, undefined, hasEffect),
     ...(names.length === 0
       ? []
       : [
@@ -126,7 +131,7 @@ function formatDefault(option: Option): string {
 }
 
 function formatParagraph(text: string, width: number): string {
-  return wrap(text, width).join('\n');
+  return wrapTextToWidth(text, width).join('\n');
 }
 
 function formatSection(title: string, lines: readonly string[]): string {
@@ -180,7 +185,7 @@ function generateValueCases(): string {
 
 function listOptionChoices(command: Command, { name, type: { form } }: Option): readonly string[] {
   if (name === 'show' || (name === 'profile' && command === 'serve')) return [...PROFILES.keys()];
-  if (name === 'profile') return [AUTO_PROFILE, ...PROFILES.keys()];
+  if (name === 'profile') return [AUTO_DETECT_PROFILE, ...PROFILES.keys()];
   return form !== null && /^[a-z]+(?:\|[a-z]+)+$/.test(form) ? form.split('|') : [];
 }
 
@@ -193,6 +198,6 @@ function generateCommandCases(): string {
 }
 
 function listArgumentChoices(command: Command): readonly string[] {
-  if (command === 'schema') return SCHEMAS;
-  return command === 'completion' ? SHELLS : [];
+  if (command === 'schema') return JSON_SCHEMA_NAMES;
+  return command === 'completion' ? COMPLETION_SHELLS : [];
 }

@@ -4,7 +4,7 @@ import type { Writable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { readConfigFileOrPipe } from '../util/regular-file.ts';
-import { run } from './dispatch.ts';
+import { dispatchCommand } from './dispatch.ts';
 
 export type SignalHandler = (signal: 'SIGTERM' | 'SIGINT') => void;
 
@@ -17,14 +17,14 @@ const STDERR_FLUSH_TIMEOUT_MS = 1_000;
  * `serve`, which exits with code 0 on a signal. `onSignal` replaces the handler for SIGTERM and
  * SIGINT.
  */
-export async function runProcess(
+export async function runCommandAndExit(
   isSidecar: boolean,
   onSignal: (handler: SignalHandler) => void,
 ): Promise<never> {
   onSignal((signal) => (isSidecar ? void exitProcess(0) : exitWithSignal(signal)));
   const out = createOutput(() => process.stdout);
   const error = createOutput(() => process.stderr);
-  const exitCode = await run(process.argv.slice(2), process.env, {
+  const exitCode = await dispatchCommand(process.argv.slice(2), process.env, {
     hostname: hostname(),
     hostsFile: () => readHostsFile(),
     readText: readConfigFileOrPipe,
@@ -120,7 +120,7 @@ function exitWithSignal(signal: NodeJS.Signals): void {
 }
 
 /** One of the standard streams, opened when something is first written to it. */
-export interface Output {
+export interface StandardStreamWriter {
   readonly write: (text: string) => void;
   /** Resolves after all writes have finished, to the first error or `null`. */
   written(): Promise<Error | null>;
@@ -130,7 +130,7 @@ export interface Output {
  * Opens the stream lazily, because accessing `process.stdout` changes the descriptor's mode for all
  * processes that share it.
  */
-function createOutput(open: () => Writable): Output {
+function createOutput(open: () => Writable): StandardStreamWriter {
   let stream: Writable | null = null;
   let writeError: Error | null = null;
   return {

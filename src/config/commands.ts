@@ -1,12 +1,12 @@
 import type { Command } from './options.ts';
 
 /** The documents for which the `schema` command prints a JSON Schema. */
-export const SCHEMAS = ['report', 'profile', 'hosts', 'ensemble', 'diagnosis'] as const;
-export type SchemaName = (typeof SCHEMAS)[number];
+export const JSON_SCHEMA_NAMES = ['report', 'profile', 'hosts', 'ensemble', 'diagnosis'] as const;
+export type SchemaName = (typeof JSON_SCHEMA_NAMES)[number];
 
 /** The shells that the `completion` command supports. */
-export const SHELLS = ['bash', 'zsh'] as const;
-export type Shell = (typeof SHELLS)[number];
+export const COMPLETION_SHELLS = ['bash', 'zsh'] as const;
+export type Shell = (typeof COMPLETION_SHELLS)[number];
 
 /** The help text of a command. */
 interface CommandHelp {
@@ -129,13 +129,13 @@ export const COMMAND_HELP: Readonly<Record<Command, CommandHelp>> = {
   },
   schema: {
     purpose: 'Print the JSON Schema of an output format, or of a custom profile file.',
-    usage: `quorum-probe schema [${SCHEMAS.join('|')}]`,
+    usage: `quorum-probe schema [${JSON_SCHEMA_NAMES.join('|')}]`,
     exitCodes: '0 success, 2 bad usage',
     examples: [['Save the schema of the report.', 'quorum-probe schema > report.schema.json']],
   },
   completion: {
     purpose: 'Print a script that completes commands and options in a shell.',
-    usage: `quorum-probe completion ${SHELLS.join('|')}`,
+    usage: `quorum-probe completion ${COMPLETION_SHELLS.join('|')}`,
     exitCodes: '0 success, 2 bad usage',
     examples: [
       [

@@ -1,5 +1,5 @@
 import { Lexer, LineCounter, parseDocument } from 'yaml';
-import { ALL_OPTIONS } from './options.ts';
+import { SERVE_AND_SCAN_OPTIONS } from './options.ts';
 import type { RawSetting, RawSettings } from './sources.ts';
 import { didYouMean, quote, UsageError } from './usage-error.ts';
 
@@ -35,14 +35,16 @@ export function readConfigFile(file: string, text: string): RawSettings {
   }
   const settings = new Map<string, RawSetting>();
   for (const [key, value] of Object.entries(root)) {
-    const option = ALL_OPTIONS.find(({ name }) => name === key);
+    const option = SERVE_AND_SCAN_OPTIONS.find(({ name }) => name === key);
     if (key === 'config') {
       throw new UsageError(
         `${file}: a configuration file cannot include another file; remove the key "config"`,
       );
     }
     if (option === undefined) {
-      const names = ALL_OPTIONS.map(({ name }) => name).filter((name) => name !== 'config');
+      const names = SERVE_AND_SCAN_OPTIONS.map(({ name }) => name).filter(
+        (name) => name !== 'config',
+      );
       throw new UsageError(
         `${file}: unknown key ${quote(key)}; ${didYouMean(key, names, 'the valid keys are the options in "quorum-probe --help" without the leading dashes')}`,
       );
@@ -82,7 +84,7 @@ export function parseYamlFile(file: string, text: string): unknown {
   if (error !== undefined) {
     const { line, col } = lines.linePos(error.pos[0]);
     throw new UsageError(
-      `${file}: ${findPasteArtifact(text) ?? `not valid YAML: ${error.message} at line ${line}, column ${col}`}`,
+      `${file}: ${describeCopyPasteError(text) ?? `not valid YAML: ${error.message} at line ${line}, column ${col}`}`,
     );
   }
   try {
@@ -98,7 +100,7 @@ export function parseYamlFile(file: string, text: string): unknown {
  * Detects code fences, no-break spaces and bare carriage returns, which come from pasting YAML, because
  * the parser's own error for them is misleading. Returns `null` if there are none.
  */
-export function findPasteArtifact(text: string): string | null {
+export function describeCopyPasteError(text: string): string | null {
   const lines = text.split(/\r?\n/);
   const findLine = (pattern: RegExp) => lines.findIndex((line) => pattern.test(line)) + 1;
   const carriageReturn = findLine(/\r/);

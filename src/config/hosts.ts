@@ -100,7 +100,7 @@ interface HostPort {
 }
 
 /** Parses `[HOST:]PORT`. An empty host or `*` means all addresses, and port 0 picks a free port. */
-export function parseListen(text: string): HostPort {
+export function parseListenAddress(text: string): HostPort {
   const [, host = '', digits] = /^(?:(.*):)?(\d{1,5})$/.exec(text) ?? [];
   if (digits === undefined) {
     throw new UsageError(`${quote(text)} has no port; use a value such as 4888 or 127.0.0.1:4888`);
@@ -132,7 +132,7 @@ function parseListenHost(host: string, text: string): string | null {
  * accepted, because the interface has no authentication and any other address could belong to
  * another pod's proxy.
  */
-export function parseEnvoyAdmin(text: string): HostPort {
+export function parseEnvoyAdminAddress(text: string): HostPort {
   const [, host = 'localhost', digits = ''] = /^(?:(.*):)?(\d{1,5})$/.exec(text) ?? [];
   const port = Number(digits);
   const isBare = host.includes(':') && !host.startsWith('[');

@@ -1,23 +1,23 @@
 import type { Profile } from '../model/profile.ts';
 import { DEFAULT_PROFILE } from '../profiles/index.ts';
-import { SCHEMAS, type SchemaName, SHELLS, type Shell } from './commands.ts';
+import { COMPLETION_SHELLS, JSON_SCHEMA_NAMES, type SchemaName, type Shell } from './commands.ts';
 import {
-  type AgentCommandName,
   COMMANDS,
   type Command,
   ENSEMBLE_OPTIONS,
+  INPUT_SOURCE_OPTIONS,
   type Option,
+  type ServeOrScanCommandName,
   SHOW_PROFILE_OPTION,
-  SOURCE_OPTIONS,
 } from './options.ts';
 import {
   type AutoProfileScanSettings,
   type HostInfo,
   resolveAutoProfileScanSettings,
-  resolveScanCommand,
-  resolveServeCommand,
-  type ScanCommand,
-  type ServeCommand,
+  resolveScanCommandSettings,
+  resolveServeCommandSettings,
+  type ScanCommandSettings,
+  type ServeCommandSettings,
 } from './settings.ts';
 import {
   describeOptionSource,
@@ -29,7 +29,7 @@ import {
   resolveExclusiveOptions,
 } from './sources.ts';
 import { describeErrorCode, didYouMean, quote, UsageError } from './usage-error.ts';
-import { AUTO_PROFILE } from './values.ts';
+import { AUTO_DETECT_PROFILE } from './values.ts';
 
 /** The command to run, with all its settings resolved. */
 export type Invocation =
@@ -41,8 +41,8 @@ export type Invocation =
   | { readonly kind: 'completion'; readonly shell: Shell }
   /** These commands parse their own arguments. */
   | { readonly kind: 'diagnose' | 'inject' | 'rollout'; readonly args: readonly string[] }
-  | { readonly kind: 'serve'; readonly settings: ServeCommand }
-  | { readonly kind: 'scan'; readonly settings: ScanCommand }
+  | { readonly kind: 'serve'; readonly settings: ServeCommandSettings }
+  | { readonly kind: 'scan'; readonly settings: ScanCommandSettings }
   | { readonly kind: 'scan-auto'; readonly settings: AutoProfileScanSettings }
   /** A usage error, with a one-line message that names the mistake and the fix. */
   | { readonly kind: 'refused'; readonly problem: string };
@@ -115,21 +115,24 @@ async function parseInvocation(inputs: InvocationInputs): Promise<Invocation> {
 }
 
 async function resolveAgentCommand(
-  command: AgentCommandName,
+  command: ServeOrScanCommandName,
   flags: RawSettings,
   inputs: InvocationInputs,
 ): Promise<Invocation> {
   const environment = readEnvironment(inputs.environment);
   const outside = new Map([...environment, ...flags]);
   // The YAML parser is loaded on demand, because its memory is never released.
-  const inFile = await readOptionFile(outside, SOURCE_OPTIONS.config, inputs, async (path, text) =>
-    (await import('./config-file.ts')).readConfigFile(path, text),
+  const inFile = await readOptionFile(
+    outside,
+    INPUT_SOURCE_OPTIONS.config,
+    inputs,
+    async (path, text) => (await import('./config-file.ts')).readConfigFile(path, text),
   );
   const all = new Map([...(inFile ?? []), ...outside]);
   const ignored =
     inFile?.size === 0
       ? [
-          `${describeOptionSource(outside, SOURCE_OPTIONS.config)}: the configuration file contains no settings`,
+          `${describeOptionSource(outside, INPUT_SOURCE_OPTIONS.config)}: the configuration file contains no settings`,
         ]
       : [];
   const settings = resolveExclusiveOptions(all, [
@@ -137,7 +140,7 @@ async function resolveAgentCommand(
     ENSEMBLE_OPTIONS.profileFile,
   ]);
   const system = parseOption(settings, ENSEMBLE_OPTIONS.profile);
-  if (system === AUTO_PROFILE) {
+  if (system === AUTO_DETECT_PROFILE) {
     if (command === 'scan')
       return { kind: 'scan-auto', settings: resolveAutoProfileScanSettings(settings, inputs) };
     throw new UsageError(
@@ -152,10 +155,10 @@ async function resolveAgentCommand(
   );
   const profile = ownProfile ?? system;
   if (command === 'serve') {
-    const serve = resolveServeCommand(settings, inputs, profile);
+    const serve = resolveServeCommandSettings(settings, inputs, profile);
     return { kind: 'serve', settings: { ...serve, ignored: [...ignored, ...serve.ignored] } };
   }
-  const scan = resolveScanCommand(settings, inputs, profile);
+  const scan = resolveScanCommandSettings(settings, inputs, profile);
   return { kind: 'scan', settings: { ...scan, ignored: [...ignored, ...scan.ignored] } };
 }
 
@@ -174,17 +177,19 @@ function checkCommand(command: string | undefined): void {
 }
 
 function parseSchemaName(command = 'report'): SchemaName {
-  const name = SCHEMAS.find((candidate) => candidate === command);
+  const name = JSON_SCHEMA_NAMES.find((candidate) => candidate === command);
   if (name !== undefined) return name;
-  throw new UsageError(`unknown schema ${quote(command)}; valid values are ${SCHEMAS.join(', ')}`);
+  throw new UsageError(
+    `unknown schema ${quote(command)}; valid values are ${JSON_SCHEMA_NAMES.join(', ')}`,
+  );
 }
 
 function parseShellName(command: string | undefined): Shell {
-  const shell = SHELLS.find((candidate) => candidate === command);
+  const shell = COMPLETION_SHELLS.find((candidate) => candidate === command);
   if (shell !== undefined) return shell;
   const problem =
     command === undefined ? 'a shell name is required' : `${quote(command)} is not supported`;
-  throw new UsageError(`completion: ${problem}; specify ${SHELLS.join(' or ')}`);
+  throw new UsageError(`completion: ${problem}; specify ${COMPLETION_SHELLS.join(' or ')}`);
 }
 
 /** Reads and parses the file that an option names. Returns `null` if the option is not set. */

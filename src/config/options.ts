@@ -1,33 +1,33 @@
 import { MESH_KINDS, type MeshKind } from '../model/link.ts';
-import type { QuerySource, SocketSourceName } from '../model/settings.ts';
+import type { SocketSourceName, StatusQueryTarget } from '../model/settings.ts';
 import { DEFAULT_PROFILE } from '../profiles/index.ts';
 import {
   normalizeHostName,
-  parseEnvoyAdmin,
+  parseEnvoyAdminAddress,
   parseHost,
-  parseListen,
+  parseListenAddress,
   parsePodAddress,
   parseServiceName,
 } from './hosts.ts';
 import {
-  booleanType,
-  choice,
+  booleanOptionType,
   createChoiceParser,
-  durationType,
-  flagType,
+  createDurationOptionType,
+  createEnumOptionType,
+  createIntegerOptionType,
+  createListOptionType,
+  createScalarOptionType,
+  createStringOptionType,
+  flagOptionType,
   getBuiltInProfile,
-  integerType,
-  listType,
-  parseImage,
+  type OptionValueType,
+  parseImageReference,
   parsePort,
   parseRunbookUrl,
   parseSecretName,
-  percentType,
-  portOverrideType,
-  profileOrAutoType,
-  scalarType,
-  text,
-  type ValueType,
+  percentOptionType,
+  portOverrideOptionType,
+  profileOrAutoOptionType,
 } from './values.ts';
 
 export const COMMANDS = [
@@ -46,14 +46,14 @@ export type Command = (typeof COMMANDS)[number];
  * The two commands that read a socket table directly and accept the same options: `serve` runs the
  * sidecar, and `scan` checks once.
  */
-export type AgentCommandName = 'serve' | 'scan';
+export type ServeOrScanCommandName = 'serve' | 'scan';
 
 /** A command-line option. Help, parsing, completion and documentation are generated from it. */
 export interface Option<T = unknown> extends OptionDetails {
   readonly name: string;
-  readonly type: ValueType<T>;
+  readonly type: OptionValueType<T>;
   /** Set if the option affects only `serve` or only `scan`. */
-  readonly only?: AgentCommandName;
+  readonly only?: ServeOrScanCommandName;
 }
 
 interface OptionDetails {
@@ -64,13 +64,17 @@ interface OptionDetails {
   readonly short?: string;
 }
 
-function defineOption<T, More extends OptionDetails>(name: string, type: ValueType<T>, more: More) {
+function defineOption<T, More extends OptionDetails>(
+  name: string,
+  type: OptionValueType<T>,
+  more: More,
+) {
   return { name, type, ...more };
 }
 
 function defineServeOption<T, More extends OptionDetails>(
   name: string,
-  type: ValueType<T>,
+  type: OptionValueType<T>,
   more: More,
 ) {
   return { ...defineOption(name, type, more), only: 'serve' as const };
@@ -78,7 +82,7 @@ function defineServeOption<T, More extends OptionDetails>(
 
 function defineScanOption<T, More extends OptionDetails>(
   name: string,
-  type: ValueType<T>,
+  type: OptionValueType<T>,
   more: More,
 ) {
   return { ...defineOption(name, type, more), only: 'scan' as const };
@@ -86,94 +90,95 @@ function defineScanOption<T, More extends OptionDetails>(
 
 /** Defines a boolean option that takes no value. */
 function defineFlag(name: string, more: Omit<OptionDetails, 'default'>) {
-  return defineOption(name, flagType, { ...more, default: 'false' });
+  return defineOption(name, flagOptionType, { ...more, default: 'false' });
 }
 
 const KNOWN_MESHES = MESH_KINDS.filter((kind) => kind !== 'unknown');
 const SOCKET_SOURCES: readonly SocketSourceName[] = ['auto', 'proc', 'netlink'];
-const QUERY_SOURCES: readonly QuerySource[] = ['server', 'srvr', 'envoy', 'peers'];
+const QUERY_SOURCES: readonly StatusQueryTarget[] = ['server', 'srvr', 'envoy', 'peers'];
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
 
-const YES_OR_NO = scalarType(
+const YES_OR_NO = createScalarOptionType(
   (given) => createChoiceParser(['yes', 'no'])(given) === 'yes',
   'yes|no',
 );
-const HOSTS = listType(parseHost, (host) => normalizeHostName(host.name));
+const HOSTS = createListOptionType(parseHost, (host) => normalizeHostName(host.name));
 /**
  * The value type of options that give a number of members. The maximum exceeds any real ensemble
  * and limits the memory and metric series that members can use.
  */
-const MEMBER_COUNT = integerType(1, 1000);
-const POD_NAME = scalarType((name) => parseHost(name).name, 'NAME');
-const UID = integerType(0, 4_294_967_294);
-const RUN_AS_USER = scalarType(
-  (value) => (value === 'none' ? ('none' as const) : integerType(1, 2_147_483_647).parse(value)),
+const MEMBER_COUNT = createIntegerOptionType(1, 1000);
+const POD_NAME = createScalarOptionType((name) => parseHost(name).name, 'NAME');
+const UID = createIntegerOptionType(0, 4_294_967_294);
+const RUN_AS_USER = createScalarOptionType(
+  (value) =>
+    value === 'none' ? ('none' as const) : createIntegerOptionType(1, 2_147_483_647).parse(value),
   'UID|none',
 );
-const INTERVAL = durationType('10ms', '30s');
+const INTERVAL = createDurationOptionType('10ms', '30s');
 
 export const OUTPUT_OPTIONS = {
-  output: defineScanOption('output', choice(['table', 'json', 'short']), {
+  output: defineScanOption('output', createEnumOptionType(['table', 'json', 'short']), {
     short: 'o',
     default: 'table',
     help: 'The output format: a table, the report as JSON, or one line for each problem.',
   }),
-  json: defineScanOption('json', flagType, {
+  json: defineScanOption('json', flagOptionType, {
     default: 'false',
     help: 'The same as --output json.',
   }),
-  color: defineScanOption('color', choice(['auto', 'always', 'never']), {
+  color: defineScanOption('color', createEnumOptionType(['auto', 'always', 'never']), {
     default: 'auto',
     help: 'Whether to use colors: auto uses them on a terminal, unless NO_COLOR is set.',
   }),
-  ensemble: defineScanOption('ensemble', flagType, {
+  ensemble: defineScanOption('ensemble', flagOptionType, {
     default: 'false',
     help: 'Also query the sidecars of the other members, and show the state of every member and of the connections between them. The exit code is 0 only if no member or connection is missing.',
   }),
-  allowDegraded: defineScanOption('allow-degraded', flagType, {
+  allowDegraded: defineScanOption('allow-degraded', flagOptionType, {
     default: 'false',
     help: 'With --ensemble, exit with code 0 if there is a quorum, even if a member or a connection between members is missing.',
   }),
 };
 
-export const SOURCE_OPTIONS = {
-  proc: defineOption('proc', text('DIR'), {
+export const INPUT_SOURCE_OPTIONS = {
+  proc: defineOption('proc', createStringOptionType('DIR'), {
     default: '/proc',
     help: 'The path of the proc file system. The scan command also accepts a saved copy that contains net/tcp; it then uses no data from this host and sends no requests.',
   }),
-  socketSource: defineOption('socket-source', choice(SOCKET_SOURCES), {
+  socketSource: defineOption('socket-source', createEnumOptionType(SOCKET_SOURCES), {
     default: 'auto',
     help: "How to read the kernel's socket table. With auto, quorum-probe starts with /proc and switches to netlink once both give the same result. Netlink uses less CPU and has more data for each connection. The option does not apply to saved input.",
   }),
-  input: defineScanOption('input', text('FILE|-'), {
+  input: defineScanOption('input', createStringOptionType('FILE|-'), {
     help: 'Scan saved output of netstat, ss, lsof or /proc/net/tcp instead of this host; - is standard input.',
   }),
-  config: defineOption('config', text('FILE'), {
+  config: defineOption('config', createStringOptionType('FILE'), {
     help: 'A YAML configuration file whose keys are option names without the leading dashes.',
   }),
 };
 
 export const ENSEMBLE_OPTIONS = {
-  profile: defineOption('profile', profileOrAutoType, {
+  profile: defineOption('profile', profileOrAutoOptionType, {
     default: DEFAULT_PROFILE,
     help: 'The clustered system to monitor. Run "quorum-probe profiles" for the supported names. The scan command also accepts auto, which detects the system from the listening ports and fails if they are ambiguous.',
   }),
-  profileFile: defineOption('profile-file', text('FILE'), {
+  profileFile: defineOption('profile-file', createStringOptionType('FILE'), {
     help: 'A YAML file that describes the ports and the quorum rule of a custom system. Run "quorum-probe profiles --show NAME" for an example.',
   }),
   members: defineOption('members', HOSTS, {
     help: 'The host names or IP addresses of all members, including this member and non-voting observers.',
   }),
-  membersFile: defineOption('members-file', text('FILE'), {
+  membersFile: defineOption('members-file', createStringOptionType('FILE'), {
     help: 'Read the members from the server.N= lines of zoo.cfg or its dynamic configuration file. The file is reloaded when it changes.',
   }),
-  service: defineOption('service', scalarType(parseServiceName, 'NAME'), {
+  service: defineOption('service', createScalarOptionType(parseServiceName, 'NAME'), {
     help: "The StatefulSet's headless Service. The members' names are derived from it and --replicas. By default the Service name is read from the pod's /etc/hosts.",
   }),
   replicas: defineOption('replicas', MEMBER_COUNT, {
     help: "The StatefulSet's number of replicas, including observers. The members' names are derived from it and --service.",
   }),
-  firstOrdinal: defineOption('first-ordinal', integerType(0, 2_147_483_647, 'K'), {
+  firstOrdinal: defineOption('first-ordinal', createIntegerOptionType(0, 2_147_483_647, 'K'), {
     default: '0',
     help: 'The ordinal of the first pod (ordinals.start of the StatefulSet).',
   }),
@@ -186,37 +191,37 @@ export const ENSEMBLE_OPTIONS = {
 };
 
 export const POD_OPTIONS = {
-  serverUids: defineOption('server-uid', listType(UID.parse, String, 'UID[,UID]'), {
+  serverUids: defineOption('server-uid', createListOptionType(UID.parse, String, 'UID[,UID]'), {
     help: 'The user IDs that the monitored server runs as; by default the owner of its listening sockets. Sockets of other users on the monitored ports are ignored.',
   }),
   podName: defineOption('pod-name', POD_NAME, {
     help: "This pod's name, which identifies it in the member list; by default the host name.",
   }),
-  podAddresses: defineOption('pod-ip', listType(parsePodAddress, String), {
+  podAddresses: defineOption('pod-ip', createListOptionType(parsePodAddress, String), {
     help: "The pod's IP addresses. By default they are read from its network interfaces, or from the sockets if the input is saved data.",
   }),
-  ports: defineOption('ports', portOverrideType, {
+  ports: defineOption('ports', portOverrideOptionType, {
     help: 'Override the default ports of the monitored server, for example client=2281,quorum=2889.',
   }),
   mesh: defineOption(
     'mesh',
-    choice<'auto' | MeshKind>(['auto', ...KNOWN_MESHES], 'auto|none|KIND'),
+    createEnumOptionType<'auto' | MeshKind>(['auto', ...KNOWN_MESHES], 'auto|none|KIND'),
     {
       default: 'auto',
       help: `The service mesh that the pod uses: ${KNOWN_MESHES.slice(1).join(', ')}. Set this if the mesh is not detected from the listening ports of its proxy.`,
     },
   ),
-  certificateFile: defineServeOption('certificate', text('FILE'), {
+  certificateFile: defineServeOption('certificate', createStringOptionType('FILE'), {
     help: "The server's certificate chain in PEM format, such as a Secret's tls.crt, without the private key. The sidecar exports the expiry time as a metric and warns before the certificate expires.",
   }),
 };
 
 export const READINESS_OPTIONS = {
-  settleMs: defineServeOption('settle', durationType('0s', '60m'), {
+  settleMs: defineServeOption('settle', createDurationOptionType('0s', '60m'), {
     default: '5s',
     help: 'How long a member must stay connected to the quorum before it is reported as ready.',
   }),
-  bootstrap: defineServeOption('bootstrap', booleanType, {
+  bootstrap: defineServeOption('bootstrap', booleanOptionType, {
     default: 'true',
     help: 'Controls when a member is reported as ready without a quorum, so that a new StatefulSet can start more than its first pod. Use true if the headless Service hides unready pods: readiness then needs no quorum until the first one forms, for at most ten minutes. Use false if the Service has publishNotReadyAddresses: readiness then needs a quorum unless DNS shows that a pod of the StatefulSet is missing.',
   }),
@@ -225,46 +230,54 @@ export const READINESS_OPTIONS = {
   }),
 };
 
-export const QUERY_OPTIONS = {
-  ask: defineOption('ask', listType(createChoiceParser(QUERY_SOURCES), String), {
+export const STATUS_QUERY_OPTIONS = {
+  ask: defineOption('ask', createListOptionType(createChoiceParser(QUERY_SOURCES), String), {
     help: `The status sources to query over the network in addition to reading the socket table: ${QUERY_SOURCES.join(', ')}. By default none is queried.`,
   }),
-  serverClientConfig: defineOption('server-client-config', text('FILE'), {
+  serverClientConfig: defineOption('server-client-config', createStringOptionType('FILE'), {
     help: 'TLS settings and credentials for --ask server, in the format of --peer-client-config. The file is reloaded when it changes.',
   }),
-  serverStatusPort: defineOption('server-status-port', scalarType(parsePort, 'PORT'), {
+  serverStatusPort: defineOption('server-status-port', createScalarOptionType(parsePort, 'PORT'), {
     help: 'The port on which --ask server queries the status of the local server, if it is not the default port for that system.',
   }),
-  envoyAdmin: defineOption('envoy-admin', scalarType(parseEnvoyAdmin, '[HOST:]PORT'), {
-    default: '15000',
-    help: 'The address of the Envoy admin interface that --ask envoy queries (proxyAdminPort in Istio). The host must be a loopback address.',
-  }),
-  peerClientConfig: defineOption('peer-client-config', text('FILE'), {
+  envoyAdmin: defineOption(
+    'envoy-admin',
+    createScalarOptionType(parseEnvoyAdminAddress, '[HOST:]PORT'),
+    {
+      default: '15000',
+      help: 'The address of the Envoy admin interface that --ask envoy queries (proxyAdminPort in Istio). The host must be a loopback address.',
+    },
+  ),
+  peerClientConfig: defineOption('peer-client-config', createStringOptionType('FILE'), {
     help: "TLS settings and credentials for requests to the other members' sidecars: a YAML file with tls_config and either basic_auth or authorization, as in a Prometheus scrape configuration.",
   }),
 };
 
 export const SERVE_OPTIONS = {
-  listen: defineServeOption('listen', scalarType(parseListen, '[HOST:]PORT'), {
+  listen: defineServeOption('listen', createScalarOptionType(parseListenAddress, '[HOST:]PORT'), {
     default: '4888',
     help: 'The address to listen on. Without a host, the sidecar listens on all addresses.',
   }),
-  listenHealth: defineServeOption('listen-health', scalarType(parseListen, '[HOST:]PORT'), {
-    help: "The address of a second listener that serves only the kubelet's endpoints: /livez, /readyz, /healthz and /stop-allowed.",
-  }),
-  webConfig: defineServeOption('web-config', text('FILE'), {
+  listenHealth: defineServeOption(
+    'listen-health',
+    createScalarOptionType(parseListenAddress, '[HOST:]PORT'),
+    {
+      help: "The address of a second listener that serves only the kubelet's endpoints: /livez, /readyz, /healthz and /stop-allowed.",
+    },
+  ),
+  webConfig: defineServeOption('web-config', createStringOptionType('FILE'), {
     help: 'Enables TLS and basic authentication on --listen. The file has the web configuration format of Prometheus exporters and is reloaded when it changes.',
   }),
-  logLevel: defineServeOption('log-level', choice(LOG_LEVELS, 'LEVEL'), {
+  logLevel: defineServeOption('log-level', createEnumOptionType(LOG_LEVELS, 'LEVEL'), {
     default: 'info',
     help: `The least severe level to log: ${LOG_LEVELS.join(', ')}.`,
   }),
-  runbookUrl: defineServeOption('runbook-url', scalarType(parseRunbookUrl, 'URL'), {
+  runbookUrl: defineServeOption('runbook-url', createScalarOptionType(parseRunbookUrl, 'URL'), {
     help: 'The URL of your copy of the runbook. The status page links each detected problem to URL#code, such as URL#no-quorum.',
   }),
 };
 
-export const SCAN_OPTIONS = {
+export const SOCKET_SCAN_OPTIONS = {
   hintIntervalMs: defineServeOption('scan-hint-interval', INTERVAL, {
     default: '1s',
     help: "How often the sidecar checks the known connections and the kernel's TCP counters for changes between full scans of the socket table.",
@@ -287,37 +300,43 @@ export const SCAN_OPTIONS = {
     default: '200ms',
     help: "How long to wait after a socket scan shows that the member's health has become worse, before a second scan confirms the result.",
   }),
-  sliceMs: defineOption('scan-slice', durationType('0.1ms', '1s'), {
+  sliceMs: defineOption('scan-slice', createDurationOptionType('0.1ms', '1s'), {
     default: '4ms',
     help: 'How long a socket scan may block the event loop before it pauses to let HTTP requests be served.',
   }),
-  busyShare: defineServeOption('scan-busy-share', percentType, {
+  busyShare: defineServeOption('scan-busy-share', percentOptionType, {
     default: '2%',
     help: 'The percentage of one CPU core that socket scans may use while connections are changing.',
   }),
-  idleShare: defineServeOption('scan-idle-share', percentType, {
+  idleShare: defineServeOption('scan-idle-share', percentOptionType, {
     default: '0.4%',
     help: 'The percentage of one CPU core that socket scans may use while connections are stable.',
   }),
-  rowCap: defineOption('scan-row-cap', integerType(1, 50_000), {
+  rowCap: defineOption('scan-row-cap', createIntegerOptionType(1, 50_000), {
     default: '4096',
     help: 'The maximum number of connections between members that one socket scan keeps in memory.',
   }),
 };
 
 /** Options of the commands that inspect an ensemble through kubectl. */
-export const INSPECT_OPTIONS = {
-  namespace: defineOption('namespace', text('NAME'), {
+export const CLUSTER_INSPECTION_OPTIONS = {
+  namespace: defineOption('namespace', createStringOptionType('NAME'), {
     short: 'n',
     help: "The namespace; by default that of kubectl's context.",
   }),
-  context: defineOption('context', text('NAME'), { help: 'The kubectl context.' }),
-  kubeconfig: defineOption('kubeconfig', text('FILE'), { help: 'The kubectl configuration file.' }),
-  as: defineOption('as', text('USER'), { help: 'The user that kubectl impersonates.' }),
-  asGroup: defineOption('as-group', listType(String, String, 'GROUP[,GROUP]'), {
+  context: defineOption('context', createStringOptionType('NAME'), {
+    help: 'The kubectl context.',
+  }),
+  kubeconfig: defineOption('kubeconfig', createStringOptionType('FILE'), {
+    help: 'The kubectl configuration file.',
+  }),
+  as: defineOption('as', createStringOptionType('USER'), {
+    help: 'The user that kubectl impersonates.',
+  }),
+  asGroup: defineOption('as-group', createListOptionType(String, String, 'GROUP[,GROUP]'), {
     help: 'The groups that kubectl impersonates.',
   }),
-  profile: defineOption('profile', profileOrAutoType, {
+  profile: defineOption('profile', profileOrAutoOptionType, {
     help: 'The clustered system that the pods run. By default it is detected from their images, commands and container ports. With auto, their listening ports are used too.',
   }),
   profileFile: ENSEMBLE_OPTIONS.profileFile,
@@ -330,25 +349,25 @@ export const INSPECT_OPTIONS = {
     help: "The number of members, including observers. By default it comes from the servers' own member lists, or else from the StatefulSet's replicas.",
   }),
   mesh: POD_OPTIONS.mesh,
-  serverClientConfig: QUERY_OPTIONS.serverClientConfig,
+  serverClientConfig: STATUS_QUERY_OPTIONS.serverClientConfig,
 };
 
 export const DIAGNOSE_OPTIONS = {
-  selector: defineOption('selector', text('SELECTOR'), {
+  selector: defineOption('selector', createStringOptionType('SELECTOR'), {
     short: 'l',
     help: 'Select the pods by label instead of by name.',
   }),
-  ...INSPECT_OPTIONS,
-  debugImage: defineOption('debug-image', text('IMAGE'), {
+  ...CLUSTER_INSPECTION_OPTIONS,
+  debugImage: defineOption('debug-image', createStringOptionType('IMAGE'), {
     help: 'Read the sockets through an ephemeral container with this image: either the quorum-probe image, or one that has cat and sleep, such as busybox. The container stays until the pod is replaced.',
   }),
-  save: defineOption('save', text('DIR'), {
+  save: defineOption('save', createStringOptionType('DIR'), {
     help: 'Save the collected data to this new folder, for example to attach it to a ticket.',
   }),
-  from: defineOption('from', text('DIR'), {
+  from: defineOption('from', createStringOptionType('DIR'), {
     help: 'Analyze a folder that --save wrote, without contacting a cluster.',
   }),
-  log: defineOption('log', text('FILE|-'), {
+  log: defineOption('log', createStringOptionType('FILE|-'), {
     help: 'Explain a server log from a file or standard input, without contacting a cluster. The exit code is 1 if a cause is found, and 2 otherwise.',
   }),
   output: defineOption('output', OUTPUT_OPTIONS.output.type, {
@@ -366,30 +385,30 @@ export const ROLLOUT_OPTIONS = {
   restart: defineFlag('restart', {
     help: 'Replace all pods, not only the outdated ones. If a restart is unfinished, continue it.',
   }),
-  only: defineOption('only', listType(String, String, 'POD[,POD]'), {
+  only: defineOption('only', createListOptionType(String, String, 'POD[,POD]'), {
     help: 'Replace only the listed pods.',
   }),
-  departing: defineOption('departing', text('POD'), {
+  departing: defineOption('departing', createStringOptionType('POD'), {
     help: 'The pod of a voting member that you are removing from the ensemble. This pod keeps running while the other members restart with the new member list.',
   }),
   dryRun: defineFlag('dry-run', { help: 'Print the plan and change nothing.' }),
   yes: defineFlag('yes', { short: 'y', help: 'Do not ask for confirmation.' }),
-  timeoutMs: defineOption('timeout', durationType('1s', '1440m'), {
+  timeoutMs: defineOption('timeout', createDurationOptionType('1s', '1440m'), {
     default: '10m',
     help: 'How long to wait for each step of the rollout before exiting with code 1.',
   }),
-  ...INSPECT_OPTIONS,
+  ...CLUSTER_INSPECTION_OPTIONS,
   debugImage: DIAGNOSE_OPTIONS.debugImage,
 };
 
 export const INJECT_OPTIONS = {
-  statefulset: defineOption('statefulset', listType(String, String, 'NAME[,NAME]'), {
+  statefulset: defineOption('statefulset', createListOptionType(String, String, 'NAME[,NAME]'), {
     help: 'Change only the StatefulSets with these names; a name that is not in the input is an error. By default, every StatefulSet that runs a known system is changed.',
   }),
-  profile: defineOption('profile', profileOrAutoType, {
+  profile: defineOption('profile', profileOrAutoOptionType, {
     help: 'The clustered system, if it cannot be detected from image, command and ports. If the input has several StatefulSets, also set --statefulset. With auto, an ambiguous detection is an error.',
   }),
-  image: defineOption('image', scalarType(parseImage, 'IMAGE'), {
+  image: defineOption('image', createScalarOptionType(parseImageReference, 'IMAGE'), {
     help: 'The container image of the sidecar. The default is quorum-probe, tagged with the version of this CLI.',
   }),
   gate: defineFlag('gate', {
@@ -404,25 +423,33 @@ export const INJECT_OPTIONS = {
   nativeSidecar: defineFlag('native-sidecar', {
     help: 'Add quorum-probe as a native sidecar container (Kubernetes 1.29 and newer).',
   }),
-  ask: defineOption('ask', QUERY_OPTIONS.ask.type, {
+  ask: defineOption('ask', STATUS_QUERY_OPTIONS.ask.type, {
     help: `The status sources that the sidecar queries over the network: ${QUERY_SOURCES.join(', ')}. By default it queries none. With --gate it queries the local server and the other members' sidecars.`,
   }),
-  listenHealth: defineOption('listen-health', scalarType(parsePort, 'PORT'), {
+  listenHealth: defineOption('listen-health', createScalarOptionType(parsePort, 'PORT'), {
     help: "A separate port for the kubelet's probes and the preStop hook of --hold. It serves only health endpoints and never requires TLS or a password.",
   }),
-  webConfigSecret: defineOption('web-config-secret', scalarType(parseSecretName, 'NAME'), {
-    help: "A Secret in the pod's namespace with TLS and authentication settings for the sidecar. Its key web.yaml is used as --web-config and, if peers are queried, peers.yaml as --peer-client-config. The kubelet then uses --listen-health, by default 4889.",
-  }),
-  ports: defineOption('ports', portOverrideType, {
+  webConfigSecret: defineOption(
+    'web-config-secret',
+    createScalarOptionType(parseSecretName, 'NAME'),
+    {
+      help: "A Secret in the pod's namespace with TLS and authentication settings for the sidecar. Its key web.yaml is used as --web-config and, if peers are queried, peers.yaml as --peer-client-config. The kubelet then uses --listen-health, by default 4889.",
+    },
+  ),
+  ports: defineOption('ports', portOverrideOptionType, {
     help: "The server's ports, such as client=2281,quorum=2889. Set this if the server uses non-default ports that cannot be read from the manifest.",
   }),
   members: defineOption('members', HOSTS, {
     help: "The host names or IP addresses of all members. Set this if the members differ from the StatefulSet's pods and cannot be read from the manifest.",
   }),
   observers: ENSEMBLE_OPTIONS.observers,
-  serverClientSecret: defineOption('server-client-secret', scalarType(parseSecretName, 'NAME'), {
-    help: 'Mount this Secret with the credentials and TLS settings for querying the server. Its key server.yaml is used as --server-client-config. The sidecar then queries the server by default.',
-  }),
+  serverClientSecret: defineOption(
+    'server-client-secret',
+    createScalarOptionType(parseSecretName, 'NAME'),
+    {
+      help: 'Mount this Secret with the credentials and TLS settings for querying the server. Its key server.yaml is used as --server-client-config. The sidecar then queries the server by default.',
+    },
+  ),
   runAsUser: defineOption('run-as-user', RUN_AS_USER, {
     help: "The sidecar's user and group ID, or none to omit both, as OpenShift requires. The default is 65532 if the pod sets a user ID outside OpenShift's range, and with --policy. Otherwise it is none.",
   }),
@@ -437,9 +464,13 @@ export const INJECT_OPTIONS = {
   }),
 };
 
-export const SHOW_PROFILE_OPTION = defineOption('show', scalarType(getBuiltInProfile, 'NAME'), {
-  help: 'Print the built-in profile with this name as YAML.',
-});
+export const SHOW_PROFILE_OPTION = defineOption(
+  'show',
+  createScalarOptionType(getBuiltInProfile, 'NAME'),
+  {
+    help: 'Print the built-in profile with this name as YAML.',
+  },
+);
 
 /** Options, grouped by their heading in the help text. */
 export type OptionGroups = Readonly<Record<string, readonly Option[]>>;
@@ -456,18 +487,18 @@ export const GENERAL_OPTIONS: OptionGroups = {
  * The options of `serve` and `scan`, grouped by their heading in the help text. They can also be
  * set through environment variables or a configuration file.
  */
-export const AGENT_OPTION_GROUPS: OptionGroups = {
+export const SERVE_AND_SCAN_OPTION_GROUPS: OptionGroups = {
   Output: Object.values(OUTPUT_OPTIONS),
-  Source: Object.values(SOURCE_OPTIONS),
+  Source: Object.values(INPUT_SOURCE_OPTIONS),
   Ensemble: Object.values(ENSEMBLE_OPTIONS),
   'This pod': Object.values(POD_OPTIONS),
   Readiness: Object.values(READINESS_OPTIONS),
-  Queries: Object.values(QUERY_OPTIONS),
+  Queries: Object.values(STATUS_QUERY_OPTIONS),
   Serving: Object.values(SERVE_OPTIONS),
-  Scanning: Object.values(SCAN_OPTIONS),
+  Scanning: Object.values(SOCKET_SCAN_OPTIONS),
 };
 
-export const ALL_OPTIONS = Object.values(AGENT_OPTION_GROUPS).flat();
+export const SERVE_AND_SCAN_OPTIONS = Object.values(SERVE_AND_SCAN_OPTION_GROUPS).flat();
 
 /**
  * Returns the options that a command accepts. `scan` also accepts options that only affect `serve`,
@@ -476,9 +507,9 @@ export const ALL_OPTIONS = Object.values(AGENT_OPTION_GROUPS).flat();
 export function listCommandOptions(command: Command): readonly Option[] {
   switch (command) {
     case 'serve':
-      return ALL_OPTIONS.filter(({ only }) => only !== 'scan');
+      return SERVE_AND_SCAN_OPTIONS.filter(({ only }) => only !== 'scan');
     case 'scan':
-      return ALL_OPTIONS;
+      return SERVE_AND_SCAN_OPTIONS;
     case 'diagnose':
       return Object.values(DIAGNOSE_OPTIONS);
     case 'inject':
@@ -493,9 +524,9 @@ export function listCommandOptions(command: Command): readonly Option[] {
   }
 }
 
-export const VARIABLE_PREFIX = 'QUORUM_PROBE_';
+export const ENV_VAR_PREFIX = 'QUORUM_PROBE_';
 
 /** The environment variable that sets an option. */
 export function toEnvVarName({ name }: Option): string {
-  return VARIABLE_PREFIX + name.toUpperCase().replaceAll('-', '_');
+  return ENV_VAR_PREFIX + name.toUpperCase().replaceAll('-', '_');
 }

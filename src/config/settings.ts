@@ -3,23 +3,23 @@ import { UNKNOWN_POD } from '../model/names.ts';
 import type { Profile } from '../model/profile.ts';
 import type {
   EvaluationSettings,
-  QuerySource,
   ScanSettings,
   SocketSourceName,
+  StatusQueryTarget,
 } from '../model/settings.ts';
 import { ONE_SHOT_SETTINGS } from '../model/settings.ts';
 import { overridePorts, type PortOverride } from '../profiles/index.ts';
 import { parsePodIdentity, resolveEnsemble } from './ensemble.ts';
 import {
   ENSEMBLE_OPTIONS,
+  INPUT_SOURCE_OPTIONS,
   type Option,
   OUTPUT_OPTIONS,
   POD_OPTIONS,
-  QUERY_OPTIONS,
   READINESS_OPTIONS,
-  SCAN_OPTIONS,
   SERVE_OPTIONS,
-  SOURCE_OPTIONS,
+  SOCKET_SCAN_OPTIONS,
+  STATUS_QUERY_OPTIONS,
 } from './options.ts';
 import {
   describeOptionSource,
@@ -34,7 +34,7 @@ import { UsageError } from './usage-error.ts';
 import { validatePortOverrides } from './values.ts';
 
 /** The settings that `serve` and `scan` share. */
-export interface Settings extends OptionValues<typeof QUERY_OPTIONS & typeof SERVE_OPTIONS> {
+export interface Settings extends OptionValues<typeof STATUS_QUERY_OPTIONS & typeof SERVE_OPTIONS> {
   readonly evaluation: EvaluationSettings;
   /** The pod's own addresses, or `null` to take them from its interfaces. */
   readonly podAddresses: readonly string[] | null;
@@ -58,27 +58,27 @@ export interface Settings extends OptionValues<typeof QUERY_OPTIONS & typeof SER
    * The components that `--ask` allows quorum-probe to query: the local server, the mesh proxy or
    * the other members' sidecars. The list is empty by default.
    */
-  readonly ask: readonly QuerySource[];
+  readonly ask: readonly StatusQueryTarget[];
   /** One warning for each setting that has no effect. */
   readonly ignored: readonly string[];
 }
 
-export interface ServeCommand extends Settings {
+export interface ServeCommandSettings extends Settings {
   /** The root of the proc file system, `/proc` outside of tests. */
   readonly procRoot: string;
   /** The PEM file with the server's certificate chain, or `null` if none is configured. */
   readonly certificateFile: string | null;
 }
 
-export interface ScanCommand extends Settings, OptionValues<typeof OUTPUT_OPTIONS> {
-  readonly source: ScanSource;
+export interface ScanCommandSettings extends Settings, OptionValues<typeof OUTPUT_OPTIONS> {
+  readonly source: ScanInputSource;
 }
 
 /**
  * Where the `scan` command reads sockets from: a proc file system, a copy of one, or a file with
  * the saved output of a tool such as `ss` or `netstat`. The path `-` means standard input.
  */
-export type ScanSource =
+export type ScanInputSource =
   | {
       readonly kind: 'proc';
       readonly root: string;
@@ -104,32 +104,32 @@ export interface HostInfo {
 }
 
 /** Resolves the settings of `serve`. Throws a UsageError for invalid or conflicting values. */
-export function resolveServeCommand(
+export function resolveServeCommandSettings(
   settings: RawSettings,
   host: HostInfo,
   profile: Profile,
-): ServeCommand {
-  const procRoot = normalizeDirectory(parseOption(settings, SOURCE_OPTIONS.proc));
+): ServeCommandSettings {
+  const procRoot = normalizeDirectory(parseOption(settings, INPUT_SOURCE_OPTIONS.proc));
   const shared = resolveSharedSettings(settings, host, profile, true);
-  if (!isHostProc(procRoot) && shared.socketSource === 'netlink') {
+  if (!isLocalProcfsPath(procRoot) && shared.socketSource === 'netlink') {
     throw new UsageError(
-      `${describeOptionSource(settings, SOURCE_OPTIONS.socketSource)} reads this host's socket table, but --proc ${procRoot} names a different table; remove one of the two options`,
+      `${describeOptionSource(settings, INPUT_SOURCE_OPTIONS.socketSource)} reads this host's socket table, but --proc ${procRoot} names a different table; remove one of the two options`,
     );
   }
   return {
     ...shared,
-    socketSource: isHostProc(procRoot) ? shared.socketSource : 'proc',
+    socketSource: isLocalProcfsPath(procRoot) ? shared.socketSource : 'proc',
     procRoot,
     certificateFile: parseOption(settings, POD_OPTIONS.certificateFile),
   };
 }
 
 /** Resolves the settings of `scan`. Throws a UsageError for invalid or conflicting values. */
-export function resolveScanCommand(
+export function resolveScanCommandSettings(
   settings: RawSettings,
   host: HostInfo,
   profile: Profile,
-): ScanCommand {
+): ScanCommandSettings {
   const source = resolveScanSource(settings);
   const live = source.kind === 'proc' && source.live;
   const shared = resolveSharedSettings(settings, host, profile, live);
@@ -178,14 +178,14 @@ export interface AutoProfileScanSettings {
    * `--profile`. Error messages quote it.
    */
   readonly where: string;
-  readonly source: ScanSource;
+  readonly source: ScanInputSource;
   /** The port numbers that the user set with `--ports`, keyed by purpose, such as `client`. */
   readonly ports: PortOverride;
   /**
    * Returns the complete scan settings once the clustered system has been detected. `by` describes
    * the evidence, such as the listening ports.
    */
-  readonly resolve: (profile: Profile, by: string) => ScanCommand;
+  readonly resolve: (profile: Profile, by: string) => ScanCommandSettings;
 }
 
 /**
@@ -201,7 +201,7 @@ export function resolveAutoProfileScanSettings(
     source: resolveScanSource(settings),
     ports: parseOption(settings, POD_OPTIONS.ports) ?? new Map(),
     resolve: (profile, by) => {
-      const command = resolveScanCommand(settings, host, profile);
+      const command = resolveScanCommandSettings(settings, host, profile);
       return { ...command, evaluation: { ...command.evaluation, profileBy: by } };
     },
   };
@@ -243,7 +243,7 @@ function resolveSharedSettings(
     membersFile,
     givenPorts: [...(ports?.keys() ?? [])],
     scan: resolveScanSettings(settings),
-    socketSource: parseOption(settings, SOURCE_OPTIONS.socketSource),
+    socketSource: parseOption(settings, INPUT_SOURCE_OPTIONS.socketSource),
     ...resolveListeners(settings),
     ...resolveQueries(settings, profile),
   };
@@ -273,19 +273,19 @@ function resolveListeners(settings: RawSettings): OptionValues<typeof SERVE_OPTI
  * Kustomize components set that value for every system.
  */
 function resolveQueries(settings: RawSettings, { name, ownWord }: Profile) {
-  const values = parseOptions(settings, QUERY_OPTIONS);
+  const values = parseOptions(settings, STATUS_QUERY_OPTIONS);
   const given = values.ask ?? [];
   if (ownWord !== null || !given.includes('srvr')) return { ...values, ask: given, ignored: [] };
   const why = `srvr is ignored, because ${name} servers do not support that status command`;
   return {
     ...values,
     ask: given.filter((source) => source !== 'srvr'),
-    ignored: [`${describeOptionSource(settings, QUERY_OPTIONS.ask)}: ${why}`],
+    ignored: [`${describeOptionSource(settings, STATUS_QUERY_OPTIONS.ask)}: ${why}`],
   };
 }
 
 function resolveScanSettings(settings: RawSettings): ScanSettings {
-  const { hintIntervalMs, minIntervalMs, maxIntervalMs, intervalCapMs } = SCAN_OPTIONS;
+  const { hintIntervalMs, minIntervalMs, maxIntervalMs, intervalCapMs } = SOCKET_SCAN_OPTIONS;
   const isGiven = settings.has(hintIntervalMs.name);
   checkAscending(settings, [
     ...(isGiven ? [hintIntervalMs] : []),
@@ -293,8 +293,8 @@ function resolveScanSettings(settings: RawSettings): ScanSettings {
     maxIntervalMs,
     intervalCapMs,
   ]);
-  checkAscending(settings, [SCAN_OPTIONS.idleShare, SCAN_OPTIONS.busyShare]);
-  const values = parseOptions(settings, SCAN_OPTIONS);
+  checkAscending(settings, [SOCKET_SCAN_OPTIONS.idleShare, SOCKET_SCAN_OPTIONS.busyShare]);
+  const values = parseOptions(settings, SOCKET_SCAN_OPTIONS);
   // If the user sets --scan-min-interval below the default of --scan-hint-interval, the latter is
   // lowered to match.
   return { ...values, hintIntervalMs: Math.min(values.hintIntervalMs, values.minIntervalMs) };
@@ -321,17 +321,20 @@ function describeValue(settings: RawSettings, option: NumericOption): string {
     : `${given.where} (${given.text.trim()})`;
 }
 
-function resolveScanSource(given: RawSettings): ScanSource {
-  const settings = resolveExclusiveOptions(given, [SOURCE_OPTIONS.proc, SOURCE_OPTIONS.input]);
-  const input = parseOption(settings, SOURCE_OPTIONS.input);
+function resolveScanSource(given: RawSettings): ScanInputSource {
+  const settings = resolveExclusiveOptions(given, [
+    INPUT_SOURCE_OPTIONS.proc,
+    INPUT_SOURCE_OPTIONS.input,
+  ]);
+  const input = parseOption(settings, INPUT_SOURCE_OPTIONS.input);
   if (input !== null) return { kind: 'input', path: input };
-  const root = normalizeDirectory(parseOption(settings, SOURCE_OPTIONS.proc));
-  return { kind: 'proc', root, live: isHostProc(root) };
+  const root = normalizeDirectory(parseOption(settings, INPUT_SOURCE_OPTIONS.proc));
+  return { kind: 'proc', root, live: isLocalProcfsPath(root) };
 }
 
 /** Whether a folder is this host's own proc file system. */
-export function isHostProc(root: string): boolean {
-  return root === SOURCE_OPTIONS.proc.default;
+export function isLocalProcfsPath(root: string): boolean {
+  return root === INPUT_SOURCE_OPTIONS.proc.default;
 }
 
 function normalizeDirectory(text: string): string {

@@ -1,13 +1,13 @@
 import { parseArgs } from 'node:util';
 import { joinWithAnd } from '../util/terminal.ts';
 import {
-  ALL_OPTIONS,
   COMMANDS,
   type Command,
+  ENV_VAR_PREFIX,
   listCommandOptions,
   type Option,
+  SERVE_AND_SCAN_OPTIONS,
   toEnvVarName,
-  VARIABLE_PREFIX,
 } from './options.ts';
 import { didYouMean, findClosestMatch, quote, UsageError } from './usage-error.ts';
 
@@ -115,13 +115,15 @@ export type Environment = Readonly<Record<string, string | undefined>>;
  * leave them empty.
  */
 export function readEnvironment(environment: Environment): RawSettings {
-  const optionByVariable = new Map(ALL_OPTIONS.map((option) => [toEnvVarName(option), option]));
+  const optionByVariable = new Map(
+    SERVE_AND_SCAN_OPTIONS.map((option) => [toEnvVarName(option), option]),
+  );
   // Typo suggestions compare the names without the QUORUM_PROBE_ prefix, because the prefix would
   // make all variables look similar.
-  const stripPrefix = (variable: string) => variable.slice(VARIABLE_PREFIX.length);
+  const stripPrefix = (variable: string) => variable.slice(ENV_VAR_PREFIX.length);
   const settings = new Map<string, RawSetting>();
   for (const [variable, text] of Object.entries(environment)) {
-    if (!variable.startsWith(VARIABLE_PREFIX) || text === undefined || text.trim() === '') continue;
+    if (!variable.startsWith(ENV_VAR_PREFIX) || text === undefined || text.trim() === '') continue;
     const option = optionByVariable.get(variable);
     if (option !== undefined) {
       settings.set(option.name, { text, source: 'environment', where: variable });
@@ -133,7 +135,7 @@ export function readEnvironment(environment: Environment): RawSettings {
       const remedy =
         closest === null
           ? 'remove it, or run "quorum-probe --help" to list the options'
-          : `did you mean ${VARIABLE_PREFIX}${closest}?`;
+          : `did you mean ${ENV_VAR_PREFIX}${closest}?`;
       throw new UsageError(`unknown environment variable ${quote(variable)}; ${remedy}`);
     }
   }

@@ -6,7 +6,7 @@ import { didYouMean, quote, UsageError } from './usage-error.ts';
  * Describes how an option's value is parsed and shown in the help. `parse` throws a UsageError for
  * an invalid value.
  */
-export interface ValueType<T> {
+export interface OptionValueType<T> {
   /** The value's placeholder in the help text, or `null` for a flag that takes no value. */
   readonly form: string | null;
   /** The YAML structure that a configuration file may use instead of a string. */
@@ -14,7 +14,10 @@ export interface ValueType<T> {
   readonly parse: (text: string) => T;
 }
 
-export function scalarType<T>(parse: (text: string) => T, form: string): ValueType<T> {
+export function createScalarOptionType<T>(
+  parse: (text: string) => T,
+  form: string,
+): OptionValueType<T> {
   return { form, shape: 'scalar', parse: (text) => parse(text.trim()) };
 }
 
@@ -22,11 +25,11 @@ export function scalarType<T>(parse: (text: string) => T, form: string): ValueTy
  * Creates the option type for a comma-separated list. The parser rejects two entries for which
  * `key` returns the same string.
  */
-export function listType<T>(
+export function createListOptionType<T>(
   item: (text: string) => T,
   key: (value: T) => string,
   form = 'LIST',
-): ValueType<readonly T[]> {
+): OptionValueType<readonly T[]> {
   return {
     form,
     shape: 'list',
@@ -47,22 +50,25 @@ export function listType<T>(
   };
 }
 
-export function text(form: string): ValueType<string> {
-  return scalarType((written) => written, form);
+export function createStringOptionType(form: string): OptionValueType<string> {
+  return createScalarOptionType((written) => written, form);
 }
 
-export const booleanType = scalarType((text) => {
+export const booleanOptionType = createScalarOptionType((text) => {
   if (text === 'true') return true;
   if (text === 'false') return false;
   throw new UsageError(`${quote(text)} is neither true nor false`);
 }, 'true|false');
 
 /** A flag without a value. In the environment and in files it is written as `true` or `false`. */
-export const flagType: ValueType<boolean> = { ...booleanType, form: null };
+export const flagOptionType: OptionValueType<boolean> = { ...booleanOptionType, form: null };
 
 /** Creates the option type for a value that must be one of `choices`. */
-export function choice<const T extends string>(choices: readonly T[], form = choices.join('|')) {
-  return scalarType(createChoiceParser(choices), form);
+export function createEnumOptionType<const T extends string>(
+  choices: readonly T[],
+  form = choices.join('|'),
+) {
+  return createScalarOptionType(createChoiceParser(choices), form);
 }
 
 export function createChoiceParser<const T extends string>(
@@ -78,8 +84,12 @@ export function createChoiceParser<const T extends string>(
 }
 
 /** Creates the option type for an integer from `min` to `max`, inclusive. */
-export function integerType(min: number, max: number, form = 'N'): ValueType<number> {
-  return scalarType((text) => {
+export function createIntegerOptionType(
+  min: number,
+  max: number,
+  form = 'N',
+): OptionValueType<number> {
+  return createScalarOptionType((text) => {
     const value = /^\d{1,15}$/.test(text) ? Number(text) : Number.NaN;
     if (value >= min && value <= max) return value;
     throw new UsageError(`${quote(text)} is not a whole number from ${min} to ${max}`);
@@ -95,10 +105,10 @@ const MS_PER_UNIT = new Map([
 /**
  * A duration such as `500ms`, `5s` or `1m`, parsed to milliseconds. The bounds use the same syntax.
  */
-export function durationType(min: string, max: string): ValueType<number> {
+export function createDurationOptionType(min: string, max: string): OptionValueType<number> {
   const minMs = parseDurationMs(min);
   const maxMs = parseDurationMs(max);
-  return scalarType((text) => {
+  return createScalarOptionType((text) => {
     const ms = parseDurationMs(text);
     if (Number.isNaN(ms)) {
       throw new UsageError(`${quote(text)} is not a duration; use a value such as 500ms, 5s or 1m`);
@@ -114,7 +124,7 @@ function parseDurationMs(text: string): number {
 }
 
 /** A percentage such as `2%`, parsed to the fraction 0.02. */
-export const percentType: ValueType<number> = scalarType((text) => {
+export const percentOptionType: OptionValueType<number> = createScalarOptionType((text) => {
   const figure = /^(\d{1,3}(?:\.\d{1,9})?)%$/.exec(text)?.[1];
   const percent = Number(figure ?? Number.NaN);
   if (percent > 0 && percent <= 100) return percent / 100;
@@ -134,7 +144,7 @@ export function parsePort(text: string): number {
  * The option type of `--ports`, which overrides the server's default ports, as in
  * `client=2181+2281,quorum=2889`.
  */
-export const portOverrideType: ValueType<PortOverride> = {
+export const portOverrideOptionType: OptionValueType<PortOverride> = {
   form: 'ROLE=PORT[+PORT],…',
   shape: 'ports',
   parse: (text) => {
@@ -179,7 +189,7 @@ export function parseRunbookUrl(text: string): string {
 }
 
 /** The value of `--profile` that makes quorum-probe detect which clustered system is running. */
-export const AUTO_PROFILE = 'auto' as const;
+export const AUTO_DETECT_PROFILE = 'auto' as const;
 
 /**
  * Returns a built-in profile. For an unknown name, throws a UsageError that suggests a similar one.
@@ -207,8 +217,8 @@ function isAbbreviation(short: string, name: string): boolean {
   return short[0] === name[0] && matched === short.length;
 }
 
-export const profileOrAutoType = scalarType(
-  (name) => (name === AUTO_PROFILE ? AUTO_PROFILE : getBuiltInProfile(name)),
+export const profileOrAutoOptionType = createScalarOptionType(
+  (name) => (name === AUTO_DETECT_PROFILE ? AUTO_DETECT_PROFILE : getBuiltInProfile(name)),
   'NAME',
 );
 
@@ -227,7 +237,7 @@ export const parseSecretName = createPatternParser(
 );
 
 /** Parses an image reference. Whitespace and YAML's special characters are rejected. */
-export const parseImage = createPatternParser(
+export const parseImageReference = createPatternParser(
   /^\w[\w.:/@-]*$/,
   'a valid image reference',
   'registry.example.com/quorum-probe:0.1.0',

@@ -1,14 +1,14 @@
 import { readFile } from 'node:fs/promises';
 import { Router } from 'express';
-import type { AgentView } from '../model/agent-view.ts';
-import type { EnsembleDocument } from '../model/ensemble.ts';
+import type { SidecarStateReader } from '../model/agent-view.ts';
+import type { EnsembleStatusDocument } from '../model/ensemble.ts';
 import type { Report } from '../model/report.ts';
 import type { Transition } from '../model/transition.ts';
 import { createEventStreams } from './event-streams.ts';
 import { memoizeLast } from './memoize.ts';
 
 /** Serves this member's latest health report as JSON, and the JSON Schema of that report. */
-export function createReportRouter(view: AgentView): Router {
+export function createReportRouter(view: SidecarStateReader): Router {
   const serializeReport = memoizeLast((report: Report) => Buffer.from(JSON.stringify(report)));
   let schema: Promise<Buffer> | null = null;
   const router = Router({ caseSensitive: true });
@@ -38,7 +38,7 @@ async function loadReportSchema(): Promise<Buffer> {
   }
 }
 
-export interface EnsembleApiSources {
+export interface EnsembleApiDependencies {
   readonly onTransition: (listener: (transition: Transition) => void) => () => void;
   /** Aborted when the sidecar shuts down, which ends all open event streams. */
   readonly stopSignal: AbortSignal;
@@ -47,11 +47,11 @@ export interface EnsembleApiSources {
    * Returns the combined health reports of all members, or `null` if this sidecar does not query
    * the other sidecars (`--ask peers`).
    */
-  readonly ensemble: () => EnsembleDocument | null;
+  readonly ensemble: () => EnsembleStatusDocument | null;
 }
 
 /** Serves `GET /api/v1/events` (as JSON or server-sent events) and `GET /api/v1/ensemble`. */
-export function createEnsembleApiRouter(sources: EnsembleApiSources): Router {
+export function createEnsembleApiRouter(sources: EnsembleApiDependencies): Router {
   const router = Router();
   const streams = createEventStreams({
     maxStreams: 8,

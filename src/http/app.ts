@@ -4,13 +4,13 @@ import express, {
   type RequestHandler,
   type Router,
 } from 'express';
-import type { AgentView } from '../model/agent-view.ts';
+import type { SidecarStateReader } from '../model/agent-view.ts';
 import { createReportRouter } from './api.ts';
 import { createHealthRouter } from './health.ts';
 import { createMetricsRouter, type MetricsOptions } from './metrics.ts';
-import { createStopRouter, type StopRequestHandler } from './stop-allowed.ts';
+import { createStopAllowedRouter, type StopRequestHandler } from './stop-allowed.ts';
 
-export interface AppOptions extends MetricsOptions {
+export interface SidecarHttpAppOptions extends MetricsOptions {
   /**
    * Authenticates every request except health checks and `/stop-allowed`. `null` disables
    * authentication.
@@ -34,7 +34,10 @@ export interface AppOptions extends MetricsOptions {
  * accepts only GET and HEAD. Its handlers serve the latest health report, so a request never causes
  * the socket table to be read.
  */
-export function createApp(view: AgentView, options: AppOptions): Express {
+export function createSidecarHttpApp(
+  view: SidecarStateReader,
+  options: SidecarHttpAppOptions,
+): Express {
   const app = createBaseApp(view, options);
   if (options.authenticate !== null) app.use(options.authenticate);
   app.use(createMetricsRouter(view, options));
@@ -53,8 +56,8 @@ export function createApp(view: AgentView, options: AppOptions): Express {
  * kubelet calls.
  */
 export function createHealthApp(
-  view: AgentView,
-  { onError, ...options }: Pick<AppOptions, 'watched' | 'stops' | 'onError'>,
+  view: SidecarStateReader,
+  { onError, ...options }: Pick<SidecarHttpAppOptions, 'watched' | 'stops' | 'onError'>,
 ): Express {
   const app = createBaseApp(view, options);
   app.use((_request, response) => {
@@ -72,8 +75,8 @@ export function createHealthApp(
  * that middleware that is added later, such as authentication, cannot reject the kubelet.
  */
 function createBaseApp(
-  view: AgentView,
-  { watched, stops }: Pick<AppOptions, 'watched' | 'stops'>,
+  view: SidecarStateReader,
+  { watched, stops }: Pick<SidecarHttpAppOptions, 'watched' | 'stops'>,
 ): Express {
   const app = express();
   app.disable('x-powered-by');
@@ -82,7 +85,7 @@ function createBaseApp(
   app.use(setSecurityHeaders);
   app.use(rejectWriteMethods);
   app.use(createHealthRouter(view, watched));
-  app.use(createStopRouter(stops));
+  app.use(createStopAllowedRouter(stops));
   return app;
 }
 
@@ -109,7 +112,7 @@ const rejectWriteMethods: RequestHandler = (request, response, next) => {
   }
 };
 
-function createErrorHandler(onError: AppOptions['onError']): ErrorRequestHandler {
+function createErrorHandler(onError: SidecarHttpAppOptions['onError']): ErrorRequestHandler {
   return (error: unknown, _request, response, _next) => {
     const status = getClientErrorStatus(error);
     if (status === null) onError(error);

@@ -1,5 +1,5 @@
 import { type Request, type Response, Router } from 'express';
-import type { AgentView } from '../model/agent-view.ts';
+import type { SidecarStateReader } from '../model/agent-view.ts';
 import { formatPrimaryFinding, groupFindingsByCause, SYMPTOMS_HEADING } from '../model/findings.ts';
 import { describeReadiness } from '../model/readiness.ts';
 import type { Check, Report } from '../model/report.ts';
@@ -18,7 +18,7 @@ const MAX_EXCLUDES = 16;
  * exclusion changed the status code, a member could become ready before it has synced with the
  * leader, or while the sidecar cannot read the socket table.
  */
-export function createHealthRouter(view: AgentView, watched: MonitoredTargets): Router {
+export function createHealthRouter(view: SidecarStateReader, watched: MonitoredTargets): Router {
   const router = Router({ caseSensitive: true });
   router.get('/livez', (request, response) => {
     sendResult(request, response, checkLiveness(view));
@@ -46,7 +46,7 @@ export function createHealthRouter(view: AgentView, watched: MonitoredTargets): 
   return router;
 }
 
-function checkLiveness(view: AgentView): HealthResult {
+function checkLiveness(view: SidecarStateReader): HealthResult {
   const passed = view.alive();
   const [status, reason] = passed
     ? (['pass', 'the scan loop is running'] as const)
@@ -55,7 +55,7 @@ function checkLiveness(view: AgentView): HealthResult {
   return { endpoint: 'livez', passed, checks, reason: null };
 }
 
-function checkReadiness(view: AgentView, watched: MonitoredTargets): HealthResult {
+function checkReadiness(view: SidecarStateReader, watched: MonitoredTargets): HealthResult {
   const report = view.report();
   const result = { endpoint: 'readyz', checks: listHealthChecks(report, watched) };
   const explanation = describeReadiness(report.readiness, Date.now());
@@ -129,7 +129,7 @@ function parseExcludes(request: Request): readonly string[] {
  * Returns whether `/readyz` responds with 200. The result is always false while the sidecar is
  * shutting down.
  */
-export function isReady(view: AgentView, report: Report): boolean {
+export function isReady(view: SidecarStateReader, report: Report): boolean {
   return report.ready && !view.stopping();
 }
 

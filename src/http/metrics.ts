@@ -1,14 +1,18 @@
 import { Router } from 'express';
 import { Counter, Gauge, Registry } from 'prom-client';
-import type { AgentView } from '../model/agent-view.ts';
+import type { SidecarStateReader } from '../model/agent-view.ts';
 import type { Report } from '../model/report.ts';
 import { isReady, type MonitoredTargets } from './health.ts';
 import { memoizeLast } from './memoize.ts';
-import { collectorMetrics } from './metrics/collectors.ts';
-import type { BuildInfo, MetricDefinition, MetricSource, Sample } from './metrics/definition.ts';
+import { serverProxyAndPeerQueryMetrics } from './metrics/collectors.ts';
+import type { BuildInfo, MetricDefinition, MetricsInput, Sample } from './metrics/definition.ts';
 import { memberMetrics, peerMetrics } from './metrics/member.ts';
 import { kernelMetrics, portMetrics } from './metrics/ports.ts';
-import { processMetrics, scanMetrics, watchProcess } from './metrics/process.ts';
+import {
+  createProcessStatsReader,
+  processMetrics,
+  selfMonitoringMetrics,
+} from './metrics/process.ts';
 
 export interface MetricsOptions {
   readonly watched: MonitoredTargets;
@@ -22,15 +26,15 @@ export interface MetricsOptions {
  * the Accept header.
  */
 export function createMetricsRouter(
-  view: AgentView,
+  view: SidecarStateReader,
   { watched, build, logLinesDropped }: MetricsOptions,
 ): Router {
-  const readProcess = watchProcess();
+  const readProcess = createProcessStatsReader();
   const { contentType, render } = createMetricsRenderer(METRICS, () =>
     view.countError('collect-failed'),
   );
 
-  async function write(report: Report, ready: boolean): Promise<Buffer> {
+  async function renderMetricsBody(report: Report, ready: boolean): Promise<Buffer> {
     const text = await render({
       report,
       ready,
@@ -46,7 +50,9 @@ export function createMetricsRouter(
   // The rendered metrics are cached for up to a second, or until the health report changes, so that
   // many scrapers cost no more CPU than one.
   const renderCached = memoizeLast((_second: number) =>
-    memoizeLast((report: Report) => memoizeLast((ready: boolean) => write(report, ready))),
+    memoizeLast((report: Report) =>
+      memoizeLast((ready: boolean) => renderMetricsBody(report, ready)),
+    ),
   );
   const router = Router();
   router.get('/metrics', async (_request, response) => {
@@ -83,9 +89,9 @@ export function createMetricsRenderer(
   });
   return {
     contentType: registry.contentType,
-    async render(source: MetricSource): Promise<string> {
+    async render(source: MetricsInput): Promise<string> {
       for (const entry of all) {
-        entry.samples = collect(entry, source, onFailure);
+        entry.samples = collectSamples(entry, source, onFailure);
         // Reset the metric before setting its values. This removes series that no longer exist, and
         // prevents `inc` from adding a counter's new total to its old total.
         entry.metric.reset();
@@ -99,9 +105,9 @@ export function createMetricsRenderer(
   };
 }
 
-function collect(
+function collectSamples(
   { definition: { type, samples }, samples: before }: RegisteredMetric,
-  source: MetricSource,
+  source: MetricsInput,
   onFailure: () => void,
 ): readonly Sample[] {
   // An unreadable counter keeps its last value, because a drop to 0 would look like a restart.
@@ -124,7 +130,7 @@ export const METRICS: readonly MetricDefinition[] = [
   ...portMetrics,
   ...peerMetrics,
   ...kernelMetrics,
-  ...collectorMetrics,
-  ...scanMetrics,
+  ...serverProxyAndPeerQueryMetrics,
+  ...selfMonitoringMetrics,
   ...processMetrics,
 ];

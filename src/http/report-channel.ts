@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { Router } from 'express';
 import type { Report } from '../model/report.ts';
-import { REPORT_CHANNEL } from '../model/report-channel.ts';
+import { PEER_REPORT_POLLING_ENDPOINT } from '../model/report-channel.ts';
 import { memoizeLast } from './memoize.ts';
 
 interface ReportChannelOptions {
@@ -22,7 +22,7 @@ interface ReportChannelOptions {
 const MAX_REQUESTS = 300;
 const MAX_AGE_MS = 300_000;
 
-const SWITCHING_PROTOCOLS = `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${REPORT_CHANNEL.protocol}\r\n\r\n`;
+const SWITCHING_PROTOCOLS = `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${PEER_REPORT_POLLING_ENDPOINT.protocol}\r\n\r\n`;
 
 /**
  * Serves `/api/v1/report/channel`, a persistent connection over which another member's sidecar
@@ -30,7 +30,7 @@ const SWITCHING_PROTOCOLS = `HTTP/1.1 101 Switching Protocols\r\nConnection: Upg
  * its timestamp if nothing relevant has changed. The HTTP server's connection limit and idle
  * timeout also apply to these connections.
  */
-export function createReportChannelRouter(options: ReportChannelOptions): Router {
+export function createPeerReportPollingRouter(options: ReportChannelOptions): Router {
   const getFingerprint = memoizeLast(options.fingerprint);
   const serialize = memoizeLast((report: Report) => Buffer.from(`${JSON.stringify(report)}\n`));
   const sockets = new Set<Socket>();
@@ -63,10 +63,13 @@ export function createReportChannelRouter(options: ReportChannelOptions): Router
 
   const router = Router({ caseSensitive: true });
   router.get('/api/v1/report/channel', (request, response) => {
-    if (request.method === 'GET' && request.headers.upgrade === REPORT_CHANNEL.protocol) {
+    if (
+      request.method === 'GET' &&
+      request.headers.upgrade === PEER_REPORT_POLLING_ENDPOINT.protocol
+    ) {
       serveChannel(request.socket);
     } else {
-      response.status(426).set('Upgrade', REPORT_CHANNEL.protocol).type('text/plain');
+      response.status(426).set('Upgrade', PEER_REPORT_POLLING_ENDPOINT.protocol).type('text/plain');
       response.send(
         'this endpoint is reserved for other quorum-probe sidecars; use /api/v1/report instead\n',
       );

@@ -54,7 +54,7 @@ const MAX_HEADER_BYTES = 8_192;
  * Serves `listener` over HTTP, with one request per connection. Rejects with a one-line error if
  * the address cannot be bound.
  */
-export async function listen(
+export async function startHttpServer(
   listener: RequestListener,
   {
     host,

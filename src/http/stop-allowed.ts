@@ -2,7 +2,7 @@ import { type Request, type Response, Router } from 'express';
 import { keepConnectionOpen } from './server.ts';
 
 /** The result of a request to `/stop-allowed`. */
-export interface StopResponse {
+export interface StopAllowedResponse {
   readonly kind: 'allowed' | 'held' | 'timed-out' | 'given-up';
   readonly reason: string;
 }
@@ -10,12 +10,12 @@ export interface StopResponse {
 /** Decides whether the server in this pod can shut down without the ensemble losing its quorum. */
 export interface StopRequestHandler {
   /** Returns whether the server in this pod may shut down right now, without waiting. */
-  decide(): StopResponse;
+  decide(): StopAllowedResponse;
   /**
    * Waits until the server in this pod may shut down or `waitMs` has passed, and then calls
    * `answer` once with the result. Returns a function that cancels the wait.
    */
-  hold(waitMs: number, answer: (answer: StopResponse) => void): () => void;
+  hold(waitMs: number, answer: (answer: StopAllowedResponse) => void): () => void;
 }
 
 /**
@@ -37,7 +37,7 @@ const MS_PER_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_0
  * timeout. Without `wait`, the request is a dry run: it returns immediately, and the other sidecars
  * are not told that this member is about to stop.
  */
-export function createStopRouter(handler: StopRequestHandler): Router {
+export function createStopAllowedRouter(handler: StopRequestHandler): Router {
   const router = Router({ caseSensitive: true });
   const pending = new Map<Response, PendingRequest>();
 
@@ -46,7 +46,7 @@ export function createStopRouter(handler: StopRequestHandler): Router {
       pending.size < MAX_PENDING_REQUESTS ? undefined : findRequestToEvict([...pending.values()]);
     evicted?.evict();
     keepConnectionOpen(request);
-    const answer = (value: StopResponse): void => {
+    const answer = (value: StopAllowedResponse): void => {
       if (!response.writableEnded && !response.destroyed) sendDecision(response, value);
     };
     const cancel = handler.hold(waitMs, answer);
@@ -117,7 +117,7 @@ function parseWaitMs(value: unknown): number | null {
   return waitMs <= MAX_WAIT_MS ? waitMs : null;
 }
 
-function sendDecision(response: Response, { kind, reason }: StopResponse): void {
+function sendDecision(response: Response, { kind, reason }: StopAllowedResponse): void {
   response.status(kind === 'allowed' ? 200 : 503).type('text/plain');
   response.send(`${kind}: ${reason}\n`);
 }

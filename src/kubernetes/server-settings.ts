@@ -1,13 +1,13 @@
 import { parse } from 'yaml';
 import { memoizeByObject } from '../model/collections.ts';
-import type { Setting } from '../profiles/from-settings.ts';
+import type { ServerConfigSetting } from '../profiles/from-settings.ts';
 import type { ConfigMapObject, ContainerObject } from './objects.ts';
 
 /**
  * Creates a setting with a normalized key, so that `CLIENT_PORT`, `--client-port` and Java's
  * `-Dclient.port` all have the key `client.port`.
  */
-function createSetting(name: string, value: string): Setting {
+function createSetting(name: string, value: string): ServerConfigSetting {
   const bare = name.replace(/^-[A-Z](?=[a-z])|^-+/, '');
   return { name, key: bare.replace(/[_-]/g, '.').toLowerCase(), value: unescapeProperties(value) };
 }
@@ -34,7 +34,7 @@ export function readServerSettings(
   servers: readonly ContainerConfig[],
   configMaps: readonly ConfigMapObject[],
   files: readonly ConfigMapObject[],
-): readonly [Setting[], Setting[]] {
+): readonly [ServerConfigSetting[], ServerConfigSetting[]] {
   const getConfigMapData = (name: string | null | undefined) =>
     configMaps.find((one) => one.metadata.name === name)?.data;
   const fromContainers = servers.flatMap((one) => readContainerSettings(one, getConfigMapData));
@@ -53,7 +53,9 @@ const MAX_EXPANDED_LENGTH = 16_384;
  * Returns a function that expands the variables in a setting, as a start script or `envsubst` would.
  * A variable that is assigned different values stays unexpanded, because its value is only known at run time.
  */
-function createVariableExpander(settings: readonly Setting[]): (setting: Setting) => Setting {
+function createVariableExpander(
+  settings: readonly ServerConfigSetting[],
+): (setting: ServerConfigSetting) => ServerConfigSetting {
   const variables = new Map<string, string | null>();
   for (const { name, value } of settings) {
     variables.set(name, variables.has(name) && variables.get(name) !== value ? null : value);
@@ -88,7 +90,7 @@ const parseConfigMap = memoizeByObject(({ data }: ConfigMapObject) =>
 function readContainerSettings(
   { command, args, env, envFrom }: ContainerConfig,
   getConfigMapData: (name: string | null | undefined) => ConfigMapObject['data'],
-): Setting[] {
+): ServerConfigSetting[] {
   const variables = [
     ...(envFrom ?? []).flatMap(({ configMapRef }) =>
       Object.entries(getConfigMapData(configMapRef?.name) ?? {}),
@@ -105,7 +107,7 @@ function readContainerSettings(
 }
 
 /** Extracts settings from a container's command and arguments, including inline shell scripts. */
-function parseCommand(args: readonly string[]): Setting[] {
+function parseCommand(args: readonly string[]): ServerConfigSetting[] {
   const text = unescapeProperties(args.join('\n'));
   const value = String.raw`("[^"]*"|'[^']*'|[^\s"'\\]+)`;
   const all = [
@@ -120,7 +122,9 @@ function parseCommand(args: readonly string[]): Setting[] {
   });
 }
 
-function parseVariables(variables: readonly (readonly [name: string, value: string])[]): Setting[] {
+function parseVariables(
+  variables: readonly (readonly [name: string, value: string])[],
+): ServerConfigSetting[] {
   const known = new Map(variables);
   return variables.flatMap(([name, written]) => {
     // Expand references to other variables, as Kubernetes and shells do.
@@ -141,7 +145,7 @@ const MAX_FILE_LENGTH = 262_144;
  * Extracts settings from a configuration file. It understands YAML, JSON, XML, blocks in braces,
  * and lines of the form `key=value`, `key: value` or `key value`. Nested keys are joined with dots.
  */
-function parseConfigFile(whole: string): Setting[] {
+function parseConfigFile(whole: string): ServerConfigSetting[] {
   const text = whole.slice(0, MAX_FILE_LENGTH);
   const value = tryParseYaml(text);
   return typeof value === 'object' && value !== null
@@ -157,7 +161,7 @@ function tryParseYaml(text: string): unknown {
   }
 }
 
-function flatten(value: unknown, path: readonly string[]): Setting[] {
+function flatten(value: unknown, path: readonly string[]): ServerConfigSetting[] {
   if (Array.isArray(value)) {
     return value.every((one) => typeof one !== 'object')
       ? [createSetting(path.join('.'), value.join(','))]
@@ -168,9 +172,9 @@ function flatten(value: unknown, path: readonly string[]): Setting[] {
   return Object.entries(value).flatMap(([key, inner]) => flatten(inner, [...path, key]));
 }
 
-function parseLines(text: string): Setting[] {
+function parseLines(text: string): ServerConfigSetting[] {
   const path: string[] = [];
-  const found: Setting[] = [];
+  const found: ServerConfigSetting[] = [];
   let last = '';
   const lines = text
     .replace(/^\s*(?:[#;]|\/\/).*|\s+#.*$/gm, '')

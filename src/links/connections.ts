@@ -4,17 +4,17 @@ import {
   type Address,
   type Endpoint,
   formatFourTuple,
-  formatReversedTuple,
+  formatReversedFourTuple,
   isLoopback,
   isMeshProxySourceAddress,
   type Socket,
 } from '../model/socket.ts';
-import { INBOUND_CAPTURE_PORTS, OUTBOUND_CAPTURE_PORTS } from './mesh.ts';
-import type { MeshTableContext, SocketHolder } from './owners.ts';
+import { MESH_INBOUND_REDIRECT_PORTS, MESH_OUTBOUND_REDIRECT_PORTS } from './mesh.ts';
+import type { SocketOwningProcess, SocketTableWithMesh } from './owners.ts';
 import {
-  compareSocketsWorstFirst,
+  compareSocketsByHealth,
   countUnreadBytes,
-  detectStall,
+  detectTcpStall,
   getLinkState,
   groupByRemoteAddress,
   pickWorseLinkState,
@@ -24,9 +24,9 @@ import {
  * The sockets that may be connections with other members, and a function that tells whether each
  * socket belongs to the local server or to the service mesh proxy.
  */
-interface ClassifiedSockets extends MeshTableContext {
+interface ClassifiedSockets extends SocketTableWithMesh {
   readonly rows: readonly Socket[];
-  readonly classifyRow: (row: Socket) => SocketHolder;
+  readonly classifyRow: (row: Socket) => SocketOwningProcess;
 }
 
 type Port = Pick<Link, 'role' | 'port'>;
@@ -53,7 +53,7 @@ function createLink(
       proxyRow === null
         ? getLinkState(row)
         : pickWorseLinkState(getLinkState(row), getLinkState(proxyRow)),
-    stall: detectStall(outer),
+    stall: detectTcpStall(outer),
     unackedBytes: outer.txQueueBytes,
     unreadBytes: countUnreadBytes(row),
     path,
@@ -65,7 +65,7 @@ function createLink(
  * Finds the connections that other members opened to one port of the local server. If a mesh proxy
  * preserves the source address, each result also includes the proxy's socket with that member.
  */
-export function findInboundLinks(
+export function findInboundPeerConnections(
   { rows, classifyRow, mesh }: ClassifiedSockets,
   target: Port,
 ): Link[] {
@@ -79,7 +79,7 @@ export function findInboundLinks(
   const dialled = new Map(
     rows
       .filter((row) => row.remote.port === target.port)
-      .map((row) => [formatReversedTuple(row), classifyRow(row)] as const),
+      .map((row) => [formatReversedFourTuple(row), classifyRow(row)] as const),
   );
   // If a mesh proxy preserves the peer's source address, two sockets appear on the server's port:
   // one for the hop from the peer to the proxy, and one for the hop from the proxy to the server.
@@ -123,7 +123,7 @@ export function findInboundLinks(
 export function findPeersConnectedToProxy({ rows, own }: ClassifiedSockets): MeshInterceptedPeer[] {
   const captured = rows.filter(
     ({ local, remote }) =>
-      INBOUND_CAPTURE_PORTS.has(local.port) &&
+      MESH_INBOUND_REDIRECT_PORTS.has(local.port) &&
       !own.has(remote.address) &&
       !isLoopback(remote.address),
   );
@@ -138,7 +138,7 @@ export function findPeersConnectedToProxy({ rows, own }: ClassifiedSockets): Mes
  * mesh, the server's socket only reaches the local proxy, so each result also reflects the state of
  * the proxy's socket to the other pod.
  */
-export function findOutboundLinks(classified: ClassifiedSockets, target: Port): Link[] {
+export function findOutboundPeerConnections(classified: ClassifiedSockets, target: Port): Link[] {
   const { rows, classifyRow, mesh, table, watchedPorts, isOwn } = classified;
   const outbound = (row: Socket, proxyRow: Socket | null, path: Link['path']): Link =>
     createLink(target, row, proxyRow, {
@@ -159,19 +159,21 @@ export function findOutboundLinks(classified: ClassifiedSockets, target: Port): 
   // These are the local endpoints of the server's sockets that were redirected to the proxy.
   const captured = new Set(
     rows
-      .filter(({ local }) => OUTBOUND_CAPTURE_PORTS.has(local.port) && isLoopback(local.address))
+      .filter(
+        ({ local }) => MESH_OUTBOUND_REDIRECT_PORTS.has(local.port) && isLoopback(local.address),
+      )
       .map(({ remote }) => toEndpointKey(remote)),
   );
   const includesRedirectedSockets = table.coverage.kind === 'whole' && !table.captureCrowd;
   const { application, proxied } = splitByOwner(toPort, classifyRow, captured);
   const proxyRows = groupByRemoteAddress(proxied);
   const tunnels = groupByRemoteAddress(
-    rows.filter((row) => INBOUND_CAPTURE_PORTS.has(row.remote.port)),
+    rows.filter((row) => MESH_INBOUND_REDIRECT_PORTS.has(row.remote.port)),
   );
   const dialledAddresses = new Set(application.map((row) => row.remote.address));
   const elsewhere = [...proxyRows]
     .flatMap(([peer, rowsThere]) => (dialledAddresses.has(peer) ? [] : rowsThere))
-    .sort(compareSocketsWorstFirst);
+    .sort(compareSocketsByHealth);
   const unclaimedTunnels = [...tunnels]
     .flatMap(([peer, toPeer]) => (dialledAddresses.has(peer) ? [] : toPeer))
     .slice(0, MAX_UNCLAIMED_TUNNELS);
@@ -219,7 +221,7 @@ function pickTunnel(
   // because they cannot carry this connection.
   return tunnels
     .filter((tunnel) => !isMember(row) || !isMember(tunnel))
-    .sort((a, b) => measureGapMs(a) - measureGapMs(b) || compareSocketsWorstFirst(b, a))[0];
+    .sort((a, b) => measureGapMs(a) - measureGapMs(b) || compareSocketsByHealth(b, a))[0];
 }
 
 function toEndpointKey({ address, port }: Endpoint): string {
@@ -229,7 +231,7 @@ function toEndpointKey({ address, port }: Endpoint): string {
 /** Splits outbound sockets into those of the local server and those of the service mesh proxy. */
 function splitByOwner(
   rows: readonly Socket[],
-  classifyRow: (row: Socket) => SocketHolder,
+  classifyRow: (row: Socket) => SocketOwningProcess,
   captured: ReadonlySet<string>,
 ): { readonly application: readonly Socket[]; readonly proxied: readonly Socket[] } {
   const classified = groupBy(rows, (row) =>

@@ -14,21 +14,21 @@ import {
 
 const ISTIO_INBOUND = 15006;
 /** The ports on which mesh proxies accept redirected connections from other pods. */
-export const INBOUND_CAPTURE_PORTS: ReadonlySet<number> = new Set([
+export const MESH_INBOUND_REDIRECT_PORTS: ReadonlySet<number> = new Set([
   ISTIO_INBOUND,
   15008,
   4143,
   20000,
 ]);
 /** The ports on which mesh proxies accept the server's redirected outbound connections. */
-export const OUTBOUND_CAPTURE_PORTS: ReadonlySet<number> = new Set([15001, 4140]);
+export const MESH_OUTBOUND_REDIRECT_PORTS: ReadonlySet<number> = new Set([15001, 4140]);
 /**
  * All ports to which a service mesh redirects the pod's traffic. A scan keeps the sockets on these
  * ports, because they show the real state of the connections that pass through the proxy.
  */
-export const CAPTURE_PORTS: readonly number[] = [
-  ...INBOUND_CAPTURE_PORTS,
-  ...OUTBOUND_CAPTURE_PORTS,
+export const MESH_REDIRECT_PORTS: readonly number[] = [
+  ...MESH_INBOUND_REDIRECT_PORTS,
+  ...MESH_OUTBOUND_REDIRECT_PORTS,
 ];
 
 /** Listeners that only an Istio sidecar's Envoy or pilot-agent opens in a pod. */
@@ -42,8 +42,11 @@ const OTHER_MESH_PORTS: readonly number[] = [9901, 4190, 4191, 15003];
  * The well-known ports of service mesh proxies. A listener on one of them shows which mesh the pod
  * uses.
  */
-export const MESH_MARKER_PORTS: readonly number[] = [...ISTIO_SIDECAR_PORTS, ...OTHER_MESH_PORTS];
-const PROXY_PORTS: ReadonlySet<number> = new Set([...CAPTURE_PORTS, ...MESH_MARKER_PORTS]);
+export const MESH_DETECTION_PORTS: readonly number[] = [
+  ...ISTIO_SIDECAR_PORTS,
+  ...OTHER_MESH_PORTS,
+];
+const PROXY_PORTS: ReadonlySet<number> = new Set([...MESH_REDIRECT_PORTS, ...MESH_DETECTION_PORTS]);
 
 /** A socket table, and the ports and addresses that are needed to classify its sockets. */
 export interface SocketTableContext {
@@ -123,7 +126,7 @@ function findProxyOwner(listeners: readonly Socket[]): Owner {
   );
   const listPorts = (rows: readonly Socket[]) => new Set(rows.map(({ local }) => local.port));
   const [most] = [...groupBy(held, ({ owner }) => formatOwner(owner)).values()]
-    .filter((rows) => rows.some(({ local }) => CAPTURE_PORTS.includes(local.port)))
+    .filter((rows) => rows.some(({ local }) => MESH_REDIRECT_PORTS.includes(local.port)))
     .sort((a, b) => listPorts(b).size - listPorts(a).size);
   return most?.[0]?.owner ?? { kind: 'unknown' };
 }
@@ -134,7 +137,7 @@ function detectInboundMode(
   kind: MeshKind,
 ): MeshInboundMode {
   const toPeerPort = rows.filter((row) => peerPorts.has(row.remote.port));
-  if (toPeerPort.some((row) => hasForeignLocalAddress(row, own))) return 'original-source';
+  if (toPeerPort.some((row) => isBoundToNonPodAddress(row, own))) return 'original-source';
   const isWithin = ({ local, remote }: Socket): boolean =>
     isLoopback(local.address) && isLoopback(remote.address);
   if (toPeerPort.some(isWithin)) return 'loopback';
@@ -145,6 +148,6 @@ function detectInboundMode(
  * Returns true if the socket's local address does not belong to this pod. This happens if a
  * transparent proxy connects to the local server with the remote peer's address as the source.
  */
-export function hasForeignLocalAddress({ local }: Socket, own: ReadonlySet<Address>): boolean {
+export function isBoundToNonPodAddress({ local }: Socket, own: ReadonlySet<Address>): boolean {
   return !own.has(local.address) && !isLoopback(local.address);
 }

@@ -1,5 +1,5 @@
 import { groupBy } from '../model/collections.ts';
-import type { Mesh, ServerOwner } from '../model/link.ts';
+import type { Mesh, ServerSocketOwner } from '../model/link.ts';
 import {
   type Address,
   formatOwner,
@@ -9,13 +9,13 @@ import {
   type Socket,
 } from '../model/socket.ts';
 import {
-  hasForeignLocalAddress,
-  INBOUND_CAPTURE_PORTS,
-  OUTBOUND_CAPTURE_PORTS,
+  isBoundToNonPodAddress,
+  MESH_INBOUND_REDIRECT_PORTS,
+  MESH_OUTBOUND_REDIRECT_PORTS,
   type SocketTableContext,
 } from './mesh.ts';
 
-export interface MeshTableContext extends SocketTableContext {
+export interface SocketTableWithMesh extends SocketTableContext {
   readonly mesh: Mesh;
 }
 
@@ -24,15 +24,15 @@ export interface MeshTableContext extends SocketTableContext {
  * service mesh proxy. `unsure` means either of the two, because both run as the same user or the
  * input shows no uids.
  */
-export type SocketHolder = 'application' | 'proxy' | 'unsure' | 'other-pod';
+export type SocketOwningProcess = 'application' | 'proxy' | 'unsure' | 'other-pod';
 
 /**
  * Returns a function that tells whether a socket belongs to the local server or to the service mesh
  * proxy, based on the socket's addresses and uid.
  */
-export function createSocketHolderClassifier(
-  context: MeshTableContext,
-): (row: Socket) => SocketHolder {
+export function createSocketProcessClassifier(
+  context: SocketTableWithMesh,
+): (row: Socket) => SocketOwningProcess {
   const { table, mesh, own, isOwn, watchedPorts } = context;
   if (mesh.kind === 'none') {
     return ({ local }) => (isOwn(local.address) ? 'application' : 'other-pod');
@@ -58,10 +58,10 @@ export function createSocketHolderClassifier(
 function hasProxyAddressOrPort(row: Socket, own: ReadonlySet<Address>): boolean {
   return (
     isMeshProxySourceAddress(row.local.address) ||
-    INBOUND_CAPTURE_PORTS.has(row.local.port) ||
-    OUTBOUND_CAPTURE_PORTS.has(row.local.port) ||
-    INBOUND_CAPTURE_PORTS.has(row.remote.port) ||
-    hasForeignLocalAddress(row, own)
+    MESH_INBOUND_REDIRECT_PORTS.has(row.local.port) ||
+    MESH_OUTBOUND_REDIRECT_PORTS.has(row.local.port) ||
+    MESH_INBOUND_REDIRECT_PORTS.has(row.remote.port) ||
+    isBoundToNonPodAddress(row, own)
   );
 }
 
@@ -91,10 +91,10 @@ const ROOT = 'uid 0';
  * Some servers bind their ports as root and then drop privileges, so the result is `unproven` until
  * the same user also owns a connection on a peer port.
  */
-export function findServerOwner(
-  context: MeshTableContext,
+export function detectServerUnixUser(
+  context: SocketTableWithMesh,
   { given, learned, trusted }: ServerUserHints,
-): ServerOwner {
+): ServerSocketOwner {
   if (given.length > 0) {
     return { kind: 'known', names: new Set(given.map((uid) => `uid ${uid}`)), by: 'option' };
   }
@@ -136,7 +136,7 @@ export function findServerOwner(
  * identified, the result lists every user that listens on any of these ports, and `holdsAll` is
  * false.
  */
-function findListenerOwners({ table, mesh, profile: { ports } }: MeshTableContext): {
+function findListenerOwners({ table, mesh, profile: { ports } }: SocketTableWithMesh): {
   readonly names: ReadonlySet<string>;
   readonly holdsAll: boolean;
 } {
@@ -184,9 +184,9 @@ function isMemberAddress(
  * connections, because the server's helper processes use those for node registration or state
  * transfer.
  */
-export function createForeignSocketFilter(
-  context: MeshTableContext,
-  owner: ServerOwner,
+export function createOtherProcessSocketFilter(
+  context: SocketTableWithMesh,
+  owner: ServerSocketOwner,
 ): (row: Socket) => boolean {
   const proxy = formatOwner(context.mesh.proxyOwner);
   const helperPorts = new Set(

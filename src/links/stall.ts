@@ -1,5 +1,5 @@
 import { groupBy } from '../model/collections.ts';
-import type { LinkState, StallKind } from '../model/link.ts';
+import type { LinkState, TcpStallReason } from '../model/link.ts';
 import type { Address, Socket, TcpState } from '../model/socket.ts';
 
 /**
@@ -19,7 +19,7 @@ const MIN_UNANSWERED_KEEPALIVES = 2;
  * (`retransmission`), or its receive buffer is full (`zero-window`). Returns `null` if the
  * connection is not stalled.
  */
-export function detectStall(row: Socket): StallKind | null {
+export function detectTcpStall(row: Socket): TcpStallReason | null {
   if (row.state !== 'established') return null;
   if (row.timer === 'keepalive' && row.unansweredProbes >= MIN_UNANSWERED_KEEPALIVES)
     return 'retransmission';
@@ -33,7 +33,7 @@ export function detectStall(row: Socket): StallKind | null {
  * retransmissions can be ordinary packet loss or the start of an outage.
  */
 export function isStartingToRetransmit(row: Socket): boolean {
-  return row.state === 'established' && row.retransmits > 0 && detectStall(row) === null;
+  return row.state === 'established' && row.retransmits > 0 && detectTcpStall(row) === null;
 }
 
 /** Simplifies a socket's TCP state to `up`, `stalled`, `connecting` or `closing`. */
@@ -41,7 +41,7 @@ export function getLinkState(row: Socket): LinkState {
   switch (row.state) {
     case 'established':
       if (!row.accepted) return 'connecting';
-      return detectStall(row) === null ? 'up' : 'stalled';
+      return detectTcpStall(row) === null ? 'up' : 'stalled';
     case 'syn_sent':
     case 'syn_recv':
       return 'connecting';
@@ -63,11 +63,11 @@ export function pickWorseLinkState(a: LinkState, b: LinkState): LinkState {
 /** Groups sockets by remote address. Each group ends with its healthiest socket, which `pop()` returns first. */
 export function groupByRemoteAddress(rows: readonly Socket[]): Map<Address, Socket[]> {
   const groups = groupBy(rows, ({ remote }) => remote.address);
-  for (const group of groups.values()) group.sort(compareSocketsWorstFirst);
+  for (const group of groups.values()) group.sort(compareSocketsByHealth);
   return groups;
 }
 
-export function compareSocketsWorstFirst(a: Socket, b: Socket): number {
+export function compareSocketsByHealth(a: Socket, b: Socket): number {
   return WORST_FIRST.indexOf(getLinkState(a)) - WORST_FIRST.indexOf(getLinkState(b));
 }
 
@@ -91,7 +91,7 @@ export const MAX_RECENT_DATA_AGE_MS = 3_000;
  */
 export function hasReceivedDataRecently(row: Socket, withinMs = MAX_RECENT_DATA_AGE_MS): boolean {
   const ageMs = row.state === 'established' ? (row.vitals?.lastHeardMs ?? null) : null;
-  return ageMs !== null && ageMs <= withinMs && detectStall(row) === null;
+  return ageMs !== null && ageMs <= withinMs && detectTcpStall(row) === null;
 }
 
 /** Linux's minimum retransmission timeouts for data and for a SYN. Each retransmission doubles the timeout. */
@@ -99,7 +99,7 @@ const MIN_DATA_RTO_MS = 200;
 const MIN_SYN_RTO_MS = 1_000;
 
 /** Returns a lower bound for how long a socket has been waiting for an acknowledgement. */
-export function estimateUnansweredMs({ state, retransmits, unansweredProbes }: Socket): number {
+export function estimateAckWaitMs({ state, retransmits, unansweredProbes }: Socket): number {
   const rtoMs = state === 'syn_sent' ? MIN_SYN_RTO_MS : MIN_DATA_RTO_MS;
   // TCP keepalive probes are sent at least a second apart, so each unanswered one after the first
   // adds a second.

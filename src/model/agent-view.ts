@@ -28,7 +28,7 @@ export const SCAN_ERRORS = [
 export type ScanError = (typeof SCAN_ERRORS)[number];
 
 /** Cumulative counters since the sidecar started. They are exported as Prometheus metrics. */
-export interface AgentTotals {
+export interface SidecarCounters {
   readonly scans: Readonly<Record<FullScanReason, number>>;
   readonly scanErrors: Readonly<Record<ScanError, number>>;
   /** The number of connections with other members that were opened, by port. */
@@ -52,13 +52,13 @@ export function toVerdictChangeKey(from: Verdict, to: Verdict): string {
  * The interface through which the health endpoints, the metrics and the status page read the
  * sidecar's latest results. No method triggers a new scan of the pod's sockets.
  */
-export interface AgentView {
+export interface SidecarStateReader {
   /**
    * Returns the latest report. If it is older than twice the maximum scan interval
    * (`intervalCapMs`), its verdict becomes `unknown` and the member is reported as not ready.
    */
   report(): Report;
-  totals(): AgentTotals;
+  totals(): SidecarCounters;
   /** Returns true if the sidecar has attempted a socket scan in the last 60 s. */
   alive(): boolean;
   /**

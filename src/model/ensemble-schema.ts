@@ -1,10 +1,10 @@
 import * as z from 'zod';
 import { PEER_RESPONSE_KINDS } from './evidence.ts';
 import {
+  HEALTH_VERDICTS,
   MEMBER_ROLES,
   PEER_REACHABILITY_STATES,
   SERVER_FAULTS,
-  VERDICTS,
   VOTER_STATES,
 } from './vocabulary.ts';
 
@@ -43,7 +43,7 @@ const problem = z.strictObject({
 /** The `ensemble` field of a report, which summarizes the health of the whole cluster. */
 export const ensembleReportSchema = z
   .strictObject({
-    verdict: oneOf(VERDICTS).describe(
+    verdict: oneOf(HEALTH_VERDICTS).describe(
       'The health of the whole cluster. `healthy`: every voter is in the quorum and every required connection is up. `degraded`: the cluster has a quorum but also a problem. `broken`: the cluster has no quorum. `unknown`: there is too little evidence.',
     ),
     summary: text.describe(
@@ -99,7 +99,7 @@ const member = z.strictObject({
       role: oneOf(MEMBER_ROLES).describe('The role that the member reports.'),
       inQuorum: nullableFlag.describe('Whether the member is in a quorum; null if unknown.'),
       ready: nullableFlag.describe('Whether the member is ready; null if unknown.'),
-      verdict: oneOf(VERDICTS).describe(
+      verdict: oneOf(HEALTH_VERDICTS).describe(
         "The overall health that the member's own sidecar reports.",
       ),
       votes: nullableCount.describe(

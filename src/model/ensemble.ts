@@ -8,38 +8,38 @@ import type { Immutable } from './vocabulary.ts';
  * The cluster-wide status document that `scan --ensemble --json` prints and `/api/v1/ensemble`
  * serves. ensemble-schema.ts describes each field.
  */
-export type EnsembleDocument = Immutable<z.infer<typeof ensembleDocumentSchema>>;
+export type EnsembleStatusDocument = Immutable<z.infer<typeof ensembleDocumentSchema>>;
 
 /**
  * The members of the cluster and the connections between them, merged from all members' reports so
  * that each member has one name. The cluster's quorum state is computed from this data.
  */
-export type EnsembleView = Omit<
-  EnsembleDocument,
+export type EnsembleTopology = Omit<
+  EnsembleStatusDocument,
   'schemaVersion' | 'verdict' | 'summary' | 'size' | 'inQuorum' | 'spare' | 'voters' | 'troubles'
 >;
-export type EnsembleMember = EnsembleView['members'][number];
+export type EnsembleMember = EnsembleTopology['members'][number];
 /** The result of the latest request to a member's quorum-probe sidecar. */
-export type ProbeRequestResult = EnsembleMember['probe'];
+export type SidecarRequestResult = EnsembleMember['probe'];
 /**
  * The connection between two members for one purpose, such as leader election. It represents both
  * directions, so each pair of members appears once for each port role.
  */
-export type EnsembleLink = EnsembleView['links'][number];
+export type MemberPairConnection = EnsembleTopology['links'][number];
 /**
  * The state of a connection between two members, as one of them reports it. `troubled` means
  * stalled, opening or closing. `unknown` means that the member's report is missing or that the
  * remote end cannot be identified.
  */
-export type ObservedLinkState = EnsembleLink['sight'][number];
+export type ReportedConnectionState = MemberPairConnection['sight'][number];
 /**
  * Whether a healthy cluster requires a connection between two members. The value is `unknown` if
  * that depends on which member is the leader, and the leader is not known.
  */
-export type LinkRequirement = EnsembleLink['need'];
+export type ConnectionRequirement = MemberPairConnection['need'];
 /** Whether one member reports that it can reach another. */
-export type MemberReachability = EnsembleView['reaches'][number];
-export type MemberListMismatch = EnsembleView['mismatches'][number];
+export type MemberReachability = EnsembleTopology['reaches'][number];
+export type MemberListMismatch = EnsembleTopology['mismatches'][number];
 
 /**
  * The statuses of a connection between two members, worst first. An absent connection is `missing`
@@ -57,7 +57,7 @@ export type LinkStatus = (typeof LINK_STATUSES)[number];
 
 /** Returns the status of the connection between the members `from` and `to`, as `from` sees it. */
 export function getLinkStatus(
-  view: EnsembleView,
+  view: EnsembleTopology,
   role: string,
   from: string,
   to: string,
@@ -74,7 +74,7 @@ export function getLinkStatus(
  * Returns the status of a connection. If the members at its two ends disagree, the worse status is
  * returned.
  */
-export function getCombinedLinkStatus(link: EnsembleLink): LinkStatus {
+export function getCombinedLinkStatus(link: MemberPairConnection): LinkStatus {
   const [a, b] = link.sight;
   const statuses = [deriveLinkStatus(link, a, b), deriveLinkStatus(link, b, a)];
   return LINK_STATUSES.find((status) => statuses.includes(status)) ?? 'unknown';
@@ -85,9 +85,9 @@ export function getCombinedLinkStatus(link: EnsembleLink): LinkStatus {
  * the cluster requires the connection, a failure that the other end reports is used instead.
  */
 function deriveLinkStatus(
-  { oneSided, need }: EnsembleLink,
-  own: ObservedLinkState,
-  other: ObservedLinkState,
+  { oneSided, need }: MemberPairConnection,
+  own: ReportedConnectionState,
+  other: ReportedConnectionState,
 ): LinkStatus {
   if (oneSided) return 'one-sided';
   switch (own) {
@@ -116,7 +116,10 @@ const MAX_LISTED_PROBLEMS = 4;
  * Formats the ensemble's state as one line, such as "2 of 3 voters in quorum; cannot tolerate another failure; zk-2
  * absent for 4 min". Durations extend to the wall-clock time `nowMs`.
  */
-export function formatEnsembleLine({ summary, troubles }: EnsembleReport, nowMs: number): string {
+export function formatEnsembleHealthLine(
+  { summary, troubles }: EnsembleReport,
+  nowMs: number,
+): string {
   const texts = troubles
     .slice(0, MAX_LISTED_PROBLEMS)
     .map((trouble) => formatProblem(trouble, nowMs));
@@ -139,6 +142,9 @@ function formatProblem({ kind, text, since }: EnsembleProblem, nowMs: number): s
  * Builds the `/api/v1/ensemble` response from the cluster's health summary and the list of its
  * members and connections.
  */
-export function buildEnsembleDocument({ ensemble }: Report, view: EnsembleView): EnsembleDocument {
+export function buildEnsembleStatusDocument(
+  { ensemble }: Report,
+  view: EnsembleTopology,
+): EnsembleStatusDocument {
   return { schemaVersion: 1, ...ensemble, ...view };
 }

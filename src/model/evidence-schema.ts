@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { LINK_STATES, MESH_KINDS } from './link.ts';
 import {
+  HEALTH_VERDICTS,
   LOOPBACK_FORWARDING_CAUSES,
   MEMBER_ROLES,
   MTLS_MODES,
@@ -8,16 +9,15 @@ import {
   PEER_STATUSES,
   SERVER_FAULTS,
   SERVER_MODES,
-  STOP_STATES,
-  VERDICTS,
+  SHUTDOWN_REQUEST_STATES,
 } from './vocabulary.ts';
 
 /** Untrusted text. Parsing replaces control characters, so the result is safe to print. */
-export const printableText = z
+export const printableTextSchema = z
   .string()
   .max(8_192)
   .transform((text) => text.replace(/\p{C}/gu, '?'));
-export const printableLines = z.array(printableText).max(512);
+export const printableLinesSchema = z.array(printableTextSchema).max(512);
 export const addressSchema = z.string().regex(/^[0-9a-fA-F:.]{2,45}$/);
 export const countSchema = z.int().nonnegative();
 const port = z.int().min(0).max(65_535);
@@ -30,9 +30,9 @@ const servingResponseSchema = z.strictObject({
    * The server's version without the commit hash, such as `3.8.4`. It is safe to use as a metric
    * label.
    */
-  version: printableText,
+  version: printableTextSchema,
   /** Last transaction processed, `0x` and up to 16 hexadecimal digits. */
-  zxid: printableText,
+  zxid: printableTextSchema,
   outstanding: countSchema,
   connections: countSchema,
   nodeCount: countSchema,
@@ -56,7 +56,7 @@ export const srvrResponseSchema = z.discriminatedUnion('kind', [
       'not-understood',
       'unreachable',
     ]),
-    detail: printableText,
+    detail: printableTextSchema,
   }),
 ]);
 
@@ -92,7 +92,7 @@ const delivery = z.union([
 ]);
 
 /** The namespace and name of an Istio resource, such as a Sidecar or a DestinationRule. */
-const resource = z.strictObject({ namespace: printableText, name: printableText });
+const resource = z.strictObject({ namespace: printableTextSchema, name: printableTextSchema });
 
 const envoyPort = z.strictObject({
   delivery,
@@ -134,8 +134,8 @@ const envoyPort = z.strictObject({
 export const envoyResponseSchema = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('answered'),
-    version: printableText.nullable(),
-    istioVersion: printableText.nullable(),
+    version: printableTextSchema.nullable(),
+    istioVersion: printableTextSchema.nullable(),
     /**
      * `told` if Envoy's metadata includes the pod's annotations, which can exclude ports from the
      * mesh. Istiod configures excluded ports too, so without the annotations quorum-probe cannot
@@ -156,14 +156,14 @@ export const envoyResponseSchema = z.discriminatedUnion('kind', [
       .max(512)
       .nullable(),
     /** The admin API requests that failed, each with the reason. */
-    missing: printableLines,
+    missing: printableLinesSchema,
     /**
      * The admin API requests whose responses exceeded the size limit. Repeating them soon would
      * fail in the same way.
      */
     tooLong: z.array(z.enum(['listeners', 'clusters', 'peers'])).max(3),
   }),
-  z.strictObject({ kind: z.literal('failed'), reason: printableText }),
+  z.strictObject({ kind: z.literal('failed'), reason: printableTextSchema }),
 ]);
 
 /**
@@ -185,20 +185,20 @@ export const memberReportSchema = z.strictObject({
    */
   schema: z.enum(['same', 'other']),
   /** The report's timestamp, which distinguishes consecutive reports of one peer. */
-  at: printableText.nullable(),
+  at: printableTextSchema.nullable(),
   member: z.strictObject({
-    name: printableText.nullable(),
-    addresses: z.array(printableText).max(64),
+    name: printableTextSchema.nullable(),
+    addresses: z.array(printableTextSchema).max(64),
   }),
   role: z.enum(MEMBER_ROLES),
   inQuorum: z.boolean().nullable(),
   ready: z.boolean().nullable(),
-  verdict: z.enum(VERDICTS),
+  verdict: z.enum(HEALTH_VERDICTS),
   /**
    * The state of a shutdown that the server's preStop hook has requested. Null if there is none or
    * it is unknown.
    */
-  stopping: z.enum(STOP_STATES).nullable(),
+  stopping: z.enum(SHUTDOWN_REQUEST_STATES).nullable(),
   quorum: z.strictObject({ size: countSchema.nullable(), votes: countSchema.nullable() }),
   /** Why the peer's server does not work, such as `hung`. Absent if the peer reports no fault. */
   fault: z.enum(SERVER_FAULTS).optional(),
@@ -206,20 +206,20 @@ export const memberReportSchema = z.strictObject({
    * The voting members according to the peer's configuration. Earlier quorum-probe releases do not
    * report them.
    */
-  voters: z.array(printableText).optional(),
+  voters: z.array(printableTextSchema).optional(),
   mesh: z.enum(MESH_KINDS).nullable().default(null),
   links: definePartialList(
     z.strictObject({
-      role: printableText,
+      role: printableTextSchema,
       /** Null if a mesh proxy hides the peer's address. */
-      peer: printableText.nullable(),
+      peer: printableTextSchema.nullable(),
       state: z.enum([...LINK_STATES, 'unknown']),
     }),
   ),
   peers: definePartialList(
     z.strictObject({
-      name: printableText,
-      addresses: z.array(printableText).max(64),
+      name: printableTextSchema,
+      addresses: z.array(printableTextSchema).max(64),
       /**
        * Whether the reporting member can reach this peer. Null in reports of earlier quorum-probe
        * releases.

@@ -4,7 +4,7 @@ import type {
   memberReportSchema,
   srvrResponseSchema,
 } from './evidence-schema.ts';
-import type { ServerEvidence } from './server-status.ts';
+import type { TrackedServerStatus } from './server-status.ts';
 import type { Address } from './socket.ts';
 import type { Immutable } from './vocabulary.ts';
 
@@ -60,27 +60,28 @@ export const PEER_RESPONSE_KINDS = [
 /** The mesh proxy's configuration and statistics. */
 export type EnvoyResponse = Immutable<z.infer<typeof envoyResponseSchema>>;
 type EnvoyStatus = Extract<EnvoyResponse, { kind: 'answered' }>;
-export type EnvoyPort = EnvoyStatus['ports'] extends ReadonlyMap<number, infer Port> ? Port : never;
+export type EnvoyPortConfig =
+  EnvoyStatus['ports'] extends ReadonlyMap<number, infer Port> ? Port : never;
 /**
  * Names one of the Envoy admin API requests that are sent after `/server_info`. Each can fail
  * without affecting the others.
  */
 export type EnvoyAdminRequestName = EnvoyStatus['tooLong'][number];
-export type ConnectFailures = NonNullable<EnvoyStatus['connectFailures']>[number];
+export type EnvoyConnectFailureCount = NonNullable<EnvoyStatus['connectFailures']>[number];
 /** Where the mesh proxy forwards a port's inbound connections. */
-export type InboundDelivery = EnvoyPort['delivery'];
-export type InboundProtocol = EnvoyPort['protocol'];
-export type OutboundTransport = EnvoyPort['sending'];
-export type MtlsMode = EnvoyPort['mtls'];
-export type LoopbackForwardingCause = EnvoyPort['causes'][number];
+export type InboundForwardingTarget = EnvoyPortConfig['delivery'];
+export type InboundProtocol = EnvoyPortConfig['protocol'];
+export type OutboundTransport = EnvoyPortConfig['sending'];
+export type MtlsMode = EnvoyPortConfig['mtls'];
+export type LoopbackForwardingCause = EnvoyPortConfig['causes'][number];
 /** The namespace and name of an Istio resource, such as a Sidecar or a DestinationRule. */
-export type ResourceName = NonNullable<EnvoyPort['sidecar']>;
+export type IstioResourceName = NonNullable<EnvoyPortConfig['sidecar']>;
 
 /**
  * The latest response from the local server, the mesh proxy or the other members' sidecars, with
  * its arrival time on the monotonic clock.
  */
-export interface TimedResponse<Answer> {
+export interface TimestampedResponse<Answer> {
   readonly answer: Answer;
   readonly atMs: number;
 }
@@ -126,7 +127,7 @@ export interface PeerReportTiming {
 export interface PeerQueryResults {
   readonly answers: ReadonlyMap<string, PeerResponse>;
   readonly history: ReadonlyMap<string, PeerQueryHistory>;
-  readonly sights: ReadonlyMap<string, PeerReportTiming>;
+  readonly reportTimings: ReadonlyMap<string, PeerReportTiming>;
 }
 
 /**
@@ -135,10 +136,10 @@ export interface PeerQueryResults {
  */
 export interface QueryResults {
   /** The local server's status, from `--ask server` or `--ask srvr`. */
-  readonly server: ServerEvidence | null;
-  readonly srvr: TimedResponse<SrvrResponse> | null;
-  readonly envoy: TimedResponse<EnvoyResponse> | null;
-  readonly peers: TimedResponse<PeerQueryResults> | null;
+  readonly server: TrackedServerStatus | null;
+  readonly srvr: TimestampedResponse<SrvrResponse> | null;
+  readonly envoy: TimestampedResponse<EnvoyResponse> | null;
+  readonly peers: TimestampedResponse<PeerQueryResults> | null;
 }
 
 export const NO_QUERY_RESULTS: QueryResults = {

@@ -66,7 +66,7 @@ export type FindingCode = (typeof FINDING_CODES)[number]['code'];
  * The lower severity that a finding has while its impact is limited: a partition that leaves the
  * quorum intact, or a state that is normal during a startup or an election.
  */
-export const REDUCED_SEVERITIES: Readonly<Partial<Record<FindingCode, Severity>>> = {
+export const LOW_IMPACT_SEVERITY_BY_CODE: Readonly<Partial<Record<FindingCode, Severity>>> = {
   'partial-partition': 'warning',
   'no-quorum': 'info',
   'leader-without-quorum': 'info',
@@ -77,7 +77,7 @@ export const REDUCED_SEVERITIES: Readonly<Partial<Record<FindingCode, Severity>>
 /** Every combination of code and severity that a report can contain. */
 export const FINDING_SEVERITIES = FINDING_CODES.flatMap(
   ({ code, severity }): readonly { readonly code: FindingCode; readonly severity: Severity }[] => {
-    const reduced = REDUCED_SEVERITIES[code];
+    const reduced = LOW_IMPACT_SEVERITY_BY_CODE[code];
     return [{ code, severity }, ...(reduced === undefined ? [] : [{ code, severity: reduced }])];
   },
 );
@@ -86,7 +86,7 @@ export const FINDING_SEVERITIES = FINDING_CODES.flatMap(
  * The codes of problems that usually result from another problem. They are displayed below the
  * likely root cause.
  */
-export const SYMPTOM_CODES: ReadonlySet<string> = new Set<FindingCode>([
+export const SYMPTOM_FINDING_CODES: ReadonlySet<string> = new Set<FindingCode>([
   'no-quorum',
   'leader-without-quorum',
   'server-unresponsive',
@@ -120,14 +120,15 @@ export function groupFindingsByCause<Finding extends ClassifiedFinding>(
   const critical = problems.find(({ severity }) => severity === 'critical');
   // If the first critical problem is only a symptom, use the first problem of any severity. A
   // warning precedes a critical symptom in the report only if it is the cause.
-  const first = critical === undefined || SYMPTOM_CODES.has(critical.code) ? problems[0] : critical;
+  const first =
+    critical === undefined || SYMPTOM_FINDING_CODES.has(critical.code) ? problems[0] : critical;
   const isLost = critical?.code === 'no-quorum';
   const isSymptom = (finding: Finding): boolean =>
     finding !== first &&
     critical !== undefined &&
     // A closed client port is also a symptom of a lost quorum, because some servers open that port
     // only while they are in a quorum.
-    (SYMPTOM_CODES.has(finding.code) || (isLost && finding.code === 'client-port-closed'));
+    (SYMPTOM_FINDING_CODES.has(finding.code) || (isLost && finding.code === 'client-port-closed'));
   return {
     first: first ?? null,
     following: problems.filter(isSymptom),

@@ -8,13 +8,13 @@ import type { Address, Owner, Socket, SocketScanCompleteness } from './socket.ts
 export const LINK_STATES = ['up', 'connecting', 'stalled', 'closing'] as const;
 export type LinkState = (typeof LINK_STATES)[number];
 
-export type Direction = 'inbound' | 'outbound';
+export type ConnectionDirection = 'inbound' | 'outbound';
 
 /**
  * Why a TCP connection makes no progress. `retransmission`: the peer does not acknowledge repeated
  * data or keepalive probes. `zero-window`: the peer's receive buffer is full.
  */
-export type StallKind = 'retransmission' | 'zero-window';
+export type TcpStallReason = 'retransmission' | 'zero-window';
 
 /**
  * One logical TCP connection between the local server and a peer. A mesh proxy splits such a
@@ -28,11 +28,11 @@ export interface Link {
   readonly key: string;
   readonly role: string;
   readonly port: number;
-  readonly direction: Direction;
+  readonly direction: ConnectionDirection;
   /** The peer's address, or `null` if a mesh proxy hides it. */
   readonly peer: Address | null;
   readonly state: LinkState;
-  readonly stall: StallKind | null;
+  readonly stall: TcpStallReason | null;
   readonly unackedBytes: number;
   readonly unreadBytes: number;
   /**
@@ -110,7 +110,7 @@ export interface MeshInterceptedPeer {
  * The user or process that runs the monitored server. It distinguishes the server's sockets from
  * those of other processes in the pod. Names have the form `uid 1000`.
  */
-export type ServerOwner =
+export type ServerSocketOwner =
   /** The server's user or process is known. Sockets whose owner is not in `names` are ignored. */
   | {
       readonly kind: 'known';
@@ -155,7 +155,7 @@ export interface ServerSockets {
   readonly coverage: SocketScanCompleteness;
   /** The peers that are connected to the mesh proxy's inbound port, such as 15006 in Istio. */
   readonly capturedPeers: readonly MeshInterceptedPeer[];
-  readonly owner: ServerOwner;
+  readonly owner: ServerSocketOwner;
   /**
    * Sockets on the monitored ports that belong to other processes. They do not affect the member's
    * health.

@@ -5,7 +5,7 @@
 const MAX_LISTED_ITEMS = 12;
 
 /** Joins names with commas, without duplicates. A long list ends with `and N more`. */
-export function formatNames(names: Iterable<string>): string {
+export function formatNameList(names: Iterable<string>): string {
   return truncateList([...new Set(names)]).join(', ');
 }
 

@@ -64,7 +64,7 @@ export function formatPodFqdn(identity: PodIdentity): string | null {
 }
 
 /** Returns true if a short or qualified Service name refers to the Service that publishes this pod. */
-export function isOwnService(service: string, identity: PodIdentity): boolean {
+export function isLocalPodService(service: string, identity: PodIdentity): boolean {
   return identity.kind === 'known' && startsWithLabels(formatServiceName(identity), service);
 }
 
@@ -73,7 +73,7 @@ export function isOwnService(service: string, identity: PodIdentity): boolean {
  * other names. Cluster DNS resolves an absolute name by itself. It forwards a relative name that it
  * does not know to the upstream resolver, which may never respond.
  */
-export function toAbsoluteName(name: string, identity: PodIdentity): string | null {
+export function toAbsoluteDnsName(name: string, identity: PodIdentity): string | null {
   if (identity.kind === 'unknown' || name.endsWith('.')) return null;
   const [pod = '', ...rest] = name.toLowerCase().split('.');
   const own = formatServiceName(identity);
@@ -84,8 +84,8 @@ export function toAbsoluteName(name: string, identity: PodIdentity): string | nu
 
 /** Returns the absolute name if `name` is another pod of this StatefulSet, and `null` otherwise. */
 export function toSiblingPodName(name: string, identity: PodIdentity): string | null {
-  const absolute = name.endsWith('.') ? name.toLowerCase() : toAbsoluteName(name, identity);
-  if (absolute === null || isOwnName(name, identity)) return null;
+  const absolute = name.endsWith('.') ? name.toLowerCase() : toAbsoluteDnsName(name, identity);
+  if (absolute === null || isLocalPodDnsName(name, identity)) return null;
   const own = stripOrdinal(`${formatPodFqdn(identity)}.`);
   return own !== null && own === stripOrdinal(absolute) ? absolute : null;
 }
@@ -97,7 +97,7 @@ function stripOrdinal(fullName: string): string | null {
 }
 
 /** Returns true if `name` is this pod's name, qualified at least with its Service. */
-export function isOwnName(name: string, identity: PodIdentity): boolean {
+export function isLocalPodDnsName(name: string, identity: PodIdentity): boolean {
   const full = formatPodFqdn(identity);
   if (full === null) return false;
   const bare = name.replace(/\.$/, '').toLowerCase();

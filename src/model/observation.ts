@@ -1,6 +1,12 @@
 import type { QueryResults } from './evidence.ts';
 import type { DnsAnswers } from './names.ts';
-import type { Certificate, Counters, InterfaceReport, NodeLoad, ScanReport } from './report.ts';
+import type {
+  Certificate,
+  InterfaceReport,
+  KernelTcpCounters,
+  NodeLoad,
+  ScanReport,
+} from './report.ts';
 import type { Address, Kernel, SocketTable } from './socket.ts';
 
 /**
@@ -14,7 +20,7 @@ export interface Observation {
   readonly at: string;
   /** The pod's TCP sockets, or `null` if they could not be read. */
   readonly table: SocketTable | null;
-  readonly counters: Counters;
+  readonly counters: KernelTcpCounters;
   readonly names: DnsAnswers;
   /**
    * The pod's IP addresses. If `null`, they are derived from the local addresses of its sockets.

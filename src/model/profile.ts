@@ -15,7 +15,7 @@ export type QuorumRule = Profile['quorum'];
  * System-specific phrases, such as the name of a setting, that are inserted into the explanations
  * of diagnosed problems.
  */
-export type Advice = Profile['advice'];
+export type TroubleshootingAdvice = Profile['advice'];
 /** The system's default heartbeat interval and timeout between idle members. */
 export type Heartbeat = NonNullable<PortSpec['heartbeat']>;
 
@@ -28,7 +28,7 @@ export function isPeerPort({ links }: PortSpec): boolean {
  * Returns true if each member opens its own connection to every other member on this port. The
  * outbound connections alone then identify all peers.
  */
-export function dialsBothWays({ links }: PortSpec): boolean {
+export function requiresConnectionInEachDirection({ links }: PortSpec): boolean {
   return links.kind === 'pairwise' && links.bothWays;
 }
 
@@ -36,7 +36,7 @@ export function dialsBothWays({ links }: PortSpec): boolean {
  * Returns the minimum and the usual number of connections between two healthy members on a port.
  * Returns null for client ports and for ports with short-lived connections.
  */
-export function getLinksPerPair({ links }: PortSpec): PairLinks | null {
+export function getConnectionsPerMemberPair({ links }: PortSpec): PairLinks | null {
   return 'perPair' in links ? links.perPair : null;
 }
 

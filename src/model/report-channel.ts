@@ -7,4 +7,7 @@
  * It uses polling rather than server push, because only a response to a request proves that the
  * network works in both directions.
  */
-export const REPORT_CHANNEL = { path: '/api/v1/report/channel', protocol: 'quorum-probe.v1' };
+export const PEER_REPORT_POLLING_ENDPOINT = {
+  path: '/api/v1/report/channel',
+  protocol: 'quorum-probe.v1',
+};

@@ -6,6 +6,7 @@ import { LINK_STATES, MESH_INBOUND_MODES, MESH_KINDS } from './link.ts';
 import { SERVER_ROLES, SERVER_STATES } from './server-status.ts';
 import {
   CHECK_STATUSES,
+  HEALTH_VERDICTS,
   LOOPBACK_FORWARDING_CAUSES,
   MEMBER_ROLES,
   MTLS_MODES,
@@ -15,8 +16,7 @@ import {
   SERVER_FAULTS,
   SERVER_MODES,
   SEVERITIES,
-  STOP_STATES,
-  VERDICTS,
+  SHUTDOWN_REQUEST_STATES,
 } from './vocabulary.ts';
 
 const oneOf = z.enum;
@@ -435,11 +435,11 @@ export const reportSchema = z
     bootstrap: flag.describe(
       'True if the member is ready without a quorum so that its peers can be published in DNS or created. `readiness.by` names the rule.',
     ),
-    verdict: oneOf(VERDICTS).describe('The overall health of this member.'),
+    verdict: oneOf(HEALTH_VERDICTS).describe('The overall health of this member.'),
     stopping: z
       .strictObject({
         since: time.describe('The time of the first request to `/stop-allowed`.'),
-        state: oneOf(STOP_STATES).describe(
+        state: oneOf(SHUTDOWN_REQUEST_STATES).describe(
           '`held`: the preStop hook is waiting until the cluster can tolerate the loss of this member. `going`: the hook has received its response, and the server is expected to stop.',
         ),
         reason: text.describe('A one-line explanation of why the shutdown is delayed or allowed.'),
@@ -527,7 +527,7 @@ export const reportSchema = z
   .meta({ title: 'quorum-probe report' });
 
 /** The output of `scan --json` if its input contains the netstat or ss output of several hosts. */
-export const hostsReportSchema = z
+export const multiHostReportSchema = z
   .strictObject({
     schemaVersion: z
       .literal(1)

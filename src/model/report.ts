@@ -1,13 +1,13 @@
 import type * as z from 'zod';
 // This import is type-only, because loading zod would add 3 MiB to the sidecar's heap.
-import type { hostsReportSchema, reportSchema } from './report-schema.ts';
+import type { multiHostReportSchema, reportSchema } from './report-schema.ts';
 import type { Immutable } from './vocabulary.ts';
 
 export type Report = Immutable<z.infer<typeof reportSchema>>;
 export type Check = Report['checks'][number];
 export type CheckStatus = Check['status'];
 export type Finding = Report['findings'][number];
-export type StoppingReport = Report['stopping'];
+export type ShutdownRequestStatus = Report['stopping'];
 export type { MemberRole, Reach, Severity, StopState, Verdict } from './vocabulary.ts';
 export type PortReport = Report['ports'][number];
 export type PeerReport = Report['peers'][number];
@@ -22,17 +22,17 @@ export type ScanReport = Report['scan'];
  */
 export type SocketToolOutputReport = NonNullable<ScanReport['listing']>;
 /** The report for one host, if the user supplied the netstat or ss output of several hosts. */
-export type HostReport = Immutable<z.infer<typeof hostsReportSchema>>['hosts'][number];
+export type HostReport = Immutable<z.infer<typeof multiHostReportSchema>>['hosts'][number];
 export type QueryResultsReport = Report['asked'];
-export type Counters = Report['counters'];
+export type KernelTcpCounters = Report['counters'];
 
 /**
  * A health check that does not apply in the member's current state passes with a reason that starts
  * with this text.
  */
-export const NOT_APPLICABLE = 'not applicable';
+export const NOT_APPLICABLE_REASON_PREFIX = 'not applicable';
 
 /** Whether a check passes only because it does not apply. */
-export function isNotApplicable({ status, reason }: Check): boolean {
-  return status === 'pass' && reason.startsWith(NOT_APPLICABLE);
+export function isCheckNotApplicable({ status, reason }: Check): boolean {
+  return status === 'pass' && reason.startsWith(NOT_APPLICABLE_REASON_PREFIX);
 }

@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { countSchema, printableText } from './evidence-schema.ts';
+import { countSchema, printableTextSchema } from './evidence-schema.ts';
 import { MAX_SERVER_MEMBERS, SERVER_ROLES, SERVER_STATES } from './server-status.ts';
 
 const memberSchema = z.strictObject({
-  hosts: z.array(printableText).max(8),
+  hosts: z.array(printableTextSchema).max(8),
   voter: z.boolean(),
   self: z.boolean(),
 });
@@ -11,15 +11,15 @@ const memberSchema = z.strictObject({
 /** Validates a `ServerStatus` that was saved to a file. `server-status.ts` documents the fields. */
 export const serverStatusSchema = z.strictObject({
   state: z.enum(SERVER_STATES),
-  reason: printableText.nullable(),
-  warning: printableText.nullable(),
-  stopRisk: printableText.nullable(),
+  reason: printableTextSchema.nullable(),
+  warning: printableTextSchema.nullable(),
+  stopRisk: printableTextSchema.nullable(),
   role: z.enum(SERVER_ROLES).nullable(),
-  leader: printableText.nullable(),
-  clusterId: printableText.nullable(),
+  leader: printableTextSchema.nullable(),
+  clusterId: printableTextSchema.nullable(),
   commits: z
     .strictObject({
-      position: printableText,
+      position: printableTextSchema,
       pending: countSchema,
       responses: countSchema.optional(),
       isBlocked: z.boolean().optional(),

@@ -76,7 +76,7 @@ export interface ServerStatus {
  * The local server's latest status, and how long it has had that status. Times come from the
  * monotonic clock.
  */
-export interface ServerEvidence {
+export interface TrackedServerStatus {
   readonly status: ServerStatus;
   readonly atMs: number;
   /** The number of consecutive polls that returned this state, including the latest. */
@@ -108,7 +108,7 @@ export function createServerStatus(
  * Lists the DNS names of the members and the leader in the server's status. The sidecar resolves
  * them to find out which connection belongs to which member.
  */
-export function listServerHostNames(evidence: ServerEvidence | null): string[] {
+export function listServerHostNames(evidence: TrackedServerStatus | null): string[] {
   if (evidence === null) return [];
   const { members, leader } = evidence.status;
   const hosts = [
@@ -123,10 +123,10 @@ export function listServerHostNames(evidence: ServerEvidence | null): string[] {
  * measure how long commits have stalled. `previous` is null for the first poll.
  */
 export function recordServerStatus(
-  previous: ServerEvidence | null,
+  previous: TrackedServerStatus | null,
   status: ServerStatus,
   atMs: number,
-): ServerEvidence {
+): TrackedServerStatus {
   if (previous?.status.state !== status.state)
     return { status, atMs, consecutive: 1, stalledMs: 0 };
   return {

@@ -19,7 +19,7 @@ export interface ConfiguredEnsembleMember extends HostName {
  * A group of members in a cluster with weighted votes. The group counts toward the quorum if
  * members with more than half of its total weight are present.
  */
-export interface VoteGroup {
+export interface WeightedVoterGroup {
   /** The weight of all servers in the group, including those that do not vote. */
   readonly totalWeight: number;
   /** The weight of each voter, by configured name. */
@@ -28,12 +28,12 @@ export interface VoteGroup {
 
 /** The configuration of a cluster with weighted votes. Each voting member belongs to one group. */
 export interface VoteWeights {
-  readonly groups: readonly VoteGroup[];
+  readonly groups: readonly WeightedVoterGroup[];
 }
 
 /** Defines a quorum other than a simple majority. */
 export type QuorumVerifier =
-  | { readonly kind: 'weights'; readonly groups: readonly VoteGroup[] }
+  | { readonly kind: 'weights'; readonly groups: readonly WeightedVoterGroup[] }
   /**
    * In a cluster of two voters, an external tie-breaker file can allow one of them to form a quorum
    * alone (the server's `QuorumOracleMaj` class).
@@ -133,7 +133,7 @@ export type ServiceName =
  */
 export type SocketSourceName = 'auto' | 'proc' | 'netlink';
 
-export type QuerySource = 'server' | 'srvr' | 'envoy' | 'peers';
+export type StatusQueryTarget = 'server' | 'srvr' | 'envoy' | 'peers';
 
 /**
  * The settings for evaluating a member's health, in both the long-running sidecar and the `scan`

@@ -208,7 +208,10 @@ export function formatFourTuple(row: Pick<Socket, 'local' | 'remote'>): string {
  * Returns a socket's key with the local and remote endpoints swapped. If both ends of a connection
  * are in this pod, the result identifies the socket at the other end.
  */
-export function formatReversedTuple({ local, remote }: Pick<Socket, 'local' | 'remote'>): string {
+export function formatReversedFourTuple({
+  local,
+  remote,
+}: Pick<Socket, 'local' | 'remote'>): string {
   return formatFourTuple({ local: remote, remote: local });
 }
 

@@ -4,8 +4,8 @@
  */
 export const SCHEMA_VERSION = 1;
 
-export const VERDICTS = ['healthy', 'degraded', 'broken', 'unknown'] as const;
-export type Verdict = (typeof VERDICTS)[number];
+export const HEALTH_VERDICTS = ['healthy', 'degraded', 'broken', 'unknown'] as const;
+export type Verdict = (typeof HEALTH_VERDICTS)[number];
 export const MEMBER_ROLES = [
   'leader',
   'learner',
@@ -29,8 +29,8 @@ export type Severity = (typeof SEVERITIES)[number];
  * The states of a shutdown that the server's preStop hook has requested. `held`: the sidecar is
  * delaying the shutdown. `going`: the sidecar has responded, and the server is about to stop.
  */
-export const STOP_STATES = ['held', 'going'] as const;
-export type StopState = (typeof STOP_STATES)[number];
+export const SHUTDOWN_REQUEST_STATES = ['held', 'going'] as const;
+export type StopState = (typeof SHUTDOWN_REQUEST_STATES)[number];
 /**
  * Whether a peer is reachable over the network. `answered` means that its sidecar responded or that
  * its data arrived recently. The `unanswered` values say what got no response: a connection

@@ -1,10 +1,10 @@
 import type { Profile } from '../model/profile.ts';
-import { CASSANDRA_LOGS } from './logs/cassandra.ts';
+import { CASSANDRA_LOG_RULES } from './logs/cassandra.ts';
 import {
+  DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
   definePort,
   HOST_PATTERN,
-  OPTIONAL_ADVICE_DEFAULTS,
 } from './system.ts';
 
 /**
@@ -31,13 +31,13 @@ export const cassandra: Profile = {
     listenEverywhere:
       "listen_address set to the pod's address in cassandra.yaml (0.0.0.0 is refused)",
     memberList: 'the seeds in cassandra.yaml',
-    ...OPTIONAL_ADVICE_DEFAULTS,
+    ...DEFAULT_TROUBLESHOOTING_HINTS,
     givesUp: 'when its failure detector marks the others as down (phi_convict_threshold)',
     withoutQuorum:
       'The Cassandra nodes do not reach one another: queries that need more than one replica fail.',
   },
   ownWord: null,
-  logs: CASSANDRA_LOGS,
+  logs: CASSANDRA_LOG_RULES,
   ready:
     'the storage and native transport ports are open, and at least one peer responds if the node has any',
   checkedAgainst: 'real servers, 5.0.6 from Maven Central',

@@ -1,9 +1,9 @@
 import type { Profile } from '../model/profile.ts';
 import {
+  DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
   definePort,
   HOST_PATTERN,
-  OPTIONAL_ADVICE_DEFAULTS,
 } from './system.ts';
 
 /**
@@ -27,7 +27,7 @@ export const clickhouseKeeper: Profile = {
   advice: {
     listenEverywhere: '<listen_host>0.0.0.0</listen_host> in keeper_config.xml',
     memberList: 'raft_configuration in keeper_config.xml',
-    ...OPTIONAL_ADVICE_DEFAULTS,
+    ...DEFAULT_TROUBLESHOOTING_HINTS,
     resolvesNames: 'Keeper resolves names again for each new connection',
     staleAddress:
       'Use pod names instead of IP addresses as the hostname in raft_configuration, because Keeper resolves a name for each connection.',

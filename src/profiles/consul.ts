@@ -1,9 +1,9 @@
 import type { Profile } from '../model/profile.ts';
 import {
+  DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
   definePort,
   HOST_PATTERN,
-  OPTIONAL_ADVICE_DEFAULTS,
 } from './system.ts';
 
 /**
@@ -27,7 +27,7 @@ export const consul: Profile = {
   advice: {
     listenEverywhere: 'bind_addr = "0.0.0.0" in the configuration',
     memberList: 'retry_join or, in a running cluster, consul operator raft list-peers',
-    ...OPTIONAL_ADVICE_DEFAULTS,
+    ...DEFAULT_TROUBLESHOOTING_HINTS,
     staleAddress:
       'Run consul operator raft list-peers to see the stored addresses. Consul updates an address when the server rejoins with the same node ID.',
     givesUp: 'after an election timeout without a heartbeat (1 to 2 s, times raft_multiplier)',

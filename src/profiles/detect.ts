@@ -27,7 +27,7 @@ export interface ContainerSummary {
   readonly ports: readonly number[];
 }
 
-export type ContainerDetection =
+export type SystemDetectionFromContainers =
   /**
    * Exactly one system matches. `by` tells the user what identified it, such as `image etcd:3.5`.
    */
@@ -42,7 +42,9 @@ export type ContainerDetection =
  * Detects which clustered system, such as etcd, a pod runs. Images and commands take precedence
  * over container ports.
  */
-export function detectFromContainers(containers: readonly ContainerSummary[]): ContainerDetection {
+export function detectSystemFromContainers(
+  containers: readonly ContainerSummary[],
+): SystemDetectionFromContainers {
   const found = containers.flatMap((container) =>
     [...DETECTION_RULES].flatMap(([profile, { containers: matchers }]) =>
       matchers
@@ -101,7 +103,7 @@ function parseImageName(image: string): string {
 export type Listener = Pick<Socket, 'local' | 'owner'>;
 
 /** The result of detecting a system from the listening ports of one or more members. */
-export type ListenerDetection =
+export type SystemDetectionFromPorts =
   /**
    * Exactly one clustered system matches. `by` tells the user which listening ports identified it.
    */
@@ -124,13 +126,13 @@ export type ListenerDetection =
  * The maximum number of listening sockets that are examined to detect the clustered system. Real
  * pods have far fewer.
  */
-export const MAX_LISTENERS = 4_096;
+export const MAX_LISTENING_SOCKETS_FOR_DETECTION = 4_096;
 
 /**
  * The well-known ports of all supported clustered systems, which are used to detect the system that
  * a pod runs.
  */
-export const DETECTION_PORTS: readonly number[] = [
+export const KNOWN_SYSTEM_PORTS: readonly number[] = [
   ...[...PROFILES.values()].flatMap(({ ports }) => ports.flatMap((spec) => spec.ports)),
   ...[...DETECTION_RULES.values()].flatMap(({ listening, distributions = [] }) => [
     ...listening.flat(),
@@ -178,10 +180,10 @@ function listSignatures(profile: Profile, hasDefaultPorts: boolean): PortSignatu
  * is `unclear` if the members run different systems. If the user set `--ports` (`override`), only
  * systems that have all of those port names are considered.
  */
-export function detectFromListeners(
+export function detectSystemFromListeningPorts(
   hosts: readonly (readonly Listener[])[],
   override: PortOverride = new Map(),
-): ListenerDetection {
+): SystemDetectionFromPorts {
   const profiles = [...PROFILES.values()]
     .filter(({ ports }) =>
       [...override.keys()].every((role) => ports.some((spec) => spec.role === role)),

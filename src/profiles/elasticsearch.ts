@@ -1,10 +1,10 @@
 import type { Profile } from '../model/profile.ts';
-import { ELASTICSEARCH_LOGS } from './logs/elasticsearch.ts';
+import { ELASTICSEARCH_LOG_RULES } from './logs/elasticsearch.ts';
 import {
+  DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
   definePort,
   HOST_PATTERN,
-  OPTIONAL_ADVICE_DEFAULTS,
 } from './system.ts';
 
 /**
@@ -32,7 +32,7 @@ export const elasticsearch: Profile = {
   advice: {
     listenEverywhere: 'network.host: 0.0.0.0 or _site_ in elasticsearch.yml',
     memberList: 'discovery.seed_hosts and cluster.initial_master_nodes in elasticsearch.yml',
-    ...OPTIONAL_ADVICE_DEFAULTS,
+    ...DEFAULT_TROUBLESHOOTING_HINTS,
     staleAddress: 'Java caches the old address for es.networkaddress.cache.ttl (60 s by default).',
     givesUp: 'after three failed checks of 10 s each (cluster.fault_detection)',
     withoutQuorum: 'Elasticsearch has no elected master: it refuses writes and changes to indices.',
@@ -80,7 +80,7 @@ export const elasticsearch: Profile = {
     clusterId: 'state.json.cluster_uuid',
     leader: 'master.json.0.ip',
   },
-  logs: ELASTICSEARCH_LOGS,
+  logs: ELASTICSEARCH_LOG_RULES,
   ready:
     'the node is connected in both directions to a majority of the master-eligible nodes, and its HTTP port is open',
   checkedAgainst: 'real servers, 8.19.21 from Maven Central',

@@ -1,10 +1,10 @@
 import type { Profile } from '../model/profile.ts';
-import { ETCD_LOGS } from './logs/etcd.ts';
+import { ETCD_LOG_RULES } from './logs/etcd.ts';
 import {
+  DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
   definePort,
   HOST_PATTERN,
-  OPTIONAL_ADVICE_DEFAULTS,
 } from './system.ts';
 
 /**
@@ -27,7 +27,7 @@ export const etcd: Profile = {
   advice: {
     listenEverywhere: '--listen-peer-urls=http://0.0.0.0:2380',
     memberList: '--initial-cluster, later etcdctl member list',
-    ...OPTIONAL_ADVICE_DEFAULTS,
+    ...DEFAULT_TROUBLESHOOTING_HINTS,
     staleAddress:
       'If a peer URL contains an IP address, replace it with a DNS name: etcdctl member update ID --peer-urls=https://NAME:2380.',
     givesUp: 'after its election timeout (--election-timeout, 1 s by default)',
@@ -72,7 +72,7 @@ export const etcd: Profile = {
       nonVoterWhen: { isLearner: 'true' },
     },
   },
-  logs: ETCD_LOGS,
+  logs: ETCD_LOG_RULES,
   ready:
     'the member is connected in both directions to a majority of the voters, and its client port is open',
   checkedAgainst: "real servers, Debian's 3.4 and 3.7.3 from its Go module",

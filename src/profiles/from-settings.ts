@@ -7,7 +7,7 @@ import type { DetectionRules } from './system.ts';
  * normalized to lower case with dots, so `ETCD_LISTEN_PEER_URLS` and `--listen-peer-urls` both end
  * in `listen.peer.urls`.
  */
-export interface Setting {
+export interface ServerConfigSetting {
   readonly key: string;
   /** The key in its original spelling. */
   readonly name: string;
@@ -47,7 +47,7 @@ export interface DetectedPorts {
  */
 export function readDeclaredPorts(
   profile: Profile,
-  groups: readonly (readonly Setting[])[],
+  groups: readonly (readonly ServerConfigSetting[])[],
   declared: readonly DeclaredPort[],
 ): DetectedPorts {
   const rules = getDetectionRules(profile.name);
@@ -127,7 +127,10 @@ const AUXILIARY_PORT_NAMES = /metric|prom|jmx|admin|monitor|health|debug|http|ag
  * Extracts the non-loopback ports from values such as `2181`, `[::]:8200` or
  * `http://a:2380,http://b:2381`. A range such as `9200-9300` yields its first port.
  */
-function parsePortSettings(settings: readonly Setting[], key: RegExp | undefined): number[] {
+function parsePortSettings(
+  settings: readonly ServerConfigSetting[],
+  key: RegExp | undefined,
+): number[] {
   return settings
     .filter((entry) => key?.test(entry.key))
     .flatMap(({ value }) => {
@@ -142,7 +145,7 @@ function parsePortSettings(settings: readonly Setting[], key: RegExp | undefined
 function findListenerPorts(
   role: string,
   { listeners }: DetectionRules,
-  settings: readonly Setting[],
+  settings: readonly ServerConfigSetting[],
 ): number[] {
   const findValue = (key: RegExp) => settings.find((entry) => key.test(entry.key))?.value;
   const text = listeners === undefined ? undefined : findValue(listeners.key);
@@ -180,7 +183,10 @@ export interface DeclaredVoter {
   readonly ports: PortOverride;
 }
 
-export function readDeclaredVoters(profile: string, settings: readonly Setting[]): DeclaredVoters {
+export function readDeclaredVoters(
+  profile: string,
+  settings: readonly ServerConfigSetting[],
+): DeclaredVoters {
   const { voters, voterHosts, seeds, count } = getDetectionRules(profile);
   const allVoters = [voters, voterHosts]
     .map((list) => parseMemberList(list, settings))
@@ -198,7 +204,10 @@ export function readDeclaredVoters(profile: string, settings: readonly Setting[]
  * Describes the setting that makes a server a non-voter, such as `KAFKA_PROCESS_ROLES is broker`.
  * Returns null if there is none.
  */
-export function findNonVoterSetting(profile: string, settings: readonly Setting[]): string | null {
+export function findNonVoterSetting(
+  profile: string,
+  settings: readonly ServerConfigSetting[],
+): string | null {
   const found = (getDetectionRules(profile).noVote ?? []).flatMap(({ key, value, unless }) =>
     unless !== undefined && settings.some((entry) => unless.test(entry.key))
       ? []
@@ -217,7 +226,7 @@ export function findNonVoterSetting(profile: string, settings: readonly Setting[
 
 function parseMemberList(
   list: DetectionRules['voters'],
-  settings: readonly Setting[],
+  settings: readonly ServerConfigSetting[],
 ): DeclaredVoter[] {
   return settings
     .filter(({ key }) => list?.key.test(key))

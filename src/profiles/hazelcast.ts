@@ -1,5 +1,5 @@
 import type { Profile } from '../model/profile.ts';
-import { type DetectionRules, definePort, OPTIONAL_ADVICE_DEFAULTS } from './system.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, type DetectionRules, definePort } from './system.ts';
 
 /**
  * Hazelcast members send each other a heartbeat every 5 s and remove a member after 60 s of silence
@@ -22,7 +22,7 @@ export const hazelcast: Profile = {
   advice: {
     listenEverywhere: 'hazelcast.socket.bind.any=true',
     memberList: 'network.join in hazelcast.yaml',
-    ...OPTIONAL_ADVICE_DEFAULTS,
+    ...DEFAULT_TROUBLESHOOTING_HINTS,
     givesUp: 'after 60 s without a heartbeat (hazelcast.max.no.heartbeat.seconds)',
     withoutQuorum:
       'The Hazelcast members cannot reach one another, so each serves only its local data, and the data may diverge.',

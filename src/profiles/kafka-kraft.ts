@@ -1,9 +1,9 @@
 import type { Profile } from '../model/profile.ts';
 import {
+  DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
   definePort,
   HOST_PATTERN,
-  OPTIONAL_ADVICE_DEFAULTS,
 } from './system.ts';
 
 /**
@@ -30,7 +30,7 @@ export const kafkaKraft: Profile = {
   advice: {
     listenEverywhere: 'listeners=PLAINTEXT://:9092,CONTROLLER://:9093 without a host',
     memberList: 'controller.quorum.voters or controller.quorum.bootstrap.servers',
-    ...OPTIONAL_ADVICE_DEFAULTS,
+    ...DEFAULT_TROUBLESHOOTING_HINTS,
     givesUp: 'after controller.quorum.fetch.timeout.ms (2 s by default)',
     withoutQuorum:
       'Kafka elects no partition leaders and accepts no new topics or brokers; existing leaders keep serving.',

@@ -1,9 +1,9 @@
 import type { Profile } from '../model/profile.ts';
 import {
+  DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
   definePort,
   HOST_PATTERN,
-  OPTIONAL_ADVICE_DEFAULTS,
 } from './system.ts';
 
 /**
@@ -27,7 +27,7 @@ export const nats: Profile = {
   advice: {
     listenEverywhere: 'cluster { listen: "0.0.0.0:6222" } in the server configuration',
     memberList: 'cluster.routes in the server configuration',
-    ...OPTIONAL_ADVICE_DEFAULTS,
+    ...DEFAULT_TROUBLESHOOTING_HINTS,
     resolvesNames: 'NATS resolves names again for each attempt to connect a route',
     givesUp: 'after 4 to 9 s without a heartbeat of the meta leader',
     withoutQuorum:

@@ -1,5 +1,5 @@
 import type { Profile } from '../model/profile.ts';
-import { type DetectionRules, definePort, OPTIONAL_ADVICE_DEFAULTS } from './system.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, type DetectionRules, definePort } from './system.ts';
 
 /**
  * Healthy NiFi nodes have no permanent connections. Every 5 s, a node looks up the cluster
@@ -25,7 +25,7 @@ export const nifi: Profile = {
   advice: {
     listenEverywhere: "nifi.web.https.host and nifi.cluster.node.address set to the pod's name",
     memberList: 'nifi.zookeeper.connect.string, through which the nodes find the coordinator',
-    ...OPTIONAL_ADVICE_DEFAULTS,
+    ...DEFAULT_TROUBLESHOOTING_HINTS,
     withoutQuorum: 'No NiFi node has its web and cluster ports open.',
   },
   ownWord: null,

@@ -1,9 +1,9 @@
 import type { Profile } from '../model/profile.ts';
 import {
+  DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
   definePort,
   HOST_PATTERN,
-  OPTIONAL_ADVICE_DEFAULTS,
 } from './system.ts';
 
 /**
@@ -31,7 +31,7 @@ export const rabbitmq: Profile = {
   advice: {
     listenEverywhere: 'no inet_dist_use_interface in the kernel settings, and no ERL_EPMD_ADDRESS',
     memberList: 'cluster_formation in rabbitmq.conf, or rabbitmqctl join_cluster',
-    ...OPTIONAL_ADVICE_DEFAULTS,
+    ...DEFAULT_TROUBLESHOOTING_HINTS,
     givesUp: 'after net_ticktime (60 s by default)',
     withoutQuorum:
       'Quorum queues are unavailable, and clients cannot declare queues or exchanges. Before RabbitMQ 4.3, every node pauses if pause_minority is set.',

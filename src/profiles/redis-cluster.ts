@@ -1,6 +1,6 @@
 import type { Profile } from '../model/profile.ts';
-import { REDIS_LOGS } from './logs/redis.ts';
-import { type DetectionRules, definePort, OPTIONAL_ADVICE_DEFAULTS } from './system.ts';
+import { REDIS_LOG_RULES } from './logs/redis.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, type DetectionRules, definePort } from './system.ts';
 
 /**
  * A Redis Cluster node dials every other node on the bus port, which is the client port plus 10000.
@@ -23,7 +23,7 @@ export const redisCluster: Profile = {
   advice: {
     listenEverywhere: 'bind * -::* in redis.conf, with a password or protected-mode no',
     memberList: 'nodes.conf, which CLUSTER NODES prints and CLUSTER MEET extends',
-    ...OPTIONAL_ADVICE_DEFAULTS,
+    ...DEFAULT_TROUBLESHOOTING_HINTS,
     staleAddress:
       "Run redis-cli CLUSTER MEET ADDRESS PORT on this server with the node's new address.",
     givesUp: 'after cluster-node-timeout (15 s by default)',
@@ -31,7 +31,7 @@ export const redisCluster: Profile = {
   },
   ownWord: null,
   status: { protocol: 'redis-cluster', port: 'client' },
-  logs: REDIS_LOGS,
+  logs: REDIS_LOG_RULES,
   ready:
     'the node is connected in both directions to a majority of the masters, and its client port is open',
   checkedAgainst:

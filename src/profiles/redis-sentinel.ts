@@ -1,6 +1,6 @@
 import type { Profile } from '../model/profile.ts';
-import { REDIS_LOGS } from './logs/redis.ts';
-import { type DetectionRules, definePort, OPTIONAL_ADVICE_DEFAULTS } from './system.ts';
+import { REDIS_LOG_RULES } from './logs/redis.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, type DetectionRules, definePort } from './system.ts';
 
 /**
  * A sentinel keeps one command connection to every other sentinel and pings it each second
@@ -24,14 +24,14 @@ export const redisSentinel: Profile = {
     listenEverywhere: 'bind * -::* in sentinel.conf, with a password or protected-mode no',
     memberList:
       'sentinel monitor in sentinel.conf; sentinels learn of each other through the master',
-    ...OPTIONAL_ADVICE_DEFAULTS,
+    ...DEFAULT_TROUBLESHOOTING_HINTS,
     staleAddress:
       'Run SENTINEL RESET MASTER-NAME on one sentinel at a time to remove old addresses. Set resolve-hostnames and announce-hostnames to yes to use DNS names instead.',
     withoutQuorum: 'No sentinel can start a failover; the Redis servers keep running.',
   },
   ownWord: null,
   status: { protocol: 'redis-sentinel', port: 'sentinel' },
-  logs: REDIS_LOGS,
+  logs: REDIS_LOG_RULES,
   ready: 'the sentinel is connected in both directions to a majority of all sentinels',
   checkedAgainst: "real servers, Debian's 7.0; Valkey 9.1.2 from PyPI",
 };

@@ -1,16 +1,16 @@
-import type { Advice, PortSpec } from '../model/profile.ts';
+import type { PortSpec, TroubleshootingAdvice } from '../model/profile.ts';
 
 /**
  * Default values (all null) for the optional system-specific hints that appear in problem
  * descriptions. Each system's profile overrides the hints that apply to it.
  */
-export const OPTIONAL_ADVICE_DEFAULTS = {
+export const DEFAULT_TROUBLESHOOTING_HINTS = {
   keepalive: null,
   memberListChanges: null,
   resolvesNames: null,
   staleAddress: null,
   givesUp: null,
-} satisfies Partial<Advice>;
+} satisfies Partial<TroubleshootingAdvice>;
 
 /**
  * Describes one port of a clustered system. The default is a client port on which every member
@@ -42,7 +42,7 @@ export interface DetectionRules {
    */
   readonly listening: readonly (readonly (string | number)[])[];
   readonly containers: readonly ContainerMatcher[];
-  readonly distributions?: readonly Distribution[];
+  readonly distributions?: readonly VendorPortLayout[];
   /**
    * The patterns that find each of the server's ports in a manifest, keyed by purpose, such as
    * `client`.
@@ -87,7 +87,7 @@ export interface ContainerMatcher {
  * ports are assumed only if the system is detected from listening sockets. If a manifest is
  * available, its ports and settings are used instead.
  */
-export interface Distribution {
+export interface VendorPortLayout {
   readonly name: string;
   readonly ports: Readonly<Record<string, readonly number[]>>;
   /** The combinations of listening ports that identify this operator or chart. */

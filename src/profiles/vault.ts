@@ -1,9 +1,9 @@
 import type { Profile } from '../model/profile.ts';
 import {
+  DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
   definePort,
   HOST_PATTERN,
-  OPTIONAL_ADVICE_DEFAULTS,
 } from './system.ts';
 
 /**
@@ -29,7 +29,7 @@ export const vault: Profile = {
     listenEverywhere: 'cluster_address = "0.0.0.0:8201" in the listener "tcp" block',
     memberList:
       'retry_join in the storage "raft" block or, in a running cluster, vault operator raft list-peers',
-    ...OPTIONAL_ADVICE_DEFAULTS,
+    ...DEFAULT_TROUBLESHOOTING_HINTS,
     staleAddress:
       "Run vault operator raft list-peers to see the stored addresses. Use the pod's DNS name in cluster_addr, so that the entry survives an address change.",
     givesUp:

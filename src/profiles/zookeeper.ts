@@ -1,5 +1,5 @@
 import { OBSERVER_RELAY_PORT_ROLE, type Profile } from '../model/profile.ts';
-import { ZOOKEEPER_LOGS } from './logs/zookeeper.ts';
+import { ZOOKEEPER_LOG_RULES } from './logs/zookeeper.ts';
 import { type DetectionRules, definePort, HOST_PATTERN } from './system.ts';
 
 /**
@@ -41,7 +41,7 @@ export const zookeeper: Profile = {
   },
   ownWord: 'srvr',
   status: { protocol: 'zookeeper', port: 'client' },
-  logs: ZOOKEEPER_LOGS,
+  logs: ZOOKEEPER_LOG_RULES,
   ready:
     'the member is the leader and is connected to a majority of the voters, or has a working connection to the leader, and its client port is open',
   checkedAgainst: "real servers, Debian's 3.8 and 3.9.5 from Maven Central",

@@ -5,7 +5,7 @@ import type { MemberRole } from '../model/vocabulary.ts';
  * A string key for a state whose duration is measured across scans, such as `role leader`. The
  * duration restarts from zero if one scan does not observe the state.
  */
-export type Condition =
+export type TrackedConditionKey =
   /**
    * The socket with these local and remote addresses and ports exists (`socket`) or makes no
    * progress (`stalled`).
@@ -42,7 +42,7 @@ export interface ConditionAge {
   readonly scans: number;
 }
 
-export type ConditionAges = ReadonlyMap<Condition, ConditionAge>;
+export type ConditionAges = ReadonlyMap<TrackedConditionKey, ConditionAge>;
 
 /**
  * The data needed to compute how long a state, such as a stalled socket, has lasted: the start
@@ -58,7 +58,11 @@ export interface ConditionTracker {
   readonly conditions: ConditionAges;
 }
 
-export const ONE_SHOT_TRACKER: ConditionTracker = { nowMs: 0, persistMs: 0, conditions: new Map() };
+export const SINGLE_SCAN_CONDITION_TRACKER: ConditionTracker = {
+  nowMs: 0,
+  persistMs: 0,
+  conditions: new Map(),
+};
 
 /**
  * Returns true if the sockets are read only once, as by the `scan` command. Such a run cannot
@@ -74,7 +78,7 @@ export function isOneShotScan({ persistMs }: Pick<ConditionTracker, 'persistMs'>
  */
 export function getConditionAge(
   { conditions, nowMs }: ConditionTracker,
-  condition: Condition,
+  condition: TrackedConditionKey,
 ): ConditionAge {
   const previous = conditions.get(condition);
   return { sinceMs: previous?.sinceMs ?? nowMs, scans: (previous?.scans ?? 0) + 1 };
@@ -87,7 +91,7 @@ export function getConditionAge(
  */
 export function hasConditionLasted(
   tracker: ConditionTracker,
-  condition: Condition,
+  condition: TrackedConditionKey,
   durationMs: number,
 ): boolean {
   return (
@@ -100,9 +104,9 @@ export function hasConditionLasted(
  * Returns the start time and scan count of each active condition, for use in the next scan.
  * Conditions that are no longer active are dropped, so their duration restarts if they return.
  */
-export function updateConditions(
+export function updateConditionAges(
   tracker: ConditionTracker,
-  active: readonly Condition[],
+  active: readonly TrackedConditionKey[],
 ): ConditionAges {
   return new Map(active.map((condition) => [condition, getConditionAge(tracker, condition)]));
 }

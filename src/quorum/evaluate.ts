@@ -1,4 +1,4 @@
-import { extractServerSockets } from '../links/fold.ts';
+import { extractServerSockets } from '../links/server-sockets.ts';
 import type { Observation } from '../model/observation.ts';
 import { getQuorumPort } from '../model/profile.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
@@ -7,8 +7,12 @@ import { type ConditionTracker, isOneShotScan } from './conditions.ts';
 import { updateConnectFailures } from './connect-failures.ts';
 import { evaluateEnsemble } from './ensemble/evaluate-ensemble.ts';
 import type { Evaluation } from './evaluation.ts';
-import { findSilentPeers, type PeerSilence, updateHeartbeats } from './heartbeat.ts';
-import type { EvaluationInput, LinkHistory } from './input.ts';
+import {
+  findPeersMissingHeartbeats,
+  type PeerHeartbeatOutage,
+  updateHeartbeats,
+} from './heartbeat.ts';
+import type { EvaluationInput, PeerConnectionHistory } from './input.ts';
 import {
   countVoters,
   getMajoritySize,
@@ -18,27 +22,27 @@ import {
 } from './members.ts';
 import { findFaultyPeers } from './peer-faults.ts';
 import { findQuorumPeers } from './peers.ts';
-import { detectHungServer, readSocketQueueLengths, updateQueues } from './queues.ts';
+import { detectHungServer, readSocketQueueLengths, updateSocketQueueStates } from './queues.ts';
 import { evaluateConfiguredPeers, evaluateQuorumStatus } from './quorum-status.ts';
 import { evaluateReadiness } from './readiness.ts';
-import { applyServerVoters, compareVoterLists } from './server-voters.ts';
-import { attributeServiceLinks, listsServiceAddresses } from './service-addresses.ts';
+import { compareVoterLists, preferServerReportedMembers } from './server-voters.ts';
+import { areMembersListedByServiceIp, replaceServiceIpsWithPodIps } from './service-addresses.ts';
 import type { EvaluatorState } from './state.ts';
-import { findSyncingLinks } from './syncing.ts';
-import { updateLastStableLinkTimes, updateTraffic } from './traffic.ts';
+import { findSnapshotTransferConnections } from './syncing.ts';
+import { updateLastStableConnectionTimes, updatePeerTrafficTotals } from './traffic.ts';
 
 /**
  * Decides whether the local member is in a quorum and whether its pod is ready, from the pod's
  * socket table and the state of the previous scan. This function has no side effects.
  */
-export function evaluate(
+export function evaluateQuorumAndReadiness(
   table: SocketTable,
   observation: Observation,
   previous: EvaluatorState,
   configured: EvaluationSettings,
 ): Evaluation {
   const { podName, serverUids } = configured;
-  const ensemble = applyServerVoters(configured.ensemble, podName, observation);
+  const ensemble = preferServerReportedMembers(configured.ensemble, podName, observation);
   const settings = { ...configured, ensemble };
   const { names, podAddresses } = observation;
   const folded = extractServerSockets(table, {
@@ -50,17 +54,17 @@ export function evaluate(
     owner: { given: serverUids, learned: previous.serverOwners, trusted: previous.trustedOwners },
   });
   const members = resolveMembers(ensemble, names, podName, folded.podAddresses);
-  const sockets = attributeServiceLinks(folded, members, settings.profile);
+  const sockets = replaceServiceIpsWithPodIps(folded, members, settings.profile);
   const scan = { settings, observation, sockets, members };
   const heartbeats = updateHeartbeats(previous.heartbeats, scan);
-  const silences = findSilentPeers(heartbeats, scan);
+  const silences = findPeersMissingHeartbeats(heartbeats, scan);
   const input: EvaluationInput = {
     ...scan,
     voterSource: ensemble === configured.ensemble ? 'configuration' : 'server',
     size: countVoters(ensemble),
     majority: getMajoritySize(settings),
     history: buildLinkHistory(scan, previous, silences),
-    hasServiceAddresses: listsServiceAddresses(members, sockets),
+    hasServiceAddresses: areMembersListedByServiceIp(members, sockets),
     hadUnmatchedVotes: previous.hadUnmatchedVotes,
     confirmedAddresses: previous.confirmedAddresses,
   };
@@ -79,8 +83,8 @@ export function evaluate(
     configuredEnsemble: configured.ensemble,
     voterListDifference: compareVoterLists(configured, ensemble),
     addressHistory: updateAddressHistory(previous.addressHistory, members),
-    traffic: updateTraffic(previous.traffic, input),
-    lastStableLinks: updateLastStableLinkTimes(previous.lastStableLinks, input),
+    traffic: updatePeerTrafficTotals(previous.traffic, input),
+    lastStableLinks: updateLastStableConnectionTimes(previous.lastStableLinks, input),
   };
   return {
     ...result,
@@ -92,8 +96,8 @@ export function evaluate(
 function buildLinkHistory(
   scan: Pick<EvaluationInput, 'settings' | 'observation' | 'sockets' | 'members'>,
   previous: EvaluatorState,
-  silences: readonly PeerSilence[],
-): LinkHistory {
+  silences: readonly PeerHeartbeatOutage[],
+): PeerConnectionHistory {
   const { sockets } = scan;
   const { nowMs } = scan.observation;
   const { persistMs, profile } = scan.settings;
@@ -102,7 +106,7 @@ function buildLinkHistory(
     persistMs,
     conditions: previous.conditions,
   };
-  const queues = updateQueues(
+  const queues = updateSocketQueueStates(
     previous.queues,
     readSocketQueueLengths(sockets, persistMs),
     nowMs,
@@ -110,7 +114,7 @@ function buildLinkHistory(
   );
   return {
     ...tracker,
-    syncingLinks: findSyncingLinks(scan),
+    syncingLinks: findSnapshotTransferConnections(scan),
     faultyPeers: findFaultyPeers(scan, tracker),
     queues,
     isServerHung: detectHungServer(sockets, profile, { queues, persistMs }),

@@ -1,38 +1,38 @@
 import type { Readiness } from '../model/readiness.ts';
-import type { Counters } from '../model/report.ts';
+import type { KernelTcpCounters } from '../model/report.ts';
 import type { Ensemble } from '../model/settings.ts';
 import type { SocketTable } from '../model/socket.ts';
 import type { ConnectFailure } from './connect-failures.ts';
 import type { EnsembleEvaluation } from './ensemble/evaluate-ensemble.ts';
-import type { HeartbeatsByPeer, PeerSilence } from './heartbeat.ts';
+import type { HeartbeatsByPeer, PeerHeartbeatOutage } from './heartbeat.ts';
 import type { AddressHistory } from './members.ts';
 import type { MissingPodState } from './missing-pod.ts';
 import type { QuorumRuleInput } from './peers.ts';
 import type { ConfiguredPeer, QuorumStatus } from './quorum-status.ts';
 import type { VoterListDifference } from './server-voters.ts';
-import type { LastStableLinkTimes, TrafficByPeer } from './traffic.ts';
+import type { LastStableConnectionTimes, TrafficByPeer } from './traffic.ts';
 
 /**
  * The values of the kernel's network counters, such as failed TCP connection attempts, at one point
  * in time.
  */
-export interface CounterSample {
+export interface KernelCounterSample {
   readonly atMs: number;
-  readonly counters: Counters;
+  readonly counters: KernelTcpCounters;
 }
 
 /**
  * The history of the peers' addresses, heartbeats and traffic. Each scan updates it and passes it
  * on to the next scan.
  */
-export interface PeerRecords {
+export interface PeerNetworkHistory {
   /** The current and former addresses of the members' DNS names. */
   readonly addressHistory: AddressHistory;
   readonly heartbeats: HeartbeatsByPeer;
   /** Samples of the kernel's network counters from the last two minutes, oldest first. */
-  readonly counterSamples: readonly CounterSample[];
+  readonly counterSamples: readonly KernelCounterSample[];
   readonly traffic: TrafficByPeer;
-  readonly lastStableLinks: LastStableLinkTimes;
+  readonly lastStableLinks: LastStableConnectionTimes;
 }
 
 /**
@@ -40,7 +40,7 @@ export interface PeerRecords {
  * readiness, together with the input. The report is built from this object and does not change
  * these conclusions.
  */
-export interface Evaluation extends QuorumRuleInput, PeerRecords, EnsembleEvaluation {
+export interface Evaluation extends QuorumRuleInput, PeerNetworkHistory, EnsembleEvaluation {
   /**
    * The members in the sidecar's own configuration. They can differ from the members that the local
    * server reports.
@@ -51,10 +51,10 @@ export interface Evaluation extends QuorumRuleInput, PeerRecords, EnsembleEvalua
   readonly quorumStatus: QuorumStatus;
   readonly peers: readonly ConfiguredPeer[];
   /** Peers whose heartbeats have stopped. */
-  readonly silences: readonly PeerSilence[];
+  readonly silences: readonly PeerHeartbeatOutage[];
   readonly connectFailures: readonly ConnectFailure[];
   readonly readiness: Readiness;
-  readonly bootstrap: Bootstrap;
+  readonly bootstrap: BootstrapReadinessState;
   readonly missingPods: MissingPodState;
 }
 
@@ -63,7 +63,7 @@ export interface Evaluation extends QuorumRuleInput, PeerRecords, EnsembleEvalua
  * publishes its name and its peers can find it. The rule has not been needed yet (`waiting`), is in
  * effect (`given`), or is disabled until the sidecar restarts (`ended`).
  */
-export type Bootstrap =
+export type BootstrapReadinessState =
   | { readonly kind: 'waiting' }
   | { readonly kind: 'given'; readonly sinceMs: number }
   | { readonly kind: 'ended' };

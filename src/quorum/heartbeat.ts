@@ -70,7 +70,7 @@ interface SilenceThresholds {
   readonly everyMs: number;
 }
 
-export function getSilenceThresholds({ everyMs, bearsMs }: Heartbeat): SilenceThresholds {
+export function getMissedHeartbeatThresholds({ everyMs, bearsMs }: Heartbeat): SilenceThresholds {
   const limitMs = SERVER_TIMEOUT_FRACTION * bearsMs;
   // Cap the warning threshold so that the warning precedes the server's own timeout, which in some
   // systems is only slightly longer than two heartbeat intervals.
@@ -163,7 +163,7 @@ const ANY_PEER = '*';
 type Corroboration = 'unacknowledged' | 'probe-silent';
 
 /** Describes one peer, or all peers together, whose heartbeats have stopped. */
-export interface PeerSilence {
+export interface PeerHeartbeatOutage {
   readonly peers: readonly Address[];
   readonly silentMs: number;
   readonly thresholds: SilenceThresholds;
@@ -179,7 +179,7 @@ export interface PeerSilence {
  * Returns the heartbeat interval and timeout, and the name of the port that carries the heartbeats.
  * Returns null if the monitored system sends no heartbeats.
  */
-export function getQuorumHeartbeat({ profile, ensemble }: EvaluationSettings) {
+export function getHeartbeatSettings({ profile, ensemble }: EvaluationSettings) {
   const port = getQuorumPort(profile);
   if (port === null || port.heartbeat === null) return null;
   // The server configuration file given with `--members-file` can override the default heartbeat
@@ -200,7 +200,7 @@ export function updateHeartbeats(
   { settings, observation, sockets }: HeartbeatInput,
 ): HeartbeatsByPeer {
   const { nowMs, awakeSinceMs } = observation;
-  const beat = getQuorumHeartbeat(settings);
+  const beat = getHeartbeatSettings(settings);
   if (beat === null || awakeSinceMs === null) return new Map();
   const { role, heartbeat } = beat;
   const ages = [...groupPortSocketsByPeer(sockets, role)].flatMap(
@@ -222,15 +222,15 @@ export function updateHeartbeats(
   );
 }
 
-export function findSilentPeers(
+export function findPeersMissingHeartbeats(
   heartbeats: HeartbeatsByPeer,
   input: HeartbeatInput,
-): readonly PeerSilence[] {
+): readonly PeerHeartbeatOutage[] {
   const { nowMs, awakeSinceMs } = input.observation;
-  const beat = getQuorumHeartbeat(input.settings);
+  const beat = getHeartbeatSettings(input.settings);
   if (beat === null || awakeSinceMs === null) return [];
-  const thresholds = getSilenceThresholds(beat.heartbeat);
-  return [...heartbeats].flatMap(([peer, state]): PeerSilence[] => {
+  const thresholds = getMissedHeartbeatThresholds(beat.heartbeat);
+  return [...heartbeats].flatMap(([peer, state]): PeerHeartbeatOutage[] => {
     const silentMs = measureSilenceMs({
       ageMs: nowMs - state.lastReceivedAtMs,
       nowMs,

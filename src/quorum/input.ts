@@ -4,14 +4,14 @@ import type { EvaluationSettings } from '../model/settings.ts';
 import type { Address } from '../model/socket.ts';
 import type { ConditionTracker } from './conditions.ts';
 import type { Member } from './members.ts';
-import type { QueueStates } from './queues.ts';
+import type { SocketQueueStates } from './queues.ts';
 
 /**
  * Facts about the connections with other members that are tracked across scans of the socket table,
  * such as queues that do not drain and missed heartbeats.
  */
-export interface LinkHistory extends ConditionTracker {
-  readonly queues: QueueStates;
+export interface PeerConnectionHistory extends ConditionTracker {
+  readonly queues: SocketQueueStates;
   /** True if the local server has stopped reading data or accepting connections. */
   readonly isServerHung: boolean;
   /** Peers that have missed so many heartbeats that their quorum connections count as broken. */
@@ -53,7 +53,7 @@ export interface EvaluationInput {
   readonly size: number | null;
   /** The number of voters that form a majority. Null if it is unknown or the system needs no majority. */
   readonly majority: number | null;
-  readonly history: LinkHistory;
+  readonly history: PeerConnectionHistory;
   /** True if the members are listed by the addresses of their Services instead of their pods. */
   readonly hasServiceAddresses: boolean;
   /**

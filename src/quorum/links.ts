@@ -1,16 +1,16 @@
-import { detectStall } from '../links/stall.ts';
+import { detectTcpStall } from '../links/stall.ts';
 import { groupBy, memoizeByObject } from '../model/collections.ts';
 import type { Link, ServerSockets } from '../model/link.ts';
 import { type Address, formatFourTuple, type Socket } from '../model/socket.ts';
 import {
-  type Condition,
   type ConditionAge,
   type ConditionAges,
   type ConditionTracker,
   getConditionAge,
   isOneShotScan,
+  type TrackedConditionKey,
 } from './conditions.ts';
-import type { LinkHistory } from './input.ts';
+import type { PeerConnectionHistory } from './input.ts';
 import { getReceiveQueueKey, isQueueStuck } from './queues.ts';
 
 const groupLinksByRole = memoizeByObject(({ links }: ServerSockets) =>
@@ -21,7 +21,7 @@ const groupLinksByRole = memoizeByObject(({ links }: ServerSockets) =>
  * Returns the peer connections on the ports with the given role, such as `election`. Connections
  * whose remote address is unknown are included.
  */
-export function getLinksByRole(sockets: ServerSockets, role: string): readonly Link[] {
+export function getConnectionsByPortName(sockets: ServerSockets, role: string): readonly Link[] {
   return groupLinksByRole(sockets).get(role) ?? [];
 }
 
@@ -48,7 +48,7 @@ export const groupSocketsByPeer = memoizeByObject(
  * such as `election`.
  */
 export function groupPortSocketsByPeer(sockets: ServerSockets, role: string): SocketsByPeer {
-  return groupSocketsByPeerAddress(sockets, getLinksByRole(sockets, role));
+  return groupSocketsByPeerAddress(sockets, getConnectionsByPortName(sockets, role));
 }
 
 /**
@@ -92,16 +92,16 @@ function groupSocketsByPeerAddress(
  * retry from a new source port.
  */
 const toSocketCondition = memoizeByObject(
-  (row: Socket): Condition =>
+  (row: Socket): TrackedConditionKey =>
     row.state === 'syn_sent'
       ? `connecting ${row.remote.address} ${row.remote.port}`
       : `socket ${formatFourTuple(row)}`,
 );
-const toStallCondition = (row: Socket): Condition => `stalled ${formatFourTuple(row)}`;
+const toStallCondition = (row: Socket): TrackedConditionKey => `stalled ${formatFourTuple(row)}`;
 
-export function listSocketConditions(sockets: ServerSockets): Condition[] {
+export function listSocketTrackingKeys(sockets: ServerSockets): TrackedConditionKey[] {
   const rows = listPeerSockets(sockets);
-  const stalled = rows.filter((row) => detectStall(row) !== null);
+  const stalled = rows.filter((row) => detectTcpStall(row) !== null);
   return [...rows.map(toSocketCondition), ...stalled.map(toStallCondition)];
 }
 
@@ -109,7 +109,7 @@ export function listSocketConditions(sockets: ServerSockets): Condition[] {
  * Returns true if the socket that a tracking key refers to still exists according to `conditions`.
  * A key consists of a prefix, such as `stalled` or `unread`, and the socket's addresses and ports.
  */
-export function isKeyOfPresentSocket(conditions: ConditionAges, key: string): boolean {
+export function isTrackedSocketStillPresent(conditions: ConditionAges, key: string): boolean {
   return conditions.has(`socket ${key.slice(key.indexOf(' ') + 1)}`);
 }
 
@@ -123,7 +123,10 @@ export function getSocketAge(tracker: ConditionTracker, row: Socket): ConditionA
  * returns the earliest possible time. Callers then treat the sockets as older than every DNS
  * lookup.
  */
-export function getFirstSeenMs(rows: readonly Socket[], history: LinkHistory): number {
+export function getSocketsFirstSeenMs(
+  rows: readonly Socket[],
+  history: PeerConnectionHistory,
+): number {
   if (isOneShotScan(history)) return Number.MIN_SAFE_INTEGER;
   return Math.min(...rows.map((row) => getSocketAge(history, row).sinceMs));
 }
@@ -135,7 +138,7 @@ export function getFirstSeenMs(rows: readonly Socket[], history: LinkHistory): n
 export function wasSocketOpenedAfterStall(
   row: Socket,
   stalled: readonly Socket[],
-  history: LinkHistory,
+  history: PeerConnectionHistory,
 ): boolean {
   const { sinceMs } = getSocketAge(history, row);
   return stalled.every((one) => sinceMs > getStallStartMs(history, one));
@@ -143,13 +146,13 @@ export function wasSocketOpenedAfterStall(
 
 /** Returns when the socket's stall began, or the current time if the socket is not stalled. */
 export function getStallStartMs(tracker: ConditionTracker, row: Socket): number {
-  return detectStall(row) === null
+  return detectTcpStall(row) === null
     ? tracker.nowMs
     : getConditionAge(tracker, toStallCondition(row)).sinceMs;
 }
 
 /** Returns how long a peer connection has been stalled, or 0 if it is not stalled. */
-export function getStallDurationMs({ rows }: Link, history: LinkHistory): number {
+export function getStallDurationMs({ rows }: Link, history: PeerConnectionHistory): number {
   const { nowMs } = history;
   return Math.max(0, ...rows.map((row) => nowMs - getStallStartMs(history, row)));
 }
@@ -159,16 +162,19 @@ export function getStallDurationMs({ rows }: Link, history: LinkHistory): number
  * connections of health checks and scripts from being counted as members. If only one scan is run,
  * the result is always true.
  */
-export function isSocketSeenInTwoScans(row: Socket, history: LinkHistory): boolean {
+export function isSocketSeenInTwoScans(row: Socket, history: PeerConnectionHistory): boolean {
   return isOneShotScan(history) || getSocketAge(history, row).scans >= 2;
 }
 
-export function isLinkSeenInTwoScans({ rows: [row] }: Link, history: LinkHistory): boolean {
+export function isConnectionSeenInTwoScans(
+  { rows: [row] }: Link,
+  history: PeerConnectionHistory,
+): boolean {
   return row !== undefined && isSocketSeenInTwoScans(row, history);
 }
 
 /** Returns true if the local server has left the peer's data unread for longer than `persistMs`. */
-export function hasStuckReceiveQueue(link: Link, history: LinkHistory): boolean {
+export function hasStuckReceiveQueue(link: Link, history: PeerConnectionHistory): boolean {
   if (link.unreadBytes === 0 || !isQueueStuck(history, getReceiveQueueKey(link))) return false;
   return history.isServerHung || !isOneShotScan(history);
 }
@@ -179,7 +185,7 @@ export function hasStuckReceiveQueue(link: Link, history: LinkHistory): boolean 
  */
 export function hasHeartbeatTimedOut(
   { role, peer }: Link,
-  { timedOutPeers, quorumRole }: LinkHistory,
+  { timedOutPeers, quorumRole }: PeerConnectionHistory,
 ): boolean {
   return role === quorumRole && timedOutPeers.has(peer ?? '');
 }
@@ -189,8 +195,9 @@ export function hasHeartbeatTimedOut(
  * have not timed out, and the local server reads from it. A full receive buffer at the peer (TCP
  * zero window) is tolerated for `history.persistMs`.
  */
-export function isLinkUsable(link: Link, history: LinkHistory): boolean {
-  if (!isLinkSeenInTwoScans(link, history) || hasStuckReceiveQueue(link, history)) return false;
+export function isPeerConnectionUsable(link: Link, history: PeerConnectionHistory): boolean {
+  if (!isConnectionSeenInTwoScans(link, history) || hasStuckReceiveQueue(link, history))
+    return false;
   if (hasHeartbeatTimedOut(link, history)) return false;
   // On the leader, a follower that is still receiving a snapshot does not count as a vote. On the
   // follower, the same connection stays usable, because the fault `syncing` already keeps that
@@ -210,11 +217,11 @@ export function isPendingConnect({ state, direction }: Link): boolean {
  * input is `ss` or `netstat` output without timer information, every pending attempt counts as
  * unanswered.
  */
-export function isConnectUnanswered(link: Link, history: LinkHistory): boolean {
+export function isConnectUnanswered(link: Link, history: PeerConnectionHistory): boolean {
   return (
     link.rows.some(
       ({ state, timer, retransmits }) =>
         state === 'syn_sent' && (retransmits > 0 || timer === 'none'),
-    ) && isLinkSeenInTwoScans(link, history)
+    ) && isConnectionSeenInTwoScans(link, history)
   );
 }

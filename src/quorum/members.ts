@@ -134,7 +134,7 @@ export function doesLeaderServeClients({
  * Returns the custom quorum definition, which uses either weighted votes or an external tiebreaker
  * (an oracle). Returns null if a simple majority forms the quorum.
  */
-export function getQuorumVerifier(ensemble: Ensemble): QuorumVerifier | null {
+export function getCustomQuorumDefinition(ensemble: Ensemble): QuorumVerifier | null {
   return ensemble.kind === 'members' ? (ensemble.verifier ?? null) : null;
 }
 
@@ -153,12 +153,12 @@ export function getMajoritySize({ profile, ensemble }: EvaluationSettings): numb
   if (size === null || !needsMajority(profile.quorum)) return null;
   // No fixed number of voters forms a quorum if votes are weighted or an external tiebreaker (an
   // oracle) is configured.
-  return profile.quorum.kind === 'hub' && getQuorumVerifier(ensemble) !== null
+  return profile.quorum.kind === 'hub' && getCustomQuorumDefinition(ensemble) !== null
     ? null
-    : countMajority(size);
+    : computeMajorityThreshold(size);
 }
 
-export function countMajority(voters: number): number {
+export function computeMajorityThreshold(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
 
@@ -191,7 +191,7 @@ export function listRequiredPorts({ ports }: Profile, members: readonly Member[]
  * Lists the ports that must be open for the local server to count as working. The leader election
  * port is excluded, because the server can work without it between elections.
  */
-export function listServingPorts(profile: Profile, members: readonly Member[]): PortSpec[] {
+export function listPortsRequiredToServe(profile: Profile, members: readonly Member[]): PortSpec[] {
   const election = profile.quorum.kind === 'hub' ? profile.quorum.election : null;
   return listRequiredPorts(profile, members).filter(({ role }) => role !== election);
 }
@@ -257,13 +257,13 @@ export function findFormerAddressOwner(
  * The delay before a second lookup confirms a changed address. By default, CoreDNS caches the records of a
  * headless Service for 5 s.
  */
-export const DNS_CONFIRMATION_MS = 5_000;
+export const DNS_RECHECK_DELAY_MS = 5_000;
 
 /**
  * Returns true if it is time to repeat a DNS lookup to confirm that a member no longer has this IP
  * address. The first result may have come from a stale cache.
  */
-export function needsConfirmingDnsLookup(
+export function isDnsRecheckDue(
   address: Address,
   named: AddressHistory,
   { askedMs, nowMs }: { readonly askedMs: number; readonly nowMs: number },
@@ -271,7 +271,7 @@ export function needsConfirmingDnsLookup(
   const leftMs = named.get(address)?.leftMs ?? null;
   return (
     leftMs !== null &&
-    nowMs - leftMs >= DNS_CONFIRMATION_MS &&
-    askedMs < leftMs + DNS_CONFIRMATION_MS
+    nowMs - leftMs >= DNS_RECHECK_DELAY_MS &&
+    askedMs < leftMs + DNS_RECHECK_DELAY_MS
   );
 }

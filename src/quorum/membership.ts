@@ -27,19 +27,22 @@ type UnknownReason = keyof typeof UNKNOWN_REASONS;
 /**
  * Whether the local member is in a quorum, or the reason why quorum-probe cannot determine that.
  */
-export type Membership =
+export type QuorumMembership =
   | { readonly kind: 'in' }
   | { readonly kind: 'out' }
   | { readonly kind: 'unknown'; readonly reason: UnknownReason };
 
-export const IN_QUORUM: Membership = { kind: 'in' };
-export const OUT_OF_QUORUM: Membership = { kind: 'out' };
+export const IN_QUORUM: QuorumMembership = { kind: 'in' };
+export const OUT_OF_QUORUM: QuorumMembership = { kind: 'out' };
 
-export function createUnknownMembership(reason: UnknownReason): Membership {
+export function createUnknownMembership(reason: UnknownReason): QuorumMembership {
   return { kind: 'unknown', reason };
 }
 
-export function compareWithMajority(votes: number, majority: number | null): Membership {
+export function decideQuorumFromVoteCount(
+  votes: number,
+  majority: number | null,
+): QuorumMembership {
   if (majority === null) return createUnknownMembership('ensemble-size');
   return votes >= majority ? IN_QUORUM : OUT_OF_QUORUM;
 }
@@ -48,11 +51,11 @@ export function compareWithMajority(votes: number, majority: number | null): Mem
  * Returns true if the member is in a quorum, false if it is not, and null if that is unknown. The
  * JSON report uses this form for `inQuorum`.
  */
-export function toInQuorumFlag({ kind }: Membership): boolean | null {
+export function toInQuorumFlag({ kind }: QuorumMembership): boolean | null {
   return kind === 'unknown' ? null : kind === 'in';
 }
 
-export function describeUnknownReason(reason: UnknownReason): string {
+export function explainUnknownQuorumStatus(reason: UnknownReason): string {
   return UNKNOWN_REASONS[reason];
 }
 
@@ -77,8 +80,8 @@ type RoleDetails =
  * The local member's role, such as leader, and whether it is in a quorum, as inferred from its TCP
  * connections.
  */
-export type QuorumRuleResult = RoleDetails & {
-  readonly inQuorum: Membership;
+export type RoleAndQuorumMembership = RoleDetails & {
+  readonly inQuorum: QuorumMembership;
   /**
    * Identifies how the member joined the quorum, for example as the leader or through one specific
    * connection to the leader. If the value changes, the member has rejoined, and the waiting period
@@ -128,11 +131,11 @@ export function getIncompleteScanReason({ coverage }: ServerSockets): UnknownRea
  */
 export function markUnknownIfScanIncomplete(
   { sockets, settings: { profile }, members }: EvaluationInput,
-  result: QuorumRuleResult,
-): QuorumRuleResult {
+  result: RoleAndQuorumMembership,
+): RoleAndQuorumMembership {
   if (sockets.coverage.kind === 'whole') return result;
   const inQuorum = createUnknownMembership(getIncompleteScanReason(sockets));
-  const unknown: QuorumRuleResult = { role: 'unknown', inQuorum, basis: 'none' };
+  const unknown: RoleAndQuorumMembership = { role: 'unknown', inQuorum, basis: 'none' };
   if (result.role === 'absent') {
     const required = listRequiredPorts(profile, members);
     const watched = required.length > 0 ? required : profile.ports;
@@ -163,7 +166,7 @@ export function markUnknownIfScanIncomplete(
  * Returns the number of connected voters, including the local member. Returns null if the number is
  * unknown, for example on a follower, which connects only to its leader.
  */
-export function getVotes(quorumStatus: QuorumRuleResult): number | null {
+export function getConnectedVoterCount(quorumStatus: RoleAndQuorumMembership): number | null {
   return quorumStatus.role === 'leader' || quorumStatus.role === 'member'
     ? quorumStatus.votes
     : null;
@@ -173,18 +176,18 @@ export function getVotes(quorumStatus: QuorumRuleResult): number | null {
  * Returns how many peers were counted as voters although their IP addresses match no known member,
  * as happens behind NAT.
  */
-export function countUnmatchedVotes(quorumStatus: QuorumRuleResult): number {
+export function countVotersWithUnknownAddress(quorumStatus: RoleAndQuorumMembership): number {
   return quorumStatus.role === 'leader' || quorumStatus.role === 'member'
     ? quorumStatus.unmatched
     : 0;
 }
 
-export const SERVER_NOT_RUNNING_RESULT: QuorumRuleResult = {
+export const SERVER_NOT_RUNNING_RESULT: RoleAndQuorumMembership = {
   role: 'absent',
   inQuorum: OUT_OF_QUORUM,
   basis: 'none',
 };
-export const LOOKING_FOR_LEADER_RESULT: QuorumRuleResult = {
+export const LOOKING_FOR_LEADER_RESULT: RoleAndQuorumMembership = {
   role: 'looking',
   inQuorum: OUT_OF_QUORUM,
   basis: 'none',

@@ -96,7 +96,10 @@ export function updateMissingPodState(
  * member is ready, or `null` if there is none. The caller then reports the member as ready without
  * a quorum, to avoid a deadlock.
  */
-export function findAwaitedPod(input: MissingPodInput, state: MissingPodState): string | null {
+export function findMissingPodBlockedByReadiness(
+  input: MissingPodInput,
+  state: MissingPodState,
+): string | null {
   const { siblings, majority, nowMs } = input;
   const missing = siblings.flatMap((pod) => {
     const sinceMs = getMissingSinceMs(pod, nowMs);

@@ -3,8 +3,12 @@ import type { Observation } from '../model/observation.ts';
 import { needsMajority } from '../model/profile.ts';
 import type { Address } from '../model/socket.ts';
 import type { ServerFault } from '../model/vocabulary.ts';
-import { type Condition, type ConditionTracker, hasConditionLasted } from './conditions.ts';
-import type { EvaluationInput, LinkHistory } from './input.ts';
+import {
+  type ConditionTracker,
+  hasConditionLasted,
+  type TrackedConditionKey,
+} from './conditions.ts';
+import type { EvaluationInput, PeerConnectionHistory } from './input.ts';
 import { groupPortSocketsByPeer } from './links.ts';
 import { getFreshServerStatus } from './server-status.ts';
 
@@ -23,8 +27,8 @@ function listReportedFaults({ asked }: Observation): (readonly [string, ServerFa
   });
 }
 
-export function listPeerFaultConditions(observation: Observation): Condition[] {
-  return listReportedFaults(observation).map(([name]): Condition => `peer-fault ${name}`);
+export function listPeerFaultTrackingKeys(observation: Observation): TrackedConditionKey[] {
+  return listReportedFaults(observation).map(([name]): TrackedConditionKey => `peer-fault ${name}`);
 }
 
 /**
@@ -40,7 +44,7 @@ export function findFaultyPeers(
     members,
   }: Pick<EvaluationInput, 'settings' | 'observation' | 'sockets' | 'members'>,
   tracker: ConditionTracker,
-): LinkHistory['faultyPeers'] {
+): PeerConnectionHistory['faultyPeers'] {
   const { quorum } = settings.profile;
   const faults = new Map(listReportedFaults(observation));
   const faulty = new Map<Address, 'syncing' | 'not-serving'>();

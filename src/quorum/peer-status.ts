@@ -1,22 +1,26 @@
 import {
-  detectStall,
-  estimateUnansweredMs,
+  detectTcpStall,
+  estimateAckWaitMs,
   hasReceivedDataRecently,
   MAX_RECENT_DATA_AGE_MS,
 } from '../links/stall.ts';
 import { groupBy, memoizeByObject } from '../model/collections.ts';
 import type { Link, MeshInterceptedPeer, ServerSockets } from '../model/link.ts';
-import { dialsBothWays, getLinksPerPair, type PortSpec } from '../model/profile.ts';
+import {
+  getConnectionsPerMemberPair,
+  type PortSpec,
+  requiresConnectionInEachDirection,
+} from '../model/profile.ts';
 import type { PeerReport } from '../model/report.ts';
 import type { Socket } from '../model/socket.ts';
 import { isOneShotScan } from './conditions.ts';
-import type { EvaluationInput, LinkHistory } from './input.ts';
+import type { EvaluationInput, PeerConnectionHistory } from './input.ts';
 import {
   hasHeartbeatTimedOut,
   hasStuckReceiveQueue,
+  isConnectionSeenInTwoScans,
   isConnectUnanswered,
-  isLinkSeenInTwoScans,
-  isLinkUsable,
+  isPeerConnectionUsable,
   isSocketSeenInTwoScans,
   wasSocketOpenedAfterStall,
 } from './links.ts';
@@ -28,7 +32,7 @@ export type PeerStatus = PeerReport['status'];
  * An idle connection looks healthy even during an outage, so one failing connection decides the
  * status unless another one proves that the peer is reachable.
  */
-export function combineLinkStatus(
+export function getPeerStatusFromConnections(
   input: EvaluationInput,
   links: readonly Link[],
   spec: PortSpec,
@@ -38,17 +42,19 @@ export function combineLinkStatus(
   // peer's other connections look healthy only because they carry no data.
   const isBlockedByHang =
     history.isServerHung &&
-    (getLinksPerPair(spec)?.usual ?? 1) > 1 &&
+    (getConnectionsPerMemberPair(spec)?.usual ?? 1) > 1 &&
     links.some((link) => link.state !== 'closing' && hasStuckReceiveQueue(link, history));
   if (isBlockedByHang) return 'stalled';
   const stalled = new Set(
     links.filter(
       (link) =>
-        isLinkSeenInTwoScans(link, history) &&
+        isConnectionSeenInTwoScans(link, history) &&
         (link.stall === 'retransmission' || isAboutToStall(input, link, spec)),
     ),
   );
-  const usable = links.filter((link) => isLinkUsable(link, history) && !stalled.has(link));
+  const usable = links.filter(
+    (link) => isPeerConnectionUsable(link, history) && !stalled.has(link),
+  );
   if (stalled.size > 0 && !hasRecovered(usable, [...stalled], spec, history)) return 'stalled';
   const unanswered = links.filter((link) => isConnectUnanswered(link, history));
   if (
@@ -71,7 +77,8 @@ export function combineLinkStatus(
   // older connection in only one direction does not qualify, because the peer may already have
   // dropped its end.
   const isOpening = (link: Link): boolean =>
-    link.state === 'connecting' || (link.state === 'up' && !isLinkSeenInTwoScans(link, history));
+    link.state === 'connecting' ||
+    (link.state === 'up' && !isConnectionSeenInTwoScans(link, history));
   return links.some(isOpening) ? 'connecting' : 'missing';
 }
 
@@ -79,13 +86,16 @@ export function combineLinkStatus(
  * Computes a peer's status from the connections that it has opened to the local mesh proxy. These
  * sockets show the peer's real address, which the server's own sockets may not.
  */
-export function getPeerStatusAtProxy(peer: MeshInterceptedPeer, history: LinkHistory): PeerStatus {
+export function getPeerStatusFromMeshProxySockets(
+  peer: MeshInterceptedPeer,
+  history: PeerConnectionHistory,
+): PeerStatus {
   const established = peer.rows.filter(
     (row) => row.state === 'established' && isSocketSeenInTwoScans(row, history),
   );
   if (established.length === 0) return peer.rows.length > 0 ? 'connecting' : 'missing';
   if (history.timedOutPeers.has(peer.address)) return 'stalled';
-  const stalled = established.filter((row) => detectStall(row) === 'retransmission');
+  const stalled = established.filter((row) => detectTcpStall(row) === 'retransmission');
   const working = established.filter((row) => !stalled.includes(row));
   if (stalled.length > 0 && !hasActivityAfterStall(working, stalled, history)) return 'stalled';
   return history.faultyPeers.get(peer.address) ?? 'linked';
@@ -120,7 +130,7 @@ function isAboutToStall(
   spec: PortSpec,
 ): boolean {
   return (
-    dialsBothWays(spec) &&
+    requiresConnectionInEachDirection(spec) &&
     rows.some((row) => row.txQueueBytes > 0 && row.retransmits >= EARLY_STALL_RETRANSMITS) &&
     (groupStalledLinksByRole(sockets).get(spec.role) ?? []).some((other) => other.peer !== peer)
   );
@@ -134,13 +144,13 @@ function hasRecovered(
   usable: readonly Link[],
   stalled: readonly Link[],
   spec: PortSpec,
-  history: LinkHistory,
+  history: PeerConnectionHistory,
 ): boolean {
   // A single scan cannot tell which connection is newer. If two members normally share one
   // connection, a working connection next to a stalled one must be a reconnection.
   const hasReconnected =
     isOneShotScan(history) &&
-    getLinksPerPair(spec)?.usual === 1 &&
+    getConnectionsPerMemberPair(spec)?.usual === 1 &&
     usable.some(({ direction }) => stalled.every((link) => link.direction === direction));
   return (
     hasReconnected || hasActivityAfterStall(listSockets(usable), listSockets(stalled), history)
@@ -151,7 +161,7 @@ function hasRecovered(
 function hasActivityAfterStall(
   working: readonly Socket[],
   stalled: readonly Socket[],
-  history: LinkHistory,
+  history: PeerConnectionHistory,
 ): boolean {
   return (
     working.some((row) => wasSocketOpenedAfterStall(row, stalled, history)) ||
@@ -169,7 +179,7 @@ function hasReceivedDataSinceFailure(
   working: readonly Socket[],
   failing: readonly Socket[],
 ): boolean {
-  const durationsMs = failing.map(estimateUnansweredMs).filter((ms) => ms > 0);
+  const durationsMs = failing.map(estimateAckWaitMs).filter((ms) => ms > 0);
   if (durationsMs.length === 0) return false;
   const withinMs = Math.min(MAX_RECENT_DATA_AGE_MS, Math.min(...durationsMs) - IN_FLIGHT_MS);
   return working.some((row) => row.retransmits === 0 && hasReceivedDataRecently(row, withinMs));
@@ -180,8 +190,8 @@ function hasReceivedDataSinceFailure(
  * both members of a pair open connections, the minimum applies to each direction.
  */
 function hasEnoughLinks(input: EvaluationInput, usable: readonly Link[], spec: PortSpec): boolean {
-  const minimum = getLinksPerPair(spec)?.least ?? 1;
-  if (!dialsBothWays(spec)) return usable.length >= minimum;
+  const minimum = getConnectionsPerMemberPair(spec)?.least ?? 1;
+  if (!requiresConnectionInEachDirection(spec)) return usable.length >= minimum;
   const inbound = usable.filter(({ direction }) => direction === 'inbound').length;
   if (usable.length - inbound < minimum) return false;
   return inbound >= minimum || listRolesWithUnmatchedSources(input).has(spec.role);

@@ -1,11 +1,23 @@
 import { groupBy } from '../model/collections.ts';
 import type { Link, MeshInterceptedPeer, ServerSockets } from '../model/link.ts';
-import { dialsBothWays, getQuorumPort, type PortSpec } from '../model/profile.ts';
+import {
+  getQuorumPort,
+  type PortSpec,
+  requiresConnectionInEachDirection,
+} from '../model/profile.ts';
 import type { Address } from '../model/socket.ts';
 import type { EvaluationInput } from './input.ts';
-import { getFirstSeenMs, getLinksByRole, isLinkUsable } from './links.ts';
+import {
+  getConnectionsByPortName,
+  getSocketsFirstSeenMs,
+  isPeerConnectionUsable,
+} from './links.ts';
 import { findMemberByAddress, type Member } from './members.ts';
-import { combineLinkStatus, getPeerStatusAtProxy, type PeerStatus } from './peer-status.ts';
+import {
+  getPeerStatusFromConnections,
+  getPeerStatusFromMeshProxySockets,
+  type PeerStatus,
+} from './peer-status.ts';
 
 /**
  * The connections with one peer on the port that determines the quorum, and the peer's resulting
@@ -57,26 +69,26 @@ export interface QuorumRuleInput extends EvaluationInput {
 export function findQuorumPeers(input: EvaluationInput): QuorumPeers {
   const { sockets, history, settings } = input;
   const captured = sockets.capturedPeers.map((peer) => {
-    return { ...peer, status: getPeerStatusAtProxy(peer, history) };
+    return { ...peer, status: getPeerStatusFromMeshProxySockets(peer, history) };
   });
   const spec = getQuorumPort(settings.profile);
   if (spec === null) return { members: [], clientLinks: [], ambiguousCount: 0, captured };
   const { links, clientLinks, ambiguousCount } = separateMemberLinks(input, spec);
   const members = [...groupBy(links, ({ peer }) => peer)].map(([address, own]): Peer => {
-    const usable = own.filter((link) => isLinkUsable(link, history)).length;
-    return { address, links: own, usable, status: combineLinkStatus(input, own, spec) };
+    const usable = own.filter((link) => isPeerConnectionUsable(link, history)).length;
+    return { address, links: own, usable, status: getPeerStatusFromConnections(input, own, spec) };
   });
   return { members, clientLinks, ambiguousCount, captured };
 }
 
-export function listPeerLinks(peers: readonly Peer[]): readonly Link[] {
+export function listConnectionsOfPeers(peers: readonly Peer[]): readonly Link[] {
   return peers.flatMap(({ links }) => links);
 }
 
 /**
  * Counts the working inbound connections whose source address is hidden by a service mesh proxy.
  */
-export function countUsableLinksWithHiddenSource(peers: readonly Peer[]): number {
+export function countUsableConnectionsWithoutSourceIp(peers: readonly Peer[]): number {
   return peers.find(({ address }) => address === null)?.usable ?? 0;
 }
 
@@ -86,7 +98,7 @@ export function countUsableLinksWithHiddenSource(peers: readonly Peer[]): number
  */
 export function countConnectedPeers(peers: readonly Peer[]): number {
   const named = peers.filter(({ address, status }) => address !== null && status === 'linked');
-  return Math.max(named.length, countUsableLinksWithHiddenSource(peers) > 0 ? 1 : 0);
+  return Math.max(named.length, countUsableConnectionsWithoutSourceIp(peers) > 0 ? 1 : 0);
 }
 
 /**
@@ -102,7 +114,7 @@ function separateMemberLinks(
   { sockets, settings, members, history, hasServiceAddresses }: EvaluationInput,
   spec: PortSpec,
 ): Pick<QuorumPeers, 'clientLinks' | 'ambiguousCount'> & { readonly links: readonly Link[] } {
-  const links = getLinksByRole(sockets, spec.role);
+  const links = getConnectionsByPortName(sockets, spec.role);
   const membersAreKnown =
     !hasServiceAddresses &&
     members.length > 0 &&
@@ -111,13 +123,13 @@ function separateMemberLinks(
   const isFollowed = membersAreKnown && settings.profile.quorum.kind === 'star';
   // No filtering is needed if both members of a pair open connections. A peer then counts only if
   // the local server also connects to it, which is never true for a client.
-  if ((!isShared && !isFollowed) || dialsBothWays(spec))
+  if ((!isShared && !isFollowed) || requiresConnectionInEachDirection(spec))
     return { links, clientLinks: [], ambiguousCount: 0 };
   const lookedUpMs = getOldestDnsLookupTimeMs(members);
   const dialled = new Set(
     links
       .filter(({ direction }) => direction === 'outbound')
-      .filter(({ rows }) => !membersAreKnown || getFirstSeenMs(rows, history) > lookedUpMs)
+      .filter(({ rows }) => !membersAreKnown || getSocketsFirstSeenMs(rows, history) > lookedUpMs)
       .map(({ peer }) => peer),
   );
   const isMember = (address: Address): boolean =>

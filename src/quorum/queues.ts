@@ -15,7 +15,7 @@ interface QueueState {
   readonly level: number;
 }
 
-export type QueueStates = ReadonlyMap<string, QueueState>;
+export type SocketQueueStates = ReadonlyMap<string, QueueState>;
 
 export const getReceiveQueueKey = memoizeByObject((link: Link): string => `unread ${link.key}`);
 export const getAcceptQueueKey = (port: number): string => `backlog ${port}`;
@@ -60,12 +60,12 @@ export function readSocketQueueLengths(
  * local server reads data or accepts connections, so the duration restarts. A long gap between
  * scans also restarts the duration, unless the queue was already stuck.
  */
-export function updateQueues(
-  before: QueueStates,
+export function updateSocketQueueStates(
+  before: SocketQueueStates,
   levels: ReadonlyMap<string, number>,
   nowMs: number,
   persistMs: number,
-): QueueStates {
+): SocketQueueStates {
   const queues = new Map<string, QueueState>();
   levels.forEach((level, name) => {
     const earlier = before.get(name);
@@ -84,7 +84,7 @@ export function updateQueues(
 }
 
 interface QueueHistory {
-  readonly queues: QueueStates;
+  readonly queues: SocketQueueStates;
   readonly persistMs: number;
 }
 
@@ -105,7 +105,7 @@ function isStuck({ sinceMs, seenMs, readings }: QueueState, persistMs: number): 
  * Returns true if a socket queue is not empty but has not been observed for long enough to count as
  * stuck, so that further scans are needed.
  */
-export function hasPossiblyStuckQueue(queues: QueueStates, persistMs: number): boolean {
+export function hasPossiblyStuckQueue(queues: SocketQueueStates, persistMs: number): boolean {
   return persistMs > 0 && [...queues.values()].some((queue) => !isStuck(queue, persistMs));
 }
 

@@ -1,47 +1,60 @@
 import type { Link } from '../model/link.ts';
 import {
-  dialsBothWays,
   getElectionPort,
   getQuorumPort,
   isPeerPort,
   needsMajority,
   type PortSpec,
   type Profile,
+  requiresConnectionInEachDirection,
 } from '../model/profile.ts';
 import type { PeerReport } from '../model/report.ts';
 import { includesAllListenersOnPort } from '../model/socket.ts';
 import type { ServerFault } from '../model/vocabulary.ts';
 import type { EvaluationInput } from './input.ts';
-import { getLinksByRole, isLinkSeenInTwoScans, isLinkUsable, isPendingConnect } from './links.ts';
-import { findMemberByAddress, listServingPorts, type Member } from './members.ts';
+import {
+  getConnectionsByPortName,
+  isConnectionSeenInTwoScans,
+  isPeerConnectionUsable,
+  isPendingConnect,
+} from './links.ts';
+import { findMemberByAddress, listPortsRequiredToServe, type Member } from './members.ts';
 import {
   createUnknownMembership,
+  getConnectedVoterCount,
   getListenerState,
-  getVotes,
   isConnectionListComplete,
   type ListenerState,
-  type Membership,
   markUnknownIfScanIncomplete,
   OUT_OF_QUORUM,
-  type QuorumRuleResult,
+  type QuorumMembership,
+  type RoleAndQuorumMembership,
 } from './membership.ts';
-import { combineLinkStatus, type PeerStatus } from './peer-status.ts';
-import { includesProxyInboundSockets, listPeerLinks, type QuorumRuleInput } from './peers.ts';
+import { getPeerStatusFromConnections, type PeerStatus } from './peer-status.ts';
+import {
+  includesProxyInboundSockets,
+  listConnectionsOfPeers,
+  type QuorumRuleInput,
+} from './peers.ts';
 import { getReceiveQueueKey, isQueueStuck, MIN_BACKLOG_BYTES } from './queues.ts';
-import { evaluateIsolation, evaluateReachability, type Isolation } from './reachability.ts';
-import { applyQuorumRule } from './rules/index.ts';
+import {
+  evaluateNetworkIsolation,
+  evaluateReachability,
+  type NetworkIsolationStatus,
+} from './reachability.ts';
+import { evaluateQuorumFromConnections } from './rules/index.ts';
 import { detectServerFault } from './server-status.ts';
 
 /**
  * The local member's role and whether it is in a quorum, based on its connections, its listening
  * ports and the server's own status.
  */
-export type QuorumStatus = QuorumRuleResult & {
+export type QuorumStatus = RoleAndQuorumMembership & {
   /**
    * Whether the member is in a quorum according to its TCP connections alone, without regard to the
    * server's own status.
    */
-  readonly inQuorumByLinks: Membership;
+  readonly inQuorumByLinks: QuorumMembership;
   /**
    * Whether the local server listens on all ports that it needs in order to work. One closed port
    * makes the value `closed`.
@@ -51,7 +64,7 @@ export type QuorumStatus = QuorumRuleResult & {
    * Whether a network partition isolates this pod, judged by timeouts of requests to the other
    * members' sidecars. These timeouts can reveal a partition before the server's sockets do.
    */
-  readonly isolation: Isolation;
+  readonly isolation: NetworkIsolationStatus;
   /**
    * A problem of the local server, such as being hung or still syncing. A member with a fault is
    * out of the quorum even if its connections look healthy.
@@ -67,7 +80,10 @@ export function evaluateQuorumStatus(input: QuorumRuleInput): QuorumStatus {
   const { sockets } = input;
   const result = markUnknownIfTimersMissing(
     input,
-    markUnknownIfScanIncomplete(input, markUnknownIfPeersAmbiguous(input, applyQuorumRule(input))),
+    markUnknownIfScanIncomplete(
+      input,
+      markUnknownIfPeersAmbiguous(input, evaluateQuorumFromConnections(input)),
+    ),
   );
   // Trust the connections as evidence of a quorum only if they belong to the local server, and not
   // possibly to another process in the pod.
@@ -75,7 +91,7 @@ export function evaluateQuorumStatus(input: QuorumRuleInput): QuorumStatus {
   const serving = checkServingPorts(input);
   const isKnown = serving === 'closed' || isOwned || result.inQuorum.kind === 'out';
   const inQuorumByLinks = isKnown ? result.inQuorum : createUnknownMembership('owner');
-  const isolation = evaluateIsolation(input, result);
+  const isolation = evaluateNetworkIsolation(input, result);
   const isIsolated = inQuorumByLinks.kind === 'in' && isolation.kind === 'isolated';
   const fault = detectServerFault(input, result, serving);
   const inQuorum =
@@ -110,8 +126,8 @@ export function isServerFaultTheOnlyProblem({
  */
 function markUnknownIfTimersMissing(
   { sockets, quorumPeers, majority, history, settings }: QuorumRuleInput,
-  result: QuorumRuleResult,
-): QuorumRuleResult {
+  result: RoleAndQuorumMembership,
+): RoleAndQuorumMembership {
   if (sockets.coverage.kind !== 'listing' || result.inQuorum.kind !== 'in') return result;
   const readsOften = settings.profile.quorum.kind === 'pairwise';
   const linked = quorumPeers.members.filter(({ status }) => status === 'linked');
@@ -134,12 +150,12 @@ function markUnknownIfTimersMissing(
  */
 function markUnknownIfPeersAmbiguous(
   { quorumPeers, majority, settings }: QuorumRuleInput,
-  result: QuorumRuleResult,
-): QuorumRuleResult {
+  result: RoleAndQuorumMembership,
+): RoleAndQuorumMembership {
   const { ambiguousCount } = quorumPeers;
   if (result.inQuorum.kind !== 'out' || ambiguousCount === 0) return result;
   const { quorum } = settings.profile;
-  const votes = getVotes(result) ?? 1;
+  const votes = getConnectedVoterCount(result) ?? 1;
   const isLed = quorum.kind === 'star' && quorum.dials === 'leader';
   if (majority !== null && !isLed && votes + ambiguousCount < majority) return result;
   const inQuorum = createUnknownMembership('who-connects');
@@ -161,7 +177,7 @@ function checkServingPorts({ sockets, settings, members, size }: EvaluationInput
     mesh.inbound === 'loopback' ||
     provenRoles.has(role) ||
     listeners.some((listener) => listener.role === role && listener.reach !== 'loopback');
-  const listening = listServingPorts(settings.profile, members).map((spec) => {
+  const listening = listPortsRequiredToServe(settings.profile, members).map((spec) => {
     const own = getListenerState(sockets, spec);
     const isHidden = own === 'open' && !isAlone && isPeerPort(spec) && !isReachable(spec);
     if (!isHidden) return own;
@@ -224,22 +240,22 @@ function createStatusReader(
   quorumStatus: QuorumStatus,
 ): (member: Member) => PeerStatus {
   const { sockets, history, quorumPeers } = input;
-  const links = getLinksByRole(sockets, spec.role);
+  const links = getConnectionsByPortName(sockets, spec.role);
   const hidden = links.filter(({ peer }) => peer === null);
-  const usableHidden = hidden.filter((link) => isLinkUsable(link, history)).length;
+  const usableHidden = hidden.filter((link) => isPeerConnectionUsable(link, history)).length;
   const captured = new Map(quorumPeers.captured.map(({ address, status }) => [address, status]));
   const behindProxy = [...captured.values()].filter((status) => status === 'linked').length;
   // A peer without a visible connection counts as missing only if the socket data is complete for
   // this port. Filtered or truncated data could have omitted the connection.
   const missing: PeerStatus = isConnectionListComplete(sockets, spec) ? 'missing' : 'unknown';
-  const hasAllVotes = input.size !== null && getVotes(quorumStatus) === input.size;
+  const hasAllVotes = input.size !== null && getConnectedVoterCount(quorumStatus) === input.size;
   const hasUnknownSource = links.some(
     ({ peer }) => findMemberByAddress(input.members, peer ?? '') === undefined,
   );
   return ({ name, addresses, literal, observer }) => {
     const own = links.filter(({ peer }) => peer !== null && addresses.includes(peer));
     if (own.length > 0) {
-      const status = combineLinkStatus(input, own, spec);
+      const status = getPeerStatusFromConnections(input, own, spec);
       return status === 'missing' ? missing : status;
     }
     // A follower or observer (a `learner`) connects only to its leader, so the lack of a connection
@@ -251,10 +267,14 @@ function createStatusReader(
     // Fall back to the peer's connections to the mesh proxy. Skip this if both members of a pair
     // open connections, because a connected peer would already have been found through the outbound
     // connection.
-    const [status] = dialsBothWays(spec) ? [] : addresses.flatMap((one) => captured.get(one) ?? []);
+    const [status] = requiresConnectionInEachDirection(spec)
+      ? []
+      : addresses.flatMap((one) => captured.get(one) ?? []);
     if (status === undefined) {
       const mayBeHidden =
-        !dialsBothWays(spec) && usableHidden > 0 && !includesProxyInboundSockets(sockets);
+        !requiresConnectionInEachDirection(spec) &&
+        usableHidden > 0 &&
+        !includesProxyInboundSockets(sockets);
       return mayBeHidden || (addresses.length === 0 && !literal) ? 'unknown' : missing;
     }
     if (status !== 'linked') return status === 'missing' ? missing : status;
@@ -294,13 +314,15 @@ export function countMissingVoters(input: QuorumRuleInput, quorumStatus: QuorumS
       quorumPeers.members.every(({ status }) => status === 'missing');
     return quorumStatus.role === 'member' && isAlone ? size - 1 : 0;
   }
-  const votes = getVotes(quorumStatus);
+  const votes = getConnectedVoterCount(quorumStatus);
   if (votes === null) return 0;
   const named = quorumPeers.members.filter(({ address }) => address !== null);
   // In a leader-follower topology (`star`), a follower to which the leader is still trying to
   // connect does not count toward the quorum. Count it as failing instead of missing.
   const isDialled = (link: Link): boolean =>
-    profile.quorum.kind === 'star' && isPendingConnect(link) && isLinkSeenInTwoScans(link, history);
+    profile.quorum.kind === 'star' &&
+    isPendingConnect(link) &&
+    isConnectionSeenInTwoScans(link, history);
   const failing = named.filter(
     ({ links, status }) => (status !== 'linked' && status !== 'missing') || links.some(isDialled),
   ).length;
@@ -309,9 +331,9 @@ export function countMissingVoters(input: QuorumRuleInput, quorumStatus: QuorumS
   ).length;
   // Ignore inbound connections whose source a mesh proxy hides if both members of a pair open
   // connections, because the outbound connections already identify every peer.
-  const hidden = dialsBothWays(spec)
+  const hidden = requiresConnectionInEachDirection(spec)
     ? 0
-    : listPeerLinks(quorumPeers.members.filter(({ address }) => address === null)).length;
+    : listConnectionsOfPeers(quorumPeers.members.filter(({ address }) => address === null)).length;
   const uncounted = Math.max(0, hidden - (votes - 1 - byName));
   const stalled = quorumPeers.captured.filter(({ status }) => status === 'stalled').length;
   return Math.max(0, size - votes - failing - Math.min(stalled, uncounted));

@@ -1,14 +1,14 @@
-import { detectStall, hasReceivedDataRecently, MAX_RECENT_DATA_AGE_MS } from '../links/stall.ts';
+import { detectTcpStall, hasReceivedDataRecently, MAX_RECENT_DATA_AGE_MS } from '../links/stall.ts';
 import type { PeerQueryHistory, PeerResponse } from '../model/evidence.ts';
 import { getQuorumPort, needsMajority, type QuorumRule } from '../model/profile.ts';
 import { hasWeightedQuorum, listWeightedVoters, type QuorumVerifier } from '../model/settings.ts';
 import type { Address, Socket } from '../model/socket.ts';
 import type { Reach } from '../model/vocabulary.ts';
-import { getQuorumHeartbeat, HEARTBEAT_INTERVALS_UNTIL_LATE } from './heartbeat.ts';
+import { getHeartbeatSettings, HEARTBEAT_INTERVALS_UNTIL_LATE } from './heartbeat.ts';
 import type { EvaluationInput } from './input.ts';
-import { getLinksByRole, groupSocketsByPeer } from './links.ts';
-import { findMemberByAddress, getQuorumVerifier } from './members.ts';
-import type { QuorumRuleResult } from './membership.ts';
+import { getConnectionsByPortName, groupSocketsByPeer } from './links.ts';
+import { findMemberByAddress, getCustomQuorumDefinition } from './members.ts';
+import type { RoleAndQuorumMembership } from './membership.ts';
 
 export const EMPTY_PEER_HISTORY: PeerQueryHistory = {
   lastAnswerMs: null,
@@ -20,7 +20,7 @@ export const EMPTY_PEER_HISTORY: PeerQueryHistory = {
  * The recent responses and timeouts of each voting peer's sidecar, keyed by the configured member
  * name.
  */
-export type PeerHistory = ReadonlyMap<string, PeerQueryHistory>;
+export type RequestHistoryByPeer = ReadonlyMap<string, PeerQueryHistory>;
 
 /**
  * Updates a peer's timeout count and last response time with the result of a request to its
@@ -52,7 +52,7 @@ export function recordPeerReachable(memory: PeerQueryHistory): PeerQueryHistory 
   return { ...memory, timeouts: 0, silentSinceMs: null };
 }
 
-export type Isolation =
+export type NetworkIsolationStatus =
   | { readonly kind: 'isolated'; readonly silent: readonly string[]; readonly sinceMs: number }
   | { readonly kind: 'connected' };
 
@@ -85,12 +85,12 @@ const SIMULTANEOUS_WITHIN_MS = 5_000;
  * voters must fall short of a quorum. A member of a cluster with an external tiebreaker (an oracle)
  * is never considered isolated.
  */
-export function detectIsolation(
-  history: PeerHistory,
+export function detectIsolationFromPeerTimeouts(
+  history: RequestHistoryByPeer,
   nowMs: number,
   rule: QuorumRule['kind'],
   verifier: QuorumVerifier | null,
-): Isolation {
+): NetworkIsolationStatus {
   const silences = [...history].flatMap(([name, memory]) =>
     isSilent(memory, nowMs) ? [{ name, sinceMs: memory.silentSinceMs ?? nowMs }] : [],
   );
@@ -111,7 +111,10 @@ export function detectIsolation(
  * Checks whether timeouts of requests to the other members' sidecars show that a network partition
  * isolates this pod. A follower that still reaches its leader is never considered isolated.
  */
-export function evaluateIsolation(input: EvaluationInput, result: QuorumRuleResult): Isolation {
+export function evaluateNetworkIsolation(
+  input: EvaluationInput,
+  result: RoleAndQuorumMembership,
+): NetworkIsolationStatus {
   const { observation, settings, members } = input;
   const { asked, nowMs } = observation;
   const { profile, ensemble } = settings;
@@ -121,11 +124,11 @@ export function evaluateIsolation(input: EvaluationInput, result: QuorumRuleResu
     result.role === 'learner' ? findMemberByAddress(members, result.leader?.peer ?? '') : undefined;
   if (leader !== undefined && history.get(leader.name)?.timeouts === 0)
     return { kind: 'connected' };
-  const isolation = detectIsolation(
+  const isolation = detectIsolationFromPeerTimeouts(
     history,
     nowMs,
     profile.quorum.kind,
-    getQuorumVerifier(ensemble),
+    getCustomQuorumDefinition(ensemble),
   );
   return isolation.kind === 'isolated' && receivesDespiteTimeouts(input, isolation)
     ? { kind: 'connected' }
@@ -139,12 +142,12 @@ export function evaluateIsolation(input: EvaluationInput, result: QuorumRuleResu
  */
 function receivesDespiteTimeouts(
   { sockets, settings, members, observation }: EvaluationInput,
-  { silent, sinceMs }: Extract<Isolation, { kind: 'isolated' }>,
+  { silent, sinceMs }: Extract<NetworkIsolationStatus, { kind: 'isolated' }>,
 ): boolean {
   const spec = getQuorumPort(settings.profile);
   if (spec === null) return false;
   const lateMs =
-    HEARTBEAT_INTERVALS_UNTIL_LATE * (getQuorumHeartbeat(settings)?.heartbeat.everyMs ?? 0);
+    HEARTBEAT_INTERVALS_UNTIL_LATE * (getHeartbeatSettings(settings)?.heartbeat.everyMs ?? 0);
   const sinceTimeoutsMs = Math.min(
     observation.nowMs - sinceMs,
     Math.max(MAX_RECENT_DATA_AGE_MS, lateMs),
@@ -153,18 +156,23 @@ function receivesDespiteTimeouts(
   // so it counts as receiving data until the next heartbeat is overdue.
   const withinMs =
     settings.profile.quorum.kind === 'hub' ? Math.max(sinceTimeoutsMs, lateMs) : sinceTimeoutsMs;
-  return getLinksByRole(sockets, spec.role).some(({ peer, direction, state, rows: [row] }) => {
-    const member = findMemberByAddress(members, peer ?? '');
-    // An address that matches no member may be one of the unresponsive peers behind a mesh proxy or
-    // NAT. Assume that it is, unless the connection could also come from a client.
-    const isSilentPeer =
-      member === undefined
-        ? direction === 'outbound' || spec.alsoUsedBy === undefined
-        : silent.includes(member.name);
-    return (
-      isSilentPeer && state === 'up' && row !== undefined && hasReceivedDataRecently(row, withinMs)
-    );
-  });
+  return getConnectionsByPortName(sockets, spec.role).some(
+    ({ peer, direction, state, rows: [row] }) => {
+      const member = findMemberByAddress(members, peer ?? '');
+      // An address that matches no member may be one of the unresponsive peers behind a mesh proxy or
+      // NAT. Assume that it is, unless the connection could also come from a client.
+      const isSilentPeer =
+        member === undefined
+          ? direction === 'outbound' || spec.alsoUsedBy === undefined
+          : silent.includes(member.name);
+      return (
+        isSilentPeer &&
+        state === 'up' &&
+        row !== undefined &&
+        hasReceivedDataRecently(row, withinMs)
+      );
+    },
+  );
 }
 
 /**
@@ -214,7 +222,7 @@ export function evaluateReachability(
   const memory = asked?.answer.history.get(name);
   const answer = asked?.answer.answers.get(name)?.kind;
   if (answer === 'answered' || answer === 'not-understood') return 'answered';
-  if (rows.some((row) => detectStall(row) === 'retransmission')) return 'data-unanswered';
+  if (rows.some((row) => detectTcpStall(row) === 'retransmission')) return 'data-unanswered';
   if (asked === null || memory === undefined || memory.lastAnswerMs === null) return 'unknown';
   // Only timeouts indicate that the peer is unreachable. Other errors, such as a request that the
   // local sidecar failed to send, leave the result unknown.

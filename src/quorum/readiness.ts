@@ -1,13 +1,13 @@
-import { isOwnName, type PodIdentity } from '../model/names.ts';
+import { isLocalPodDnsName, type PodIdentity } from '../model/names.ts';
 import { isPeerPort } from '../model/profile.ts';
 import { getReadinessOverride, type Readiness } from '../model/readiness.ts';
 import { getConditionAge } from './conditions.ts';
 import { isNewVoterRiskingSplitBrain } from './ensemble/split-brain.ts';
-import type { Bootstrap, Evaluation } from './evaluation.ts';
+import type { BootstrapReadinessState, Evaluation } from './evaluation.ts';
 import { getMajoritySize, listRequiredPorts, type Member, resolveMembers } from './members.ts';
 import { isListening } from './membership.ts';
 import {
-  findAwaitedPod,
+  findMissingPodBlockedByReadiness,
   type MissingPodInput,
   type MissingPodState,
   updateMissingPodState,
@@ -21,7 +21,7 @@ type ReadinessInput = Omit<Evaluation, keyof ReadinessState | 'connectFailures'>
 /** The state that the readiness evaluation needs from the previous scan. */
 export interface ReadinessState {
   readonly readiness: Readiness;
-  readonly bootstrap: Bootstrap;
+  readonly bootstrap: BootstrapReadinessState;
   readonly missingPods: MissingPodState;
   /** True once this member was seen in a quorum. */
   readonly everInQuorum: boolean;
@@ -52,7 +52,9 @@ export function evaluateReadiness(
   const bootstrap = updateBootstrap(input, before, fromQuorum.kind === 'ready', portsListen);
   const pods = toMissingPodInput(input, before.everInQuorum);
   const missingPods = updateMissingPodState(before.missingPods, pods, fromQuorum.kind === 'ready');
-  const pod = canAwaitPod(input, fromQuorum) ? findAwaitedPod(pods, missingPods) : null;
+  const pod = canAwaitPod(input, fromQuorum)
+    ? findMissingPodBlockedByReadiness(pods, missingPods)
+    : null;
   let result = fromQuorum;
   if (bootstrap.kind === 'given' && portsListen) result = { kind: 'ready', by: 'bootstrap' };
   else if (pod !== null) result = { kind: 'ready', by: 'missing-pod', pod };
@@ -120,7 +122,7 @@ function updateBootstrap(
   { bootstrap: before, everInQuorum }: ReadinessState,
   isReadyAnyway: boolean,
   portsListen: boolean,
-): Bootstrap {
+): BootstrapReadinessState {
   const isIn = quorumStatus.inQuorum.kind === 'in';
   const isLost = everInQuorum && !isIn;
   if (!settings.bootstrap || before.kind === 'ended' || isReadyAnyway || isLost) {
@@ -146,7 +148,7 @@ export function findLocalMemberMissingFromDns(
 ): Member | null {
   const self = members.find((member) => member.self);
   if (self?.answer?.kind !== 'unpublished') return null;
-  return identity.kind === 'unknown' || isOwnName(self.name, identity) ? self : null;
+  return identity.kind === 'unknown' || isLocalPodDnsName(self.name, identity) ? self : null;
 }
 
 /**

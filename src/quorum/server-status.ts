@@ -1,10 +1,10 @@
 import type { Observation } from '../model/observation.ts';
-import type { ServerEvidence } from '../model/server-status.ts';
+import type { TrackedServerStatus } from '../model/server-status.ts';
 import type { Address } from '../model/socket.ts';
 import type { ServerFault } from '../model/vocabulary.ts';
 import type { EvaluationInput } from './input.ts';
 import { doesLeaderServeClients, findMemberByAddress } from './members.ts';
-import type { ListenerState, QuorumRuleResult } from './membership.ts';
+import type { ListenerState, RoleAndQuorumMembership } from './membership.ts';
 
 const STATUS_VALID_MS = 10_000;
 /**
@@ -22,7 +22,7 @@ const MIN_TIMEOUTS = 3;
 export function getFreshServerStatus({
   nowMs,
   asked: { server },
-}: Observation): ServerEvidence | null {
+}: Observation): TrackedServerStatus | null {
   return server !== null && nowMs - server.atMs <= STATUS_VALID_MS ? server : null;
 }
 
@@ -57,7 +57,7 @@ export function isLeaderByServerStatus({
  */
 export function detectServerFault(
   { observation, settings, history }: EvaluationInput,
-  result: QuorumRuleResult,
+  result: RoleAndQuorumMembership,
   servingPorts: ListenerState,
 ): ServerFault | null {
   if (result.role === 'absent') return 'not-running';

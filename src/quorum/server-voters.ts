@@ -8,7 +8,12 @@ import type {
   EvaluationSettings,
   HostName,
 } from '../model/settings.ts';
-import { findMemberByAddress, getQuorumVerifier, type Member, resolveMembers } from './members.ts';
+import {
+  findMemberByAddress,
+  getCustomQuorumDefinition,
+  type Member,
+  resolveMembers,
+} from './members.ts';
 
 /**
  * The difference between the voters that the local server reports and those in the sidecar's
@@ -25,7 +30,7 @@ export interface VoterListDifference {
  * member that is in both lists keeps its configured name. Returns `configured` unchanged if the
  * server reports no list, or if its entries cannot be matched reliably to the configured members.
  */
-export function applyServerVoters(
+export function preferServerReportedMembers(
   configured: Ensemble,
   podName: string,
   observation: Pick<Observation, 'asked' | 'names' | 'podAddresses'>,
@@ -33,7 +38,7 @@ export function applyServerVoters(
   const entries = observation.asked.server?.status.members ?? null;
   // Keep the configured members if they have a custom quorum definition such as vote weights,
   // because the server's member list does not include it.
-  if (entries === null || getQuorumVerifier(configured) !== null) return configured;
+  if (entries === null || getCustomQuorumDefinition(configured) !== null) return configured;
   const { names } = observation;
   const podAddresses = observation.podAddresses ?? [];
   const known = configured.kind === 'members' ? configured.members : [];

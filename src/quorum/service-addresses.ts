@@ -1,9 +1,13 @@
 import { hasReceivedDataRecently } from '../links/stall.ts';
 import { groupBy } from '../model/collections.ts';
-import type { Direction, Link, ServerSockets } from '../model/link.ts';
-import { dialsBothWays, getQuorumPort, type Profile } from '../model/profile.ts';
+import type { ConnectionDirection, Link, ServerSockets } from '../model/link.ts';
+import {
+  getQuorumPort,
+  type Profile,
+  requiresConnectionInEachDirection,
+} from '../model/profile.ts';
 import type { Address } from '../model/socket.ts';
-import { getLinksByRole } from './links.ts';
+import { getConnectionsByPortName } from './links.ts';
 import { findMemberByAddress, type Member } from './members.ts';
 
 // This module handles Helm charts that give each pod its own Service. A server then connects to the
@@ -14,7 +18,10 @@ import { findMemberByAddress, type Member } from './members.ts';
  * Returns true if the member list appears to contain Service addresses: the members have distinct addresses, none of
  * which belongs to this pod or is the source of an inbound connection.
  */
-export function listsServiceAddresses(members: readonly Member[], sockets: ServerSockets): boolean {
+export function areMembersListedByServiceIp(
+  members: readonly Member[],
+  sockets: ServerSockets,
+): boolean {
   if (members.length === 0 || sockets.podAddresses.length === 0) return false;
   if (members.some(({ addresses }) => addresses.length === 0)) return false;
   const addresses = members.flatMap((member) => member.addresses);
@@ -36,14 +43,14 @@ export function listsServiceAddresses(members: readonly Member[], sockets: Serve
  * inbound connections. The sockets do not show which Service belongs to which pod, so the number of
  * connected members is exact but their names can be swapped.
  */
-export function attributeServiceLinks(
+export function replaceServiceIpsWithPodIps(
   sockets: ServerSockets,
   members: readonly Member[],
   profile: Profile,
 ): ServerSockets {
   const spec = getQuorumPort(profile);
-  if (spec === null || !dialsBothWays(spec)) return sockets;
-  const links = getLinksByRole(sockets, spec.role);
+  if (spec === null || !requiresConnectionInEachDirection(spec)) return sockets;
+  const links = getConnectionsByPortName(sockets, spec.role);
   const isMember = (address: Address): boolean =>
     findMemberByAddress(members, address) !== undefined;
   const services = listOneWayPeers(links, 'outbound').filter((address) => !isMember(address));
@@ -60,7 +67,7 @@ export function attributeServiceLinks(
 }
 
 /** Lists the peers that are connected in one direction only. Peers that are sending data come first. */
-function listOneWayPeers(links: readonly Link[], direction: Direction): Address[] {
+function listOneWayPeers(links: readonly Link[], direction: ConnectionDirection): Address[] {
   return [...groupBy(links, ({ peer }) => peer)]
     .flatMap(([address, own]) => {
       const isOneWay = own.every((link) => link.direction === direction);

@@ -1,4 +1,4 @@
-import type { ServerOwner, ServerSockets } from '../model/link.ts';
+import type { ServerSocketOwner, ServerSockets } from '../model/link.ts';
 import type { DnsAnswers } from '../model/names.ts';
 import type { Observation } from '../model/observation.ts';
 import type { Readiness } from '../model/readiness.ts';
@@ -9,23 +9,27 @@ import {
   isMeshProxySourceAddress,
   type SocketRetentionFilter,
 } from '../model/socket.ts';
-import { type Condition, type ConditionAges, updateConditions } from './conditions.ts';
+import { type ConditionAges, type TrackedConditionKey, updateConditionAges } from './conditions.ts';
 import type { ConnectFailure } from './connect-failures.ts';
-import { listEnsembleConditions } from './ensemble/evaluate-ensemble.ts';
-import type { CounterSample, Evaluation, PeerRecords } from './evaluation.ts';
-import { isKeyOfPresentSocket, isLinkUsable, listSocketConditions } from './links.ts';
+import { listEnsembleConditionKeys } from './ensemble/evaluate-ensemble.ts';
+import type { Evaluation, KernelCounterSample, PeerNetworkHistory } from './evaluation.ts';
+import {
+  isPeerConnectionUsable,
+  isTrackedSocketStillPresent,
+  listSocketTrackingKeys,
+} from './links.ts';
 import { listMemberAddresses, type Member, resolveMembers } from './members.ts';
-import { countUnmatchedVotes } from './membership.ts';
+import { countVotersWithUnknownAddress } from './membership.ts';
 import { INITIAL_MISSING_POD_STATE } from './missing-pod.ts';
-import { listPeerFaultConditions } from './peer-faults.ts';
-import type { QueueStates } from './queues.ts';
+import { listPeerFaultTrackingKeys } from './peer-faults.ts';
+import type { SocketQueueStates } from './queues.ts';
 import { isServerFaultTheOnlyProblem } from './quorum-status.ts';
 import type { ReadinessState } from './readiness.ts';
 
 /** Everything that the sidecar remembers from one scan of the pod's sockets to the next. */
-export interface EvaluatorState extends ReadinessState, PeerRecords {
+export interface EvaluatorState extends ReadinessState, PeerNetworkHistory {
   readonly conditions: ConditionAges;
-  readonly queues: QueueStates;
+  readonly queues: SocketQueueStates;
   readonly connectFailures: readonly ConnectFailure[];
   /** True if a connection to another member has worked at any time since the sidecar started. */
   readonly everLinked: boolean;
@@ -61,7 +65,7 @@ export interface EvaluatorState extends ReadinessState, PeerRecords {
   readonly passthrough: boolean;
 }
 
-export const INITIAL_STATE: EvaluatorState = {
+export const INITIAL_EVALUATOR_STATE: EvaluatorState = {
   conditions: new Map(),
   queues: new Map(),
   heartbeats: new Map(),
@@ -87,10 +91,10 @@ export const INITIAL_STATE: EvaluatorState = {
  * Computes the state for the next scan. This is the only function that records how long each
  * tracked condition, such as a stalled socket, has lasted.
  */
-export function buildNextState(
+export function buildStateForNextScan(
   before: EvaluatorState,
   evaluation: Evaluation,
-  findingConditions: readonly Condition[],
+  findingConditions: readonly TrackedConditionKey[],
 ): EvaluatorState {
   const { observation, sockets, quorumStatus, history, members, readiness } = evaluation;
   const isIn = quorumStatus.inQuorum.kind === 'in';
@@ -104,13 +108,14 @@ export function buildNextState(
     readiness,
     bootstrap: evaluation.bootstrap,
     missingPods: evaluation.missingPods,
-    conditions: updateConditions(history, [
+    conditions: updateConditionAges(history, [
       ...listActiveConditions(evaluation),
       ...findingConditions,
     ]),
     queues: history.queues,
     counterSamples: updateCounterSamples(before.counterSamples, observation),
-    hadUnmatchedVotes: countUnmatchedVotes(quorumStatus) > 0 || (before.hadUnmatchedVotes && !isIn),
+    hadUnmatchedVotes:
+      countVotersWithUnknownAddress(quorumStatus) > 0 || (before.hadUnmatchedVotes && !isIn),
     confirmedAddresses: updateConfirmedAddresses(sockets, members, before.confirmedAddresses),
     proxyOwner: formatOwner(sockets.mesh.proxyOwner),
     passthrough: sockets.mesh.inbound === 'passthrough',
@@ -120,7 +125,8 @@ export function buildNextState(
     everInQuorum: before.everInQuorum || isIn,
     // A client's connection on a peer port also shows that the local server has joined the cluster,
     // because the server accepts clients only after joining.
-    everLinked: before.everLinked || sockets.links.some((link) => isLinkUsable(link, history)),
+    everLinked:
+      before.everLinked || sockets.links.some((link) => isPeerConnectionUsable(link, history)),
   };
 }
 
@@ -130,7 +136,7 @@ export function buildNextState(
  * Otherwise, one faulty read would restart both the waiting period before readiness and the
  * tracking of the peer's heartbeats.
  */
-export function mergeUnconfirmedState(
+export function retainSocketHistoryUntilRescan(
   before: EvaluatorState,
   after: EvaluatorState,
 ): EvaluatorState {
@@ -139,7 +145,9 @@ export function mergeUnconfirmedState(
     previous: ReadonlyMap<Key, Value>,
     current: ReadonlyMap<Key, Value>,
   ): Map<Key, Value> {
-    const missed = [...previous].filter(([key]) => !isKeyOfPresentSocket(after.conditions, key));
+    const missed = [...previous].filter(
+      ([key]) => !isTrackedSocketStillPresent(after.conditions, key),
+    );
     return new Map([...missed, ...current]);
   }
   return {
@@ -153,12 +161,12 @@ export function mergeUnconfirmedState(
   };
 }
 
-function listActiveConditions(evaluation: Evaluation): Condition[] {
+function listActiveConditions(evaluation: Evaluation): TrackedConditionKey[] {
   const { role, basis, inQuorum } = evaluation.quorumStatus;
-  const active: Condition[] = [
-    ...listSocketConditions(evaluation.sockets),
-    ...listPeerFaultConditions(evaluation.observation),
-    ...listEnsembleConditions(evaluation),
+  const active: TrackedConditionKey[] = [
+    ...listSocketTrackingKeys(evaluation.sockets),
+    ...listPeerFaultTrackingKeys(evaluation.observation),
+    ...listEnsembleConditionKeys(evaluation),
     `role ${role}`,
   ];
   if (role !== 'absent') active.push('server-running');
@@ -172,7 +180,7 @@ function listActiveConditions(evaluation: Evaluation): Condition[] {
  * identifies a server that binds its ports as root and then switches to another user.
  */
 function updateTrustedOwners(
-  owner: ServerOwner,
+  owner: ServerSocketOwner,
   before: readonly string[],
   { kind }: Readiness,
 ): readonly string[] {
@@ -199,9 +207,9 @@ const SAMPLE_RETENTION_MS = 120_000;
 const SAMPLE_INTERVAL_MS = 2000;
 
 function updateCounterSamples(
-  samples: readonly CounterSample[],
+  samples: readonly KernelCounterSample[],
   { nowMs, counters }: Observation,
-): CounterSample[] {
+): KernelCounterSample[] {
   const recent = samples.filter((sample) => nowMs - sample.atMs <= SAMPLE_RETENTION_MS);
   const newest = recent.at(-1);
   if (newest !== undefined && nowMs - newest.atMs < SAMPLE_INTERVAL_MS) return recent;

@@ -1,7 +1,7 @@
 import { compareNames } from '../model/member-names.ts';
 import type { StopState } from '../model/vocabulary.ts';
-import { checkQuorumWithout, type QuorumModel } from './ensemble/quorum-model.ts';
-import { countMajority } from './members.ts';
+import { checkQuorumIfMembersStop, type QuorumModel } from './ensemble/quorum-model.ts';
+import { computeMajorityThreshold } from './members.ts';
 
 export interface StopDecisionInput {
   readonly model: QuorumModel;
@@ -78,7 +78,7 @@ export function decideIfServerMayStop(evidence: StopDecisionInput): StopDecision
   // Use the configured size if it is larger, because some servers remove a failed voter from their
   // list. The local server must still wait for that voter to return before it stops.
   const fullSize = Math.max(size, configuredSize ?? 0);
-  if (fullSize <= countMajority(fullSize))
+  if (fullSize <= computeMajorityThreshold(fullSize))
     return allow(
       `an ensemble of ${size} loses its quorum if any member stops, so waiting would not help`,
     );
@@ -107,10 +107,10 @@ function decideByRemainingVoters(
     ({ pod, state }) => state === 'going' || compareNames(pod, name) < 0,
   );
   const leaving = [name, ...unresponsive, ...ahead.map((member) => member.name)];
-  const { outcome, remaining } = checkQuorumWithout(model, leaving);
+  const { outcome, remaining } = checkQuorumIfMembersStop(model, leaving);
   if (
     outcome !== 'lost' &&
-    checkQuorumWithout(model, [...leaving, ...rejoined]).outcome === 'lost'
+    checkQuorumIfMembersStop(model, [...leaving, ...rejoined]).outcome === 'lost'
   ) {
     return hold('a voter that the quorum needs rejoined only moments ago');
   }

@@ -1,7 +1,7 @@
 import type { Link } from '../model/link.ts';
-import { getQuorumHeartbeat } from './heartbeat.ts';
+import { getHeartbeatSettings } from './heartbeat.ts';
 import type { EvaluationInput } from './input.ts';
-import { getLinksByRole } from './links.ts';
+import { getConnectionsByPortName } from './links.ts';
 
 /**
  * The maximum number of bytes that a follower sends before it has synced with the leader, including
@@ -22,15 +22,15 @@ const MIN_MISSED_HEARTBEATS = 2;
  * `tcp_info` statistics. The check applies only to systems in which the leader alone listens on the
  * quorum port.
  */
-export function findSyncingLinks({
+export function findSnapshotTransferConnections({
   settings,
   sockets,
 }: Pick<EvaluationInput, 'settings' | 'sockets'>): ReadonlySet<Link> {
-  const port = getQuorumHeartbeat(settings);
+  const port = getHeartbeatSettings(settings);
   if (port === null || settings.profile.quorum.kind !== 'hub') return new Set();
   const minSilenceMs = MIN_MISSED_HEARTBEATS * port.heartbeat.everyMs;
   return new Set(
-    getLinksByRole(sockets, port.role).filter((link) => isSyncing(link, minSilenceMs)),
+    getConnectionsByPortName(sockets, port.role).filter((link) => isSyncing(link, minSilenceMs)),
   );
 }
 

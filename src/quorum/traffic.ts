@@ -61,7 +61,7 @@ const SAMPLE_INTERVAL_MS = 5_000;
  */
 const MAX_PEERS = 64;
 
-export function getTrafficKey(members: readonly Member[], peer: Address): string {
+export function getPeerNameOrAddress(members: readonly Member[], peer: Address): string {
   return findMemberByAddress(members, peer)?.name ?? peer;
 }
 
@@ -70,7 +70,7 @@ export function getTrafficKey(members: readonly Member[], peer: Address): string
  * totals after its connections close. Traffic from before a connection was first seen is excluded,
  * because the connection may be older than the sidecar.
  */
-export function updateTraffic(
+export function updatePeerTrafficTotals(
   before: TrafficByPeer,
   input: Pick<EvaluationInput, 'sockets' | 'members' | 'observation'>,
 ): TrafficByPeer {
@@ -105,7 +105,7 @@ function readCountersByPeer({
 > {
   const byPeer = new Map<string, Map<string, TrafficCounters>>();
   for (const [address, rows] of groupSocketsByPeer(sockets)) {
-    const peer = getTrafficKey(members, address);
+    const peer = getPeerNameOrAddress(members, address);
     const isUnknownAddress =
       members.length > 0 && findMemberByAddress(members, address) === undefined;
     if (isUnknownAddress || (byPeer.size >= MAX_PEERS && !byPeer.has(peer))) continue;
@@ -184,12 +184,12 @@ const MIN_STABLE_LINK_MS = 1_000;
  * Maps each member's name to the last time that it had a connection that had stayed open long
  * enough to complete the application's handshake.
  */
-export type LastStableLinkTimes = ReadonlyMap<string, number>;
+export type LastStableConnectionTimes = ReadonlyMap<string, number>;
 
-export function updateLastStableLinkTimes(
-  before: LastStableLinkTimes,
+export function updateLastStableConnectionTimes(
+  before: LastStableConnectionTimes,
   { sockets, members, history }: EvaluationInput,
-): LastStableLinkTimes {
+): LastStableConnectionTimes {
   const { nowMs } = history;
   const names = new Set(members.map(({ name }) => name));
   const lastStable = new Map([...before].filter(([name]) => names.has(name)));

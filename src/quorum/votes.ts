@@ -1,17 +1,21 @@
-import { dialsBothWays, getLinksPerPair, type PortSpec } from '../model/profile.ts';
+import {
+  getConnectionsPerMemberPair,
+  type PortSpec,
+  requiresConnectionInEachDirection,
+} from '../model/profile.ts';
 import type { Ensemble } from '../model/settings.ts';
 import type { Address, Socket } from '../model/socket.ts';
 import type { EvaluationInput } from './input.ts';
-import { getFirstSeenMs, isLinkSeenInTwoScans, isPendingConnect } from './links.ts';
+import { getSocketsFirstSeenMs, isConnectionSeenInTwoScans, isPendingConnect } from './links.ts';
 import { countObservers, findMemberByAddress, type Member } from './members.ts';
 import {
-  compareWithMajority,
   createUnknownMembership,
+  decideQuorumFromVoteCount,
   IN_QUORUM,
-  type Membership,
+  type QuorumMembership,
 } from './membership.ts';
 import {
-  countUsableLinksWithHiddenSource,
+  countUsableConnectionsWithoutSourceIp,
   getOldestDnsLookupTimeMs,
   includesProxyInboundSockets,
   type Peer,
@@ -47,11 +51,11 @@ function countLinkedVoters(
   const named = matchVoters(input, linked);
   // If both members of a pair open connections, the outbound connections show every peer's address.
   // Inbound connections with an unknown or hidden source can then be ignored.
-  const isEachNamed = dialsBothWays(spec);
+  const isEachNamed = requiresConnectionInEachDirection(spec);
   const unknownAddresses = linked
     .filter(({ address }) => !isEachNamed && named.unknownAddresses.has(address))
     .flatMap(({ address, pairs }) => Array.from({ length: pairs }, () => address));
-  const hidden = isEachNamed ? 0 : countUsableLinksWithHiddenSource(peers);
+  const hidden = isEachNamed ? 0 : countUsableConnectionsWithoutSourceIp(peers);
   if (hidden === 0) {
     const unanswered = spec.alsoUsedBy === undefined ? 0 : countUnansweredPeers(input, peers);
     return {
@@ -64,7 +68,7 @@ function countLinkedVoters(
   const behind = countHiddenVoters(
     input,
     known,
-    Math.ceil(hidden / (getLinksPerPair(spec)?.usual ?? 1)),
+    Math.ceil(hidden / (getConnectionsPerMemberPair(spec)?.usual ?? 1)),
   );
   const missing = named.missing.filter((member) => !behind.linked.has(member));
   return { ...limitToEnsembleSize(ensemble, named, behind.voters, 0), unknownAddresses, missing };
@@ -134,7 +138,7 @@ function countUnansweredPeers({ history }: EvaluationInput, peers: readonly Peer
   return peers.filter(
     ({ address, links }) =>
       address !== null &&
-      links.every((link) => isPendingConnect(link) && isLinkSeenInTwoScans(link, history)),
+      links.every((link) => isPendingConnect(link) && isConnectionSeenInTwoScans(link, history)),
   ).length;
 }
 
@@ -155,7 +159,7 @@ interface LinkedPeer extends SeenPeer {
 function listLinkedPeers(peers: readonly Peer[], spec: PortSpec): LinkedPeer[] {
   return peers.flatMap(({ address, links, usable, status }) => {
     if (address === null || status !== 'linked') return [];
-    const pairs = Math.max(1, Math.floor(usable / (getLinksPerPair(spec)?.usual ?? 1)));
+    const pairs = Math.max(1, Math.floor(usable / (getConnectionsPerMemberPair(spec)?.usual ?? 1)));
     return { address, rows: links.flatMap(({ rows }) => rows), pairs };
   });
 }
@@ -171,7 +175,7 @@ function dropTransientPeers(
   const { ensemble } = settings;
   if (ensemble.kind !== 'size' || linked.length < ensemble.voters) return linked;
   const { nowMs, persistMs } = history;
-  const getArrivalMs = ({ rows }: LinkedPeer): number => getFirstSeenMs(rows, history);
+  const getArrivalMs = ({ rows }: LinkedPeer): number => getSocketsFirstSeenMs(rows, history);
   const inOrder = linked.toSorted((a, b) => getArrivalMs(a) - getArrivalMs(b));
   const taken = inOrder.slice(0, ensemble.voters - 1);
   const lastMs = Math.max(...taken.map(getArrivalMs));
@@ -211,7 +215,7 @@ function matchVoters(
   for (const { address, rows } of seen) {
     const member = findMemberByAddress(members, address);
     if (member !== undefined) linked.add(member);
-    else if (getFirstSeenMs(rows, history) > lookedUpMs) fresh += 1;
+    else if (getSocketsFirstSeenMs(rows, history) > lookedUpMs) fresh += 1;
     else unknownAddresses.add(address);
   }
   const others = members.filter(({ observer, self }) => !observer && !self);
@@ -243,16 +247,16 @@ function matchVoters(
 interface Votes {
   readonly votes: number | null;
   readonly unmatched: number;
-  readonly inQuorum: Membership;
+  readonly inQuorum: QuorumMembership;
 }
 
-export function replaceVoteCount(
+export function recheckQuorumWithVoteCount(
   count: Votes,
   votes: number | null,
   majority: number | null,
 ): Votes {
   if (votes === null || votes === count.votes) return { ...count, votes };
-  return { ...count, votes, inQuorum: compareWithMajority(votes, majority) };
+  return { ...count, votes, inQuorum: decideQuorumFromVoteCount(votes, majority) };
 }
 
 /**
@@ -263,7 +267,7 @@ export function replaceVoteCount(
  * - The local server confirms that it is the leader.
  * - The members appear to be behind NAT.
  */
-export function countVotes(
+export function countVotesAndCheckQuorum(
   input: QuorumRuleInput,
   peers: readonly Peer[],
   spec: PortSpec,
@@ -299,7 +303,7 @@ export function countVotes(
     (hasUnknownVoters || areAddressesTranslated(input, { ...linked, missing }, needed));
   const unmatched = isUnmatched ? possible : 0;
   const votes = matched + unmatched;
-  return { votes, unmatched, inQuorum: compareWithMajority(votes, majority) };
+  return { votes, unmatched, inQuorum: decideQuorumFromVoteCount(votes, majority) };
 }
 
 /**

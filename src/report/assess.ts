@@ -1,18 +1,18 @@
 import type { Observation } from '../model/observation.ts';
 import type { Report } from '../model/report.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
-import { evaluate } from '../quorum/evaluate.ts';
+import { evaluateQuorumAndReadiness } from '../quorum/evaluate.ts';
 import {
   NO_POST_SCAN_ACTIONS,
   type PostScanActions,
   planPostScanActions,
-} from '../quorum/follow-up.ts';
-import { buildNextState, type EvaluatorState } from '../quorum/state.ts';
+} from '../quorum/post-scan-actions.ts';
+import { buildStateForNextScan, type EvaluatorState } from '../quorum/state.ts';
 import { buildReport } from './build-report.ts';
-import { listFindingConditions } from './findings/index.ts';
-import { buildFailedScanReport } from './unobservable.ts';
+import { buildFailedScanReport } from './failed-scan.ts';
+import { listSymptomsToTrack } from './findings/index.ts';
 
-export interface Assessment extends PostScanActions {
+export interface MemberHealthAssessment extends PostScanActions {
   readonly report: Report;
   readonly state: EvaluatorState;
 }
@@ -22,21 +22,21 @@ export interface Assessment extends PostScanActions {
  * pass to the next call. The function is pure, so the sidecar, the CLI commands and the tests all
  * share it.
  */
-export function assess(
+export function assessMemberHealth(
   observation: Observation,
   state: EvaluatorState,
   settings: EvaluationSettings,
-): Assessment {
+): MemberHealthAssessment {
   const { table } = observation;
   if (table === null) {
     // The sockets could not be read, so report the failure and keep the state from earlier scans.
     return { ...NO_POST_SCAN_ACTIONS, report: buildFailedScanReport(observation, settings), state };
   }
-  const evaluation = evaluate(table, observation, state, settings);
+  const evaluation = evaluateQuorumAndReadiness(table, observation, state, settings);
   const report = buildReport(evaluation);
   return {
     ...planPostScanActions(evaluation),
     report,
-    state: buildNextState(state, evaluation, listFindingConditions(evaluation)),
+    state: buildStateForNextScan(state, evaluation, listSymptomsToTrack(evaluation)),
   };
 }

@@ -1,7 +1,12 @@
 import { formatPrimaryFinding } from '../model/findings.ts';
 import { isLinkEstablished, type Link, type Listener } from '../model/link.ts';
 import type { Observation } from '../model/observation.ts';
-import { dialsBothWays, getLinksPerPair, isPeerPort, type PortSpec } from '../model/profile.ts';
+import {
+  getConnectionsPerMemberPair,
+  isPeerPort,
+  type PortSpec,
+  requiresConnectionInEachDirection,
+} from '../model/profile.ts';
 import {
   describeMissingPod,
   describeReadiness,
@@ -21,7 +26,7 @@ import type {
 import { createTcpStateCounts } from '../model/socket.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import {
-  getLinksByRole,
+  getConnectionsByPortName,
   getPeerFacingSocket,
   getStallDurationMs,
   groupSocketsByPeer,
@@ -29,9 +34,9 @@ import {
 import { countObservers, countVoters, findMemberByAddress } from '../quorum/members.ts';
 import { toInQuorumFlag } from '../quorum/membership.ts';
 import type { QuorumStatus } from '../quorum/quorum-status.ts';
+import { buildBaseReportFields } from './base-fields.ts';
 import { runChecks } from './checks.ts';
 import { detectFindings } from './findings/index.ts';
-import { reportObservation } from './observed.ts';
 
 /**
  * Builds the JSON report for one evaluated scan, including its checks and diagnosed problems.
@@ -42,7 +47,7 @@ export function buildReport(evaluation: Evaluation): Report {
   const findings = detectFindings(evaluation);
   const checks = runChecks(evaluation, findings);
   return {
-    ...reportObservation(observation, settings),
+    ...buildBaseReportFields(observation, settings),
     member: { name: settings.podName, addresses: sockets.podAddresses.slice(0, MAX_ADDRESSES) },
     role: quorumStatus.role,
     inQuorum: toInQuorumFlag(quorumStatus.inQuorum),
@@ -148,7 +153,9 @@ function reportPorts(evaluation: Evaluation): PortReport[] {
     spec.ports.map((port): PortReport => {
       const listener = sockets.listeners.find((candidate) => candidate.port === port);
       const counts = table.ports.get(port);
-      const links = getLinksByRole(sockets, spec.role).filter((link) => link.port === port);
+      const links = getConnectionsByPortName(sockets, spec.role).filter(
+        (link) => link.port === port,
+      );
       const open = links.filter(isLinkEstablished);
       // Use the port's totals for client ports, because the scan does not store individual client
       // connections.
@@ -233,10 +240,11 @@ function countExpectedLinks(
   port: number,
 ): number | null {
   const rule = settings.profile.quorum;
-  const perPair = getLinksPerPair(spec);
+  const perPair = getConnectionsPerMemberPair(spec);
   if (perPair === null || size === null || spec.ports[0] !== port) return null;
   const others = (size - 1 + countObservers(settings.ensemble)) * perPair.usual;
-  if (spec.links.kind !== 'hub') return dialsBothWays(spec) ? 2 * others : others;
+  if (spec.links.kind !== 'hub')
+    return requiresConnectionInEachDirection(spec) ? 2 * others : others;
   if (rule.kind !== 'hub' || rule.port !== spec.role) return null;
   // If observers may replicate from any voter instead of only the leader, the number of connections
   // of each member is unpredictable.

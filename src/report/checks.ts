@@ -1,22 +1,27 @@
 import type { Link } from '../model/link.ts';
 import { isPeerPort, needsMajority, type PortSpec, type Profile } from '../model/profile.ts';
-import { type Check, type CheckStatus, type Finding, NOT_APPLICABLE } from '../model/report.ts';
+import {
+  type Check,
+  type CheckStatus,
+  type Finding,
+  NOT_APPLICABLE_REASON_PREFIX,
+} from '../model/report.ts';
 import { includesAllConnectionsOnPort, includesAllListenersOnPort } from '../model/socket.ts';
 import { formatRole, type ServerFault } from '../model/vocabulary.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import { hasHeartbeatTimedOut } from '../quorum/links.ts';
 import { mustListenOnPort } from '../quorum/members.ts';
 import {
-  describeUnknownReason,
+  explainUnknownQuorumStatus,
+  getConnectedVoterCount,
   getIncompleteScanReason,
   getListenerState,
-  getVotes,
   isConnectionListComplete,
 } from '../quorum/membership.ts';
 import type { QuorumStatus } from '../quorum/quorum-status.ts';
 import { getFreshServerStatus } from '../quorum/server-status.ts';
-import { countPeersWithOpenLinks } from './findings/peer-facts.ts';
-import { formatRolePorts } from './format.ts';
+import { countPeersWithOpenConnections } from './findings/peer-facts.ts';
+import { formatPortNumbersForRole } from './format.ts';
 
 /** A check's status and the reason for it. */
 type Result = readonly [CheckStatus, string];
@@ -75,11 +80,14 @@ function checkPeers(evaluation: Evaluation, findings: readonly Finding[]): Resul
   if (finding !== undefined) return ['warn', finding.summary];
   const peerPorts = settings.profile.ports.filter(isPeerPort);
   if (!peerPorts.every((spec) => isConnectionListComplete(sockets, spec))) {
-    return ['unknown', describeUnknownReason(getIncompleteScanReason(sockets))];
+    return ['unknown', explainUnknownQuorumStatus(getIncompleteScanReason(sockets))];
   }
   const { role, inQuorum } = quorumStatus;
   if (role === 'absent' || role === 'standalone' || settings.profile.quorum.kind === 'none') {
-    return ['pass', `${NOT_APPLICABLE}: the member needs no peer connections in its current state`];
+    return [
+      'pass',
+      `${NOT_APPLICABLE_REASON_PREFIX}: the member needs no peer connections in its current state`,
+    ];
   }
   if (role === 'learner' && inQuorum.kind === 'in') return ['pass', 'the leader is connected'];
   const expected = peers.length || (size === null ? null : size - 1);
@@ -87,7 +95,8 @@ function checkPeers(evaluation: Evaluation, findings: readonly Finding[]): Resul
   const connected = isIdentified
     ? peers.filter(({ status }) => status === 'linked').length
     : Math.min(
-        (getVotes(quorumStatus) ?? countPeersWithOpenLinks(evaluation, sockets.links) + 1) - 1,
+        (getConnectedVoterCount(quorumStatus) ??
+          countPeersWithOpenConnections(evaluation, sockets.links) + 1) - 1,
         expected ?? Number.POSITIVE_INFINITY,
       );
   const reason =
@@ -129,7 +138,7 @@ function checkServer({ quorumStatus: { fault }, observation }: Evaluation): Resu
   if (failure) return ['fail', failure];
   const status = getFreshServerStatus(observation)?.status;
   if (observation.asked.server === null)
-    return ['pass', `${NOT_APPLICABLE}: the server is not queried (--ask server)`];
+    return ['pass', `${NOT_APPLICABLE_REASON_PREFIX}: the server is not queried (--ask server)`];
   if (status?.state !== 'serving')
     return ['unknown', status?.reason ?? 'the server status is unavailable'];
   return status.warning === null
@@ -166,7 +175,7 @@ function checkScan({ table, observation, settings }: Evaluation): Result {
 
 /** Checks that the server listens on the port if its role requires that. */
 function checkPort(evaluation: Evaluation, spec: PortSpec): Result {
-  const ports = formatRolePorts(evaluation, spec.role);
+  const ports = formatPortNumbersForRole(evaluation, spec.role);
   const listener = evaluation.sockets.listeners.find((candidate) => candidate.role === spec.role);
   if (listener !== undefined) {
     const isUnreachable =
@@ -185,7 +194,7 @@ function checkPort(evaluation: Evaluation, spec: PortSpec): Result {
   if (getListenerState(evaluation.sockets, spec) === 'not-seen') {
     return [
       'unknown',
-      `cannot tell whether port ${ports} is open: ${describeUnknownReason(getIncompleteScanReason(evaluation.sockets))}`,
+      `cannot tell whether port ${ports} is open: ${explainUnknownQuorumStatus(getIncompleteScanReason(evaluation.sockets))}`,
     ];
   }
   if (spec.listens === 'leader') {
@@ -205,7 +214,7 @@ function checkPort(evaluation: Evaluation, spec: PortSpec): Result {
  */
 function checkMembership({ inQuorumByLinks }: QuorumStatus, reason: string): Result {
   const { kind } = inQuorumByLinks;
-  if (kind === 'unknown') return ['unknown', describeUnknownReason(inQuorumByLinks.reason)];
+  if (kind === 'unknown') return ['unknown', explainUnknownQuorumStatus(inQuorumByLinks.reason)];
   return [kind === 'in' ? 'pass' : 'fail', reason];
 }
 

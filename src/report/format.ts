@@ -46,7 +46,7 @@ export function formatSockets(rows: readonly Socket[]): string[] {
  * Formats the sockets of the given connections or listeners as lines of evidence for a finding. If
  * `found` is empty, the result is the fallback text in `none`, if one is given.
  */
-export function formatEvidence(
+export function formatSocketEvidence(
   found: readonly { readonly rows: readonly Socket[] }[],
   none: string | null = null,
 ): string[] {
@@ -68,7 +68,7 @@ export function formatPeer(evaluation: Evaluation, address: string | null): stri
  * Formats the numbers of the ports with the given purpose, such as `2181 or 2281` for the role
  * `client`.
  */
-export function formatRolePorts(evaluation: Evaluation, role: string): string {
+export function formatPortNumbersForRole(evaluation: Evaluation, role: string): string {
   const spec = evaluation.settings.profile.ports.find((candidate) => candidate.role === role);
   return spec === undefined ? role : spec.ports.join(' or ');
 }
@@ -77,8 +77,8 @@ export function formatRolePorts(evaluation: Evaluation, role: string): string {
  * Formats the sockets of all connections with other members, one per line, as evidence for a
  * diagnosed problem.
  */
-export function formatLinkEvidence(evaluation: Evaluation): string[] {
-  return formatEvidence(
+export function formatPeerConnectionEvidence(evaluation: Evaluation): string[] {
+  return formatSocketEvidence(
     evaluation.sockets.links,
     'no connection with any member on the peer ports',
   );

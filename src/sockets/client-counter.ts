@@ -1,5 +1,5 @@
 import type { Address } from '../model/socket.ts';
-import type { TableRow } from './table.ts';
+import type { SocketTableEntry } from './table.ts';
 
 /**
  * A client's IP address is recorded only once the client has this many connections to one port.
@@ -26,7 +26,9 @@ interface Client {
  * returns the client's address and count once the client has at least `MIN_BUSY_CONNECTIONS`
  * connections, and `null` before that.
  */
-export function createClientCounter(): (row: TableRow) => Readonly<Client> | null {
+export function createPerClientConnectionCounter(): (
+  row: SocketTableEntry,
+) => Readonly<Client> | null {
   const clientsByPort = new Map<number, Map<number, Client>>();
   return (row) => {
     let clients = clientsByPort.get(row.localPort);

@@ -1,10 +1,10 @@
-import type { Counters, InterfaceReport } from '../model/report.ts';
+import type { InterfaceReport, KernelTcpCounters } from '../model/report.ts';
 
 /**
  * Parses one group of kernel counters, such as `Tcp`, from `/proc/net/snmp` or `/proc/net/netstat`.
  * A group is a line of names followed by a line of values (`net/ipv4/proc.c`).
  */
-export function parseCounterGroup(text: string, group: string): ReadonlyMap<string, number> {
+export function parseProcNetCounterGroup(text: string, group: string): ReadonlyMap<string, number> {
   const [header = '', line = ''] = findLinesWithPrefix(`\n${text}`, `\n${group}: `);
   const names = header.split(/\s+/);
   const values = line.split(/\s+/);
@@ -33,9 +33,12 @@ function findLinesWithPrefix(text: string, prefix: string): readonly string[] {
 }
 
 /** Parses the TCP counters of this network namespace. A missing counter is `null`. */
-export function parseCounters(snmp: string | null, netstat: string | null): Counters {
-  const tcp = parseCounterGroup(snmp ?? '', 'Tcp');
-  const ext = parseCounterGroup(netstat ?? '', 'TcpExt');
+export function parseKernelTcpCounters(
+  snmp: string | null,
+  netstat: string | null,
+): KernelTcpCounters {
+  const tcp = parseProcNetCounterGroup(snmp ?? '', 'Tcp');
+  const ext = parseProcNetCounterGroup(netstat ?? '', 'TcpExt');
   return {
     activeOpens: tcp.get('ActiveOpens') ?? null,
     passiveOpens: tcp.get('PassiveOpens') ?? null,

@@ -2,24 +2,24 @@ import type { Socket } from '../model/socket.ts';
 import { getErrnoName, type NetlinkSocket } from './netlink.ts';
 import {
   ADDRESS_FAMILIES,
-  createResponseReader,
-  type DumpRequest,
-  encodeDumpRequest,
-  encodeLookupRequest,
-  type PortComparison,
-  type ResponseStatus,
+  createNetlinkResponseParser,
+  encodeSingleSocketRequest,
+  encodeSocketDumpRequest,
+  type NetlinkResponseStatus,
+  type PortFilterMode,
+  type SocketDumpRequest,
 } from './netlink-messages.ts';
 import { isSameSocket } from './netlink-row.ts';
-import type { SocketRowConsumer } from './table.ts';
+import type { SocketEntryConsumer } from './table.ts';
 import type { TimeSlicer } from './timing.ts';
 
-type DumpQuery = Omit<DumpRequest, 'sequence' | 'comparison'>;
+type DumpQuery = Omit<SocketDumpRequest, 'sequence' | 'comparison'>;
 
 /**
  * The error that is thrown if the socket table changed while the kernel was sending it. Sockets may
  * be missing from the response, so the caller should retry.
  */
-export const DUMP_INTERRUPTED = new Error(
+export const SOCKET_DUMP_INTERRUPTED_ERROR = new Error(
   'the socket table changed while it was being read through netlink',
 );
 
@@ -64,9 +64,9 @@ export type NetlinkClient = ReturnType<typeof createNetlinkClient>;
  * response.
  */
 export function createNetlinkClient(netlink: NetlinkSocket, littleEndian: boolean) {
-  const responses = createResponseReader(littleEndian);
+  const responses = createNetlinkResponseParser(littleEndian);
   const buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES);
-  let comparison: PortComparison = 'equal';
+  let comparison: PortFilterMode = 'equal';
   /**
    * The sequence number of the latest request, which the kernel repeats in its response. It is
    * never 0, because notifications use 0.
@@ -80,10 +80,10 @@ export function createNetlinkClient(netlink: NetlinkSocket, littleEndian: boolea
 
   async function dumpOnce(
     query: DumpQuery,
-    sink: SocketRowConsumer,
+    sink: SocketEntryConsumer,
     slices: TimeSlicer,
-  ): Promise<ResponseStatus> {
-    const request = encodeDumpRequest(
+  ): Promise<NetlinkResponseStatus> {
+    const request = encodeSocketDumpRequest(
       { ...query, sequence: nextSequence(), comparison },
       littleEndian,
     );
@@ -102,7 +102,7 @@ export function createNetlinkClient(netlink: NetlinkSocket, littleEndian: boolea
       }
       const chunk = responses.read(buffer.subarray(0, length), sequence, sink);
       interrupted ||= chunk.interrupted;
-      if (chunk.end.kind === 'done' && interrupted) throw DUMP_INTERRUPTED;
+      if (chunk.end.kind === 'done' && interrupted) throw SOCKET_DUMP_INTERRUPTED_ERROR;
       if (chunk.end.kind !== 'more') return chunk.end;
     }
     return { kind: 'garbled', reason: `the response has more than ${MAX_CHUNKS} chunks` };
@@ -114,14 +114,14 @@ export function createNetlinkClient(netlink: NetlinkSocket, littleEndian: boolea
    */
   function receiveSocket(): Socket | null {
     const found: (Socket | string)[] = [];
-    const sink: SocketRowConsumer = {
+    const sink: SocketEntryConsumer = {
       keep: (row) => void found.push(row.socket()),
       refuse: (reason) => void found.push(reason),
     };
     for (let chunks = 0; chunks < MAX_STALE_RESPONSES; chunks += 1) {
       const length = netlink.receive(buffer);
       const chunk = buffer.subarray(0, Math.min(length, BUFFER_BYTES));
-      const end: ResponseStatus =
+      const end: NetlinkResponseStatus =
         length < 0
           ? { kind: 'refused', errno: -length }
           : responses.read(chunk, sequence, sink).end;
@@ -139,7 +139,7 @@ export function createNetlinkClient(netlink: NetlinkSocket, littleEndian: boolea
 
   return {
     /** Requests all sockets that match `query` from the kernel, and passes each one to `sink`. */
-    async dump(query: DumpQuery, sink: SocketRowConsumer, slices: TimeSlicer): Promise<void> {
+    async dump(query: DumpQuery, sink: SocketEntryConsumer, slices: TimeSlicer): Promise<void> {
       let end = await dumpOnce(query, sink, slices);
       if (query.ports !== null && comparison === 'equal' && hasErrno(end, EINVAL)) {
         // Older kernels do not support filtering by an exact port, so retry with a port range. The
@@ -158,7 +158,7 @@ export function createNetlinkClient(netlink: NetlinkSocket, littleEndian: boolea
     lookUp(socket: Socket): Socket | null {
       const { kernelId } = socket;
       if (kernelId === undefined) return socket;
-      const sent = netlink.send(encodeLookupRequest(kernelId, nextSequence(), littleEndian));
+      const sent = netlink.send(encodeSingleSocketRequest(kernelId, nextSequence(), littleEndian));
       if (sent < 0) throw toError({ kind: 'refused', errno: -sent });
       const found = receiveSocket();
       // If an inbound connection is gone, the kernel returns the port's listener instead.
@@ -169,7 +169,7 @@ export function createNetlinkClient(netlink: NetlinkSocket, littleEndian: boolea
      * passes those sockets to `sink`. Returns `'all'` if the list is complete, or `'some'` if
      * notifications were lost or remain unread.
      */
-    drain(sink: SocketRowConsumer): 'all' | 'some' {
+    drain(sink: SocketEntryConsumer): 'all' | 'some' {
       for (let chunks = 0; chunks < MAX_EVENTS; chunks += 1) {
         const length = netlink.receiveEvent(buffer);
         if (length === -EAGAIN) return 'all';
@@ -181,11 +181,11 @@ export function createNetlinkClient(netlink: NetlinkSocket, littleEndian: boolea
   };
 }
 
-function hasErrno(end: ResponseStatus, ...errnos: readonly number[]): boolean {
+function hasErrno(end: NetlinkResponseStatus, ...errnos: readonly number[]): boolean {
   return end.kind === 'refused' && errnos.includes(end.errno);
 }
 
-function toError(end: ResponseStatus): Error {
+function toError(end: NetlinkResponseStatus): Error {
   if (end.kind === 'refused')
     return new Error(`the netlink request failed with ${getErrnoName(end.errno)}`);
   return createMalformedError(end.kind === 'garbled' ? end.reason : 'the response is incomplete');

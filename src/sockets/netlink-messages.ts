@@ -1,11 +1,11 @@
 import { TCP_STATES, type TcpState } from '../model/socket.ts';
 import {
   alignToFourBytes,
-  createRowReader,
+  createSocketEntryReader,
   getIntegerReader,
   SOCKET_ID_OFFSET,
 } from './netlink-row.ts';
-import type { SocketRowConsumer } from './table.ts';
+import type { SocketEntryConsumer } from './table.ts';
 
 /** The values of AF_INET and AF_INET6. */
 export const ADDRESS_FAMILIES = { tcp: 2, tcp6: 10 } as const;
@@ -14,9 +14,9 @@ export const ADDRESS_FAMILIES = { tcp: 2, tcp6: 10 } as const;
  * How the kernel's socket filter matches a port: with one equality test (`equal`, since about Linux
  * 4.16), or with a lower and an upper bound (`range`, on all kernels).
  */
-export type PortComparison = 'equal' | 'range';
+export type PortFilterMode = 'equal' | 'range';
 
-export interface DumpRequest {
+export interface SocketDumpRequest {
   readonly sequence: number;
   readonly family: number;
   readonly states: readonly TcpState[];
@@ -25,12 +25,12 @@ export interface DumpRequest {
    * filter.
    */
   readonly ports: readonly number[] | null;
-  readonly comparison: PortComparison;
+  readonly comparison: PortFilterMode;
   /** Whether the kernel should include the TCP statistics (`tcp_info`) of each socket. */
   readonly withInfo: boolean;
 }
 
-export const CONNECTION_STATES: readonly TcpState[] = TCP_STATES.filter(
+export const NON_LISTENING_TCP_STATES: readonly TcpState[] = TCP_STATES.filter(
   (state) => state !== 'listen',
 );
 
@@ -55,7 +55,10 @@ const SOURCE = { equal: [11], range: [2, 3] };
 const DESTINATION = { equal: [12], range: [4, 5] };
 
 /** Encodes a request for all sockets of one address family in the given states. */
-export function encodeDumpRequest(request: DumpRequest, littleEndian: boolean): Uint8Array {
+export function encodeSocketDumpRequest(
+  request: SocketDumpRequest,
+  littleEndian: boolean,
+): Uint8Array {
   const { ports, comparison } = request;
   const filter = ports === null ? [] : encodePortFilter(ports, comparison, littleEndian);
   const attributeBytes = filter.length === 0 ? 0 : ATTRIBUTE_HEADER_BYTES + filter.length;
@@ -69,7 +72,7 @@ export function encodeDumpRequest(request: DumpRequest, littleEndian: boolean): 
 }
 
 /** Encodes a netlink request for the current state and TCP statistics of a single socket. */
-export function encodeLookupRequest(
+export function encodeSingleSocketRequest(
   kernelId: Uint8Array,
   sequence: number,
   littleEndian: boolean,
@@ -83,7 +86,7 @@ export function encodeLookupRequest(
 
 /** Encodes `struct nlmsghdr` and `struct inet_diag_req_v2`, and leaves space for attributes. */
 function encodeRequest(
-  { sequence, family, states, withInfo }: Omit<DumpRequest, 'ports' | 'comparison'>,
+  { sequence, family, states, withInfo }: Omit<SocketDumpRequest, 'ports' | 'comparison'>,
   flags: number,
   attributeBytes: number,
   littleEndian: boolean,
@@ -116,7 +119,7 @@ function encodeStateMask(states: readonly TcpState[]): number {
  */
 function encodePortFilter(
   ports: readonly number[],
-  comparison: PortComparison,
+  comparison: PortFilterMode,
   littleEndian: boolean,
 ): Uint8Array {
   const tests = ports.flatMap((port) =>
@@ -148,7 +151,7 @@ function encodePortFilter(
  * The status of a netlink response after one chunk has been parsed: more chunks follow, the
  * response is complete, or it has failed.
  */
-export type ResponseStatus =
+export type NetlinkResponseStatus =
   | { readonly kind: 'more' }
   | { readonly kind: 'done' }
   /**
@@ -158,8 +161,8 @@ export type ResponseStatus =
   /** The bytes are not valid netlink messages. */
   | { readonly kind: 'garbled'; readonly reason: string };
 
-export interface ParsedChunk {
-  readonly end: ResponseStatus;
+export interface NetlinkChunkParseResult {
+  readonly end: NetlinkResponseStatus;
   /**
    * True if the socket table changed while the kernel was sending it, so sockets may be missing
    * from the response (NLM_F_DUMP_INTR).
@@ -178,16 +181,16 @@ const NLM_F_DUMP_INTR = 0x10;
  */
 const SOCK_DIAG_BY_FAMILY = 20;
 
-const MORE: ResponseStatus = { kind: 'more' };
-const DONE: ResponseStatus = { kind: 'done' };
+const MORE: NetlinkResponseStatus = { kind: 'more' };
+const DONE: NetlinkResponseStatus = { kind: 'done' };
 
 /**
  * Creates a parser for the kernel's responses to socket queries (NETLINK_SOCK_DIAG). The parser
  * returns errors as values and never throws.
  */
-export function createResponseReader(littleEndian: boolean) {
+export function createNetlinkResponseParser(littleEndian: boolean) {
   const integers = getIntegerReader(littleEndian);
-  const rows = createRowReader(integers);
+  const rows = createSocketEntryReader(integers);
   const { u16, u32 } = integers;
 
   /** Handles the message in `chunk[from, to)` and returns the status of the response. */
@@ -195,8 +198,8 @@ export function createResponseReader(littleEndian: boolean) {
     chunk: Uint8Array,
     from: number,
     to: number,
-    sink: SocketRowConsumer,
-  ): ResponseStatus {
+    sink: SocketEntryConsumer,
+  ): NetlinkResponseStatus {
     const type = u16(chunk, from + 4);
     switch (type) {
       case NLMSG_NOOP:
@@ -223,7 +226,7 @@ export function createResponseReader(littleEndian: boolean) {
      * Parses one chunk of a netlink response and passes each socket in it to `sink`. Messages with
      * another sequence number belong to other requests and are skipped.
      */
-    read(chunk: Uint8Array, sequence: number, sink: SocketRowConsumer): ParsedChunk {
+    read(chunk: Uint8Array, sequence: number, sink: SocketEntryConsumer): NetlinkChunkParseResult {
       let interrupted = false;
       for (let from = 0; from < chunk.length; ) {
         if (from + HEADER_BYTES > chunk.length) {
@@ -252,7 +255,7 @@ export function createResponseReader(littleEndian: boolean) {
  * Decodes the status code of a netlink response, which was read as an unsigned 32-bit integer. The
  * kernel sends 0 for success and a negative errno for a failure.
  */
-function decodeStatus(number: number): ResponseStatus {
+function decodeStatus(number: number): NetlinkResponseStatus {
   const errno = 2 ** 32 - number;
   return number === 0
     ? DONE
@@ -261,6 +264,6 @@ function decodeStatus(number: number): ResponseStatus {
       : { kind: 'refused', errno };
 }
 
-function markMalformed(reason: string): ResponseStatus {
+function markMalformed(reason: string): NetlinkResponseStatus {
   return { kind: 'garbled', reason };
 }

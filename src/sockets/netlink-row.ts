@@ -1,6 +1,11 @@
 import type { Endpoint, Socket, TcpInfo, TcpState } from '../model/socket.ts';
-import { formatAddress, getSocketOwner, STATE_BY_NUMBER, TIMER_BY_NUMBER } from './proc-row.ts';
-import type { SocketQueuesAndUid, TableRow } from './table.ts';
+import {
+  formatAddress,
+  getSocketOwner,
+  TCP_STATE_BY_NUMBER,
+  TCP_TIMER_BY_NUMBER,
+} from './proc-row.ts';
+import type { SocketQueuesAndUid, SocketTableEntry } from './table.ts';
 
 /**
  * The size of `struct inet_diag_msg`, which describes one socket
@@ -28,14 +33,14 @@ const AF_INET6 = 10;
  * Creates a reusable cursor over the socket entries of a netlink response, which avoids allocating
  * an object for each socket.
  */
-export function createRowReader(integers: IntegerReader) {
+export function createSocketEntryReader(integers: IntegerReader) {
   const { u32 } = integers;
   let bytes: Uint8Array = new Uint8Array(0);
   let at = 0;
   let end = 0;
   let state: TcpState = 'close';
 
-  const row: TableRow = {
+  const row: SocketTableEntry = {
     get state() {
       return state;
     },
@@ -67,7 +72,7 @@ export function createRowReader(integers: IntegerReader) {
       if (to - from < SOCKET_ENTRY_BYTES) return 'short';
       const family = u8(chunk, from);
       if (family !== AF_INET && family !== AF_INET6) return 'bad-address';
-      const name = STATE_BY_NUMBER[u8(chunk, from + 1)];
+      const name = TCP_STATE_BY_NUMBER[u8(chunk, from + 1)];
       if (name === undefined || name === null) return 'bad-state';
       bytes = chunk;
       at = from;
@@ -98,7 +103,7 @@ function readSocket(position: RowPosition, integers: IntegerReader): Socket {
   const { bytes, at, state } = position;
   // Treat an unknown TCP timer type as no timer instead of rejecting the socket. For example, Linux
   // 7.3 has an additional timer that runs briefly after data arrives.
-  const timer = TIMER_BY_NUMBER[u8(bytes, at + 2)] ?? 'none';
+  const timer = TCP_TIMER_BY_NUMBER[u8(bytes, at + 2)] ?? 'none';
   const info = findTcpInfo(position, integers);
   const pending = u8(bytes, at + 3);
   const probing = timer === 'keepalive' || timer === 'window-probe';

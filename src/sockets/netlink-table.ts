@@ -7,16 +7,20 @@ import {
   type SocketTable,
 } from '../model/socket.ts';
 import type { NetlinkSocket } from './netlink.ts';
-import { createNetlinkClient, DUMP_INTERRUPTED, type NetlinkClient } from './netlink-client.ts';
-import { ADDRESS_FAMILIES, CONNECTION_STATES } from './netlink-messages.ts';
+import {
+  createNetlinkClient,
+  type NetlinkClient,
+  SOCKET_DUMP_INTERRUPTED_ERROR,
+} from './netlink-client.ts';
+import { ADDRESS_FAMILIES, NON_LISTENING_TCP_STATES } from './netlink-messages.ts';
 import type {
-  ReadRequest,
-  SocketRowConsumer,
+  SocketEntryConsumer,
   SocketSourceResult,
-  TableRow,
+  SocketTableEntry,
+  SocketTableReadRequest,
   WatchedPorts,
 } from './table.ts';
-import { createListenerStore, createTableBuilder } from './table-builder.ts';
+import { createListeningSocketStore, createSocketTableBuilder } from './table-builder.ts';
 import { createTimeSlicer, type TimeSliceOptions, type TimeSlicer } from './timing.ts';
 
 /**
@@ -27,15 +31,18 @@ const MAX_ATTEMPTS = 3;
 
 const LISTENERS = { states: ['listen'], ports: null, withInfo: false } as const;
 
-export type NetlinkTable = ReturnType<typeof createNetlinkTable>;
+export type NetlinkSocketTableReader = ReturnType<typeof createNetlinkSocketTableReader>;
 
 /** Reads the socket table of this network namespace through netlink. Calls must not overlap. */
-export function createNetlinkTable(netlink: NetlinkSocket, littleEndian = endianness() === 'LE') {
+export function createNetlinkSocketTableReader(
+  netlink: NetlinkSocket,
+  littleEndian = endianness() === 'LE',
+) {
   const client = createNetlinkClient(netlink, littleEndian);
   let known: SocketTable | null = null;
 
   async function attempt(
-    request: ReadRequest,
+    request: SocketTableReadRequest,
     timing: TimeSliceOptions,
   ): Promise<SocketSourceResult> {
     const slices = createTimeSlicer(timing);
@@ -45,7 +52,7 @@ export function createNetlinkTable(netlink: NetlinkSocket, littleEndian = endian
       result =
         known === null || request.whole
           ? await readFullTable(client, request, known, slices, nowMs)
-          : await refresh(client, request, known, slices, nowMs);
+          : await refreshKnownSockets(client, request, known, slices, nowMs);
     } finally {
       slices.end();
     }
@@ -59,12 +66,15 @@ export function createNetlinkTable(netlink: NetlinkSocket, littleEndian = endian
      * the connections that are already known.
      */
     canRefresh: () => known !== null,
-    async read(request: ReadRequest, timing: TimeSliceOptions): Promise<SocketSourceResult> {
+    async read(
+      request: SocketTableReadRequest,
+      timing: TimeSliceOptions,
+    ): Promise<SocketSourceResult> {
       for (let attempts = 0; attempts < MAX_ATTEMPTS; attempts += 1) {
         try {
           return await attempt(request, timing);
         } catch (error) {
-          if (error !== DUMP_INTERRUPTED) throw error;
+          if (error !== SOCKET_DUMP_INTERRUPTED_ERROR) throw error;
         }
       }
       throw new Error(
@@ -84,14 +94,14 @@ type ScanResult = Pick<SocketSourceResult, 'table' | 'moved'>;
  */
 async function readFullTable(
   client: NetlinkClient,
-  request: ReadRequest,
+  request: SocketTableReadRequest,
   before: SocketTable | null,
   slices: TimeSlicer,
   nowMs: number,
 ): Promise<ScanResult> {
   const { counted, peer, capture } = request.watched;
-  const builder = createTableBuilder(request);
-  const destroyed = createDestroyedSocketSink(request.watched);
+  const builder = createSocketTableBuilder(request);
+  const destroyed = createClosedSocketCollector(request.watched);
   // Consume the pending notifications about destroyed sockets first. The full read below already
   // reflects them, so they must not count as new changes in the next poll.
   client.drain(destroyed);
@@ -99,7 +109,7 @@ async function readFullTable(
     const family = ADDRESS_FAMILIES[file];
     await client.dump({ ...LISTENERS, family }, builder, slices);
     const ports = [...counted, ...peer, ...capture];
-    const connections = { states: CONNECTION_STATES, ports, withInfo: false, family };
+    const connections = { states: NON_LISTENING_TCP_STATES, ports, withInfo: false, family };
     await client.dump(connections, builder, slices);
   }
   const table = builder.table();
@@ -126,17 +136,17 @@ async function readFullTable(
  * microseconds regardless of the number of sockets, but it does not discover new connections or
  * update the socket counts of each port.
  */
-async function refresh(
+async function refreshKnownSockets(
   client: NetlinkClient,
-  { files, watched, rowCap }: ReadRequest,
+  { files, watched, rowCap }: SocketTableReadRequest,
   before: SocketTable,
   slices: TimeSlicer,
   nowMs: number,
 ): Promise<ScanResult> {
-  const destroyed = createDestroyedSocketSink(watched);
+  const destroyed = createClosedSocketCollector(watched);
   const missedSome = client.drain(destroyed) === 'some';
-  const listeners = createListenerStore(rowCap, watched);
-  const sink: SocketRowConsumer = { keep: (row) => void listeners.offer(row), refuse() {} };
+  const listeners = createListeningSocketStore(rowCap, watched);
+  const sink: SocketEntryConsumer = { keep: (row) => void listeners.offer(row), refuse() {} };
   for (const file of files) {
     await client.dump({ ...LISTENERS, family: ADDRESS_FAMILIES[file] }, sink, slices);
   }
@@ -211,14 +221,14 @@ const SHORT_LIVED_RETENTION_MS = 60_000;
  * Creates a collector for the kernel's notifications about sockets that were closed since the
  * socket table was last read.
  */
-export function createDestroyedSocketSink({
+export function createClosedSocketCollector({
   peer,
   capture,
 }: Pick<WatchedPorts, 'peer' | 'capture'>) {
   const taken: Socket[] = [];
   let saw = false;
   return {
-    keep(row: TableRow): void {
+    keep(row: SocketTableEntry): void {
       const isOn = (ports: readonly number[]): boolean =>
         ports.includes(row.localPort) || ports.includes(row.remotePort);
       saw ||= isOn(peer) || isOn(capture);

@@ -21,7 +21,7 @@ const SPACE = 0x20;
 const COLON = 0x3a;
 
 /** TCP states, indexed by the value of the `st` column (`include/net/tcp_states.h`). */
-export const STATE_BY_NUMBER: readonly (TcpState | null)[] = [
+export const TCP_STATE_BY_NUMBER: readonly (TcpState | null)[] = [
   null,
   ...TCP_STATES,
   // State 12 is TCP_NEW_SYN_RECV, a variant of SYN_RECV. /proc prints it as SYN_RECV, but other
@@ -33,7 +33,7 @@ export const STATE_BY_NUMBER: readonly (TcpState | null)[] = [
  * The TCP timer types, indexed by the value of the `tr` column of `/proc/net/tcp`
  * (`Documentation/networking/proc_net_tcp.rst`).
  */
-export const TIMER_BY_NUMBER: readonly SocketTimer[] = [
+export const TCP_TIMER_BY_NUMBER: readonly SocketTimer[] = [
   'none',
   'retransmit',
   'keepalive',
@@ -83,7 +83,7 @@ export function parseSocketLinePrefix(
   const localPort = parseHex(bytes, at + digits + 1, 4);
   const remotePort = parseHex(bytes, remote + digits + 1, 4);
   if (localPort < 0 || remotePort < 0) return 'bad-address';
-  const name = STATE_BY_NUMBER[parseHex(bytes, state, 2)];
+  const name = TCP_STATE_BY_NUMBER[parseHex(bytes, state, 2)];
   if (name === undefined || name === null) return 'bad-state';
   head.digits = digits;
   head.at = at;
@@ -97,7 +97,7 @@ export function parseSocketLinePrefix(
  * Parses the send and receive queue sizes and the owner's uid from a line of `/proc/net/tcp`. The
  * uid is -1 if no process holds the socket.
  */
-export function readQueues(
+export function parseSocketQueuesAndUid(
   bytes: Uint8Array,
   end: number,
   head: SocketLinePrefix,
@@ -134,7 +134,7 @@ export function hashRemoteAddress(bytes: Uint8Array, head: SocketLinePrefix): nu
 const MESH_PROXY_SOURCE_ADDRESS = { little: 0x0600_007f, big: 0x7f00_0006 } as const;
 
 /** Whether the local address is 127.0.0.6, from which Istio and Kuma dial the application. */
-export function isFromMeshPassthrough(
+export function hasMeshProxySourceAddress(
   bytes: Uint8Array,
   head: SocketLinePrefix,
   littleEndian: boolean,
@@ -146,7 +146,7 @@ export function isFromMeshPassthrough(
   );
 }
 
-export function readSocket(
+export function parseProcSocketLine(
   bytes: Uint8Array,
   end: number,
   head: SocketLinePrefix,
@@ -156,9 +156,9 @@ export function readSocket(
   const local = parseHexAddress(bytes, head.at, digits, littleEndian);
   const remote = parseHexAddress(bytes, head.at + digits + 6, digits, littleEndian);
   if (local === null || remote === null) return 'bad-address';
-  const queues = readQueues(bytes, end, head);
+  const queues = parseSocketQueuesAndUid(bytes, end, head);
   if (typeof queues === 'string') return queues;
-  const timer = TIMER_BY_NUMBER[parseHex(bytes, getQueuesOffset(head) + 18, 2)];
+  const timer = TCP_TIMER_BY_NUMBER[parseHex(bytes, getQueuesOffset(head) + 18, 2)];
   const retransmits = parseHex(bytes, getQueuesOffset(head) + 30, 8);
   if (timer === undefined || retransmits < 0) return 'bad-number';
   return {

@@ -1,7 +1,7 @@
 import { closeSync, readSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { join } from 'node:path';
-import type { Counters } from '../model/report.ts';
+import type { KernelTcpCounters } from '../model/report.ts';
 import { detectKernel, type Kernel } from '../model/socket.ts';
 import {
   createTooLargeError,
@@ -11,20 +11,25 @@ import {
 } from '../util/regular-file.ts';
 import {
   type InterfaceCounters,
-  parseCounters,
   parseInterfaceCounters,
+  parseKernelTcpCounters,
   parseSocketsInUse,
 } from './counters.ts';
 import {
   hashRemoteAddress,
-  isFromMeshPassthrough,
+  hasMeshProxySourceAddress,
+  parseProcSocketLine,
   parseSocketLinePrefix,
-  readQueues,
-  readSocket,
+  parseSocketQueuesAndUid,
   type SocketLinePrefix,
 } from './proc-row.ts';
-import type { SocketTableReadResult, TableBuilderOptions, TableFile, TableRow } from './table.ts';
-import { createTableBuilder } from './table-builder.ts';
+import type {
+  ProcNetTcpFile,
+  SocketTableBuilderOptions,
+  SocketTableEntry,
+  SocketTableReadResult,
+} from './table.ts';
+import { createSocketTableBuilder } from './table-builder.ts';
 import { createTimeSlicer, type TimeSliceOptions, type TimeSlicer } from './timing.ts';
 
 /**
@@ -52,20 +57,20 @@ const MAX_COUNTERS_BYTES = 4 * 1024 * 1024;
  */
 const LAST_READ_BYTES = 3500;
 
-export const TABLE_FILES: readonly TableFile[] = ['tcp', 'tcp6'];
+export const PROC_NET_TCP_FILES: readonly ProcNetTcpFile[] = ['tcp', 'tcp6'];
 
 /**
  * Reads `net/tcp` and `net/tcp6` under `root` (`/proc` or a saved copy of it), yielding to the
  * event loop regularly. Throws if a file is unreadable, except for a missing `tcp6`, which means
  * that IPv6 is disabled.
  */
-export async function readTables(
+export async function readProcSocketTables(
   root: string,
-  files: readonly TableFile[],
-  options: TableOptions,
+  files: readonly ProcNetTcpFile[],
+  options: ProcNetTcpParserOptions,
   timing: TimeSliceOptions,
 ): Promise<SocketTableReadResult> {
-  const scanner = createTableScanner(options);
+  const scanner = createProcNetTcpParser(options);
   const slices = createTimeSlicer(timing);
   try {
     for (const file of files) await readTable(root, file, scanner, slices);
@@ -77,7 +82,7 @@ export async function readTables(
 
 async function readTable(
   root: string,
-  file: TableFile,
+  file: ProcNetTcpFile,
   scanner: TableScanner,
   slices: TimeSlicer,
 ): Promise<void> {
@@ -102,11 +107,11 @@ async function readTable(
   }
 }
 
-function getTablePath(root: string, file: TableFile): string {
+function getTablePath(root: string, file: ProcNetTcpFile): string {
   return join(root, 'net', file);
 }
 
-function openTable(root: string, file: TableFile): OpenFile | null {
+function openTable(root: string, file: ProcNetTcpFile): OpenFile | null {
   try {
     return openRegularFile(getTablePath(root, file), MAX_TABLE_BYTES);
   } catch (error) {
@@ -123,8 +128,8 @@ function isMissing(error: unknown): boolean {
  * Returns which of `/proc/net/tcp` and `tcp6` contain sockets. Skipping an empty file saves CPU,
  * because the kernel walks the host-wide socket hash table for every read.
  */
-export function listTablesInUse(root: string): readonly TableFile[] {
-  return TABLE_FILES.filter((file) => {
+export function listNonEmptySocketTables(root: string): readonly ProcNetTcpFile[] {
+  return PROC_NET_TCP_FILES.filter((file) => {
     const isFirst = file === 'tcp';
     const text = readText(root, isFirst ? 'sockstat' : 'sockstat6');
     return text === null || parseSocketsInUse(text, isFirst ? 'TCP' : 'TCP6') !== 0;
@@ -132,13 +137,13 @@ export function listTablesInUse(root: string): readonly TableFile[] {
 }
 
 /** Reads only the TCP counters in `/proc/net/snmp`, which is cheap enough to do on every poll. */
-export function readConnectionCounters(root: string): Counters {
-  return parseCounters(readText(root, 'snmp'), null);
+export function readConnectionCounters(root: string): KernelTcpCounters {
+  return parseKernelTcpCounters(readText(root, 'snmp'), null);
 }
 
 /** Reads the kernel's TCP counters. Unreadable counters are `null`. */
-export function readCounters(root: string): Counters {
-  return parseCounters(readText(root, 'snmp'), readText(root, 'netstat'));
+export function readKernelTcpCounters(root: string): KernelTcpCounters {
+  return parseKernelTcpCounters(readText(root, 'snmp'), readText(root, 'netstat'));
 }
 
 /** Reads the counters of each interface. The result is empty if `/proc/net/dev` is unreadable. */
@@ -184,7 +189,7 @@ export async function readKernelKind(root: string): Promise<Kernel> {
   }
 }
 
-export interface TableOptions extends TableBuilderOptions {
+export interface ProcNetTcpParserOptions extends SocketTableBuilderOptions {
   /**
    * The byte order of the machine that produced the `/proc/net/tcp` text. The default is this
    * machine's byte order.
@@ -192,7 +197,7 @@ export interface TableOptions extends TableBuilderOptions {
   readonly littleEndian?: boolean;
 }
 
-type TableScanner = ReturnType<typeof createTableScanner>;
+type TableScanner = ReturnType<typeof createProcNetTcpParser>;
 
 const NEWLINE = 0x0a;
 
@@ -203,13 +208,13 @@ const NEWLINE = 0x0a;
 const MAX_ROW_BYTES = 512;
 
 /** Builds one `SocketTable` from the bytes of `/proc/net/tcp` and `tcp6`. */
-export function createTableScanner(options: TableOptions) {
+export function createProcNetTcpParser(options: ProcNetTcpParserOptions) {
   const { littleEndian = endianness() === 'LE' } = options;
-  const builder = createTableBuilder(options);
+  const builder = createSocketTableBuilder(options);
   const head: SocketLinePrefix = { digits: 8, at: 0, localPort: 0, remotePort: 0, state: 'close' };
   let rowBytes: Uint8Array = Buffer.alloc(0);
   let rowEnd = 0;
-  const row: TableRow = {
+  const row: SocketTableEntry = {
     get state() {
       return head.state;
     },
@@ -220,9 +225,9 @@ export function createTableScanner(options: TableOptions) {
       return head.remotePort;
     },
     remoteHash: () => hashRemoteAddress(rowBytes, head),
-    isPassthrough: () => isFromMeshPassthrough(rowBytes, head, littleEndian),
-    queues: () => readQueues(rowBytes, rowEnd, head),
-    socket: () => readSocket(rowBytes, rowEnd, head, littleEndian),
+    isPassthrough: () => hasMeshProxySourceAddress(rowBytes, head, littleEndian),
+    queues: () => parseSocketQueuesAndUid(rowBytes, rowEnd, head),
+    socket: () => parseProcSocketLine(rowBytes, rowEnd, head, littleEndian),
   };
   function readRow(bytes: Uint8Array, from: number, end: number): void {
     if (isBlankOrHeader(bytes, from, end)) return;

@@ -2,13 +2,13 @@ import { getErrorMessage } from '../model/errors.ts';
 import type { SocketSourceName } from '../model/settings.ts';
 import { formatFourTuple, type SocketTable } from '../model/socket.ts';
 import { type NetlinkOpenResult, openNetlink } from './netlink.ts';
-import { createNetlinkTable, type NetlinkTable } from './netlink-table.ts';
-import { readTables, TABLE_FILES } from './proc.ts';
+import { createNetlinkSocketTableReader, type NetlinkSocketTableReader } from './netlink-table.ts';
+import { PROC_NET_TCP_FILES, readProcSocketTables } from './proc.ts';
 import type {
-  ReadRequest,
+  SocketReadMethod,
   SocketSource,
   SocketSourceResult,
-  SourceName,
+  SocketTableReadRequest,
   WatchedPorts,
 } from './table.ts';
 import { createCpuMeter, type TimeSliceOptions } from './timing.ts';
@@ -27,7 +27,7 @@ interface SourceDependencies {
    * Called with the reason when the reader switches between /proc and netlink, or finds that
    * netlink is unavailable.
    */
-  readonly onChange: (source: SourceName, reason: string) => void;
+  readonly onChange: (source: SocketReadMethod, reason: string) => void;
 }
 
 /**
@@ -41,7 +41,7 @@ export async function openSocketSource(
 ): Promise<SocketSource> {
   switch (name) {
     case 'proc':
-      return createProcSource(root);
+      return createProcSocketSource(root);
     case 'netlink':
       return openNetlinkSource(openNetlink);
     case 'auto':
@@ -53,11 +53,11 @@ export async function openSocketSource(
  * Creates a source that reads sockets from `net/tcp` and `net/tcp6` under `root`, which is `/proc`
  * or a saved copy of it.
  */
-export function createProcSource(root: string): SocketSource {
+export function createProcSocketSource(root: string): SocketSource {
   return {
     canRefresh: () => false,
     async read(request, timing) {
-      const reading = await readTables(root, request.files, request, timing);
+      const reading = await readProcSocketTables(root, request.files, request, timing);
       return { ...reading, source: 'proc', moved: false };
     },
   };
@@ -68,19 +68,22 @@ export function createProcSource(root: string): SocketSource {
  * immediately if netlink is unavailable.
  */
 export async function openNetlinkSource(open: SourceDependencies['open']): Promise<SocketSource> {
-  let table: NetlinkTable | null = null;
+  let table: NetlinkSocketTableReader | null = null;
 
   function close(): void {
     table?.close();
     table = null;
   }
 
-  async function read(request: ReadRequest, timing: TimeSliceOptions): Promise<SocketSourceResult> {
+  async function read(
+    request: SocketTableReadRequest,
+    timing: TimeSliceOptions,
+  ): Promise<SocketSourceResult> {
     try {
       if (table === null) {
         const opened = await open();
         if (opened.kind !== 'open') throw new Error(opened.reason);
-        table = createNetlinkTable(opened.netlink);
+        table = createNetlinkSocketTableReader(opened.netlink);
       }
       return await table.read(request, timing);
     } catch (error) {
@@ -102,8 +105,8 @@ export async function openNetlinkSource(open: SourceDependencies['open']): Promi
  * A cheap request that tests at startup whether the kernel can list sockets filtered by port
  * through netlink.
  */
-const NETLINK_TEST_REQUEST: ReadRequest = {
-  files: TABLE_FILES,
+const NETLINK_TEST_REQUEST: SocketTableReadRequest = {
+  files: PROC_NET_TCP_FILES,
   whole: true,
   watched: { counted: [], peer: [1], capture: [], markers: [] },
   rowCap: 1,
@@ -130,8 +133,8 @@ export function createNetlinkSourceWithProcFallback(
   root: string,
   deps: SourceDependencies,
 ): SocketSource {
-  const proc = createProcSource(root);
-  let netlink: NetlinkTable | null = null;
+  const proc = createProcSocketSource(root);
+  let netlink: NetlinkSocketTableReader | null = null;
   /** When to try netlink next. `null` postpones the attempt until after the first scan. */
   let tryAtMs = deps.first === 'proc' ? null : deps.clock();
 
@@ -155,7 +158,7 @@ export function createNetlinkSourceWithProcFallback(
       return deps.onChange('proc', opened.reason);
     }
     if (opened.kind === 'denied') return fallBackToProc('netlink-failed', opened.reason);
-    const table = createNetlinkTable(opened.netlink);
+    const table = createNetlinkSocketTableReader(opened.netlink);
     const found = await compareSources(root, table, watched, timing);
     if (found === null) {
       netlink = table;
@@ -207,20 +210,20 @@ const MAX_COMPARED_ROWS = 1_024;
  */
 async function compareSources(
   root: string,
-  netlink: NetlinkTable,
+  netlink: NetlinkSocketTableReader,
   { counted, peer, ...others }: WatchedPorts,
   timing: TimeSliceOptions,
 ): Promise<{ readonly code: SourceError; readonly reason: string } | null> {
   // A scan normally only counts the sockets on client ports. Treat those ports as peer ports here,
   // so that their sockets are stored and can be compared.
   const watched = { ...others, counted: [], peer: [...counted, ...peer] };
-  const request = { watched, rowCap: MAX_COMPARED_ROWS, files: TABLE_FILES, whole: true };
+  const request = { watched, rowCap: MAX_COMPARED_ROWS, files: PROC_NET_TCP_FILES, whole: true };
   let reason: string | null = null;
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
-    const before = await readTables(root, TABLE_FILES, request, timing);
+    const before = await readProcSocketTables(root, PROC_NET_TCP_FILES, request, timing);
     const between = await netlink.read(request, timing).catch((error: Error) => error.message);
     if (typeof between === 'string') return { code: 'netlink-failed', reason: between };
-    const after = await readTables(root, TABLE_FILES, request, timing);
+    const after = await readProcSocketTables(root, PROC_NET_TCP_FILES, request, timing);
     reason = findDifference(before.table, between.table, after.table);
     if (reason === null) return null;
   }

@@ -9,8 +9,8 @@ import {
   type SocketTable,
   type TcpState,
 } from '../model/socket.ts';
-import { createClientCounter } from './client-counter.ts';
-import type { TableBuilderOptions, TableRow, WatchedPorts } from './table.ts';
+import { createPerClientConnectionCounter } from './client-counter.ts';
+import type { SocketTableBuilderOptions, SocketTableEntry, WatchedPorts } from './table.ts';
 
 const CLIENT_PORT = 1;
 const PEER_PORT = 2;
@@ -29,11 +29,11 @@ const MAX_TIME_WAIT_ROWS = 256;
 const MAX_PENDING_CONNECTS = 32;
 
 /** Builds a `SocketTable` of bounded size. The /proc and netlink readers share this builder. */
-export function createTableBuilder(options: TableBuilderOptions) {
+export function createSocketTableBuilder(options: SocketTableBuilderOptions) {
   const { watched, rowCap, rowFilter = KEEP_ALL_SOCKETS } = options;
   const kindOfPort = classifyPorts(watched);
   const ports = createPortCounter([...watched.counted, ...watched.peer, ...watched.capture]);
-  const listeners = createListenerStore(rowCap, watched);
+  const listeners = createListeningSocketStore(rowCap, watched);
   const connections = createConnectionStore(rowCap, rowFilter);
   const timeWaits = createSample(MAX_TIME_WAIT_ROWS);
   const attempts = createSample(MAX_PENDING_CONNECTS);
@@ -45,7 +45,7 @@ export function createTableBuilder(options: TableBuilderOptions) {
     malformed[reason] = (malformed[reason] ?? 0) + 1;
   }
 
-  function keep(row: TableRow): void {
+  function keep(row: SocketTableEntry): void {
     const result = row.state === 'listen' ? listeners.offer(row) : addConnection(row);
     if (typeof result === 'string') rowsRead += 1;
     else refuse(result.unreadable);
@@ -53,7 +53,7 @@ export function createTableBuilder(options: TableBuilderOptions) {
     if (result === 'repeated') duplicates += 1;
   }
 
-  function addConnection(row: TableRow): AddResult {
+  function addConnection(row: SocketTableEntry): AddResult {
     const local = kindOfPort[row.localPort] ?? 0;
     const remote = kindOfPort[row.remotePort] ?? 0;
     if (local === CLIENT_PORT || remote === CLIENT_PORT) {
@@ -96,7 +96,7 @@ function createSample(cap: number) {
   const rows: Socket[] = [];
   return {
     rows,
-    offer(row: TableRow): AddResult {
+    offer(row: SocketTableEntry): AddResult {
       if (rows.length >= cap) return 'counted';
       const socket = row.socket();
       if (typeof socket === 'string') return { unreadable: socket };
@@ -134,14 +134,14 @@ interface MutablePortCounts {
 function createPortCounter(ports: readonly number[]) {
   const counting = new Map(ports.map((port) => [port, createPortCounts()] as const));
 
-  const countClient = createClientCounter();
+  const countClient = createPerClientConnectionCounter();
 
   function countOn(port: number, state: TcpState): void {
     const one = counting.get(port);
     if (one !== undefined) one.states[state] += 1;
   }
 
-  function countPassthrough(row: TableRow): void {
+  function countPassthrough(row: SocketTableEntry): void {
     const passthrough = counting.get(row.remotePort)?.passthrough;
     if (passthrough === undefined || !row.isPassthrough()) return;
     if (row.state === 'time_wait') passthrough.timeWait += 1;
@@ -150,7 +150,7 @@ function createPortCounter(ports: readonly number[]) {
 
   return {
     /** Increments the count of the socket's TCP state for both its local and its remote port. */
-    count(row: TableRow): void {
+    count(row: SocketTableEntry): void {
       const { localPort, remotePort, state } = row;
       countOn(localPort, state);
       if (remotePort !== localPort && state !== 'listen') countOn(remotePort, state);
@@ -160,7 +160,7 @@ function createPortCounter(ports: readonly number[]) {
      * Adds an inbound socket to the port's totals of queued bytes and of connections per uid and
      * per client. Returns an error code if the socket entry is malformed.
      */
-    countOwned(port: number, row: TableRow): string | null {
+    countOwned(port: number, row: SocketTableEntry): string | null {
       const one = counting.get(port);
       const queues = row.queues();
       if (typeof queues === 'string') return queues;
@@ -207,7 +207,7 @@ const MAX_LISTENERS_PER_OWNER = 32;
  * Creates a store for listening sockets. It keeps up to `maxRows` on the monitored ports, and up to
  * `maxRows` more on all other ports together.
  */
-export function createListenerStore(
+export function createListeningSocketStore(
   maxRows: number,
   { counted, peer, capture, markers }: WatchedPorts,
 ) {
@@ -231,7 +231,7 @@ export function createListenerStore(
   }
 
   return {
-    offer(row: TableRow): AddResult {
+    offer(row: SocketTableEntry): AddResult {
       if (others >= maxRows && !watched.has(row.localPort)) return 'counted';
       const socket = row.socket();
       if (typeof socket === 'string') return { unreadable: socket };
@@ -294,7 +294,7 @@ function createConnectionStore(maxRows: number, { uids, isMember }: SocketRetent
   let isTruncated = false;
   let isCaptureFlooded = false;
 
-  function keep(row: TableRow, classify: (socket: Socket) => Kind): AddResult {
+  function keep(row: SocketTableEntry, classify: (socket: Socket) => Kind): AddResult {
     const socket = row.socket();
     if (typeof socket === 'string') return { unreadable: socket };
     const key = formatFourTuple(socket);
@@ -311,13 +311,13 @@ function createConnectionStore(maxRows: number, { uids, isMember }: SocketRetent
    * Returns true if the socket belongs to the monitored server or its mesh proxy, or has no owner
    * yet because no process has accepted it.
    */
-  function isOwnedByServer(row: TableRow): boolean {
+  function isOwnedByServer(row: SocketTableEntry): boolean {
     const queues = row.queues();
     return typeof queues === 'string' || queues.uid < 0 || uids.has(queues.uid);
   }
 
   return {
-    offerPeerRow(row: TableRow): AddResult {
+    offerPeerRow(row: SocketTableEntry): AddResult {
       if (uids.size === 0 || isOwnedByServer(row)) {
         return keep(row, ({ remote }) =>
           isMember === null || isMember(remote.address) ? 'member' : 'unknown',
@@ -325,7 +325,7 @@ function createConnectionStore(maxRows: number, { uids, isMember }: SocketRetent
       }
       return quota.foreign > 0 ? keep(row, () => 'foreign') : 'counted';
     },
-    offerCaptureRow(row: TableRow): AddResult {
+    offerCaptureRow(row: SocketTableEntry): AddResult {
       if (!exceedsCaptureLimit(row)) return keep(row, () => 'captured');
       isCaptureFlooded = true;
       return 'counted';
@@ -348,7 +348,7 @@ function createConnectionStore(maxRows: number, { uids, isMember }: SocketRetent
  * Returns a function that counts sockets by remote IP address. That function returns true once an
  * address has more than `limit` sockets.
  */
-function createAddressLimiter(limit: number): (row: TableRow) => boolean {
+function createAddressLimiter(limit: number): (row: SocketTableEntry) => boolean {
   const seen = new Map<number, number>();
   return (row) => {
     const remote = row.remoteHash();

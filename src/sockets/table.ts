@@ -14,7 +14,7 @@ export interface SocketQueuesAndUid {
  * parsed up front. The methods parse the other fields on demand, and return an error code if those
  * are malformed.
  */
-export interface TableRow {
+export interface SocketTableEntry {
   readonly state: TcpState;
   readonly localPort: number;
   readonly remotePort: number;
@@ -30,12 +30,12 @@ export interface TableRow {
  * Receives the entries of the kernel's socket table, one per socket, as they are read from /proc or
  * netlink.
  */
-export interface SocketRowConsumer {
+export interface SocketEntryConsumer {
   /**
    * Receives one socket entry. The reader reuses the `row` object, so it is valid only during this
    * call.
    */
-  keep(row: TableRow): void;
+  keep(row: SocketTableEntry): void;
   /** Records that an entry of the socket table could not be parsed. */
   refuse(reason: string): void;
 }
@@ -61,7 +61,7 @@ export interface WatchedPorts {
   readonly markers: readonly number[];
 }
 
-export function groupWatchedPorts(
+export function groupPortsByPurpose(
   profile: Profile,
   capture: readonly number[],
   markers: readonly number[],
@@ -71,8 +71,8 @@ export function groupWatchedPorts(
   return { counted: listPorts(true), peer: listPorts(false), capture, markers };
 }
 
-export interface ReadRequest extends TableBuilderOptions {
-  readonly files: readonly TableFile[];
+export interface SocketTableReadRequest extends SocketTableBuilderOptions {
+  readonly files: readonly ProcNetTcpFile[];
   /**
    * Whether to read the whole socket table. If false, the reader may update only the listening
    * sockets and the connections that an earlier read found.
@@ -81,7 +81,7 @@ export interface ReadRequest extends TableBuilderOptions {
 }
 
 export interface SocketSourceResult extends SocketTableReadResult {
-  readonly source: SourceName;
+  readonly source: SocketReadMethod;
   /**
    * True if a partial scan noticed that connections have closed or changed state, so the whole
    * socket table should be read again.
@@ -99,10 +99,10 @@ export interface SocketSource {
    */
   canRefresh(): boolean;
   /** Reads the pod's TCP sockets. Rejects if the socket table cannot be read. */
-  read(request: ReadRequest, timing: TimeSliceOptions): Promise<SocketSourceResult>;
+  read(request: SocketTableReadRequest, timing: TimeSliceOptions): Promise<SocketSourceResult>;
 }
 
-export interface TableBuilderOptions {
+export interface SocketTableBuilderOptions {
   readonly watched: WatchedPorts;
   /**
    * The maximum number of sockets that one scan stores for the ports on which members connect to
@@ -112,7 +112,7 @@ export interface TableBuilderOptions {
   readonly rowFilter?: SocketRetentionFilter;
 }
 
-export type TableFile = 'tcp' | 'tcp6';
+export type ProcNetTcpFile = 'tcp' | 'tcp6';
 
 export interface SocketTableReadResult {
   readonly table: SocketTable;
@@ -120,4 +120,4 @@ export interface SocketTableReadResult {
   readonly longestHoldMs: number;
 }
 
-export type SourceName = 'proc' | 'netlink';
+export type SocketReadMethod = 'proc' | 'netlink';

@@ -1,4 +1,4 @@
-import { wrap, wrapWithIndent } from './text-layout.ts';
+import { wrapTextToWidth, wrapWithIndent } from './text-layout.ts';
 
 export interface TerminalFormat {
   readonly colour: boolean;
@@ -121,7 +121,7 @@ function formatRecord(
   const text = known.map((part) => part.replaceAll(' ', NO_BREAK)).join(', ');
   return [
     `${first} ${second}`.trimEnd(),
-    ...(known.length === 0 ? [] : wrap(text, width - RECORD_INDENT.length)).map(
+    ...(known.length === 0 ? [] : wrapTextToWidth(text, width - RECORD_INDENT.length)).map(
       (line) => RECORD_INDENT + line.replaceAll(NO_BREAK, ' '),
     ),
   ];

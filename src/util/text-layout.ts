@@ -41,7 +41,7 @@ function formatSideBySide(
 ): readonly string[] {
   const indent = ' '.repeat(LEFT_WIDTH);
   return rows.flatMap(([left, right]) => {
-    const [first = '', ...rest] = wrap(right, width - LEFT_WIDTH);
+    const [first = '', ...rest] = wrapTextToWidth(right, width - LEFT_WIDTH);
     const start = `  ${left}`;
     const head =
       start.length < LEFT_WIDTH - 1 ? [start.padEnd(LEFT_WIDTH) + first] : [start, indent + first];
@@ -55,12 +55,12 @@ function formatStacked(
 ): readonly string[] {
   return rows.flatMap(([left, right]) => [
     `  ${left}`,
-    ...wrap(right, width - NARROW_INDENT.length).map((line) => NARROW_INDENT + line),
+    ...wrapTextToWidth(right, width - NARROW_INDENT.length).map((line) => NARROW_INDENT + line),
   ]);
 }
 
 /** Wraps text at spaces. A word longer than `width` gets its own line. */
-export function wrap(text: string, width: number): readonly string[] {
+export function wrapTextToWidth(text: string, width: number): readonly string[] {
   const lines: string[] = [];
   let line = '';
   for (const word of text.split(' ')) {
@@ -81,7 +81,7 @@ export function wrapWithIndent(
   text: string,
   width: number,
 ): readonly string[] {
-  return wrap(text, width - Math.max(first.length, rest.length)).map(
+  return wrapTextToWidth(text, width - Math.max(first.length, rest.length)).map(
     (line, at) => (at === 0 ? first : rest) + line,
   );
 }

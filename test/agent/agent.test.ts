@@ -6,8 +6,8 @@ import { listens, member, PEERS, POD, row, unanswered } from '../links/rows.ts';
 import { listCodes } from '../quorum/scans.ts';
 import { endsAtProxy } from '../quorum/zookeeper-rows.ts';
 import { fileText } from '../sockets/kernel-text.ts';
-import { podFolder } from './pod.ts';
-import { SCAN, type Watching, watch } from './watching.ts';
+import { type AgentHarness, createAgentHarness, TEST_SCAN_SETTINGS } from './harness.ts';
+import { createFakeProcDirectory } from './pod.ts';
 
 const [PEER, OTHER] = PEERS;
 
@@ -22,13 +22,13 @@ const LEADER = [
   ...ELECTION,
 ];
 
-async function startUntilReady(harness: Watching): Promise<void> {
+async function startUntilReady(harness: AgentHarness): Promise<void> {
   await harness.agent.start();
   await harness.pass(6_000);
   assert.equal(harness.agent.report().ready, true);
 }
 
-function listStateChanges({ published }: Watching): string[] {
+function listStateChanges({ published }: AgentHarness): string[] {
   const all = published.map(
     ({ report }) => `${report.role} ${report.ready ? 'ready' : 'not ready'} ${report.verdict}`,
   );
@@ -36,7 +36,7 @@ function listStateChanges({ published }: Watching): string[] {
 }
 
 test('before the first scan the report is unknown, not ready, and says why', (t) => {
-  const { agent } = watch(podFolder(t, LEARNER));
+  const { agent } = createAgentHarness(createFakeProcDirectory(t, LEARNER));
   const report = agent.report();
   assert.deepEqual([report.role, report.verdict, report.ready], ['unknown', 'unknown', false]);
   assert.deepEqual(
@@ -48,7 +48,7 @@ test('before the first scan the report is unknown, not ready, and says why', (t)
 });
 
 test('a follower is recognized after two scans and is ready after the settle time', async (t) => {
-  const harness = watch(podFolder(t, LEARNER));
+  const harness = createAgentHarness(createFakeProcDirectory(t, LEARNER));
   await harness.agent.start();
   assert.deepEqual(harness.published, []);
   await harness.pass(200);
@@ -65,8 +65,8 @@ test('a follower is recognized after two scans and is ready after the settle tim
 });
 
 test('a socket that one scan misses does not affect readiness', async (t) => {
-  const pod = podFolder(t, LEARNER);
-  const harness = watch(pod);
+  const pod = createFakeProcDirectory(t, LEARNER);
+  const harness = createAgentHarness(pod);
   await startUntilReady(harness);
   const before = harness.published.length;
   pod.shows([...LISTENERS, ...ELECTION]);
@@ -82,8 +82,8 @@ test('a socket that one scan misses does not affect readiness', async (t) => {
 });
 
 test('a connection that two consecutive scans miss is reported as lost within 1.2 s', async (t) => {
-  const pod = podFolder(t, LEARNER);
-  const harness = watch(pod);
+  const pod = createFakeProcDirectory(t, LEARNER);
+  const harness = createAgentHarness(pod);
   await startUntilReady(harness);
   pod.shows([...LISTENERS, ...ELECTION]);
   await harness.pass(1_200);
@@ -95,8 +95,8 @@ test('a connection that two consecutive scans miss is reported as lost within 1.
 });
 
 test('a reconnect restarts the settle time', async (t) => {
-  const pod = podFolder(t, LEARNER);
-  const harness = watch(pod);
+  const pod = createFakeProcDirectory(t, LEARNER);
+  const harness = createAgentHarness(pod);
   await startUntilReady(harness);
   pod.shows([...LISTENERS, ...ELECTION, row(`${POD}:40001`, `${OTHER}:2888`)]);
   await harness.pass(1_500);
@@ -109,8 +109,8 @@ test('a reconnect restarts the settle time', async (t) => {
 });
 
 test('a connection with unacknowledged data is stalled after repeated retransmissions', async (t) => {
-  const pod = podFolder(t, LEARNER);
-  const harness = watch(pod);
+  const pod = createFakeProcDirectory(t, LEARNER);
+  const harness = createAgentHarness(pod);
   await startUntilReady(harness);
   pod.shows([...LISTENERS, unanswered(TO_LEADER, 1), ...ELECTION]);
   await harness.pass(1_500);
@@ -123,8 +123,8 @@ test('a connection with unacknowledged data is stalled after repeated retransmis
 });
 
 test('a closed listener makes the member unready within 1.2 s', async (t) => {
-  const pod = podFolder(t, LEADER);
-  const harness = watch(pod);
+  const pod = createFakeProcDirectory(t, LEADER);
+  const harness = createAgentHarness(pod);
   await startUntilReady(harness);
   pod.shows(LEADER.filter(({ state, local }) => state !== 'listen' || local.port !== 2888));
   await harness.pass(1_200);
@@ -133,8 +133,8 @@ test('a closed listener makes the member unready within 1.2 s', async (t) => {
 
 test('a connection seen in only one scan does not count as a peer', async (t) => {
   const alone = [...member(POD, 'leader'), ...ELECTION];
-  const pod = podFolder(t, alone);
-  const harness = watch(pod);
+  const pod = createFakeProcDirectory(t, alone);
+  const harness = createAgentHarness(pod);
   await harness.agent.start();
   await harness.pass(2_000);
   const probe = row(`${POD}:2888`, `${PEER}:9`);
@@ -147,8 +147,8 @@ test('a connection seen in only one scan does not count as a peer', async (t) =>
 });
 
 test('an unreadable table is unknown and not ready after a second attempt, and recovers by itself', async (t) => {
-  const pod = podFolder(t, LEARNER);
-  const harness = watch(pod);
+  const pod = createFakeProcDirectory(t, LEARNER);
+  const harness = createAgentHarness(pod);
   await startUntilReady(harness);
   pod.shows(LEARNER);
   pod.breaks('tcp', null);
@@ -172,8 +172,8 @@ test('an unreadable table is unknown and not ready after a second attempt, and r
 });
 
 test('a socket table without any valid line gives an unknown verdict', async (t) => {
-  const pod = podFolder(t, LEARNER);
-  const harness = watch(pod);
+  const pod = createFakeProcDirectory(t, LEARNER);
+  const harness = createAgentHarness(pod);
   await startUntilReady(harness);
   pod.shows(LEARNER);
   pod.breaks('tcp', 'nothing of this\nis a table\n');
@@ -184,8 +184,8 @@ test('a socket table without any valid line gives an unknown verdict', async (t)
 
 test('an empty or header-only table gives an unknown verdict', async (t) => {
   for (const text of ['', fileText([])]) {
-    const pod = podFolder(t, LEARNER);
-    const harness = watch(pod);
+    const pod = createFakeProcDirectory(t, LEARNER);
+    const harness = createAgentHarness(pod);
     await startUntilReady(harness);
     pod.shows(LEARNER);
     pod.breaks('tcp', text);
@@ -201,8 +201,8 @@ test('an empty or header-only table gives an unknown verdict', async (t) => {
 });
 
 test('a single failed scan only increments the error counter', async (t) => {
-  const pod = podFolder(t, LEARNER);
-  const harness = watch(pod);
+  const pod = createFakeProcDirectory(t, LEARNER);
+  const harness = createAgentHarness(pod);
   await startUntilReady(harness);
   pod.shows(LEARNER);
   pod.breaks('tcp', null);
@@ -214,7 +214,7 @@ test('a single failed scan only increments the error counter', async (t) => {
 });
 
 test('a report expires after twice the maximum interval, and liveness fails after 60 s without a poll', async (t) => {
-  const harness = watch(podFolder(t, LEARNER));
+  const harness = createAgentHarness(createFakeProcDirectory(t, LEARNER));
   await startUntilReady(harness);
   harness.freeze(29_000);
   assert.equal(harness.agent.report().ready, true);
@@ -234,7 +234,7 @@ test('a report expires after twice the maximum interval, and liveness fails afte
 });
 
 test('the sockets are scanned every 5 s while nothing changes', async (t) => {
-  const harness = watch(podFolder(t, LEARNER));
+  const harness = createAgentHarness(createFakeProcDirectory(t, LEARNER));
   await startUntilReady(harness);
   const before = harness.scans.length;
   await harness.pass(60_000);
@@ -244,8 +244,8 @@ test('the sockets are scanned every 5 s while nothing changes', async (t) => {
 });
 
 test('the sockets are scanned once a second while the TCP counters change', async (t) => {
-  const pod = podFolder(t, LEARNER);
-  const harness = watch(pod);
+  const pod = createFakeProcDirectory(t, LEARNER);
+  const harness = createAgentHarness(pod);
   await startUntilReady(harness);
   const before = harness.scans.length;
   for (let at = 0; at < 40; at += 1) {
@@ -258,8 +258,8 @@ test('the sockets are scanned once a second while the TCP counters change', asyn
 });
 
 test('expensive scans lengthen the interval, but a single outlier does not', async (t) => {
-  const pod = podFolder(t, LEARNER);
-  const harness = watch(pod);
+  const pod = createFakeProcDirectory(t, LEARNER);
+  const harness = createAgentHarness(pod);
   await startUntilReady(harness);
   const change = async (seconds: number): Promise<number> => {
     const before = harness.scans.length;
@@ -279,9 +279,9 @@ test('expensive scans lengthen the interval, but a single outlier does not', asy
 });
 
 test("the sidecar's own connections do not trigger a scan", async (t) => {
-  const pod = podFolder(t, LEARNER);
+  const pod = createFakeProcDirectory(t, LEARNER);
   const own = { accepted: 0, open: 0 };
-  const harness = watch(pod, { ownConnections: () => ({ ...own, dialed: 0 }) });
+  const harness = createAgentHarness(pod, { ownConnections: () => ({ ...own, dialed: 0 }) });
   await startUntilReady(harness);
   const before = harness.scans.length;
   for (let at = 0; at < 4; at += 1) {
@@ -297,9 +297,9 @@ test("the sidecar's own connections do not trigger a scan", async (t) => {
 });
 
 test('if the counters are unreadable, the table is scanned every second', async (t) => {
-  const pod = podFolder(t, LEARNER);
+  const pod = createFakeProcDirectory(t, LEARNER);
   for (const file of ['snmp', 'sockstat', 'sockstat6'] as const) pod.breaks(file, null);
-  const harness = watch(pod);
+  const harness = createAgentHarness(pod);
   await harness.agent.start();
   await harness.pass(10_000);
   assert.ok(harness.scans.filter((scan) => scan.endsWith('change')).length >= 9);
@@ -308,27 +308,27 @@ test('if the counters are unreadable, the table is scanned every second', async 
 });
 
 test('a protocol without a socket in use is not read', async (t) => {
-  const pod = podFolder(t, LEARNER);
+  const pod = createFakeProcDirectory(t, LEARNER);
   pod.breaks('tcp6', 'not a table');
-  const harness = watch(pod);
+  const harness = createAgentHarness(pod);
   await startUntilReady(harness);
   assert.equal(harness.agent.totals().scanErrors['table-malformed'], 0);
 });
 
 test('both tables of a capture are read regardless of its sockstat files', async (t) => {
-  const pod = podFolder(t, LEARNER);
+  const pod = createFakeProcDirectory(t, LEARNER);
   pod.breaks('sockstat', 'TCP: inuse 0 orphan 0 tw 0 alloc 0 mem 0\n');
-  const liveHarness = watch(pod);
+  const liveHarness = createAgentHarness(pod);
   await liveHarness.agent.start();
   assert.notEqual(liveHarness.agent.report().role, 'learner');
-  const harness = watch(pod, { isLiveProc: false });
+  const harness = createAgentHarness(pod, { isLiveProc: false });
   await startUntilReady(harness);
   assert.equal(harness.agent.report().role, 'learner');
 });
 
 test('an unknown address is reported to the resolver until the names are resolved again', async (t) => {
   let answeredMs = -1;
-  const harness = watch(podFolder(t, LEARNER), {
+  const harness = createAgentHarness(createFakeProcDirectory(t, LEARNER), {
     judge: {
       ensemble: {
         kind: 'members',
@@ -359,7 +359,7 @@ test('an unknown address is reported to the resolver until the names are resolve
 });
 
 test('a stopped agent reports that it is stopping and no longer scans', async (t) => {
-  const harness = watch(podFolder(t, LEARNER));
+  const harness = createAgentHarness(createFakeProcDirectory(t, LEARNER));
   await startUntilReady(harness);
   harness.agent.stop();
   const before = harness.published.length;
@@ -371,7 +371,7 @@ test('a stopped agent reports that it is stopping and no longer scans', async (t
 });
 
 test('pollNow publishes a report without waiting for the timer', async (t) => {
-  const harness = watch(podFolder(t, LEARNER));
+  const harness = createAgentHarness(createFakeProcDirectory(t, LEARNER));
   await startUntilReady(harness);
   const before = harness.published.length;
   harness.freeze(10_000);
@@ -382,7 +382,7 @@ test('pollNow publishes a report without waiting for the timer', async (t) => {
 });
 
 test('an unsubscribed report listener is no longer called', async (t) => {
-  const harness = watch(podFolder(t, LEARNER));
+  const harness = createAgentHarness(createFakeProcDirectory(t, LEARNER));
   let calls = 0;
   const end = harness.agent.onReport(() => {
     calls += 1;
@@ -399,7 +399,9 @@ test('client connections are not kept in memory', async (t) => {
   const clients: Socket[] = Array.from({ length: 3_000 }, (_, at) =>
     row(`${POD}:2181`, `10.97.${at >> 8}.${at & 255}:5`),
   );
-  const harness = watch(podFolder(t, [...LEARNER, listens('*:4888'), ...clients]));
+  const harness = createAgentHarness(
+    createFakeProcDirectory(t, [...LEARNER, listens('*:4888'), ...clients]),
+  );
   await startUntilReady(harness);
   const port = harness.agent.report().ports.find((one) => one.port === 2181);
   assert.equal(port?.links.inbound, 3_000);
@@ -407,10 +409,10 @@ test('client connections are not kept in memory', async (t) => {
 });
 
 test('a flood from unknown addresses does not displace the connection to the leader', async (t) => {
-  const flood = Array.from({ length: 2 * SCAN.rowCap }, (_, at) =>
+  const flood = Array.from({ length: 2 * TEST_SCAN_SETTINGS.rowCap }, (_, at) =>
     row(`${POD}:3888`, `10.97.${at >> 8}.${at & 255}:5`),
   );
-  const harness = watch(podFolder(t, [...flood, ...LEARNER]));
+  const harness = createAgentHarness(createFakeProcDirectory(t, [...flood, ...LEARNER]));
   await startUntilReady(harness);
   assert.equal(harness.agent.report().scan.truncated, false);
 });
@@ -419,7 +421,7 @@ test('an evaluation error is counted and reported, and polling continues', async
   const faults: unknown[] = [];
   const getEmptyDnsAnswers = (): DnsAnswers => new Map();
   let names = getEmptyDnsAnswers;
-  const harness = watch(podFolder(t, LEARNER), {
+  const harness = createAgentHarness(createFakeProcDirectory(t, LEARNER), {
     around: () => ({ names: names() }),
     onFault: (error) => faults.push(error),
   });
@@ -442,7 +444,7 @@ test('the first scan reports whether the local proxy hides the address of a peer
     [endsAtProxy(), true],
     [LEARNER, false],
   ] as const) {
-    const harness = watch(podFolder(t, rows));
+    const harness = createAgentHarness(createFakeProcDirectory(t, rows));
     await harness.agent.start();
     assert.deepEqual(
       harness.seen.map(({ unattributed }) => unattributed),

@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createEnvoyPoller, type EnvoyQueries } from '../../src/agent/envoy-poller.ts';
-import type { ConnectFailuresResponse, EnvoyQuery } from '../../src/collectors/envoy/admin.ts';
 import type {
-  ConnectFailures,
+  ConnectFailuresResponse,
+  EnvoyAdminQueryOptions,
+} from '../../src/collectors/envoy/admin.ts';
+import type {
   EnvoyAdminRequestName,
+  EnvoyConnectFailureCount,
   EnvoyResponse,
-  TimedResponse,
+  TimestampedResponse,
 } from '../../src/model/evidence.ts';
 import { createFakeClock } from './fakes.ts';
 
@@ -17,18 +20,18 @@ interface Proxy {
   matters: boolean;
   all: EnvoyResponse;
   failures: ConnectFailuresResponse;
-  readonly asked: EnvoyQuery[];
+  readonly asked: EnvoyAdminQueryOptions[];
   readonly askedAllMs: number[];
   readonly askedFailuresMs: number[];
-  taken: TimedResponse<EnvoyResponse> | null;
+  taken: TimestampedResponse<EnvoyResponse> | null;
   /** The counted connection failures, by address. */
   readonly counted: Map<string, number>;
   pass(ms: number): Promise<void>;
-  shown(): readonly ConnectFailures[] | null;
+  shown(): readonly EnvoyConnectFailureCount[] | null;
 }
 
 function createResponse(
-  connectFailures: readonly ConnectFailures[] | null,
+  connectFailures: readonly EnvoyConnectFailureCount[] | null,
   tooLong: readonly EnvoyAdminRequestName[] = [],
 ): EnvoyResponse {
   return {

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import type { Socket } from '../../src/model/socket.ts';
-import { familyOf, fileText } from '../sockets/kernel-text.ts';
+import { fileText, getSocketFamily } from '../sockets/kernel-text.ts';
 
 /** The kernel counters that a test changes. */
-export interface Moved {
+export interface TcpCounterOverrides {
   readonly activeOpens?: number;
   readonly passiveOpens?: number;
   readonly attemptFails?: number;
@@ -15,10 +15,10 @@ export interface Moved {
 }
 
 /** A directory that mimics a pod's `/proc`. */
-export interface PodFolder {
+export interface FakeProcDirectory {
   readonly root: string;
   /** Writes the tables and updates the counters as if a connection had been opened. */
-  shows(rows: readonly Socket[], moved?: Moved): void;
+  shows(rows: readonly Socket[], moved?: TcpCounterOverrides): void;
   /** Writes only the tables, because a growing receive queue changes no counter. */
   showsQuietly(rows: readonly Socket[]): void;
   /** Deletes a file or replaces its contents. */
@@ -39,7 +39,10 @@ function isWritable(folder: string): boolean {
   }
 }
 
-export function podFolder(t: TestContext, rows: readonly Socket[]): PodFolder {
+export function createFakeProcDirectory(
+  t: TestContext,
+  rows: readonly Socket[],
+): FakeProcDirectory {
   const root = mkdtempSync(join(SCRATCH, 'quorum-probe-pod-'));
   t.after(() => rmSync(root, { recursive: true, force: true }));
   mkdirSync(join(root, 'net'));
@@ -50,7 +53,7 @@ export function podFolder(t: TestContext, rows: readonly Socket[]): PodFolder {
     written.set(file, text);
   };
   let opened = 0;
-  let seen: Required<Moved> = {
+  let seen: Required<TcpCounterOverrides> = {
     activeOpens: 0,
     passiveOpens: 0,
     attemptFails: 0,
@@ -60,7 +63,7 @@ export function podFolder(t: TestContext, rows: readonly Socket[]): PodFolder {
 
   function tables(next: readonly Socket[]): void {
     for (const family of ['tcp', 'tcp6'] as const) {
-      const own = next.filter((row) => familyOf(row) === family);
+      const own = next.filter((row) => getSocketFamily(row) === family);
       const inUse = own.filter(({ state }) => state !== 'time_wait').length;
       write(family, fileText(own));
       if (family === 'tcp') write('sockstat', `TCP: inuse ${inUse} orphan 0 tw 0 alloc 0 mem 0\n`);
@@ -68,7 +71,7 @@ export function podFolder(t: TestContext, rows: readonly Socket[]): PodFolder {
     }
   }
 
-  const folder: PodFolder = {
+  const folder: FakeProcDirectory = {
     root,
     shows(next, moved = {}) {
       tables(next);

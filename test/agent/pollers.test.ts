@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EnvoyQueries } from '../../src/agent/envoy-poller.ts';
-import { createPollers, type PollerDependencies, type Pollers } from '../../src/agent/pollers.ts';
+import {
+  createStatusPollers,
+  type StatusPollerDependencies,
+  type StatusPollers,
+} from '../../src/agent/pollers.ts';
 import { convertSrvrToStatus } from '../../src/collectors/zookeeper/srvr.ts';
 import type {
   EnvoyResponse,
@@ -11,7 +15,7 @@ import type {
   SrvrResponse,
 } from '../../src/model/evidence.ts';
 import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
-import { detectIsolation } from '../../src/quorum/reachability.ts';
+import { detectIsolationFromPeerTimeouts } from '../../src/quorum/reachability.ts';
 import { createLeaderReport } from '../http/sample-report.ts';
 import { DEFAULT_ENVOY_PORT } from '../quorum/asked-evidence.ts';
 import { createFakeClock, createFakeSource, type FakeClock } from './fakes.ts';
@@ -67,12 +71,15 @@ function createEnvoyQueries(all: EnvoyQueries['all']): EnvoyQueries {
   return { all, failures: () => assert.fail('unexpected request for connection failures') };
 }
 
-function createServerQuery(query: () => Promise<SrvrResponse>): PollerDependencies['server'] {
+function createServerQuery(query: () => Promise<SrvrResponse>): StatusPollerDependencies['server'] {
   return () => query().then((srvr) => ({ srvr, status: convertSrvrToStatus(srvr) }));
 }
 
-function createTestPollers(time: FakeClock, sources: Partial<PollerDependencies>): Pollers {
-  return createPollers({
+function createTestPollers(
+  time: FakeClock,
+  sources: Partial<StatusPollerDependencies>,
+): StatusPollers {
+  return createStatusPollers({
     onFault(error) {
       throw error;
     },
@@ -81,7 +88,7 @@ function createTestPollers(time: FakeClock, sources: Partial<PollerDependencies>
     server: null,
     envoy: null,
     peers: null,
-    isAnswered: async () => false,
+    isPortReachable: async () => false,
     clientPort: 2181,
     watchedPorts: [2181, 2888, 3888],
     peerPorts: [2888, 3888],
@@ -96,7 +103,7 @@ function createTestPollers(time: FakeClock, sources: Partial<PollerDependencies>
 test('no source is queried unless it is enabled', async () => {
   const time = createFakeClock();
   const nothing = createTestPollers(time, {
-    isAnswered: () => assert.fail('unexpected connection attempt'),
+    isPortReachable: () => assert.fail('unexpected connection attempt'),
     members: () => assert.fail('unexpected request for the member list'),
   });
   nothing.start(4888);
@@ -199,7 +206,7 @@ test('silent peers are retried immediately, and the second timeout means isolati
   const attempts: string[] = [];
   const asked = createTestPollers(time, {
     peers: peers.ask,
-    isAnswered: async (address, port) => {
+    isPortReachable: async (address, port) => {
       attempts.push(`${time.clock()} ${address}:${port}`);
       return false;
     },
@@ -224,7 +231,7 @@ test('no connection is attempted if the system has no client port', async () => 
   const asked = createTestPollers(time, {
     clientPort: null,
     peers: peers.ask,
-    isAnswered: () => assert.fail('unexpected connection attempt'),
+    isPortReachable: () => assert.fail('unexpected connection attempt'),
   });
   asked.start(4888);
   asked.refreshServer();
@@ -249,7 +256,7 @@ test('timeouts stop counting as isolation 30 s after the last response', async (
 test('a blocked sidecar port does not count as isolation if the client port responds', async () => {
   const time = createFakeClock();
   const peers = createFakeSource(time, respondFromBoth(createPeerResponse()));
-  const asked = createTestPollers(time, { peers: peers.ask, isAnswered: async () => true });
+  const asked = createTestPollers(time, { peers: peers.ask, isPortReachable: async () => true });
   asked.start(4888);
   await time.pass(2_000);
   peers.says(respondFromBoth(TIMEOUT));
@@ -263,7 +270,7 @@ test('one of three members is not isolated if the client port of one peer respon
   const time = createFakeClock();
   const peers = createFakeSource(time, respondFromBoth(createPeerResponse()));
   const isAnswered = async (address: string): Promise<boolean> => address === '10.96.7.10';
-  const asked = createTestPollers(time, { peers: peers.ask, isAnswered });
+  const asked = createTestPollers(time, { peers: peers.ask, isPortReachable: isAnswered });
   asked.start(4888);
   await time.pass(2_000);
   peers.says(respondFromBoth(TIMEOUT));
@@ -322,8 +329,8 @@ test('no source is queried after stop', async () => {
   assert.deepEqual(peers.askedAtMs, [0, 1_000]);
 });
 
-function getIsolation(asked: Pollers, time: FakeClock): string {
+function getIsolation(asked: StatusPollers, time: FakeClock): string {
   const history = asked.getResults().peers?.answer.history;
   assert.ok(history);
-  return detectIsolation(history, time.clock(), 'hub', null).kind;
+  return detectIsolationFromPeerTimeouts(history, time.clock(), 'hub', null).kind;
 }

@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import type { Socket } from '../../src/model/socket.ts';
 import { listens, member, PEERS, POD, row } from '../links/rows.ts';
 import { randomNumbers } from '../support/random.ts';
-import { podFolder } from './pod.ts';
-import { type Watching, watch } from './watching.ts';
+import { type AgentHarness, createAgentHarness } from './harness.ts';
+import { createFakeProcDirectory } from './pod.ts';
 
 const [PEER] = PEERS;
 
@@ -14,7 +14,7 @@ const createFollowerSockets = (unreadBytes: number, waiting = 0): Socket[] => [
   row(`${POD}:40000`, `${PEER}:2888`, undefined, { rxQueueBytes: unreadBytes }),
 ];
 
-async function startUntilReady(harness: Watching): Promise<void> {
+async function startUntilReady(harness: AgentHarness): Promise<void> {
   await harness.agent.start();
   await harness.pass(8_000);
   assert.equal(harness.agent.report().ready, true);
@@ -23,9 +23,9 @@ async function startUntilReady(harness: Watching): Promise<void> {
 test('a busy follower with a fluctuating receive queue stays ready', async (t) => {
   for (const share of [0.1, 0.5, 0.8]) {
     const random = randomNumbers(share * 1_000);
-    const pod = podFolder(t, createFollowerSockets(0));
+    const pod = createFakeProcDirectory(t, createFollowerSockets(0));
     const level = (): number => (random() < share ? 1 + Math.floor(random() * 65_536) : 0);
-    const harness = watch(pod, {
+    const harness = createAgentHarness(pod, {
       pause: async () => pod.showsQuietly(createFollowerSockets(level(), level() > 0 ? 1 : 0)),
     });
     await startUntilReady(harness);
@@ -40,8 +40,8 @@ test('a busy follower with a fluctuating receive queue stays ready', async (t) =
 
 test('a follower that stops reading becomes unready 10 to 12 s after a scan first shows unread bytes', async (t) => {
   for (const costMs of [1, 20]) {
-    const pod = podFolder(t, createFollowerSockets(0));
-    const harness = watch(pod);
+    const pod = createFakeProcDirectory(t, createFollowerSockets(0));
+    const harness = createAgentHarness(pod);
     harness.costs(costMs);
     await startUntilReady(harness);
     let bytes = 57;
@@ -65,8 +65,8 @@ test('a follower that stops reading becomes unready 10 to 12 s after a scan firs
 });
 
 test('an accept queue that is not drained is detected like unread bytes', async (t) => {
-  const pod = podFolder(t, createFollowerSockets(0));
-  const harness = watch(pod);
+  const pod = createFakeProcDirectory(t, createFollowerSockets(0));
+  const harness = createAgentHarness(pod);
   await startUntilReady(harness);
   pod.showsQuietly(createFollowerSockets(0, 3));
   await harness.pass(17_000);

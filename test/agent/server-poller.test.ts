@@ -4,8 +4,8 @@ import { createServerPoller } from '../../src/agent/server-poller.ts';
 import {
   type CommitProgress,
   createServerStatus,
-  type ServerEvidence,
   type ServerStatus,
+  type TrackedServerStatus,
 } from '../../src/model/server-status.ts';
 import { createFakeClock } from './fakes.ts';
 
@@ -13,9 +13,9 @@ import { createFakeClock } from './fakes.ts';
 async function record(
   durationMs: number,
   getStatus: (nowMs: number) => ServerStatus,
-): Promise<ServerEvidence[]> {
+): Promise<TrackedServerStatus[]> {
   const { clock, schedule, pass } = createFakeClock();
-  const history: ServerEvidence[] = [];
+  const history: TrackedServerStatus[] = [];
   createServerPoller({
     clock,
     schedule,

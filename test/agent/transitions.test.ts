@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
+  EMPTY_TRANSITION_HISTORY,
   MAX_RECENT_TRANSITIONS,
-  NO_TRANSITIONS,
-  recordReportTransitions,
+  recordHealthTransitions,
 } from '../../src/agent/transitions.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { Transition } from '../../src/model/transition.ts';
@@ -11,9 +11,9 @@ import { createLeaderReport, createLookingReport } from '../http/sample-report.t
 
 /** Records reports one second apart and returns the transitions of each. */
 function recordReports(...reports: readonly Report[]): (readonly Transition[])[] {
-  let memory = NO_TRANSITIONS;
+  let memory = EMPTY_TRANSITION_HISTORY;
   return reports.map((report, second) => {
-    const recorded = recordReportTransitions(memory, report, second * 1000);
+    const recorded = recordHealthTransitions(memory, report, second * 1000);
     memory = recorded.memory;
     return recorded.fresh;
   });
@@ -87,10 +87,10 @@ test('durations stay positive if the wall clock is set back', () => {
 });
 
 test('only the newest transitions are kept, oldest first', () => {
-  let memory = NO_TRANSITIONS;
+  let memory = EMPTY_TRANSITION_HISTORY;
   for (let second = 0; second < 400; second += 1) {
     const report = second % 2 === 0 ? createLeaderReport() : createLookingReport();
-    memory = recordReportTransitions(memory, report, second * 1000).memory;
+    memory = recordHealthTransitions(memory, report, second * 1000).memory;
   }
   assert.equal(memory.recent.length, MAX_RECENT_TRANSITIONS);
   assert.equal(memory.recent.at(-1)?.to, 'no-quorum');

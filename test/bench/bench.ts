@@ -10,14 +10,14 @@ import { measureAccuracy } from '../lab/accuracy/benchmark.ts';
 import { ACCURACY_FLAGS, ACCURACY_HELP, parseAccuracyOptions } from '../lab/accuracy/options.ts';
 import { formatSummary } from '../lab/accuracy/summary.ts';
 import { skipWithout } from '../support/tools.ts';
-import { openCrowd } from './crowd.ts';
+import { openBusyNamespace } from './busy-namespace.ts';
+import { benchEvaluation } from './evaluation.ts';
 import { benchFleet } from './fleet.ts';
 import { openIdlePods } from './idle.ts';
 import { benchInstalled } from './installed.ts';
-import { benchJudge } from './judge.ts';
 import { benchMemory } from './memory.ts';
-import { whyNoMemoryCgroup } from './memory-cgroup.ts';
-import { whyNoNamespaces } from './network.ts';
+import { checkMemoryCgroupSupport } from './memory-cgroup.ts';
+import { checkNamespaceSupport } from './network.ts';
 import { imageMajor, measuredMajors, type NodeRelease, nodeRelease } from './node-release.ts';
 import { benchPage } from './page.ts';
 import { benchScan } from './scan.ts';
@@ -115,7 +115,7 @@ function findUnmetRequirement(parts: ReadonlySet<string>): string | null {
     return error instanceof Error ? error.message : String(error);
   }
   if (!existsSync(BUILT_PROGRAM)) return `there is no ${BUILT_PROGRAM}: run "npm run build" first`;
-  return whyNoNamespaces() ?? (parts.has('memory') ? whyNoMemoryCgroup() : null);
+  return checkNamespaceSupport() ?? (parts.has('memory') ? checkMemoryCgroupSupport() : null);
 }
 
 /**
@@ -125,24 +125,24 @@ function findUnmetRequirement(parts: ReadonlySet<string>): string | null {
 async function bench(parts: ReadonlySet<string>, plan: typeof FULL): Promise<void> {
   const undo: (() => Promise<void>)[] = [];
   const model = cpus()[0]?.model ?? 'unknown';
-  say(`Node ${process.versions.node}, Linux ${release()}, ${cpus().length} × ${model}`);
+  printLine(`Node ${process.versions.node}, Linux ${release()}, ${cpus().length} × ${model}`);
   try {
     const idle = parts.has('idle') ? await openIdlePods() : null;
     if (idle !== null) undo.push(idle.close);
     await idle?.measure('quiet host', WARM_UP_MS, plan.idleMs);
     const ticks = parts.has('tick') ? [await measureTicks('quiet host', plan.tickRounds)] : [];
     if (idle !== null || parts.has('scan') || parts.has('tick')) {
-      const crowd = await openCrowd();
+      const crowd = await openBusyNamespace();
       undo.push(crowd.close);
-      if (parts.has('scan')) say(`### A full scan\n\n${await benchScan(crowd, plan.scan)}`);
+      if (parts.has('scan')) printLine(`### A full scan\n\n${await benchScan(crowd, plan.scan)}`);
       await crowd.growTo(NEIGHBOUR_SOCKETS);
     }
     if (parts.has('tick')) {
       ticks.push(await measureTicks(NEIGHBOUR, plan.tickRounds));
-      say(`### A tick\n\n${tickTable(ticks)}`);
+      printLine(`### A tick\n\n${tickTable(ticks)}`);
     }
     await idle?.measure(NEIGHBOUR, WARM_UP_MS, plan.idleMs);
-    if (idle !== null) say(`### Idle, probed each 5 s\n\n${idle.result()}`);
+    if (idle !== null) printLine(`### Idle, probed each 5 s\n\n${idle.result()}`);
   } finally {
     for (const step of undo.reverse()) await step();
   }
@@ -152,42 +152,42 @@ async function bench(parts: ReadonlySet<string>, plan: typeof FULL): Promise<voi
     if (values.against !== undefined) builds.set('the other build', values.against);
     for (const members of values.members.split(',').map(Number)) {
       const table = await benchInstalled({ ...plan.installed, node, builds, members });
-      say(`### As installed: ${members} members, ${name}\n\n${table}`);
+      printLine(`### As installed: ${members} members, ${name}\n\n${table}`);
     }
   }
   if (parts.has('judge')) {
     const { rounds, every } = plan.judge;
-    say(`### Judging a full table\n\n${await benchJudge(rounds, every)}`);
+    printLine(`### Judging a full table\n\n${await benchEvaluation(rounds, every)}`);
   }
   if (parts.has('page')) {
-    say(`### Status page\n\n${await benchPage(WARM_UP_MS, plan.pageMs)}`);
+    printLine(`### Status page\n\n${await benchPage(WARM_UP_MS, plan.pageMs)}`);
   }
   if (parts.has('memory')) {
-    const memory = await benchMemory(await releases(), plan.memory, values.against ?? null);
-    say(`### Memory\n\n${memory}`);
+    const memory = await benchMemory(await loadNodeReleases(), plan.memory, values.against ?? null);
+    printLine(`### Memory\n\n${memory}`);
   }
   if (parts.has('accuracy')) {
     const results = await measureAccuracy(parseAccuracyOptions(values, values.quick));
-    say(`### Accuracy\n\n${formatSummary(results)}`);
+    printLine(`### Accuracy\n\n${formatSummary(results)}`);
   }
   if (parts.has('fleet')) {
     const missing = skipWithout('prometheus');
-    say(`### A fleet in Prometheus\n\n${missing || (await benchFleet(plan.fleet))}`);
+    printLine(`### A fleet in Prometheus\n\n${missing || (await benchFleet(plan.fleet))}`);
   }
 }
 
-async function releases(): Promise<NodeRelease[]> {
+async function loadNodeReleases(): Promise<NodeRelease[]> {
   const found: NodeRelease[] = [];
   for (const major of measuredMajors()) {
     try {
       found.push(await nodeRelease(major));
     } catch {
-      say(`Not run on Node ${major}: npm could not fetch it.`);
+      printLine(`Not run on Node ${major}: npm could not fetch it.`);
     }
   }
   return found;
 }
 
-function say(text: string): void {
+function printLine(text: string): void {
   process.stdout.write(`${text}\n\n`);
 }

@@ -2,7 +2,7 @@ import { networkConnections } from 'systeminformation';
 import { isInstalled } from '../support/tools.ts';
 import { type Cost, measureCost, measureProgramCost } from './cost.ts';
 import { readBare } from './floor.ts';
-import { scanByNetlink, scanOnce, scanOthersByNetlink } from './ours.ts';
+import { scanByNetlink, scanOnce, scanOthersByNetlink } from './socket-scans.ts';
 
 /** A tool or method that lists the TCP sockets of the current network namespace. */
 export interface Contender {
@@ -13,18 +13,18 @@ export interface Contender {
   run(): Promise<Cost>;
 }
 
-export const OURS = 'quorum-probe, full scan';
-export const FLOOR = 'bare `readSync` loop';
+export const FULL_SCAN_LABEL = 'quorum-probe, full scan';
+export const BARE_READ_LABEL = 'bare `readSync` loop';
 
 export const CONTENDERS: readonly Contender[] = [
-  { name: OURS, needs: [], run: () => measureCost(scanOnce) },
-  { name: `${OURS}, by netlink`, needs: [], run: () => measureCost(scanByNetlink) },
+  { name: FULL_SCAN_LABEL, needs: [], run: () => measureCost(scanOnce) },
+  { name: `${FULL_SCAN_LABEL}, by netlink`, needs: [], run: () => measureCost(scanByNetlink) },
   {
-    name: `${OURS}, by netlink, the crowd on no watched port`,
+    name: `${FULL_SCAN_LABEL}, by netlink, the crowd on no watched port`,
     needs: [],
     run: () => measureCost(scanOthersByNetlink),
   },
-  { name: FLOOR, needs: [], run: () => measureCost(readBare) },
+  { name: BARE_READ_LABEL, needs: [], run: () => measureCost(readBare) },
   program('cat /proc/net/tcp /proc/net/tcp6'),
   program('ss -tan'),
   program('netstat -tan'),
@@ -36,7 +36,7 @@ export const CONTENDERS: readonly Contender[] = [
 ];
 
 /** Lists the required programs that are not installed. */
-export function missingFor(contender: Contender): string[] {
+export function listMissingPrograms(contender: Contender): string[] {
   return contender.needs.filter((tool) => !isInstalled(tool));
 }
 

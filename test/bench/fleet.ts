@@ -7,7 +7,7 @@ import { serveTargets } from '../fleet/targets.ts';
 import { type LocalPrometheus, startPrometheus } from '../support/prometheus.ts';
 import { readCpuMs } from './cost.ts';
 import { statusMiB } from './memory.ts';
-import { figure, markdown, median } from './table.ts';
+import { formatMeasurement, markdown, median } from './table.ts';
 
 /** The size of a fleet and its scrape settings. */
 export interface FleetPlan {
@@ -44,12 +44,12 @@ export async function benchFleet(plans: readonly FleetPlan[]): Promise<string> {
     rows.push([
       `${plan.pods} pods each ${plan.intervalSeconds} s, ${plan.isKeepList ? 'keep-list' : 'all series'}`,
       `${healthy.series}`,
-      figure(healthy.residentMiB),
-      figure(lost.residentMiB),
-      figure(healthy.ruleSeconds),
-      figure(lost.ruleSeconds),
-      figure(healthy.cpuSeconds),
-      figure(lost.cpuSeconds),
+      formatMeasurement(healthy.residentMiB),
+      formatMeasurement(lost.residentMiB),
+      formatMeasurement(healthy.ruleSeconds),
+      formatMeasurement(lost.ruleSeconds),
+      formatMeasurement(healthy.cpuSeconds),
+      formatMeasurement(lost.cpuSeconds),
       `${lost.firing}`,
     ]);
   }

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { IMAGE_FLAGS } from '../demo/agent.ts';
-import { ownProgram, startProgram } from '../support/programs.ts';
+import { buildTestProgramCommand, startProgram } from '../support/programs.ts';
 import { readCpuMs } from './cost.ts';
 import { joinNamespaces, openNamespace } from './network.ts';
 import { agentCommand, openPod, PORT, type Pod } from './pod.ts';
-import { figure, markdown } from './table.ts';
+import { formatMeasurement, markdown } from './table.ts';
 
 const AGENT = 'quorum-probe';
 const BY_PROC = 'quorum-probe by /proc alone';
@@ -37,7 +37,7 @@ export async function openIdlePods(): Promise<IdlePods> {
     urls.push(`http://${podAddress}:${PORT}/readyz`);
   }
   const prober = startProgram(
-    node.inside(ownProgram('bench/prober.ts', `${PROBE_INTERVAL_MS}`, ...urls)),
+    node.inside(buildTestProgramCommand('bench/prober.ts', `${PROBE_INTERVAL_MS}`, ...urls)),
   );
   const labels: string[] = [];
   const rates = new Map<string, number[]>([...pods.keys()].map((name) => [name, []]));
@@ -54,10 +54,10 @@ export async function openIdlePods(): Promise<IdlePods> {
       labels.push(label);
     },
     result() {
-      const rows = [...rates].map(([name, all]) => [name, ...all.map(figure)]);
+      const rows = [...rates].map(([name, all]) => [name, ...all.map(formatMeasurement)]);
       const agent = rates.get(AGENT) ?? [];
       const timesAgent = (name: string): string[] =>
-        (rates.get(name) ?? []).map((rate, index) => figure(rate / (agent[index] ?? 0)));
+        (rates.get(name) ?? []).map((rate, index) => formatMeasurement(rate / (agent[index] ?? 0)));
       rows.push(['by /proc alone, times quorum-probe', ...timesAgent(BY_PROC)]);
       rows.push(['reading each second, times quorum-probe', ...timesAgent(NAIVE)]);
       return ['CPU ms per second', '', markdown(['', ...labels], rows)].join('\n');
@@ -71,6 +71,10 @@ export async function openIdlePods(): Promise<IdlePods> {
 }
 
 function naive(intervalMs: number): string[] {
-  const [node = '', ...rest] = ownProgram('bench/naive.ts', `${PORT}`, `${intervalMs}`);
+  const [node = '', ...rest] = buildTestProgramCommand(
+    'bench/naive.ts',
+    `${PORT}`,
+    `${intervalMs}`,
+  );
   return [node, ...IMAGE_FLAGS, ...rest];
 }

@@ -6,12 +6,12 @@ import { deleteNamespace, getWorkspace } from '../lab/workspace.ts';
 import { DEFAULT_SERVER_OPTIONS, prepareServer, startServer } from '../lab/zookeeper.ts';
 import { eventually } from '../support/eventually.ts';
 import { IMAGE_FLAGS, readStartFlags } from '../support/image-flags.ts';
-import { ownProgram, run, startProgram } from '../support/programs.ts';
+import { buildTestProgramCommand, run, startProgram } from '../support/programs.ts';
 import { isInstalled } from '../support/tools.ts';
 import { readCpuMs } from './cost.ts';
 import { statusMiB } from './memory.ts';
 import { PORT } from './pod.ts';
-import { figure, markdown, median } from './table.ts';
+import { formatMeasurement, markdown, median } from './table.ts';
 
 export interface InstalledPlan {
   /** The path of the Node.js executable. */
@@ -121,12 +121,12 @@ async function startGroup(
   await eventually({
     what: `${label} is ready`,
     withinMs: 300_000,
-    ask: () => assertServing(group),
+    check: () => assertServing(group),
   });
   const startRequests = (path: string, intervalMs: number) =>
     startIn(
       fabric.namespace,
-      ownProgram('bench/prober.ts', `${intervalMs}`, ...listUrls(fabric, path)),
+      buildTestProgramCommand('bench/prober.ts', `${intervalMs}`, ...listUrls(fabric, path)),
     );
   if (checkPath === '/readyz') startRequests('/readyz', 1_000);
   startRequests('/metrics', 15_000);
@@ -165,7 +165,9 @@ async function measure(groups: readonly Group[], durationMs: number): Promise<st
     ],
     results.map(({ label, rates, memoryMiB }) => [
       label,
-      ...[median(rates), Math.max(...rates), median(rates) / bareRate, memoryMiB].map(figure),
+      ...[median(rates), Math.max(...rates), median(rates) / bareRate, memoryMiB].map(
+        formatMeasurement,
+      ),
     ]),
   );
 }

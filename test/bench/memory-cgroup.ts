@@ -40,16 +40,16 @@ const V2: Version = {
   limitFile: 'memory.max',
   usageFile: 'memory.current',
   inactiveFile: 'inactive_file',
-  hits: (folder) => statistic(join(folder, 'memory.events'), 'max'),
+  hits: (folder) => readStatistic(join(folder, 'memory.events'), 'max'),
 };
 
 const MIB = 2 ** 20;
 let made = 0;
 
 /** Returns the reason why memory cgroups cannot be created, or `null`. */
-export function whyNoMemoryCgroup(): string | null {
+export function checkMemoryCgroupSupport(): string | null {
   try {
-    const version = present();
+    const version = detectCgroupVersion();
     if (version === null) return 'there is no memory cgroup controller';
     const probe = join(version.root, `quorum-probe-${process.pid}-probe`);
     mkdirSync(probe);
@@ -63,7 +63,7 @@ export function whyNoMemoryCgroup(): string | null {
 
 /** Creates a cgroup with the given memory limit. This requires root. */
 export function openMemoryCgroup(limitMiB: number): MemoryCgroup {
-  const version = present();
+  const version = detectCgroupVersion();
   if (version === null) throw new Error('there is no memory cgroup controller');
   made += 1;
   const folder = join(version.root, `quorum-probe-${process.pid}-${made}`);
@@ -78,7 +78,7 @@ export function openMemoryCgroup(limitMiB: number): MemoryCgroup {
       readFileSync(join(folder, 'cgroup.procs'), 'latin1').split('\n').filter(Boolean).map(Number),
     workingSetMiB() {
       const usage = Number(readFileSync(join(folder, version.usageFile), 'latin1'));
-      const inactive = statistic(join(folder, 'memory.stat'), version.inactiveFile);
+      const inactive = readStatistic(join(folder, 'memory.stat'), version.inactiveFile);
       return Math.max(0, usage - inactive) / MIB;
     },
     limitHits: () => version.hits(folder),
@@ -86,7 +86,7 @@ export function openMemoryCgroup(limitMiB: number): MemoryCgroup {
   };
 }
 
-function present(): Version | null {
+function detectCgroupVersion(): Version | null {
   if (existsSync(join(V1.root, V1.usageFile))) return V1;
   const controllers = join(V2.root, 'cgroup.subtree_control');
   if (!existsSync(controllers)) return null;
@@ -95,7 +95,7 @@ function present(): Version | null {
   return V2;
 }
 
-function statistic(file: string, key: string): number {
+function readStatistic(file: string, key: string): number {
   const line = readFileSync(file, 'latin1')
     .split('\n')
     .find((text) => text.startsWith(`${key} `));

@@ -3,13 +3,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { BUILT_PROGRAM } from '../demo/agent.ts';
 import { LIVE_HEAP, liveHeapMiB, WORST_ORIGIN, worstArguments } from '../load/worst-case.ts';
 import { HEAP_LIMIT_MIB, IMAGE_FLAGS } from '../support/image-flags.ts';
-import { ownProgram, startProgram } from '../support/programs.ts';
+import { buildTestProgramCommand, startProgram } from '../support/programs.ts';
 import { readCpuMs } from './cost.ts';
 import { type FreshNode, freshNode } from './fresh-node.ts';
 import { type MemoryCgroup, openMemoryCgroup } from './memory-cgroup.ts';
 import type { NodeRelease } from './node-release.ts';
 import { agentCommand, openPod, PORT, type Pod } from './pod.ts';
-import { figure, markdown } from './table.ts';
+import { formatMeasurement, markdown } from './table.ts';
 
 export interface MemoryPlan {
   readonly scrapes: number;
@@ -110,7 +110,7 @@ async function measureIdlePod(
     const answered = await scrape(pod, scrapes);
     if (answered < scrapes) return [...idle, `died after ${answered}`, '–', '–'];
     const perScrapeMs = (readCpuMs(pod.pid) - cpuBeforeMs) / scrapes;
-    return [...idle, ...formatMemoryUsage(pod, cgroup), figure(perScrapeMs)];
+    return [...idle, ...formatMemoryUsage(pod, cgroup), formatMeasurement(perScrapeMs)];
   } finally {
     await pod.close();
   }
@@ -125,7 +125,7 @@ async function measureWorstCasePod(
   const command = [node.path, ...IMAGE_FLAGS, `--import=${LIVE_HEAP}`, program];
   const pod = await openPod(
     cgroup.inside([...command, ...worstArguments()]),
-    ownProgram('load/worst-pod.ts'),
+    buildTestProgramCommand('load/worst-pod.ts'),
   );
   try {
     await scrape(pod, 1, WORST_ORIGIN);
@@ -173,7 +173,7 @@ async function measureLiveHeapUnderLoad(pod: Pod): Promise<number> {
   const live: number[] = [];
   while (live.length < COLLECTIONS) {
     await sleep(1_000);
-    live.push(await liveHeapOf(pod));
+    live.push(await measureLiveHeap(pod));
   }
   await readers.nextLine();
   return Math.max(...live);
@@ -182,7 +182,7 @@ async function measureLiveHeapUnderLoad(pod: Pod): Promise<number> {
 /**
  * Forces a garbage collection and returns the live heap in MiB. The agent must preload `LIVE_HEAP`.
  */
-export async function liveHeapOf(pod: Pod): Promise<number> {
+export async function measureLiveHeap(pod: Pod): Promise<number> {
   process.kill(pod.pid, 'SIGUSR2');
   for (;;) {
     const live = liveHeapMiB(await pod.nextLine());
@@ -191,7 +191,12 @@ export async function liveHeapOf(pod: Pod): Promise<number> {
 }
 
 function startReaders(pod: Pod, seconds: number) {
-  const program = ownProgram('load/readers.ts', WORST_ORIGIN, `${READERS}`, `${seconds}`);
+  const program = buildTestProgramCommand(
+    'load/readers.ts',
+    WORST_ORIGIN,
+    `${READERS}`,
+    `${seconds}`,
+  );
   return startProgram(pod.namespace.inside(program));
 }
 
@@ -205,7 +210,7 @@ async function scrape(
   times: number,
   origin = `http://127.0.0.1:${PORT}`,
 ): Promise<number> {
-  const program = ownProgram('bench/scraper.ts', `${origin}/metrics`, `${times}`);
+  const program = buildTestProgramCommand('bench/scraper.ts', `${origin}/metrics`, `${times}`);
   const scraper = startProgram(pod.namespace.inside(program));
   return Number(await scraper.nextLine());
 }

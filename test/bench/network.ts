@@ -11,7 +11,7 @@ export interface Namespace {
 }
 
 /** Returns the reason why namespaces cannot be created, or `null`. */
-export function whyNoNamespaces(): string | null {
+export function checkNamespaceSupport(): string | null {
   if (process.getuid?.() !== 0) return 'root is needed to make network namespaces';
   const missing = ['unshare', 'nsenter', 'ip'].filter((tool) => !isInstalled(tool));
   return missing.length > 0 ? `not installed: ${missing.join(', ')}` : null;

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ownProgram, startProgram } from '../support/programs.ts';
+import { buildTestProgramCommand, startProgram } from '../support/programs.ts';
 import { readCpuMs } from './cost.ts';
 import { statusMiB } from './memory.ts';
 import { agentCommand, openPod, PORT, type Pod } from './pod.ts';
-import { figure, markdown } from './table.ts';
+import { formatMeasurement, markdown } from './table.ts';
 
 const TABS = 5;
 
@@ -14,7 +14,9 @@ export async function benchPage(warmUpMs: number, idleMs: number): Promise<strin
     await sleep(warmUpMs);
     const without = await measure(pod, idleMs);
     const url = `http://127.0.0.1:${PORT}`;
-    const tabs = startProgram(pod.namespace.inside(ownProgram('bench/reader.ts', url, `${TABS}`)));
+    const tabs = startProgram(
+      pod.namespace.inside(buildTestProgramCommand('bench/reader.ts', url, `${TABS}`)),
+    );
     await tabs.nextLine();
     await sleep(warmUpMs);
     const open = await measure(pod, idleMs);
@@ -35,5 +37,5 @@ async function measure(pod: Pod, forMs: number): Promise<string[]> {
   const beforeMs = readCpuMs(pod.pid);
   await sleep(forMs);
   const perSecond = (readCpuMs(pod.pid) - beforeMs) / (forMs / 1_000);
-  return [figure(perSecond), statusMiB(pod.pid, 'VmRSS').toFixed(1)];
+  return [formatMeasurement(perSecond), statusMiB(pod.pid, 'VmRSS').toFixed(1)];
 }

@@ -1,9 +1,9 @@
 /** Measures every contender ROUNDS times and prints the results as one JSON line. */
-import { CONTENDERS, missingFor } from './contenders.ts';
+import { CONTENDERS, listMissingPrograms } from './contenders.ts';
 import type { Cost } from './cost.ts';
 import { readBare } from './floor.ts';
 import { longestGapMs } from './loop-gap.ts';
-import { scanByNetlink, scanOnce } from './ours.ts';
+import { scanByNetlink, scanOnce } from './socket-scans.ts';
 
 /** The results for each contender. The contenders alternate, so that noise affects them equally. */
 export interface ScanRounds {
@@ -23,7 +23,7 @@ export interface ScanRounds {
 const BUDGET_MS = 8_000;
 
 const rounds = Number(process.argv[2]);
-const entrants = CONTENDERS.filter((contender) => missingFor(contender).length === 0).map(
+const entrants = CONTENDERS.filter((contender) => listMissingPrograms(contender).length === 0).map(
   ({ name, run }) => ({ name, run, costs: [] as Cost[], spentMs: 0 }),
 );
 const loop: { gapMs: number; netlinkGapMs: number; readMs: number }[] = [];

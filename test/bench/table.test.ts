@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { figure, markdown, median } from './table.ts';
+import { formatMeasurement, markdown, median } from './table.ts';
 
 test('the median is the middle value, or the mean of the middle two, and leaves its input alone', () => {
   const values = [9, 1, 5];
@@ -11,7 +11,7 @@ test('the median is the middle value, or the mean of the middle two, and leaves 
 });
 
 test('figures are rounded to their significant digits', () => {
-  assert.deepEqual([0.0519, 3.14, 41.7, 1250, Number.NaN].map(figure), [
+  assert.deepEqual([0.0519, 3.14, 41.7, 1250, Number.NaN].map(formatMeasurement), [
     '0.05',
     '3.1',
     '42',

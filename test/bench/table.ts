@@ -8,7 +8,7 @@ export function median(values: readonly number[]): number {
 }
 
 /** Rounds to at most three significant digits: 0.052, 3.1, 42, 1250. */
-export function figure(value: number): string {
+export function formatMeasurement(value: number): string {
   if (!Number.isFinite(value)) return '–';
   if (value >= 10) return value.toFixed(0);
   return value >= 1 ? value.toFixed(1) : value.toFixed(2);

@@ -1,8 +1,8 @@
 /** Measures the netlink refresh of an idle ensemble ROUNDS times and prints one JSON line. */
 import { startStandIn } from '../demo/stand-in.ts';
 import { type Cost, measureCost } from './cost.ts';
-import { scanByNetlink, watchKnown } from './ours.ts';
 import { ENSEMBLE } from './pod.ts';
+import { refreshKnownConnections, scanByNetlink } from './socket-scans.ts';
 
 /** Each value is the mean of many refreshes, because a single one is too short to measure. */
 export interface TickRounds {
@@ -28,5 +28,5 @@ process.stdout.write(`${JSON.stringify(result)}\n`);
 process.exit(0);
 
 async function tick(times: number): Promise<void> {
-  for (let at = 0; at < times; at += 1) await watchKnown();
+  for (let at = 0; at < times; at += 1) await refreshKnownConnections();
 }

@@ -1,16 +1,18 @@
-import { ownProgram, startProgram } from '../support/programs.ts';
+import { buildTestProgramCommand, startProgram } from '../support/programs.ts';
 import { openNamespace } from './network.ts';
-import { figure, markdown, median } from './table.ts';
+import { formatMeasurement, markdown, median } from './table.ts';
 import type { TickRounds } from './tick-rounds.ts';
 
 /** Measures one refresh in an idle pod and returns a table row. */
 export async function measureTicks(label: string, rounds: number): Promise<readonly string[]> {
   const namespace = await openNamespace();
-  const worker = startProgram(namespace.inside(ownProgram('bench/tick-rounds.ts', `${rounds}`)));
+  const worker = startProgram(
+    namespace.inside(buildTestProgramCommand('bench/tick-rounds.ts', `${rounds}`)),
+  );
   try {
     const { links, costs }: TickRounds = JSON.parse(await worker.nextLine());
     const medianOf = (of: (cost: TickRounds['costs'][number]) => number): string =>
-      figure(median(costs.map(of)));
+      formatMeasurement(median(costs.map(of)));
     return [label, medianOf(({ wallMs }) => wallMs), medianOf(({ cpuMs }) => cpuMs), `${links}`];
   } finally {
     await worker.stop();

@@ -9,7 +9,7 @@ import { EMPTY_TIMELINE } from '../../src/http/page/timeline.ts';
 import type { PageState } from '../../src/http/page/view.ts';
 import type { Report } from '../../src/model/report.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { reportEnsemble } from '../../src/quorum/ensemble/summary.ts';
+import { summarizeEnsembleHealth } from '../../src/quorum/ensemble/summary.ts';
 import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
 import { NOW, NOW_MS } from '../http/page/states.ts';
 import { listByName, scanCapture } from '../quorum/scans.ts';
@@ -73,7 +73,7 @@ async function loadState(capture: string, pod: number, queriesPeers: boolean): P
   );
   const answers = queriesPeers ? new Map(others) : null;
   const ensemble = buildEnsembleView({ own, answers, profile: zookeeper, observers: new Set() });
-  const { ensemble: summary } = reportEnsemble(ensemble, zookeeper.quorum, {
+  const { ensemble: summary } = summarizeEnsembleHealth(ensemble, zookeeper.quorum, {
     at: NOW,
   });
   return {

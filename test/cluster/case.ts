@@ -19,10 +19,10 @@ export function clusterCase(kind: Kind, title: string, run: () => Promise<string
   test(title, async () => {
     const started = performance.now();
     const summary = await run();
-    const formatSeconds = (performance.now() - started) / 1000;
-    console.log(`${formatSeconds.toFixed(1)} s: ${title}: ${summary}`);
+    const seconds = (performance.now() - started) / 1000;
+    console.log(`${seconds.toFixed(1)} s: ${title}: ${summary}`);
     const file = process.env['QUORUM_CLUSTER_RESULTS'];
-    const result: CaseResult = { title, seconds: formatSeconds, summary };
+    const result: CaseResult = { title, seconds, summary };
     if (file !== undefined) appendFileSync(file, `${JSON.stringify(result)}\n`);
   });
 }

@@ -115,7 +115,7 @@ async function expectFirstScreen(
   const result = await eventually({
     what: `the first cause is ${code}`,
     withinMs: START_MS,
-    async ask() {
+    async check() {
       const attempt = await diagnose(namespace, args);
       console.log(`  ${attempt.first}${attempt.error}`);
       return attempt.out.split('\n')[2]?.startsWith(`${code} `) ? attempt : null;

@@ -54,7 +54,8 @@ clusterCase('whole', 'diagnose queries the installed probes and the mesh proxies
 });
 
 clusterCase('whole', 'the probes are queried without the pods/exec permission', async () => {
-  const line = /^UNKNOWN {2}3 of 3 members are in the quorum according to their quorum-probe sidecars/;
+  const line =
+    /^UNKNOWN {2}3 of 3 members are in the quorum according to their quorum-probe sidecars/;
   const summaries: string[] = [];
   for (const [user, rule] of Object.entries({
     forward: FORWARD,

@@ -58,7 +58,7 @@ clusterCase('whole', 'kubectl quorum runs diagnose, with and without --watch', a
     eventually({
       what: `kubectl quorum ${more.join(' ')} is healthy`,
       withinMs: START_MS,
-      async ask() {
+      async check() {
         const ran = await runPlugin(env, [...words, ...more], maxLines);
         return isHealthy(ran) ? ran : null;
       },
@@ -133,7 +133,11 @@ clusterCase(
     const loopback = (text: string) => text.replace(/^(server\.1=)[^:]+/m, '$1127.0.0.1');
     const typo = (text: string) => text.replaceAll('zookeeper-headless', 'zk-typo');
     const faults: readonly (readonly [string, (text: string) => string, RegExp])[] = [
-      ['loopback', loopback, /the server on zookeeper-0.* listens for peers only on a loopback address/],
+      [
+        'loopback',
+        loopback,
+        /the server on zookeeper-0.* listens for peers only on a loopback address/,
+      ],
       ['names', typo, /the server configuration lists zookeeper-0\.zk-typo/],
     ];
     for (const [name, zooCfg, line] of faults) {

@@ -74,7 +74,7 @@ async function killTwoServers(target: FaultTarget): Promise<string> {
     eventually({
       what: 'both wait to be started again',
       withinMs: KILLED_MS,
-      async ask() {
+      async check() {
         const states = await Promise.all(victims.map(getServerState));
         for (const [at, state] of states.entries()) {
           const pod = victims[at] ?? '';

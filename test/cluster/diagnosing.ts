@@ -58,7 +58,7 @@ export function waitForHealthyDiagnosis(
   return eventually({
     what: 'the diagnosis is the wanted one',
     withinMs: DETECTION_TIMEOUT_MS,
-    async ask() {
+    async check() {
       const { out, error, ms } = await diagnose(namespace, [...args, '--json']);
       assert.equal(error, '');
       const diagnosed = diagnosisSchema.parse(JSON.parse(out));
@@ -101,7 +101,7 @@ export async function waitForFirstLine(
   const ran = await eventually({
     what: `the first line is ${line.source}`,
     withinMs,
-    async ask() {
+    async check() {
       await first?.();
       const one = await diagnose(namespace, args, target);
       if (one.first !== last)

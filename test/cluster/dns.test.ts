@@ -71,7 +71,7 @@ for (const [index, [quirk, plugins]] of Object.entries(DNS_QUIRKS).entries()) {
       await eventually({
         what: 'the controller has created zookeeper-1',
         withinMs: ONE_BY_ONE_MS,
-        ask: async () => {
+        check: async () => {
           const { status } = await api.get(`/api/v1/namespaces/${namespace}/pods/zookeeper-1`);
           return status === 200 ? true : null;
         },
@@ -106,7 +106,7 @@ clusterCase(
     await eventually({
       what: 'zookeeper-0 is not ready',
       withinMs: TIMEOUT_MS,
-      ask: async () => (isReady(await getPod(namespace, 'zookeeper-0')) ? null : true),
+      check: async () => (isReady(await getPod(namespace, 'zookeeper-0')) ? null : true),
     });
     await runKubectl(namespace, ['rollout', 'restart', 'statefulset/zookeeper']);
     for (const mode of ['servfail', 'silence'] as const) {
@@ -151,7 +151,7 @@ clusterCase(
     const report = await eventually({
       what: 'zookeeper-0 is ready by the bootstrap rule',
       withinMs: TIMEOUT_MS,
-      ask: async () => {
+      check: async () => {
         const answer = await fetchReport(ensemble, 'zookeeper-0');
         return answer.ready && isReady(await getPod(namespace, 'zookeeper-0')) ? answer : null;
       },
@@ -173,7 +173,7 @@ clusterCase('whole', 'a wrong --service is reported by every probe', async () =>
       eventually({
         what: `${name} reports service-mismatch`,
         withinMs: TIMEOUT_MS,
-        ask: async () => {
+        check: async () => {
           const report = await fetchReport(ensemble, name);
           return report.findings.some(({ code }) => code === 'service-mismatch') ? report : null;
         },

@@ -79,7 +79,7 @@ export async function waitUntilHealthy(
   return eventually({
     what: `all pods of ${namespace} are ready and healthy`,
     withinMs,
-    async ask() {
+    async check() {
       const states = await Promise.all(
         pods.map(async (name) => {
           const [pod, report] = await Promise.all([

@@ -77,7 +77,7 @@ clusterCase('whole', 'a rollout after a minute of health', async () => {
   await eventually({
     what: 'all pods have been ready for a minute',
     withinMs: TIMEOUT_MS,
-    ask: async () => {
+    check: async () => {
       const since = (await listPods()).map(
         ({ status }) => status.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime,
       );
@@ -108,7 +108,7 @@ clusterCase(
       await eventually({
         what: 'zookeeper-2 has been replaced',
         withinMs: DETECTION_TIMEOUT_MS,
-        ask: async () => {
+        check: async () => {
           const pod = await getPod(namespace, 'zookeeper-2');
           return pod.metadata.uid !== last?.metadata.uid && isReady(pod) ? true : null;
         },
@@ -170,7 +170,7 @@ clusterCase('whole', 'a rolling update recovers after a broken template is rever
     await eventually({
       what: 'the server of zookeeper-2 is in a crash loop',
       withinMs: DETECTION_TIMEOUT_MS,
-      ask: async () => {
+      check: async () => {
         const { metadata, status } = await getPod(namespace, 'zookeeper-2');
         const server = status.containerStatuses?.find(({ name }) => name === 'zookeeper');
         return metadata.uid !== last?.metadata.uid && (server?.restartCount ?? 0) > 0 ? true : null;

@@ -60,7 +60,7 @@ clusterCase('whole', 'an eviction of one of three healthy members is not held', 
   const took = await eventually({
     what: `${victim} has gone`,
     withinMs: TIMEOUT_MS,
-    ask: async () =>
+    check: async () =>
       (await getPod(namespace, victim)).metadata.uid === uid ? null : timeline.now() - from,
   });
   assert.ok(took < AT_ONCE_S, `held for ${took} s`);
@@ -75,7 +75,7 @@ clusterCase('whole', 'no pod is held if the whole StatefulSet is deleted', async
   await eventually({
     what: 'no pod is left',
     withinMs: TIMEOUT_MS,
-    ask: async () =>
+    check: async () =>
       (await runKubectl(namespace, ['get', 'pods', '--output=name'])).includes('zookeeper')
         ? null
         : true,

@@ -37,7 +37,8 @@ export async function assertStopWaitsForRepair(fixture: HoldFixture): Promise<st
   await eventually({
     what: 'the probe of zookeeper-2 says that it is asked to stop',
     withinMs: DETECTION_TIMEOUT_MS,
-    ask: async () => ((await fetchReport(ensemble, 'zookeeper-2')).stopping === null ? null : true),
+    check: async () =>
+      (await fetchReport(ensemble, 'zookeeper-2')).stopping === null ? null : true,
   });
   const held = await getPod(namespace, 'zookeeper-2');
   assert.equal(held.metadata.uid, uid);
@@ -47,7 +48,7 @@ export async function assertStopWaitsForRepair(fixture: HoldFixture): Promise<st
   const gone = await eventually({
     what: 'zookeeper-2 has gone, now that zookeeper-0 is back',
     withinMs: TIMEOUT_MS,
-    ask: async () =>
+    check: async () =>
       (await getPod(namespace, 'zookeeper-2')).metadata.uid === uid ? null : timeline.now(),
   });
   await waitUntilHealthy(ensemble, TIMEOUT_MS);

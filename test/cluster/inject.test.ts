@@ -10,7 +10,7 @@ import { PROFILES } from '../../src/profiles/index.ts';
 import { FIXTURES, OPTION_SETS, runInject } from '../commands/inject/fixtures.ts';
 import { SYSTEMS } from '../deploy/overlays.ts';
 import { deployFolder } from '../deploy/render.ts';
-import { authority } from '../support/certificates.ts';
+import { createCertificateAuthority } from '../support/certificates.ts';
 import { eventually } from '../support/eventually.ts';
 import { clusterCase, formatSeconds } from './case.ts';
 import { registerCleanup } from './cleanup.ts';
@@ -148,7 +148,7 @@ const INJECT = `quorum-probe inject --gate --native-sidecar --hold --web-config-
 
 /** Creates the Secret for `inject --web-config-secret`. */
 async function makeSecret(): Promise<void> {
-  const trust = authority({ after: registerCleanup });
+  const trust = createCertificateAuthority({ after: registerCleanup });
   const names = PODS.map((pod) => `DNS:${pod}.zookeeper-headless.${namespace}`);
   const { cert, key } = trust.issue('zookeeper', ...names);
   const files = {
@@ -166,7 +166,7 @@ async function waitUntilAllReady(what: string, withProbe: boolean): Promise<void
   await eventually({
     what,
     withinMs: TIMEOUT_MS,
-    ask: async () => {
+    check: async () => {
       const pods = await Promise.all(PODS.map((pod) => getPod(namespace, pod)));
       const probed = pods.filter(({ status }) =>
         status.initContainerStatuses?.some(({ name }) => name === 'quorum-probe'),
@@ -196,7 +196,7 @@ clusterCase(
       const report = await eventually({
         what: `${pod} is healthy behind TLS, and reaches its peers`,
         withinMs: TIMEOUT_MS,
-        ask: async () => {
+        check: async () => {
           const path = `/api/v1/namespaces/${namespace}/pods/https:${pod}:4888/proxy`;
           const { status, body } = await api.get(`${path}/api/v1/report`);
           if (status !== 200) throw new Error(body);

@@ -64,7 +64,7 @@ before(async () => {
   await eventually({
     what: 'all pods are ready without a probe',
     withinMs: TIMEOUT_MS,
-    ask: async () => {
+    check: async () => {
       const pods = await Promise.all(PODS.map((pod) => getPod(ensemble.namespace, pod)));
       return pods.every(isReady) ? true : null;
     },
@@ -89,7 +89,7 @@ clusterCase(
     const page = await eventually({
       what: 'the page of zookeeper-0 shows the ensemble',
       withinMs: TIMEOUT_MS,
-      ask: async () => {
+      check: async () => {
         const answer = await fetch(`${address}${path}`, { signal: AbortSignal.timeout(5000) });
         const text = await answer.text();
         return answer.status === 200 && /3 of 3 voters in quorum/.test(text) ? text : null;

@@ -32,7 +32,7 @@ export async function startLedger(
     eventually({
       what: `${count} members serve under one leader`,
       withinMs: TIMEOUT_MS,
-      async ask() {
+      async check() {
         const modes: string[] = JSON.parse((await api.get(`${proxy}/modes`)).body);
         const leader = pods[modes.indexOf('leader')];
         const followers = pods.filter((_, index) => modes[index] === 'follower');

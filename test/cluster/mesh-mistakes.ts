@@ -114,7 +114,7 @@ async function makeBare(namespace: string): Promise<void> {
   await eventually({
     what: 'zookeeper-2 runs without a sidecar',
     withinMs: 120_000,
-    ask: async () => {
+    check: async () => {
       const path =
         '--output=jsonpath={.metadata.labels.sidecar\\.istio\\.io/inject} {.status.phase}';
       const state = await runKubectl(namespace, ['get', 'pod', 'zookeeper-2', path]);

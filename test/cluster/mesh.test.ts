@@ -90,7 +90,7 @@ clusterCase('whole', 'a follower that is partitioned in the mesh', async () => {
   await eventually({
     what: 'the ensemble has been whole for a while',
     withinMs: TIMEOUT_MS,
-    async ask() {
+    async check() {
       const reports = await Promise.all(PODS.map((pod) => fetchReport(ensemble, pod)));
       for (const { findings } of reports) for (const { code } of findings) codes.add(code);
       const isWhole = reports.every(({ verdict }) => verdict === 'healthy');
@@ -125,7 +125,7 @@ clusterCase('whole', 'a scraper inside the mesh and one outside reach every prob
     await eventually({
       what: `${name} has read all probes`,
       withinMs: DETECTION_TIMEOUT_MS,
-      ask: async () => {
+      check: async () => {
         const path = `--output=jsonpath={.status.containerStatuses[?(@.name=="${name}")].state}`;
         const state = await runKubectl(namespace, ['get', 'pod', name, path]);
         return state.includes('"exitCode":0') ? true : null;
@@ -154,7 +154,7 @@ clusterCase(
     await eventually({
       what: 'the finding has gone',
       withinMs: DETECTION_TIMEOUT_MS,
-      ask: async () => {
+      check: async () => {
         const { findings } = await fetchReport(ensemble, leader);
         return findings.some(({ code }) => code === 'slow-elections') ? null : true;
       },
@@ -175,7 +175,7 @@ clusterCase('whole', 'from STRICT to PERMISSIVE', async () => {
   await eventually({
     what: 'the proxies have closed the old connections',
     withinMs: ENDED_MS,
-    ask: () => (timeline.now() - from > DRAINED_S ? true : null),
+    check: () => (timeline.now() - from > DRAINED_S ? true : null),
   });
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const { longestGapMs } = await stopWriter();
@@ -219,7 +219,7 @@ async function waitForDiagnosis(code: string, remedy: RegExp, withinMs: number):
   await eventually({
     what: `diagnose names ${code}`,
     withinMs,
-    async ask() {
+    async check() {
       const { out, error } = await diagnose(ensemble.namespace, ['--json']);
       assert.equal(error, '');
       const { causes } = diagnosisSchema.parse(JSON.parse(out));
@@ -240,7 +240,7 @@ function waitForFinding(
   return eventually({
     what: `the probe of ${pod} names ${code}`,
     withinMs,
-    async ask() {
+    async check() {
       const { findings } = await fetchReport(ensemble, pod);
       const finding = findings.find((one) => one.code === code);
       if (finding === undefined || remedy.test(finding.remedy)) return finding?.remedy ?? null;

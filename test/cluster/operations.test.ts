@@ -92,7 +92,7 @@ clusterCase(
     await eventually({
       what: 'the probe of zookeeper-3 reports not-a-member',
       withinMs: TIMEOUT_MS,
-      ask: async () => {
+      check: async () => {
         const { findings } = await fetchReport(ensemble, 'zookeeper-3');
         return findings.find(({ code }) => code === 'not-a-member') ?? null;
       },
@@ -106,7 +106,7 @@ clusterCase(
     await eventually({
       what: 'the added pods are gone',
       withinMs: TIMEOUT_MS,
-      ask: async () =>
+      check: async () =>
         (await runKubectl(namespace, ['get', 'pods', '--output=name'])).includes('zookeeper-3')
           ? null
           : true,

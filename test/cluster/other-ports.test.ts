@@ -23,7 +23,7 @@ async function ready(many: number, withinMs: number): Promise<string> {
   await eventually({
     what: `${many} ready pods`,
     withinMs,
-    ask: async () => {
+    check: async () => {
       const pods = await Promise.all(PODS.map((pod) => getPod(namespace, pod)));
       return pods.filter(isReady).length === many || null;
     },

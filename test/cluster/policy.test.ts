@@ -120,7 +120,7 @@ async function waitForPolicy(name: string): Promise<void> {
   await eventually({
     what: `the policy for ${name}`,
     withinMs: TIMEOUT_MS,
-    ask: async () => {
+    check: async () => {
       const { spec } = await create(buildPod(name), '--dry-run=server');
       return spec.containers.some((one) => one.name === 'quorum-probe') ? true : null;
     },
@@ -141,7 +141,7 @@ async function waitForReadiness(
   await eventually({
     what: `${name}-dual-${ordinal}: Ready is ${wanted}`,
     withinMs: TIMEOUT_MS,
-    ask: async () => {
+    check: async () => {
       const { conditions } = (await read(name, ordinal)).status;
       return conditions.some(({ type, status }) => type === 'Ready' && status === wanted) || null;
     },
@@ -215,7 +215,7 @@ clusterCase('whole', 'a policy whose image cannot be pulled leaves the pod unrea
   const reason = await eventually({
     what: 'the reason of the waiting probe',
     withinMs: TIMEOUT_MS,
-    ask: async () => {
+    check: async () => {
       const { status } = await read('bad');
       const probe = status.containerStatuses.find((one) => one.name === 'quorum-probe');
       const why = probe?.state.waiting?.reason ?? null;

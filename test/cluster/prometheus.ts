@@ -1,4 +1,4 @@
-import { type Prometheus, prometheusAt } from '../support/prometheus.ts';
+import { createPrometheusClient, type Prometheus } from '../support/prometheus.ts';
 import { registerCleanup } from './cleanup.ts';
 import { IMAGES } from './images.ts';
 import { type Api, kubectl, runKubectl } from './kubernetes.ts';
@@ -24,7 +24,7 @@ export async function startPrometheus(options: PrometheusOptions): Promise<Prome
   registerCleanup(() => kubectl(['delete', '--ignore-not-found', ...kinds]));
   await runKubectl(namespace, ['wait', '--for=condition=Ready', 'pod/prometheus', '--timeout=60s']);
   const pod = `/api/v1/namespaces/${namespace}/pods/prometheus:9090/proxy`;
-  return prometheusAt(async (path) => (await api.get(pod + path)).body);
+  return createPrometheusClient(async (path) => (await api.get(pod + path)).body);
 }
 
 function buildObjects({

@@ -59,7 +59,7 @@ async function waitForCause(namespace: string, wanted: string): Promise<void> {
   const { summary, remedy } = await eventually({
     what: `diagnose reports ${wanted}`,
     withinMs: TIMEOUT_MS,
-    async ask() {
+    async check() {
       const { lines } = await runPlugin(pluginEnvironment, [TARGET, '-n', namespace, '--json']);
       const { causes }: EnsembleDiagnosis = JSON.parse(lines.join('\n'));
       return (
@@ -114,7 +114,7 @@ clusterCase('whole', 'the gate stops 3→5 in one apply, and reverting recovers'
     await eventually({
       what: 'the added pod reports the split-brain risk',
       withinMs: TIMEOUT_MS,
-      ask: async () =>
+      check: async () =>
         (await fetchReport(ensemble, 'zookeeper-3')).findings.find(
           ({ code }) => code === 'split-brain-risk',
         ) ?? null,

@@ -60,7 +60,7 @@ clusterCase('whole', 'inject --gate on a running set that had no gate', async ()
   await eventually({
     what: 'all pods run',
     withinMs: TIMEOUT_MS,
-    ask: async () => {
+    check: async () => {
       const all = await Promise.all(pods.map((pod) => getPod(namespace, pod)));
       return all.every(isReady) ? true : null;
     },

@@ -50,7 +50,7 @@ clusterCase(
     await eventually({
       what: 'the added pod reports not-a-member',
       withinMs: TIMEOUT_MS,
-      ask: async () => {
+      check: async () => {
         const { findings } = await fetchReport(ensemble, 'scaled-1');
         return findings.find(({ code }) => code === 'not-a-member') ?? null;
       },
@@ -86,7 +86,7 @@ for (const [name, args] of [
       await eventually({
         what: 'the probe of the first replaced pod has restarted twice',
         withinMs: TIMEOUT_MS,
-        ask: async () => countProbeRestarts(await getPod(namespace, `${name}-2`)) >= 2 || null,
+        check: async () => countProbeRestarts(await getPod(namespace, `${name}-2`)) >= 2 || null,
       });
       assert.deepEqual(await describeOtherPods(), otherPods);
       await apply(namespace, addProbe(manifest, ...args));
@@ -137,7 +137,7 @@ clusterCase('whole', 'kubectl debug runs the probe without restarting the pod', 
   await eventually({
     what: 'the scan has printed its verdict and the probe serves its report',
     withinMs: TIMEOUT_MS,
-    ask: async () => {
+    check: async () => {
       await fetchReport(ensemble, 'debugged-0');
       return /READY/.exec(await runKubectl(namespace, ['logs', 'debugged-0', '--container=scan']));
     },

@@ -74,7 +74,7 @@ async function testSystem(system: System): Promise<string> {
   const report = await eventually({
     what: `${victim} is out of its quorum`,
     withinMs: TIMEOUT_MS,
-    ask: async () => {
+    check: async () => {
       const answer = await fetchReport(ensemble, victim);
       return answer.inQuorum === false ? answer : null;
     },
@@ -100,7 +100,7 @@ async function waitForReports(
   await eventually({
     what: `all pods of ${namespace} are ${what}`,
     withinMs: TIMEOUT_MS,
-    ask: async () => {
+    check: async () => {
       const all = await Promise.all(pods.map(test));
       return all.every((one) => one) ? true : null;
     },

@@ -55,7 +55,7 @@ clusterCase(
     const report = await eventually({
       what: 'the ephemeral container has printed its report',
       withinMs: 30_000,
-      ask: async (): Promise<Report> =>
+      check: async (): Promise<Report> =>
         JSON.parse(await runKubectl(namespace, ['logs', POD, '--container=look'])),
     });
     assert.equal(report.inQuorum, true);

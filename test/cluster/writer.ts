@@ -26,7 +26,7 @@ export async function startWriter(
   await eventually({
     what: 'the client has written',
     withinMs: 30_000,
-    ask: async () => ((await times()).length > 0 ? true : null),
+    check: async () => ((await times()).length > 0 ? true : null),
   });
   return async () => {
     const written = await times();

@@ -3,12 +3,12 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { watchInterfaces } from '../../src/collectors/interfaces.ts';
+import { watchNetworkInterfaces } from '../../src/collectors/interfaces.ts';
 
 const IPV4 = { family: 'IPv4', netmask: '', mac: '', internal: false, cidr: null } as const;
 
 test('if the interfaces cannot be listed, the addresses are unknown and refresh throws the error', () => {
-  const watch = watchInterfaces('/proc', () => {
+  const watch = watchNetworkInterfaces('/proc', () => {
     throw new Error('uv_interface_addresses returned EPERM');
   });
   assert.equal(watch.addresses(), null);
@@ -19,7 +19,7 @@ test('if the interfaces cannot be listed, the addresses are unknown and refresh 
 test('the addresses are cached until the next refresh', () => {
   let address = '10.0.0.1';
   let listings = 0;
-  const watch = watchInterfaces('/proc', () => {
+  const watch = watchNetworkInterfaces('/proc', () => {
     listings += 1;
     return { eth0: [{ ...IPV4, address }] };
   });
@@ -40,8 +40,8 @@ test('the MTU and the state come from sysfs, and are unknown without it', (t) =>
   writeFileSync(join(device, 'mtu'), '1450\n');
   writeFileSync(join(device, 'operstate'), 'up\n');
   const list = () => ({ eth0: [{ ...IPV4, address: '10.0.0.1' }] });
-  const [known] = watchInterfaces('/proc', list, sys).interfaces();
+  const [known] = watchNetworkInterfaces('/proc', list, sys).interfaces();
   assert.deepEqual([known?.mtu, known?.state], [1450, 'up']);
-  const [unknown] = watchInterfaces('/proc', list, join(sys, 'none')).interfaces();
+  const [unknown] = watchNetworkInterfaces('/proc', list, join(sys, 'none')).interfaces();
   assert.deepEqual([unknown?.mtu, unknown?.state], [null, 'unknown']);
 });

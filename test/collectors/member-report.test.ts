@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { readMemberReport } from '../../src/collectors/peers.ts';
 import type { MemberReport } from '../../src/model/evidence.ts';
 import { LINK_STATES } from '../../src/model/link.ts';
-import { MEMBER_ROLES, SCHEMA_VERSION, VERDICTS } from '../../src/model/vocabulary.ts';
+import { HEALTH_VERDICTS, MEMBER_ROLES, SCHEMA_VERSION } from '../../src/model/vocabulary.ts';
 import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
 import {
   createBlankReport,
@@ -178,7 +178,7 @@ test('the first release can parse the reports of this release', () => {
     firstRelease.parse(report);
   // The first release rejects a report with any other enum value, so these lists must not grow.
   assert.deepEqual([...MEMBER_ROLES], firstRelease.shape.role.options);
-  assert.deepEqual([...VERDICTS], firstRelease.shape.verdict.options);
+  assert.deepEqual([...HEALTH_VERDICTS], firstRelease.shape.verdict.options);
   assert.deepEqual([...LINK_STATES], firstRelease.shape.links.element.shape.state.options);
   assert.equal(SCHEMA_VERSION, 1);
 });

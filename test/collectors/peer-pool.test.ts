@@ -3,15 +3,15 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import express, { type RequestHandler } from 'express';
-import { createPeerPool } from '../../src/collectors/peer-pool.ts';
+import { createPeerConnectionPool } from '../../src/collectors/peer-pool.ts';
 import { fingerprintReport, PEER_REQUEST_LIMITS, queryPeers } from '../../src/collectors/peers.ts';
-import { createReportChannelRouter } from '../../src/http/report-channel.ts';
-import { listen } from '../../src/http/server.ts';
-import { REPORT_CHANNEL } from '../../src/model/report-channel.ts';
+import { createPeerReportPollingRouter } from '../../src/http/report-channel.ts';
+import { startHttpServer } from '../../src/http/server.ts';
+import { PEER_REPORT_POLLING_ENDPOINT } from '../../src/model/report-channel.ts';
 import { createLeaderReport, createLookingReport } from '../http/sample-report.ts';
 
 const LIMITS = { ...PEER_REQUEST_LIMITS, timeoutMs: 10_000 };
-const UPGRADE = `Connection: Upgrade\r\nUpgrade: ${REPORT_CHANNEL.protocol}\r\n\r\n`;
+const UPGRADE = `Connection: Upgrade\r\nUpgrade: ${PEER_REPORT_POLLING_ENDPOINT.protocol}\r\n\r\n`;
 
 /** Starts a peer. `handleUpgrade` replaces the real channel endpoint. */
 async function startPeer(t: TestContext, handleUpgrade?: RequestHandler) {
@@ -21,15 +21,15 @@ async function startPeer(t: TestContext, handleUpgrade?: RequestHandler) {
   app.get('/api/v1/report', (_request, response) => response.json(state.report));
   app.use(
     handleUpgrade ??
-      createReportChannelRouter({
+      createPeerReportPollingRouter({
         getReport: () => state.report,
         fingerprint: fingerprintReport,
         stopSignal: stop.signal,
       }),
   );
-  const server = await listen(app, { host: '127.0.0.1', port: 0, onError: assert.fail });
+  const server = await startHttpServer(app, { host: '127.0.0.1', port: 0, onError: assert.fail });
   const targets = [{ name: 'peer', address: '127.0.0.1', port: server.port }];
-  const pool = createPeerPool();
+  const pool = createPeerConnectionPool();
   t.after(async () => {
     await pool([]);
     await server.stop(0);
@@ -112,7 +112,7 @@ test('a stopped peer is reported as refused', async (t) => {
 test('the server disconnects a client that pipelines channel requests', async (t) => {
   const { server } = await startPeer(t);
   const socket = connect(server.port, '127.0.0.1');
-  socket.write(`GET ${REPORT_CHANNEL.path} HTTP/1.1\r\nHost: peer\r\n${UPGRADE}`);
+  socket.write(`GET ${PEER_REPORT_POLLING_ENDPOINT.path} HTTP/1.1\r\nHost: peer\r\n${UPGRADE}`);
   const [head] = await once(socket, 'data');
   assert.match(String(head), /^HTTP\/1.1 101/);
   socket.write('\n'.repeat(100));

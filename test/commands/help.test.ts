@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formatHelp } from '../../src/commands/help.ts';
 import { COMMAND_HELP } from '../../src/config/commands.ts';
-import { ALL_OPTIONS, COMMANDS } from '../../src/config/options.ts';
+import { COMMANDS, SERVE_AND_SCAN_OPTIONS } from '../../src/config/options.ts';
 import { invoke } from '../config/invocation.ts';
 
 test('the help of the program names every command and option once, with its default', () => {
   const help = formatHelp(null, 100);
   for (const command of COMMANDS) assert.match(help, new RegExp(`^  ${command} +\\S`, 'm'));
-  for (const { name, type, default: byDefault } of ALL_OPTIONS) {
+  for (const { name, type, default: byDefault } of SERVE_AND_SCAN_OPTIONS) {
     assert.equal(help.split(new RegExp(`^  (?:-\\w, )?--${name}(?= |$)`, 'm')).length, 2, name);
     if (byDefault !== undefined && type.form !== null)
       assert.ok(help.includes(`(${byDefault})`), name);
@@ -18,7 +18,7 @@ test('the help of the program names every command and option once, with its defa
 test('the help of a command lists the options that have an effect on it', () => {
   for (const command of ['serve', 'scan'] as const) {
     const help = formatHelp(command, 100);
-    for (const { name, only = command } of ALL_OPTIONS) {
+    for (const { name, only = command } of SERVE_AND_SCAN_OPTIONS) {
       const listed = new RegExp(`^  (?:-\\w, )?--${name}(?: |$)`, 'm').test(help);
       assert.equal(listed, only === command, `${command} --${name}`);
     }

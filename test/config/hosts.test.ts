@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { parseHost, parseListen, toCanonicalAddress } from '../../src/config/hosts.ts';
+import { parseHost, parseListenAddress, toCanonicalAddress } from '../../src/config/hosts.ts';
 import { UsageError } from '../../src/config/usage-error.ts';
 
 test('canonicalizes addresses and converts IPv4-mapped addresses to IPv4', () => {
@@ -105,10 +105,10 @@ test('any input gives either a host or a printable one-line error', () => {
 });
 
 test('--listen takes a port, with or without a host before it', () => {
-  assert.deepEqual(parseListen('4888'), { host: null, port: 4888 });
-  assert.deepEqual(parseListen(':4888'), { host: null, port: 4888 });
-  assert.deepEqual(parseListen('*:0'), { host: null, port: 0 });
-  assert.deepEqual(parseListen('0.0.0.0:80'), { host: '0.0.0.0', port: 80 });
-  assert.deepEqual(parseListen('[::1]:80'), { host: '::1', port: 80 });
-  assert.deepEqual(parseListen('localhost:80'), { host: 'localhost', port: 80 });
+  assert.deepEqual(parseListenAddress('4888'), { host: null, port: 4888 });
+  assert.deepEqual(parseListenAddress(':4888'), { host: null, port: 4888 });
+  assert.deepEqual(parseListenAddress('*:0'), { host: null, port: 0 });
+  assert.deepEqual(parseListenAddress('0.0.0.0:80'), { host: '0.0.0.0', port: 80 });
+  assert.deepEqual(parseListenAddress('[::1]:80'), { host: '::1', port: 80 });
+  assert.deepEqual(parseListenAddress('localhost:80'), { host: 'localhost', port: 80 });
 });

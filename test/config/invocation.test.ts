@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { ALL_OPTIONS } from '../../src/config/options.ts';
+import { SERVE_AND_SCAN_OPTIONS } from '../../src/config/options.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { invoke } from './invocation.ts';
 
@@ -323,7 +323,7 @@ test('help and version work even if a setting is invalid', async () => {
 });
 
 test('never throws for arbitrary arguments, variables or files', async () => {
-  const name = fc.constantFrom(...ALL_OPTIONS.map((option) => option.name), 'help', 'x');
+  const name = fc.constantFrom(...SERVE_AND_SCAN_OPTIONS.map((option) => option.name), 'help', 'x');
   const word = fc.oneof(
     fc.string(),
     name.map((flag) => `--${flag}`),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { parsePodIdentity } from '../../src/config/ensemble.ts';
-import { isOwnService } from '../../src/model/names.ts';
+import { isLocalPodService } from '../../src/model/names.ts';
 
 /** An /etc/hosts file written by the kubelet of Kubernetes 1.34. */
 const HOSTS = `# Kubernetes-managed hosts file.
@@ -88,9 +88,9 @@ test("recognizes the pod's own Service with or without namespace and domain", ()
     'unpub.dnst.svc.cluster.local',
     'UNPUB.',
   ]) {
-    assert.equal(isOwnService(own, KNOWN), true, own);
+    assert.equal(isLocalPodService(own, KNOWN), true, own);
   }
   for (const other of ['un', 'unpub.default', 'unpub.dnst.svc.example.org', 'dnst', '']) {
-    assert.equal(isOwnService(other, KNOWN), false, other);
+    assert.equal(isLocalPodService(other, KNOWN), false, other);
   }
 });

@@ -3,14 +3,14 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { UsageError } from '../../src/config/usage-error.ts';
 import {
-  durationType,
-  flagType,
-  integerType,
-  listType,
-  percentType,
+  createDurationOptionType,
+  createIntegerOptionType,
+  createListOptionType,
+  flagOptionType,
+  percentOptionType,
 } from '../../src/config/values.ts';
 
-const anyDuration = durationType('0s', '60m');
+const anyDuration = createDurationOptionType('0s', '60m');
 
 test('durations are read in milliseconds, seconds and minutes', () => {
   assert.equal(anyDuration.parse('500ms'), 500);
@@ -58,40 +58,40 @@ test('throws a UsageError for an invalid duration', () => {
 });
 
 test('names the bounds if a duration is out of range', () => {
-  assert.throws(() => durationType('10ms', '30s').parse('31s'), {
+  assert.throws(() => createDurationOptionType('10ms', '30s').parse('31s'), {
     message: '"31s" is out of range; use a duration from 10ms to 30s',
   });
-  assert.equal(durationType('10ms', '30s').parse('10ms'), 10);
-  assert.equal(durationType('10ms', '30s').parse('30s'), 30_000);
+  assert.equal(createDurationOptionType('10ms', '30s').parse('10ms'), 10);
+  assert.equal(createDurationOptionType('10ms', '30s').parse('30s'), 30_000);
 });
 
 test('shares are percentages above 0 and up to 100', () => {
-  assert.equal(percentType.parse('2%'), 0.02);
-  assert.equal(percentType.parse('0.5%'), 0.005);
-  assert.equal(percentType.parse('100%'), 1);
+  assert.equal(percentOptionType.parse('2%'), 0.02);
+  assert.equal(percentOptionType.parse('0.5%'), 0.005);
+  assert.equal(percentOptionType.parse('100%'), 1);
   for (const text of ['0%', '101%', '2', '0.02', '%', '-1%', '1e1%']) {
-    assert.throws(() => percentType.parse(text), UsageError, text);
+    assert.throws(() => percentOptionType.parse(text), UsageError, text);
   }
 });
 
 test('counts are whole numbers within their bounds', () => {
-  assert.equal(integerType(1, 9).parse('1'), 1);
-  assert.equal(integerType(1, 9).parse('9'), 9);
+  assert.equal(createIntegerOptionType(1, 9).parse('1'), 1);
+  assert.equal(createIntegerOptionType(1, 9).parse('9'), 9);
   for (const text of ['0', '10', '3.0', '-1', '+3', '0x3', '', '1e0', '9999999999999999999']) {
-    assert.throws(() => integerType(1, 9).parse(text), UsageError, text);
+    assert.throws(() => createIntegerOptionType(1, 9).parse(text), UsageError, text);
   }
 });
 
 test('flags accept only true and false', () => {
-  assert.equal(flagType.parse('true'), true);
-  assert.equal(flagType.parse('false'), false);
+  assert.equal(flagOptionType.parse('true'), true);
+  assert.equal(flagOptionType.parse('false'), false);
   for (const text of ['yes', '1', 'TRUE', 'on', '']) {
-    assert.throws(() => flagType.parse(text), UsageError, text);
+    assert.throws(() => flagOptionType.parse(text), UsageError, text);
   }
 });
 
 test('lists are trimmed and refuse empty and repeated entries', () => {
-  const words = listType(
+  const words = createListOptionType(
     (text) => text,
     (word) => word.toLowerCase(),
   );

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { formatFinding } from '../../src/commands/scan/scan-table.ts';
-import { findMainFinding } from '../../src/http/page/text.ts';
-import { formatEnsembleLine } from '../../src/model/ensemble.ts';
+import { findMainProblem } from '../../src/http/page/text.ts';
+import { formatEnsembleHealthLine } from '../../src/model/ensemble.ts';
 import type { Report } from '../../src/model/report.ts';
 import { formatRole } from '../../src/model/vocabulary.ts';
 import { applyStyle, type TerminalFormat } from '../../src/util/terminal.ts';
-import { wrap } from '../../src/util/text-layout.ts';
+import { wrapTextToWidth } from '../../src/util/text-layout.ts';
 import { SCENARIOS, type Scenario } from './scenarios.ts';
 import type { StandIn } from './stand-in.ts';
 
@@ -19,7 +19,7 @@ function printLines(lines: readonly string[]): void {
 }
 
 export function printText(text: string): void {
-  printLines(wrap(text, FORMAT.width));
+  printLines(wrapTextToWidth(text, FORMAT.width));
 }
 
 export function printIntroduction({ members, watched }: StandIn, url: string): void {
@@ -41,7 +41,7 @@ export function printHeading(scenario: Scenario): void {
 /** Prints the member's readiness, the state of the ensemble and the main finding. */
 export function printReport(report: Report): void {
   const { ready, member, role, ensemble } = report;
-  const finding = findMainFinding(report);
+  const finding = findMainProblem(report);
   const readiness = applyStyle(
     ready ? 'READY' : 'NOT READY',
     FORMAT,
@@ -50,8 +50,8 @@ export function printReport(report: Report): void {
   );
   printLines([
     `${readiness}  ${member.name}, ${formatRole(role)}`,
-    ...wrap(
-      `Ensemble ${ensemble.verdict}: ${formatEnsembleLine(ensemble, Date.now())}`,
+    ...wrapTextToWidth(
+      `Ensemble ${ensemble.verdict}: ${formatEnsembleHealthLine(ensemble, Date.now())}`,
       FORMAT.width,
     ),
     ...(finding === null ? [] : formatFinding(finding, FORMAT)),

@@ -12,7 +12,12 @@ import {
 } from '../../deploy/generate/prometheus/rules.ts';
 import { DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
 import { buildDefaultKeepList } from '../../deploy/generate/scraping.ts';
-import { type Growing, MEMBERS, type PodState, podExposition } from '../fleet/pods.ts';
+import {
+  createPodMetricsRenderer,
+  type IncreasingMetricValues,
+  MEMBERS,
+  type PodState,
+} from '../fleet/pods.ts';
 import { serveTargets } from '../fleet/targets.ts';
 import { type Prometheus, type Series, startPrometheus } from '../support/prometheus.ts';
 import { skipWithout } from '../support/tools.ts';
@@ -82,7 +87,7 @@ interface Pods {
 
 function pods(): Pods {
   const nowSeconds = Math.floor(Date.now() / 1000);
-  const write = podExposition();
+  const write = createPodMetricsRenderer();
   // Rendering all pods every second would exceed the scrape timeout on a busy machine.
   const rendered = new Map<string, Promise<string>>();
   const scrapes = new Map<string, number>();
@@ -106,7 +111,7 @@ function pods(): Pods {
       const grown = ensemble === 'restless' && index === '0' ? countIn(scrapes, path) : 0;
       if (isCalm && grown > 0) countIn(calmScrapes, path);
       const count = isCalm && grown > 0 ? 1_001 : grown;
-      const growing: Growing = {
+      const growing: IncreasingMetricValues = {
         nowSeconds,
         cpuSeconds: 5,
         scans: 10 + count,

@@ -8,14 +8,14 @@ import {
   generateScrapeFiles,
   listAllQueries,
 } from '../../deploy/generate/scraping.ts';
-import { podExposition } from '../fleet/pods.ts';
+import { createPodMetricsRenderer } from '../fleet/pods.ts';
 import { formatSeriesKey, parseExposition } from '../http/metrics/parse.ts';
 import { isKept } from './relabelling.ts';
 import { deployFolder } from './render.ts';
 
 const growing = { nowSeconds: 1.7e9, cpuSeconds: 1, scans: 1, scanErrors: 0, logLinesDropped: 0 };
 const ofThree = parseExposition(
-  await podExposition()({ member: 'zk-0', role: 'leader', inQuorum: true }, growing),
+  await createPodMetricsRenderer()({ member: 'zk-0', role: 'leader', inQuorum: true }, growing),
 );
 const ofFive = parseExposition(
   readFileSync(join(import.meta.dirname, '../fixtures/http/metrics.txt'), 'utf8')

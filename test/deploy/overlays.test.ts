@@ -5,7 +5,7 @@ import test from 'node:test';
 import {
   buildPreStopHook,
   PRE_STOP_GRACE_PERIOD_SECONDS,
-  PROBE_PORT,
+  SIDECAR_HTTP_PORT,
 } from '../../src/commands/inject/sidecar.ts';
 import { readProfileFile } from '../../src/config/profile-file.ts';
 import { skipWithout } from '../support/tools.ts';
@@ -138,7 +138,7 @@ for (const more of [[], ['components/native-sidecar-gate']]) {
     const { spec } = set.spec.template;
     assert.equal(spec['terminationGracePeriodSeconds'], PRE_STOP_GRACE_PERIOD_SECONDS);
     const [server, ...others] = spec.containers;
-    assert.deepEqual(server?.['lifecycle'], { preStop: buildPreStopHook(PROBE_PORT) });
+    assert.deepEqual(server?.['lifecycle'], { preStop: buildPreStopHook(SIDECAR_HTTP_PORT) });
     assert.ok(others.every((one) => one['lifecycle'] === undefined));
     const probe = getContainer(set, 'quorum-probe');
     assert.equal(readEnv(probe)['QUORUM_PROBE_ASK'], 'server,peers');

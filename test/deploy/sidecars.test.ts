@@ -8,8 +8,8 @@ import { generateSidecarFiles } from '../../deploy/generate/sidecars.ts';
 import {
   buildReadinessProbe,
   buildSidecarContainer,
-  PROBE_PORT,
-  PROBE_UID,
+  SIDECAR_HTTP_PORT,
+  SIDECAR_USER_ID,
 } from '../../src/commands/inject/sidecar.ts';
 import { deployFolder } from './render.ts';
 
@@ -23,7 +23,7 @@ test("the ZooKeeper example's server has the gate's readinessProbe", () => {
   const text = readFileSync(join(deployFolder, 'examples/zookeeper/server-readiness.yaml'), 'utf8');
   const { spec } = patched.parse(parse(text));
   const [server] = spec.template.spec.containers;
-  assert.deepEqual(server?.readinessProbe, buildReadinessProbe(PROBE_PORT));
+  assert.deepEqual(server?.readinessProbe, buildReadinessProbe(SIDECAR_HTTP_PORT));
 });
 
 const patched = z.looseObject({
@@ -65,7 +65,7 @@ for (const path of SECOND) {
       healthPort: null,
       webConfigSecret: null,
       serverClientSecret: null,
-      uid: PROBE_UID,
+      uid: SIDECAR_USER_ID,
     });
     const common = (container: object) =>
       Object.entries(container).filter(([key]) => !OWN.includes(key));

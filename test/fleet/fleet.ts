@@ -1,4 +1,9 @@
-import { type Growing, MEMBERS, type PodState, podExposition } from './pods.ts';
+import {
+  createPodMetricsRenderer,
+  type IncreasingMetricValues,
+  MEMBERS,
+  type PodState,
+} from './pods.ts';
 
 /** Fake pods in ensembles of three, which can all lose their quorum at once. */
 export interface Fleet {
@@ -15,7 +20,7 @@ export interface FleetPod {
 }
 
 /** Placeholders for the counters in a rendered scrape. */
-const PLACEHOLDERS: Growing = {
+const PLACEHOLDERS: IncreasingMetricValues = {
   nowSeconds: 1_600_000_007,
   cpuSeconds: 987_654_321.25,
   scans: 987_654_329,
@@ -64,7 +69,9 @@ export async function createFakeFleet(count: number): Promise<Fleet> {
 
 function renderTemplates(stateOf: (index: number) => Omit<PodState, 'member'>): Promise<string[]> {
   return Promise.all(
-    MEMBERS.map((member, index) => podExposition()({ member, ...stateOf(index) }, PLACEHOLDERS)),
+    MEMBERS.map((member, index) =>
+      createPodMetricsRenderer()({ member, ...stateOf(index) }, PLACEHOLDERS),
+    ),
   );
 }
 

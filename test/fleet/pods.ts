@@ -1,7 +1,7 @@
 import type { MonitoredTargets } from '../../src/http/health.ts';
-import type { MetricSource } from '../../src/http/metrics/definition.ts';
+import type { MetricsInput } from '../../src/http/metrics/definition.ts';
 import { createMetricsRenderer, METRICS } from '../../src/http/metrics.ts';
-import type { AgentTotals } from '../../src/model/agent-view.ts';
+import type { SidecarCounters } from '../../src/model/agent-view.ts';
 import { FINDING_CODES, type FindingCode } from '../../src/model/findings.ts';
 import type { Report } from '../../src/model/report.ts';
 import {
@@ -32,7 +32,7 @@ export interface PodState {
 }
 
 /** The metric values that increase from one scrape to the next. */
-export interface Growing {
+export interface IncreasingMetricValues {
   readonly nowSeconds: number;
   readonly cpuSeconds: number;
   readonly scans: number;
@@ -41,7 +41,10 @@ export interface Growing {
 }
 
 /** Renders a pod's metrics with the agent's own code. */
-export function podExposition(): (state: PodState, growing: Growing) => Promise<string> {
+export function createPodMetricsRenderer(): (
+  state: PodState,
+  growing: IncreasingMetricValues,
+) => Promise<string> {
   const failed = (): never => {
     throw new Error('a metric could not be collected');
   };
@@ -49,11 +52,11 @@ export function podExposition(): (state: PodState, growing: Growing) => Promise<
   return (state, growing) => render(buildMetricsInput(state, growing));
 }
 
-function buildMetricsInput(state: PodState, growing: Growing): MetricSource {
+function buildMetricsInput(state: PodState, growing: IncreasingMetricValues): MetricsInput {
   const report = buildReport(state, growing);
   const peers = MEMBERS.filter((name) => name !== state.member);
   const watched: MonitoredTargets = { ...WATCHED, peers };
-  const totals: AgentTotals = {
+  const totals: SidecarCounters = {
     ...TOTALS,
     scans: { ...TOTALS.scans, change: growing.scans },
     scanErrors: { ...TOTALS.scanErrors, 'names-failed': growing.scanErrors },
@@ -75,7 +78,7 @@ function buildMetricsInput(state: PodState, growing: Growing): MetricSource {
   };
 }
 
-function buildReport(state: PodState, { nowSeconds }: Growing): Report {
+function buildReport(state: PodState, { nowSeconds }: IncreasingMetricValues): Report {
   const { member, role, inQuorum, margin, bootstrap = false, findings = [] } = state;
   const isLeader = role === 'leader';
   const { ports, scan } = createLeaderReport();

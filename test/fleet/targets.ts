@@ -9,12 +9,12 @@ export interface Targets {
 }
 
 /** Returns the metrics for a path, or `null` if that target is down. */
-export type Answering = (path: string) => Promise<string | null>;
+export type ScrapeHandler = (path: string) => Promise<string | null>;
 
 const addressSchema = z.object({ port: z.int() });
 
 /** Starts the HTTP server for the fake scrape targets. It allows keep-alive connections. */
-export async function serveTargets(answer: Answering): Promise<Targets> {
+export async function serveTargets(answer: ScrapeHandler): Promise<Targets> {
   const server = createServer((request, response) => {
     answer(request.url ?? '').then(
       (text) => {

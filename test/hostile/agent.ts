@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import type { TestContext } from 'node:test';
 import type { Socket } from '../../src/model/socket.ts';
-import { podFolder } from '../agent/pod.ts';
+import { createFakeProcDirectory } from '../agent/pod.ts';
 import { member, PEERS, POD, row } from '../links/rows.ts';
 import { followLog } from '../support/agent-log.ts';
 import type { BuiltProgram } from '../support/built-program.ts';
@@ -44,7 +44,7 @@ export async function startAgent(
   program: BuiltProgram,
   { rows = LEARNER, more = [] }: Started = {},
 ): Promise<HostileAgent> {
-  const { root } = podFolder(t, rows);
+  const { root } = createFakeProcDirectory(t, rows);
   const members = [POD, ...PEERS].join();
   const argv = ['serve', '--proc', root, '--members', members, '--pod-ip', POD, '--settle', '0s'];
   const listen = ['--listen', '127.0.0.1:0', '--listen-health', '127.0.0.1:0'];

@@ -11,7 +11,7 @@ const MESH_PORTS = [15_001, 15_006, 15_008, 15_020, 15_000, 4143, 4140] as const
 export const ADDRESSES: readonly string[] = [...V4, ...V6];
 
 /** Generates rows from a small set of addresses and ports, so that rows often match each other. */
-export function anyRows(profile: Profile, most: number): fc.Arbitrary<Socket[]> {
+export function anyRows(profile: Profile, maxRows: number): fc.Arbitrary<Socket[]> {
   const watched = profile.ports.flatMap(({ ports }) => ports);
   const port = fc.oneof(
     { weight: 4, arbitrary: fc.constantFrom(...watched) },
@@ -49,5 +49,5 @@ export function anyRows(profile: Profile, most: number): fc.Arbitrary<Socket[]> 
           accepted: uid !== null,
         };
       });
-  return fc.array(fc.oneof(ofFamily(V4), ofFamily(V6)), { maxLength: most });
+  return fc.array(fc.oneof(ofFamily(V4), ofFamily(V6)), { maxLength: maxRows });
 }

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { type Namespace, openNamespace, whyNoNamespaces } from '../bench/network.ts';
+import { checkNamespaceSupport, type Namespace, openNamespace } from '../bench/network.ts';
 import { MEMBERS, PORT } from '../bench/pod.ts';
 import { median } from '../bench/table.ts';
 import { buildAgentArguments } from '../demo/agent.ts';
 import { ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
 import { type BuiltProgram, buildProgram } from '../support/built-program.ts';
-import { ownProgram, type Program, startProgram } from '../support/programs.ts';
+import { buildTestProgramCommand, type Program, startProgram } from '../support/programs.ts';
 
 const CLIENTS = 64;
 /**
@@ -16,7 +16,7 @@ const CLIENTS = 64;
 const MAX_DETECTION_MS = 1_500;
 const KILLS = 5;
 
-const obstacle = whyNoNamespaces();
+const obstacle = checkNamespaceSupport();
 const skip = obstacle === null || process.env['CI'] === 'true' ? false : obstacle;
 
 let program: BuiltProgram;
@@ -44,7 +44,7 @@ function start(command: readonly string[]): Program {
 test('a killed leader is reported within 1.5 s while 64 clients ask for every path', {
   skip,
 }, async (t) => {
-  const ensemble = start(ownProgram('hostile/killed-leader.ts', `${PORT}`));
+  const ensemble = start(buildTestProgramCommand('hostile/killed-leader.ts', `${PORT}`));
   await ensemble.nextLine();
   start([
     process.execPath,
@@ -61,7 +61,7 @@ test('a killed leader is reported within 1.5 s while 64 clients ask for every pa
     return Number(await ensemble.nextLine());
   };
   await ask('ready');
-  const clients = start(ownProgram('hostile/clients.ts', `${PORT}`, `${CLIENTS}`));
+  const clients = start(buildTestProgramCommand('hostile/clients.ts', `${PORT}`, `${CLIENTS}`));
   for (let second = 0; second < 5; second += 1) await clients.nextLine();
 
   const detectionMs: number[] = [];
@@ -72,9 +72,9 @@ test('a killed leader is reported within 1.5 s while 64 clients ask for every pa
   t.diagnostic(
     `reported after ${detectionMs.join(', ')} ms, with ${await clients.nextLine()} answers a second`,
   );
-  const said = `reported after ${detectionMs.join(', ')} ms`;
-  assert.ok(median(detectionMs) <= MAX_DETECTION_MS, said);
+  const message = `reported after ${detectionMs.join(', ')} ms`;
+  assert.ok(median(detectionMs) <= MAX_DETECTION_MS, message);
   // A single attempt may exceed the limit on a busy machine, but none has been observed to take
   // twice as long.
-  assert.ok(Math.max(...detectionMs) <= 2 * MAX_DETECTION_MS, said);
+  assert.ok(Math.max(...detectionMs) <= 2 * MAX_DETECTION_MS, message);
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../../src/links/mesh.ts';
+import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../src/links/mesh.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { Ensemble } from '../../src/model/settings.ts';
 import type { Socket, SocketTable } from '../../src/model/socket.ts';
@@ -8,16 +8,16 @@ import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import {
   buildSocketPriorityFilter,
   type EvaluatorState,
-  INITIAL_STATE,
+  INITIAL_EVALUATOR_STATE,
 } from '../../src/quorum/state.ts';
-import { assess } from '../../src/report/assess.ts';
-import { createTableScanner } from '../../src/sockets/proc.ts';
-import { groupWatchedPorts } from '../../src/sockets/table.ts';
+import { assessMemberHealth } from '../../src/report/assess.ts';
+import { createProcNetTcpParser } from '../../src/sockets/proc.ts';
+import { groupPortsByPurpose } from '../../src/sockets/table.ts';
 import { listens, PEERS, POD, row } from '../links/rows.ts';
 import { observe } from '../quorum/observation.ts';
 import { AGENT, createSizedEnsemble, listByAddress } from '../quorum/scans.ts';
 import { LEADER, LEARNER } from '../quorum/zookeeper-rows.ts';
-import { familyOf, fileText } from '../sockets/kernel-text.ts';
+import { fileText, getSocketFamily } from '../sockets/kernel-text.ts';
 
 const MATE = 2000;
 const FLOOD_SIZE = 4_500;
@@ -27,13 +27,13 @@ const FLOOD_SIZE = 4_500;
  * previous one.
  */
 function watch(rows: readonly Socket[], before: readonly Socket[], ensemble: Ensemble): Report {
-  let memory: EvaluatorState = INITIAL_STATE;
+  let memory: EvaluatorState = INITIAL_EVALUATOR_STATE;
   const settings = { ...AGENT, ensemble };
   let report: Report | null = null;
   for (let nowMs = 0; nowMs < 11_000; nowMs += 1_000) {
     const present = nowMs < 8_000 ? before : rows;
     const table = scanned(present, buildSocketPriorityFilter(settings, new Map(), memory));
-    const assessment = assess({ ...observe(table), nowMs }, memory, settings);
+    const assessment = assessMemberHealth({ ...observe(table), nowMs }, memory, settings);
     ({ state: memory, report } = assessment);
   }
   assert.ok(report);
@@ -44,15 +44,15 @@ function scanned(
   rows: readonly Socket[],
   rowFilter: ReturnType<typeof buildSocketPriorityFilter>,
 ): SocketTable {
-  const watched = groupWatchedPorts(zookeeper, CAPTURE_PORTS, MESH_MARKER_PORTS);
-  const scanner = createTableScanner({
+  const watched = groupPortsByPurpose(zookeeper, MESH_REDIRECT_PORTS, MESH_DETECTION_PORTS);
+  const scanner = createProcNetTcpParser({
     watched,
     rowCap: 4_096,
     littleEndian: true,
     rowFilter: rowFilter,
   });
   for (const family of ['tcp', 'tcp6'] as const) {
-    scanner.push(Buffer.from(fileText(rows.filter((one) => familyOf(one) === family))));
+    scanner.push(Buffer.from(fileText(rows.filter((one) => getSocketFamily(one) === family))));
     scanner.end();
   }
   return scanner.table();

@@ -1,28 +1,28 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../../src/links/mesh.ts';
+import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../src/links/mesh.ts';
 import type { SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { createTableScanner } from '../../src/sockets/proc.ts';
-import { groupWatchedPorts } from '../../src/sockets/table.ts';
-import { familyOf, fileText } from '../sockets/kernel-text.ts';
+import { createProcNetTcpParser } from '../../src/sockets/proc.ts';
+import { groupPortsByPurpose } from '../../src/sockets/table.ts';
+import { fileText, getSocketFamily } from '../sockets/kernel-text.ts';
 import { anyRows } from './any-rows.ts';
 import { iterations } from './iterations.ts';
 import { referenceTable } from './reference-table.ts';
 
-const WATCHED = groupWatchedPorts(zookeeper, CAPTURE_PORTS, MESH_MARKER_PORTS);
+const WATCHED = groupPortsByPurpose(zookeeper, MESH_REDIRECT_PORTS, MESH_DETECTION_PORTS);
 /** The number of sockets is below all of the scanner's limits, so that none is dropped. */
 const ROWS = 12;
 
 const files = anyRows(zookeeper, ROWS).map((rows) =>
   (['tcp', 'tcp6'] as const).map((family) =>
-    fileText(rows.filter((one) => familyOf(one) === family)),
+    fileText(rows.filter((one) => getSocketFamily(one) === family)),
   ),
 );
 
 function scan(texts: readonly (readonly Uint8Array[])[]): SocketTable {
-  const scanner = createTableScanner({ watched: WATCHED, rowCap: 4096, littleEndian: true });
+  const scanner = createProcNetTcpParser({ watched: WATCHED, rowCap: 4096, littleEndian: true });
   for (const pieces of texts) {
     for (const piece of pieces) scanner.push(piece);
     scanner.end();

@@ -7,12 +7,12 @@ import { readConnectFailures, readInboundClusters } from '../../src/collectors/e
 import { readMemberReport } from '../../src/collectors/peers.ts';
 import { parseMembersFile } from '../../src/collectors/zookeeper/parse-members-file.ts';
 import { parseSrvr } from '../../src/collectors/zookeeper/srvr.ts';
-import { parseListing } from '../../src/commands/scan/listings/listing.ts';
+import { parseSocketToolOutput } from '../../src/commands/scan/listings/listing.ts';
 import { readConfigFile } from '../../src/config/config-file.ts';
 import { readProfileFile } from '../../src/config/profile-file.ts';
 import { UsageError } from '../../src/config/usage-error.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { parseCounters, parseSocketsInUse } from '../../src/sockets/counters.ts';
+import { parseKernelTcpCounters, parseSocketsInUse } from '../../src/sockets/counters.ts';
 import { createLeaderReport } from '../http/sample-report.ts';
 import { row } from '../links/rows.ts';
 import { fileText } from '../sockets/kernel-text.ts';
@@ -119,7 +119,7 @@ const READERS: readonly {
   readonly read: (text: string) => unknown;
   readonly runs: number;
 }[] = [
-  { of: 'a pasted listing', text: LISTING, read: parseListing, runs: 3_000 },
+  { of: 'a pasted listing', text: LISTING, read: parseSocketToolOutput, runs: 3_000 },
   {
     of: 'a members file',
     text: MEMBERS,
@@ -145,7 +145,7 @@ const READERS: readonly {
     of: "the kernel's counters",
     text: COUNTERS,
     read(text) {
-      parseCounters(text, text);
+      parseKernelTcpCounters(text, text);
       parseSocketsInUse(text, 'TCP');
     },
     runs: 5_000,

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PROFILES } from '../../src/profiles/index.ts';
-import { CROWDS } from './crowds.ts';
-import { findExcessGrowth, MEMBERSHIPS } from './judging.ts';
+import { findExcessGrowth, MEMBERSHIPS } from './evaluation.ts';
+import { SOCKET_FLOODS } from './socket-floods.ts';
 
 const ROWS = 2048;
 
@@ -30,18 +30,18 @@ function withoutNames(key: string, value: unknown): unknown {
  * Selects a third of the combinations of flood pattern and profile, because testing all of them
  * would take minutes.
  */
-function isSelected(crowd: number, shape: number): boolean {
-  return (Math.floor(crowd / MEMBERSHIPS.length) + shape) % 3 === 0;
+function isSelected(flood: number, shape: number): boolean {
+  return (Math.floor(flood / MEMBERSHIPS.length) + shape) % 3 === 0;
 }
 
 for (const [shape, profile] of [...SHAPES.values()].entries()) {
   test(`${profile.name}: evaluation time grows linearly with the socket table`, () => {
-    const outgrown = CROWDS.flatMap((crowd, at) => {
+    const outgrown = SOCKET_FLOODS.flatMap((flood, at) => {
       if (!isSelected(at, shape)) return [];
       const membership = MEMBERSHIPS[at % MEMBERSHIPS.length] ?? 'literal';
       const pace = at % 3 === 0 ? 'look-once' : 'agent';
       return (
-        findExcessGrowth(profile, crowd, ROWS, { membership, pace, knowsPod: at % 5 > 0 }) ?? []
+        findExcessGrowth(profile, flood, ROWS, { membership, pace, knowsPod: at % 5 > 0 }) ?? []
       );
     });
     assert.deepEqual(outgrown, []);

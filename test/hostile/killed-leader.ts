@@ -13,17 +13,17 @@ const GIVE_UP_MS = 20_000;
 
 const [port = ''] = process.argv.slice(2);
 const standIn = await startStandIn({ addresses: ENSEMBLE });
-say('up');
+printLine('up');
 for await (const line of createInterface({ input: process.stdin })) {
-  if (line === 'ready') say(String(await msUntil(200)));
+  if (line === 'ready') printLine(String(await msUntil(200)));
   if (line === 'kill') {
     await standIn.loseLeader();
-    say(String(await msUntil(503)));
+    printLine(String(await msUntil(503)));
   }
   if (line === 'restore') {
     await standIn.elect();
     await standIn.restore();
-    say(String(await msUntil(200)));
+    printLine(String(await msUntil(200)));
   }
 }
 process.exit(0);
@@ -48,6 +48,6 @@ function fetchStatus(): Promise<number | null> {
   });
 }
 
-function say(text: string): void {
+function printLine(text: string): void {
   process.stdout.write(`${text}\n`);
 }

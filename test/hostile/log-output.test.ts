@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { closeSync, openSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { podFolder } from '../agent/pod.ts';
+import { createFakeProcDirectory } from '../agent/pod.ts';
 import { member, PEERS, POD, row } from '../links/rows.ts';
 import { buildProgram } from '../support/built-program.ts';
 import { freePort } from '../support/free-port.ts';
@@ -39,8 +39,8 @@ interface Agent {
   stops(): Promise<number>;
 }
 
-async function starts(t: TestContext, output: number | 'pipe'): Promise<Agent> {
-  const pod = podFolder(t, LINKED);
+async function startSidecar(t: TestContext, output: number | 'pipe'): Promise<Agent> {
+  const pod = createFakeProcDirectory(t, LINKED);
   const port = await freePort();
   const options = [
     ['--proc', pod.root, '--members', [POD, ...PEERS].join(), '--pod-ip', POD],
@@ -89,7 +89,7 @@ function parseDroppedLines(metrics: string): number {
 test('a full log pipe does not block probes, and the dropped lines are counted and reported', async (t) => {
   const pipe = makePipe(t);
   pipe.fill();
-  const agent = await starts(t, pipe.writeEnd);
+  const agent = await startSidecar(t, pipe.writeEnd);
   await agent.changesUntil((metrics) => parseDroppedLines(metrics) > 5);
   let read = pipe.read();
   await agent.changesUntil(() => {
@@ -105,14 +105,14 @@ test('a full log pipe does not block probes, and the dropped lines are counted a
 });
 
 test('an unread log socket does not block the sidecar', async (t) => {
-  const agent = await starts(t, 'pipe');
+  const agent = await startSidecar(t, 'pipe');
   await agent.changesUntil((metrics, changes) => parseDroppedLines(metrics) > 0 || changes > 40);
   assert.ok((await agent.stops()) < 8_000);
 });
 
 test('a closed log pipe only loses log lines', async (t) => {
   const pipe = makePipe(t);
-  const agent = await starts(t, pipe.writeEnd);
+  const agent = await startSidecar(t, pipe.writeEnd);
   pipe.closeReader();
   await agent.changesUntil((metrics) => parseDroppedLines(metrics) > 5);
   assert.ok((await agent.stops()) < 8_000);
@@ -121,7 +121,7 @@ test('a closed log pipe only loses log lines', async (t) => {
 test('a full disk only loses log lines', async (t) => {
   const full = openSync('/dev/full', 'w');
   t.after(() => closeSync(full));
-  const agent = await starts(t, full);
+  const agent = await startSidecar(t, full);
   await agent.changesUntil((metrics) => parseDroppedLines(metrics) > 5);
   assert.ok((await agent.stops()) < 8_000);
 });

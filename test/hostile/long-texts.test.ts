@@ -3,14 +3,14 @@ import { test } from 'node:test';
 import { parseBoundedJson } from '../../src/collectors/bounded.ts';
 import { parseMembersFile } from '../../src/collectors/zookeeper/parse-members-file.ts';
 import { parseSrvr } from '../../src/collectors/zookeeper/srvr.ts';
-import { parseListing } from '../../src/commands/scan/listings/listing.ts';
+import { parseSocketToolOutput } from '../../src/commands/scan/listings/listing.ts';
 import { parseYamlFile } from '../../src/config/config-file.ts';
 import { parsePodIdentity } from '../../src/config/ensemble.ts';
-import { ALL_OPTIONS } from '../../src/config/options.ts';
+import { SERVE_AND_SCAN_OPTIONS } from '../../src/config/options.ts';
 import { readEnvironment } from '../../src/config/sources.ts';
 import {
-  parseCounters,
   parseInterfaceCounters,
+  parseKernelTcpCounters,
   parseSocketsInUse,
 } from '../../src/sockets/counters.ts';
 
@@ -27,7 +27,7 @@ type Reader = (text: string) => unknown;
 
 /** Each parser under test, followed by prefixes of its input. */
 const READERS: Readonly<Record<string, readonly [Reader, ...string[]]>> = {
-  snmp: [(text) => parseCounters(text, text), 'Tcp: '],
+  snmp: [(text) => parseKernelTcpCounters(text, text), 'Tcp: '],
   sockstat: [(text) => parseSocketsInUse(text, 'TCP'), 'TCP: inuse '],
   'net/dev': [parseInterfaceCounters, 'eth0:'],
   'members file': [
@@ -39,9 +39,9 @@ const READERS: Readonly<Record<string, readonly [Reader, ...string[]]>> = {
   environment: [(text) => readEnvironment({ [`QUORUM_PROBE_${text.slice(0, 1_000)}`]: text })],
   srvr: [parseSrvr, 'Zookeeper version: ', 'Mode: '],
   JSON: [(text) => parseBoundedJson(text, 20_000), '"'],
-  listing: [parseListing, 'tcp 0 0 ', 'tcp6 ', '  0: ', '10.0.0.1 zk-0.'],
+  listing: [parseSocketToolOutput, 'tcp 0 0 ', 'tcp6 ', '  0: ', '10.0.0.1 zk-0.'],
   ...Object.fromEntries(
-    ALL_OPTIONS.map(({ name, type }) => [
+    SERVE_AND_SCAN_OPTIONS.map(({ name, type }) => [
       `--${name}`,
       [(text: string) => type.parse(text), 'client=', '10.0.0.1:', '[::1'],
     ]),

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { liveHeapOf } from '../bench/memory.ts';
-import { whyNoNamespaces } from '../bench/network.ts';
+import { measureLiveHeap } from '../bench/memory.ts';
+import { checkNamespaceSupport } from '../bench/network.ts';
 import { openPod, type Pod } from '../bench/pod.ts';
 import { LIVE_HEAP, WORST_ORIGIN, worstArguments } from '../load/worst-case.ts';
 import { buildProgram } from '../support/built-program.ts';
 import { HEAP_LIMIT_MIB, IMAGE_FLAGS } from '../support/image-flags.ts';
-import { ownProgram, startProgram } from '../support/programs.ts';
+import { buildTestProgramCommand, startProgram } from '../support/programs.ts';
 
 const SCHEMAS = 200;
 /**
@@ -24,7 +24,7 @@ const ROUNDS_SECONDS = 10;
 const COLLECTIONS = 9;
 const APART_MS = 250;
 
-const obstacle = whyNoNamespaces();
+const obstacle = checkNamespaceSupport();
 const skip = obstacle === null || process.env['CI'] === 'true' ? false : obstacle;
 
 let pod: Pod;
@@ -34,7 +34,7 @@ before(async () => {
   const agent = [...IMAGE_FLAGS, `--import=${LIVE_HEAP}`, buildProgram().path];
   pod = await openPod(
     [process.execPath, ...agent, ...worstArguments()],
-    ownProgram('load/worst-pod.ts'),
+    buildTestProgramCommand('load/worst-pod.ts'),
   );
   assert.equal(await runInPod('bench/scraper.ts', `${WORST_ORIGIN}/metrics`, '1'), '1');
 });
@@ -45,7 +45,7 @@ after(async () => {
 
 /** Runs a program in the pod and returns its first line of output. */
 async function runInPod(file: string, ...args: readonly string[]): Promise<string> {
-  const program = startProgram(pod.namespace.inside(ownProgram(file, ...args)));
+  const program = startProgram(pod.namespace.inside(buildTestProgramCommand(file, ...args)));
   return await program.nextLine();
 }
 
@@ -56,7 +56,7 @@ async function runInPod(file: string, ...args: readonly string[]): Promise<strin
 async function assertHeapHeadroom(t: { diagnostic(text: string): void }): Promise<number> {
   const samples: number[] = [];
   while (samples.length < COLLECTIONS) {
-    samples.push(await liveHeapOf(pod));
+    samples.push(await measureLiveHeap(pod));
     await sleep(APART_MS);
   }
   samples.sort((a, b) => a - b);

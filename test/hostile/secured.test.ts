@@ -5,10 +5,10 @@ import { before, test } from 'node:test';
 import { connect } from 'node:tls';
 import { member, PEERS, POD, row } from '../links/rows.ts';
 import { type BuiltProgram, buildProgram } from '../support/built-program.ts';
-import { authority } from '../support/certificates.ts';
+import { createCertificateAuthority } from '../support/certificates.ts';
 import { skipWithout } from '../support/tools.ts';
 import { startAgent } from './agent.ts';
-import { crowd } from './crowd.ts';
+import { startClientFlood } from './client-flood.ts';
 
 const PROBES = 8;
 /** The response time limit on the separate plaintext health port. */
@@ -53,12 +53,12 @@ for (const [name, sends] of HANDSHAKES) {
   test(`health endpoints respond on the TLS port and the health port despite ${name}`, {
     skip: skipWithout('openssl'),
   }, async (t) => {
-    const by = authority(t);
+    const by = createCertificateAuthority(t);
     const { cert, key } = by.issue('server', 'IP:127.0.0.1');
     const config = join(by.folder, 'web.yaml');
     writeFileSync(config, `tls_server_config: {cert_file: ${cert}, key_file: ${key}}\n`);
     const agent = await startAgent(t, program, { more: ['--web-config', config] });
-    await crowd(t, agent.port, { many: 1_000, sends, reads: true });
+    await startClientFlood(t, agent.port, { many: 1_000, sends, reads: true });
     const took: number[] = [];
     for (let count = 0; count < PROBES; count += 1) {
       const secured = await probeOverTls(agent.port);
@@ -70,11 +70,11 @@ for (const [name, sends] of HANDSHAKES) {
         `${apart.tookMs} ms on the other listener`,
       );
     }
-    const most = Math.max(...took);
+    const maxMs = Math.max(...took);
     t.diagnostic(
-      `at most ${most.toFixed(0)} ms, peak ${(agent.peakBytes() / 2 ** 20).toFixed(0)} MiB`,
+      `at most ${maxMs.toFixed(0)} ms, peak ${(agent.peakBytes() / 2 ** 20).toFixed(0)} MiB`,
     );
-    assert.ok(most < ANSWERED_WITHIN_MS, `${most} ms`);
+    assert.ok(maxMs < ANSWERED_WITHIN_MS, `${maxMs} ms`);
     assert.ok(agent.openFiles() <= 512);
   });
 }
@@ -83,7 +83,7 @@ test('a /stop-allowed request keeps waiting while 1,000 hostile clients reconnec
   const agent = await startAgent(t, program, { rows: LEADER_OF_TWO });
   const beganMs = performance.now();
   const held = agent.probe('/stop-allowed?wait=8s');
-  await crowd(t, agent.port, {
+  await startClientFlood(t, agent.port, {
     many: 1_000,
     sends: 'GET /stop-allowed HTTP/1.1\r\nX: y',
     reads: true,

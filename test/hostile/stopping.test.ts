@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { podFolder } from '../agent/pod.ts';
+import { createFakeProcDirectory } from '../agent/pod.ts';
 import { member, POD } from '../links/rows.ts';
 import { buildProgram } from '../support/built-program.ts';
 
@@ -14,7 +14,7 @@ const SILENT_DNS = fileURLToPath(new URL('silent-dns.mjs', import.meta.url));
 const isRoot = process.getuid?.() === 0 ? {} : { skip: 'creating namespaces requires root' };
 
 test('a silent DNS server does not delay the shutdown', isRoot, (t) => {
-  const pod = podFolder(t, member(POD, 'other'));
+  const pod = createFakeProcDirectory(t, member(POD, 'other'));
   const resolver = join(pod.root, 'resolv.conf');
   writeFileSync(resolver, 'nameserver 127.0.0.1\nsearch a.example b.example\noptions ndots:5\n');
   const script =

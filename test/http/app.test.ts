@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { Router } from 'express';
 import { createHealthApp } from '../../src/http/app.ts';
-import { listen } from '../../src/http/server.ts';
+import { startHttpServer } from '../../src/http/server.ts';
 import { connectRawClient, formatRequest } from './raw-client.ts';
 import { createFakeView, createFinding, createLeaderReport, WATCHED } from './sample-report.ts';
 import { NO_STOPS, serve, waitUntil } from './test-server.ts';
@@ -85,17 +85,20 @@ test('the served report matches the served schema', async (t) => {
 });
 
 test('an internal error is logged once, hidden from the client, and does not stop the server', async (t) => {
-  const told: unknown[] = [];
+  const errors: unknown[] = [];
   const fault = new Error('secret detail');
   const page = Router();
   page.get('/', () => {
     throw fault;
   });
-  const { get } = await serve(t, createFakeView(), { page, onError: (error) => told.push(error) });
+  const { get } = await serve(t, createFakeView(), {
+    page,
+    onError: (error) => errors.push(error),
+  });
   const { status, body } = await get('/');
   assert.equal(status, 500);
   assert.equal(body, 'internal error\n');
-  assert.deepEqual(told, [fault]);
+  assert.deepEqual(errors, [fault]);
   assert.equal((await get('/livez')).status, 200);
 });
 
@@ -120,7 +123,7 @@ test('the health listener serves only the health endpoints', async (t) => {
     stops: NO_STOPS,
     onError: () => assert.fail(),
   });
-  const server = await listen(app, {
+  const server = await startHttpServer(app, {
     host: '127.0.0.1',
     port: 0,
     onError: assert.fail,

@@ -5,7 +5,7 @@ import {
   createBasicAuth,
   createPasswordChecker,
   type PasswordVerifier,
-  verifyInThread,
+  verifyPasswordInWorkerThread,
 } from '../../src/http/auth/passwords.ts';
 import { createFakeView } from './sample-report.ts';
 import { serve } from './test-server.ts';
@@ -14,7 +14,7 @@ const USERS = new Map([['alice', hashSync('a:pass wörd', 4)]]);
 
 async function startServer(
   t: TestContext,
-  verify: PasswordVerifier = verifyInThread,
+  verify: PasswordVerifier = verifyPasswordInWorkerThread,
   users = USERS,
 ) {
   const checks = createPasswordChecker({
@@ -74,7 +74,7 @@ test('the health endpoints and /stop-allowed need no credentials', async (t) => 
 });
 
 test('every request is allowed if no users are configured', async (t) => {
-  const get = await startServer(t, verifyInThread, new Map());
+  const get = await startServer(t, verifyPasswordInWorkerThread, new Map());
   assert.equal((await get('/metrics')).status, 200);
 });
 

@@ -7,7 +7,7 @@ import {
   DEFAULT_CONNECTION_LIMITS,
   type HttpServer,
   keepConnectionOpen,
-  listen,
+  startHttpServer,
 } from '../../src/http/server.ts';
 import { connectRawClient, formatRequest, type RawClient } from './raw-client.ts';
 import { waitUntil } from './test-server.ts';
@@ -41,7 +41,7 @@ async function startServer(
   t: TestContext,
   limits: Partial<ConnectionLimits> = {},
 ): Promise<HttpServer> {
-  const server = await listen(listener, {
+  const server = await startHttpServer(listener, {
     host: '127.0.0.1',
     port: 0,
     onError: assert.fail,
@@ -61,7 +61,7 @@ async function clients(t: TestContext, port: number, many: number, text: string)
   return all;
 }
 
-async function answers(t: TestContext, port: number): Promise<void> {
+async function assertResponds(t: TestContext, port: number): Promise<void> {
   const [probe] = await clients(t, port, 1, formatRequest('/livez'));
   assert.match((await probe?.closed()) ?? '', /^HTTP\/1\.1 200 [\s\S]*\[\/livez\]/);
 }
@@ -69,14 +69,14 @@ async function answers(t: TestContext, port: number): Promise<void> {
 for (const text of ['', 'GET /livez HTTP/1.1\r\nX: ', formatRequest('/stream')]) {
   test(`a new client is served while many others send ${JSON.stringify(text)}`, async (t) => {
     const server = await startServer(t);
-    const crowd = await clients(t, server.port, 8, text);
+    const otherClients = await clients(t, server.port, 8, text);
     await waitUntil(() => server.connections().accepted === 8);
-    await answers(t, server.port);
+    await assertResponds(t, server.port);
     // Only the oldest connection was evicted.
-    await waitUntil(() => crowd[0]?.isClosed() === true);
-    assert.ok(crowd.slice(1).every((client) => !client.isClosed()));
+    await waitUntil(() => otherClients[0]?.isClosed() === true);
+    assert.ok(otherClients.slice(1).every((client) => !client.isClosed()));
     await clients(t, server.port, 100, text);
-    await answers(t, server.port);
+    await assertResponds(t, server.port);
   });
 }
 
@@ -86,7 +86,7 @@ test('only responses marked with keepConnectionOpen survive the idle timeout and
   const [silent] = await clients(t, server.port, 1, formatRequest('/stream'));
   await silent?.closed();
   await clients(t, server.port, 40, 'GET /');
-  await answers(t, server.port);
+  await assertResponds(t, server.port);
   assert.equal(open?.isClosed(), false);
 });
 
@@ -115,7 +115,7 @@ test('only the first pipelined request is served, and other clients stay connect
   for (let time = 0; time < 20; time += 1) {
     const [client] = await clients(t, server.port, 1, formatRequest('/a').repeat(100));
     assert.match((await client?.closed()) ?? '', /^HTTP\/1\.1 200 [\s\S]*\[\/a\]/);
-    await answers(t, server.port);
+    await assertResponds(t, server.port);
   }
   assert.ok([other, waiting].every((client) => client?.isClosed() === false));
 });

@@ -2,7 +2,7 @@ import { formatPrimaryFinding } from '../../src/model/findings.ts';
 import type { ReadinessReport } from '../../src/model/readiness.ts';
 import type { Report } from '../../src/model/report.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { reportEnsemble } from '../../src/quorum/ensemble/summary.ts';
+import { summarizeEnsembleHealth } from '../../src/quorum/ensemble/summary.ts';
 import { buildEnsembleView, type LocalReport } from '../../src/quorum/ensemble/view.ts';
 
 /** The fields that can be derived from the rest of a report. */
@@ -19,7 +19,7 @@ export function withReadiness(report: ReportWithoutReadiness): Report {
 
 function deriveEnsemble(report: LocalReport): Report['ensemble'] {
   const own = { own: report, answers: null, profile: zookeeper, observers: new Set<string>() };
-  return reportEnsemble(buildEnsembleView(own), zookeeper.quorum, report).ensemble;
+  return summarizeEnsembleHealth(buildEnsembleView(own), zookeeper.quorum, report).ensemble;
 }
 
 function deriveReadiness(report: ReportWithoutReadiness): ReadinessReport {

@@ -1,5 +1,9 @@
 import type { MonitoredTargets } from '../../src/http/health.ts';
-import { type AgentTotals, type AgentView, SCAN_ERRORS } from '../../src/model/agent-view.ts';
+import {
+  SCAN_ERRORS,
+  type SidecarCounters,
+  type SidecarStateReader,
+} from '../../src/model/agent-view.ts';
 import { createZeroCounts } from '../../src/model/collections.ts';
 import type { FindingCode } from '../../src/model/findings.ts';
 import type { Check, Finding, PortReport, Report } from '../../src/model/report.ts';
@@ -219,7 +223,7 @@ function port(number: number, role: string, figures: PortFigures): PortReport {
   };
 }
 
-export const TOTALS: AgentTotals = {
+export const TOTALS: SidecarCounters = {
   scans: { start: 1, change: 20, 'max-age': 300, confirm: 2 },
   scanErrors: createZeroCounts(SCAN_ERRORS),
   linksOpened: new Map([[2888, 9]]),
@@ -229,7 +233,7 @@ export const TOTALS: AgentTotals = {
 };
 
 /** An agent view whose values a test can change while the server runs. */
-export interface FakeView extends AgentView {
+export interface FakeView extends SidecarStateReader {
   current: Report;
   isAlive: boolean;
   isStopping: boolean;

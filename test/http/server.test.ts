@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { request } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { DEFAULT_CONNECTION_LIMITS, listen } from '../../src/http/server.ts';
+import { DEFAULT_CONNECTION_LIMITS, startHttpServer } from '../../src/http/server.ts';
 import { createFakeView } from './sample-report.ts';
 import { serve, waitUntil } from './test-server.ts';
 
@@ -43,7 +43,7 @@ test('a client that sends an endless body gets a response and is disconnected', 
 });
 
 test('accepted and open connections are counted', async (t) => {
-  const server = await listen((_request, response) => response.end('ok'), {
+  const server = await startHttpServer((_request, response) => response.end('ok'), {
     host: '127.0.0.1',
     port: 0,
     onError: assert.fail,
@@ -60,7 +60,7 @@ test('accepted and open connections are counted', async (t) => {
 
 test('stopping rejects new connections and lets a response in flight finish', async (t) => {
   let finish = () => {};
-  const server = await listen(
+  const server = await startHttpServer(
     (_request, response) => {
       finish = () => response.end('done');
       response.write('begun, ');
@@ -83,7 +83,7 @@ test('stopping rejects new connections and lets a response in flight finish', as
 });
 
 test('stopping closes idle connections, and unfinished responses after the grace period', async (t) => {
-  const server = await listen((_request, response) => response.write('for ever'), {
+  const server = await startHttpServer((_request, response) => response.write('for ever'), {
     host: '127.0.0.1',
     port: 0,
     onError: assert.fail,
@@ -97,7 +97,7 @@ test('stopping closes idle connections, and unfinished responses after the grace
 
 test('a port in use produces a one-line error with the remedy', async (t) => {
   const { server } = await serve(t, createFakeView());
-  const again = listen(() => {}, {
+  const again = startHttpServer(() => {}, {
     host: '127.0.0.1',
     port: server.port,
     onError: assert.fail,
@@ -108,7 +108,7 @@ test('a port in use produces a one-line error with the remedy', async (t) => {
 });
 
 test('the error for a non-local address names that address', async () => {
-  const listening = listen(() => {}, {
+  const listening = startHttpServer(() => {}, {
     host: '2001:db8::1',
     port: 4888,
     onError: assert.fail,
@@ -117,7 +117,7 @@ test('the error for a non-local address names that address', async () => {
 });
 
 test('without a host both address families are served', async (t) => {
-  const server = await listen((_request, response) => response.end('ok'), {
+  const server = await startHttpServer((_request, response) => response.end('ok'), {
     host: null,
     port: 0,
     onError: assert.fail,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { DEFAULT_CONNECTION_LIMITS } from '../../src/http/server.ts';
-import type { StopRequestHandler, StopResponse } from '../../src/http/stop-allowed.ts';
+import type { StopAllowedResponse, StopRequestHandler } from '../../src/http/stop-allowed.ts';
 import { connectRawClient, formatRequest } from './raw-client.ts';
 import { createFakeView, createLeaderReport } from './sample-report.ts';
 import { serve, waitUntil } from './test-server.ts';
@@ -12,7 +12,7 @@ const HOLD = formatRequest('/stop-allowed?wait=60s', 'GET', CLOSE);
 
 /** Creates a stop handler whose decisions the test controls. */
 function createStopHandler() {
-  const open = new Map<(answer: StopResponse) => void, number>();
+  const open = new Map<(answer: StopAllowedResponse) => void, number>();
   const all: StopRequestHandler = {
     decide: () => ({ kind: 'held', reason: 'one is missing' }),
     hold(waitMs, answer) {
@@ -23,7 +23,7 @@ function createStopHandler() {
   return {
     all,
     waits: () => [...open.values()],
-    answer(kind: StopResponse['kind'], reason: string) {
+    answer(kind: StopAllowedResponse['kind'], reason: string) {
       for (const give of open.keys()) give({ kind, reason });
     },
   };

@@ -2,10 +2,10 @@ import { request } from 'node:http';
 import type { TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Router } from 'express';
-import { type AppOptions, createApp } from '../../src/http/app.ts';
+import { createSidecarHttpApp, type SidecarHttpAppOptions } from '../../src/http/app.ts';
 import type { ConnectionLimits } from '../../src/http/server.ts';
-import { type HttpServer, listen } from '../../src/http/server.ts';
-import type { AgentView } from '../../src/model/agent-view.ts';
+import { type HttpServer, startHttpServer } from '../../src/http/server.ts';
+import type { SidecarStateReader } from '../../src/model/agent-view.ts';
 import { BUILD, WATCHED } from './sample-report.ts';
 
 export interface TestResponse {
@@ -27,14 +27,14 @@ export interface TestServer {
 /** Serves `view` on a free loopback port until the test ends. */
 export async function serve(
   t: TestContext,
-  view: AgentView,
-  changes: Partial<AppOptions> & { readonly limits?: ConnectionLimits } = {},
+  view: SidecarStateReader,
+  changes: Partial<SidecarHttpAppOptions> & { readonly limits?: ConnectionLimits } = {},
 ): Promise<TestServer> {
   const { limits, ...options } = changes;
   const fail = (error: unknown) => {
     throw error;
   };
-  const app = createApp(view, {
+  const app = createSidecarHttpApp(view, {
     watched: WATCHED,
     build: BUILD,
     logLinesDropped: () => 0,
@@ -45,7 +45,7 @@ export async function serve(
     onError: fail,
     ...options,
   });
-  const server = await listen(app, {
+  const server = await startHttpServer(app, {
     host: '127.0.0.1',
     port: 0,
     onError: fail,
@@ -59,7 +59,7 @@ export async function serve(
 }
 
 /** A `/stop-allowed` handler that allows every shutdown immediately. */
-export const NO_STOPS: AppOptions['stops'] = {
+export const NO_STOPS: SidecarHttpAppOptions['stops'] = {
   decide: () => ({ kind: 'allowed', reason: 'nobody is needed' }),
   hold(_waitMs, answer) {
     answer({ kind: 'allowed', reason: 'nobody is needed' });

@@ -9,7 +9,7 @@ import {
   DEFAULT_CONNECTION_LIMITS,
   type HttpServer,
   keepConnectionOpen,
-  listen,
+  startHttpServer,
 } from '../../src/http/server.ts';
 import {
   createTlsServerFactory,
@@ -17,7 +17,11 @@ import {
   type TlsServerFactory,
 } from '../../src/http/tls.ts';
 import type { ClientAuthType } from '../../src/model/web-config.ts';
-import { type Authority, authority, type KeyPair } from '../support/certificates.ts';
+import {
+  type Authority,
+  createCertificateAuthority,
+  type KeyPair,
+} from '../support/certificates.ts';
 import { skipWithout } from '../support/tools.ts';
 import { connectRawClient, formatRequest } from './raw-client.ts';
 import { waitUntil } from './test-server.ts';
@@ -41,7 +45,7 @@ async function startTlsServer(
     readonly limits?: Partial<ConnectionLimits>;
   } = {},
 ): Promise<Secured> {
-  const by = authority(t);
+  const by = createCertificateAuthority(t);
   const { cert, key } = by.issue('server', 'IP:127.0.0.1', 'DNS:localhost');
   const material: TlsMaterial = {
     config: {
@@ -54,7 +58,7 @@ async function startTlsServer(
     ca: by.textOf(by.ca),
   };
   const maker = createTlsServerFactory(material);
-  const server = await listen(
+  const server = await startHttpServer(
     (asked, response) => {
       if (asked.url === '/open') {
         keepConnectionOpen(asked);
@@ -123,7 +127,7 @@ const CLIENTS: readonly (readonly [
 for (const [clientAuth, none, untrusted, known] of CLIENTS) {
   test(`${clientAuth} accepts exactly the documented clients`, { skip }, async (t) => {
     const { get, by } = await startTlsServer(t, { clientAuth });
-    const foreign = authority(t, 'another authority').issue('untrusted');
+    const foreign = createCertificateAuthority(t, 'another authority').issue('untrusted');
     assert.equal((await get('/')) === 200, none, 'without a certificate');
     assert.equal(
       (await get('/', foreign)) === 200,
@@ -136,7 +140,7 @@ for (const [clientAuth, none, untrusted, known] of CLIENTS) {
 
 test('new connections use a renewed certificate', { skip }, async (t) => {
   const { get, maker, by, material } = await startTlsServer(t);
-  const later = authority(t, 'the next authority');
+  const later = createCertificateAuthority(t, 'the next authority');
   const { cert, key } = later.issue('server', 'IP:127.0.0.1');
   maker.renew({ ...material, cert: later.textOf(cert), key: later.textOf(key) });
   assert.equal(await get('/', undefined, later.textOf(later.ca)), 200);

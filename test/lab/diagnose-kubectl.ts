@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { createServer } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { CollectDependencies } from '../../src/commands/diagnose/collect/read-pod.ts';
+import type { DataCollectionDependencies } from '../../src/commands/diagnose/collect/read-pod.ts';
 import {
   type KubectlResult,
   type PortForward,
@@ -25,7 +25,10 @@ export function formatPodName(index: number): string {
  * Creates a fake kubectl that reads from and forwards to the real servers in the lab's network
  * namespaces.
  */
-export function createLabKubectl(fabric: Fabric, configMap: string | null): CollectDependencies {
+export function createLabKubectl(
+  fabric: Fabric,
+  configMap: string | null,
+): DataCollectionDependencies {
   const names = fabric.pods.map(({ index }) => formatPodName(index));
   const mounts = { volumes: [{ configMap: { name: 'zookeeper' } }] };
   const spec = { containers: [{ name: 'zookeeper', image: 'zookeeper:3.8' }], ...mounts };

@@ -139,7 +139,8 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
       );
     }
     await Promise.all(ensemble.members.map(({ server }) => server.start()));
-    const line = /^NOT HEALTHY {2}No quorum: .*; the server configuration lists zookeeper-0\.zk-typo/;
+    const line =
+      /^NOT HEALTHY {2}No quorum: .*; the server configuration lists zookeeper-0\.zk-typo/;
     const out = await expect(t, line, 1, servers.join('\n'));
     assert.match(out, /the pod's headless Service is zookeeper-headless, not zk-typo/);
     await stop();

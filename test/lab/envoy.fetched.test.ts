@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { buildEnvoyPaths, ENVOY_ADMIN_PORT } from '../../src/collectors/envoy/admin.ts';
+import { buildEnvoyAdminUrlPaths, ENVOY_ADMIN_PORT } from '../../src/collectors/envoy/admin.ts';
 import { getField, getList, getString } from '../../src/collectors/json-fields.ts';
 import type { Report } from '../../src/model/report.ts';
 import { run } from '../support/programs.ts';
@@ -91,7 +91,7 @@ describe('a real Envoy whose admin API is queried', { skip }, () => {
     const [pod] = ensemble.fabric.pods;
     assert.ok(pod);
     const ports = Object.values(PORTS);
-    const paths = buildEnvoyPaths(ports, [PORTS.quorum, PORTS.election], [pod.address]);
+    const paths = buildEnvoyAdminUrlPaths(ports, [PORTS.quorum, PORTS.election], [pod.address]);
     const clusters = listNames(await queryAdmin(pod, paths.clusters));
     assert.deepEqual(new Set(clusters), new Set(ports.map((port) => `inbound|${port}||`)));
     assert.deepEqual(listNames(await queryAdmin(pod, paths.listeners)), ['virtualInbound']);
@@ -121,7 +121,7 @@ describe('a real Envoy whose admin API is queried', { skip }, () => {
       failed(reportOf(states)),
     );
     await survivor.server.stop();
-    const url = buildEnvoyPaths([], [PORTS.quorum, PORTS.election], []).peers;
+    const url = buildEnvoyAdminUrlPaths([], [PORTS.quorum, PORTS.election], []).peers;
     const untilMs = performance.now() + FORGOTTEN_WITHIN_MS;
     while (/cx_connect_fail/.test(await queryAdmin(survivor.pod, url))) {
       assert.ok(performance.now() < untilMs, 'Envoy forgets no host');

@@ -1,10 +1,10 @@
-import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../../src/links/mesh.ts';
+import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../src/links/mesh.ts';
 import type { Profile } from '../../src/model/profile.ts';
 import type { Owner, Socket, SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { createTableScanner } from '../../src/sockets/proc.ts';
-import { groupWatchedPorts } from '../../src/sockets/table.ts';
-import { familyOf, fileText } from '../sockets/kernel-text.ts';
+import { createProcNetTcpParser } from '../../src/sockets/proc.ts';
+import { groupPortsByPurpose } from '../../src/sockets/table.ts';
+import { fileText, getSocketFamily } from '../sockets/kernel-text.ts';
 
 /** The IP addresses of the local pod and its two peers in most tests. */
 export const POD = '10.96.8.10';
@@ -80,10 +80,10 @@ export function buildTable(
   rowCap = 4096,
   profile: Profile = zookeeper,
 ): SocketTable {
-  const watched = groupWatchedPorts(profile, CAPTURE_PORTS, MESH_MARKER_PORTS);
-  const scanner = createTableScanner({ watched, rowCap, littleEndian: true });
+  const watched = groupPortsByPurpose(profile, MESH_REDIRECT_PORTS, MESH_DETECTION_PORTS);
+  const scanner = createProcNetTcpParser({ watched, rowCap, littleEndian: true });
   for (const family of ['tcp', 'tcp6'] as const) {
-    scanner.push(Buffer.from(fileText(rows.filter((one) => familyOf(one) === family))));
+    scanner.push(Buffer.from(fileText(rows.filter((one) => getSocketFamily(one) === family))));
     scanner.end();
   }
   return scanner.table();

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { countUnreadBytes, detectStall, getLinkState } from '../../src/links/stall.ts';
+import { countUnreadBytes, detectTcpStall, getLinkState } from '../../src/links/stall.ts';
 import { read } from '../commands/scan/listings/reading.ts';
 import { row } from './rows.ts';
 
@@ -10,7 +10,7 @@ test('two unanswered keepalive probes are a stall, but one is not', () => {
   assert.equal(getLinkState(idle), 'up');
   assert.equal(getLinkState({ ...idle, unansweredProbes: 1 }), 'up');
   assert.equal(getLinkState({ ...idle, unansweredProbes: 2 }), 'stalled');
-  assert.equal(detectStall({ ...idle, unansweredProbes: 2 }), 'retransmission');
+  assert.equal(detectTcpStall({ ...idle, unansweredProbes: 2 }), 'retransmission');
 });
 
 test('unanswered keepalive probes are read from the timers of ss and netstat', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { run } from '../../src/commands/dispatch.ts';
+import { dispatchCommand } from '../../src/commands/dispatch.ts';
 import { CAPTURES } from '../support/captures.ts';
 
 const MEMBERS = ['10.96.8.10', '10.96.6.11', '10.96.7.10'];
@@ -89,7 +89,7 @@ function scan(profile: string, folder: string, address: string) {
 
 async function scanFault(profile: string, folder: string, args: readonly string[]) {
   const output: string[] = [];
-  const code = await run(
+  const code = await dispatchCommand(
     ['scan', '--json', '--profile', profile, '--proc', folder, ...args],
     {},
     {

@@ -3,7 +3,11 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { listConfigurablePorts } from '../../src/model/profile.ts';
 import type { Owner } from '../../src/model/socket.ts';
-import { DETECTION_PORTS, detectFromListeners, type Listener } from '../../src/profiles/detect.ts';
+import {
+  detectSystemFromListeningPorts,
+  KNOWN_SYSTEM_PORTS,
+  type Listener,
+} from '../../src/profiles/detect.ts';
 import { DETECTION_RULES, PROFILES } from '../../src/profiles/index.ts';
 
 const SERVER: Owner = { kind: 'uid', uid: 1_000 };
@@ -30,7 +34,7 @@ test('each system is detected by its ports, unless other programs share them', (
   const shared = new Map<string, readonly string[]>();
   for (const profile of PROFILES.values()) {
     const ports = profile.ports.map((spec) => spec.ports[0] ?? 0);
-    const found = detectFromListeners([listenOn(ports)]);
+    const found = detectSystemFromListeningPorts([listenOn(ports)]);
     if (found.kind === 'known') assert.equal(found.name, profile.name);
     else if (found.kind === 'unclear') shared.set(profile.name, found.profiles);
     else assert.fail(profile.name);
@@ -40,62 +44,69 @@ test('each system is detected by its ports, unless other programs share them', (
 });
 
 test('an additional port of the same owner distinguishes two systems with the same ports', () => {
-  assert.deepEqual(detectFromListeners([listenOn([9200, 9300])]), {
+  assert.deepEqual(detectSystemFromListeningPorts([listenOn([9200, 9300])]), {
     kind: 'unclear',
     profiles: ['elasticsearch', 'opensearch'],
     why: 'ports 9200 and 9300 listen, which elasticsearch and opensearch use',
   });
   assert.deepEqual(
-    detectFromListeners([listenOn([9200, 9300, 9600])]),
+    detectSystemFromListeningPorts([listenOn([9200, 9300, 9600])]),
     detectName('opensearch', 'ports 9200, 9300 and 9600 listen'),
   );
   // Another program, such as Logstash, owns port 9600.
   assert.equal(
-    detectFromListeners([[...listenOn([9200, 9300]), ...listenOn([9600], OTHER)]]).kind,
+    detectSystemFromListeningPorts([[...listenOn([9200, 9300]), ...listenOn([9600], OTHER)]]).kind,
     'unclear',
   );
 });
 
 test('ports that belong to different owners do not identify a system', () => {
-  assert.deepEqual(detectFromListeners([[...listenOn([2379]), ...listenOn([2380], OTHER)]]), {
-    kind: 'unclear',
-    profiles: ['etcd'],
-    why: 'ports 2379 and 2380 listen, which is not enough to recognize the system',
-  });
+  assert.deepEqual(
+    detectSystemFromListeningPorts([[...listenOn([2379]), ...listenOn([2380], OTHER)]]),
+    {
+      kind: 'unclear',
+      profiles: ['etcd'],
+      why: 'ports 2379 and 2380 listen, which is not enough to recognize the system',
+    },
+  );
   const unowned: Owner = { kind: 'unknown' };
   assert.equal(
-    detectFromListeners([[...listenOn([2379]), ...listenOn([2380], unowned)]]).kind,
+    detectSystemFromListeningPorts([[...listenOn([2379]), ...listenOn([2380], unowned)]]).kind,
     'known',
   );
 });
 
 test('two systems in one pod or in two members are both reported', () => {
-  const both = detectFromListeners([listenOn([2181, 3888, 8443, 11_443])]);
+  const both = detectSystemFromListeningPorts([listenOn([2181, 3888, 8443, 11_443])]);
   assert.deepEqual(both, {
     kind: 'unclear',
     profiles: ['zookeeper', 'nifi'],
     why: 'ports 3888, 8443 and 11443 listen, which zookeeper and nifi use',
   });
-  const apart = detectFromListeners([listenOn([2181, 3888]), listenOn([2379, 2380])]);
+  const apart = detectSystemFromListeningPorts([listenOn([2181, 3888]), listenOn([2379, 2380])]);
   assert.equal(apart.kind, 'unclear');
 });
 
 test('a member without listeners does not prevent detection', () => {
   assert.deepEqual(
-    detectFromListeners([listenOn([2181, 3888]), listenOn([]), listenOn([2181, 2888, 3888])]),
+    detectSystemFromListeningPorts([
+      listenOn([2181, 3888]),
+      listenOn([]),
+      listenOn([2181, 2888, 3888]),
+    ]),
     detectName('zookeeper', 'ports 2181, 2888 and 3888 listen'),
   );
 });
 
 test('a port that other programs also use does not identify a system', () => {
-  assert.deepEqual(detectFromListeners([listenOn([4369])]), {
+  assert.deepEqual(detectSystemFromListeningPorts([listenOn([4369])]), {
     kind: 'unclear',
     profiles: ['rabbitmq'],
     why: 'port 4369 listens, which is not enough to recognize the system',
   });
-  assert.equal(detectFromListeners([listenOn([9092, 9093])]).kind, 'unclear');
-  assert.deepEqual(detectFromListeners([listenOn([22, 80])]), { kind: 'nothing' });
-  assert.deepEqual(detectFromListeners([]), { kind: 'nothing' });
+  assert.equal(detectSystemFromListeningPorts([listenOn([9092, 9093])]).kind, 'unclear');
+  assert.deepEqual(detectSystemFromListeningPorts([listenOn([22, 80])]), { kind: 'nothing' });
+  assert.deepEqual(detectSystemFromListeningPorts([]), { kind: 'nothing' });
 });
 
 test('overridden ports replace the default ports in detection', () => {
@@ -104,10 +115,12 @@ test('overridden ports replace the default ports in detection', () => {
     ['peer', [2480]],
   ]);
   assert.deepEqual(
-    detectFromListeners([listenOn([2479, 2480])], moved),
+    detectSystemFromListeningPorts([listenOn([2479, 2480])], moved),
     detectName('etcd', 'ports 2479 and 2480 listen'),
   );
-  assert.deepEqual(detectFromListeners([listenOn([2379, 2380])], moved), { kind: 'nothing' });
+  assert.deepEqual(detectSystemFromListeningPorts([listenOn([2379, 2380])], moved), {
+    kind: 'nothing',
+  });
 });
 
 test('a port with an unknown owner counts for every owner, in any order', () => {
@@ -118,22 +131,22 @@ test('a port with an unknown owner counts for every owner, in any order', () => 
     listener(9142, OTHER),
     listener(3888, SERVER),
   ];
-  const found = detectFromListeners([rows]);
+  const found = detectSystemFromListeningPorts([rows]);
   assert.equal(
     found.kind === 'unclear' && found.why,
     'ports 3888, 7001, 9042 and 9142 listen, which zookeeper and cassandra use',
   );
-  assert.deepEqual(detectFromListeners([rows.toReversed()]), found);
+  assert.deepEqual(detectSystemFromListeningPorts([rows.toReversed()]), found);
 });
 
 test('a detected system always has a matching signature, regardless of row order', () => {
-  const port = fc.constantFrom(...DETECTION_PORTS, 22, 15_021);
+  const port = fc.constantFrom(...KNOWN_SYSTEM_PORTS, 22, 15_021);
   const owner = fc.constantFrom<Owner>(SERVER, OTHER, { kind: 'unknown' });
   const row = fc.record({ local: fc.record({ address: fc.constant('*'), port }), owner });
   fc.assert(
     fc.property(fc.array(row, { maxLength: 12 }), (rows) => {
-      const found = detectFromListeners([rows]);
-      assert.deepEqual(detectFromListeners([[...rows].reverse()]), found);
+      const found = detectSystemFromListeningPorts([rows]);
+      assert.deepEqual(detectSystemFromListeningPorts([[...rows].reverse()]), found);
       if (found.kind !== 'known') return;
       const open = new Set(rows.map(({ local }) => local.port));
       const { ports = [] } = PROFILES.get(found.name) ?? {};
@@ -153,7 +166,9 @@ test('a detected system always has a matching signature, regardless of row order
 
 test('a distribution is detected by its ports, and the result includes them', () => {
   const listening = (...ports: number[]) =>
-    detectFromListeners([ports.map((port) => ({ local: { address: '*', port }, owner: SERVER }))]);
+    detectSystemFromListeningPorts([
+      ports.map((port) => ({ local: { address: '*', port }, owner: SERVER })),
+    ]);
   for (const [profile, { distributions = [] }] of DETECTION_RULES) {
     for (const { ports, detectedBy } of distributions) {
       for (const shown of detectedBy) {

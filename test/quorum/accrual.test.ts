@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import {
-  getSilenceThresholds,
+  getMissedHeartbeatThresholds,
   type HeartbeatState,
   hasHeartbeatStopped,
   measureSilenceMs,
@@ -36,7 +36,11 @@ function createFixedThresholdDetector(): Detector {
     awakeSinceMs ??= nowMs - 60_000;
     const age = { ageMs: nowMs - heardAtMs, nowMs, awakeSinceMs };
     heard = updateHeartbeat(heard, age, heartbeat);
-    return hasHeartbeatStopped(heard, measureSilenceMs(age), getSilenceThresholds(heartbeat));
+    return hasHeartbeatStopped(
+      heard,
+      measureSilenceMs(age),
+      getMissedHeartbeatThresholds(heartbeat),
+    );
   };
 }
 

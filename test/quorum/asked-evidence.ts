@@ -1,13 +1,13 @@
 import { convertSrvrToStatus } from '../../src/collectors/zookeeper/srvr.ts';
 import type {
-  EnvoyPort,
+  EnvoyPortConfig,
   EnvoyResponse,
+  IstioResourceName,
   LoopbackForwardingCause,
   PeerQueryHistory,
   PeerReportTiming,
   PeerResponse,
   QueryResults,
-  ResourceName,
   ServingSrvrResponse,
   SrvrResponse,
 } from '../../src/model/evidence.ts';
@@ -54,7 +54,9 @@ export function peers(
   answers: ReadonlyMap<string, PeerResponse> = new Map(),
 ): Pick<QueryResults, 'peers'> {
   const byName = new Map(history.map((memory, at) => [PEERS[at] ?? '', memory]));
-  return { peers: { answer: { answers, history: byName, sights: newest(answers) }, atMs: 0 } };
+  return {
+    peers: { answer: { answers, history: byName, reportTimings: newest(answers) }, atMs: 0 },
+  };
 }
 
 /** The remaining settings of a port with the mesh's defaults. */
@@ -62,15 +64,21 @@ export const DEFAULT_ENVOY_PORT = {
   protocol: 'tcp',
   triesAgain: true,
   sending: { kind: 'tls', rule: null },
-} as const satisfies Partial<EnvoyPort>;
+} as const satisfies Partial<EnvoyPortConfig>;
 
 export function admin(
-  delivery: EnvoyPort['delivery'],
+  delivery: EnvoyPortConfig['delivery'],
   causes: readonly LoopbackForwardingCause[] = [],
-  more: { readonly sidecar?: ResourceName; readonly redirection?: 'told' | 'not-told' } = {},
+  more: { readonly sidecar?: IstioResourceName; readonly redirection?: 'told' | 'not-told' } = {},
 ): Pick<QueryResults, 'envoy'> {
   const sidecar = more.sidecar ?? null;
-  const port: EnvoyPort = { ...DEFAULT_ENVOY_PORT, delivery, mtls: 'strict', causes, sidecar };
+  const port: EnvoyPortConfig = {
+    ...DEFAULT_ENVOY_PORT,
+    delivery,
+    mtls: 'strict',
+    causes,
+    sidecar,
+  };
   return createEnvoyEvidence(
     new Map([2181, 2888, 3888].map((number) => [number, port])),
     more.redirection,
@@ -78,7 +86,7 @@ export function admin(
 }
 
 export function createEnvoyEvidence(
-  ports: ReadonlyMap<number, EnvoyPort>,
+  ports: ReadonlyMap<number, EnvoyPortConfig>,
   redirection: 'told' | 'not-told' = 'told',
 ): Pick<QueryResults, 'envoy'> {
   const answer: EnvoyResponse = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  formatEnsembleLine,
+  formatEnsembleHealthLine,
   getCombinedLinkStatus,
   getLinkStatus,
 } from '../../src/model/ensemble.ts';
@@ -12,8 +12,8 @@ import { reportSchema } from '../../src/model/report-schema.ts';
 import { cassandra } from '../../src/profiles/cassandra.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { reportEnsemble } from '../../src/quorum/ensemble/summary.ts';
-import { buildEnsembleView, type EnsembleEvidence } from '../../src/quorum/ensemble/view.ts';
+import { summarizeEnsembleHealth } from '../../src/quorum/ensemble/summary.ts';
+import { buildEnsembleView, type EnsembleViewInput } from '../../src/quorum/ensemble/view.ts';
 import { createLeaderReport, createLookingReport } from '../http/sample-report.ts';
 import {
   answered,
@@ -26,14 +26,14 @@ import { startScans } from './scans.ts';
 import { LEADER, PEER } from './zookeeper-rows.ts';
 
 /** Returns the evidence of a capture from the perspective of each member. */
-async function everyView(moment: string): Promise<readonly EnsembleEvidence[]> {
+async function everyView(moment: string): Promise<readonly EnsembleViewInput[]> {
   const reports = await capturedReports(moment);
   return reports.map((own) => buildEvidence([own, ...reports.filter((one) => one !== own)]));
 }
 
-function formatSummary(evidence: EnsembleEvidence): string {
+function formatSummary(evidence: EnsembleViewInput): string {
   const document = buildDocument(evidence);
-  return `${document.verdict}: ${formatEnsembleLine(document, 0)}`;
+  return `${document.verdict}: ${formatEnsembleHealthLine(document, 0)}`;
 }
 
 test('every member that queries its peers reports a healthy ensemble as healthy', async () => {
@@ -127,7 +127,7 @@ test('a partitioned follower is identified by its failing link', async () => {
 function buildFiveMemberEvidence(
   own: Report,
   answers: ReadonlyMap<string, PeerResponse>,
-): EnsembleEvidence {
+): EnsembleViewInput {
   return { own, answers, profile: zookeeper, observers: new Set() };
 }
 
@@ -207,8 +207,8 @@ test('gossip systems count members, and pairwise systems count their own links',
   });
   const rows = (own: Report, profile: typeof cassandra): string => {
     const view = buildEnsembleView({ own, answers: null, profile, observers: new Set() });
-    return formatEnsembleLine(
-      reportEnsemble(view, profile.quorum, own).ensemble,
+    return formatEnsembleHealthLine(
+      summarizeEnsembleHealth(view, profile.quorum, own).ensemble,
       Date.parse(own.at),
     );
   };
@@ -260,7 +260,7 @@ test("a problem's start time is kept while it lasts and is reset when it ends", 
   const first = scans.scan(5_000, withoutPeer);
   const later = scans.scan(245_000, withoutPeer);
   assert.equal(getSince(later), first.at);
-  assert.match(formatEnsembleLine(later.ensemble, Date.parse(later.at)), /absent for 4 min/);
+  assert.match(formatEnsembleHealthLine(later.ensemble, Date.parse(later.at)), /absent for 4 min/);
   scans.scan(246_000, LEADER);
   const again = scans.scan(247_000, withoutPeer);
   assert.equal(getSince(again), again.at);

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { type EnsembleView, getLinkStatus } from '../../src/model/ensemble.ts';
+import { type EnsembleTopology, getLinkStatus } from '../../src/model/ensemble.ts';
 import type { Profile } from '../../src/model/profile.ts';
 import type { Report } from '../../src/model/report.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { rabbitmq } from '../../src/profiles/rabbitmq.ts';
 import { redisCluster } from '../../src/profiles/redis-cluster.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import type { ReportTimeline } from '../../src/quorum/ensemble/report-timing.ts';
+import type { PeerReportFreshness } from '../../src/quorum/ensemble/report-timing.ts';
 import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
 import {
   buildIsolationFinding,
@@ -29,7 +29,7 @@ const moments = readdirSync(captures).flatMap((name) =>
   readdirSync(join(captures, name)).map((moment) => `${name}/${moment}`),
 );
 
-const sights = (view: EnsembleView): string[] =>
+const sights = (view: EnsembleTopology): string[] =>
   view.links.map(({ role, sight }) => `${role} ${sight.join('/')}`);
 
 test('no capture of a real ensemble shows two leaders, a one-sided link or a list mismatch', async () => {
@@ -123,10 +123,10 @@ function buildMemberReport(ordinal: number, changes: Partial<Report> = {}): Repo
 }
 
 /** Every peer's report is recent enough to be compared. */
-const RECENT_TIMELINE: ReportTimeline = {
+const RECENT_TIMELINE: PeerReportFreshness = {
   roleSinceMs: 0,
   listSinceMs: 0,
-  sights: new Map(
+  reportTimings: new Map(
     [1, 2, 3, 4].map((one) => [
       `zk-${one}.zk`,
       { at: '', askedMs: 2, madeAfterMs: 1, leadsSinceMs: 0 },
@@ -134,7 +134,10 @@ const RECENT_TIMELINE: ReportTimeline = {
   ),
 };
 
-function viewFrom(own: Report, ...others: readonly (readonly [string, Report])[]): EnsembleView {
+function viewFrom(
+  own: Report,
+  ...others: readonly (readonly [string, Report])[]
+): EnsembleTopology {
   return buildEnsembleView({
     own,
     answers: new Map(others.map(([name, report]) => [name, answered(report)])),
@@ -143,7 +146,7 @@ function viewFrom(own: Report, ...others: readonly (readonly [string, Report])[]
   });
 }
 
-const listStatuses = (view: EnsembleView, role: string): string[] => {
+const listStatuses = (view: EnsembleTopology, role: string): string[] => {
   const names = view.members.map(({ name }) => name);
   return names.flatMap((from, at) =>
     names.slice(at + 1).map((to) => getLinkStatus(view, role, from, to)),
@@ -154,7 +157,7 @@ const listStatuses = (view: EnsembleView, role: string): string[] => {
 function buildDisconnectedView(
   profile: Profile,
   ...roles: readonly Report['role'][]
-): EnsembleView {
+): EnsembleTopology {
   const [own, ...peers] = roles.map((role, at) =>
     buildMemberReport(at, {
       role,

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PROFILES } from '../../src/profiles/index.ts';
-import { CROWDS, type Crowd } from '../hostile/crowds.ts';
-import { createEvaluator, findExcessGrowth } from '../hostile/judging.ts';
+import { createEvaluator, findExcessGrowth } from '../hostile/evaluation.ts';
+import { SOCKET_FLOODS, type SocketFlood } from '../hostile/socket-floods.ts';
 
-function createManySockets(name: string): Crowd {
-  const found = CROWDS.find((one) => one.name === name);
+function createManySockets(name: string): SocketFlood {
+  const found = SOCKET_FLOODS.find((one) => one.name === name);
   assert.ok(found, name);
   return found;
 }
@@ -38,7 +38,9 @@ test('the cost grows linearly with stalled links', () => {
 
 for (const name of PROFILES.keys()) {
   test(`${name}: the size of the report is bounded`, () => {
-    for (const one of CROWDS.filter(({ name }) => /all addresses|listeners|in turn/.test(name))) {
+    for (const one of SOCKET_FLOODS.filter(({ name }) =>
+      /all addresses|listeners|in turn/.test(name),
+    )) {
       const judging = createEvaluator(profile(name), one, 1_024, { knowsPod: false });
       judging.once();
       const text = JSON.stringify(judging.once());

@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import type { PeerQueryHistory, PeerResponse } from '../../src/model/evidence.ts';
 import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
 import {
-  detectIsolation,
+  detectIsolationFromPeerTimeouts,
   EMPTY_PEER_HISTORY,
-  type PeerHistory,
+  type RequestHistoryByPeer,
   recordPeerReachable,
   recordPeerResponse,
 } from '../../src/quorum/reachability.ts';
@@ -32,31 +32,47 @@ function peer(...answers: readonly PeerResponse[]): PeerQueryHistory {
   );
 }
 
-const peers = (...memories: readonly PeerQueryHistory[]): PeerHistory =>
+const peers = (...memories: readonly PeerQueryHistory[]): RequestHistoryByPeer =>
   new Map(memories.map((memory, index) => [`zk-${index}`, memory]));
 
 const PARTITIONED = peer(ANSWERED, TIMEOUT, TIMEOUT);
 const HEALTHY = peer(ANSWERED, ANSWERED, ANSWERED);
 
 test('a member of three is isolated from the first timeout if both peers stop responding', () => {
-  assert.deepEqual(detectIsolation(peers(PARTITIONED, PARTITIONED), 3000, 'hub', null), {
-    kind: 'isolated',
-    silent: ['zk-0', 'zk-1'],
-    sinceMs: 1000,
-  });
+  assert.deepEqual(
+    detectIsolationFromPeerTimeouts(peers(PARTITIONED, PARTITIONED), 3000, 'hub', null),
+    {
+      kind: 'isolated',
+      silent: ['zk-0', 'zk-1'],
+      sinceMs: 1000,
+    },
+  );
 });
 
 test('one silent peer of two is not an isolation', () => {
-  assert.equal(detectIsolation(peers(PARTITIONED, HEALTHY), 3000, 'hub', null).kind, 'connected');
+  assert.equal(
+    detectIsolationFromPeerTimeouts(peers(PARTITIONED, HEALTHY), 3000, 'hub', null).kind,
+    'connected',
+  );
 });
 
 test('an isolation requires three silent peers of four', () => {
   assert.equal(
-    detectIsolation(peers(PARTITIONED, PARTITIONED, HEALTHY, HEALTHY), 3000, 'hub', null).kind,
+    detectIsolationFromPeerTimeouts(
+      peers(PARTITIONED, PARTITIONED, HEALTHY, HEALTHY),
+      3000,
+      'hub',
+      null,
+    ).kind,
     'connected',
   );
   assert.equal(
-    detectIsolation(peers(PARTITIONED, PARTITIONED, PARTITIONED, HEALTHY), 3000, 'hub', null).kind,
+    detectIsolationFromPeerTimeouts(
+      peers(PARTITIONED, PARTITIONED, PARTITIONED, HEALTHY),
+      3000,
+      'hub',
+      null,
+    ).kind,
     'isolated',
   );
 });
@@ -64,58 +80,85 @@ test('an isolation requires three silent peers of four', () => {
 test('two pods that are replaced in sequence do not cause an isolation', () => {
   const replaced: PeerQueryHistory = { lastAnswerMs: 0, timeouts: 20, silentSinceMs: 1_000 };
   const next: PeerQueryHistory = { lastAnswerMs: 20_000, timeouts: 2, silentSinceMs: 21_000 };
-  assert.equal(detectIsolation(peers(replaced, next), 23_000, 'hub', null).kind, 'connected');
+  assert.equal(
+    detectIsolationFromPeerTimeouts(peers(replaced, next), 23_000, 'hub', null).kind,
+    'connected',
+  );
 });
 
 test('a single timeout does not cause an isolation', () => {
   const once = peer(ANSWERED, TIMEOUT);
-  assert.equal(detectIsolation(peers(once, once), 2000, 'hub', null).kind, 'connected');
+  assert.equal(
+    detectIsolationFromPeerTimeouts(peers(once, once), 2000, 'hub', null).kind,
+    'connected',
+  );
 });
 
 for (const kind of ['refused', 'reset', 'http-error', 'invalid'] as const) {
   test(`${kind} proves that the peer is reachable`, () => {
     const rolledOut = peer(ANSWERED, fault(kind), fault(kind), fault(kind));
-    assert.equal(detectIsolation(peers(rolledOut, rolledOut), 4000, 'hub', null).kind, 'connected');
+    assert.equal(
+      detectIsolationFromPeerTimeouts(peers(rolledOut, rolledOut), 4000, 'hub', null).kind,
+      'connected',
+    );
     const between = peer(ANSWERED, TIMEOUT, fault(kind), TIMEOUT);
-    assert.equal(detectIsolation(peers(between, between), 4000, 'hub', null).kind, 'connected');
+    assert.equal(
+      detectIsolationFromPeerTimeouts(peers(between, between), 4000, 'hub', null).kind,
+      'connected',
+    );
   });
 }
 
 test('a request that was not sent leaves the timeout count unchanged', () => {
   const memory = peer(ANSWERED, TIMEOUT, fault('not-asked'), fault('not-asked'));
-  assert.equal(detectIsolation(peers(memory, memory), 4000, 'hub', null).kind, 'connected');
+  assert.equal(
+    detectIsolationFromPeerTimeouts(peers(memory, memory), 4000, 'hub', null).kind,
+    'connected',
+  );
   const silent = recordPeerResponse(memory, TIMEOUT, 4000);
-  assert.equal(detectIsolation(peers(silent, silent), 5000, 'hub', null).kind, 'isolated');
+  assert.equal(
+    detectIsolationFromPeerTimeouts(peers(silent, silent), 5000, 'hub', null).kind,
+    'isolated',
+  );
 });
 
 test('timeouts of peers that never responded are ignored', () => {
   const never = peer(TIMEOUT, TIMEOUT, TIMEOUT, TIMEOUT);
-  assert.equal(detectIsolation(peers(never, never), 5000, 'hub', null).kind, 'connected');
+  assert.equal(
+    detectIsolationFromPeerTimeouts(peers(never, never), 5000, 'hub', null).kind,
+    'connected',
+  );
 });
 
 test('timeouts are ignored 30 s after the last response', () => {
   assert.equal(
-    detectIsolation(peers(PARTITIONED, PARTITIONED), 30_002, 'hub', null).kind,
+    detectIsolationFromPeerTimeouts(peers(PARTITIONED, PARTITIONED), 30_002, 'hub', null).kind,
     'isolated',
   );
   assert.equal(
-    detectIsolation(peers(PARTITIONED, PARTITIONED), 30_003, 'hub', null).kind,
+    detectIsolationFromPeerTimeouts(peers(PARTITIONED, PARTITIONED), 30_003, 'hub', null).kind,
     'connected',
   );
 });
 
 test('a response on another port clears the timeouts', () => {
   const heard = recordPeerReachable(PARTITIONED);
-  assert.equal(detectIsolation(peers(heard, heard), 3000, 'hub', null).kind, 'connected');
+  assert.equal(
+    detectIsolationFromPeerTimeouts(peers(heard, heard), 3000, 'hub', null).kind,
+    'connected',
+  );
 });
 
 test('a response ends the isolation immediately', () => {
   const back = recordPeerResponse(PARTITIONED, ANSWERED, 3000);
-  assert.equal(detectIsolation(peers(back, back), 3100, 'hub', null).kind, 'connected');
+  assert.equal(
+    detectIsolationFromPeerTimeouts(peers(back, back), 3100, 'hub', null).kind,
+    'connected',
+  );
 });
 
 test('a member without peers is never isolated', () => {
-  assert.equal(detectIsolation(new Map(), 0, 'hub', null).kind, 'connected');
+  assert.equal(detectIsolationFromPeerTimeouts(new Map(), 0, 'hub', null).kind, 'connected');
 });
 
 test('without a majority rule, an isolation requires that every peer is silent', () => {
@@ -127,12 +170,16 @@ test('without a majority rule, an isolation requires that every peer is silent',
     ['c', talking],
   ]);
   for (const kind of ['hub', 'star', 'pairwise'] as const) {
-    assert.equal(detectIsolation(divided, 100_000, kind, null).kind, 'isolated', kind);
+    assert.equal(
+      detectIsolationFromPeerTimeouts(divided, 100_000, kind, null).kind,
+      'isolated',
+      kind,
+    );
   }
-  assert.equal(detectIsolation(divided, 100_000, 'gossip', null).kind, 'connected');
+  assert.equal(detectIsolationFromPeerTimeouts(divided, 100_000, 'gossip', null).kind, 'connected');
   const alone = new Map([
     ['a', silent],
     ['b', silent],
   ]);
-  assert.equal(detectIsolation(alone, 100_000, 'gossip', null).kind, 'isolated');
+  assert.equal(detectIsolationFromPeerTimeouts(alone, 100_000, 'gossip', null).kind, 'isolated');
 });

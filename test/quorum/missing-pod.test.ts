@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { DnsAnswer, PodIdentity } from '../../src/model/names.ts';
 import type { Socket } from '../../src/model/socket.ts';
-import { findAwaitedPod, INITIAL_MISSING_POD_STATE } from '../../src/quorum/missing-pod.ts';
+import {
+  findMissingPodBlockedByReadiness,
+  INITIAL_MISSING_POD_STATE,
+} from '../../src/quorum/missing-pod.ts';
 import { member, row } from '../links/rows.ts';
 import { published, unpublished } from './observation.ts';
 import { listByName, type ScanSequence, startScans } from './scans.ts';
@@ -22,7 +25,10 @@ function findAt(nowMs: number, everInQuorum: boolean, ...states: readonly PodSta
   }));
   const voters = siblings.filter(({ isVoter }) => isVoter).length + 1;
   const majority = Math.floor(voters / 2) + 1;
-  return findAwaitedPod({ siblings, majority, everInQuorum, nowMs }, INITIAL_MISSING_POD_STATE);
+  return findMissingPodBlockedByReadiness(
+    { siblings, majority, everInQuorum, nowMs },
+    INITIAL_MISSING_POD_STATE,
+  );
 }
 
 test('the rule has no timeout if the existing voters cannot form a quorum', () => {

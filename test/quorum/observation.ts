@@ -2,7 +2,7 @@ import { NO_QUERY_RESULTS, type QueryResults } from '../../src/model/evidence.ts
 import type { DnsAnswer } from '../../src/model/names.ts';
 import type { Observation } from '../../src/model/observation.ts';
 import type { Profile } from '../../src/model/profile.ts';
-import type { Counters } from '../../src/model/report.ts';
+import type { KernelTcpCounters } from '../../src/model/report.ts';
 import type { Socket, SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { buildTable, POD } from '../links/rows.ts';
@@ -51,7 +51,7 @@ export function observe(
   };
 }
 
-export function counters(known: Partial<Counters> = {}): Counters {
+export function counters(known: Partial<KernelTcpCounters> = {}): KernelTcpCounters {
   return {
     activeOpens: 0,
     passiveOpens: 0,

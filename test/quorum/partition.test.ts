@@ -1,22 +1,22 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import type { EnsembleView } from '../../src/model/ensemble.ts';
+import type { EnsembleTopology } from '../../src/model/ensemble.ts';
 import type { PeerResponse } from '../../src/model/evidence.ts';
 import { PEER_REACHABILITY_STATES, type Reach } from '../../src/model/vocabulary.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { type ConditionAges, updateConditions } from '../../src/quorum/conditions.ts';
+import { type ConditionAges, updateConditionAges } from '../../src/quorum/conditions.ts';
 import {
-  combineReachability,
-  findLastingPartition,
   findPartialPartition,
+  findPersistentNetworkPartition,
+  getMutualReachability,
   listMemberPairs,
-  listPartitionConditions,
+  listPartitionConditionKeys,
   type MemberPair,
   type PairReachability,
   type PartialPartition,
 } from '../../src/quorum/ensemble/partition.ts';
-import { reportEnsemble } from '../../src/quorum/ensemble/summary.ts';
+import { summarizeEnsembleHealth } from '../../src/quorum/ensemble/summary.ts';
 import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
 import { buildPartitionFindings } from '../../src/report/findings/ensemble.ts';
 import { createLeaderReport } from '../http/sample-report.ts';
@@ -43,7 +43,7 @@ interface Members {
   readonly addressOf?: (from: string, to: string) => string;
 }
 
-function buildView(reportReach: ReachReporter, members: Members = {}): EnsembleView {
+function buildView(reportReach: ReachReporter, members: Members = {}): EnsembleTopology {
   const { names = ALL, inQuorum = () => true, unasked = [] } = members;
   const self = members.self ?? names[0] ?? '';
   const addressOf = members.addressOf ?? ((_from, to) => `10.0.0.${to.slice(3)}`);
@@ -77,8 +77,8 @@ function buildView(reportReach: ReachReporter, members: Members = {}): EnsembleV
   });
 }
 
-const once = (view: EnsembleView) =>
-  findLastingPartition(view, {
+const once = (view: EnsembleTopology) =>
+  findPersistentNetworkPartition(view, {
     conditions: new Map(),
 
     nowMs: 0,
@@ -86,12 +86,12 @@ const once = (view: EnsembleView) =>
   });
 
 /** Returns a function that evaluates consecutive scans. */
-function startEvaluations(): (nowMs: number, view: EnsembleView) => PartialPartition | null {
+function startEvaluations(): (nowMs: number, view: EnsembleTopology) => PartialPartition | null {
   let held: ConditionAges = new Map();
   return (nowMs, view) => {
     const lasting = { conditions: held, nowMs, persistMs: 10_000 };
-    const partition = findLastingPartition(view, lasting);
-    held = updateConditions(lasting, listPartitionConditions(view));
+    const partition = findPersistentNetworkPartition(view, lasting);
+    held = updateConditionAges(lasting, listPartitionConditionKeys(view));
     return partition;
   };
 }
@@ -194,8 +194,8 @@ test('reachability is unknown if the members disagree about an address', () => {
 });
 
 test('pairs with an older sidecar that reports no reachability are at most suspected', () => {
-  assert.equal(combineReachability('probe-unanswered', 'unasked'), 'cut-by-one');
-  assert.equal(combineReachability('unasked', 'unasked'), 'unknown');
+  assert.equal(getMutualReachability('probe-unanswered', 'unasked'), 'cut-by-one');
+  assert.equal(getMutualReachability('unasked', 'unasked'), 'unknown');
 });
 
 const anyReachability = fc.constantFrom<PairReachability>('meet', 'cut', 'cut-by-one', 'unknown');
@@ -262,8 +262,8 @@ test('combining reachability is symmetric and requires that both ends agree', ()
   const anyReach = fc.constantFrom<Reach | 'unasked'>(...PEER_REACHABILITY_STATES, 'unasked');
   fc.assert(
     fc.property(anyReach, anyReach, (a, b) => {
-      const pairState = combineReachability(a, b);
-      assert.equal(pairState, combineReachability(b, a));
+      const pairState = getMutualReachability(a, b);
+      assert.equal(pairState, getMutualReachability(b, a));
       if (pairState === 'cut') assert.ok(a.endsWith('-unanswered') && b.endsWith('-unanswered'));
       if (pairState === 'cut-by-one') assert.ok([a, b].includes('unasked'));
     }),
@@ -307,8 +307,8 @@ test('pairs are not enumerated for thousands of members', () => {
 });
 
 test('the summary names the partitioned pairs in a one-shot scan too', () => {
-  const troublesOf = (view: EnsembleView) =>
-    reportEnsemble(view, zookeeper.quorum, view).ensemble.troubles;
+  const troublesOf = (view: EnsembleTopology) =>
+    summarizeEnsembleHealth(view, zookeeper.quorum, view).ensemble.troubles;
   const [pair] = troublesOf(buildView(partitionPairs([2, 3]), { names: ALL.slice(0, 3) }));
   assert.equal(pair?.kind, 'cut');
   assert.equal(pair.text, 'zk-2 and zk-3 cannot reach each other, but zk-1 can reach them');

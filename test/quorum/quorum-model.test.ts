@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { checkQuorumWithout } from '../../src/quorum/ensemble/quorum-model.ts';
+import { checkQuorumIfMembersStop } from '../../src/quorum/ensemble/quorum-model.ts';
 import { findSplitBrainRisk } from '../../src/quorum/ensemble/split-brain.ts';
-import { countMajority } from '../../src/quorum/members.ts';
+import { computeMajorityThreshold } from '../../src/quorum/members.ts';
 import { listCodes } from './scans.ts';
 import { MEMBER_CONDITIONS, simulate, toAddress } from './simulated-ensemble.ts';
 
@@ -44,7 +44,7 @@ test('a report never contradicts itself', () => {
       if (ensemble.verdict === 'healthy') assert.ok(ready && failed.length === 0);
       if (ensemble.verdict === 'broken') assert.ok(!ready && (quorum.margin ?? -1) < 0);
       if ((ensemble.spare ?? 0) > 0)
-        assert.equal(checkQuorumWithout(model, [toAddress(self)]).outcome, 'kept');
+        assert.equal(checkQuorumIfMembersStop(model, [toAddress(self)]).outcome, 'kept');
       if (!ready) return;
       assert.ok((quorum.margin ?? 0) >= 0);
       assert.ok(
@@ -62,7 +62,7 @@ test('a stop keeps the quorum only if a healthy majority that can reach each oth
   fc.assert(
     fc.property(scenarios, ({ conditions, stalls, self }) => {
       const { model } = simulate({ profile: redisSentinel, conditions, stalls })(self);
-      if (checkQuorumWithout(model, [toAddress(self)]).outcome !== 'kept') return;
+      if (checkQuorumIfMembersStop(model, [toAddress(self)]).outcome !== 'kept') return;
       const healthy = conditions.flatMap((condition, index) =>
         condition === 'healthy' && index !== self ? [index] : [],
       );
@@ -109,7 +109,8 @@ test('two voter lists risk a split brain exactly if their majorities fit into th
         { member: 'a', voters: first },
         { member: 'b', voters: second },
       ]);
-      const needed = countMajority(first.length) + countMajority(second.length);
+      const needed =
+        computeMajorityThreshold(first.length) + computeMajorityThreshold(second.length);
       assert.equal(risk !== null, needed <= new Set([...first, ...second]).size);
       if (risk !== null) assert.equal(new Set(risk.majorities.flat()).size, needed);
     }),
@@ -130,5 +131,5 @@ test('a pod that is added in a step from three to five voters stays unready, and
     listSizes: [3, 3, 3, 4],
   })(3);
   assert.deepEqual([report.ready, model.splitBrainRisk], [true, null]);
-  assert.equal(checkQuorumWithout(model, [toAddress(1)]).outcome, 'kept');
+  assert.equal(checkQuorumIfMembersStop(model, [toAddress(1)]).outcome, 'kept');
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PeerQueryResults, PeerResponse } from '../../src/model/evidence.ts';
 import type { MemberRole, Report } from '../../src/model/report.ts';
-import { updateReportTimings } from '../../src/quorum/ensemble/report-timing.ts';
+import { updatePeerReportTimestamps } from '../../src/quorum/ensemble/report-timing.ts';
 import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
 import { PEERS, POD } from '../links/rows.ts';
 import { listByAddress, listCodes, type ScanSequence, startScans } from './scans.ts';
@@ -28,12 +28,16 @@ function watch(
 ) {
   const own = startScans({ ensemble: listByAddress(POD, ...PEERS) }).scan(0, LEARNER);
   const seen: { readonly atMs: number; readonly codes: readonly string[] }[] = [];
-  let asked: PeerQueryResults = { answers: new Map(), history: new Map(), sights: new Map() };
+  let asked: PeerQueryResults = {
+    answers: new Map(),
+    history: new Map(),
+    reportTimings: new Map(),
+  };
   for (let nowMs = 0; nowMs <= 60_000; nowMs += 250) {
     if (nowMs % 1_000 === 0) {
       const answers = new Map(peers.map((peer) => [peer.name, buildResponse(peer, own, nowMs)]));
-      const sights = updateReportTimings(asked.sights, answers, nowMs, nowMs + 100);
-      asked = { answers, history: new Map(), sights };
+      const sights = updatePeerReportTimestamps(asked.reportTimings, answers, nowMs, nowMs + 100);
+      asked = { answers, history: new Map(), reportTimings: sights };
     }
     const report = zk.scan(nowMs, rows(nowMs), {
       asked: { peers: { answer: asked, atMs: nowMs } },
@@ -143,7 +147,7 @@ test('a one-shot scan does not know the age of any report', () => {
   const answers = new Map([
     [PEER, buildResponse({ name: PEER, roleAt: LEADS }, zk.scan(0, LEADER), 0)],
   ]);
-  const sights = updateReportTimings(undefined, answers, 0, 100);
+  const sights = updatePeerReportTimestamps(undefined, answers, 0, 100);
   const asked = { peers: { answer: { answers, history: new Map(), sights }, atMs: 100 } };
   const report = startScans({ persistMs: 0, settleMs: 0 }).scan(0, LEADER, { asked });
   assert.ok(!listCodes(report).includes('duplicate-leader'));

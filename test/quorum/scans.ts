@@ -1,14 +1,14 @@
-import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../../src/links/mesh.ts';
+import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../src/links/mesh.ts';
 import { UNKNOWN_POD } from '../../src/model/names.ts';
 import type { Profile } from '../../src/model/profile.ts';
 import type { Finding, Report } from '../../src/model/report.ts';
 import type { Ensemble, EvaluationSettings } from '../../src/model/settings.ts';
 import type { Socket, SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { type EvaluatorState, INITIAL_STATE } from '../../src/quorum/state.ts';
-import { type Assessment, assess } from '../../src/report/assess.ts';
-import { readCounters, readTables } from '../../src/sockets/proc.ts';
-import { groupWatchedPorts } from '../../src/sockets/table.ts';
+import { type EvaluatorState, INITIAL_EVALUATOR_STATE } from '../../src/quorum/state.ts';
+import { assessMemberHealth, type MemberHealthAssessment } from '../../src/report/assess.ts';
+import { readKernelTcpCounters, readProcSocketTables } from '../../src/sockets/proc.ts';
+import { groupPortsByPurpose } from '../../src/sockets/table.ts';
 import { createCpuMeter } from '../../src/sockets/timing.ts';
 import { PEERS, POD } from '../links/rows.ts';
 import { type ObservationOverrides, observe } from './observation.ts';
@@ -63,7 +63,11 @@ export function scanOnce(
   overrides: ObservationOverrides = {},
 ): Report {
   const settings = { ...ONE_SHOT, ...changes };
-  return assess(observe(rows, overrides, settings.profile), INITIAL_STATE, settings).report;
+  return assessMemberHealth(
+    observe(rows, overrides, settings.profile),
+    INITIAL_EVALUATOR_STATE,
+    settings,
+  ).report;
 }
 
 /** Returns the report for a captured folder, as `scan --proc` would. */
@@ -74,11 +78,11 @@ export async function scanCapture(
   overrides: ObservationOverrides = {},
 ): Promise<Report> {
   const { profile } = { ...ONE_SHOT, ...changes };
-  const { table } = await readTables(
+  const { table } = await readProcSocketTables(
     root,
     ['tcp', 'tcp6'],
     {
-      watched: groupWatchedPorts(profile, CAPTURE_PORTS, MESH_MARKER_PORTS),
+      watched: groupPortsByPurpose(profile, MESH_REDIRECT_PORTS, MESH_DETECTION_PORTS),
       rowCap: 4096,
       littleEndian: true,
     },
@@ -91,7 +95,7 @@ export async function scanCapture(
   );
   return scanOnce(table, changes, {
     podAddresses: [podAddress],
-    counters: readCounters(root),
+    counters: readKernelTcpCounters(root),
     ...overrides,
   });
 }
@@ -104,17 +108,21 @@ export interface ScanSequence {
     rows: readonly Socket[] | SocketTable,
     overrides?: ObservationOverrides,
   ): Report;
-  last(): Assessment;
+  last(): MemberHealthAssessment;
   readonly profile: Profile;
 }
 
 export function startScans(changes: Partial<EvaluationSettings> = {}): ScanSequence {
   const settings = { ...AGENT, ...changes };
-  let state: EvaluatorState = INITIAL_STATE;
-  let newest: Assessment | null = null;
+  let state: EvaluatorState = INITIAL_EVALUATOR_STATE;
+  let newest: MemberHealthAssessment | null = null;
   return {
     scan(nowMs, rows, overrides = {}) {
-      newest = assess(observe(rows, { ...overrides, nowMs }, settings.profile), state, settings);
+      newest = assessMemberHealth(
+        observe(rows, { ...overrides, nowMs }, settings.profile),
+        state,
+        settings,
+      );
       state = newest.state;
       return newest.report;
     },

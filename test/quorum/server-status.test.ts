@@ -4,14 +4,14 @@ import type { Report } from '../../src/model/report.ts';
 import {
   createServerStatus,
   recordServerStatus,
-  type ServerEvidence,
   type ServerState,
   type ServerStatus,
+  type TrackedServerStatus,
 } from '../../src/model/server-status.ts';
 import type { Ensemble } from '../../src/model/settings.ts';
 import type { TcpInfo } from '../../src/model/socket.ts';
 import { vault } from '../../src/profiles/vault.ts';
-import { applyServerVoters, compareVoterLists } from '../../src/quorum/server-voters.ts';
+import { compareVoterLists, preferServerReportedMembers } from '../../src/quorum/server-voters.ts';
 import { buildTable, listens, member, PEERS, POD, row } from '../links/rows.ts';
 import { withVitals } from '../links/vitals.ts';
 import { type ObservationOverrides, observe, published } from './observation.ts';
@@ -21,7 +21,7 @@ import { LEADER, LEARNER, PEER } from './zookeeper-rows.ts';
 function withStatus(
   state: ServerState,
   fields: Partial<ServerStatus> = {},
-  evidence: Partial<ServerEvidence> = {},
+  evidence: Partial<TrackedServerStatus> = {},
 ): ObservationOverrides {
   return {
     asked: {
@@ -117,7 +117,7 @@ test('members keep their configured names, and an unrelated server list is ignor
   const ensemble = listByName('pod.zk', 'a.zk', 'b.zk');
   const names = new Map([['a.zk', published(0, PEER)]]);
   const apply = (...hosts: string[]): Ensemble =>
-    applyServerVoters(ensemble, 'pod', observe([], { names, ...withVoters(...hosts) }));
+    preferServerReportedMembers(ensemble, 'pod', observe([], { names, ...withVoters(...hosts) }));
   assert.deepEqual(apply('pod.zk.prod.svc', PEER), listByName('pod.zk', 'a.zk'));
   assert.deepEqual(compareVoterLists({ ...ONE_SHOT, ensemble }, apply('pod', PEER)), {
     onlyOnServer: [],

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readReport } from '../../src/collectors/peers.ts';
+import { parsePeerReportResponse } from '../../src/collectors/peers.ts';
 import type { PeerResponse } from '../../src/model/evidence.ts';
 import { getQuorumPort, type Profile } from '../../src/model/profile.ts';
 import type { Report } from '../../src/model/report.ts';
@@ -93,7 +93,7 @@ export function simulate(
     address,
     withoutProbe.includes(index)
       ? { kind: 'refused', reason: 'refused' }
-      : readReport(JSON.stringify(scan(index, new Map())), 1),
+      : parsePeerReportResponse(JSON.stringify(scan(index, new Map())), 1),
   ]);
   return (self) => {
     assert.ok(self < conditions.length);

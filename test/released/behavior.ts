@@ -82,7 +82,7 @@ function waitForReport(
   return eventually({
     what: `a report with ${condition}`,
     withinMs: TIMEOUT_MS,
-    async ask() {
+    async check() {
       const report: Report = await fetchJson(probe, '/api/v1/report');
       return condition(report) ? report : null;
     },

@@ -1,11 +1,11 @@
-import type { EnsembleDocument, EnsembleView } from '../../src/model/ensemble.ts';
+import type { EnsembleStatusDocument, EnsembleTopology } from '../../src/model/ensemble.ts';
 import type { PeerResponse } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { reportEnsemble } from '../../src/quorum/ensemble/summary.ts';
+import { summarizeEnsembleHealth } from '../../src/quorum/ensemble/summary.ts';
 import {
   buildEnsembleView,
-  type EnsembleEvidence,
+  type EnsembleViewInput,
   toMemberReport,
 } from '../../src/quorum/ensemble/view.ts';
 import { scanCapture } from '../quorum/scans.ts';
@@ -26,7 +26,7 @@ export function answered(report: Report): PeerResponse {
 }
 
 /** Builds the input for a cluster-wide evaluation. The first report is the local member's. */
-export function buildEvidence([own, ...peers]: readonly Report[]): EnsembleEvidence {
+export function buildEvidence([own, ...peers]: readonly Report[]): EnsembleViewInput {
   if (own === undefined) throw new Error('a report of its own is needed');
   return {
     own,
@@ -37,16 +37,16 @@ export function buildEvidence([own, ...peers]: readonly Report[]): EnsembleEvide
 }
 
 /** Builds the cluster-wide status document, without any history from earlier scans. */
-export function buildDocument(evidence: EnsembleEvidence): EnsembleDocument {
+export function buildDocument(evidence: EnsembleViewInput): EnsembleStatusDocument {
   const view = buildEnsembleView(evidence);
-  const { ensemble } = reportEnsemble(view, zookeeper.quorum, evidence.own);
+  const { ensemble } = summarizeEnsembleHealth(view, zookeeper.quorum, evidence.own);
   return { schemaVersion: 1, ...ensemble, ...view };
 }
 
-export async function capturedDocument(moment: string): Promise<EnsembleDocument> {
+export async function capturedDocument(moment: string): Promise<EnsembleStatusDocument> {
   return buildDocument(buildEvidence(await capturedReports(moment)));
 }
 
-export async function capturedView(moment: string): Promise<EnsembleView> {
+export async function capturedView(moment: string): Promise<EnsembleTopology> {
   return buildEnsembleView(buildEvidence(await capturedReports(moment)));
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
-import type { EnvoyPort, LoopbackForwardingCause } from '../../src/model/evidence.ts';
+import type { EnvoyPortConfig, LoopbackForwardingCause } from '../../src/model/evidence.ts';
 import { FINDING_CODES, type FindingCode } from '../../src/model/findings.ts';
 import type { Report } from '../../src/model/report.ts';
 import { createServerStatus, type ServerStatus } from '../../src/model/server-status.ts';
@@ -202,7 +202,7 @@ function istio(situation: string, pod: number): Report {
 
 /** A proxy that sends plain text, accepts only mutual TLS and does not retry connections. */
 function createMtlsMismatch() {
-  const port: EnvoyPort = {
+  const port: EnvoyPortConfig = {
     delivery: { kind: 'original-destination', source: '127.0.0.6' },
     mtls: 'strict',
     causes: [],

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { NO_TRANSITIONS, recordReportTransitions } from '../../src/agent/transitions.ts';
+import { EMPTY_TRANSITION_HISTORY, recordHealthTransitions } from '../../src/agent/transitions.ts';
 import { groupFindingsByCause } from '../../src/model/findings.ts';
 import type { Report } from '../../src/model/report.ts';
 import { createServerStatus, type ServerStatus } from '../../src/model/server-status.ts';
@@ -96,8 +96,8 @@ test('the startup grace period ends after 30 s, and the escalation is a transiti
     [before, after].map((report) => getFinding(report, 'no-quorum').severity),
     ['info', 'critical'],
   );
-  const { fresh } = recordReportTransitions(
-    recordReportTransitions(NO_TRANSITIONS, before, 0).memory,
+  const { fresh } = recordHealthTransitions(
+    recordHealthTransitions(EMPTY_TRANSITION_HISTORY, before, 0).memory,
     after,
     1_000,
   );

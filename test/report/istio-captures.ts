@@ -1,12 +1,12 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { PROXY_REQUEST_LIMITS } from '../../src/collectors/bounded.ts';
 import { queryEnvoy } from '../../src/collectors/envoy/admin.ts';
-import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../../src/links/mesh.ts';
+import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../src/links/mesh.ts';
 import { listPeerPorts } from '../../src/model/profile.ts';
 import type { SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { createTableScanner } from '../../src/sockets/proc.ts';
-import { groupWatchedPorts } from '../../src/sockets/table.ts';
+import { createProcNetTcpParser } from '../../src/sockets/proc.ts';
+import { groupPortsByPurpose } from '../../src/sockets/table.ts';
 import {
   type FakeAdminResponses,
   startFakeAdmin,
@@ -111,8 +111,8 @@ export function formatProcTables({ tcp, tcp6 }: CapturedMember): readonly string
 }
 
 export function parseCapturedTable(member: CapturedMember): SocketTable {
-  const watched = groupWatchedPorts(zookeeper, CAPTURE_PORTS, MESH_MARKER_PORTS);
-  const scanner = createTableScanner({ watched, rowCap: 4_096, littleEndian: true });
+  const watched = groupPortsByPurpose(zookeeper, MESH_REDIRECT_PORTS, MESH_DETECTION_PORTS);
+  const scanner = createProcNetTcpParser({ watched, rowCap: 4_096, littleEndian: true });
   for (const text of formatProcTables(member)) {
     scanner.push(Buffer.from(text));
     scanner.end();

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EnvoyPort } from '../../src/model/evidence.ts';
+import type { EnvoyPortConfig } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { istioSidecar, listens, POD, row } from '../links/rows.ts';
@@ -44,8 +44,12 @@ test('a connection that bypasses the proxy lowers the certainty', () => {
 
 test('excluded ports are never reported as delivered to loopback', () => {
   const more = { ...DEFAULT_ENVOY_PORT, causes: [], sidecar: null };
-  const captured: EnvoyPort = { ...more, delivery: toLoopback, mtls: 'strict' };
-  const past: EnvoyPort = { ...captured, delivery: { kind: 'not-captured' }, mtls: 'not-captured' };
+  const captured: EnvoyPortConfig = { ...more, delivery: toLoopback, mtls: 'strict' };
+  const past: EnvoyPortConfig = {
+    ...captured,
+    delivery: { kind: 'not-captured' },
+    mtls: 'not-captured',
+  };
   for (const ports of [
     new Map([[3888, past]]),
     new Map([

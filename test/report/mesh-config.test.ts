@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EnvoyPort } from '../../src/model/evidence.ts';
+import type { EnvoyPortConfig } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { istioSidecar, POD, PROXY, row } from '../links/rows.ts';
@@ -45,7 +45,7 @@ test('a port with a working peer connection is not reported as missing from the 
 });
 
 test('the remedy for an older Istio is to exclude the port', () => {
-  const late: EnvoyPort = {
+  const late: EnvoyPortConfig = {
     ...DEFAULT_ENVOY_PORT,
     delivery: { kind: 'original-destination', source: '127.0.0.6' },
     mtls: 'strict',

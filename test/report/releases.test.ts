@@ -4,14 +4,14 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { readMemberReport } from '../../src/collectors/peers.ts';
 import { formatEnsembleTable } from '../../src/commands/scan/ensemble-table.ts';
-import type { EnsembleView } from '../../src/model/ensemble.ts';
+import type { EnsembleTopology } from '../../src/model/ensemble.ts';
 import type { PeerResponse } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { updateReportTimings } from '../../src/quorum/ensemble/report-timing.ts';
+import { updatePeerReportTimestamps } from '../../src/quorum/ensemble/report-timing.ts';
 import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
 import {
-  detectIsolation,
+  detectIsolationFromPeerTimeouts,
   EMPTY_PEER_HISTORY,
   recordPeerResponse,
 } from '../../src/quorum/reachability.ts';
@@ -44,13 +44,13 @@ function evaluateWithPeers(own: Report, peers: ReadonlyMap<string, unknown>) {
         ),
       ]),
     );
-  const first = updateReportTimings(undefined, at(1), ASKED_MS, ASKED_MS);
+  const first = updatePeerReportTimestamps(undefined, at(1), ASKED_MS, ASKED_MS);
   const answers = at(2);
-  const sights = updateReportTimings(first, answers, ASKED_MS + 1_000, ASKED_MS + 1_000);
+  const sights = updatePeerReportTimestamps(first, answers, ASKED_MS + 1_000, ASKED_MS + 1_000);
   const view = buildEnsembleView({ own, answers, profile: zookeeper, observers: new Set() });
   const codes = detectEnsembleFindings(
     view,
-    { roleSinceMs: 0, listSinceMs: 0, sights },
+    { roleSinceMs: 0, listSinceMs: 0, reportTimings: sights },
     zookeeper.advice,
   ).map(({ code }) => code);
   return { view, codes };
@@ -63,11 +63,11 @@ function readPreviousReleaseReports(): Report[] {
 
 const keyByPeer = (reports: readonly unknown[]) =>
   new Map(reports.map((report, index) => [PODS[index + 1] ?? '', report]));
-const listLinkStates = (view: EnsembleView) =>
+const listLinkStates = (view: EnsembleTopology) =>
   view.links.map(({ role, sight }) => `${role} ${sight}`);
 
 /** The order of a voter list has no meaning. */
-function sortVoters(view: EnsembleView) {
+function sortVoters(view: EnsembleTopology) {
   const members = view.members.map((member) => ({
     ...member,
     report: { ...member.report, voters: member.report?.voters?.toSorted() },
@@ -167,7 +167,12 @@ test('an unparseable report proves only that the network works', async () => {
       (one, next, at) => recordPeerResponse(one, next, at * 1000),
       EMPTY_PEER_HISTORY,
     );
-    return detectIsolation(new Map([['a', memory]]), answers.length * 1000, 'hub', null).kind;
+    return detectIsolationFromPeerTimeouts(
+      new Map([['a', memory]]),
+      answers.length * 1000,
+      'hub',
+      null,
+    ).kind;
   };
   assert.equal(after(timeout, timeout, answer, answer), 'connected');
   assert.equal(after(answer, timeout, answer, timeout), 'connected');

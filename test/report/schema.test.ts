@@ -5,7 +5,7 @@ import { Ajv2020 } from 'ajv/dist/2020.js';
 import * as z from 'zod';
 import type { Report } from '../../src/model/report.ts';
 import { reportSchema, toPublishedJsonSchema } from '../../src/model/report-schema.ts';
-import { buildFailedScanReport } from '../../src/report/unobservable.ts';
+import { buildFailedScanReport } from '../../src/report/failed-scan.ts';
 import { PEERS, POD } from '../links/rows.ts';
 import { observe } from '../quorum/observation.ts';
 import { AGENT, scanCapture } from '../quorum/scans.ts';

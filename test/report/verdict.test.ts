@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { INITIAL_STATE } from '../../src/quorum/state.ts';
-import { assess } from '../../src/report/assess.ts';
-import { markReportStale } from '../../src/report/unobservable.ts';
+import { INITIAL_EVALUATOR_STATE } from '../../src/quorum/state.ts';
+import { assessMemberHealth } from '../../src/report/assess.ts';
+import { markReportStale } from '../../src/report/failed-scan.ts';
 import {
   buildTable,
   istioSidecar,
@@ -69,7 +69,7 @@ test('an unreadable table gives an unknown verdict and preserves the state', () 
   zk.scan(1_000, LEARNER);
   const { state: memory } = zk.last();
   const seen = observe(LEARNER);
-  const blind = assess(
+  const blind = assessMemberHealth(
     { ...seen, table: null, scan: { ...seen.scan, error: 'EACCES: permission denied' } },
     memory,
     AGENT,
@@ -143,5 +143,8 @@ test('the list of links is capped and has unhealthy links first', () => {
 
 test('a listener on an address of another host is ignored', () => {
   assert.equal(scanOnce([listens('10.1.2.3:2181')]).role, 'absent');
-  assert.equal(assess(observe([]), INITIAL_STATE, AGENT).report.role, 'absent');
+  assert.equal(
+    assessMemberHealth(observe([]), INITIAL_EVALUATOR_STATE, AGENT).report.role,
+    'absent',
+  );
 });

@@ -23,7 +23,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
     'http',
     {
       paths: [
-        'commands/diagnose/collect/query-probe.test.ts',
+        'commands/diagnose/collect/query-sidecar.test.ts',
         'collectors/envoy/admin.test.ts',
         'collectors/peer-pool.test.ts',
         'collectors/peers.test.ts',
@@ -31,7 +31,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'http/app.test.ts',
         'http/basic-auth.test.ts',
         'http/connections.test.ts',
-        'http/evidence-api.test.ts',
+        'http/ensemble-api.test.ts',
         'http/health.test.ts',
         'http/metrics.test.ts',
         'http/page/router.test.ts',
@@ -55,7 +55,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'commands/serve/serve.test.ts',
         'commands/serve/stopping.test.ts',
         'commands/exit.test.ts',
-        'sockets/beside.test.ts',
+        'sockets/source-parity.test.ts',
         'sockets/live.test.ts',
         'sockets/serve-sources.test.ts',
         'main.test.ts',
@@ -104,9 +104,9 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
 ]);
 
 /** These files assert response times under load, so they run one at a time after the others. */
-export const ALONE: ReadonlySet<string> = new Set([
+export const SERIAL_TEST_FILES: ReadonlySet<string> = new Set([
   'hostile/busy-clients.test.ts',
-  'hostile/full-house.test.ts',
+  'hostile/client-flood.test.ts',
   'hostile/memory.test.ts',
   'hostile/pipelined.test.ts',
   'hostile/secured.test.ts',

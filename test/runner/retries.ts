@@ -6,7 +6,7 @@
 export const TIMING_TESTS: ReadonlyMap<string, string> = new Map([
   ['commands/serve/serve-asked.test.ts', 'response time under load'],
   ['hostile/busy-clients.test.ts', 'response time under load'],
-  ['hostile/full-house.test.ts', 'response time under load'],
+  ['hostile/client-flood.test.ts', 'response time under load'],
   ['hostile/long-texts.test.ts', 'parsing time'],
   ['hostile/pipelined.test.ts', 'response time under load'],
   ['hostile/secured.test.ts', 'response time under load'],

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type ClientCounts, faultsOf, type SoakSample, soakMarkdown } from './record.ts';
+import { type ClientCounts, listSoakFailures, type SoakSample, soakMarkdown } from './record.ts';
 
 const WELL: ClientCounts = {
   probes: 100,
@@ -26,12 +26,12 @@ function samples(change: (number: number) => Partial<SoakSample> = () => ({})): 
 
 test('a soak test passes if usage is stable after the first quarter', () => {
   const warming = samples((number) => ({ liveHeapMiB: number < 10 ? 10 + number / 2 : 15 }));
-  assert.deepEqual(faultsOf(warming, WELL), []);
+  assert.deepEqual(listSoakFailures(warming, WELL), []);
 });
 
 test('a soak test fails on a growing heap, leaked descriptors or unanswered requests', () => {
   const leaking = samples((number) => ({ liveHeapMiB: 15 + number / 10, files: 24 + number }));
-  assert.deepEqual(faultsOf(leaking, { ...WELL, probesUnanswered: 2, scrapesFailed: 1 }), [
+  assert.deepEqual(listSoakFailures(leaking, { ...WELL, probesUnanswered: 2, scrapesFailed: 1 }), [
     'the live heap grew by 2.00 MiB',
     '20 more files are open',
     '2 probes had no answer',
@@ -40,8 +40,8 @@ test('a soak test fails on a growing heap, leaked descriptors or unanswered requ
 });
 
 test('a soak test without samples fails', () => {
-  assert.ok(faultsOf([], WELL).length > 0);
-  assert.ok(faultsOf(samples(), { ...WELL, probes: 0 }).length > 0);
+  assert.ok(listSoakFailures([], WELL).length > 0);
+  assert.ok(listSoakFailures(samples(), { ...WELL, probes: 0 }).length > 0);
 });
 
 test('the table shows the first sample, the last and ten between them', () => {

@@ -43,7 +43,7 @@ export function growth(samples: readonly SoakSample[], figure: keyof SoakSample)
 }
 
 /** Lists the reasons why the soak test failed, if any. */
-export function faultsOf(samples: readonly SoakSample[], counts: ClientCounts): string[] {
+export function listSoakFailures(samples: readonly SoakSample[], counts: ClientCounts): string[] {
   const heap = growth(samples, 'liveHeapMiB');
   const files = growth(samples, 'files');
   return [

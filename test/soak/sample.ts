@@ -27,11 +27,11 @@ export async function takeSample(of: {
     workingSetMiB: cgroup.workingSetMiB(),
     files: readdirSync(`/proc/${pid}/fd`).length,
   };
-  return { ...sample, liveHeapMiB: await collected(member, pid) };
+  return { ...sample, liveHeapMiB: await readLiveHeap(member, pid) };
 }
 
 /** Forces a garbage collection and reads the live heap from the agent's log. */
-async function collected(member: Member, pid: number): Promise<number> {
+async function readLiveHeap(member: Member, pid: number): Promise<number> {
   const before = (await listLoggedHeapSizes(member)).length;
   process.kill(pid, 'SIGUSR2');
   for (let waitedMs = 0; waitedMs < COLLECTION_MS; waitedMs += POLL_MS) {

@@ -9,7 +9,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { freshNode } from '../bench/fresh-node.ts';
 import { CONTAINER_LIMIT_MIB } from '../bench/memory.ts';
-import { type MemoryCgroup, openMemoryCgroup, whyNoMemoryCgroup } from '../bench/memory-cgroup.ts';
+import {
+  checkMemoryCgroupSupport,
+  type MemoryCgroup,
+  openMemoryCgroup,
+} from '../bench/memory-cgroup.ts';
 import { imageMajor, nodeRelease } from '../bench/node-release.ts';
 import { AGENT_PORT } from '../lab/agent.ts';
 import { createEnsemble, type Ensemble, type Member, startTogether } from '../lab/ensemble.ts';
@@ -18,7 +22,7 @@ import { checkRequirements, NEEDS } from '../lab/requirements.ts';
 import { waitUntilSettled } from '../lab/scenario.ts';
 import { LIVE_HEAP } from '../load/worst-case.ts';
 import { IMAGE_FLAGS } from '../support/image-flags.ts';
-import { type ClientCounts, faultsOf, type SoakSample, soakMarkdown } from './record.ts';
+import { type ClientCounts, listSoakFailures, type SoakSample, soakMarkdown } from './record.ts';
 import { takeSample } from './sample.ts';
 
 const SAMPLES = 120;
@@ -31,7 +35,7 @@ const { values } = parseArgs({
   options: { minutes: { type: 'string', default: '60' }, json: { type: 'string' } },
 });
 
-const obstacle = (await checkRequirements(NEEDS.ensemble)) || whyNoMemoryCgroup();
+const obstacle = (await checkRequirements(NEEDS.ensemble)) || checkMemoryCgroupSupport();
 if (obstacle) {
   process.stderr.write(`soak: ${String(obstacle)}\n`);
   process.exitCode = 2;
@@ -69,16 +73,16 @@ async function soak(forMs: number, json: string | undefined): Promise<number> {
     };
     const watched = await watch({ ensemble, cgroup, forMs, keep });
     const { samples, counts, restarts } = watched;
-    const faults = faultsOf(samples, counts);
+    const faults = listSoakFailures(samples, counts);
     keep(watched);
-    say(
+    printLine(
       `${release.name}, \`${IMAGE_FLAGS.join(' ')}\`, a limit of ${CONTAINER_LIMIT_MIB} MiB, ${forMs / 60_000} minutes.`,
     );
-    say(
+    printLine(
       `${counts.probes} probes, the slowest answered in ${counts.slowestProbeMs.toFixed(0)} ms; ${counts.scrapes} scrapes; ${counts.answers} requests of other paths; ${counts.streams} streams; peers killed and restarted ${restarts} times.`,
     );
-    say(soakMarkdown(samples));
-    say(faults.length === 0 ? 'No fault.' : `Faults: ${faults.join('; ')}.`);
+    printLine(soakMarkdown(samples));
+    printLine(faults.length === 0 ? 'No fault.' : `Faults: ${faults.join('; ')}.`);
     return faults.length === 0 ? 0 : 1;
   } finally {
     await ensemble.stop();
@@ -148,6 +152,6 @@ async function restartPeers(peers: readonly Member[], untilMs: number): Promise<
   return restarts;
 }
 
-function say(text: string): void {
+function printLine(text: string): void {
   process.stdout.write(`${text}\n\n`);
 }

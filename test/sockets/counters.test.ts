@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import {
-  parseCounters,
   parseInterfaceCounters,
+  parseKernelTcpCounters,
   parseSocketsInUse,
 } from '../../src/sockets/counters.ts';
 
@@ -21,7 +21,7 @@ IpExt: 0
 `;
 
 test('counters are found by name, not by place', () => {
-  assert.deepEqual(parseCounters(SNMP, NETSTAT), {
+  assert.deepEqual(parseKernelTcpCounters(SNMP, NETSTAT), {
     activeOpens: 11,
     passiveOpens: 12,
     attemptFails: 13,
@@ -37,13 +37,16 @@ test('counters are found by name, not by place', () => {
 
 test('a file that is missing, empty or without values gives null, never 0', () => {
   for (const text of [null, '', 'Tcp:\nTcp:\n', 'Tcp: ActiveOpens\n', 'Tcp: ActiveOpens\nTcp:\n']) {
-    const counters = parseCounters(text, text);
+    const counters = parseKernelTcpCounters(text, text);
     assert.ok(Object.values(counters).every((value) => value === null));
   }
 });
 
 test('an invalid counter is null, and the others are still parsed', () => {
-  const counters = parseCounters('Tcp: ActiveOpens OutRsts RetransSegs\nTcp: -5 x 7\n', null);
+  const counters = parseKernelTcpCounters(
+    'Tcp: ActiveOpens OutRsts RetransSegs\nTcp: -5 x 7\n',
+    null,
+  );
   assert.deepEqual([counters.activeOpens, counters.outRsts, counters.retransSegs], [null, null, 7]);
 });
 
@@ -72,7 +75,7 @@ test('interface counters are parsed with or without a space after the colon', ()
 test('arbitrary text never makes the counter parsers throw', () => {
   fc.assert(
     fc.property(fc.string(), fc.string(), (one, other) => {
-      parseCounters(`Tcp: ${one}\nTcp: ${other}`, `TcpExt: ${one}\nTcpExt: ${other}`);
+      parseKernelTcpCounters(`Tcp: ${one}\nTcp: ${other}`, `TcpExt: ${one}\nTcpExt: ${other}`);
       parseSocketsInUse(one, 'TCP');
       assert.equal(parseInterfaceCounters(`${one}:${other}`).get('no such'), undefined);
     }),

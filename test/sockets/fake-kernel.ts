@@ -1,15 +1,15 @@
 import type { Socket } from '../../src/model/socket.ts';
 import type { NetlinkSocket } from '../../src/sockets/netlink.ts';
-import { familyOf } from './kernel-text.ts';
-import { doneMessage, errorMessage, rowMessage, type Writing } from './messages.ts';
+import { getSocketFamily } from './kernel-text.ts';
+import { doneMessage, errorMessage, type NetlinkEncodingOptions, rowMessage } from './messages.ts';
 
 const LISTEN_ONLY = 1 << 10;
 
 /** Returns the chunks of the kernel's response to a request. */
-export type Answer = (request: Buffer, writing: Writing) => Buffer[];
+export type FakeKernelHandler = (request: Buffer, writing: NetlinkEncodingOptions) => Buffer[];
 
 /** Creates a fake netlink socket that records its requests. */
-export function fakeNetlink(answer: Answer): {
+export function fakeNetlink(answer: FakeKernelHandler): {
   readonly netlink: NetlinkSocket;
   readonly requests: Buffer[];
   readonly isClosed: () => boolean;
@@ -26,11 +26,11 @@ export function fakeNetlink(answer: Answer): {
     pieces = answer(request, { littleEndian: true, sequence: request.readUInt32LE(8) });
     return request.length;
   };
-  const receive = (into: Uint8Array): number => taken(pieces, into);
+  const receive = (into: Uint8Array): number => receiveNext(pieces, into);
   const netlink: NetlinkSocket = {
     send,
     receive,
-    receiveEvent: (into) => taken(events, into),
+    receiveEvent: (into) => receiveNext(events, into),
     close() {
       closed = true;
     },
@@ -47,7 +47,7 @@ export function fakeNetlink(answer: Answer): {
 }
 
 /** Delivers the next chunk or errno, or -EAGAIN if the queue is empty. */
-function taken(pieces: (Buffer | number)[], into: Uint8Array): number {
+function receiveNext(pieces: (Buffer | number)[], into: Uint8Array): number {
   const piece = pieces.shift() ?? -11;
   if (typeof piece === 'number') return piece;
   into.set(piece.subarray(0, into.length));
@@ -58,13 +58,13 @@ const DUMP = 0x300;
 const ENOENT = 2;
 
 /** Responds with the given rows, using the same inodes as `fileText`. */
-export function answering(rows: readonly Socket[]): Answer {
+export function respondWithSockets(rows: readonly Socket[]): FakeKernelHandler {
   return (request, writing) => {
     const family = request[16] === 2 ? 'tcp' : 'tcp6';
     const wantsListeners = request.readUInt32LE(20) === LISTEN_ONLY;
     if ((request.readUInt16LE(6) & DUMP) === 0) return [found(rows, request, writing)];
     const messages = rows
-      .filter((row) => familyOf(row) === family)
+      .filter((row) => getSocketFamily(row) === family)
       .map((row, slot) => ({ row, inode: 4711 + slot }))
       .filter(({ row }) => (row.state === 'listen') === wantsListeners)
       .map(({ row, inode }) => rowMessage(row, { ...writing, inode }));
@@ -73,7 +73,7 @@ export function answering(rows: readonly Socket[]): Answer {
 }
 
 /** Finds the row that matches a lookup's endpoints and cookie. */
-function found(rows: readonly Socket[], request: Buffer, writing: Writing): Buffer {
+function found(rows: readonly Socket[], request: Buffer, writing: NetlinkEncodingOptions): Buffer {
   const messages = rows.map((row, slot) => rowMessage(row, { ...writing, inode: 4711 + slot }));
   const asked = request.subarray(24, 72);
   const isAsked = (message: Buffer): boolean => message.subarray(20, 68).equals(asked);

@@ -29,7 +29,7 @@ const TIMERS: Readonly<Record<SocketTimer, number>> = {
 
 export type Family = 'tcp' | 'tcp6';
 
-export interface Print {
+export interface ProcFormatOptions {
   readonly family?: Family;
   readonly slot?: number;
   readonly littleEndian?: boolean;
@@ -38,8 +38,13 @@ export interface Print {
 }
 
 /** One row as `net/ipv4/tcp_ipv4.c` and `net/ipv6/tcp_ipv6.c` print it, newline included. */
-export function rowText(row: Socket, print: Print = {}): string {
-  const { family = familyOf(row), slot = 0, littleEndian = true, uidWithoutInode = 0 } = print;
+export function rowText(row: Socket, print: ProcFormatOptions = {}): string {
+  const {
+    family = getSocketFamily(row),
+    slot = 0,
+    littleEndian = true,
+    uidWithoutInode = 0,
+  } = print;
   const end = ({ address, port }: Endpoint): string =>
     `${addressText(address, family, littleEndian)}:${hex(port, 4)}`;
   const uid = row.owner.kind === 'uid' ? row.owner.uid : uidWithoutInode;
@@ -59,12 +64,12 @@ export function rowText(row: Socket, print: Print = {}): string {
 }
 
 /** Formats a complete `/proc/net/tcp` or `tcp6` file, including the header. */
-export function fileText(rows: readonly Socket[], print: Print = {}): string {
+export function fileText(rows: readonly Socket[], print: ProcFormatOptions = {}): string {
   return HEADER + rows.map((row, slot) => rowText(row, { slot, ...print })).join('');
 }
 
 /** Returns the file in which the kernel lists the socket: `tcp6` for IPv6, and otherwise `tcp`. */
-export function familyOf({ local, remote }: Socket): Family {
+export function getSocketFamily({ local, remote }: Socket): Family {
   return local.address.includes(':') || remote.address.includes(':') ? 'tcp6' : 'tcp';
 }
 

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createTableScanner } from '../../src/sockets/proc.ts';
-import { whyNoNamespaces } from '../bench/network.ts';
-import { portable, type Recording, recordWorld, WATCHED } from './recording.ts';
+import { createProcNetTcpParser } from '../../src/sockets/proc.ts';
+import { checkNamespaceSupport } from '../bench/network.ts';
+import { normalizeSocketTable, type Recording, recordRealSockets, WATCHED } from './recording.ts';
 
 test('netlink and /proc give the same table of real sockets of every kind', {
-  skip: whyNoNamespaces() ?? false,
+  skip: checkNamespaceSupport() ?? false,
   timeout: 60_000,
 }, async () => {
-  for (const recording of await recordWorld(3)) {
+  for (const recording of await recordRealSockets(3)) {
     assert.deepEqual(recording.table, procTable(recording));
     const { listeners, connections, timeWaits } = recording.table;
     const addresses = new Set(connections.map(({ local }) => local.address));
@@ -24,10 +24,10 @@ test('netlink and /proc give the same table of real sockets of every kind', {
 });
 
 function procTable({ tcp, tcp6 }: Recording): unknown {
-  const scanner = createTableScanner({ watched: WATCHED, rowCap: 1000 });
+  const scanner = createProcNetTcpParser({ watched: WATCHED, rowCap: 1000 });
   for (const text of [tcp, tcp6]) {
     scanner.push(Buffer.from(text, 'latin1'));
     scanner.end();
   }
-  return JSON.parse(JSON.stringify(portable(scanner.table())));
+  return JSON.parse(JSON.stringify(normalizeSocketTable(scanner.table())));
 }

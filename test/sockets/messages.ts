@@ -8,7 +8,7 @@ const DONE = 3;
 const ERROR = 2;
 
 /** Options for encoding fake kernel messages. */
-export interface Writing {
+export interface NetlinkEncodingOptions {
   readonly littleEndian: boolean;
   readonly sequence: number;
   /** The size of each row's `tcp_info`, or 0 to omit it. */
@@ -18,7 +18,7 @@ export interface Writing {
 }
 
 /** A row as `net/ipv4/inet_diag.c inet_sk_diag_fill` writes it. */
-export function rowMessage(socket: Socket, writing: Writing): Buffer {
+export function rowMessage(socket: Socket, writing: NetlinkEncodingOptions): Buffer {
   const { littleEndian, infoBytes = 232, inode = 4711 } = writing;
   const attribute = infoBytes === 0 ? 0 : 4 + infoBytes;
   const bytes = Buffer.alloc(72 + attribute);
@@ -50,18 +50,18 @@ export function rowMessage(socket: Socket, writing: Writing): Buffer {
   return message(ROW, bytes, writing);
 }
 
-export function doneMessage(writing: Writing): Buffer {
+export function doneMessage(writing: NetlinkEncodingOptions): Buffer {
   return message(DONE, Buffer.alloc(4), writing);
 }
 
-export function errorMessage(errno: number, writing: Writing): Buffer {
+export function errorMessage(errno: number, writing: NetlinkEncodingOptions): Buffer {
   const number = Buffer.alloc(4);
   if (writing.littleEndian) number.writeInt32LE(-errno);
   else number.writeInt32BE(-errno);
   return message(ERROR, number, writing);
 }
 
-export function message(type: number, payload: Buffer, writing: Writing): Buffer {
+export function message(type: number, payload: Buffer, writing: NetlinkEncodingOptions): Buffer {
   const { littleEndian, sequence, flags = 0 } = writing;
   const bytes = Buffer.alloc(Math.ceil((16 + payload.length) / 4) * 4);
   const view = new DataView(bytes.buffer, bytes.byteOffset);

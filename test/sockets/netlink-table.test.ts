@@ -4,14 +4,14 @@ import { setImmediate as pause } from 'node:timers/promises';
 import fc from 'fast-check';
 import type { SocketTable } from '../../src/model/socket.ts';
 import type { NetlinkSocket } from '../../src/sockets/netlink.ts';
-import { createNetlinkTable } from '../../src/sockets/netlink-table.ts';
-import { createTableScanner, TABLE_FILES } from '../../src/sockets/proc.ts';
+import { createNetlinkSocketTableReader } from '../../src/sockets/netlink-table.ts';
+import { createProcNetTcpParser, PROC_NET_TCP_FILES } from '../../src/sockets/proc.ts';
 import type { TimeSliceOptions } from '../../src/sockets/timing.ts';
 import recorded from '../fixtures/netlink/every-kind.json' with { type: 'json' };
 import { row } from '../links/rows.ts';
-import { type Answer, fakeNetlink } from './fake-kernel.ts';
-import { doneMessage, errorMessage, rowMessage, type Writing } from './messages.ts';
-import { portable, replay, WATCHED } from './recording.ts';
+import { type FakeKernelHandler, fakeNetlink } from './fake-kernel.ts';
+import { doneMessage, errorMessage, type NetlinkEncodingOptions, rowMessage } from './messages.ts';
+import { normalizeSocketTable, replay, WATCHED } from './recording.ts';
 
 const OPTIONS = { watched: WATCHED, rowCap: 1000 };
 
@@ -23,9 +23,9 @@ async function read(netlink: NetlinkSocket): Promise<SocketTable | string> {
     pause: () => pause(),
     meter: { begin() {}, end() {}, spentMs: () => 0 },
   };
-  const request = { ...OPTIONS, files: TABLE_FILES, whole: true };
+  const request = { ...OPTIONS, files: PROC_NET_TCP_FILES, whole: true };
   try {
-    return (await createNetlinkTable(netlink, true).read(request, timing)).table;
+    return (await createNetlinkSocketTableReader(netlink, true).read(request, timing)).table;
   } catch (error) {
     assert.ok(error instanceof Error);
     return error.message;
@@ -35,15 +35,15 @@ async function read(netlink: NetlinkSocket): Promise<SocketTable | string> {
 test('a recorded dump gives the table that /proc showed at the same moment', async () => {
   const table = await read(replay(recorded.exchanges));
   assert.ok(typeof table !== 'string');
-  const scanner = createTableScanner({ ...OPTIONS, littleEndian: true });
+  const scanner = createProcNetTcpParser({ ...OPTIONS, littleEndian: true });
   for (const text of [recorded.tcp, recorded.tcp6]) {
     scanner.push(Buffer.from(text, 'latin1'));
     scanner.end();
   }
-  assert.deepEqual(portable(table), portable(scanner.table()));
+  assert.deepEqual(normalizeSocketTable(table), normalizeSocketTable(scanner.table()));
 });
 
-const readingOf = (answer: Answer) => read(fakeNetlink(answer).netlink);
+const readingOf = (answer: FakeKernelHandler) => read(fakeNetlink(answer).netlink);
 
 test('range filters are used once the kernel rejects the equality filter', async () => {
   const { netlink, requests } = fakeNetlink((request, writing) =>
@@ -57,7 +57,7 @@ test('range filters are used once the kernel rejects the equality filter', async
 });
 
 test('missing IPv6 support is tolerated, but missing TCP diagnostics is an error', async () => {
-  const without = (family: number) => (request: Buffer, writing: Writing) => [
+  const without = (family: number) => (request: Buffer, writing: NetlinkEncodingOptions) => [
     request[16] === family ? errorMessage(2, writing) : doneMessage(writing),
   ];
   assert.notEqual(typeof (await readingOf(without(10))), 'string');
@@ -66,7 +66,7 @@ test('missing IPv6 support is tolerated, but missing TCP diagnostics is an error
 
 test('a rejected, truncated or endless dump is an error', async () => {
   const big = Buffer.alloc(70_000);
-  const failures: [Answer, RegExp][] = [
+  const failures: [FakeKernelHandler, RegExp][] = [
     [(_request, writing) => [errorMessage(1, writing)], /EPERM/],
     [() => [], /EAGAIN/],
     [() => [Buffer.alloc(5)], /truncated/],

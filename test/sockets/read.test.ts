@@ -3,13 +3,13 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, truncateSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { parseCounters } from '../../src/sockets/counters.ts';
+import { parseKernelTcpCounters } from '../../src/sockets/counters.ts';
 import {
   assertSocketTableReadable,
-  listTablesInUse,
-  readCounters,
+  listNonEmptySocketTables,
   readInterfaceCounters,
-  readTables,
+  readKernelTcpCounters,
+  readProcSocketTables,
 } from '../../src/sockets/proc.ts';
 import { createCpuMeter, type TimeSliceOptions } from '../../src/sockets/timing.ts';
 import { listens, row } from '../links/rows.ts';
@@ -56,21 +56,21 @@ function timing(sliceMs: number, stepMs: number): TimeSliceOptions & { pauses():
 const CAPTURE = join(CAPTURES, 'zookeeper/none-basic/healthy/0');
 
 test('both files of a capture are read into one table', async () => {
-  const { table } = await readTables(CAPTURE, ['tcp', 'tcp6'], OPTIONS, timing(4, 0));
+  const { table } = await readProcSocketTables(CAPTURE, ['tcp', 'tcp6'], OPTIONS, timing(4, 0));
   assert.ok(table.rowsRead > 0);
   assert.deepEqual(table.malformed, {});
-  const single = await readTables(CAPTURE, ['tcp6'], OPTIONS, timing(4, 0));
+  const single = await readProcSocketTables(CAPTURE, ['tcp6'], OPTIONS, timing(4, 0));
   assert.ok(single.table.rowsRead <= table.rowsRead);
 });
 
 test('tcp6 may be missing, tcp may not', async (t) => {
   const root = folder(t, { tcp: fileText([listens('*:3888')]) });
-  const { table } = await readTables(root, ['tcp', 'tcp6'], OPTIONS, timing(4, 0));
+  const { table } = await readProcSocketTables(root, ['tcp', 'tcp6'], OPTIONS, timing(4, 0));
   assert.equal(table.listeners.length, 1);
   assertSocketTableReadable(root);
   const without = folder(t, { tcp6: fileText([listens('*:3888')]) });
   await assert.rejects(
-    readTables(without, ['tcp', 'tcp6'], OPTIONS, timing(4, 0)),
+    readProcSocketTables(without, ['tcp', 'tcp6'], OPTIONS, timing(4, 0)),
     /ENOENT.*net\/tcp/,
   );
   assert.throws(() => assertSocketTableReadable(without), /ENOENT/);
@@ -92,7 +92,10 @@ test('a table that is not a regular file fails in one line without blocking', as
     const path = join(root, 'net', file);
     rmSync(path, { force: true });
     place(path);
-    await assert.rejects(readTables(root, ['tcp', 'tcp6'], OPTIONS, timing(4, 0)), expected);
+    await assert.rejects(
+      readProcSocketTables(root, ['tcp', 'tcp6'], OPTIONS, timing(4, 0)),
+      expected,
+    );
     if (file === 'tcp') assert.throws(() => assertSocketTableReadable(root), expected);
   }
 });
@@ -108,9 +111,9 @@ test('special or oversized counter files give unknown counters without blocking'
     for (const name of ['sockstat', 'sockstat6', 'snmp', 'netstat', 'dev']) {
       place(join(root, 'net', name));
     }
-    assert.deepEqual(readCounters(root), parseCounters(null, null));
+    assert.deepEqual(readKernelTcpCounters(root), parseKernelTcpCounters(null, null));
     assert.equal(readInterfaceCounters(root).size, 0);
-    assert.deepEqual(listTablesInUse(root), ['tcp', 'tcp6']);
+    assert.deepEqual(listNonEmptySocketTables(root), ['tcp', 'tcp6']);
   }
 });
 
@@ -126,11 +129,11 @@ const LONG = Array.from({ length: 3_000 }, (_, at) =>
 test('a long table is read in slices, and the loop runs between them', async (t) => {
   const root = folder(t, { tcp: fileText(LONG), tcp6: '' });
   const quick = timing(4, 0);
-  const { table } = await readTables(root, ['tcp', 'tcp6'], OPTIONS, quick);
+  const { table } = await readProcSocketTables(root, ['tcp', 'tcp6'], OPTIONS, quick);
   assert.equal(table.connections.length, 3_000);
   assert.equal(quick.pauses(), 0);
   const slow = timing(4, 5);
-  const sliced = await readTables(root, ['tcp', 'tcp6'], OPTIONS, slow);
+  const sliced = await readProcSocketTables(root, ['tcp', 'tcp6'], OPTIONS, slow);
   assert.deepEqual(sliced.table, table);
   // Every read exceeds the time slice. The scan reads 450,000 bytes in seven chunks of up to
   // 65,536, then the end of the file, and then an empty file.
@@ -141,16 +144,16 @@ test('a long table is read in slices, and the loop runs between them', async (t)
 test('a scan does not yield before its time slice is used up', async (t) => {
   const root = folder(t, { tcp: fileText(LONG) });
   const some = timing(12, 5);
-  await readTables(root, ['tcp'], OPTIONS, some);
+  await readProcSocketTables(root, ['tcp'], OPTIONS, some);
   assert.ok(some.pauses() >= 1 && some.pauses() < 4);
 });
 
 test('hints, counters and interfaces of a capture are read, and of an empty folder are null', (t) => {
-  assert.deepEqual(listTablesInUse(CAPTURE), ['tcp6']);
-  assert.notEqual(readCounters(CAPTURE).activeOpens, null);
-  assert.notEqual(readCounters(CAPTURE).listenDrops, null);
+  assert.deepEqual(listNonEmptySocketTables(CAPTURE), ['tcp6']);
+  assert.notEqual(readKernelTcpCounters(CAPTURE).activeOpens, null);
+  assert.notEqual(readKernelTcpCounters(CAPTURE).listenDrops, null);
   const empty = folder(t, {});
-  assert.deepEqual(listTablesInUse(empty), ['tcp', 'tcp6']);
-  assert.ok(Object.values(readCounters(empty)).every((value) => value === null));
+  assert.deepEqual(listNonEmptySocketTables(empty), ['tcp', 'tcp6']);
+  assert.ok(Object.values(readKernelTcpCounters(empty)).every((value) => value === null));
   assert.equal(readInterfaceCounters(empty).size, 0);
 });

@@ -1,6 +1,6 @@
 /** Records a real socket table through /proc and netlink into the fixture FILE. It needs root. */
 import { writeFileSync } from 'node:fs';
-import { recordWorld } from './recording.ts';
+import { recordRealSockets } from './recording.ts';
 
-const [recording] = await recordWorld(1);
+const [recording] = await recordRealSockets(1);
 writeFileSync(process.argv[2] ?? '', `${JSON.stringify(recording, null, 1)}\n`);

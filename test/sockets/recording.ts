@@ -1,6 +1,6 @@
 import type { SocketTable } from '../../src/model/socket.ts';
 import type { NetlinkSocket } from '../../src/sockets/netlink.ts';
-import { ownProgram, startProgram } from '../support/programs.ts';
+import { buildTestProgramCommand, startProgram } from '../support/programs.ts';
 
 /** The ports on which `world.ts` opens sockets. */
 export const WATCHED = {
@@ -37,7 +37,7 @@ export function replay(exchanges: readonly Exchange[], requests: Buffer[] = []):
       requests.push(Buffer.from(request));
       const sequence = new DataView(request.buffer).getUint32(8, true);
       pieces = (exchanges[turn]?.pieces ?? []).map((piece) =>
-        renumbered(Buffer.from(piece, 'base64'), sequence),
+        replaceSequence(Buffer.from(piece, 'base64'), sequence),
       );
       return request.length;
     },
@@ -56,7 +56,7 @@ export function replay(exchanges: readonly Exchange[], requests: Buffer[] = []):
 }
 
 /** Replaces the sequence number of every message in a chunk. */
-function renumbered(piece: Buffer, sequence: number): Buffer {
+function replaceSequence(piece: Buffer, sequence: number): Buffer {
   for (let at = 0; at + 16 <= piece.length; ) {
     piece.writeUInt32LE(sequence, at + 8);
     at += Math.max(16, Math.ceil(piece.readUInt32LE(at) / 4) * 4);
@@ -64,10 +64,15 @@ function renumbered(piece: Buffer, sequence: number): Buffer {
   return piece;
 }
 
-export type PortableTable = ReturnType<typeof portable>;
+export type PortableTable = ReturnType<typeof normalizeSocketTable>;
 
 /** Normalizes a table for comparison by sorting it and removing source-specific fields. */
-export function portable({ ports, rowsRead: _rowsRead, brief: _brief, ...rest }: SocketTable) {
+export function normalizeSocketTable({
+  ports,
+  rowsRead: _rowsRead,
+  brief: _brief,
+  ...rest
+}: SocketTable) {
   const sorted = <T>(rows: readonly T[]): T[] =>
     [...rows].sort((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1));
   return {
@@ -96,10 +101,10 @@ const PREPARE = [
 /**
  * Runs `world.ts` in a new network namespace and records its table `times` times. It needs root.
  */
-export async function recordWorld(times: number): Promise<Recording[]> {
+export async function recordRealSockets(times: number): Promise<Recording[]> {
   const world = startProgram([
     ...['unshare', '--net', 'sh', '-c', `${PREPARE} && exec "$@"`, 'sh'],
-    ...ownProgram('sockets/world.ts'),
+    ...buildTestProgramCommand('sockets/world.ts'),
   ]);
   try {
     const recordings: Recording[] = [JSON.parse(await world.nextLine())];

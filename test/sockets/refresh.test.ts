@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import type { Socket } from '../../src/model/socket.ts';
-import { TABLE_FILES } from '../../src/sockets/proc.ts';
+import { PROC_NET_TCP_FILES } from '../../src/sockets/proc.ts';
 import {
   createNetlinkSourceWithProcFallback,
-  createProcSource,
+  createProcSocketSource,
   openNetlinkSource,
 } from '../../src/sockets/source.ts';
 import type { TimeSliceOptions } from '../../src/sockets/timing.ts';
-import { podFolder } from '../agent/pod.ts';
+import { createFakeProcDirectory } from '../agent/pod.ts';
 import { listens, row } from '../links/rows.ts';
-import { type Answer, answering, fakeNetlink } from './fake-kernel.ts';
+import { type FakeKernelHandler, fakeNetlink, respondWithSockets } from './fake-kernel.ts';
 import { errorMessage, rowMessage } from './messages.ts';
 
 const LISTENER = listens('10.96.8.10:3888');
@@ -21,7 +21,7 @@ const ROWS: readonly Socket[] = [LISTENER, INBOUND, LINK, CLIENT, listens('[fd00
 const OPTIONS = {
   watched: { counted: [2181], peer: [2888, 3888], capture: [15_006], markers: [] },
   rowCap: 100,
-  files: TABLE_FILES,
+  files: PROC_NET_TCP_FILES,
   whole: true,
 };
 const KNOWN = { ...OPTIONS, whole: false };
@@ -37,8 +37,8 @@ const DUMP = 0x300;
  * Creates a netlink-only source on a fake kernel whose sockets the test can change, and reads it
  * once.
  */
-async function watching(rows: readonly Socket[] = ROWS) {
-  let answer: Answer = answering(rows);
+async function createNetlinkOnlySource(rows: readonly Socket[] = ROWS) {
+  let answer: FakeKernelHandler = respondWithSockets(rows);
   const { netlink, requests, destroys } = fakeNetlink((request, writing) =>
     answer(request, writing),
   );
@@ -48,9 +48,9 @@ async function watching(rows: readonly Socket[] = ROWS) {
     requests,
     destroys,
     shows(next: readonly Socket[]): void {
-      answer = answering(next);
+      answer = respondWithSockets(next);
     },
-    answers(next: Answer): void {
+    answers(next: FakeKernelHandler): void {
       answer = next;
     },
     sees: () => source.read(KNOWN, TIMING),
@@ -61,7 +61,7 @@ const ends = (rows: readonly Socket[]): string[] =>
   rows.map(({ local, remote }) => `${local.port} ${remote.port}`);
 
 test('a refresh returns current listeners and connections with their TCP info', async () => {
-  const { shows, sees } = await watching();
+  const { shows, sees } = await createNetlinkOnlySource();
   const slow = { ...LINK, txQueueBytes: 44, timer: 'retransmit', retransmits: 2 } as const;
   shows([listens('10.96.8.10:3888', 1001, 3), INBOUND, slow, CLIENT, listens('*:2181')]);
   const { table, moved, source } = await sees();
@@ -86,7 +86,7 @@ test('a refresh returns current listeners and connections with their TCP info', 
 });
 
 test('a refresh does not dump the connection table', async () => {
-  const { requests, sees } = await watching();
+  const { requests, sees } = await createNetlinkOnlySource();
   requests.length = 0;
   await sees();
   const dumps = requests.filter((request) => (request.readUInt16LE(6) & DUMP) !== 0);
@@ -98,7 +98,7 @@ test('a refresh does not dump the connection table', async () => {
 });
 
 test('a closed connection is removed and triggers one full scan', async () => {
-  const { shows, sees } = await watching();
+  const { shows, sees } = await createNetlinkOnlySource();
   shows(ROWS.filter((one) => one !== LINK));
   const gone = await sees();
   assert.deepEqual(ends(gone.table.connections), ends([INBOUND]));
@@ -107,11 +107,11 @@ test('a closed connection is removed and triggers one full scan', async () => {
 });
 
 test('a closed inbound connection is not mistaken for the listener that the kernel returns instead', async () => {
-  const { answers, sees } = await watching();
+  const { answers, sees } = await createNetlinkOnlySource();
   answers((request, writing) =>
     (request.readUInt16LE(6) & DUMP) === 0 && request.readUInt16BE(26) === 50_000
       ? [rowMessage(LISTENER, writing)]
-      : answering(ROWS)(request, writing),
+      : respondWithSockets(ROWS)(request, writing),
   );
   const { table, moved } = await sees();
   assert.deepEqual(ends(table.connections), ends([LINK]));
@@ -119,9 +119,9 @@ test('a closed inbound connection is not mistaken for the listener that the kern
 });
 
 test('a socket with the same endpoints but another cookie is a different connection', async () => {
-  const { answers, sees } = await watching();
+  const { answers, sees } = await createNetlinkOnlySource();
   answers((request, writing) =>
-    answering(ROWS)(request, writing).map((message) => {
+    respondWithSockets(ROWS)(request, writing).map((message) => {
       if ((request.readUInt16LE(6) & DUMP) === 0) message.writeUInt32LE(99, 16 + 44);
       return message;
     }),
@@ -132,17 +132,17 @@ test('a socket with the same endpoints but another cookie is a different connect
 });
 
 test('a stale cookie means that the connection is gone', async () => {
-  const { answers, sees } = await watching();
+  const { answers, sees } = await createNetlinkOnlySource();
   answers((request, writing) =>
     (request.readUInt16LE(6) & DUMP) === 0
       ? [errorMessage(116, writing)]
-      : answering(ROWS)(request, writing),
+      : respondWithSockets(ROWS)(request, writing),
   );
   assert.deepEqual((await sees()).table.connections, []);
 });
 
 test('a closing connection is updated and triggers a full scan', async () => {
-  const { shows, sees } = await watching();
+  const { shows, sees } = await createNetlinkOnlySource();
   shows(ROWS.map((one) => (one === LINK ? { ...one, state: 'close_wait' } : one)));
   const { table, moved } = await sees();
   assert.deepEqual(
@@ -153,7 +153,7 @@ test('a closing connection is updated and triggers a full scan', async () => {
 });
 
 test('a refresh does not discover new connections', async () => {
-  const { shows, sees } = await watching();
+  const { shows, sees } = await createNetlinkOnlySource();
   shows([...ROWS, row('10.96.8.10:48900', '10.96.7.10:3888')]);
   const { table, moved } = await sees();
   assert.deepEqual(ends(table.connections), ends([INBOUND, LINK]));
@@ -161,7 +161,7 @@ test('a refresh does not discover new connections', async () => {
 });
 
 test('a refresh updates the queued bytes of peer ports', async () => {
-  const { shows, sees } = await watching();
+  const { shows, sees } = await createNetlinkOnlySource();
   shows(ROWS.map((one) => (one === INBOUND ? { ...one, rxQueueBytes: 700 } : one)));
   assert.equal((await sees()).table.ports.get(3888)?.unreadBytes, 700);
   shows(ROWS);
@@ -169,7 +169,7 @@ test('a refresh updates the queued bytes of peer ports', async () => {
 });
 
 test('only sockets destroyed on peer ports trigger a full scan', async () => {
-  const { destroys, sees } = await watching();
+  const { destroys, sees } = await createNetlinkOnlySource();
   destroys({ ...CLIENT, state: 'close' });
   assert.equal((await sees()).moved, false);
   destroys({ ...row('10.96.8.10:48901', '10.96.7.10:3888'), state: 'close' });
@@ -178,7 +178,7 @@ test('only sockets destroyed on peer ports trigger a full scan', async () => {
 });
 
 test('lost or excessive notifications trigger a full scan', async () => {
-  const { destroys, sees } = await watching();
+  const { destroys, sees } = await createNetlinkOnlySource();
   destroys(-105);
   assert.equal((await sees()).moved, true);
   assert.equal((await sees()).moved, false);
@@ -188,10 +188,10 @@ test('lost or excessive notifications trigger a full scan', async () => {
 });
 
 test('the first scan and every /proc scan read the whole table', async (t) => {
-  const { netlink } = fakeNetlink(answering(ROWS));
+  const { netlink } = fakeNetlink(respondWithSockets(ROWS));
   for (const source of [
     await openNetlinkSource(async () => ({ kind: 'open', netlink })),
-    createProcSource(podFolder(t, ROWS).root),
+    createProcSocketSource(createFakeProcDirectory(t, ROWS).root),
   ]) {
     assert.equal(source.canRefresh(), false);
     const { table } = await source.read(KNOWN, TIMING);
@@ -203,10 +203,10 @@ test('the first scan and every /proc scan read the whole table', async (t) => {
  * Creates an automatic source that has switched to netlink. The fake kernel handles later requests
  * with `then`.
  */
-async function served(t: TestContext, then: Answer) {
+async function createAutoSource(t: TestContext, then: FakeKernelHandler) {
   const sourceEvents: string[] = [];
-  let answer: Answer = answering(ROWS);
-  const source = createNetlinkSourceWithProcFallback(podFolder(t, ROWS).root, {
+  let answer: FakeKernelHandler = respondWithSockets(ROWS);
+  const source = createNetlinkSourceWithProcFallback(createFakeProcDirectory(t, ROWS).root, {
     first: 'compare',
     async open() {
       const { netlink } = fakeNetlink((request, writing) => answer(request, writing));
@@ -223,7 +223,7 @@ async function served(t: TestContext, then: Answer) {
 }
 
 test('a rejected refresh falls back to /proc', async (t) => {
-  const { source, sourceEvents } = await served(t, (_request, writing) => [
+  const { source, sourceEvents } = await createAutoSource(t, (_request, writing) => [
     errorMessage(13, writing),
   ]);
   assert.equal((await source.read(KNOWN, TIMING)).source, 'proc');
@@ -232,7 +232,7 @@ test('a rejected refresh falls back to /proc', async (t) => {
   assert.deepEqual(sourceEvents, ['now netlink', 'now proc', 'netlink-failed']);
 });
 
-const BAD: [string, Answer][] = [
+const BAD: [string, FakeKernelHandler][] = [
   ['nothing', () => []],
   ['garbage', () => [Buffer.alloc(40, 7)]],
   ['a cut message', (_request, writing) => [rowMessage(LINK, writing).subarray(0, 30)]],
@@ -250,10 +250,10 @@ function shortRow(sequence: number): Buffer {
 
 for (const [what, bad] of BAD) {
   test(`a lookup that returns ${what} falls back to /proc without losing connections`, async (t) => {
-    const { source, sourceEvents } = await served(t, (request, writing) =>
+    const { source, sourceEvents } = await createAutoSource(t, (request, writing) =>
       (request.readUInt16LE(6) & DUMP) === 0
         ? bad(request, writing)
-        : answering(ROWS)(request, writing),
+        : respondWithSockets(ROWS)(request, writing),
     );
     const { table } = await source.read(KNOWN, TIMING);
     assert.deepEqual(ends(table.connections), ends([INBOUND, LINK]));

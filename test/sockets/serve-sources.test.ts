@@ -28,7 +28,7 @@ const OFTEN = [
 ];
 
 /** Starts the sidecar in the current network namespace through `launcher`. */
-async function serves(
+async function startSidecar(
   t: TestContext,
   { launcher = [], program = built.path }: { launcher?: string[]; program?: string },
 ) {
@@ -55,7 +55,7 @@ async function serves(
   };
 }
 
-type Serving = Awaited<ReturnType<typeof serves>>;
+type Serving = Awaited<ReturnType<typeof startSidecar>>;
 
 /** Waits for a line of the log, and for a scan after it. */
 async function waitForLogLineAndScan(agent: Serving, isWanted: (line: LogLine) => boolean) {
@@ -73,7 +73,7 @@ test('an unprivileged agent switches to netlink once it agrees with /proc', {
   skip: notRoot,
   timeout: 60_000,
 }, async (t) => {
-  const agent = await serves(t, { launcher: readableBy(t) });
+  const agent = await startSidecar(t, { launcher: readableBy(t) });
   const report = await waitForLogLineAndScan(agent, ({ source }) => source === 'netlink');
   assert.equal(report.scan.source, 'netlink');
   assert.equal(report.scan.error, null);
@@ -97,7 +97,7 @@ test('if netlink is denied, the fallback to /proc is logged once and counted', {
   skip: noPython,
   timeout: 60_000,
 }, async (t) => {
-  const agent = await serves(t, { launcher: WITHOUT_NETLINK });
+  const agent = await startSidecar(t, { launcher: WITHOUT_NETLINK });
   const report = await waitForLogLineAndScan(agent, ({ what }) => what === 'netlink');
   assert.equal(report.scan.source, 'proc');
   assert.equal(report.scan.error, null);
@@ -114,7 +114,7 @@ test('if the kernel rejects all requests, the fallback to /proc is logged once a
   skip: noPython,
   timeout: 60_000,
 }, async (t) => {
-  const agent = await serves(t, { launcher: [...REFUSING, 'ask'] });
+  const agent = await startSidecar(t, { launcher: [...REFUSING, 'ask'] });
   const report = await waitForLogLineAndScan(agent, ({ what }) => what === 'netlink');
   assert.equal(report.scan.source, 'proc');
   assert.equal(report.scan.error, null);
@@ -129,7 +129,7 @@ test('if the kernel rejects all requests, the fallback to /proc is logged once a
 test('if koffi is not installed, /proc is used without an error', {
   timeout: 60_000,
 }, async (t) => {
-  const agent = await serves(t, { program: withoutKoffi(t) });
+  const agent = await startSidecar(t, { program: withoutKoffi(t) });
   const report = await waitForLogLineAndScan(agent, ({ msg }) => msg === 'socket source');
   assert.equal(report.scan.source, 'proc');
   assert.match(await agent.get('/metrics'), /scan_errors_total\{reason="netlink-failed"\} 0$/m);

@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import type { Socket } from '../../src/model/socket.ts';
 import type { NetlinkOpenResult } from '../../src/sockets/netlink.ts';
-import { TABLE_FILES } from '../../src/sockets/proc.ts';
+import { PROC_NET_TCP_FILES } from '../../src/sockets/proc.ts';
 import {
   createNetlinkSourceWithProcFallback,
-  createProcSource,
+  createProcSocketSource,
   openNetlinkSource,
 } from '../../src/sockets/source.ts';
-import { podFolder } from '../agent/pod.ts';
+import { createFakeProcDirectory } from '../agent/pod.ts';
 import { listens, row } from '../links/rows.ts';
-import { type Answer, answering, fakeNetlink } from './fake-kernel.ts';
+import { type FakeKernelHandler, fakeNetlink, respondWithSockets } from './fake-kernel.ts';
 import { errorMessage } from './messages.ts';
-import { portable } from './recording.ts';
+import { normalizeSocketTable } from './recording.ts';
 
 const LISTENER = listens('10.96.8.10:3888');
 const LINK = row('10.96.8.10:48836', '10.96.6.11:3888');
@@ -21,7 +21,7 @@ const ROWS: readonly Socket[] = [LISTENER, LINK, CLIENT, listens('[fd00::1]:2181
 const OPTIONS = {
   watched: { counted: [2181], peer: [2888, 3888], capture: [15_006], markers: [] },
   rowCap: 100,
-  files: TABLE_FILES,
+  files: PROC_NET_TCP_FILES,
   whole: true,
 };
 const DUMP = 0x300;
@@ -33,10 +33,10 @@ const TEN_MINUTES_MS = 600_000;
  */
 function auto(t: TestContext, first: 'compare' | 'proc' = 'proc') {
   const rows = ROWS;
-  const pod = podFolder(t, rows);
+  const pod = createFakeProcDirectory(t, rows);
   const sourceEvents: string[] = [];
   let nowMs = 0;
-  let answer: Answer = answering(rows);
+  let answer: FakeKernelHandler = respondWithSockets(rows);
   let opened: (() => NetlinkOpenResult) | null = null;
   let opens = 0;
   const source = createNetlinkSourceWithProcFallback(pod.root, {
@@ -55,7 +55,7 @@ function auto(t: TestContext, first: 'compare' | 'proc' = 'proc') {
     pod,
     sourceEvents,
     opens: () => opens,
-    answers(next: Answer): void {
+    answers(next: FakeKernelHandler): void {
       answer = next;
     },
     opensAs(next: NetlinkOpenResult): void {
@@ -86,7 +86,7 @@ test('the first scan uses /proc, and later scans use netlink once both agree', a
   assert.equal(opens(), 0);
   const second = await read();
   assert.equal(second.source, 'netlink');
-  assert.deepEqual(portable(second.table), portable(first.table));
+  assert.deepEqual(normalizeSocketTable(second.table), normalizeSocketTable(first.table));
   assert.equal((await read()).source, 'netlink');
   assert.deepEqual(sourceEvents, ['now netlink']);
   assert.equal(opens(), 1);
@@ -96,7 +96,7 @@ test('a one-shot scan uses netlink only if it agrees with /proc', async (t) => {
   const agreeing = auto(t, 'compare');
   assert.equal((await agreeing.read()).source, 'netlink');
   const differing = auto(t, 'compare');
-  differing.answers(answering([LINK, CLIENT]));
+  differing.answers(respondWithSockets([LINK, CLIENT]));
   assert.equal((await differing.read()).source, 'proc');
 });
 
@@ -112,12 +112,12 @@ const CHANGED: [string, readonly Socket[]][] = [
 for (const [what, rows] of CHANGED) {
   test(`a dump that ${what} is rejected, and netlink is retried after ten minutes`, async (t) => {
     const { read, sourceEvents, answers, passes, opens } = auto(t);
-    answers(answering(rows));
+    answers(respondWithSockets(rows));
     await read();
     assert.equal((await read()).source, 'proc');
     assert.deepEqual(sourceEvents, ['sources-differ']);
     passes(TEN_MINUTES_MS - 1);
-    answers(answering(ROWS));
+    answers(respondWithSockets(ROWS));
     assert.equal((await read()).source, 'proc');
     assert.equal(opens(), 1);
     passes(1);
@@ -134,7 +134,7 @@ test('the comparison is repeated if the table changed meanwhile', async (t) => {
     // One scan sends four requests: listeners and connections, each for IPv4 and IPv6.
     const dump = dumps[Math.min(Math.floor(requests / 4), 1)] ?? [];
     if ((request.readUInt16LE(6) & DUMP) !== 0) requests += 1;
-    return answering(dump)(request, writing);
+    return respondWithSockets(dump)(request, writing);
   });
   await read();
   assert.equal((await read()).source, 'netlink');
@@ -176,9 +176,9 @@ test('a netlink error falls back to /proc within the same scan', async (t) => {
   answers((_request, writing) => [errorMessage(13, writing)]);
   const reading = await read();
   assert.equal(reading.source, 'proc');
-  assert.deepEqual(portable(reading.table), portable(table));
+  assert.deepEqual(normalizeSocketTable(reading.table), normalizeSocketTable(table));
   assert.deepEqual(sourceEvents, ['now netlink', 'now proc', 'netlink-failed']);
-  answers(answering(ROWS));
+  answers(respondWithSockets(ROWS));
   assert.equal((await read()).source, 'proc');
   passes(TEN_MINUTES_MS);
   assert.equal((await read()).source, 'netlink');
@@ -186,7 +186,7 @@ test('a netlink error falls back to /proc within the same scan', async (t) => {
 
 test('a libc error falls back to /proc within the same scan', async (t) => {
   const { read, sourceEvents, opensAs } = auto(t);
-  const { netlink } = fakeNetlink(answering(ROWS));
+  const { netlink } = fakeNetlink(respondWithSockets(ROWS));
   const fails = (): never => {
     throw new Error('too many calls');
   };
@@ -211,7 +211,7 @@ test('the netlink-only source fails at startup if the kernel lacks sock_diag', a
 });
 
 test('the netlink-only source recovers after a failed scan', async (t) => {
-  let answer: Answer = answering(ROWS);
+  let answer: FakeKernelHandler = respondWithSockets(ROWS);
   const closed: (() => boolean)[] = [];
   const source = await openNetlinkSource(async () => {
     const { netlink, isClosed } = fakeNetlink((request, writing) => answer(request, writing));
@@ -219,16 +219,16 @@ test('the netlink-only source recovers after a failed scan', async (t) => {
     return { kind: 'open', netlink };
   });
   const read = () => source.read(OPTIONS, TIMING);
-  const proc = createProcSource(podFolder(t, ROWS).root);
+  const proc = createProcSocketSource(createFakeProcDirectory(t, ROWS).root);
   const { table } = await proc.read(OPTIONS, TIMING);
-  assert.deepEqual(portable((await read()).table), portable(table));
+  assert.deepEqual(normalizeSocketTable((await read()).table), normalizeSocketTable(table));
   answer = (_request, writing) => [errorMessage(1, writing)];
   await assert.rejects(
     read(),
     /cannot read the socket table through netlink: the netlink request failed with EPERM/,
   );
-  answer = answering(ROWS);
-  assert.deepEqual(portable((await read()).table), portable(table));
+  answer = respondWithSockets(ROWS);
+  assert.deepEqual(normalizeSocketTable((await read()).table), normalizeSocketTable(table));
   assert.deepEqual(
     closed.map((isClosed) => isClosed()),
     [true, true, false],

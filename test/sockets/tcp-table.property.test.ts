@@ -9,12 +9,12 @@ import {
   type SocketTable,
   type TcpState,
 } from '../../src/model/socket.ts';
-import { createTableScanner } from '../../src/sockets/proc.ts';
+import { createProcNetTcpParser } from '../../src/sockets/proc.ts';
 import { row } from '../links/rows.ts';
-import { familyOf, fileText, HEADER, rowText } from './kernel-text.ts';
+import { fileText, getSocketFamily, HEADER, rowText } from './kernel-text.ts';
 
 function scan(pieces: readonly Uint8Array[]): SocketTable {
-  const scanner = createTableScanner({
+  const scanner = createProcNetTcpParser({
     watched: { counted: [2181], peer: [2888, 3888], capture: [15_006], markers: [] },
     rowCap: 1000,
     littleEndian: true,
@@ -119,7 +119,7 @@ test('a valid row with any one byte changed is read or refused, and its neighbou
   fc.assert(
     fc.property(connection, fc.nat(), fc.integer({ min: 0, max: 255 }), (one, at, byte) => {
       fc.pre(byte !== MARK && formatFourTuple(one) !== formatFourTuple(LINK));
-      const text = Buffer.from(rowText(one, { family: familyOf(one) }));
+      const text = Buffer.from(rowText(one, { family: getSocketFamily(one) }));
       // Leave the newline intact, because two sockets would otherwise share one line.
       text[at % (text.length - 1)] = byte;
       const good = Buffer.from(rowText(LINK));

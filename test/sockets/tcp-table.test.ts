@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import type { Socket, SocketTable } from '../../src/model/socket.ts';
-import { createTableScanner, type TableOptions } from '../../src/sockets/proc.ts';
+import { createProcNetTcpParser, type ProcNetTcpParserOptions } from '../../src/sockets/proc.ts';
 import { listens, orphan, row } from '../links/rows.ts';
 import { CAPTURES } from '../support/captures.ts';
 import { fileText, HEADER, rowText } from './kernel-text.ts';
 
-const OPTIONS: TableOptions = {
+const OPTIONS: ProcNetTcpParserOptions = {
   watched: { counted: [2181], peer: [2888, 3888], capture: [15_001, 15_006], markers: [] },
   rowCap: 100,
   littleEndian: true,
@@ -16,10 +16,10 @@ const OPTIONS: TableOptions = {
 /** Scans each text as one file, split into chunks by `pieces`. */
 function read(
   texts: readonly string[],
-  options: Partial<TableOptions> = {},
+  options: Partial<ProcNetTcpParserOptions> = {},
   pieces: (bytes: Buffer) => readonly Buffer[] = (bytes) => [bytes],
 ): SocketTable {
-  const scanner = createTableScanner({ ...OPTIONS, ...options });
+  const scanner = createProcNetTcpParser({ ...OPTIONS, ...options });
   for (const text of texts) {
     for (const piece of pieces(Buffer.from(text))) scanner.push(piece);
     scanner.end();

@@ -11,10 +11,10 @@ import { createInterface } from 'node:readline';
 import { setImmediate as pause } from 'node:timers/promises';
 import type { Socket } from '../../src/model/socket.ts';
 import { type NetlinkSocket, openNetlink } from '../../src/sockets/netlink.ts';
-import { createNetlinkTable } from '../../src/sockets/netlink-table.ts';
-import { readTables } from '../../src/sockets/proc.ts';
+import { createNetlinkSocketTableReader } from '../../src/sockets/netlink-table.ts';
+import { readProcSocketTables } from '../../src/sockets/proc.ts';
 import { createCpuMeter } from '../../src/sockets/timing.ts';
-import { type Exchange, portable, type Recording, WATCHED } from './recording.ts';
+import { type Exchange, normalizeSocketTable, type Recording, WATCHED } from './recording.ts';
 
 const OPTIONS = { watched: WATCHED, rowCap: 1000 };
 const FILES = ['tcp', 'tcp6'] as const;
@@ -110,7 +110,7 @@ async function readBoth(): Promise<Recording> {
   const opened = await openNetlink();
   if (opened.kind !== 'open') throw new Error(opened.reason);
   const exchanges: Exchange[] = [];
-  const netlink = createNetlinkTable(recording(opened.netlink, exchanges));
+  const netlink = createNetlinkSocketTableReader(recording(opened.netlink, exchanges));
   try {
     for (;;) {
       exchanges.length = 0;
@@ -121,7 +121,7 @@ async function readBoth(): Promise<Recording> {
       await pause();
       const stoodStill = JSON.stringify(before) === JSON.stringify(after);
       if (stoodStill && before.connections.some(isUnanswered)) {
-        return { ...texts, exchanges, table: portable(table) };
+        return { ...texts, exchanges, table: normalizeSocketTable(table) };
       }
     }
   } finally {
@@ -135,7 +135,9 @@ function isUnanswered({ state, retransmits }: Socket): boolean {
 }
 
 async function readProc() {
-  return portable((await readTables('/proc', FILES, OPTIONS, timing())).table);
+  return normalizeSocketTable(
+    (await readProcSocketTables('/proc', FILES, OPTIONS, timing())).table,
+  );
 }
 
 function text(file: string): string {

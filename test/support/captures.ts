@@ -9,9 +9,9 @@ const FIXTURES = join(import.meta.dirname, '../fixtures');
  * `zookeeper/none-basic/healthy/0` holds one pod's `net/tcp` and its server's status (`srvr` or
  * `says`). Each fixture is one text archive in which a line such as `== 0/net/tcp` starts a file.
  */
-export const CAPTURES = unpacked();
+export const CAPTURES = unpackCaptures();
 
-function unpacked(): string {
+function unpackCaptures(): string {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-captures-'));
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
   for (const system of ['zookeeper', 'others']) {

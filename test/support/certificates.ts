@@ -25,7 +25,10 @@ const DAYS = ['-days', '30'];
 const KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
 
 /** Creates a certificate authority in a folder that is removed after the test. */
-export function authority(t: Pick<TestContext, 'after'>, name = 'test authority'): Authority {
+export function createCertificateAuthority(
+  t: Pick<TestContext, 'after'>,
+  name = 'test authority',
+): Authority {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-certificates-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   const at = (file: string) => join(folder, file);

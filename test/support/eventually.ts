@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** A condition to poll for. */
-export interface Wanted<T> {
+export interface PollCondition<T> {
   readonly what: string;
   readonly withinMs: number;
   /**
    * Returns a value once the condition holds. `null` or an exception means that polling continues.
    */
-  readonly ask: () => Promise<T | null> | T | null;
+  readonly check: () => Promise<T | null> | T | null;
 }
 
 const POLL_MS = 250;
@@ -16,7 +16,7 @@ const POLL_MS = 250;
  * Polls until the condition holds. At the timeout it throws with the description and the last
  * error.
  */
-export async function eventually<T>({ what, withinMs, ask }: Wanted<T>): Promise<T> {
+export async function eventually<T>({ what, withinMs, check: ask }: PollCondition<T>): Promise<T> {
   const deadline = performance.now() + withinMs;
   let last: unknown;
   do {

@@ -68,7 +68,7 @@ export function startProgram(command: readonly string[]): Program {
 }
 
 /** Builds the command that runs the TypeScript program `test/FILE`. */
-export function ownProgram(file: string, ...args: readonly string[]): string[] {
+export function buildTestProgramCommand(file: string, ...args: readonly string[]): string[] {
   return [process.execPath, '--import', 'tsx', resolveTestPath(file), ...args];
 }
 

@@ -54,7 +54,7 @@ export type Alert = z.infer<typeof alert>;
 export type RuleGroup = z.infer<typeof ruleGroup>;
 
 /** Creates a client. `get` returns the response body for a path, regardless of the status. */
-export function prometheusAt(get: (path: string) => Promise<string>): Prometheus {
+export function createPrometheusClient(get: (path: string) => Promise<string>): Prometheus {
   const ask = async <T>(path: string, data: z.ZodType<T>): Promise<T> => {
     const text = await get(`/api/v1/${path}`);
     const answer = z.object({ data }).safeParse(JSON.parse(text));
@@ -71,7 +71,7 @@ export function prometheusAt(get: (path: string) => Promise<string>): Prometheus
       eventually({
         what: expression,
         withinMs,
-        async ask() {
+        async check() {
           const answer = await query(expression);
           if (condition(answer)) return answer;
           throw new Error(`the last answer is ${JSON.stringify(answer)}`);
@@ -94,7 +94,7 @@ export interface Configuration {
 }
 
 /** The location of a local Prometheus. */
-export interface Place {
+export interface PrometheusLocation {
   /** The data folder, which is removed when Prometheus stops. */
   readonly folder: string;
   /** `HOST:PORT` */
@@ -114,7 +114,7 @@ const READY_MS = 60_000;
 /** Starts Debian's Prometheus, by default on loopback, and waits until it responds. */
 export async function startPrometheus(
   { rules, ...rest }: Configuration,
-  place?: Place,
+  place?: PrometheusLocation,
 ): Promise<LocalPrometheus> {
   const { folder, listen, inside, get } = place ?? (await onLoopback());
   // The files are written as JSON, which is also valid YAML.
@@ -136,7 +136,7 @@ export async function startPrometheus(
     await program.stop();
     rmSync(folder, { recursive: true });
   };
-  const prometheus = prometheusAt((path) => get(`http://${listen}${path}`));
+  const prometheus = createPrometheusClient((path) => get(`http://${listen}${path}`));
   try {
     await prometheus.until('vector(1)', READY_MS, (answer) => answer.length === 1);
   } catch (error) {
@@ -146,7 +146,7 @@ export async function startPrometheus(
   return { ...prometheus, pid: program.pid, stop };
 }
 
-async function onLoopback(): Promise<Place> {
+async function onLoopback(): Promise<PrometheusLocation> {
   return {
     folder: mkdtempSync(join(tmpdir(), 'quorum-probe-prometheus-')),
     listen: `127.0.0.1:${await freePort()}`,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chooseLineWidth, wrap } from '../../src/util/text-layout.ts';
+import { chooseLineWidth, wrapTextToWidth } from '../../src/util/text-layout.ts';
 
 test('the line width follows the terminal between 50 and 100 columns, and defaults to 100', () => {
   assert.equal(chooseLineWidth(undefined, undefined), 100);
@@ -15,6 +15,6 @@ test("a numeric COLUMNS overrides the terminal's width", () => {
 });
 
 test('lines are broken between words, and a longer word has a line of its own', () => {
-  assert.deepEqual(wrap('one two three', 7), ['one two', 'three']);
-  assert.deepEqual(wrap('a incomprehensible b', 5), ['a', 'incomprehensible', 'b']);
+  assert.deepEqual(wrapTextToWidth('one two three', 7), ['one two', 'three']);
+  assert.deepEqual(wrapTextToWidth('a incomprehensible b', 5), ['a', 'incomprehensible', 'b']);
 });

@@ -1,12 +1,12 @@
 import { formatOptionSyntax } from '../../../src/commands/help.ts';
-import { ALL_OPTIONS } from '../../../src/config/options.ts';
+import { SERVE_AND_SCAN_OPTIONS } from '../../../src/config/options.ts';
 import { code, renderTable } from './markdown-table.ts';
 
 /** Lists the options, grouped by the commands that accept them. */
 export function renderOptions(): string {
   return ([undefined, 'serve', 'scan'] as const)
     .map((only) => {
-      const own = ALL_OPTIONS.filter((option) => option.only === only);
+      const own = SERVE_AND_SCAN_OPTIONS.filter((option) => option.only === only);
       const rows = own.map((option) => [
         code(formatOptionSyntax(option)),
         option.type.form === null || option.default === undefined ? '' : code(option.default),

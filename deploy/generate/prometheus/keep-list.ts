@@ -1,6 +1,6 @@
 import { METRICS } from '../../../src/http/metrics.ts';
 import { FINDING_CODES } from '../../../src/model/findings.ts';
-import { CHECK_STATUSES, MEMBER_ROLES, VERDICTS } from '../../../src/model/vocabulary.ts';
+import { CHECK_STATUSES, HEALTH_VERDICTS, MEMBER_ROLES } from '../../../src/model/vocabulary.ts';
 import { PROFILES } from '../../../src/profiles/index.ts';
 
 /** An entry of `metric_relabel_configs` in a Prometheus scrape configuration. */
@@ -25,9 +25,9 @@ interface Matcher {
 /** All possible values of the labels that are enumerations. */
 const VALUES: Readonly<Record<string, readonly string[]>> = {
   status: CHECK_STATUSES,
-  verdict: VERDICTS,
-  from: VERDICTS,
-  to: VERDICTS,
+  verdict: HEALTH_VERDICTS,
+  from: HEALTH_VERDICTS,
+  to: HEALTH_VERDICTS,
   role: MEMBER_ROLES,
   code: FINDING_CODES.map(({ code }) => code),
   severity: [...new Set(FINDING_CODES.map(({ severity }) => severity))],

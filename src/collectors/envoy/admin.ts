@@ -1,13 +1,13 @@
 import type {
-  ConnectFailures,
   EnvoyAdminRequestName,
+  EnvoyConnectFailureCount,
   EnvoyResponse,
 } from '../../model/evidence.ts';
 import type { Address } from '../../model/socket.ts';
 import { parseBoundedJson } from '../bounded.ts';
 import { type BoundedGetOptions, type HttpGetResult, sendBoundedGet } from '../bounded-get.ts';
-import { readConnectFailures, readInboundClusters, readOutboundTransports } from './clusters.ts';
-import { readServerInfo } from './info.ts';
+import { readConnectFailures, readInboundClusters, readOutboundTlsModes } from './clusters.ts';
+import { parseEnvoyServerInfo } from './info.ts';
 import { readInboundListeners } from './listeners.ts';
 import { describeEnvoyPort } from './ports.ts';
 
@@ -20,7 +20,7 @@ export const ENVOY_ADMIN_PORT = 15_000;
 
 type GetLimits = Pick<BoundedGetOptions, 'timeoutMs' | 'maxBytes'>;
 
-export interface EnvoyQuery {
+export interface EnvoyAdminQueryOptions {
   readonly watchedPorts: readonly number[];
   /**
    * The ports on which members connect to each other. The query reads Envoy's counts of failed
@@ -52,7 +52,7 @@ export interface EnvoyQuery {
  * The whole query fails if `/server_info` fails. If a later request fails, the result is partial
  * and lists that request in `missing`.
  */
-export async function queryEnvoy(query: EnvoyQuery): Promise<EnvoyResponse> {
+export async function queryEnvoy(query: EnvoyAdminQueryOptions): Promise<EnvoyResponse> {
   const endMs = performance.now() + query.timeoutMs;
   const leftMs = (): number => endMs - performance.now();
   // `/server_info` is requested first because it says which ports are redirected to the proxy. The
@@ -60,14 +60,19 @@ export async function queryEnvoy(query: EnvoyQuery): Promise<EnvoyResponse> {
   const first = await getFromLoopback(query, SERVER_INFO_PATH, () => leftMs() / 2);
   if (first.kind !== 'json')
     return { kind: 'failed', reason: `${SERVER_INFO_PATH}: ${first.reason}` };
-  const info = readServerInfo(first.value);
+  const info = parseEnvoyServerInfo(first.value);
   if (info === null)
     return {
       kind: 'failed',
       reason: `${SERVER_INFO_PATH}: the response contains no Envoy or Istio version`,
     };
   const peerPorts = query.peerPorts ?? query.watchedPorts;
-  const paths = buildEnvoyPaths(query.watchedPorts, peerPorts, info.podAddresses, info.namespace);
+  const paths = buildEnvoyAdminUrlPaths(
+    query.watchedPorts,
+    peerPorts,
+    info.podAddresses,
+    info.namespace,
+  );
   const missing: string[] = [];
   const tooLong: EnvoyAdminRequestName[] = [];
   const fetchPart = async (part: EnvoyAdminRequestName): Promise<unknown> => {
@@ -88,7 +93,7 @@ export async function queryEnvoy(query: EnvoyQuery): Promise<EnvoyResponse> {
   const dump = await fetchPart('clusters');
   const connectFailures = readConnectFailures(await fetchPart('peers'), peerPorts);
   const clusters = readInboundClusters(dump);
-  const configuration = { info, listeners, clusters, outbound: readOutboundTransports(dump) };
+  const configuration = { info, listeners, clusters, outbound: readOutboundTlsModes(dump) };
   return {
     kind: 'answered',
     version: info.version,
@@ -104,7 +109,7 @@ export async function queryEnvoy(query: EnvoyQuery): Promise<EnvoyResponse> {
 }
 
 export type ConnectFailuresResponse =
-  | { readonly kind: 'shown'; readonly failures: readonly ConnectFailures[] }
+  | { readonly kind: 'shown'; readonly failures: readonly EnvoyConnectFailureCount[] }
   /**
    * The response exceeded `maxBytes`, because this Envoy version ignores the `filter` parameter and
    * returns statistics for the whole mesh.
@@ -116,7 +121,9 @@ export type ConnectFailuresResponse =
  * Reads only Envoy's counts of failed connections to other members. Envoy discards these counts
  * within seconds, so they must be polled more often than its configuration.
  */
-export async function queryConnectFailures(query: EnvoyQuery): Promise<ConnectFailuresResponse> {
+export async function queryConnectFailures(
+  query: EnvoyAdminQueryOptions,
+): Promise<ConnectFailuresResponse> {
   const peerPorts = query.peerPorts ?? query.watchedPorts;
   const json = await getFromLoopback(query, buildClustersPath(peerPorts), () => query.timeoutMs);
   if (json.kind === 'too-long') return { kind: 'too-long' };
@@ -128,7 +135,11 @@ export async function queryConnectFailures(query: EnvoyQuery): Promise<ConnectFa
  * Requests `path` from Envoy's admin API, trying each loopback address until one accepts the
  * connection. `timeoutMs` is called before each attempt to get that attempt's timeout.
  */
-async function getFromLoopback(query: EnvoyQuery, path: string, timeoutMs: () => number) {
+async function getFromLoopback(
+  query: EnvoyAdminQueryOptions,
+  path: string,
+  timeoutMs: () => number,
+) {
   const reasons = new Set<string>();
   let kind: RequestFailure['kind'] = 'no-listener';
   for (const host of query.host == null ? LOOPBACK_HOSTS : [query.host]) {
@@ -161,7 +172,7 @@ interface RequestFailure {
 const MIN_TIMEOUT_MS = 5;
 
 async function getJson(
-  query: EnvoyQuery,
+  query: EnvoyAdminQueryOptions,
   host: string,
   path: string,
   timeoutMs: number,
@@ -214,7 +225,7 @@ const WILDCARD_ADDRESSES = ['0.0.0.0', '::'];
  * `mask` parameter, because Envoy cannot select fields inside a nested protobuf `Any`
  * (`config_dump_handler.cc`). Envoy ignores unknown parameters, such as `filter` before 1.38.
  */
-export function buildEnvoyPaths(
+export function buildEnvoyAdminUrlPaths(
   watchedPorts: readonly number[],
   peerPorts: readonly number[],
   podAddresses: readonly Address[],

@@ -1,20 +1,24 @@
-import type { ConnectFailures, InboundDelivery, OutboundTransport } from '../../model/evidence.ts';
+import type {
+  EnvoyConnectFailureCount,
+  InboundForwardingTarget,
+  OutboundTransport,
+} from '../../model/evidence.ts';
 import type { Address } from '../../model/socket.ts';
 import { parseAddress } from '../../sockets/printed-address.ts';
 import {
   getField,
   getList,
   getNonNegativeInteger,
-  getRootList,
   getString,
+  getTopLevelArray,
 } from '../json-fields.ts';
-import { findSourceResource } from './listeners.ts';
+import { findOriginatingIstioResource } from './listeners.ts';
 
 /**
  * Maps each inbound port to the destination to which Envoy forwards its connections, as configured
  * in the Envoy cluster `inbound|PORT||`.
  */
-export type InboundClusters = ReadonlyMap<number, InboundDelivery>;
+export type InboundClusters = ReadonlyMap<number, InboundForwardingTarget>;
 
 /**
  * Reads where Envoy forwards each inbound port. `dump` is Envoy's full `/config_dump` or only its
@@ -24,7 +28,7 @@ export type InboundClusters = ReadonlyMap<number, InboundDelivery>;
 export function readInboundClusters(dump: unknown): InboundClusters | null {
   const clusters = listClusters(dump);
   if (clusters === null) return null;
-  const deliveries = new Map<number, InboundDelivery>();
+  const deliveries = new Map<number, InboundForwardingTarget>();
   for (const cluster of clusters) {
     const port = parseInboundPort(getString(cluster, 'name'));
     if (port !== null) deliveries.set(port, readDelivery(cluster));
@@ -41,7 +45,7 @@ function parseInboundPort(name: string | null): number | null {
   return match === null ? null : Number(match[1]);
 }
 
-function readDelivery(cluster: unknown): InboundDelivery {
+function readDelivery(cluster: unknown): InboundForwardingTarget {
   // Envoy may omit the cluster type from the JSON if it has the default value, STATIC.
   const type = getString(cluster, 'type') ?? 'STATIC';
   if (type === 'ORIGINAL_DST') {
@@ -64,21 +68,21 @@ function readDelivery(cluster: unknown): InboundDelivery {
  */
 function listClusters(dump: unknown): readonly unknown[] | null {
   return (
-    getRootList(dump, 'configs')
+    getTopLevelArray(dump, 'configs')
       ?.flatMap((config) => [config, ...getList(config, 'dynamic_active_clusters')])
       .map((holder) => getField(holder, 'cluster')) ?? null
   );
 }
 
 /** Maps each port to whether Envoy uses TLS or plaintext for connections to other members. */
-export type OutboundTransports = ReadonlyMap<number, OutboundTransport>;
+export type OutboundTlsModesByPort = ReadonlyMap<number, OutboundTransport>;
 
 /**
  * Reads from Envoy's `/config_dump` whether outbound connections to headless Services (clusters of
  * type ORIGINAL_DST) use TLS. Unrelated Services can use the same ports, so if the dump says which
  * Services select this pod, only those count. Returns null for any other JSON.
  */
-export function readOutboundTransports(dump: unknown): OutboundTransports | null {
+export function readOutboundTlsModes(dump: unknown): OutboundTlsModesByPort | null {
   const clusters = listClusters(dump);
   if (clusters === null) return null;
   const hosts = new Map<number, ReadonlySet<string>>();
@@ -102,7 +106,7 @@ export function readOutboundTransports(dump: unknown): OutboundTransports | null
       port,
       before !== undefined && before.kind !== kind
         ? { kind: 'unknown', rule: null }
-        : { kind, rule: findSourceResource(cluster, 'destination-rule') },
+        : { kind, rule: findOriginatingIstioResource(cluster, 'destination-rule') },
     );
   }
   return sending;
@@ -128,10 +132,10 @@ const MAX_FAILURES = 256;
 export function readConnectFailures(
   clusters: unknown,
   ports: readonly number[],
-): readonly ConnectFailures[] | null {
-  const statuses = getRootList(clusters, 'cluster_statuses');
+): readonly EnvoyConnectFailureCount[] | null {
+  const statuses = getTopLevelArray(clusters, 'cluster_statuses');
   if (statuses === null) return null;
-  const failures = new Map<string, ConnectFailures>();
+  const failures = new Map<string, EnvoyConnectFailureCount>();
   for (const status of statuses) {
     if (!isOutbound(getString(status, 'name'))) continue;
     for (const host of getList(status, 'host_statuses')) {

@@ -26,7 +26,7 @@ export interface EnvoyInfo {
 }
 
 /** Parses `/server_info`. Returns null if the response does not come from Envoy. */
-export function readServerInfo(info: unknown): EnvoyInfo | null {
+export function parseEnvoyServerInfo(info: unknown): EnvoyInfo | null {
   const metadata = getField(info, 'node', 'metadata');
   const version = parseVersion(getString(info, 'version')?.split('/')[1] ?? null);
   const istioVersion = parseVersion(getString(metadata, 'ISTIO_VERSION'));
@@ -130,7 +130,7 @@ function readExcludedOutboundPorts(metadata: unknown): ReadonlySet<number> {
 }
 
 /** Whether inbound connections to `port` are redirected to the proxy. Null if unknown. */
-export function isRedirected(redirection: Redirection, port: number): boolean | null {
+export function isPortRedirectedToProxy(redirection: Redirection, port: number): boolean | null {
   switch (redirection.kind) {
     case 'all-but':
       return !redirection.ports.has(port);

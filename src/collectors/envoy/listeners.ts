@@ -1,10 +1,10 @@
-import type { InboundProtocol, MtlsMode, ResourceName } from '../../model/evidence.ts';
+import type { InboundProtocol, IstioResourceName, MtlsMode } from '../../model/evidence.ts';
 import {
   getField,
   getList,
   getNonNegativeInteger,
-  getRootList,
   getString,
+  getTopLevelArray,
 } from '../json-fields.ts';
 
 /** The filter chains of one listener, including the default chain. */
@@ -28,7 +28,7 @@ export interface InboundListeners {
  * for any other JSON.
  */
 export function readInboundListeners(dump: unknown): InboundListeners | null {
-  const configs = getRootList(dump, 'configs');
+  const configs = getTopLevelArray(dump, 'configs');
   if (configs === null) return null;
   let virtualInbound: FilterChains | null = null;
   const byPort = new Map<number, FilterChains>();
@@ -167,14 +167,14 @@ function detectTls(chain: unknown, meshCertificate: string): 'none' | 'mutual' |
 
 /** The Istio resource from which a port's filter chains were generated. */
 export type FilterChainOrigin =
-  | { readonly kind: 'sidecar'; readonly sidecar: ResourceName }
+  | { readonly kind: 'sidecar'; readonly sidecar: IstioResourceName }
   /** Envoy has filter chains for this port, but their metadata names no Istio Sidecar resource. */
   | { readonly kind: 'no-sidecar' }
   | { readonly kind: 'unknown' };
 
 function findOrigin(chains: FilterChains): FilterChainOrigin {
   const sidecar = chains
-    .map((chain) => findSourceResource(chain, 'sidecar'))
+    .map((chain) => findOriginatingIstioResource(chain, 'sidecar'))
     .find((name) => name !== null);
   if (sidecar !== undefined) return { kind: 'sidecar', sidecar };
   return { kind: chains.length === 0 ? 'unknown' : 'no-sidecar' };
@@ -184,7 +184,7 @@ function findOrigin(chains: FilterChains): FilterChainOrigin {
  * Returns true if the metadata of any filter chain names the Istio resource from which the chain
  * was generated. Only istiod 1.24 and later write this metadata.
  */
-export function hasSourceMetadata({ virtualInbound, byPort }: InboundListeners): boolean {
+export function hasIstioResourceMetadata({ virtualInbound, byPort }: InboundListeners): boolean {
   return [...(virtualInbound ?? []), ...[...byPort.values()].flat()].some(
     (chain) => readSourcePath(chain) !== null,
   );
@@ -199,10 +199,10 @@ function readSourcePath(config: unknown): string | null {
  * generated, or null. Istiod records it in the metadata as
  * `/apis/networking.istio.io/v1/namespaces/NAMESPACE/KIND/NAME`.
  */
-export function findSourceResource(
+export function findOriginatingIstioResource(
   config: unknown,
   kind: 'sidecar' | 'destination-rule',
-): ResourceName | null {
+): IstioResourceName | null {
   const [, namespace, found, name] =
     /^\/apis\/networking\.istio\.io\/v1(?:alpha3|beta1)?\/namespaces\/([a-z\d-]{1,63})\/([a-z-]{1,32})\/([a-z\d.-]{1,253})$/.exec(
       readSourcePath(config) ?? '',

@@ -1,10 +1,14 @@
-import type { EnvoyPort, InboundDelivery, LoopbackForwardingCause } from '../../model/evidence.ts';
+import type {
+  EnvoyPortConfig,
+  InboundForwardingTarget,
+  LoopbackForwardingCause,
+} from '../../model/evidence.ts';
 import { LOOPBACK_FORWARDING_CAUSES } from '../../model/vocabulary.ts';
-import type { InboundClusters, OutboundTransports } from './clusters.ts';
-import { type EnvoyInfo, isRedirected } from './info.ts';
+import type { InboundClusters, OutboundTlsModesByPort } from './clusters.ts';
+import { type EnvoyInfo, isPortRedirectedToProxy } from './info.ts';
 import {
   type FilterChainOrigin,
-  hasSourceMetadata,
+  hasIstioResourceMetadata,
   type InboundListeners,
   readPortFilterChains,
 } from './listeners.ts';
@@ -14,10 +18,10 @@ interface ProxyConfiguration {
   readonly info: EnvoyInfo;
   readonly listeners: InboundListeners | null;
   readonly clusters: InboundClusters | null;
-  readonly outbound: OutboundTransports | null;
+  readonly outbound: OutboundTlsModesByPort | null;
 }
 
-const UNKNOWN_PORT: EnvoyPort = {
+const UNKNOWN_PORT: EnvoyPortConfig = {
   delivery: { kind: 'unknown' },
   mtls: 'unknown',
   causes: [],
@@ -26,14 +30,17 @@ const UNKNOWN_PORT: EnvoyPort = {
   triesAgain: null,
   sending: { kind: 'unknown', rule: null },
 };
-const NOT_CAPTURED: EnvoyPort = {
+const NOT_CAPTURED: EnvoyPortConfig = {
   ...UNKNOWN_PORT,
   delivery: { kind: 'not-captured' },
   mtls: 'not-captured',
 };
 
 /** Describes how the proxy handles inbound and outbound connections on `port`. */
-export function describeEnvoyPort(configuration: ProxyConfiguration, port: number): EnvoyPort {
+export function describeEnvoyPort(
+  configuration: ProxyConfiguration,
+  port: number,
+): EnvoyPortConfig {
   return {
     ...describeInbound(configuration, port),
     sending: describeOutbound(configuration, port),
@@ -43,7 +50,7 @@ export function describeEnvoyPort(configuration: ProxyConfiguration, port: numbe
 function describeOutbound(
   { info, outbound }: ProxyConfiguration,
   port: number,
-): EnvoyPort['sending'] {
+): EnvoyPortConfig['sending'] {
   if (info.excludedOutbound.has(port)) return { kind: 'past', rule: null };
   return outbound?.get(port) ?? UNKNOWN_PORT.sending;
 }
@@ -51,10 +58,10 @@ function describeOutbound(
 function describeInbound(
   configuration: ProxyConfiguration,
   port: number,
-): Omit<EnvoyPort, 'sending'> {
+): Omit<EnvoyPortConfig, 'sending'> {
   const { info, listeners, clusters } = configuration;
   if (listeners?.byPort.has(port) !== true) {
-    const redirected = isRedirected(info.redirection, port);
+    const redirected = isPortRedirectedToProxy(info.redirection, port);
     if (redirected === null) return UNKNOWN_PORT;
     if (!redirected) return mayBeBound(configuration, port) ? UNKNOWN_PORT : NOT_CAPTURED;
   }
@@ -62,14 +69,14 @@ function describeInbound(
   // A listener that binds the port takes precedence over the virtual inbound listener.
   const chains = listeners?.byPort.get(port) ?? listeners?.virtualInbound ?? [];
   const { origin, ...chainSettings } = readPortFilterChains(port, chains, meshCertificate);
-  const configsNamed = listeners !== null && hasSourceMetadata(listeners);
+  const configsNamed = listeners !== null && hasIstioResourceMetadata(listeners);
   return {
     ...chainSettings,
     delivery: findDelivery(configuration, port),
     causes:
       clusters === null
         ? []
-        : findLoopbackCauses(port, { clusters, proxyMinor, origin, configsNamed }),
+        : findLoopbackForwardingCauses(port, { clusters, proxyMinor, origin, configsNamed }),
     sidecar: origin.kind === 'sidecar' ? origin.sidecar : null,
   };
 }
@@ -86,7 +93,10 @@ function mayBeBound({ info, listeners, clusters }: ProxyConfiguration, port: num
  * Determines where Envoy forwards inbound connections on `port`. A port without its own Envoy
  * cluster uses Istio's catch-all cluster, which keeps the original destination address.
  */
-function findDelivery({ listeners, clusters }: ProxyConfiguration, port: number): InboundDelivery {
+function findDelivery(
+  { listeners, clusters }: ProxyConfiguration,
+  port: number,
+): InboundForwardingTarget {
   const named = clusters?.get(port);
   if (named !== undefined) return named;
   const isBound = listeners?.byPort.has(port) === true;
@@ -146,7 +156,7 @@ const SOURCE_METADATA_SINCE = 24;
  * Otherwise, the `defaultEndpoint` of a Sidecar resource is identified as the cause if Envoy
  * changes the port number, or if it does not forward the other ports to localhost.
  */
-export function findLoopbackCauses(
+export function findLoopbackForwardingCauses(
   port: number,
   hints: CauseHints,
 ): readonly LoopbackForwardingCause[] {

@@ -1,25 +1,34 @@
 import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
-import type { StatusAdapter } from '../server/adapter.ts';
+import type { ServerStatusAdapter } from '../server/adapter.ts';
 import {
   type Connection,
-  convertErrorToStatus,
-  isSameTarget,
+  convertErrorToServerStatus,
+  isSameServerTarget,
   openConnection,
   type ServerTarget,
 } from '../server/connection.ts';
-import { type Command, encodeCommand, getErrorCode, parseReplies, type Reply } from './resp.ts';
+import {
+  encodeCommand,
+  getErrorCode,
+  parseReplies,
+  type RedisCommand,
+  type RedisReply,
+} from './resp.ts';
 
 /** Sends the commands in one pipeline and returns one reply for each. */
-export type SendCommands = (commands: readonly Command[]) => Promise<readonly Reply[]>;
+export type RedisCommandSender = (
+  commands: readonly RedisCommand[],
+) => Promise<readonly RedisReply[]>;
 
 /** Creates an adapter that runs `queryStatus` over one persistent, authenticated connection. */
 export function createRedisAdapter(
-  queryStatus: (send: SendCommands) => Promise<ServerStatus>,
-): StatusAdapter {
+  queryStatus: (send: RedisCommandSender) => Promise<ServerStatus>,
+): ServerStatusAdapter {
   let connection: Connection | null = null;
 
   async function connect(target: ServerTarget): Promise<Connection> {
-    if (connection?.isOpen() === true && isSameTarget(connection.target, target)) return connection;
+    if (connection?.isOpen() === true && isSameServerTarget(connection.target, target))
+      return connection;
     connection?.close();
     connection = openConnection(target);
     // The reply to AUTH is ignored. Redis rejects AUTH if it needs no password, which is harmless,
@@ -33,7 +42,7 @@ export function createRedisAdapter(
     async query(target) {
       const status = await connect(target)
         .then((open) => queryStatus((commands) => send(open, commands)))
-        .catch(convertErrorToStatus);
+        .catch(convertErrorToServerStatus);
       // The next query logs in again, in case the server's password has changed.
       if (status.state === 'unauthorized') connection?.close();
       return { status, srvr: null };
@@ -42,7 +51,7 @@ export function createRedisAdapter(
   };
 }
 
-function send(connection: Connection, commands: readonly Command[]): Promise<Reply[]> {
+function send(connection: Connection, commands: readonly RedisCommand[]): Promise<RedisReply[]> {
   return connection.request(commands.map(encodeCommand).join(''), (received) =>
     parseReplies(received, commands.length),
   );
@@ -52,7 +61,7 @@ function send(connection: Connection, commands: readonly Command[]): Promise<Rep
  * Builds the Redis AUTH command from the configured credentials, which are stored as an HTTP
  * Authorization header (`Basic …` or `Bearer …`).
  */
-function buildAuthCommand(authorization: string): Command {
+function buildAuthCommand(authorization: string): RedisCommand {
   const credentials = authorization.slice(authorization.indexOf(' ') + 1);
   if (!authorization.startsWith('Basic ')) return ['AUTH', credentials];
   const [user = '', ...rest] = Buffer.from(credentials, 'base64').toString().split(':');
@@ -65,7 +74,10 @@ function buildAuthCommand(authorization: string): Command {
  * Derives the server's status from a Redis error or another unexpected reply to `command`. For
  * example, LOADING gives `not-serving`, and NOAUTH gives `unauthorized`.
  */
-export function convertUnexpectedReply(command: string, reply: Reply | undefined): ServerStatus {
+export function convertUnexpectedReplyToStatus(
+  command: string,
+  reply: RedisReply | undefined,
+): ServerStatus {
   const code = getErrorCode(reply);
   if (code === 'LOADING')
     return createServerStatus('not-serving', { reason: 'the server is loading its data set' });

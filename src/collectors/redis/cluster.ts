@@ -3,9 +3,13 @@ import {
   type ServerMember,
   type ServerStatus,
 } from '../../model/server-status.ts';
-import { type StatusAdapter, validateMembers } from '../server/adapter.ts';
+import { type ServerStatusAdapter, validateReportedMemberList } from '../server/adapter.ts';
 import { extractHost } from '../server/hosts.ts';
-import { convertUnexpectedReply, createRedisAdapter, type SendCommands } from './adapter.ts';
+import {
+  convertUnexpectedReplyToStatus,
+  createRedisAdapter,
+  type RedisCommandSender,
+} from './adapter.ts';
 
 const SLOT_COUNT = 16_384;
 
@@ -17,21 +21,21 @@ interface ClusterNode {
   readonly member: ServerMember;
 }
 
-export function createRedisClusterAdapter(): StatusAdapter {
+export function createRedisClusterAdapter(): ServerStatusAdapter {
   return createRedisAdapter(queryCluster);
 }
 
-async function queryCluster(send: SendCommands): Promise<ServerStatus> {
+async function queryCluster(send: RedisCommandSender): Promise<ServerStatus> {
   const [info, nodeList, replication] = await send([
     ['CLUSTER', 'INFO'],
     ['CLUSTER', 'NODES'],
     ['INFO', 'replication'],
   ]);
   if (typeof info !== 'string' || !/^cluster_state:(?:ok|fail)$/m.test(info)) {
-    return convertUnexpectedReply('CLUSTER INFO', info);
+    return convertUnexpectedReplyToStatus('CLUSTER INFO', info);
   }
   const nodes = typeof nodeList === 'string' ? nodeList.split('\n').flatMap(parseNode) : [];
-  const members = validateMembers(nodes.map(({ member }) => member));
+  const members = validateReportedMemberList(nodes.map(({ member }) => member));
   const slotProblem = describeSlotProblem(info);
   if (/^cluster_state:ok$/m.test(info)) {
     // If `cluster-require-full-coverage` is off, Redis reports `ok` even though some hash slots are

@@ -1,9 +1,9 @@
 import { RequestError } from '../server/connection.ts';
 
 /** A value of the Redis serialization protocol, RESP2. An error keeps only its code, such as `NOAUTH`. */
-export type Reply = string | null | { readonly error: string } | Reply[];
+export type RedisReply = string | null | { readonly error: string } | RedisReply[];
 
-export type Command = readonly string[];
+export type RedisCommand = readonly string[];
 
 /**
  * The maximum nesting of lists in a reply. The deepest reply that is needed, that of `SENTINEL
@@ -11,22 +11,22 @@ export type Command = readonly string[];
  */
 const MAX_DEPTH = 2;
 
-export function encodeCommand(command: Command): string {
+export function encodeCommand(command: RedisCommand): string {
   const parts = command.map((part) => `$${Buffer.byteLength(part)}\r\n${part}\r\n`);
   return `*${command.length}\r\n${parts.join('')}`;
 }
 
 /** Returns the code of an error reply, or null for any other reply. */
-export function getErrorCode(reply: Reply | undefined): string | null {
+export function getErrorCode(reply: RedisReply | undefined): string | null {
   return typeof reply === 'object' && reply !== null && 'error' in reply ? reply.error : null;
 }
 
 /** Parses `count` consecutive replies. Returns undefined if they are incomplete, and throws if they are invalid. */
-export function parseReplies(bytes: Buffer, count: number): Reply[] | undefined {
+export function parseReplies(bytes: Buffer, count: number): RedisReply[] | undefined {
   let offset = 0;
 
-  function readList(length: number, depth: number): Reply[] | undefined {
-    const replies: Reply[] = [];
+  function readList(length: number, depth: number): RedisReply[] | undefined {
+    const replies: RedisReply[] = [];
     while (replies.length < length) {
       const reply = readReply(depth);
       if (reply === undefined) return undefined;
@@ -41,7 +41,7 @@ export function parseReplies(bytes: Buffer, count: number): Reply[] | undefined 
     return offset > bytes.length ? undefined : bytes.toString('utf8', start, start + length);
   }
 
-  function readReply(depth: number): Reply | undefined {
+  function readReply(depth: number): RedisReply | undefined {
     const end = bytes.indexOf('\r\n', offset);
     if (end === -1) return undefined;
     const line = bytes.toString('utf8', offset, end);

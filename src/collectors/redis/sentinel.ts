@@ -1,7 +1,11 @@
 import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
-import type { StatusAdapter } from '../server/adapter.ts';
-import { convertUnexpectedReply, createRedisAdapter, type SendCommands } from './adapter.ts';
-import { getErrorCode, type Reply } from './resp.ts';
+import type { ServerStatusAdapter } from '../server/adapter.ts';
+import {
+  convertUnexpectedReplyToStatus,
+  createRedisAdapter,
+  type RedisCommandSender,
+} from './adapter.ts';
+import { getErrorCode, type RedisReply } from './resp.ts';
 
 interface MonitoredMaster {
   readonly name: string;
@@ -17,13 +21,13 @@ interface MonitoredMaster {
   readonly requiredSentinels: number;
 }
 
-export function createSentinelAdapter(): StatusAdapter {
+export function createSentinelAdapter(): ServerStatusAdapter {
   return createRedisAdapter(querySentinel);
 }
 
-async function querySentinel(send: SendCommands): Promise<ServerStatus> {
+async function querySentinel(send: RedisCommandSender): Promise<ServerStatus> {
   const [list] = await send([['SENTINEL', 'MASTERS']]);
-  if (!Array.isArray(list)) return convertUnexpectedReply('SENTINEL MASTERS', list);
+  if (!Array.isArray(list)) return convertUnexpectedReplyToStatus('SENTINEL MASTERS', list);
   const masters = list.flatMap(parseMaster);
   if (masters.length === 0)
     return createServerStatus('unknown', { reason: 'the sentinel does not monitor a master' });
@@ -31,7 +35,8 @@ async function querySentinel(send: SendCommands): Promise<ServerStatus> {
   const unexpected = replies.find(
     (reply) => parseUsableCount(reply) === null && getErrorCode(reply) !== 'NOQUORUM',
   );
-  if (unexpected !== undefined) return convertUnexpectedReply('SENTINEL CKQUORUM', unexpected);
+  if (unexpected !== undefined)
+    return convertUnexpectedReplyToStatus('SENTINEL CKQUORUM', unexpected);
 
   const usable = replies.map(parseUsableCount);
   const lost = masters.find((_, index) => usable[index] === null);
@@ -51,7 +56,7 @@ async function querySentinel(send: SendCommands): Promise<ServerStatus> {
   });
 }
 
-function parseUsableCount(reply: Reply): number | null {
+function parseUsableCount(reply: RedisReply): number | null {
   const match = typeof reply === 'string' ? /^OK (\d+) usable/.exec(reply) : null;
   return match === null ? null : Number(match[1]);
 }
@@ -60,7 +65,7 @@ function parseUsableCount(reply: Reply): number | null {
  * Parses one entry of the reply to `SENTINEL MASTERS`, which is a list of alternating keys and
  * values.
  */
-function parseMaster(entry: Reply): MonitoredMaster[] {
+function parseMaster(entry: RedisReply): MonitoredMaster[] {
   if (!Array.isArray(entry)) return [];
   const getValue = (key: string) =>
     entry.find((_, index) => index % 2 === 1 && entry[index - 1] === key);

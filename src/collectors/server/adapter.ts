@@ -16,7 +16,7 @@ export interface ServerResponse {
 }
 
 /** Queries a server's status in one protocol. An adapter can keep a connection and cached responses between queries. */
-export interface StatusAdapter {
+export interface ServerStatusAdapter {
   /**
    * Requests the server's status. A failed request resolves to a status such as `unresponsive`
    * instead of rejecting. Calls must not overlap.
@@ -31,7 +31,9 @@ export interface StatusAdapter {
  * Returns the member list that a server reported, or null if the list is too long or has no voter.
  * With null, quorum-probe uses the members from its own configuration.
  */
-export function validateMembers(members: readonly ServerMember[]): readonly ServerMember[] | null {
+export function validateReportedMemberList(
+  members: readonly ServerMember[],
+): readonly ServerMember[] | null {
   return members.length <= MAX_SERVER_MEMBERS && members.some(({ voter }) => voter)
     ? members
     : null;

@@ -49,7 +49,7 @@ const REJECTED_CERTIFICATE = /ALERT_(?:BAD_CERTIFICATE|CERTIFICATE_|UNKNOWN_CA)/
  * Converts a failed status request to a server status. Only a timeout marks the server as
  * `unresponsive`. Other errors give `unauthorized` or `unknown`, which do not affect readiness.
  */
-export function convertErrorToStatus(error: unknown): ServerStatus {
+export function convertErrorToServerStatus(error: unknown): ServerStatus {
   const { reason, message } = toRequestError(error);
   if (REJECTED_CERTIFICATE.test(message)) {
     return createServerStatus('unauthorized', {
@@ -68,7 +68,7 @@ export function convertErrorToStatus(error: unknown): ServerStatus {
 const MAX_TIMER_DELAY_MS = 500;
 
 /** Starts a request's timer, which calls `onExpired` with a timeout error after `timeoutMs`. */
-export function startDeadline(
+export function startRequestTimeout(
   timeoutMs: number,
   onExpired: (error: RequestError) => void,
 ): NodeJS.Timeout {
@@ -84,12 +84,12 @@ export function startDeadline(
   return timer;
 }
 
-export function createSizeError(maxBytes: number): RequestError {
+export function createResponseTooLargeError(maxBytes: number): RequestError {
   return new RequestError('too-long', `the response is larger than ${maxBytes} bytes`);
 }
 
 /** Whether a connection that was opened for one target can be reused for the other. */
-export function isSameTarget(a: ServerTarget, b: ServerTarget): boolean {
+export function isSameServerTarget(a: ServerTarget, b: ServerTarget): boolean {
   return a.host === b.host && a.port === b.port && a.client === b.client;
 }
 
@@ -157,14 +157,14 @@ export function openConnection(target: ServerTarget): Connection {
     // A timeout during the TLS handshake is reported as `unreachable`, which does not affect
     // readiness. If TLS is configured by mistake, a healthy plaintext server may ignore the
     // handshake.
-    const deadline = startDeadline(timeoutMs, (error) =>
+    const deadline = startRequestTimeout(timeoutMs, (error) =>
       fail(isHandshaking ? new RequestError('unreachable', 'the TLS handshake timed out') : error),
     );
     try {
       return await new Promise<Value>((resolve, reject) => {
         function receive(chunk: Buffer | null): void {
           try {
-            if (chunk !== null && !received.add(chunk)) throw createSizeError(maxBytes);
+            if (chunk !== null && !received.add(chunk)) throw createResponseTooLargeError(maxBytes);
             const value = parse(received.view(), chunk === null);
             if (value !== undefined) resolve(value);
           } catch (error) {

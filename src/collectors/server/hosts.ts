@@ -36,7 +36,7 @@ export interface LocalListeners {
  * Chooses the endpoint for status requests, because some servers listen only on the pod's address or only on their
  * TLS port. `ports` is in order of preference, and `fallbackPort` applies if none of them is known to listen.
  */
-export function chooseEndpoint(
+export function chooseLocalServerEndpoint(
   ports: readonly number[],
   fallbackPort: number,
   { listeners, localAddresses }: LocalListeners,

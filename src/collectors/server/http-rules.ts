@@ -6,7 +6,7 @@ import {
   type ServerStatus,
 } from '../../model/server-status.ts';
 import { getField } from '../json-fields.ts';
-import { validateMembers } from './adapter.ts';
+import { validateReportedMemberList } from './adapter.ts';
 import { extractHost } from './hosts.ts';
 
 /**
@@ -37,7 +37,7 @@ const MAX_MATCHED_LENGTH = 4_096;
  * Derives the server's state, role and member list from its HTTP responses, using the matching
  * rules in `query`. `code` is the HTTP status of the first response.
  */
-export function evaluateHttpResponses(
+export function deriveStatusFromHttpResponses(
   query: HttpStatusQuery,
   responses: HttpResponses,
   code: number,
@@ -49,7 +49,7 @@ export function evaluateHttpResponses(
   const leaderId = readId(responses, query.leaderId);
   const entries = readMembers(query, responses, selfId);
   const clusterId = readId(responses, query.clusterId);
-  const members = validateMembers(entries.map(({ member }) => member));
+  const members = validateReportedMemberList(entries.map(({ member }) => member));
   // The role and the leader are read only from a server that is serving, because a server that has
   // lost its quorum can still report its previous leader.
   if (state !== 'serving') return createServerStatus(state, { reason, clusterId, members });

@@ -3,17 +3,17 @@ import type { HttpStatusQuery } from '../../model/profile.ts';
 import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
 import { http } from '../../util/node-http.ts';
 import { createBoundedBuffer, parseBoundedJson } from '../bounded.ts';
-import type { StatusAdapter } from './adapter.ts';
+import type { ServerStatusAdapter } from './adapter.ts';
 import {
-  convertErrorToStatus,
-  createSizeError,
-  isSameTarget,
+  convertErrorToServerStatus,
+  createResponseTooLargeError,
+  isSameServerTarget,
   openSocket,
   RequestError,
   type ServerTarget,
-  startDeadline,
+  startRequestTimeout,
 } from './connection.ts';
-import { evaluateHttpResponses, type HttpResponse } from './http-rules.ts';
+import { deriveStatusFromHttpResponses, type HttpResponse } from './http-rules.ts';
 
 type StatusRequest = HttpStatusQuery['requests'][number];
 
@@ -37,7 +37,10 @@ interface Session {
  * Creates a client that reads the monitored server's status over HTTP. `query` defines the requests
  * to send and the rules for interpreting the responses.
  */
-export function createHttpAdapter(query: HttpStatusQuery, clock: () => number): StatusAdapter {
+export function createHttpAdapter(
+  query: HttpStatusQuery,
+  clock: () => number,
+): ServerStatusAdapter {
   let session: Session | null = null;
 
   async function queryStatus(current: Session): Promise<ServerStatus> {
@@ -51,23 +54,23 @@ export function createHttpAdapter(query: HttpStatusQuery, clock: () => number): 
     const responses = { [first.name]: response };
     // If the first response shows that the server is not serving, the optional requests are
     // skipped, because they can hang while the cluster has no leader.
-    const early = evaluateHttpResponses(query, responses, response.code);
+    const early = deriveStatusFromHttpResponses(query, responses, response.code);
     if (early.state === 'not-serving') return early;
     for (const request of optional) {
       const details = await sendCachedRequest(current, request, clock()).catch(() => null);
       if (details === null) break;
       responses[request.name] = details;
     }
-    return evaluateHttpResponses(query, responses, response.code);
+    return deriveStatusFromHttpResponses(query, responses, response.code);
   }
 
   return {
     async query(target) {
-      if (session === null || !isSameTarget(session.target, target)) {
+      if (session === null || !isSameServerTarget(session.target, target)) {
         session?.agent.destroy();
         session = openSession(target);
       }
-      return { status: await queryStatus(session).catch(convertErrorToStatus), srvr: null };
+      return { status: await queryStatus(session).catch(convertErrorToServerStatus), srvr: null };
     },
     invalidate() {
       for (const [name, { response }] of session?.cache ?? []) {
@@ -117,7 +120,7 @@ function sendRequest(
     if (client?.authorization != null) headers['authorization'] = client.authorization;
     const method = body === undefined ? 'GET' : 'POST';
     const request = http.request({ host, port, path, method, headers, agent });
-    const deadline = startDeadline(timeoutMs, fail);
+    const deadline = startRequestTimeout(timeoutMs, fail);
 
     function fail(error: Error): void {
       clearTimeout(deadline);
@@ -133,7 +136,7 @@ function sendRequest(
       const received = createBoundedBuffer(maxBytes);
       response.on('error', fail);
       response.on('data', (chunk: Buffer) => {
-        if (!received.add(chunk)) fail(createSizeError(maxBytes));
+        if (!received.add(chunk)) fail(createResponseTooLargeError(maxBytes));
       });
       response.on('end', () => {
         clearTimeout(deadline);

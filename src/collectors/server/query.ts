@@ -2,11 +2,11 @@ import { listStatusPorts, type Profile, type StatusQuery } from '../../model/pro
 import { createServerStatus } from '../../model/server-status.ts';
 import { SERVER_REQUEST_LIMITS } from '../bounded.ts';
 import type { HttpClientConfig } from '../bounded-get.ts';
-import type { ServerResponse, StatusAdapter } from './adapter.ts';
+import type { ServerResponse, ServerStatusAdapter } from './adapter.ts';
 import type { ServerTarget } from './connection.ts';
-import { chooseEndpoint, type Endpoint, type LocalListeners } from './hosts.ts';
+import { chooseLocalServerEndpoint, type Endpoint, type LocalListeners } from './hosts.ts';
 
-export interface AdapterOptions {
+export interface StatusAdapterOptions {
   readonly clock: () => number;
   /**
    * If true, only the `srvr` status command is sent, and no client session is opened to read the
@@ -26,8 +26,8 @@ export interface AdapterOptions {
  */
 export async function loadStatusAdapter(
   query: StatusQuery,
-  options: AdapterOptions,
-): Promise<StatusAdapter> {
+  options: StatusAdapterOptions,
+): Promise<ServerStatusAdapter> {
   switch (query.protocol) {
     case 'http':
       return (await import('./http.ts')).createHttpAdapter(query, options.clock);
@@ -49,7 +49,7 @@ export async function loadStatusAdapter(
  * Chooses the address and port for status requests to the server in this pod. If the client uses
  * TLS, later ports are preferred, because profiles list the TLS port after the plaintext port.
  */
-export function buildLocalTarget(
+export function buildLocalServerTarget(
   profile: Profile,
   portOverride: number | null,
   client: HttpClientConfig | undefined,
@@ -57,7 +57,11 @@ export function buildLocalTarget(
 ): ServerTarget {
   const ports = portOverride === null ? listStatusPorts(profile) : [portOverride];
   const preferred = client?.tls == null ? ports : ports.toReversed();
-  return { ...chooseEndpoint(preferred, ports[0] ?? 0, local), client, ...SERVER_REQUEST_LIMITS };
+  return {
+    ...chooseLocalServerEndpoint(preferred, ports[0] ?? 0, local),
+    client,
+    ...SERVER_REQUEST_LIMITS,
+  };
 }
 
 /** Queries a server's status and member list once, and closes the connection. */

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ServingSrvrResponse } from '../../model/evidence.ts';
-import type { ServerResponse, StatusAdapter } from '../server/adapter.ts';
+import type { ServerResponse, ServerStatusAdapter } from '../server/adapter.ts';
 import { type ServerTarget, toRequestError } from '../server/connection.ts';
-import { readConfigNode, type ServerConfig } from './config-node.ts';
+import { readMembershipZnode, type ZooKeeperMembershipConfig } from './config-node.ts';
 import { convertSrvrToStatus, querySrvr } from './srvr.ts';
 
 /**
@@ -20,7 +20,7 @@ const CONFIG_WAIT_MS = 300;
 /**
  * Creates a status client that sends ZooKeeper's `srvr` command and does not read the member list.
  */
-export function createSrvrAdapter(): StatusAdapter {
+export function createSrvrAdapter(): ServerStatusAdapter {
   return { query: queryStatus };
 }
 
@@ -39,8 +39,8 @@ export function createZooKeeperAdapter({
 }: {
   readonly clock: () => number;
   readonly isOneShot: boolean;
-}): StatusAdapter {
-  let config: ServerConfig = { members: null, isDynamic: false };
+}): ServerStatusAdapter {
+  let config: ZooKeeperMembershipConfig = { members: null, isDynamic: false };
   let readAtMs = Number.NEGATIVE_INFINITY;
   let isOutdated = true;
   let previous: ServingSrvrResponse | null = null;
@@ -54,7 +54,7 @@ export function createZooKeeperAdapter({
     readAtMs = clock();
     isOutdated = false;
     try {
-      config = await readConfigNode(target);
+      config = await readMembershipZnode(target);
       blockedZxid = null;
     } catch (error) {
       const hasTimedOut = toRequestError(error).reason === 'timeout';

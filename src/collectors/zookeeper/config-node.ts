@@ -1,5 +1,5 @@
 import type { ServerMember } from '../../model/server-status.ts';
-import { validateMembers } from '../server/adapter.ts';
+import { validateReportedMemberList } from '../server/adapter.ts';
 import { openConnection, RequestError, type ServerTarget } from '../server/connection.ts';
 import { parseMembersFile } from './parse-members-file.ts';
 
@@ -20,7 +20,7 @@ const REPLY_HEADER_BYTES = 16;
  */
 const SELF = 'self.invalid';
 
-export interface ServerConfig {
+export interface ZooKeeperMembershipConfig {
   /**
    * The members that ZooKeeper reports. Null if its member list is empty or unreadable, or if it
    * uses weighted votes, which this type cannot represent.
@@ -31,7 +31,9 @@ export interface ServerConfig {
 }
 
 /** Reads the member list from `/zookeeper/config` in a short session. Rejects if a request fails. */
-export async function readConfigNode(target: ServerTarget): Promise<ServerConfig> {
+export async function readMembershipZnode(
+  target: ServerTarget,
+): Promise<ZooKeeperMembershipConfig> {
   const connection = openConnection(target);
   const send = (...parts: Buffer[]) =>
     connection.request(prefixLength(Buffer.concat(parts)), (received) =>
@@ -56,7 +58,7 @@ export async function readConfigNode(target: ServerTarget): Promise<ServerConfig
       reply.readInt32BE(ERROR_OFFSET) === 0
         ? parseRecord(reply.subarray(REPLY_HEADER_BYTES), target.maxBytes)
         : undefined;
-    return parseConfigNode(data?.toString() ?? '');
+    return parseMembershipZnode(data?.toString() ?? '');
   } finally {
     connection.close();
   }
@@ -66,7 +68,7 @@ export async function readConfigNode(target: ServerTarget): Promise<ServerConfig
  * Parses the member list in the node `/zookeeper/config`, which consists of `server.N=` lines and
  * a `version=` line.
  */
-export function parseConfigNode(text: string): ServerConfig {
+export function parseMembershipZnode(text: string): ZooKeeperMembershipConfig {
   const isDynamic = /^version=0*[1-9a-f]/m.test(text);
   const file = parseMembersFile(text, SELF);
   if (file.kind === 'invalid' || file.ensemble.verifier !== undefined)
@@ -79,7 +81,7 @@ export function parseConfigNode(text: string): ServerConfig {
       self: hosts.includes(SELF),
     };
   });
-  return { members: validateMembers(members), isDynamic };
+  return { members: validateReportedMemberList(members), isDynamic };
 }
 
 function parseRecord(received: Buffer, maxBytes: number): Buffer | undefined {

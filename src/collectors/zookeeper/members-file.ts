@@ -5,8 +5,12 @@ import { getErrorMessage } from '../../model/errors.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { Ensemble } from '../../model/settings.ts';
 import { MAX_CONFIG_BYTES, readRegularFile } from '../../util/regular-file.ts';
-import { type FileVersion, readFileVersion, skipWhileRunning } from '../file-watcher.ts';
-import { describeUnwatchedPort, type MembersFile, parseMembersFile } from './parse-members-file.ts';
+import { type FileVersion, readFileVersion, skipOverlappingCalls } from '../file-watcher.ts';
+import {
+  getUnmonitoredPortError,
+  type MembersFileParseResult,
+  parseMembersFile,
+} from './parse-members-file.ts';
 import { getProperty, type Property, readProperties } from './properties.ts';
 
 /**
@@ -28,7 +32,7 @@ const DYNAMIC_SUFFIX = /\.dynamic(?:\.[\da-f]+)?$/;
 
 type ReadFile = (path: string) => Promise<string>;
 
-interface LoadedMembers extends Extract<MembersFile, { kind: 'members' }> {
+interface LoadedMembers extends Extract<MembersFileParseResult, { kind: 'members' }> {
   /** The file that contains the `server.N=` lines. */
   readonly source: string;
   readonly endsWithNewline: boolean;
@@ -163,7 +167,7 @@ export async function watchMembersFile(
         );
       }
     }
-    const problem = describeUnwatchedPort(profile, next.ports, givenPorts);
+    const problem = getUnmonitoredPortError(profile, next.ports, givenPorts);
     if (problem !== null) throw new Error(`members file ${next.source}: ${problem}`);
     return next;
   }
@@ -192,7 +196,7 @@ export async function watchMembersFile(
      * Reloads the member list if a configuration file has changed. If the new contents are invalid,
      * the previous list is kept. Never rejects.
      */
-    poll: skipWhileRunning(poll),
+    poll: skipOverlappingCalls(poll),
   };
 }
 
@@ -200,7 +204,7 @@ export async function watchMembersFile(
  * Waits up to ten seconds until a file has been unchanged for two seconds, because the server's entrypoint
  * may still be writing it. Returns immediately for a missing file or a pipe.
  */
-export async function waitUntilUnmodified(
+export async function waitUntilFileStopsChanging(
   path: string,
   {
     wallMs,

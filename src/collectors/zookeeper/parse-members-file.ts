@@ -14,7 +14,7 @@ import { getProperty, type Property, readProperties } from './properties.ts';
 import { parseServerLine, type ServerLine } from './server-line.ts';
 import { parseVoteWeights } from './vote-weights.ts';
 
-export type MembersFile =
+export type MembersFileParseResult =
   | {
       readonly kind: 'members';
       readonly ensemble: Extract<Ensemble, { kind: 'members' }>;
@@ -51,7 +51,7 @@ export function parseMembersFile(
   text: string,
   podName: string,
   staticProperties: readonly Property[] = [],
-): MembersFile {
+): MembersFileParseResult {
   // If zoo.cfg sets `dynamicConfigFile`, ZooKeeper takes the servers, groups and weights only from
   // that file, so those keys of zoo.cfg are dropped.
   const inherited = staticProperties.filter(
@@ -133,7 +133,7 @@ export function resolveConfigFilePorts(
  * Returns an error message if a reloaded zoo.cfg uses a port that the sidecar does not monitor, and
  * null otherwise. The monitored ports are fixed at startup.
  */
-export function describeUnwatchedPort(
+export function getUnmonitoredPortError(
   profile: Profile,
   ports: ConfigFilePorts,
   given: readonly string[],

@@ -6,7 +6,7 @@ import type {
 import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
 import { SERVER_MODES } from '../../model/vocabulary.ts';
 import {
-  convertErrorToStatus,
+  convertErrorToServerStatus,
   openConnection,
   RequestError,
   type ServerTarget,
@@ -144,6 +144,6 @@ export function convertSrvrToStatus(response: SrvrResponse): ServerStatus {
         reason: 'the srvr status command is disabled because it is not in 4lw.commands.whitelist',
       });
     case 'failed':
-      return convertErrorToStatus(new RequestError(response.reason, response.detail));
+      return convertErrorToServerStatus(new RequestError(response.reason, response.detail));
   }
 }

@@ -1,12 +1,12 @@
 import { quote, UsageError } from '../../config/usage-error.ts';
-import type { VoteGroup, VoteWeights } from '../../model/settings.ts';
+import type { VoteWeights, WeightedVoterGroup } from '../../model/settings.ts';
 import type { Property } from './properties.ts';
 
 /**
  * A ZooKeeper server with the ID by which the `group.N` and `weight.N` lines of zoo.cfg refer to
  * it.
  */
-export interface GroupedServer {
+export interface VoteGroupMember {
   readonly id: string;
   readonly name: string;
   readonly observer: boolean;
@@ -24,7 +24,7 @@ const MAX_WEIGHT = 1_000_000_000;
  */
 export function parseVoteWeights(
   properties: readonly Property[],
-  servers: readonly GroupedServer[],
+  servers: readonly VoteGroupMember[],
 ): VoteWeights | null {
   const groups = properties.filter(({ key }) => key.startsWith('group'));
   const weightProperties = properties.filter(({ key }) => key.startsWith('weight'));
@@ -60,10 +60,10 @@ function addWeight(weights: Map<string, number>, { line, key, value }: Property)
 
 function parseVoteGroup(
   { line, key, value }: Property,
-  servers: readonly GroupedServer[],
+  servers: readonly VoteGroupMember[],
   weights: ReadonlyMap<string, number>,
   groupLines: Map<string, number>,
-): VoteGroup {
+): WeightedVoterGroup {
   parseId(line, key, 'group', 'group.1=1:2:3');
   const own = new Map<string, number>();
   let totalWeight = 0;

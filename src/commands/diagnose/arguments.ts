@@ -1,10 +1,13 @@
 import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
 import { loadClientConfig } from '../../collectors/peer-client.ts';
-import { type INSPECT_OPTIONS, DIAGNOSE_OPTIONS as OPTIONS } from '../../config/options.ts';
+import {
+  type CLUSTER_INSPECTION_OPTIONS,
+  DIAGNOSE_OPTIONS as OPTIONS,
+} from '../../config/options.ts';
 import { readProfileFile } from '../../config/profile-file.ts';
 import { type OptionValues, parseCommandLine, parseOptions } from '../../config/sources.ts';
 import { describeFileError, quote, UsageError } from '../../config/usage-error.ts';
-import { AUTO_PROFILE } from '../../config/values.ts';
+import { AUTO_DETECT_PROFILE } from '../../config/values.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
 import type { PortOverride } from '../../profiles/index.ts';
@@ -12,14 +15,14 @@ import { readConfigFileOrPipe } from '../../util/regular-file.ts';
 
 /** The parsed command line of `diagnose`. */
 export interface DiagnoseSettings {
-  readonly source: ClusterSource | { readonly kind: 'folder' | 'log'; readonly path: string };
+  readonly source: LiveClusterOptions | { readonly kind: 'folder' | 'log'; readonly path: string };
   readonly output: 'table' | 'json' | 'short';
   readonly overrides: DetectionOverrides;
 }
 
-export interface ClusterSource {
+export interface LiveClusterOptions {
   readonly kind: 'cluster';
-  readonly target: Target;
+  readonly target: DiagnoseTarget;
   /** Flags that are passed to every kubectl call. */
   readonly flags: readonly string[];
   readonly debugImage: string | null;
@@ -67,7 +70,7 @@ const LOG_OPTIONS = [
   OPTIONS.json,
 ];
 
-type InspectOptions = OptionValues<typeof INSPECT_OPTIONS>;
+type InspectOptions = OptionValues<typeof CLUSTER_INSPECTION_OPTIONS>;
 
 /** Parses the arguments of `diagnose`. Rejects with a UsageError if they are invalid. */
 export async function readDiagnoseArguments(args: readonly string[]): Promise<DiagnoseSettings> {
@@ -79,7 +82,7 @@ export async function readDiagnoseArguments(args: readonly string[]): Promise<Di
   }
   const settings = {
     output: options.json ? 'json' : (output ?? 'table'),
-    overrides: await readOverrides(options),
+    overrides: await readDetectionOverrides(options),
   } as const;
   const rejectUnused = (mode: string, isUnused: (name: string) => boolean): void => {
     const unused = [...given.keys()].find(isUnused);
@@ -123,7 +126,7 @@ export function buildKubectlFlags(options: InspectOptions): string[] {
  * Reads the command-line options that override automatic detection, such as `--profile` and
  * `--members`. Also loads the files given by `--profile-file` and `--server-client-config`.
  */
-export async function readOverrides(options: InspectOptions): Promise<DetectionOverrides> {
+export async function readDetectionOverrides(options: InspectOptions): Promise<DetectionOverrides> {
   const { profile, profileFile, serverClientConfig } = options;
   if (profile !== null && profileFile !== null) {
     throw new UsageError(
@@ -134,8 +137,8 @@ export async function readOverrides(options: InspectOptions): Promise<DetectionO
     readProfileFile(path, await readConfigFileOrPipe(path)),
   );
   return {
-    profile: custom ?? (profile === AUTO_PROFILE ? null : profile),
-    auto: profile === AUTO_PROFILE,
+    profile: custom ?? (profile === AUTO_DETECT_PROFILE ? null : profile),
+    auto: profile === AUTO_DETECT_PROFILE,
     ports: options.ports,
     members: options.members?.map(({ name }) => name) ?? null,
     observers: options.observers?.map(({ name }) => name) ?? [],
@@ -158,7 +161,7 @@ async function loadFile<T>(
 }
 
 /** The pods to inspect. */
-export type Target =
+export type DiagnoseTarget =
   | { readonly kind: 'statefulset'; readonly name: string }
   | { readonly kind: 'selector'; readonly selector: string }
   | { readonly kind: 'pods'; readonly names: readonly string[] };
@@ -170,7 +173,7 @@ const OBJECT_REFERENCE =
 /**
  * Parses the positional arguments and the label selector. Throws a UsageError if they are invalid.
  */
-export function parseTarget(args: readonly string[], selector: string | null): Target {
+export function parseTarget(args: readonly string[], selector: string | null): DiagnoseTarget {
   // Like kubectl, accept `statefulset NAME` as well as `statefulset/NAME`.
   const [kind, ...names] = args;
   const hasKind = OBJECT_REFERENCE.test(`${kind}/name`) && (names.length > 0 || selector !== null);
@@ -209,7 +212,7 @@ export function parseTarget(args: readonly string[], selector: string | null): T
 /**
  * Formats the selection of pods as on the command line, such as `statefulset/db` or `-l app=db`.
  */
-export function formatTarget(target: Target): string {
+export function formatTarget(target: DiagnoseTarget): string {
   switch (target.kind) {
     case 'statefulset':
       return `statefulset/${target.name}`;

@@ -3,13 +3,21 @@ import { getBuiltInProfile } from '../../config/values.ts';
 import { DEFAULT_PROFILE } from '../../profiles/index.ts';
 import type { TerminalOutput } from '../../util/terminal.ts';
 import type { EnsembleDiagnosis, Health } from './analyze/schema.ts';
-import { type ClusterSource, type DiagnoseSettings, readDiagnoseArguments } from './arguments.ts';
-import { applyOverrides } from './collect/collect.ts';
-import { readCollection, saveCollection } from './collect/folder.ts';
-import type { CollectDependencies } from './collect/read-pod.ts';
+import {
+  type DiagnoseSettings,
+  type LiveClusterOptions,
+  readDiagnoseArguments,
+} from './arguments.ts';
+import { applyDetectionOverrides } from './collect/collect.ts';
+import { loadCollectedData, saveCollectedData } from './collect/folder.ts';
+import type { DataCollectionDependencies } from './collect/read-pod.ts';
 import { formatDiagnosis, formatHealthSummaryLine } from './format.ts';
-import { analyzeCollection, createCollectDependencies, inspectEnsemble } from './inspect.ts';
-import { explainLog } from './logs/explain-log.ts';
+import {
+  analyzeCollectedData,
+  createDataCollectionDependencies,
+  inspectEnsemble,
+} from './inspect.ts';
+import { diagnoseLogFile } from './logs/explain-log.ts';
 
 interface DiagnoseIo extends TerminalOutput {
   /** Resolves when the process receives a stop signal. */
@@ -19,7 +27,7 @@ interface DiagnoseIo extends TerminalOutput {
    */
   readonly progress?: ((line: string) => void) | null;
   /** Lets tests replace kubectl and the clocks. */
-  readonly createDependencies?: (flags: readonly string[]) => CollectDependencies;
+  readonly createDependencies?: (flags: readonly string[]) => DataCollectionDependencies;
 }
 
 const EXIT_CODES: Readonly<Record<Health, number>> = { healthy: 0, 'not-healthy': 1, unknown: 2 };
@@ -37,34 +45,34 @@ export async function diagnose(args: readonly string[], io: DiagnoseIo): Promise
     if (source.kind === 'cluster') return await diagnoseCluster(source, settings, io);
     if (source.kind === 'log') {
       const profile = overrides.profile ?? getBuiltInProfile(DEFAULT_PROFILE);
-      const diagnosis = await explainLog(
+      const diagnosis = await diagnoseLogFile(
         source.path,
         profile,
         overrides.profile === null ? 'default' : '--profile',
       );
       return printDiagnosis(diagnosis, settings, io);
     }
-    const collection = applyOverrides(await readCollection(source.path), overrides);
-    return printDiagnosis(analyzeCollection(collection, overrides), settings, io);
+    const collection = applyDetectionOverrides(await loadCollectedData(source.path), overrides);
+    return printDiagnosis(analyzeCollectedData(collection, overrides), settings, io);
   } catch (error) {
     return reportUsageError(error, io);
   }
 }
 
 async function diagnoseCluster(
-  { target, flags, debugImage, save, watch }: ClusterSource,
+  { target, flags, debugImage, save, watch }: LiveClusterOptions,
   settings: DiagnoseSettings,
   io: DiagnoseIo,
 ): Promise<number> {
   const dependencies =
     io.createDependencies?.(flags) ??
-    createCollectDependencies(flags, (text) => io.progress?.(text));
+    createDataCollectionDependencies(flags, (text) => io.progress?.(text));
   const request = { target, debugImage, overrides: settings.overrides, explain: true };
   const diagnoseOnce = async (): Promise<number> => {
     const { collection, diagnosis } = await inspectEnsemble(request, dependencies);
     io.progress?.('');
     if (save !== null) {
-      await saveCollection(save, collection);
+      await saveCollectedData(save, collection);
       io.error(`quorum-probe: saved the collected data in ${save}\n`);
     }
     return printDiagnosis(diagnosis, settings, io);

@@ -8,10 +8,15 @@ import {
   sanitizeLine,
   type TerminalFormat,
 } from '../../util/terminal.ts';
-import { wrap, wrapWithIndent } from '../../util/text-layout.ts';
+import { wrapTextToWidth, wrapWithIndent } from '../../util/text-layout.ts';
 import { formatConnectionMatrices } from '../scan/ensemble-table.ts';
 import { formatFinding } from '../scan/scan-table.ts';
-import type { Cause, DiagnosedMember, EnsembleDiagnosis, Health } from './analyze/schema.ts';
+import type {
+  DiagnosedMember,
+  DiagnosedProblem,
+  EnsembleDiagnosis,
+  Health,
+} from './analyze/schema.ts';
 
 const HEALTH_LABELS: Readonly<Record<Health, readonly [string, Style]>> = {
   healthy: ['HEALTHY', 'green'],
@@ -106,10 +111,10 @@ function formatHeader(
       ? `an unknown number of members (${size.by})`
       : `${size.members} members (${size.by})`;
   const text = `${target}${where}: ${members}, ${profile.name} (${profile.by}), mesh ${mesh}, read at ${at}`;
-  return wrap(sanitize(text), width);
+  return wrapTextToWidth(sanitize(text), width);
 }
 
-function formatCause(cause: Cause, form: TerminalFormat): string[] {
+function formatCause(cause: DiagnosedProblem, form: TerminalFormat): string[] {
   const texts = {
     summary: sanitize(cause.summary),
     cause: sanitize(cause.cause),

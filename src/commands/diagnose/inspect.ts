@@ -3,17 +3,24 @@ import { createKubectl } from '../../kubernetes/kubectl.ts';
 import { analyzeEnsemble } from './analyze/analyze.ts';
 import type { EnsembleDiagnosis } from './analyze/schema.ts';
 import { type DetectionOverrides, formatTarget } from './arguments.ts';
-import { applyOverrides, type CollectRequest, collect } from './collect/collect.ts';
+import {
+  applyDetectionOverrides,
+  collectEnsembleData,
+  type DataCollectionOptions,
+} from './collect/collect.ts';
 import type { CollectedEnsembleData } from './collect/collection.ts';
-import { decodeCollection } from './collect/decode.ts';
+import { parseCollectedData } from './collect/decode.ts';
 import { resolveProfile } from './collect/detect-profile.ts';
-import { type LocatedEnsemble, locateEnsemble } from './collect/locate.ts';
+import {
+  type EnsembleKubernetesObjects,
+  fetchEnsembleKubernetesObjects,
+} from './collect/locate.ts';
 import { addLogsAndEvents } from './collect/logs-and-events.ts';
-import type { CollectDependencies } from './collect/read-pod.ts';
+import type { DataCollectionDependencies } from './collect/read-pod.ts';
 
 /** The current state of an ensemble: its Kubernetes objects, the collected data and their analysis. */
-export interface Inspection {
-  readonly located: LocatedEnsemble;
+export interface EnsembleInspectionResult {
+  readonly located: EnsembleKubernetesObjects;
   readonly collection: CollectedEnsembleData;
   readonly diagnosis: EnsembleDiagnosis;
 }
@@ -29,14 +36,17 @@ const MAX_KUBECTL_PROCESSES = 12;
  * UsageError if the pods cannot be found, or if it is unknown which system they run.
  */
 export async function inspectEnsemble(
-  request: CollectRequest,
-  dependencies: CollectDependencies,
-): Promise<Inspection> {
+  request: DataCollectionOptions,
+  dependencies: DataCollectionDependencies,
+): Promise<EnsembleInspectionResult> {
   const { target, overrides } = request;
   dependencies.onProgress(`looking up ${formatTarget(target)}`);
-  const located = await locateEnsemble(dependencies.kubectl, target);
-  const collection = applyOverrides(await collect(located, request, dependencies), overrides);
-  const diagnosis = analyzeCollection(collection, overrides);
+  const located = await fetchEnsembleKubernetesObjects(dependencies.kubectl, target);
+  const collection = applyDetectionOverrides(
+    await collectEnsembleData(located, request, dependencies),
+    overrides,
+  );
+  const diagnosis = analyzeCollectedData(collection, overrides);
   const inspection = { located, collection, diagnosis };
   if (!request.explain || diagnosis.health === 'healthy') return inspection;
   dependencies.onProgress('reading logs and events');
@@ -50,24 +60,24 @@ export async function inspectEnsemble(
     profile,
     new Set(suspects),
   );
-  return { located, collection: explained, diagnosis: analyzeCollection(explained, overrides) };
+  return { located, collection: explained, diagnosis: analyzeCollectedData(explained, overrides) };
 }
 
-export function analyzeCollection(
+export function analyzeCollectedData(
   collection: CollectedEnsembleData,
   overrides: DetectionOverrides,
 ): EnsembleDiagnosis {
-  return analyzeEnsemble(decodeCollection(collection, overrides));
+  return analyzeEnsemble(parseCollectedData(collection, overrides));
 }
 
 /**
  * Creates the production dependencies for collecting data: the kubectl on the PATH and the real
  * clocks. The caller must call `kubectl.end()` to kill any remaining kubectl processes.
  */
-export function createCollectDependencies(
+export function createDataCollectionDependencies(
   flags: readonly string[],
   onProgress: (text: string) => void,
-): CollectDependencies {
+): DataCollectionDependencies {
   return {
     kubectl: createKubectl({ program: 'kubectl', flags, concurrency: MAX_KUBECTL_PROCESSES }),
     clock: () => performance.now(),

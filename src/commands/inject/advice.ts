@@ -10,19 +10,19 @@ import {
   listAppContainers,
   type StatefulSet,
 } from './manifest.ts';
-import { adviseOnMesh } from './mesh.ts';
-import { adviseOnNetworkPolicies } from './network-policy.ts';
+import { suggestConnectRetryEnvoyFilter } from './mesh.ts';
+import { warnAboutBlockingNetworkPolicies } from './network-policy.ts';
 import {
   getHealthCheckPort,
-  PROBE_PORT,
-  SERVER_CLIENT_FILE,
+  SERVER_CREDENTIALS_SECRET_KEY,
+  SIDECAR_HTTP_PORT,
   type SidecarPlan,
   WEB_CONFIG_SECRET_KEYS,
 } from './sidecar.ts';
 import {
   formatRolloutCommand,
-  hasManualUpdates,
   hasParallelPodManagement,
+  requiresManualPodReplacement,
 } from './update-strategy.ts';
 
 /**
@@ -34,7 +34,7 @@ type Advice = string | false | null;
  * Lists the warnings that `inject` prints about settings that the user should change or check.
  * `set` is the StatefulSet before the quorum-probe sidecar is added.
  */
-export function listAdvice(
+export function listInjectionWarnings(
   set: StatefulSet,
   plan: SidecarPlan,
   switchesToOnDelete: boolean,
@@ -44,7 +44,7 @@ export function listAdvice(
   return [
     ...adviseOnService(set, plan, manifests),
     ...adviseOnRollout(set, plan, switchesToOnDelete),
-    ...adviseOnNetworkPolicies(set, plan, networkPolicies),
+    ...warnAboutBlockingNetworkPolicies(set, plan, networkPolicies),
     adviseOnConfigMaps(set, plan, manifests),
     adviseOnKustomizeNames(objects),
     adviseOnAutoscaler(set, objects),
@@ -52,8 +52,8 @@ export function listAdvice(
     ...adviseOnPorts(set, plan),
     ...adviseOnUids(set, plan),
     ...adviseOnServerContainer(set, plan),
-    adviseOnMesh(set, plan, objects),
-    ...adviseOnSidecar(plan),
+    suggestConnectRetryEnvoyFilter(set, plan, objects),
+    ...listSidecarPrerequisiteWarnings(plan),
   ].filter((line) => typeof line === 'string');
 }
 
@@ -104,7 +104,7 @@ function adviseOnRollout(
       `rollingUpdate.maxUnavailable: ${maxUnavailable} lets a rollout stop several members at once. Set it to 1`,
     Boolean(partition) &&
       `rollingUpdate.partition: ${partition} keeps that many pods on the old template, so they do not get the quorum-probe sidecar until you lower the partition`,
-    !gate && hasMajority(profile) && adviseOnUngatedRollout(set),
+    !gate && hasMajority(profile) && warnAboutUnsafeRollingUpdate(set),
   ];
 }
 
@@ -113,8 +113,8 @@ function adviseOnRollout(
  * before the previous one has rejoined the quorum. Returns `null` if pods are replaced manually or
  * there is at most one replica.
  */
-export function adviseOnUngatedRollout(set: StatefulSet): string | null {
-  if (hasManualUpdates(set) || (set.spec.replicas ?? 1) <= 1) return null;
+export function warnAboutUnsafeRollingUpdate(set: StatefulSet): string | null {
+  if (requiresManualPodReplacement(set) || (set.spec.replicas ?? 1) <= 1) return null;
   return `if the StatefulSet is already running, applying this replaces its pods without waiting for the quorum. To replace them safely, add --on-delete, apply the result, and run: ${formatRolloutCommand(set)}`;
 }
 
@@ -178,15 +178,15 @@ function adviseOnNonVotingReplicas({ profile, ask, overrides }: SidecarPlan): Ad
 }
 
 function adviseOnPorts(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
-  const probePorts = [PROBE_PORT, getHealthCheckPort(plan)];
+  const probePorts = [SIDECAR_HTTP_PORT, getHealthCheckPort(plan)];
   return [
     set.spec.template.spec.hostNetwork === true &&
-      `the pod template has hostNetwork: true, so the quorum-probe sidecar sees the sockets of the whole node and occupies the node's port ${PROBE_PORT}. Set hostNetwork: false`,
+      `the pod template has hostNetwork: true, so the quorum-probe sidecar sees the sockets of the whole node and occupies the node's port ${SIDECAR_HTTP_PORT}. Set hostNetwork: false`,
     ...listAppContainers(set).flatMap(({ name, ports }) =>
       (ports ?? []).map(
         ({ containerPort: port }) =>
           probePorts.includes(port) &&
-          `container ${name} also declares port ${port}, on which the quorum-probe sidecar listens. Change the container's port, or change the sidecar's port with ${port === PROBE_PORT ? 'QUORUM_PROBE_LISTEN' : '--listen-health'}`,
+          `container ${name} also declares port ${port}, on which the quorum-probe sidecar listens. Change the container's port, or change the sidecar's port with ${port === SIDECAR_HTTP_PORT ? 'QUORUM_PROBE_LISTEN' : '--listen-health'}`,
       ),
     ),
   ];
@@ -243,7 +243,7 @@ function adviseOnServerContainer(set: StatefulSet, plan: SidecarPlan): readonly 
  * Returns reminders about what the quorum-probe sidecar needs in order to start: the files in its
  * Secrets, and an image in a registry.
  */
-export function adviseOnSidecar({
+export function listSidecarPrerequisiteWarnings({
   webConfigSecret,
   serverClientSecret,
   ask,
@@ -254,9 +254,9 @@ export function adviseOnSidecar({
     : WEB_CONFIG_SECRET_KEYS.web;
   return [
     webConfigSecret !== null &&
-      `Secret ${webConfigSecret} must contain ${webFiles} and the files referenced there, such as certificates. Otherwise the sidecar does not start. Prometheus needs matching TLS settings and credentials to scrape port ${PROBE_PORT}`,
+      `Secret ${webConfigSecret} must contain ${webFiles} and the files referenced there, such as certificates. Otherwise the sidecar does not start. Prometheus needs matching TLS settings and credentials to scrape port ${SIDECAR_HTTP_PORT}`,
     serverClientSecret !== null &&
-      `Secret ${serverClientSecret} must contain ${SERVER_CLIENT_FILE} and the files referenced there, such as certificates. Otherwise the sidecar does not start`,
+      `Secret ${serverClientSecret} must contain ${SERVER_CREDENTIALS_SECRET_KEY} and the files referenced there, such as certificates. Otherwise the sidecar does not start`,
     !image.includes('/') &&
       `the sidecar image ${image} has no registry in its name, so the nodes may fail to pull it. Push the image to your registry and set --image to its full name`,
   ];

@@ -2,17 +2,21 @@ import { isDeepStrictEqual } from 'node:util';
 import { isCollection, isMap, isPair, type Pair, type YAMLMap } from 'yaml';
 import { isRecord } from '../../config/config-file.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { createEditError, parseEditedDocument, type StatefulSetInDocument } from './documents.ts';
-import { formatListEntry, formatMapEntry, formatValue } from './format.ts';
+import {
+  createUneditableManifestError,
+  parseEditedDocument,
+  type StatefulSetInDocument,
+} from './documents.ts';
+import { formatListEntry, formatMapEntry, formatValueAsYamlFragment } from './format.ts';
 import { formatObjectName } from './manifest.ts';
 import { type FieldChange, type FieldPath, type Json, SIDECAR_FIELD_PATHS } from './sidecar.ts';
 import { formatFieldName, INJECTED_ANNOTATION_PATH, type UndoRecord } from './undo-record.ts';
-import { copySharedNode } from './yaml/aliases.ts';
+import { expandYamlAliasesOnPath } from './yaml/aliases.ts';
 import { type EditStep, runEditSteps } from './yaml/editor.ts';
 import {
-  findEntry,
-  findNode,
-  formatFlowNode,
+  findYamlChildEntry,
+  findYamlNodeAtPath,
+  formatYamlNodeInline,
   getYamlEntryKey,
   getYamlEntryValue,
   type YamlPath,
@@ -55,7 +59,7 @@ const UNRECORDED_FIELDS = [...SIDECAR_FIELD_PATHS, INJECTED_ANNOTATION_PATH].map
  * Applies changes to the StatefulSets of one document and leaves all other text as it is. Throws a
  * UsageError if the edited text does not parse to the intended objects.
  */
-export function applyChanges(text: string, sets: readonly StatefulSetChanges[]): string {
+export function applyStatefulSetChanges(text: string, sets: readonly StatefulSetChanges[]): string {
   const targets = sets.map((set): Target => ({ ...set, record: { ...set.annotation } }));
   const edited = runEditSteps(copySharedNodes(text, targets), targets.map(listEditSteps));
   let expected = parseEditedDocument(text, sets);
@@ -64,7 +68,8 @@ export function applyChanges(text: string, sets: readonly StatefulSetChanges[]):
       expected = setValue(expected, [...target.path, ...path], value);
     }
   }
-  if (!isDeepStrictEqual(parseEditedDocument(edited, sets), expected)) throw createEditError(sets);
+  if (!isDeepStrictEqual(parseEditedDocument(edited, sets), expected))
+    throw createUneditableManifestError(sets);
   return edited;
 }
 
@@ -85,10 +90,12 @@ function copySharedNodes(text: string, targets: readonly Target[]): string {
     listAllChanges(target).map(
       (change): EditStep =>
         (source) =>
-          copySharedNode(source, [...target.path, ...change.path]).map(({ copy, edit }) => {
-            target.record.copies = [...(target.record.copies ?? []), copy];
-            return edit;
-          }),
+          expandYamlAliasesOnPath(source, [...target.path, ...change.path]).map(
+            ({ copy, edit }) => {
+              target.record.copies = [...(target.record.copies ?? []), copy];
+              return edit;
+            },
+          ),
     ),
   );
   const copied = runEditSteps(text, sequences);
@@ -119,12 +126,12 @@ function listEditSteps(target: Target): readonly EditStep[] {
 function setField(source: YamlSource, target: Target, change: FieldChange): readonly TextEdit[] {
   const { text } = source;
   const { record } = target;
-  let parent = findNode(source, target.path);
+  let parent = findYamlNodeAtPath(source, target.path);
   for (const [depth, key] of change.path.entries()) {
     if (!isCollection(parent)) break;
     const name = formatFieldName(change.path.slice(0, depth + 1));
     const value = nestValue(change.path.slice(depth), change.value);
-    const entry = findEntry(source, parent, key);
+    const entry = findYamlChildEntry(source, parent, key);
     if (entry === undefined) {
       if (!isMap(parent)) return [addEntry(text, parent, formatListEntry(value))];
       if (!UNRECORDED_FIELDS.includes(name)) record.made = [...(record.made ?? []), name];
@@ -141,11 +148,11 @@ function setField(source: YamlSource, target: Target, change: FieldChange): read
     const hasEntries = isCollection(child) && child.items.length > 0;
     if (isMap(parent) && isPair(entry) && (!hasEntries || depth === change.path.length - 1)) {
       recordOriginal(record, name, text, parent, entry);
-      return replaceValue(text, parent, entry, formatValue(value));
+      return replaceValue(text, parent, entry, formatValueAsYamlFragment(value));
     }
     parent = child;
   }
-  throw createEditError([target]);
+  throw createUneditableManifestError([target]);
 }
 
 function recordOriginal(
@@ -157,7 +164,7 @@ function recordOriginal(
 ): void {
   const entryText = getSourceText(text, pair);
   const isMultiline = entryText.includes('\n');
-  const original = isMultiline ? formatFlowNode(pair.value) : getSourceText(text, pair.value);
+  const original = isMultiline ? formatYamlNodeInline(pair.value) : getSourceText(text, pair.value);
   record.was = { ...record.was, [name]: original };
   if (isMultiline) {
     const layout = { column: getNodeColumn(text, pair), flow: map.flow === true, text: entryText };

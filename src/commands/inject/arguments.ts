@@ -6,9 +6,14 @@ import {
   type RawSettings,
 } from '../../config/sources.ts';
 import { quote, UsageError } from '../../config/usage-error.ts';
-import { AUTO_PROFILE } from '../../config/values.ts';
-import type { QuerySource } from '../../model/settings.ts';
-import { type EnvOverrides, HEALTH_PORT, PROBE_PORT, type SidecarOptions } from './sidecar.ts';
+import { AUTO_DETECT_PROFILE } from '../../config/values.ts';
+import type { StatusQueryTarget } from '../../model/settings.ts';
+import {
+  type EnvOverrides,
+  HEALTH_PORT,
+  SIDECAR_HTTP_PORT,
+  type SidecarOptions,
+} from './sidecar.ts';
 
 /** The parsed command line of `inject`. */
 export interface InjectSettings {
@@ -26,9 +31,9 @@ export interface InjectSettings {
 
 export type InjectAction =
   | { readonly kind: 'remove'; readonly onDelete: boolean }
-  | AddProbeOptions;
+  | AddSidecarOptions;
 
-export interface AddProbeOptions extends SidecarOptions {
+export interface AddSidecarOptions extends SidecarOptions {
   readonly kind: 'add';
   /**
    * The name of the clustered service that the sidecar monitors (`--profile`), or `null` to detect
@@ -44,7 +49,7 @@ export interface AddProbeOptions extends SidecarOptions {
    * The sources that the sidecar queries (`--ask`), such as the local server or the other sidecars.
    * `null` selects the default.
    */
-  readonly ask: readonly QuerySource[] | null;
+  readonly ask: readonly StatusQueryTarget[] | null;
   /** The values of `--ports`, `--members` and `--observers`. */
   readonly overrides: EnvOverrides;
   /** Whether to print an admission policy instead of changing StatefulSets. */
@@ -81,7 +86,7 @@ export function readInjectArguments(args: readonly string[], version: string): I
   return { file, statefulSets, isHelm, action: parseAddOptions(given, version) };
 }
 
-function parseAddOptions(given: RawSettings, version: string): AddProbeOptions {
+function parseAddOptions(given: RawSettings, version: string): AddSidecarOptions {
   const conflict = ['hold', 'on-delete'].find((name) => given.has('policy') && given.has(name));
   if (conflict !== undefined) {
     throw new UsageError(
@@ -90,9 +95,9 @@ function parseAddOptions(given: RawSettings, version: string): AddProbeOptions {
   }
   const options = parseOptions(given, OPTIONS);
   const { profile, gate, hold, ask, policy, webConfigSecret, listenHealth } = options;
-  if (listenHealth === PROBE_PORT) {
+  if (listenHealth === SIDECAR_HTTP_PORT) {
     throw new UsageError(
-      `--listen-health: ${PROBE_PORT} is already the sidecar's main HTTP port; choose a different port, such as ${HEALTH_PORT}`,
+      `--listen-health: ${SIDECAR_HTTP_PORT} is already the sidecar's main HTTP port; choose a different port, such as ${HEALTH_PORT}`,
     );
   }
   if (options.serverClientSecret !== null && ask?.includes('server') === false) {
@@ -110,8 +115,8 @@ function parseAddOptions(given: RawSettings, version: string): AddProbeOptions {
     serverClientSecret: options.serverClientSecret,
     onDelete: options.onDelete,
     runAsUser: options.runAsUser,
-    profile: profile === null || profile === AUTO_PROFILE ? null : profile.name,
-    auto: profile === AUTO_PROFILE,
+    profile: profile === null || profile === AUTO_DETECT_PROFILE ? null : profile.name,
+    auto: profile === AUTO_DETECT_PROFILE,
     image: options.image ?? `quorum-probe:${version}`,
     placement: options.nativeSidecar ? 'native-sidecar' : 'container',
     healthPort: listenHealth ?? (webConfigSecret === null ? null : HEALTH_PORT),

@@ -11,7 +11,7 @@ import {
   findNonVoterSetting,
   readDeclaredPorts,
   readDeclaredVoters,
-  type Setting,
+  type ServerConfigSetting,
 } from '../../profiles/from-settings.ts';
 import { formatPorts, PROFILES } from '../../profiles/index.ts';
 import {
@@ -33,9 +33,9 @@ import type { EnvOverrides } from './sidecar.ts';
  * The ports and voting members of the monitored server, as configured in its StatefulSet and
  * ConfigMaps.
  */
-export interface DeclaredConfig {
-  readonly ports: DerivedOverrides;
-  readonly members: DerivedOverrides;
+export interface ServerConfigFromManifests {
+  readonly ports: DerivedSidecarEnv;
+  readonly members: DerivedSidecarEnv;
   /**
    * Whether the manifest specifies any port of the monitored server. If it does not, `inject` tells
    * the user that the default ports are assumed.
@@ -43,7 +43,7 @@ export interface DeclaredConfig {
   readonly namesPorts: boolean;
 }
 
-export interface DerivedOverrides {
+export interface DerivedSidecarEnv {
   readonly overrides: EnvOverrides;
   /**
    * One warning for each port or member list that seems to differ from the default but cannot be
@@ -53,7 +53,7 @@ export interface DerivedOverrides {
   readonly unclear: readonly string[];
 }
 
-export const NO_OVERRIDES: DerivedOverrides = { overrides: {}, unclear: [] };
+export const EMPTY_DERIVED_SIDECAR_ENV: DerivedSidecarEnv = { overrides: {}, unclear: [] };
 
 /** The Kubernetes objects in the manifests that were passed to `inject`, grouped by kind. */
 export interface Manifests {
@@ -77,15 +77,19 @@ export function indexManifests(
   };
 }
 
-export function readDeclaredConfig(
+export function readServerConfigFromManifests(
   set: StatefulSet,
   profileName: string,
   manifests: Manifests,
-): DeclaredConfig {
+): ServerConfigFromManifests {
   const profile = PROFILES.get(profileName);
   const server = findServerContainer(set, profileName);
   if (profile === undefined || server === null) {
-    return { ports: NO_OVERRIDES, members: NO_OVERRIDES, namesPorts: false };
+    return {
+      ports: EMPTY_DERIVED_SIDECAR_ENV,
+      members: EMPTY_DERIVED_SIDECAR_ENV,
+      namesPorts: false,
+    };
   }
   const settings = readSettings(set, server, manifests);
   const { ports, unclear, unresolved, isDeclared } = readDeclaredPorts(
@@ -124,7 +128,7 @@ function readSettings(
   set: StatefulSet,
   server: ContainerObject,
   { sets, configMaps }: Manifests,
-): readonly [Setting[], Setting[]] {
+): readonly [ServerConfigSetting[], ServerConfigSetting[]] {
   const maps = configMaps.filter((one) => isSameNamespace(one, set));
   const named = listConfigMapNames(set.spec.template);
   const elsewhere = sets
@@ -203,11 +207,11 @@ interface ListedMember extends Member {
 function deriveMembers(
   set: StatefulSet,
   profile: string,
-  settings: readonly Setting[],
+  settings: readonly ServerConfigSetting[],
   manifests: Manifests,
-): DerivedOverrides {
+): DerivedSidecarEnv {
   const own = listPods(set);
-  const isVoting = explainNonVoting(set, profile, manifests) === null;
+  const isVoting = findNonVotingRoleSetting(set, profile, manifests) === null;
   const unclear = (why: string) => ({
     overrides: {},
     unclear: [`${why}; set --members to the host names of all members`],
@@ -236,14 +240,15 @@ function deriveMembers(
   if (isVoting && isListed && !voters.some(({ name }) => isAmong(name, own))) {
     // The configured member list names none of this StatefulSet's pods. If it has one entry per
     // pod, assume that the entries are aliases for those pods and keep the defaults.
-    if (voters.length === own.length) return NO_OVERRIDES;
+    if (voters.length === own.length) return EMPTY_DERIVED_SIDECAR_ENV;
     const some = voters.slice(0, 3).map(({ name }) => name);
     return unclear(
       `the server configuration lists ${voters.length} members (${some.join(', ')}${voters.length > 3 ? ' …' : ''}), but none of them is a pod of this StatefulSet`,
     );
   }
   if (isVoting && !isListed) {
-    if (expected === own.length || (expected === null && !isShared)) return NO_OVERRIDES;
+    if (expected === own.length || (expected === null && !isShared))
+      return EMPTY_DERIVED_SIDECAR_ENV;
     if (expected !== null && expected !== voters.length) {
       return unclear(
         `the server configuration expects ${expected} voting members, but the StatefulSet has ${own.length} pods and the input manifests do not list the members`,
@@ -260,10 +265,10 @@ function deriveMembers(
   const observers = members.filter(({ isObserver }) => isObserver);
   const hasOnlyOwnPods =
     members.length === own.length && members.every(({ name }) => isAmong(name, own));
-  if (hasOnlyOwnPods && observers.length === 0) return NO_OVERRIDES;
+  if (hasOnlyOwnPods && observers.length === 0) return EMPTY_DERIVED_SIDECAR_ENV;
   const absent = isListed ? describeMissingPod(listed, set, manifests) : null;
   return {
-    ...(absent === null ? NO_OVERRIDES : unclear(absent)),
+    ...(absent === null ? EMPTY_DERIVED_SIDECAR_ENV : unclear(absent)),
     overrides: {
       QUORUM_PROBE_MEMBERS: members.map(({ name }) => name).join(','),
       ...(observers.length === 0
@@ -288,7 +293,7 @@ function expandSeedList(
     if (one.pods.length === 0) return /-\d+$/.test(getShortName(one.name)) ? [one] : [];
     const sets = one.pods.map(({ set }) => set);
     return sets
-      .filter((set) => explainNonVoting(set, profile, manifests) === null)
+      .filter((set) => findNonVotingRoleSetting(set, profile, manifests) === null)
       .flatMap(listPods);
   });
   return [...new Map(found.map((one) => [one.name, one])).values()];
@@ -303,7 +308,7 @@ function listVotingPods(set: StatefulSet, profile: string, manifests: Manifests)
         listAppContainers(one).some((server) =>
           isContainerRunningSystem(profile, summarizeContainer(server)),
         ) &&
-        explainNonVoting(one, profile, manifests) === null,
+        findNonVotingRoleSetting(one, profile, manifests) === null,
     )
     .flatMap(listPods);
 }
@@ -331,7 +336,7 @@ function describeMissingPod(
  * Returns the image, command and ports of each application container, together with the settings
  * from its ConfigMaps. Some systems can be identified only by those settings.
  */
-export function describeContainersWithFiles(
+export function summarizeContainersWithConfigMaps(
   set: StatefulSet,
   manifests: Manifests,
 ): ContainerSummary[] {
@@ -348,7 +353,7 @@ export function describeContainersWithFiles(
  * Returns the setting that makes a StatefulSet's servers non-voting members, such as a data-only
  * role, for use in a message. Returns `null` if there is no such setting.
  */
-export function explainNonVoting(
+export function findNonVotingRoleSetting(
   set: StatefulSet,
   profile: string | null,
   manifests: Manifests,

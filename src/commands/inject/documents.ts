@@ -1,6 +1,6 @@
 import { Lexer } from 'yaml';
 import * as z from 'zod';
-import { findPasteArtifact } from '../../config/config-file.ts';
+import { describeCopyPasteError } from '../../config/config-file.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { getErrorMessage } from '../../model/errors.ts';
 import { formatObjectName, parseStatefulSet, type StatefulSet } from './manifest.ts';
@@ -64,7 +64,7 @@ function parseValue(documentText: string, line: number, stream: string, source: 
   const { document } = parseYamlSource(documentText);
   const [error] = document.errors;
   if (error !== undefined) {
-    const pasted = findPasteArtifact(stream);
+    const pasted = describeCopyPasteError(stream);
     if (pasted !== null) throw new UsageError(`${source}: ${pasted}`);
     const at = line + countLineBreaks(documentText, error.pos[0]);
     throw new UsageError(
@@ -103,11 +103,11 @@ function flattenLists(
  */
 export function parseEditedDocument(text: string, sets: readonly StatefulSetInDocument[]): unknown {
   const { document } = parseYamlSource(text);
-  if (document.errors.length > 0) throw createEditError(sets);
+  if (document.errors.length > 0) throw createUneditableManifestError(sets);
   try {
     return document.toJS();
   } catch {
-    throw createEditError(sets);
+    throw createUneditableManifestError(sets);
   }
 }
 
@@ -120,12 +120,12 @@ export function reparseStatefulSets<Previous extends StatefulSetInDocument>(
   const byPath = new Map(objects.map(({ path, value }) => [path.join('.'), value]));
   return sets.map((previous) => {
     const set = parseStatefulSet(byPath.get(previous.path.join('.')));
-    if (set === null) throw createEditError([previous]);
+    if (set === null) throw createUneditableManifestError([previous]);
     return { path: previous.path, set, previous };
   });
 }
 
-export function createEditError(sets: readonly StatefulSetInDocument[]): UsageError {
+export function createUneditableManifestError(sets: readonly StatefulSetInDocument[]): UsageError {
   const names = sets.map(({ set }) => formatObjectName(set)).join(', ');
   return new UsageError(
     `${names}: the manifest has YAML syntax or a field type that inject cannot edit in place; normalize it first with kubectl create --dry-run=client -o yaml -f FILE`,

@@ -1,5 +1,9 @@
 import { Document, visit } from 'yaml';
-import { type Json, NO_TOKEN_COMMENT, NO_TOKEN_VOLUME_NAME } from './sidecar.ts';
+import {
+  type Json,
+  SERVICE_ACCOUNT_TOKEN_MASK_VOLUME_NAME,
+  SERVICE_ACCOUNT_TOKEN_MASK_YAML_COMMENT,
+} from './sidecar.ts';
 import type { YamlFragment } from './yaml/text-edits.ts';
 
 /**
@@ -10,8 +14,11 @@ export function formatBlockYaml(value: Json): readonly string[] {
   const document = new Document(value, { aliasDuplicateObjects: false, compat: 'yaml-1.1' });
   visit(document, {
     Map: (_, map) => {
-      if (map.get('name') !== NO_TOKEN_VOLUME_NAME || !map.has('mountPath')) return;
-      map.commentBefore = NO_TOKEN_COMMENT.map((line) => ` ${line}`).join('\n');
+      if (map.get('name') !== SERVICE_ACCOUNT_TOKEN_MASK_VOLUME_NAME || !map.has('mountPath'))
+        return;
+      map.commentBefore = SERVICE_ACCOUNT_TOKEN_MASK_YAML_COMMENT.map((line) => ` ${line}`).join(
+        '\n',
+      );
     },
   });
   return document.toString({ lineWidth: 0 }).trimEnd().split('\n');
@@ -21,7 +28,7 @@ export function formatBlockYaml(value: Json): readonly string[] {
  * Formats a value as block YAML, as indented JSON and as single-line JSON, so that the editor can
  * insert the style that matches the surrounding manifest.
  */
-export function formatValue(value: Json): YamlFragment {
+export function formatValueAsYamlFragment(value: Json): YamlFragment {
   return {
     block: formatBlockYaml(value),
     flow: JSON.stringify(value, null, 2).split('\n'),
@@ -30,7 +37,7 @@ export function formatValue(value: Json): YamlFragment {
 }
 
 export function formatListEntry(value: Json): YamlFragment {
-  return { ...formatValue(value), block: formatBlockYaml([value]) };
+  return { ...formatValueAsYamlFragment(value), block: formatBlockYaml([value]) };
 }
 
 export function formatMapEntry(key: string, value: Json): YamlFragment {

@@ -9,8 +9,8 @@ import { type InjectSettings, readInjectArguments } from './arguments.ts';
 import { indexManifests } from './declared-config.ts';
 import { parseManifests } from './documents.ts';
 import { writeToHelmConsole } from './helm.ts';
-import { findSetsWithInvalidReplicas, type StatefulSet } from './manifest.ts';
-import { adviseOnOperators, generatePolicies } from './policy.ts';
+import { findStatefulSetsWithInvalidReplicas, type StatefulSet } from './manifest.ts';
+import { generateAdmissionPolicies, warnAboutUneditableCustomResources } from './policy.ts';
 import { addSidecars, type InjectResult, removeSidecars } from './transform.ts';
 
 export interface InjectIo {
@@ -50,7 +50,13 @@ export async function inject(args: readonly string[], io: InjectIo): Promise<num
     const text = decode(bytes, source);
     const context = file === '-' ? [] : await readKustomization(file, io);
     const heapBytes = io.heapBytes ?? getHeapStatistics().heap_size_limit;
-    const { text: changed, report } = injectInto(text, source, settings, context, heapBytes);
+    const { text: changed, report } = injectIntoManifests(
+      text,
+      source,
+      settings,
+      context,
+      heapBytes,
+    );
     io.out(changed);
     for (const line of report) printMessage(line);
     return 0;
@@ -94,7 +100,7 @@ const BYTE_ORDER_MARK = '\uFEFF';
  * input in messages. `context` holds related objects from outside the input, such as its folder's
  * kustomization. Throws a UsageError if the input cannot be parsed or edited.
  */
-export function injectInto(
+export function injectIntoManifests(
   text: string,
   source: string,
   settings: InjectSettings,
@@ -113,7 +119,8 @@ export function injectInto(
       `${source} has ${sets.length} StatefulSets; use --statefulset=NAME to select the one that runs ${action.profile}`,
     );
   }
-  if (action.kind === 'add' && action.policy) return generatePolicies(objects, source, action);
+  if (action.kind === 'add' && action.policy)
+    return generateAdmissionPolicies(objects, source, action);
   const manifests = indexManifests(sets, objects);
   const results = documents.map((document) => {
     const selected = document.sets.filter(
@@ -125,10 +132,10 @@ export function injectInto(
   });
   const report = [
     ...results.flatMap((one) => one.report),
-    ...findSetsWithInvalidReplicas(objects).map(
+    ...findStatefulSetsWithInvalidReplicas(objects).map(
       ({ name, why }) => `StatefulSet ${name}: unchanged: ${why}`,
     ),
-    ...adviseOnOperators(objects),
+    ...warnAboutUneditableCustomResources(objects),
   ];
   return {
     text: mark + results.map((one) => one.text).join(''),
@@ -145,7 +152,7 @@ function checkNamedSetsExist(
   const found = sets.map(({ metadata }) => metadata.name);
   const absent = names.find((name) => !found.includes(name));
   if (absent === undefined) return;
-  const invalid = findSetsWithInvalidReplicas(objects).find(({ name }) => name === absent);
+  const invalid = findStatefulSetsWithInvalidReplicas(objects).find(({ name }) => name === absent);
   throw new UsageError(
     invalid === undefined
       ? `--statefulset: ${source} has no StatefulSet ${absent} that defines containers; available StatefulSets: ${found.join(', ') || 'none'}`

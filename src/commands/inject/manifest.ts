@@ -6,7 +6,7 @@ import {
   selectStatefulSetManifests,
 } from '../../kubernetes/objects.ts';
 import { isContainerRunningSystem } from '../../profiles/detect.ts';
-import { isProbeContainer, summarizeContainer } from '../diagnose/collect/pods.ts';
+import { isQuorumProbeContainer, summarizeContainer } from '../diagnose/collect/pods.ts';
 
 /** A StatefulSet manifest whose pod template defines containers, as opposed to a partial patch. */
 export type StatefulSet = StatefulSetManifest;
@@ -29,7 +29,7 @@ const invalidReplicasSchema = z.object({
 });
 
 /** Finds the StatefulSets whose `replicas` is not a number, and explains how to fix each. */
-export function findSetsWithInvalidReplicas(
+export function findStatefulSetsWithInvalidReplicas(
   objects: readonly unknown[],
 ): readonly { readonly name: string; readonly why: string }[] {
   return objects.flatMap((value) => {
@@ -54,16 +54,16 @@ export function isSameNamespace(
 
 /** Lists the containers of the pod template, except the quorum-probe sidecar. */
 export function listAppContainers({ spec }: StatefulSet): ContainerObject[] {
-  return spec.template.spec.containers.filter((one) => !isProbeContainer(one));
+  return spec.template.spec.containers.filter((one) => !isQuorumProbeContainer(one));
 }
 
 /**
  * Lists the quorum-probe containers of the pod template, including native sidecars in
  * `initContainers`.
  */
-export function listProbeContainers({ spec: { template } }: StatefulSet): ContainerObject[] {
+export function listQuorumProbeContainers({ spec: { template } }: StatefulSet): ContainerObject[] {
   const { containers, initContainers } = template.spec;
-  return [...(initContainers ?? []), ...containers].filter(isProbeContainer);
+  return [...(initContainers ?? []), ...containers].filter(isQuorumProbeContainer);
 }
 
 /**

@@ -1,8 +1,8 @@
 import { UsageError } from '../../config/usage-error.ts';
-import { portOverrideType } from '../../config/values.ts';
+import { portOverrideOptionType } from '../../config/values.ts';
 import { selectEnvoyFilters, selectNamespaces } from '../../kubernetes/objects.ts';
 import { overridePorts, PROFILES } from '../../profiles/index.ts';
-import { buildConnectRetryFilter } from '../../report/findings/mesh-remedies.ts';
+import { buildConnectRetryEnvoyFilter } from '../../report/findings/mesh-remedies.ts';
 import { formatObjectName, isSameNamespace, type StatefulSet } from './manifest.ts';
 import type { SidecarPlan } from './sidecar.ts';
 
@@ -62,7 +62,7 @@ export function assertMeshProxyOutlivesPreStop(
  * systems, a new leader opens its port only after the election. Without retries, followers that
  * connect too early through the proxy delay every election by many seconds.
  */
-export function adviseOnMesh(
+export function suggestConnectRetryEnvoyFilter(
   set: StatefulSet,
   { profile: name, overrides }: SidecarPlan,
   objects: readonly unknown[],
@@ -72,7 +72,7 @@ export function adviseOnMesh(
   const text = overrides.QUORUM_PROBE_PORTS;
   const ports = overridePorts(
     profile,
-    text === undefined ? new Map() : portOverrideType.parse(text),
+    text === undefined ? new Map() : portOverrideOptionType.parse(text),
   )
     .ports.filter(({ listens }) => listens === 'leader')
     .flatMap((spec) => spec.ports);
@@ -80,7 +80,7 @@ export function adviseOnMesh(
     (one) => isSameNamespace(one, set) && JSON.stringify(one).includes('"backoff_options"'),
   );
   if (ports.length === 0 || hasFilter) return null;
-  const filter = buildConnectRetryFilter(ports, {
+  const filter = buildConnectRetryEnvoyFilter(ports, {
     name: set.metadata.name,
     namespace: set.metadata.namespace || null,
     labels: set.spec.selector?.matchLabels ?? null,

@@ -4,7 +4,12 @@
  */
 import * as z from 'zod';
 import { isSameNamespace, type StatefulSet } from './manifest.ts';
-import { CONTAINER_NAME, PROBE_LABEL, PROBE_PORT, type SidecarPlan } from './sidecar.ts';
+import {
+  CONTAINER_NAME,
+  SIDECAR_HTTP_PORT,
+  SIDECAR_POD_LABEL,
+  type SidecarPlan,
+} from './sidecar.ts';
 
 const selectorSchema = z
   .object({
@@ -63,7 +68,7 @@ export function selectNetworkPolicies(objects: readonly unknown[]): readonly Net
  * Warns if NetworkPolicies keep Prometheus or the other members' sidecars from reaching the
  * quorum-probe sidecar.
  */
-export function adviseOnNetworkPolicies(
+export function warnAboutBlockingNetworkPolicies(
   set: StatefulSet,
   plan: SidecarPlan,
   allPolicies: readonly NetworkPolicy[],
@@ -89,9 +94,9 @@ export function adviseOnNetworkPolicies(
   return [
     plan.ask.includes('peers') &&
       directions.length > 0 &&
-      `NetworkPolicy ${formatNames(directions.flatMap(findBlockingPeers))} blocks port ${PROBE_PORT} between the members, so their quorum-probe sidecars cannot query each other. To allow that, run: echo '${JSON.stringify(buildPeerPolicy(set, directions))}' | kubectl apply -f -`,
+      `NetworkPolicy ${formatNames(directions.flatMap(findBlockingPeers))} blocks port ${SIDECAR_HTTP_PORT} between the members, so their quorum-probe sidecars cannot query each other. To allow that, run: echo '${JSON.stringify(buildPeerPolicy(set, directions))}' | kubectl apply -f -`,
     blockingScrapes.length > 0 &&
-      `NetworkPolicy ${formatNames(blockingScrapes)} does not open port ${PROBE_PORT}, so Prometheus cannot scrape the quorum-probe sidecar. Add the port to the ingress rules, or set networkPolicy.enabled in the quorum-probe chart`,
+      `NetworkPolicy ${formatNames(blockingScrapes)} does not open port ${SIDECAR_HTTP_PORT}, so Prometheus cannot scrape the quorum-probe sidecar. Add the port to the ingress rules, or set networkPolicy.enabled in the quorum-probe chart`,
   ].filter((line) => line !== false);
 }
 
@@ -100,7 +105,7 @@ function formatNames(policies: readonly NetworkPolicy[]): string {
 }
 
 function getPodLabels({ spec }: StatefulSet): Readonly<Record<string, unknown>> {
-  return { ...spec.template.metadata?.labels, [PROBE_LABEL.key]: PROBE_LABEL.value };
+  return { ...spec.template.metadata?.labels, [SIDECAR_POD_LABEL.key]: SIDECAR_POD_LABEL.value };
 }
 
 function isolates({ spec }: NetworkPolicy, direction: Direction): boolean {
@@ -112,7 +117,8 @@ function allowsProbePort({ ports }: Rule): boolean {
   if (!ports?.length) return true;
   return ports.some(({ protocol, port, endPort }) => {
     if ((protocol ?? 'TCP') !== 'TCP') return false;
-    if (typeof port === 'number') return port <= PROBE_PORT && PROBE_PORT <= (endPort ?? port);
+    if (typeof port === 'number')
+      return port <= SIDECAR_HTTP_PORT && SIDECAR_HTTP_PORT <= (endPort ?? port);
     return !port || port === CONTAINER_NAME;
   });
 }
@@ -159,9 +165,9 @@ function matchesLabels(
  */
 function buildPeerPolicy(set: StatefulSet, directions: readonly Direction[]): object {
   const { name, namespace } = set.metadata;
-  const probeLabel = { [PROBE_LABEL.key]: PROBE_LABEL.value };
+  const probeLabel = { [SIDECAR_POD_LABEL.key]: SIDECAR_POD_LABEL.value };
   const peers = [{ podSelector: { matchLabels: probeLabel } }];
-  const ports = [{ port: PROBE_PORT }];
+  const ports = [{ port: SIDECAR_HTTP_PORT }];
   return {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'NetworkPolicy',

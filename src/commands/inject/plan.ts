@@ -1,24 +1,28 @@
 import { withErrorContext } from '../../config/sources.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { getBuiltInProfile, portOverrideType, validatePortOverrides } from '../../config/values.ts';
+import {
+  getBuiltInProfile,
+  portOverrideOptionType,
+  validatePortOverrides,
+} from '../../config/values.ts';
 import { isTestedProfile } from '../../model/profile.ts';
-import type { QuerySource } from '../../model/settings.ts';
-import { detectFromContainers } from '../../profiles/detect.ts';
+import type { StatusQueryTarget } from '../../model/settings.ts';
+import { detectSystemFromContainers } from '../../profiles/detect.ts';
 import { PROFILES } from '../../profiles/index.ts';
 import { summarizeContainer } from '../diagnose/collect/pods.ts';
-import type { AddProbeOptions } from './arguments.ts';
+import type { AddSidecarOptions } from './arguments.ts';
 import {
-  describeContainersWithFiles,
-  explainNonVoting,
+  EMPTY_DERIVED_SIDECAR_ENV,
+  findNonVotingRoleSetting,
   type Manifests,
-  NO_OVERRIDES,
-  readDeclaredConfig,
+  readServerConfigFromManifests,
+  summarizeContainersWithConfigMaps,
 } from './declared-config.ts';
 import {
   findServerContainer,
   formatObjectName,
   listAppContainers,
-  listProbeContainers,
+  listQuorumProbeContainers,
   type StatefulSet,
 } from './manifest.ts';
 import { assertMeshProxyOutlivesPreStop, isInMesh } from './mesh.ts';
@@ -32,13 +36,13 @@ import {
   type FieldChange,
   getHealthCheckPort,
   type MembershipConfig,
-  OVERRIDE_VARIABLES,
   POD_SPEC_PATH,
+  PORT_AND_MEMBER_ENV_NAMES,
   PRE_STOP_GRACE_PERIOD_SECONDS,
-  PROBE_LABEL,
-  PROBE_UID,
   QUORUM_READINESS_SPEC_FIELDS,
+  SIDECAR_POD_LABEL,
   SIDECAR_POD_LABEL_PATH,
+  SIDECAR_USER_ID,
   type SidecarPlan,
 } from './sidecar.ts';
 import { readUndoRecord } from './undo-record.ts';
@@ -65,14 +69,14 @@ export function findInjectedSidecar(set: StatefulSet): InjectedSidecarSettings |
   const record = readUndoRecord(set);
   if (record === null) return null;
   const derived = record.said ?? {};
-  const variables = listProbeContainers(set).flatMap(({ env }) => env ?? []);
+  const variables = listQuorumProbeContainers(set).flatMap(({ env }) => env ?? []);
   const getVariable = (name: string) =>
     variables.find((variable) => variable.name === name)?.value ?? null;
   const profile = getVariable('QUORUM_PROBE_PROFILE');
   return {
     profile: profile !== null && PROFILES.has(profile) ? profile : null,
     overrides: Object.fromEntries(
-      OVERRIDE_VARIABLES.flatMap((name) => {
+      PORT_AND_MEMBER_ENV_NAMES.flatMap((name) => {
         const value = getVariable(name);
         return value === null || value === derived[name] ? [] : [[name, value]];
       }),
@@ -84,7 +88,7 @@ export function findInjectedSidecar(set: StatefulSet): InjectedSidecarSettings |
  * The decision for one StatefulSet: either add the sidecar with the profile of a given system, or
  * leave the StatefulSet unchanged for the given reason.
  */
-export type ProfileChoice =
+export type InjectOrSkipDecision =
   | { readonly kind: 'add'; readonly profile: string; readonly by: string }
   | { readonly kind: 'leave'; readonly reason: string };
 
@@ -93,14 +97,14 @@ export type ProfileChoice =
  * user selected it with `--statefulset` (`isNamed`) and detection fails, this function throws a
  * UsageError.
  */
-export function chooseProfile(
+export function chooseProfileForStatefulSet(
   set: StatefulSet,
-  { profile, auto }: AddProbeOptions,
+  { profile, auto }: AddSidecarOptions,
   isNamed: boolean,
   manifests: Manifests,
-): ProfileChoice {
+): InjectOrSkipDecision {
   const existing = findInjectedSidecar(set);
-  if (existing === null && listProbeContainers(set).length > 0) {
+  if (existing === null && listQuorumProbeContainers(set).length > 0) {
     return {
       kind: 'leave',
       reason: 'the pod template already has a quorum-probe container that inject did not add',
@@ -109,16 +113,20 @@ export function chooseProfile(
   if (profile !== null) return { kind: 'add', profile, by: '--profile' };
   if (existing?.profile)
     return { kind: 'add', profile: existing.profile, by: 'kept from the existing sidecar' };
-  const direct = detectFromContainers(listAppContainers(set).map(summarizeContainer));
+  const direct = detectSystemFromContainers(listAppContainers(set).map(summarizeContainer));
   const byFiles =
     direct.kind === 'unknown'
-      ? detectFromContainers(describeContainersWithFiles(set, manifests))
+      ? detectSystemFromContainers(summarizeContainersWithConfigMaps(set, manifests))
       : direct;
   // Accept a system that was detected from ConfigMap files only if the container image also
   // matches, because a configuration file often mentions other systems that the server connects to.
   const found = byFiles.kind === 'known' && byFiles.by.startsWith('image ') ? byFiles : direct;
   const name = `--statefulset=${set.metadata.name}`;
-  const why = explainNonVoting(set, found.kind === 'known' ? found.profile : null, manifests);
+  const why = findNonVotingRoleSetting(
+    set,
+    found.kind === 'known' ? found.profile : null,
+    manifests,
+  );
   if (why !== null && !isNamed) {
     return {
       kind: 'leave',
@@ -155,7 +163,7 @@ export interface InjectionPlan {
 export function planInjection(
   set: StatefulSet,
   profile: string,
-  options: AddProbeOptions,
+  options: AddSidecarOptions,
   manifests: Manifests,
 ): InjectionPlan {
   const title = formatObjectName(set);
@@ -165,9 +173,10 @@ export function planInjection(
     ...(existing?.profile === profile ? existing.overrides : {}),
     ...options.overrides,
   };
-  const found = readDeclaredConfig(set, profile, manifests);
-  const ports = manual.QUORUM_PROBE_PORTS === undefined ? found.ports : NO_OVERRIDES;
-  const members = manual.QUORUM_PROBE_MEMBERS === undefined ? found.members : NO_OVERRIDES;
+  const found = readServerConfigFromManifests(set, profile, manifests);
+  const ports = manual.QUORUM_PROBE_PORTS === undefined ? found.ports : EMPTY_DERIVED_SIDECAR_ENV;
+  const members =
+    manual.QUORUM_PROBE_MEMBERS === undefined ? found.members : EMPTY_DERIVED_SIDECAR_ENV;
   const derived = { ...ports.overrides, ...members.overrides };
   const { serviceName, replicas, ordinals } = set.spec;
   const membership = {
@@ -176,7 +185,7 @@ export function planInjection(
     firstOrdinal: ordinals?.start ?? 0,
     overrides: { ...derived, ...manual },
   };
-  const plan = planSidecar(title, profile, options, membership, chooseDefaultUid(set));
+  const plan = resolveSidecarSettings(title, profile, options, membership, chooseDefaultUid(set));
   if (plan.uid === null && set.spec.template.spec.securityContext?.runAsUser === 0) {
     throw new UsageError(
       `${title}: --run-as-user=none: the sidecar would inherit runAsUser: 0 from the pod and fail to start, because it sets runAsNonRoot; set --run-as-user to a non-root uid`,
@@ -209,17 +218,17 @@ function chooseDefaultUid(set: StatefulSet): number | null {
   const hasFixedUid = [set.spec.template.spec, ...listAppContainers(set)].some(
     ({ securityContext }) => (securityContext?.runAsUser ?? MIN_OPENSHIFT_UID) < MIN_OPENSHIFT_UID,
   );
-  return hasFixedUid ? PROBE_UID : null;
+  return hasFixedUid ? SIDECAR_USER_ID : null;
 }
 
 /**
  * Combines the `inject` options and the member list into the sidecar container's settings. Throws a
  * UsageError, prefixed with `title`, if an option is invalid for the monitored system.
  */
-export function planSidecar(
+export function resolveSidecarSettings(
   title: string,
   profileName: string,
-  options: AddProbeOptions,
+  options: AddSidecarOptions,
   members: MembershipConfig,
   defaultUid: number | null,
 ): SidecarPlan {
@@ -237,10 +246,10 @@ export function planSidecar(
     // Validate the ports now, because the sidecar would fail to start with invalid ports and keep
     // its pod unready.
     withErrorContext(`${title}: --ports`, () =>
-      validatePortOverrides(profile, portOverrideType.parse(ports)),
+      validatePortOverrides(profile, portOverrideOptionType.parse(ports)),
     );
   }
-  const defaultSources: QuerySource[] = [];
+  const defaultSources: StatusQueryTarget[] = [];
   if (gate || serverClientSecret !== null) defaultSources.push('server');
   // If the sidecars require TLS or a password, they need the client settings in peers.yaml to query
   // each other. The Secret may not contain that file, so `--gate` alone does not enable those
@@ -269,7 +278,7 @@ export function listSidecarFieldChanges(
   const { minReadySeconds } = QUORUM_READINESS_SPEC_FIELDS;
   const grace = set.spec.template.spec.terminationGracePeriodSeconds ?? 0;
   const changes: readonly (FieldChange | false)[] = [
-    { path: SIDECAR_POD_LABEL_PATH, value: PROBE_LABEL.value },
+    { path: SIDECAR_POD_LABEL_PATH, value: SIDECAR_POD_LABEL.value },
     { path: [...POD_SPEC_PATH, list, CONTAINER_NAME], value: buildSidecarContainer(plan) },
     ...buildVolumes(plan).map((value) => ({
       path: [...POD_SPEC_PATH, 'volumes', String(value['name'])],

@@ -8,9 +8,9 @@ import {
   type OperatorKind,
   UNSUPPORTED_OPERATOR_KINDS,
 } from '../../profiles/operators.ts';
-import { adviseOnSidecar } from './advice.ts';
-import type { AddProbeOptions } from './arguments.ts';
-import { planSidecar } from './plan.ts';
+import { listSidecarPrerequisiteWarnings } from './advice.ts';
+import type { AddSidecarOptions } from './arguments.ts';
+import { resolveSidecarSettings } from './plan.ts';
 import {
   buildSidecarContainer,
   buildVolumes,
@@ -18,10 +18,10 @@ import {
   type EnvOverrides,
   type Json,
   type JsonObject,
-  PROBE_LABEL,
-  PROBE_PORT,
-  PROBE_UID,
+  SIDECAR_HTTP_PORT,
+  SIDECAR_POD_LABEL,
   SIDECAR_RESOURCES,
+  SIDECAR_USER_ID,
   type SidecarPlan,
 } from './sidecar.ts';
 
@@ -65,7 +65,7 @@ const RENDER_COMMANDS: ReadonlyMap<string, string> = new Map([
  * Returns a warning for each custom resource that `inject` cannot edit, because an operator or a
  * templating tool creates its pods later.
  */
-export function adviseOnOperators(objects: readonly unknown[]): readonly string[] {
+export function warnAboutUneditableCustomResources(objects: readonly unknown[]): readonly string[] {
   return listCustomResources(objects).flatMap((resource) => {
     const title = `${resource.kind} ${resource.name}`;
     const renderCommand = RENDER_COMMANDS.get(resource.kind);
@@ -89,10 +89,10 @@ export function adviseOnOperators(objects: readonly unknown[]): readonly string[
 }
 
 /** Generates an admission policy for each custom resource of a supported operator in the input. */
-export function generatePolicies(
+export function generateAdmissionPolicies(
   objects: readonly unknown[],
   source: string,
-  options: AddProbeOptions,
+  options: AddSidecarOptions,
 ): { readonly text: string; readonly report: readonly string[] } {
   const resources = listCustomResources(objects);
   const report: string[] = [];
@@ -119,7 +119,7 @@ export function generatePolicies(
     const members = { service: null, replicas: 1, firstOrdinal: 0, overrides };
     // The operator creates the pod later and may set a pod-level `runAsUser`. The sidecar gets an
     // explicit user ID so that it does not inherit that user.
-    const plan = planSidecar(title, operator.profile, options, members, PROBE_UID);
+    const plan = resolveSidecarSettings(title, operator.profile, options, members, SIDECAR_USER_ID);
     text += formatPolicy(resource, operator, plan);
     report.push(...adviseOnPolicy(operator, plan).map((line) => `${title}: ${line}`));
   }
@@ -136,11 +136,11 @@ function adviseOnPolicy(operator: OperatorKind, plan: SidecarPlan): readonly str
     'a sidecar that cannot start keeps its pod unready, and a ResourceQuota may reject the larger pod. Check that the sidecar image can be pulled, apply the policy, and then delete one pod at a time. Wait until each member has rejoined the quorum before you delete the next pod',
     plan.gate &&
       'with --gate, a pod is not ready while its member has no quorum. The policy only changes pods, so it cannot set minReadySeconds or control the order of restarts',
-    plan.uid === PROBE_UID &&
-      `the sidecar runs as uid ${PROBE_UID}. On OpenShift, which rejects a fixed uid, add --run-as-user=none`,
+    plan.uid === SIDECAR_USER_ID &&
+      `the sidecar runs as uid ${SIDECAR_USER_ID}. On OpenShift, which rejects a fixed uid, add --run-as-user=none`,
     operator.createsNetworkPolicy === true &&
-      `by default the ${operator.operator} operator creates a NetworkPolicy that blocks port ${PROBE_PORT}, so neither Prometheus nor the other pods can reach the quorum-probe sidecar. To open the port, set networkPolicy.enabled in the quorum-probe Helm chart`,
-    ...adviseOnSidecar(plan),
+      `by default the ${operator.operator} operator creates a NetworkPolicy that blocks port ${SIDECAR_HTTP_PORT}, so neither Prometheus nor the other pods can reach the quorum-probe sidecar. To open the port, set networkPolicy.enabled in the quorum-probe Helm chart`,
+    ...listSidecarPrerequisiteWarnings(plan),
   ].filter((line) => typeof line === 'string');
 }
 
@@ -198,7 +198,7 @@ function formatPolicy(
           patchType: 'JSONPatch',
           jsonPatch: {
             expression: [
-              `[JSONPatch{op: "add", path: "/metadata/labels/${PROBE_LABEL.key}", value: "${PROBE_LABEL.value}"}]`,
+              `[JSONPatch{op: "add", path: "/metadata/labels/${SIDECAR_POD_LABEL.key}", value: "${SIDECAR_POD_LABEL.value}"}]`,
               formatAppendPatches(list, [addCpuLimit(buildSidecarContainer(plan))]),
               formatAppendPatches('volumes', buildVolumes(plan)),
             ].join(' +\n'),

@@ -1,4 +1,4 @@
-import type { QuerySource } from '../../model/settings.ts';
+import type { StatusQueryTarget } from '../../model/settings.ts';
 
 export type Json =
   | string
@@ -14,12 +14,14 @@ export type JsonObject = { readonly [key: string]: Json };
  * them, the sidecar assumes that the server uses its standard ports and that the voting members are
  * the StatefulSet's pods.
  */
-export const OVERRIDE_VARIABLES = [
+export const PORT_AND_MEMBER_ENV_NAMES = [
   'QUORUM_PROBE_PORTS',
   'QUORUM_PROBE_MEMBERS',
   'QUORUM_PROBE_OBSERVERS',
 ] as const;
-export type EnvOverrides = Readonly<Partial<Record<(typeof OVERRIDE_VARIABLES)[number], string>>>;
+export type EnvOverrides = Readonly<
+  Partial<Record<(typeof PORT_AND_MEMBER_ENV_NAMES)[number], string>>
+>;
 
 /**
  * The `inject` options for the sidecar container that apply to every monitored system, such as the
@@ -68,7 +70,7 @@ export interface MembershipConfig {
 /** Everything that is needed to build the sidecar container. */
 export interface SidecarPlan extends SidecarOptions, MembershipConfig {
   readonly profile: string;
-  readonly ask: readonly QuerySource[];
+  readonly ask: readonly StatusQueryTarget[];
   /** The container's user and group ID, or `null` to leave them to the pod, the image or the platform. */
   readonly uid: number | null;
 }
@@ -83,10 +85,10 @@ export interface FieldChange {
 }
 
 export const CONTAINER_NAME = 'quorum-probe';
-export const PROBE_PORT = 4888;
+export const SIDECAR_HTTP_PORT = 4888;
 /** The non-root user ID that the quorum-probe image runs as. */
-export const PROBE_UID = 65_532;
-export const NO_TOKEN_VOLUME_NAME = 'quorum-probe-no-token';
+export const SIDECAR_USER_ID = 65_532;
+export const SERVICE_ACCOUNT_TOKEN_MASK_VOLUME_NAME = 'quorum-probe-no-token';
 const WEB_VOLUME_NAME = 'quorum-probe-web';
 const SERVER_VOLUME_NAME = 'quorum-probe-server';
 const WEB_FOLDER = '/etc/quorum-probe/web';
@@ -95,7 +97,7 @@ const SERVER_FOLDER = '/etc/quorum-probe/server';
  * The name of the file with the TLS settings and credentials that the sidecar uses to query the
  * server in its pod. The file is a key in the Secret that `--server-client-secret` names.
  */
-export const SERVER_CLIENT_FILE = 'server.yaml';
+export const SERVER_CREDENTIALS_SECRET_KEY = 'server.yaml';
 /**
  * The keys in the Secret that `--web-config-secret` names. `web` configures the sidecar's HTTP
  * server, and `peers` configures its requests to the other sidecars.
@@ -115,7 +117,7 @@ export const HEALTH_PORT = 4889;
  * The label on pods that have the quorum-probe sidecar. Prometheus scrape configurations and
  * NetworkPolicies select the pods by this label.
  */
-export const PROBE_LABEL = { key: 'quorum-probe', value: 'observed' };
+export const SIDECAR_POD_LABEL = { key: 'quorum-probe', value: 'observed' };
 
 export const POD_SPEC_PATH: FieldPath = ['spec', 'template', 'spec'];
 export const SIDECAR_POD_LABEL_PATH: FieldPath = [
@@ -123,7 +125,7 @@ export const SIDECAR_POD_LABEL_PATH: FieldPath = [
   'template',
   'metadata',
   'labels',
-  PROBE_LABEL.key,
+  SIDECAR_POD_LABEL.key,
 ];
 
 /**
@@ -134,7 +136,7 @@ export const SIDECAR_FIELD_PATHS: readonly FieldPath[] = [
   SIDECAR_POD_LABEL_PATH,
   [...POD_SPEC_PATH, 'containers', CONTAINER_NAME],
   [...POD_SPEC_PATH, 'initContainers', CONTAINER_NAME],
-  [...POD_SPEC_PATH, 'volumes', NO_TOKEN_VOLUME_NAME],
+  [...POD_SPEC_PATH, 'volumes', SERVICE_ACCOUNT_TOKEN_MASK_VOLUME_NAME],
   [...POD_SPEC_PATH, 'volumes', WEB_VOLUME_NAME],
   [...POD_SPEC_PATH, 'volumes', SERVER_VOLUME_NAME],
 ];
@@ -157,7 +159,7 @@ export const QUORUM_READINESS_SPEC_FIELDS = { minReadySeconds: 20 };
 
 /** Returns the port to which the kubelet sends its probes and preStop requests. */
 export function getHealthCheckPort({ healthPort }: Pick<SidecarPlan, 'healthPort'>): number {
-  return healthPort ?? PROBE_PORT;
+  return healthPort ?? SIDECAR_HTTP_PORT;
 }
 
 /**
@@ -178,7 +180,7 @@ export const PRE_STOP_GRACE_PERIOD_SECONDS = 90;
  * The comment that `inject` writes into manifests above the empty volume mount that hides the
  * service account token from the sidecar.
  */
-export const NO_TOKEN_COMMENT = [
+export const SERVICE_ACCOUNT_TOKEN_MASK_YAML_COMMENT = [
   'This empty mount keeps the service account token out of the probe container.',
   "The pod's other containers still get the token.",
 ];
@@ -188,7 +190,10 @@ export const NO_TOKEN_COMMENT = [
  * no token. It is a `downwardAPI` volume because an `emptyDir` would make `kubectl drain` refuse to
  * evict the pod.
  */
-export const NO_TOKEN_VOLUME: JsonObject = { name: NO_TOKEN_VOLUME_NAME, downwardAPI: {} };
+export const SERVICE_ACCOUNT_TOKEN_MASK_VOLUME: JsonObject = {
+  name: SERVICE_ACCOUNT_TOKEN_MASK_VOLUME_NAME,
+  downwardAPI: {},
+};
 
 function listSecretMounts(plan: SidecarPlan) {
   return [
@@ -203,7 +208,7 @@ export function buildVolumes(plan: SidecarPlan): readonly JsonObject[] {
     name,
     secret: { secretName },
   }));
-  return [NO_TOKEN_VOLUME, ...secrets];
+  return [SERVICE_ACCOUNT_TOKEN_MASK_VOLUME, ...secrets];
 }
 
 /**
@@ -265,7 +270,7 @@ export function buildSidecarContainer(plan: SidecarPlan): JsonObject {
     ...(plan.placement === 'native-sidecar' ? { restartPolicy: 'Always' } : {}),
     image: plan.image,
     ports: [
-      { name: CONTAINER_NAME, containerPort: PROBE_PORT, protocol: 'TCP' },
+      { name: CONTAINER_NAME, containerPort: SIDECAR_HTTP_PORT, protocol: 'TCP' },
       ...(plan.healthPort === null
         ? []
         : [{ name: HEALTH_PORT_NAME, containerPort: plan.healthPort, protocol: 'TCP' }]),
@@ -290,7 +295,7 @@ export function buildSidecarContainer(plan: SidecarPlan): JsonObject {
     },
     volumeMounts: [
       {
-        name: NO_TOKEN_VOLUME_NAME,
+        name: SERVICE_ACCOUNT_TOKEN_MASK_VOLUME_NAME,
         mountPath: '/var/run/secrets/kubernetes.io/serviceaccount',
         readOnly: true,
       },
@@ -321,7 +326,7 @@ function buildEnv(plan: SidecarPlan): readonly JsonObject[] {
       ask.includes('peers') &&
       `${WEB_FOLDER}/${WEB_CONFIG_SECRET_KEYS.peers}`,
     QUORUM_PROBE_SERVER_CLIENT_CONFIG:
-      plan.serverClientSecret !== null && `${SERVER_FOLDER}/${SERVER_CLIENT_FILE}`,
+      plan.serverClientSecret !== null && `${SERVER_FOLDER}/${SERVER_CREDENTIALS_SECRET_KEY}`,
     // With BOOTSTRAP=false, the sidecar assumes that a member without a DNS record has no pod. That
     // is safe with `--gate`, which requires `publishNotReadyAddresses`, so unready pods have DNS
     // records too.

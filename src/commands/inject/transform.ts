@@ -2,9 +2,9 @@
  * Adds the quorum-probe sidecar to the StatefulSets of one YAML document, or removes the sidecar.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { adviseOnUngatedRollout, listAdvice } from './advice.ts';
-import { applyChanges, type StatefulSetChanges } from './apply-changes.ts';
-import type { AddProbeOptions, InjectSettings } from './arguments.ts';
+import { listInjectionWarnings, warnAboutUnsafeRollingUpdate } from './advice.ts';
+import { applyStatefulSetChanges, type StatefulSetChanges } from './apply-changes.ts';
+import type { AddSidecarOptions, InjectSettings } from './arguments.ts';
 import type { Manifests } from './declared-config.ts';
 import {
   parseEditedDocument,
@@ -13,20 +13,20 @@ import {
 } from './documents.ts';
 import { formatObjectName, listAppContainers, type StatefulSet } from './manifest.ts';
 import {
-  chooseProfile,
+  chooseProfileForStatefulSet,
   findInjectedSidecar,
   type InjectionPlan,
   listSidecarFieldChanges,
   planInjection,
 } from './plan.ts';
 import type { SidecarPlan } from './sidecar.ts';
-import { undoChanges } from './undo-changes.ts';
+import { revertSidecarInjection } from './undo-changes.ts';
 import {
   adviseOnUpdateStrategy,
   hasParallelPodManagement,
-  isOnDelete,
-  listOnDeleteChanges,
+  listChangesForOnDeleteStrategy,
   shouldSwitchToOnDelete,
+  usesOnDeleteStrategy,
 } from './update-strategy.ts';
 
 /** The resulting manifests, and the lines to print on standard error. */
@@ -42,18 +42,22 @@ export function removeSidecars(
 ): InjectResult {
   const injected = sets.filter(({ set }) => findInjectedSidecar(set) !== null);
   if (injected.length === 0) return { text, report: [] };
-  let result = undoChanges(text, injected);
+  let result = revertSidecarInjection(text, injected);
   if (onDelete) {
     const switches = reparseStatefulSets(result, injected)
-      .filter(({ set }) => !isOnDelete(set))
-      .map((located) => ({ ...located, changes: listOnDeleteChanges(), annotation: null }));
-    result = applyChanges(result, switches);
+      .filter(({ set }) => !usesOnDeleteStrategy(set))
+      .map((located) => ({
+        ...located,
+        changes: listChangesForOnDeleteStrategy(),
+        annotation: null,
+      }));
+    result = applyStatefulSetChanges(result, switches);
   }
   const report = reparseStatefulSets(result, injected).flatMap(({ set, previous }) =>
     prefixLines(set, [
       'removed the quorum-probe sidecar',
       ...adviseOnApplying(previous.set, set),
-      adviseOnUngatedRollout(set),
+      warnAboutUnsafeRollingUpdate(set),
     ]),
   );
   return { text: result, report };
@@ -62,20 +66,25 @@ export function removeSidecars(
 export function addSidecars(
   text: string,
   sets: readonly StatefulSetInDocument[],
-  options: AddProbeOptions,
+  options: AddSidecarOptions,
   { statefulSets, isHelm }: InjectSettings,
   manifests: Manifests,
 ): InjectResult {
   const report: string[] = [];
   const chosen = sets.flatMap((located) => {
-    const choice = chooseProfile(located.set, options, statefulSets.length > 0, manifests);
+    const choice = chooseProfileForStatefulSet(
+      located.set,
+      options,
+      statefulSets.length > 0,
+      manifests,
+    );
     if (choice.kind === 'add') return [{ ...located, choice }];
     report.push(...prefixLines(located.set, [`unchanged: ${choice.reason}`]));
     return [];
   });
   if (chosen.length === 0) return { text, report };
 
-  const withoutSidecars = undoChanges(text, chosen);
+  const withoutSidecars = revertSidecarInjection(text, chosen);
   const targets = reparseStatefulSets(withoutSidecars, chosen).map(({ path, set, previous }) => {
     const { set: input, choice } = previous;
     const injection = planInjection(input, choice.profile, options, manifests);
@@ -84,18 +93,21 @@ export function addSidecars(
     const target: StatefulSetChanges = {
       path,
       set,
-      changes: [...listSidecarFieldChanges(set, plan), ...(onDelete ? listOnDeleteChanges() : [])],
+      changes: [
+        ...listSidecarFieldChanges(set, plan),
+        ...(onDelete ? listChangesForOnDeleteStrategy() : []),
+      ],
       annotation: Object.keys(derived).length > 0 ? { said: derived } : {},
     };
     const lines = [
       summarizeInjection(set, injection, choice.by),
       ...injection.unclear,
       ...listDroppedSettings(input, options, plan),
-      ...listAdvice(set, plan, onDelete, manifests),
+      ...listInjectionWarnings(set, plan, onDelete, manifests),
     ];
     return { ...target, input, lines };
   });
-  const result = applyChanges(withoutSidecars, targets);
+  const result = applyStatefulSetChanges(withoutSidecars, targets);
   for (const { set, previous } of reparseStatefulSets(result, targets)) {
     report.push(...prefixLines(set, [...previous.lines, ...adviseOnApplying(previous.input, set)]));
   }
@@ -127,7 +139,7 @@ function adviseOnApplying(input: StatefulSet, output: StatefulSet): readonly (st
 
 function listDroppedSettings(
   input: StatefulSet,
-  options: AddProbeOptions,
+  options: AddSidecarOptions,
   plan: SidecarPlan,
 ): string[] {
   const lines = (options.ask ?? [])

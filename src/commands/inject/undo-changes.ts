@@ -1,7 +1,11 @@
 import { isCollection, isMap, isPair, isSeq, type YAMLMap } from 'yaml';
 import * as z from 'zod';
 import { tryParseJson } from '../../kubernetes/objects.ts';
-import { createEditError, parseEditedDocument, type StatefulSetInDocument } from './documents.ts';
+import {
+  createUneditableManifestError,
+  parseEditedDocument,
+  type StatefulSetInDocument,
+} from './documents.ts';
 import { formatMapEntry } from './format.ts';
 import { listAppContainers } from './manifest.ts';
 import { type FieldPath, POD_SPEC_PATH, SIDECAR_FIELD_PATHS } from './sidecar.ts';
@@ -11,16 +15,16 @@ import {
   readUndoRecord,
   type UndoRecord,
 } from './undo-record.ts';
-import { restoreSharedNode } from './yaml/aliases.ts';
+import { restoreYamlAlias } from './yaml/aliases.ts';
 import { type EditStep, runEditSteps } from './yaml/editor.ts';
-import { findEntry, findNode, type YamlSource } from './yaml/source.ts';
+import { findYamlChildEntry, findYamlNodeAtPath, type YamlSource } from './yaml/source.ts';
 import {
   addEntry,
   getNodeColumn,
   isBlockCollection,
   removeEntry,
   replaceNode,
-  restoreValue,
+  restoreOriginalYamlValue,
   type TextEdit,
 } from './yaml/text-edits.ts';
 
@@ -50,7 +54,10 @@ interface Target extends StatefulSetInDocument {
  * Removes the sidecar from the StatefulSets of one YAML document and restores the fields that
  * `inject` changed. It also handles manifests from earlier quorum-probe releases.
  */
-export function undoChanges(text: string, sets: readonly StatefulSetInDocument[]): string {
+export function revertSidecarInjection(
+  text: string,
+  sets: readonly StatefulSetInDocument[],
+): string {
   const targets = sets.flatMap((located): Target[] => {
     const record = readUndoRecord(located.set);
     return record === null ? [] : [{ ...located, record }];
@@ -59,7 +66,7 @@ export function undoChanges(text: string, sets: readonly StatefulSetInDocument[]
   const copies = targets.flatMap(({ record }) => record.copies ?? []);
   return runEditSteps(
     withoutSidecars,
-    copies.map((copy) => [(source) => restoreSharedNode(source, copy)]),
+    copies.map((copy) => [(source) => restoreYamlAlias(source, copy)]),
   );
 }
 
@@ -84,12 +91,12 @@ function isRecorded({ made = [], was = {} }: UndoRecord, path: FieldPath): boole
 function undoField(source: YamlSource, target: Target, path: FieldPath): readonly TextEdit[] {
   const { record } = target;
   const parentPath = path.slice(0, -1);
-  const parent = findNode(source, [...target.path, ...parentPath]);
+  const parent = findYamlNodeAtPath(source, [...target.path, ...parentPath]);
   const original = record.was?.[formatFieldName(path)];
   if (original !== undefined && isMap(parent)) {
     return restoreField(source, target, path, parent, original);
   }
-  const entry = findEntry(source, parent, path.at(-1) ?? '');
+  const entry = findYamlChildEntry(source, parent, path.at(-1) ?? '');
   if (entry === undefined || !isCollection(parent)) return [];
   if (parent.items.length === 1) {
     if (isRecorded(record, parentPath)) return undoField(source, target, parentPath);
@@ -125,8 +132,8 @@ function restoreField(
   const { text } = source;
   const key = path.at(-1) ?? '';
   const { data: value } = z.json().safeParse(parseEditedDocument(original, [target]));
-  if (value === undefined) throw createEditError([target]);
-  const pair = findEntry(source, parent, key);
+  if (value === undefined) throw createUneditableManifestError([target]);
+  const pair = findYamlChildEntry(source, parent, key);
   if (!isPair(pair)) {
     // Add `rollingUpdate` back if the key is missing. `inject` set it to `null`, and the API server
     // drops null fields, so a manifest from `kubectl get` does not have the key.
@@ -138,5 +145,5 @@ function restoreField(
   }
   const needsJson =
     parent.flow === true && tryParseJson(original) === null && tryParseJson(text) !== null;
-  return restoreValue(text, pair, needsJson ? JSON.stringify(value) : original);
+  return restoreOriginalYamlValue(text, pair, needsJson ? JSON.stringify(value) : original);
 }

@@ -1,6 +1,6 @@
 import { UsageError } from '../../config/usage-error.ts';
 import type { StatefulSetObject } from '../../kubernetes/objects.ts';
-import type { AddProbeOptions } from './arguments.ts';
+import type { AddSidecarOptions } from './arguments.ts';
 import { formatObjectName, type StatefulSet } from './manifest.ts';
 import type { FieldChange } from './sidecar.ts';
 
@@ -16,7 +16,7 @@ export function hasParallelPodManagement({ spec }: StatefulSetObject): boolean {
   return spec.podManagementPolicy === 'Parallel';
 }
 
-export function isOnDelete({ spec }: StatefulSetObject): boolean {
+export function usesOnDeleteStrategy({ spec }: StatefulSetObject): boolean {
   return spec.updateStrategy?.type === 'OnDelete';
 }
 
@@ -25,9 +25,11 @@ export function isOnDelete({ spec }: StatefulSetObject): boolean {
  * strategy is OnDelete or `rollingUpdate.partition` is at least `replicas`. The partition is
  * relative to `ordinals.start`.
  */
-export function hasManualUpdates(set: StatefulSetObject): boolean {
+export function requiresManualPodReplacement(set: StatefulSetObject): boolean {
   const { updateStrategy, replicas } = set.spec;
-  return isOnDelete(set) || (updateStrategy?.rollingUpdate?.partition ?? 0) >= (replicas || 1);
+  return (
+    usesOnDeleteStrategy(set) || (updateStrategy?.rollingUpdate?.partition ?? 0) >= (replicas || 1)
+  );
 }
 
 /**
@@ -38,11 +40,12 @@ export function hasManualUpdates(set: StatefulSetObject): boolean {
  */
 export function shouldSwitchToOnDelete(
   set: StatefulSet,
-  options: AddProbeOptions,
+  options: AddSidecarOptions,
   isHelm: boolean,
 ): boolean {
-  if (options.onDelete) return !isOnDelete(set);
-  if (!options.gate || !hasParallelPodManagement(set) || hasManualUpdates(set)) return false;
+  if (options.onDelete) return !usesOnDeleteStrategy(set);
+  if (!options.gate || !hasParallelPodManagement(set) || requiresManualPodReplacement(set))
+    return false;
   if (!isHelm) return true;
   throw new UsageError(
     `${formatObjectName(set)}: --gate: podManagementPolicy: Parallel requires updateStrategy: OnDelete, after which helm upgrade reports success without replacing any pod. Confirm that with --on-delete, and run ${formatRolloutCommand(set)} after every upgrade`,
@@ -50,7 +53,7 @@ export function shouldSwitchToOnDelete(
 }
 
 /** Lists the changes that switch a StatefulSet to `updateStrategy: OnDelete`. */
-export function listOnDeleteChanges(): readonly FieldChange[] {
+export function listChangesForOnDeleteStrategy(): readonly FieldChange[] {
   return Object.entries(ON_DELETE).map(([key, value]) => ({
     path: [...STRATEGY_PATH, key],
     value,
@@ -76,13 +79,13 @@ function formatPatchCommand(set: StatefulSetObject, updateStrategy: object): str
  */
 export function adviseOnUpdateStrategy(before: StatefulSet, after: StatefulSet): readonly string[] {
   return [
-    isOnDelete(after) &&
+    usesOnDeleteStrategy(after) &&
       `updateStrategy is OnDelete, so Kubernetes does not replace pods automatically. After you apply this or any later change to the pod template, run: ${formatRolloutCommand(after)}`,
-    isOnDelete(after) &&
-      !isOnDelete(before) &&
+    usesOnDeleteStrategy(after) &&
+      !usesOnDeleteStrategy(before) &&
       `if the StatefulSet already exists and you use server-side apply (Helm 4 and Flux do), run this command once before you apply the manifest: ${formatPatchCommand(after, ON_DELETE)}`,
-    isOnDelete(before) &&
-      !isOnDelete(after) &&
+    usesOnDeleteStrategy(before) &&
+      !usesOnDeleteStrategy(after) &&
       `updateStrategy returns to RollingUpdate; add --on-delete to keep OnDelete. With server-side apply, run this command once before you apply the manifest: ${formatPatchCommand(after, { type: 'RollingUpdate' })}`,
   ].filter((line) => line !== false);
 }

@@ -5,7 +5,7 @@ import {
   buildKubectlFlags,
   type DetectionOverrides,
   parseTarget,
-  readOverrides,
+  readDetectionOverrides,
 } from '../diagnose/arguments.ts';
 
 /** The parsed command line of `rollout`. */
@@ -43,7 +43,7 @@ export async function readRolloutArguments(args: readonly string[]): Promise<Rol
     );
   }
   const flags = buildKubectlFlags(options);
-  const overrides = await readOverrides(options);
+  const overrides = await readDetectionOverrides(options);
   return {
     name: target.name,
     restart,

@@ -6,8 +6,8 @@ import { UsageError } from '../../config/usage-error.ts';
 import { DEFAULT_KUBECTL_LIMITS, getObjects } from '../../kubernetes/kubectl.ts';
 import { selectPods } from '../../kubernetes/objects.ts';
 import { resolveProfile } from '../diagnose/collect/detect-profile.ts';
-import { locateEnsemble } from '../diagnose/collect/locate.ts';
-import type { CollectDependencies } from '../diagnose/collect/read-pod.ts';
+import { fetchEnsembleKubernetesObjects } from '../diagnose/collect/locate.ts';
+import type { DataCollectionDependencies } from '../diagnose/collect/read-pod.ts';
 import { inspectEnsemble } from '../diagnose/inspect.ts';
 import type { RolloutSettings } from './arguments.ts';
 import {
@@ -35,9 +35,9 @@ export interface RolloutClusterClient {
   isReplaced(pod: RolloutPod): Promise<boolean>;
 }
 
-export function connectToCluster(
+export function createRolloutClusterClient(
   { name, overrides, debugImage }: RolloutSettings,
-  dependencies: CollectDependencies,
+  dependencies: DataCollectionDependencies,
 ): RolloutClusterClient {
   const { kubectl, wallClock } = dependencies;
   const target = { kind: 'statefulset', name } as const;
@@ -79,7 +79,9 @@ export function connectToCluster(
     async evict(pod, { namespace, fingerprint }) {
       // Check that the pods are unchanged just before the eviction. The quorum check takes several
       // seconds, during which a node drain or a crash may have stopped another member.
-      const latest = await locateEnsemble(kubectl, target).catch(returnUsageErrorOrRethrow);
+      const latest = await fetchEnsembleKubernetesObjects(kubectl, target).catch(
+        returnUsageErrorOrRethrow,
+      );
       if (latest instanceof UsageError) return latest.message;
       if (fingerprintStatefulSetAndPods(latest) !== fingerprint)
         return 'the StatefulSet or its pods changed during the quorum check';

@@ -3,7 +3,7 @@ import { quote, UsageError } from '../../config/usage-error.ts';
 import { formatDuration } from '../../model/duration.ts';
 import type { RolloutSettings } from './arguments.ts';
 import { type RolloutClusterClient, returnUsageErrorOrRethrow } from './cluster.ts';
-import { describeMember, formatElapsed, formatPlan } from './format.ts';
+import { describeMemberRoleOrState, formatElapsed, formatPlan } from './format.ts';
 import {
   chooseNextStep,
   isPodSelected,
@@ -171,7 +171,9 @@ async function replacePods(
     evicted += 1;
     deadlineMs = clock() + options.timeoutMs;
     lastReason = '';
-    report(`Evicted ${step.pod.name} (${describeMember(step.pod)}), ${evicted} of ${total}`);
+    report(
+      `Evicted ${step.pod.name} (${describeMemberRoleOrState(step.pod)}), ${evicted} of ${total}`,
+    );
     await waitForReplacement(step.pod);
   }
 }

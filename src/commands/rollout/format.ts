@@ -2,7 +2,7 @@ import type { RolloutStep } from './plan.ts';
 import type { RolloutPod } from './state.ts';
 
 /** Describes a member's role or state in a few words. */
-export function describeMember({ state, isLeader, isVoter }: RolloutPod): string {
+export function describeMemberRoleOrState({ state, isLeader, isVoter }: RolloutPod): string {
   if (state === 'out') return 'not in the quorum';
   if (state === 'syncing') return 'syncing';
   if (state === 'unknown') return 'state unknown';
@@ -17,7 +17,9 @@ export function formatPlan(pending: readonly RolloutPod[], firstStep: RolloutSte
       : 'These pods will be evicted one at a time, with a quorum check before each:';
   return [
     heading,
-    ...pending.map((pod, index) => `  ${index + 1}. ${pod.name} (${describeMember(pod)})`),
+    ...pending.map(
+      (pod, index) => `  ${index + 1}. ${pod.name} (${describeMemberRoleOrState(pod)})`,
+    ),
     ...(firstStep.kind === 'wait' ? [`The rollout cannot proceed yet: ${firstStep.reason}`] : []),
   ];
 }

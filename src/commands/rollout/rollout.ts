@@ -1,9 +1,9 @@
 import { createInterface } from 'node:readline';
 import { UsageError } from '../../config/usage-error.ts';
 import type { TerminalOutput } from '../../util/terminal.ts';
-import { createCollectDependencies } from '../diagnose/inspect.ts';
+import { createDataCollectionDependencies } from '../diagnose/inspect.ts';
 import { readRolloutArguments } from './arguments.ts';
-import { connectToCluster } from './cluster.ts';
+import { createRolloutClusterClient } from './cluster.ts';
 import { executeRollout, RolloutStoppedError } from './execute.ts';
 
 interface RolloutIo extends Pick<TerminalOutput, 'out' | 'error'> {
@@ -32,9 +32,11 @@ export async function rollout(args: readonly string[], io: RolloutIo): Promise<n
 
 async function runUntilInterrupted(args: readonly string[], io: RolloutIo): Promise<number> {
   const settings = await readRolloutArguments(args);
-  const dependencies = createCollectDependencies(settings.flags, (text) => io.progress?.(text));
+  const dependencies = createDataCollectionDependencies(settings.flags, (text) =>
+    io.progress?.(text),
+  );
   const completed = executeRollout(settings, {
-    cluster: connectToCluster(settings, dependencies),
+    cluster: createRolloutClusterClient(settings, dependencies),
     clock: dependencies.clock,
     delay: dependencies.delay,
     confirm: () => askForConfirmation(io),

@@ -7,14 +7,14 @@ import type { PodObject, StatefulSetObject } from '../../kubernetes/objects.ts';
 import type { QuorumRule } from '../../model/profile.ts';
 import {
   buildQuorumModel,
-  checkQuorumWithout,
+  checkQuorumIfMembersStop,
   type MemberState,
-  type QuorumCheck,
+  type QuorumAfterStopResult,
   type QuorumModel,
 } from '../../quorum/ensemble/quorum-model.ts';
 import type { DiagnosedMember, EnsembleDiagnosis } from '../diagnose/analyze/schema.ts';
-import type { LocatedEnsemble } from '../diagnose/collect/locate.ts';
-import type { Inspection } from '../diagnose/inspect.ts';
+import type { EnsembleKubernetesObjects } from '../diagnose/collect/locate.ts';
+import type { EnsembleInspectionResult } from '../diagnose/inspect.ts';
 
 interface PodStatus {
   readonly uid: string;
@@ -34,7 +34,7 @@ interface MemberStatus extends Pick<MemberState, 'state' | 'isLeader' | 'isVoter
    */
   readonly voters: readonly string[] | null;
   /** What happens to the quorum if this member stops. */
-  readonly quorumWithout: QuorumCheck['outcome'];
+  readonly quorumWithout: QuorumAfterStopResult['outcome'];
   /** A short description of what is wrong with the member. */
   readonly problem: string | null;
 }
@@ -89,7 +89,7 @@ const EARLY_FAULT_CODES = ['hung', 'partition', 'partial-partition', 'one-way-lo
  * true, a member counts as working only if its server has responded to a status request.
  */
 export function buildRolloutState(
-  { located, collection, diagnosis }: Inspection,
+  { located, collection, diagnosis }: EnsembleInspectionResult,
   rule: QuorumRule,
   requiresStatus: boolean,
 ): RolloutState {
@@ -139,7 +139,7 @@ export function buildRolloutState(
 }
 
 /** Returns a value that changes if the StatefulSet's spec changes, or if a pod is replaced, restarts or changes readiness. */
-export function fingerprintStatefulSetAndPods({ set, pods }: LocatedEnsemble): string {
+export function fingerprintStatefulSetAndPods({ set, pods }: EnsembleKubernetesObjects): string {
   const states = pods.map(({ metadata, status }) => [
     metadata.uid,
     metadata.deletionTimestamp,
@@ -206,7 +206,7 @@ function readMemberStatus(
   const ownState = toMemberState(isRunning ? report?.inQuorum : false);
   const state = modeled?.state ?? ownState;
   const quorumWithout =
-    model === null ? 'unknown' : checkQuorumWithout(model, [name, ...suspects]).outcome;
+    model === null ? 'unknown' : checkQuorumIfMembersStop(model, [name, ...suspects]).outcome;
   // Treat the member's state as unknown if the evidence conflicts. That is the case if a working
   // member is suspected of a fault. It is also the case if the quorum may depend on a non-working
   // member whose own data does not confirm the failure, because the rollout may evict a failed

@@ -1,8 +1,8 @@
 import {
-  type EnsembleDocument,
   type EnsembleMember,
-  type EnsembleView,
-  formatEnsembleLine,
+  type EnsembleStatusDocument,
+  type EnsembleTopology,
+  formatEnsembleHealthLine,
   getLinkStatus,
   type LinkStatus,
 } from '../../model/ensemble.ts';
@@ -16,13 +16,16 @@ import {
   sanitizeLine,
   type TerminalFormat,
 } from '../../util/terminal.ts';
-import { wrap } from '../../util/text-layout.ts';
+import { wrapTextToWidth } from '../../util/text-layout.ts';
 
 /**
  * Formats the output of `scan --ensemble`: the overall health, a table of the members, and one
  * member-by-member table of connections for each kind of peer port.
  */
-export function formatEnsembleTable(document: EnsembleDocument, form: TerminalFormat): string {
+export function formatEnsembleTable(
+  document: EnsembleStatusDocument,
+  form: TerminalFormat,
+): string {
   const formatName = createNameFormatter(document);
   const blocks = [
     formatHeadline(document, formatName, form),
@@ -43,7 +46,7 @@ export function formatEnsembleTable(document: EnsembleDocument, form: TerminalFo
  * port. Notes and a legend follow the tables.
  */
 export function formatConnectionMatrices(
-  document: EnsembleDocument,
+  document: EnsembleStatusDocument,
   form: TerminalFormat,
 ): readonly string[] {
   const formatName = createNameFormatter(document);
@@ -54,12 +57,12 @@ export function formatConnectionMatrices(
   ];
 }
 
-function createNameFormatter({ members }: EnsembleDocument): NameShortener {
+function createNameFormatter({ members }: EnsembleStatusDocument): NameShortener {
   const short = createNameShortener(members);
   return (name) => sanitizeLine(short(name)).replaceAll(' ', '?').slice(0, 64);
 }
 
-const VERDICT_COLOURS: Readonly<Record<EnsembleDocument['verdict'], Style>> = {
+const VERDICT_COLOURS: Readonly<Record<EnsembleStatusDocument['verdict'], Style>> = {
   healthy: 'green',
   degraded: 'yellow',
   broken: 'red',
@@ -67,7 +70,7 @@ const VERDICT_COLOURS: Readonly<Record<EnsembleDocument['verdict'], Style>> = {
 };
 
 function formatHeadline(
-  document: EnsembleDocument,
+  document: EnsembleStatusDocument,
   formatName: NameShortener,
   form: TerminalFormat,
 ): string {
@@ -75,12 +78,12 @@ function formatHeadline(
   const answered = members.filter(({ report }) => report !== null).length;
   const label = applyStyle(verdict.toUpperCase(), form, VERDICT_COLOURS[verdict]);
   return [
-    `${label}  ${sanitizeLine(formatEnsembleLine(document, Date.parse(document.at)))}`,
+    `${label}  ${sanitizeLine(formatEnsembleHealthLine(document, Date.parse(document.at)))}`,
     `${describeLeaders(document, formatName)}; received reports from ${answered} of ${members.length} members`,
   ].join('\n');
 }
 
-function describeLeaders({ leaders }: EnsembleView, formatName: NameShortener): string {
+function describeLeaders({ leaders }: EnsembleTopology, formatName: NameShortener): string {
   const names = leaders.map(formatName);
   if (names.length === 0) return 'no leader found';
   return names.length === 1
@@ -91,8 +94,8 @@ function describeLeaders({ leaders }: EnsembleView, formatName: NameShortener): 
 const LEGEND =
   "Each row shows that member's connections to the members in the columns. up: connected. missing: required but absent. troubled: stalled, opening or closing. one-sided: only one end sees it. -: not needed. ?: unknown. *: this member.";
 
-function formatLegend({ roles }: EnsembleView, { width }: TerminalFormat): string {
-  return roles.length === 0 ? '*: this member.' : wrap(LEGEND, width).join('\n');
+function formatLegend({ roles }: EnsembleTopology, { width }: TerminalFormat): string {
+  return roles.length === 0 ? '*: this member.' : wrapTextToWidth(LEGEND, width).join('\n');
 }
 
 function buildMemberRow(
@@ -127,7 +130,7 @@ const STATUS_CELLS: Readonly<Record<LinkStatus, Cell>> = {
  */
 function formatMatrix(
   role: string,
-  view: EnsembleView,
+  view: EnsembleTopology,
   formatName: NameShortener,
   form: TerminalFormat,
 ): string {
@@ -147,7 +150,7 @@ function formatMatrix(
 }
 
 function formatNotes(
-  { links, mismatches, members }: EnsembleView,
+  { links, mismatches, members }: EnsembleTopology,
   formatName: NameShortener,
 ): readonly string[] {
   const oneSided = links

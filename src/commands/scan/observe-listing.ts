@@ -1,9 +1,9 @@
 import {
-  EMPTY_OBSERVATION_CONTEXT,
+  EMPTY_NON_SOCKET_HEALTH_INPUTS,
   getWatchedPorts,
-  summarizeScan,
+  summarizeSocketScan,
 } from '../../agent/socket-poller.ts';
-import type { ScanCommand } from '../../config/settings.ts';
+import type { ScanCommandSettings } from '../../config/settings.ts';
 import type { Observation } from '../../model/observation.ts';
 import {
   isLoopback,
@@ -12,20 +12,20 @@ import {
   type SocketScanCompleteness,
   type SocketTable,
 } from '../../model/socket.ts';
-import { parseCounters } from '../../sockets/counters.ts';
+import { parseKernelTcpCounters } from '../../sockets/counters.ts';
 import type { WatchedPorts } from '../../sockets/table.ts';
-import { createTableBuilder } from '../../sockets/table-builder.ts';
+import { createSocketTableBuilder } from '../../sockets/table-builder.ts';
 import { decodeText } from '../../util/regular-file.ts';
 import { assessSocketListCompleteness } from './listings/coverage.ts';
 import { explainUnsupportedInput } from './listings/formats.ts';
 import { isOwnedByPortForwarder } from './listings/host-setups.ts';
 import { groupOutputsByHost, type HostSocketList } from './listings/hosts.ts';
 import { detectBinaryFormat } from './listings/lines.ts';
-import { parseListing } from './listings/listing.ts';
-import { buildListingReport } from './listings/notes.ts';
+import { parseSocketToolOutput } from './listings/listing.ts';
+import { buildInputCompletenessReport } from './listings/notes.ts';
 
 /** The name and the sockets of one host, in the form that the quorum evaluation takes as input. */
-export interface ObservedHost {
+export interface ScannedHost {
   /**
    * The host's name from a shell prompt or heading in the input. If there is none, this is the
    * host's IP address or a label such as `host 2`.
@@ -38,11 +38,11 @@ export interface ObservedHost {
  * Parses pasted netstat, ss, lsof or /proc/net/tcp output into the input of the quorum evaluation,
  * with one entry per host. Throws if the text contains no socket.
  */
-export function observeListing(
-  command: ScanCommand,
+export function scanSocketToolOutput(
+  command: ScanCommandSettings,
   path: string,
   bytes: Uint8Array,
-): ObservedHost[] {
+): ScannedHost[] {
   const startMs = performance.now();
   return parseHosts(path, bytes).map((host, at) => ({
     name: host.name ?? `host ${at + 1}`,
@@ -69,7 +69,7 @@ function parseHosts(path: string, bytes: Uint8Array): readonly HostSocketList[] 
     );
   }
   const text = decodeText(bytes);
-  const hosts = groupOutputsByHost(parseListing(text));
+  const hosts = groupOutputsByHost(parseSocketToolOutput(text));
   if (hosts.every(({ sockets }) => sockets.length === 0)) {
     throw new Error(`${where} ${explainEmptyListing(hosts, text)}`);
   }
@@ -89,7 +89,7 @@ function explainEmptyListing(hosts: readonly HostSocketList[], text: string): st
 
 function observe(
   host: HostSocketList,
-  { evaluation, podAddresses, listen }: ScanCommand,
+  { evaluation, podAddresses, listen }: ScanCommandSettings,
   startMs: number,
 ): Observation {
   const watched = getWatchedPorts(evaluation.profile);
@@ -100,25 +100,25 @@ function observe(
     watched.capture,
     votersKnown,
   );
-  const table = buildHostTable(host, watched, completeness.coverage);
+  const table = buildHostSocketTable(host, watched, completeness.coverage);
   const at = new Date().toISOString();
   return {
-    ...EMPTY_OBSERVATION_CONTEXT,
+    ...EMPTY_NON_SOCKET_HEALTH_INPUTS,
     podAddresses:
       podAddresses ??
       (completeness.gaps.has('several-members') ? findLoopbackAddresses(host, watched) : null),
     nowMs: startMs,
     at,
     table,
-    counters: parseCounters(null, null),
+    counters: parseKernelTcpCounters(null, null),
     kernel: 'unknown',
     scan: {
-      ...summarizeScan(table),
+      ...summarizeSocketScan(table),
       at,
       source: 'listing',
       durationMs: performance.now() - startMs,
       truncated: completeness.gaps.has('truncated'),
-      listing: buildListingReport(host, completeness, evaluation.profile, listen.port),
+      listing: buildInputCompletenessReport(host, completeness, evaluation.profile, listen.port),
     },
   };
 }
@@ -127,13 +127,13 @@ function observe(
  * Converts one host's sockets from netstat, ss or lsof output to the same structure that the
  * sidecar builds from /proc/net/tcp, with the same filtering and size limits.
  */
-export function buildHostTable(
+export function buildHostSocketTable(
   host: HostSocketList,
   watched: WatchedPorts,
   coverage: SocketScanCompleteness,
 ): SocketTable {
   const { duplicates, sockets, sections } = host;
-  const tableBuilder = createTableBuilder({ watched, rowCap: sockets.length });
+  const tableBuilder = createSocketTableBuilder({ watched, rowCap: sockets.length });
   const numbers = new Map<string, number>();
   for (const socket of sockets.filter((row) => !isOwnedByPortForwarder(row))) {
     const { local, remote, state, owner, txQueueBytes: tx, rxQueueBytes: rx } = socket;

@@ -1,12 +1,12 @@
 import { pollPeers } from '../../agent/peer-poller.ts';
-import { EMPTY_OBSERVATION_CONTEXT, observeSockets } from '../../agent/socket-poller.ts';
+import { EMPTY_NON_SOCKET_HEALTH_INPUTS, scanPodSockets } from '../../agent/socket-poller.ts';
 import { PROXY_REQUEST_LIMITS } from '../../collectors/bounded.ts';
 import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
-import type { EnvoyQuery } from '../../collectors/envoy/admin.ts';
-import { readNodeLoad, watchInterfaces } from '../../collectors/interfaces.ts';
-import { createClusterLookup, createDnsPoller } from '../../collectors/names.ts';
+import { createClusterDnsLookup, createDnsPoller } from '../../collectors/dns.ts';
+import type { EnvoyAdminQueryOptions } from '../../collectors/envoy/admin.ts';
+import { readNodeLoad, watchNetworkInterfaces } from '../../collectors/interfaces.ts';
 import type { LocalListeners } from '../../collectors/server/hosts.ts';
-import type { ScanCommand, ScanSource } from '../../config/settings.ts';
+import type { ScanCommandSettings, ScanInputSource } from '../../config/settings.ts';
 import {
   NO_QUERY_RESULTS,
   type PeerQueryResults,
@@ -19,12 +19,12 @@ import { listPeerPorts, type Profile } from '../../model/profile.ts';
 import { listServerHostNames, recordServerStatus } from '../../model/server-status.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
 import { listNamesToResolve } from '../../quorum/members.ts';
-import { buildSocketPriorityFilter, INITIAL_STATE } from '../../quorum/state.ts';
+import { buildSocketPriorityFilter, INITIAL_EVALUATOR_STATE } from '../../quorum/state.ts';
 import {
   assertSocketTableReadable,
-  readCounters,
+  PROC_NET_TCP_FILES,
   readKernelKind,
-  TABLE_FILES,
+  readKernelTcpCounters,
 } from '../../sockets/proc.ts';
 import { openSocketSource } from '../../sockets/source.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
@@ -34,14 +34,14 @@ import { isServerStatusQueryEnabled } from '../serve/queries.ts';
 /** Timeout for resolving the members' DNS names. */
 const DNS_TIMEOUT_MS = 3_000;
 
-type ProcSource = Extract<ScanSource, { kind: 'proc' }>;
+type ProcSource = Extract<ScanInputSource, { kind: 'proc' }>;
 
 /**
  * Reads the TCP sockets once from /proc or from a copy of it. For the live /proc, it also resolves
  * the member names and runs the queries that `--ask` enables. Throws if `net/tcp` cannot be read.
  */
-export async function observeProc(
-  command: ScanCommand,
+export async function scanProcFilesystem(
+  command: ScanCommandSettings,
   evaluation: EvaluationSettings,
   source: ProcSource,
 ): Promise<Observation> {
@@ -53,12 +53,12 @@ export async function observeProc(
     onError() {},
     onChange() {},
   });
-  const interfaces = watchInterfaces(source.root);
+  const interfaces = watchNetworkInterfaces(source.root);
   const podAddresses = command.podAddresses ?? (source.live ? interfaces.addresses() : null);
   const names = source.live
     ? await lookUpOnce(evaluation, listNamesToResolve(evaluation.ensemble))
     : new Map();
-  const { observation } = await observeSockets(
+  const { observation } = await scanPodSockets(
     {
       procRoot: source.root,
       sockets,
@@ -72,11 +72,11 @@ export async function observeProc(
       profile: evaluation.profile,
       scan: command.scan,
       reason: 'start',
-      counters: readCounters(source.root),
-      files: TABLE_FILES,
-      rowFilter: buildSocketPriorityFilter(evaluation, names, INITIAL_STATE),
+      counters: readKernelTcpCounters(source.root),
+      files: PROC_NET_TCP_FILES,
+      rowFilter: buildSocketPriorityFilter(evaluation, names, INITIAL_EVALUATOR_STATE),
       context: {
-        ...EMPTY_OBSERVATION_CONTEXT,
+        ...EMPTY_NON_SOCKET_HEALTH_INPUTS,
         names,
         podAddresses,
         interfaces: source.live ? interfaces.interfaces() : [],
@@ -101,13 +101,15 @@ export async function observeProc(
 }
 
 async function queryServer(
-  command: ScanCommand,
+  command: ScanCommandSettings,
   profile: Profile,
   local: LocalListeners,
 ): Promise<Pick<QueryResults, 'server' | 'srvr'>> {
   if (!isServerStatusQueryEnabled(command)) return { server: null, srvr: null };
   const { ask, serverClientConfig, serverStatusPort } = command;
-  const { buildLocalTarget, queryServerOnce } = await import('../../collectors/server/query.ts');
+  const { buildLocalServerTarget: buildLocalTarget, queryServerOnce } = await import(
+    '../../collectors/server/query.ts'
+  );
   const client = serverClientConfig === null ? undefined : await loadClient(serverClientConfig);
   const target = buildLocalTarget(profile, serverStatusPort, client, local);
   const { status, srvr } = await queryServerOnce(profile, target, {
@@ -125,7 +127,7 @@ async function lookUpOnce(
     // Never conclude that a pod is missing, because `scan` resolves each name only once and a DNS
     // failure may be temporary.
     isPodMissing: () => Promise.resolve(false),
-    lookup: createClusterLookup(identity),
+    lookup: createClusterDnsLookup(identity),
     clock: () => performance.now(),
     onFailure: () => {},
   });
@@ -139,7 +141,7 @@ async function lookUpOnce(
  * parallel, if `--ask` or `--ensemble` enables those requests.
  */
 async function queryProxyAndPeers(
-  { ask, listen, envoyAdmin, peerClientConfig, ensemble: wantsEnsemble }: ScanCommand,
+  { ask, listen, envoyAdmin, peerClientConfig, ensemble: wantsEnsemble }: ScanCommandSettings,
   { ensemble, podName, profile }: EvaluationSettings,
   { names, podAddresses }: Pick<Observation, 'names' | 'podAddresses'>,
 ): Promise<Pick<QueryResults, 'envoy' | 'peers'>> {
@@ -162,7 +164,7 @@ async function queryProxyAndPeers(
   return { envoy, peers };
 }
 
-export async function queryMeshProxy(profile: Profile, admin: Partial<EnvoyQuery>) {
+export async function queryMeshProxy(profile: Profile, admin: Partial<EnvoyAdminQueryOptions>) {
   const { queryEnvoy } = await import('../../collectors/envoy/admin.ts');
   return await queryEnvoy({
     watchedPorts: profile.ports.flatMap((spec) => spec.ports),
@@ -186,7 +188,7 @@ async function queryPeerSidecars(
       // Disable the fallback that connects to a peer's client port after a request to its sidecar
       // has timed out. The fallback runs in the next polling round, and `scan` polls only once.
       clientPort: null,
-      isAnswered: () => Promise.resolve(false),
+      isPortReachable: () => Promise.resolve(false),
     },
     (targets) => queryPeers(targets, PEER_REQUEST_LIMITS, client),
     port,

@@ -2,7 +2,7 @@ import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../model/findings.ts'
 import type { Finding, Report } from '../../model/report.ts';
 import { formatRole } from '../../model/vocabulary.ts';
 import { applyStyle, formatTable, type Style, type TerminalFormat } from '../../util/terminal.ts';
-import { wrap, wrapWithIndent } from '../../util/text-layout.ts';
+import { wrapTextToWidth, wrapWithIndent } from '../../util/text-layout.ts';
 
 /**
  * Formats a scan report for the terminal: the member's overall health, the detected problems with
@@ -122,7 +122,7 @@ export function formatFinding(
       : wrapWithIndent(`  ${label.padEnd(8)}`, ' '.repeat(10), body, form.width);
   return [
     applyStyle(`${finding.code} (${finding.severity}${certainty})`, form, 'bold', style),
-    ...wrap(finding.summary, form.width - 2).map((line) => `  ${line}`),
+    ...wrapTextToWidth(finding.summary, form.width - 2).map((line) => `  ${line}`),
     ...(finding.severity === 'info' ? [] : text('cause', finding.cause)),
     ...text('do', finding.remedy),
   ];

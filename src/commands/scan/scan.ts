@@ -1,28 +1,32 @@
-import type { AutoProfileScanSettings, ScanCommand } from '../../config/settings.ts';
+import type { AutoProfileScanSettings, ScanCommandSettings } from '../../config/settings.ts';
 import { describeFileError, UsageError } from '../../config/usage-error.ts';
 import { getBuiltInProfile } from '../../config/values.ts';
-import { buildEnsembleDocument } from '../../model/ensemble.ts';
+import { buildEnsembleStatusDocument } from '../../model/ensemble.ts';
 import type { Observation } from '../../model/observation.ts';
 import type { HostReport, Report } from '../../model/report.ts';
 import {
-  DETECTION_PORTS,
-  detectFromListeners,
+  detectSystemFromListeningPorts,
+  KNOWN_SYSTEM_PORTS,
   type Listener,
-  type ListenerDetection,
-  MAX_LISTENERS,
+  MAX_LISTENING_SOCKETS_FOR_DETECTION,
+  type SystemDetectionFromPorts,
 } from '../../profiles/detect.ts';
 import { overridePorts } from '../../profiles/index.ts';
 import { buildEnsembleView } from '../../quorum/ensemble/view.ts';
-import { INITIAL_STATE } from '../../quorum/state.ts';
-import { assess } from '../../report/assess.ts';
-import { assertSocketTableReadable, readTables, TABLE_FILES } from '../../sockets/proc.ts';
+import { INITIAL_EVALUATOR_STATE } from '../../quorum/state.ts';
+import { assessMemberHealth } from '../../report/assess.ts';
+import {
+  assertSocketTableReadable,
+  PROC_NET_TCP_FILES,
+  readProcSocketTables,
+} from '../../sockets/proc.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
 import { readInput } from '../../util/regular-file.ts';
 import type { TerminalFormat, TerminalOutput } from '../../util/terminal.ts';
 import { applyMembersFile, listObservers } from '../serve/collectors.ts';
 import { formatEnsembleTable } from './ensemble-table.ts';
-import type { ObservedHost } from './observe-listing.ts';
-import { observeProc } from './scan-sources.ts';
+import type { ScannedHost } from './observe-listing.ts';
+import { scanProcFilesystem } from './scan-sources.ts';
 import { formatScanTable } from './scan-table.ts';
 
 /**
@@ -31,12 +35,12 @@ import { formatScanTable } from './scan-table.ts';
  * With `--ensemble`, the code describes the whole ensemble.
  */
 export async function scan(
-  given: ScanCommand,
+  given: ScanCommandSettings,
   io: TerminalOutput,
   read = readInput,
 ): Promise<number> {
-  let command: ScanCommand;
-  let hosts: readonly ObservedHost[];
+  let command: ScanCommandSettings;
+  let hosts: readonly ScannedHost[];
   try {
     command = await applyMembersFile(given);
     hosts = await observeHosts(command, read);
@@ -48,7 +52,7 @@ export async function scan(
   const { evaluation } = command;
   const reports = hosts.map(({ name, observation }) => ({
     name,
-    report: assess(observation, INITIAL_STATE, evaluation).report,
+    report: assessMemberHealth(observation, INITIAL_EVALUATOR_STATE, evaluation).report,
   }));
   const [first] = reports;
   const [own] = hosts;
@@ -67,22 +71,25 @@ export async function scan(
 }
 
 async function observeHosts(
-  command: ScanCommand,
+  command: ScanCommandSettings,
   read: typeof readInput,
-): Promise<readonly ObservedHost[]> {
+): Promise<readonly ScannedHost[]> {
   const { evaluation, source } = command;
   if (source.kind === 'proc') {
     return [
-      { name: evaluation.podName, observation: await observeProc(command, evaluation, source) },
+      {
+        name: evaluation.podName,
+        observation: await scanProcFilesystem(command, evaluation, source),
+      },
     ];
   }
-  const { observeListing } = await import('./observe-listing.ts');
+  const { scanSocketToolOutput: observeListing } = await import('./observe-listing.ts');
   return observeListing(command, source.path, await read(source.path));
 }
 
 /** Formats the report of each host in the requested output format. */
 function formatReports(
-  output: ScanCommand['output'],
+  output: ScanCommandSettings['output'],
   hosts: readonly HostReport[],
   form: TerminalFormat,
 ): string {
@@ -126,7 +133,7 @@ function formatShort(name: string, { ready, findings, checks }: Report): string 
  * other members' sidecars.
  */
 function formatEnsemble(
-  { evaluation, allowDegraded, output }: ScanCommand,
+  { evaluation, allowDegraded, output }: ScanCommandSettings,
   { asked, names, podAddresses }: Observation,
   own: Report,
   form: TerminalFormat,
@@ -134,7 +141,7 @@ function formatEnsemble(
   const { ensemble, podName, profile } = evaluation;
   const answers = asked.peers?.answer.answers ?? null;
   const observers = listObservers(podName, { asked, ensemble, names, podAddresses });
-  const document = buildEnsembleDocument(
+  const document = buildEnsembleStatusDocument(
     own,
     buildEnsembleView({ own, answers, profile, observers }),
   );
@@ -157,7 +164,7 @@ export function getMemberExitCode({ readiness, ready }: Report): number {
  */
 export function getEnsembleExitCode(
   report: Report,
-  { allowDegraded }: Pick<ScanCommand, 'allowDegraded'>,
+  { allowDegraded }: Pick<ScanCommandSettings, 'allowDegraded'>,
 ): number {
   const { verdict } = report.ensemble;
   const hasQuorum = verdict === 'healthy' || verdict === 'degraded';
@@ -177,11 +184,11 @@ export async function scanWithDetectedProfile(
   auto: AutoProfileScanSettings,
   io: TerminalOutput,
 ): Promise<number> {
-  let command: ScanCommand;
+  let command: ScanCommandSettings;
   let bytes: Uint8Array | null;
   try {
     const read = await readListeners(auto);
-    const found = detectFromListeners(read.hosts, auto.ports);
+    const found = detectSystemFromListeningPorts(read.hosts, auto.ports);
     if (found.kind !== 'known')
       throw new UsageError(`${auto.where}: ${explainDetectionFailure(found)}`);
     const profile = overridePorts(getBuiltInProfile(found.name), found.ports ?? new Map());
@@ -208,7 +215,9 @@ export async function scanWithDetectedProfile(
  * Builds the error message for `--profile auto` if the listening ports do not identify exactly one
  * supported system.
  */
-function explainDetectionFailure(found: Exclude<ListenerDetection, { kind: 'known' }>): string {
+function explainDetectionFailure(
+  found: Exclude<SystemDetectionFromPorts, { kind: 'known' }>,
+): string {
   switch (found.kind) {
     case 'nothing':
       return 'no listening port matches a supported system; specify the system with --profile NAME';
@@ -239,11 +248,14 @@ async function readListeners({ source, ports }: AutoProfileScanSettings): Promis
     return { hosts: parseListeners(source.path, bytes), bytes };
   }
   assertSocketTableReadable(source.root);
-  const counted = [...DETECTION_PORTS, ...[...ports.values()].flat()];
-  const { table } = await readTables(
+  const counted = [...KNOWN_SYSTEM_PORTS, ...[...ports.values()].flat()];
+  const { table } = await readProcSocketTables(
     source.root,
-    TABLE_FILES,
-    { watched: { counted, peer: [], capture: [], markers: [] }, rowCap: MAX_LISTENERS },
+    PROC_NET_TCP_FILES,
+    {
+      watched: { counted, peer: [], capture: [], markers: [] },
+      rowCap: MAX_LISTENING_SOCKETS_FOR_DETECTION,
+    },
     {
       sliceMs: 5,
       clock: () => performance.now(),

@@ -1,16 +1,20 @@
-import type { PodContext, PodContextSource, ScanFeedback } from '../../agent/loop.ts';
-import { createPollers } from '../../agent/pollers.ts';
-import { isReachable } from '../../collectors/bounded-get.ts';
-import type { CertificateDependencies } from '../../collectors/certificate.ts';
-import { readNodeLoad, watchInterfaces } from '../../collectors/interfaces.ts';
+import type {
+  PodEnvironmentProvider,
+  PodEnvironmentSnapshot,
+  SocketScanOutcome,
+} from '../../agent/loop.ts';
+import { createStatusPollers } from '../../agent/pollers.ts';
+import { isHostReachable } from '../../collectors/bounded-get.ts';
+import type { CertificateWatcherDependencies } from '../../collectors/certificate.ts';
 import {
-  createClusterLookup,
+  createClusterDnsLookup,
   createDnsPoller,
   createMissingPodCheck,
-} from '../../collectors/names.ts';
+} from '../../collectors/dns.ts';
+import { readNodeLoad, watchNetworkInterfaces } from '../../collectors/interfaces.ts';
 import { readMembersFile, watchMembersFile } from '../../collectors/zookeeper/members-file.ts';
 import { resolveConfigFilePorts } from '../../collectors/zookeeper/parse-members-file.ts';
-import type { ServeCommand, Settings } from '../../config/settings.ts';
+import type { ServeCommandSettings, Settings } from '../../config/settings.ts';
 import type { ScanError } from '../../model/agent-view.ts';
 import { getErrorMessage } from '../../model/errors.ts';
 import type { QueryableMember, QueryResults } from '../../model/evidence.ts';
@@ -25,9 +29,9 @@ import {
   type Member,
   resolveMembers,
 } from '../../quorum/members.ts';
-import { applyServerVoters } from '../../quorum/server-voters.ts';
+import { preferServerReportedMembers } from '../../quorum/server-voters.ts';
 import { readConfigFileOrPipe } from '../../util/regular-file.ts';
-import { loadEnvoyQueries, loadPeerQuery, loadServerQuery } from './queries.ts';
+import { loadEnvoyAdminClient, loadPeerSidecarClient, loadServerStatusClient } from './queries.ts';
 
 interface CollectorDependencies {
   /** A monotonic clock in milliseconds. */
@@ -48,7 +52,7 @@ interface CollectorDependencies {
  * list, DNS records, network interfaces, and the responses to the network queries that `--ask`
  * enables.
  */
-export interface Collectors extends PodContextSource {
+export interface Collectors extends PodEnvironmentProvider {
   getQueryResults(): QueryResults;
   listOtherMembers(): QueryableMember[];
   /** Returns the names of the observers, which are the members that do not vote. */
@@ -76,7 +80,7 @@ const NODE_LOAD_INTERVAL_MS = 5_000;
  * `--ask`. Rejects if a configured file is unreadable or invalid.
  */
 export async function createCollectors(
-  command: ServeCommand,
+  command: ServeCommandSettings,
   { clock, onError, onFault, onFailedConnects }: CollectorDependencies,
 ): Promise<Collectors> {
   const { podName, identity, profile } = command.evaluation;
@@ -88,14 +92,14 @@ export async function createCollectors(
     onError: (reason) => onError('certificate-unreadable', 'certificate', reason),
   });
   const names = createDnsPoller({
-    lookup: createClusterLookup(identity),
+    lookup: createClusterDnsLookup(identity),
     isPodMissing: createMissingPodCheck(identity),
     clock,
     onFailure: (name, reason) => onError('names-failed', `name ${name}`, reason),
   });
-  const interfaces = watchInterfaces(command.procRoot);
+  const interfaces = watchNetworkInterfaces(command.procRoot);
   let node: NodeLoad | null = null;
-  let last: ScanFeedback | null = null;
+  let last: SocketScanOutcome | null = null;
   let topology = '';
   let isUrgent = false;
   let timers: readonly NodeJS.Timeout[] = [];
@@ -108,12 +112,12 @@ export async function createCollectors(
   });
   const reportReloadError = (source: string) => (reason: string) =>
     onError('web-config-unreadable', source, `${source}: ${reason}`);
-  const server = await loadServerQuery(
+  const server = await loadServerStatusClient(
     command,
     clock,
     reportReloadError('server client configuration'),
   );
-  const pollers = createPollers({
+  const pollers = createStatusPollers({
     server:
       server &&
       (() =>
@@ -121,8 +125,8 @@ export async function createCollectors(
           listeners: listListeners(last),
           localAddresses: interfaces.addresses() ?? [],
         })),
-    envoy: await loadEnvoyQueries(command),
-    peers: await loadPeerQuery(command, reportReloadError('peer client configuration')),
+    envoy: await loadEnvoyAdminClient(command),
+    peers: await loadPeerSidecarClient(command, reportReloadError('peer client configuration')),
     clock,
     onFault,
     onFailedConnects,
@@ -131,8 +135,8 @@ export async function createCollectors(
     // A service mesh proxy in this pod would accept a connection even if the destination is down. A
     // successful TCP connect therefore shows that a peer is reachable only if the last socket scan
     // found no mesh.
-    isAnswered: async (...endpoint) =>
-      last?.report.mesh.kind === 'none' && (await isReachable(...endpoint)),
+    isPortReachable: async (...endpoint) =>
+      last?.report.mesh.kind === 'none' && (await isHostReachable(...endpoint)),
     clientPort: getClientPort(profile),
     watchedPorts: profile.ports.flatMap((spec) => spec.ports),
     peerPorts: listPeerPorts(profile),
@@ -202,7 +206,7 @@ export async function createCollectors(
   };
 }
 
-function listListeners(scan: ScanFeedback | null) {
+function listListeners(scan: SocketScanOutcome | null) {
   return (scan?.report.ports ?? []).flatMap(({ port, listener }) =>
     (listener?.addresses ?? []).map((address) => ({ address, port })),
   );
@@ -214,7 +218,7 @@ function listListeners(scan: ScanFeedback | null) {
  * immediately, because its role or member list may have changed too.
  */
 function fingerprintTopology(
-  { report, unknownAddresses }: ScanFeedback,
+  { report, unknownAddresses }: SocketScanOutcome,
   { peers }: QueryResults,
 ): string {
   const peerSizes = [...(peers?.answer.answers.values() ?? [])].flatMap((response) =>
@@ -234,7 +238,10 @@ function fingerprintTopology(
  * proxy hides the remote end of a peer connection, or this member may be in a mesh and is out of
  * the quorum.
  */
-function needsConnectFailures({ report: { inQuorum, mesh }, unattributed }: ScanFeedback): boolean {
+function needsConnectFailures({
+  report: { inQuorum, mesh },
+  unattributed,
+}: SocketScanOutcome): boolean {
   return unattributed || (inQuorum === false && mesh.kind !== 'none');
 }
 
@@ -244,7 +251,7 @@ function needsConnectFailures({ report: { inQuorum, mesh }, unattributed }: Scan
  */
 function needsFrequentDnsPolling({
   report: { ready, inQuorum, bootstrap, ensemble },
-}: ScanFeedback): boolean {
+}: SocketScanOutcome): boolean {
   const lacksVoter = ensemble.inQuorum !== null && ensemble.inQuorum < (ensemble.size ?? 0);
   return !ready || bootstrap || inQuorum !== true || lacksVoter;
 }
@@ -254,7 +261,7 @@ function needsFrequentDnsPolling({
  * `--members-file`, and is fixed if that option is not set.
  */
 async function openMemberSource(
-  { membersFile, evaluation: { podName, profile, ensemble }, givenPorts }: ServeCommand,
+  { membersFile, evaluation: { podName, profile, ensemble }, givenPorts }: ServeCommandSettings,
   clock: () => number,
   onError: (reason: string) => void,
 ) {
@@ -266,7 +273,10 @@ async function openMemberSource(
  * Starts watching the file given by `--certificate`. The certificate parser is loaded only if that
  * option is set.
  */
-async function openCertificateSource(path: string | null, dependencies: CertificateDependencies) {
+async function openCertificateSource(
+  path: string | null,
+  dependencies: CertificateWatcherDependencies,
+) {
   if (path === null) return { certificate: () => null, poll: () => Promise.resolve() };
   const { watchCertificate } = await import('../../collectors/certificate.ts');
   return watchCertificate(path, dependencies);
@@ -299,10 +309,10 @@ export async function applyMembersFile<Command extends Settings>(
   }
 }
 
-type MemberContext = Pick<PodContext, 'ensemble' | 'names' | 'podAddresses' | 'asked'>;
+type MemberContext = Pick<PodEnvironmentSnapshot, 'ensemble' | 'names' | 'podAddresses' | 'asked'>;
 
 function listMembers(podName: string, context: MemberContext): Member[] {
-  const ensemble = applyServerVoters(context.ensemble, podName, context);
+  const ensemble = preferServerReportedMembers(context.ensemble, podName, context);
   return resolveMembers(ensemble, context.names, podName, context.podAddresses ?? []);
 }
 

@@ -1,15 +1,23 @@
 import type { RequestListener } from 'node:http';
 import { Router } from 'express';
 import type { Agent } from '../../agent/loop.ts';
-import type { TransitionHistory } from '../../agent/transitions.ts';
+import type { HealthTransitionHistory } from '../../agent/transitions.ts';
 import { fingerprintReport } from '../../collectors/peers.ts';
-import type { ServeCommand } from '../../config/settings.ts';
+import type { ServeCommandSettings } from '../../config/settings.ts';
 import { createEnsembleApiRouter } from '../../http/api.ts';
-import { type AppOptions, createApp, createHealthApp } from '../../http/app.ts';
-import { createPageView, type PageSources, readEnsembleView } from '../../http/page/view.ts';
-import { createReportChannelRouter } from '../../http/report-channel.ts';
-import { type HttpServer, listen, type ServerFactory } from '../../http/server.ts';
-import { buildEnsembleDocument } from '../../model/ensemble.ts';
+import {
+  createHealthApp,
+  createSidecarHttpApp,
+  type SidecarHttpAppOptions,
+} from '../../http/app.ts';
+import {
+  combineLatestMemberReports,
+  createStatusPageDataProvider,
+  type StatusPageDependencies,
+} from '../../http/page/view.ts';
+import { createPeerReportPollingRouter } from '../../http/report-channel.ts';
+import { type HttpServer, type ServerFactory, startHttpServer } from '../../http/server.ts';
+import { buildEnsembleStatusDocument } from '../../model/ensemble.ts';
 import { listCheckNames } from '../../report/checks.ts';
 import { readPackageVersion } from '../../util/version.ts';
 import type { Collectors } from './collectors.ts';
@@ -29,24 +37,24 @@ interface ListenersOptions {
 }
 
 /** The main listener and the optional health listener, managed as one server. */
-export interface Listeners extends HttpServer {
+export interface HttpListeners extends HttpServer {
   /** The port of `--listen-health`, or `null` if that option is not set. */
   readonly healthPort: number | null;
 }
 
 /** Opens the configured listeners. If one fails, closes the other and rejects. */
-export async function openListeners(
+export async function openHttpListeners(
   {
     listen: mainAddress,
     listenHealth: healthAddress,
-  }: Pick<ServeCommand, 'listen' | 'listenHealth'>,
+  }: Pick<ServeCommandSettings, 'listen' | 'listenHealth'>,
   { app, healthApp }: Apps,
   { onError, factory }: ListenersOptions,
-): Promise<Listeners> {
-  const main = await listen(app, { ...mainAddress, onError, ...(factory && { factory }) });
+): Promise<HttpListeners> {
+  const main = await startHttpServer(app, { ...mainAddress, onError, ...(factory && { factory }) });
   if (healthAddress === null) return { ...main, healthPort: null };
   const option = '--listen-health';
-  const health = await listen(healthApp, { ...healthAddress, option, onError }).catch(
+  const health = await startHttpServer(healthApp, { ...healthAddress, option, onError }).catch(
     async (error: unknown) => {
       await main.stop(0);
       throw error;
@@ -66,15 +74,15 @@ export async function openListeners(
 }
 
 interface AppDependencies
-  extends Pick<AppOptions, 'stops' | 'authenticate' | 'logLinesDropped' | 'onError'>,
-    Pick<PageSources, 'profile' | 'runbookUrl' | 'probePort' | 'stopSignal'> {
+  extends Pick<SidecarHttpAppOptions, 'stops' | 'authenticate' | 'logLinesDropped' | 'onError'>,
+    Pick<StatusPageDependencies, 'profile' | 'runbookUrl' | 'probePort' | 'stopSignal'> {
   readonly agent: Agent;
-  readonly history: TransitionHistory;
+  readonly history: HealthTransitionHistory;
   readonly podContext: Pick<Collectors, 'getQueryResults' | 'listOtherMembers' | 'listObservers'>;
 }
 
 /** Creates the request handlers for the main listener and the health listener. */
-export function createApps(sources: AppDependencies): Apps {
+export function createHttpHandlers(sources: AppDependencies): Apps {
   const { agent, history, podContext, profile, stopSignal } = sources;
   const { getQueryResults, listObservers } = podContext;
   const { transitions, onTransition } = history;
@@ -85,7 +93,7 @@ export function createApps(sources: AppDependencies): Apps {
     asked: getQueryResults,
     observers: listObservers,
   };
-  const page = createPageView({ ...viewSources, onReport: agent.onReport });
+  const page = createStatusPageDataProvider({ ...viewSources, onReport: agent.onReport });
   const watched = {
     ports: profile.ports.flatMap(({ role, ports }) => ports.map((port) => ({ port, role }))),
     checks: listCheckNames(profile),
@@ -96,15 +104,15 @@ export function createApps(sources: AppDependencies): Apps {
   const ensemble = () =>
     getQueryResults().peers === null
       ? null
-      : buildEnsembleDocument(agent.report(), readEnsembleView(viewSources));
+      : buildEnsembleStatusDocument(agent.report(), combineLatestMemberReports(viewSources));
   return {
-    app: createApp(agent, {
+    app: createSidecarHttpApp(agent, {
       ...sources,
       watched,
       build: { version: readPackageVersion(), node: process.version },
       ensembleApi: Router().use(
         createEnsembleApiRouter({ transitions, onTransition, stopSignal, ensemble }),
-        createReportChannelRouter({
+        createPeerReportPollingRouter({
           getReport: agent.report,
           fingerprint: fingerprintReport,
           stopSignal,

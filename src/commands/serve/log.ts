@@ -1,8 +1,8 @@
 import { constants, fstatSync, openSync } from 'node:fs';
 import { type Logger, pino } from 'pino';
 import sonic from 'sonic-boom';
-import { NO_FINDING, type TransitionHistory } from '../../agent/transitions.ts';
-import type { ServeCommand } from '../../config/settings.ts';
+import { ABSENT_FINDING_CODE, type HealthTransitionHistory } from '../../agent/transitions.ts';
+import type { ServeCommandSettings } from '../../config/settings.ts';
 import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../model/findings.ts';
 import type { Finding, Report } from '../../model/report.ts';
 import {
@@ -19,7 +19,7 @@ export type Log = Logger;
  */
 const MAX_BUFFERED_BYTES = 16 * 1024;
 
-export interface AgentLog extends Pick<LogWriter, 'dropped' | 'flush'> {
+export interface SidecarLogger extends Pick<LogWriter, 'dropped' | 'flush'> {
   readonly log: Log;
 }
 
@@ -27,7 +27,7 @@ export interface AgentLog extends Pick<LogWriter, 'dropped' | 'flush'> {
  * Creates a logger that writes JSON lines to standard output and never blocks. If the buffer is
  * full, it drops lines and later logs how many it dropped.
  */
-export function createLog(level: ServeCommand['logLevel']): AgentLog {
+export function createLog(level: ServeCommandSettings['logLevel']): SidecarLogger {
   const lines = createLogWriter(openLogOutput(), MAX_BUFFERED_BYTES, (dropped) =>
     log.warn({ dropped }, 'log lines were dropped: standard output was not read, or had no room'),
   );
@@ -148,8 +148,8 @@ const MINUTE_MS = 60_000;
  * Logs each state change, as a warning if the state got worse. Changes above the rate limit are
  * summarized in one line at the end of the minute.
  */
-export function logTransitions(
-  history: Pick<TransitionHistory, 'onTransition'>,
+export function logStateTransitions(
+  history: Pick<HealthTransitionHistory, 'onTransition'>,
   report: () => Pick<Report, 'role' | 'ready' | 'verdict' | 'findings'>,
   log: Pick<Log, 'info' | 'warn'>,
   schedule: (work: () => void, afterMs: number) => void,
@@ -182,7 +182,7 @@ export function logTransitions(
     const { kind, from, to, lastedMs, detail } = transition;
     // Each type of detected problem (finding) has its own log rate limit, so that one flapping
     // problem does not suppress the log lines of the others.
-    const what = kind === 'finding' ? `finding ${to === NO_FINDING ? from : to}` : kind;
+    const what = kind === 'finding' ? `finding ${to === ABSENT_FINDING_CODE ? from : to}` : kind;
     if (!admitLine(what, to)) return;
     const { role, ready, verdict, findings } = report();
     const severity =
@@ -214,7 +214,7 @@ function isWorse({ kind, to }: Transition, severity: Finding['severity'] | undef
     case 'verdict':
       return to === 'broken' || to === 'unknown';
     case 'finding':
-      return to !== NO_FINDING && severity !== 'info';
+      return to !== ABSENT_FINDING_CODE && severity !== 'info';
     default:
       return false;
   }

@@ -6,7 +6,7 @@ import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
 import type * as Peers from '../../collectors/peers.ts';
 import type { ServerResponse } from '../../collectors/server/adapter.ts';
 import type { LocalListeners } from '../../collectors/server/hosts.ts';
-import type { ServeCommand, Settings } from '../../config/settings.ts';
+import type { ServeCommandSettings, Settings } from '../../config/settings.ts';
 
 /**
  * Called with the error message if a file with client TLS settings and credentials has changed but
@@ -14,7 +14,7 @@ import type { ServeCommand, Settings } from '../../config/settings.ts';
  */
 type ReloadErrorHandler = (reason: string) => void;
 
-export interface ServerQuery {
+export interface ServerStatusClient {
   query(local: LocalListeners): Promise<ServerResponse>;
   /**
    * Makes the next query fetch the member list from the local server again. It is called when the
@@ -29,14 +29,16 @@ export function isServerStatusQueryEnabled({ ask, evaluation }: Settings): boole
   );
 }
 
-export async function loadServerQuery(
-  command: ServeCommand,
+export async function loadServerStatusClient(
+  command: ServeCommandSettings,
   clock: () => number,
   onError: ReloadErrorHandler,
-): Promise<ServerQuery | null> {
+): Promise<ServerStatusClient | null> {
   const { profile } = command.evaluation;
   if (profile.status === undefined || !isServerStatusQueryEnabled(command)) return null;
-  const { buildLocalTarget, loadStatusAdapter } = await import('../../collectors/server/query.ts');
+  const { buildLocalServerTarget: buildLocalTarget, loadStatusAdapter } = await import(
+    '../../collectors/server/query.ts'
+  );
   const srvrOnly = !command.ask.includes('server');
   const adapter = await loadStatusAdapter(profile.status, { clock, srvrOnly, isOneShot: false });
   const getClient = await openClientConfig(command.serverClientConfig, onError);
@@ -47,17 +49,19 @@ export async function loadServerQuery(
   };
 }
 
-export async function loadPeerQuery(
-  { ask, peerClientConfig }: ServeCommand,
+export async function loadPeerSidecarClient(
+  { ask, peerClientConfig }: ServeCommandSettings,
   onError: ReloadErrorHandler,
 ): Promise<typeof Peers.queryPeers | null> {
   if (!ask.includes('peers')) return null;
-  const queryPeers = (await import('../../collectors/peer-pool.ts')).createPeerPool();
+  const queryPeers = (await import('../../collectors/peer-pool.ts')).createPeerConnectionPool();
   const getClient = await openClientConfig(peerClientConfig, onError);
   return async (targets, limits) => queryPeers(targets, limits, await getClient());
 }
 
-export async function loadEnvoyQueries({ ask }: ServeCommand): Promise<EnvoyQueries | null> {
+export async function loadEnvoyAdminClient({
+  ask,
+}: ServeCommandSettings): Promise<EnvoyQueries | null> {
   if (!ask.includes('envoy')) return null;
   const { queryEnvoy, queryConnectFailures } = await import('../../collectors/envoy/admin.ts');
   return { all: queryEnvoy, failures: queryConnectFailures };

@@ -1,10 +1,10 @@
 import { createAgent } from '../../agent/loop.ts';
 import { trackOutboundConnections } from '../../agent/outbound-connections.ts';
 import { createPreStopCoordinator } from '../../agent/stop-requests.ts';
-import { createTotalsRecorder } from '../../agent/totals.ts';
-import { trackTransitions } from '../../agent/transitions.ts';
-import { waitUntilUnmodified } from '../../collectors/zookeeper/members-file.ts';
-import { isHostProc, type ServeCommand } from '../../config/settings.ts';
+import { createMetricCounterRecorder } from '../../agent/totals.ts';
+import { trackHealthTransitions } from '../../agent/transitions.ts';
+import { waitUntilFileStopsChanging } from '../../collectors/zookeeper/members-file.ts';
+import { isLocalProcfsPath, type ServeCommandSettings } from '../../config/settings.ts';
 import type { ScanError } from '../../model/agent-view.ts';
 import { getErrorMessage } from '../../model/errors.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
@@ -12,13 +12,13 @@ import { assertSocketTableReadable, readKernelKind } from '../../sockets/proc.ts
 import { openSocketSource } from '../../sockets/source.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
 import { applyMembersFile, createCollectors } from './collectors.ts';
-import { createApps, type Listeners, openListeners } from './listeners.ts';
+import { createHttpHandlers, type HttpListeners, openHttpListeners } from './listeners.ts';
 import {
-  type AgentLog,
   createDeduplicatingWarningLogger,
   createLog,
   type Log,
-  logTransitions,
+  logStateTransitions,
+  type SidecarLogger,
 } from './log.ts';
 import { loadListenerSecurity } from './web-access.ts';
 
@@ -46,7 +46,7 @@ interface RunningSidecar {
  * Runs the sidecar until SIGTERM or SIGINT. Resolves to the exit code, which is 0 after a shutdown
  * and 2 if the sidecar could not start.
  */
-export async function serve(command: ServeCommand, io: ServeIo): Promise<number> {
+export async function serve(command: ServeCommandSettings, io: ServeIo): Promise<number> {
   const signalled = io.stopSignal();
   const log = createLog(command.logLevel);
   try {
@@ -63,11 +63,14 @@ export async function serve(command: ServeCommand, io: ServeIo): Promise<number>
   }
 }
 
-async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<RunningSidecar> {
+async function start(
+  given: ServeCommandSettings,
+  { log, dropped }: SidecarLogger,
+): Promise<RunningSidecar> {
   const command = await loadMembersFile(given);
   const { evaluation, procRoot } = command;
   const clock = (): number => performance.now();
-  const totals = createTotalsRecorder(evaluation.profile);
+  const totals = createMetricCounterRecorder(evaluation.profile);
   const logError = createDeduplicatingWarningLogger(log);
   const onError = (error: ScanError, what: string, reason: string): void => {
     totals.countError(error);
@@ -95,7 +98,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
     onError: (error) => log.error({ err: error }, 'a password could not be checked'),
   });
   const outbound = trackOutboundConnections();
-  let listeners: Listeners | null = null;
+  let listeners: HttpListeners | null = null;
   const agent = createAgent(evaluation, command.scan, {
     procRoot,
     sockets,
@@ -103,7 +106,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
     podContext,
     totals,
     onFault,
-    isLiveProc: isHostProc(procRoot),
+    isLiveProc: isLocalProcfsPath(procRoot),
     kernel: await readKernelKind(procRoot),
     wallClock: () => new Date(),
     meter: createCpuMeter,
@@ -118,8 +121,10 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
     },
     schedule: (work, afterMs) => void setTimeout(work, afterMs),
   });
-  const history = trackTransitions(agent, clock);
-  logTransitions(history, agent.report, log, (work, afterMs) => setTimeout(work, afterMs).unref());
+  const history = trackHealthTransitions(agent, clock);
+  logStateTransitions(history, agent.report, log, (work, afterMs) =>
+    setTimeout(work, afterMs).unref(),
+  );
   const { getQueryResults, listObservers } = podContext;
   const stops = createPreStopCoordinator({
     asked: getQueryResults,
@@ -136,7 +141,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
     },
   });
   const stopping = new AbortController();
-  const apps = createApps({
+  const apps = createHttpHandlers({
     agent,
     history,
     podContext,
@@ -150,7 +155,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
     onError: (error) =>
       log.error({ err: error }, 'a request failed because of a fault in the probe'),
   });
-  const opened = await openListeners(command, apps, {
+  const opened = await openHttpListeners(command, apps, {
     factory: access.maker,
     onError: (error) => logError('listener', error.message),
   });
@@ -177,7 +182,7 @@ async function start(given: ServeCommand, { log, dropped }: AgentLog): Promise<R
 
 function logStartup(
   log: Log,
-  { port, healthPort }: Listeners,
+  { port, healthPort }: HttpListeners,
   evaluation: EvaluationSettings,
 ): void {
   const { profile, podName: member, service } = evaluation;
@@ -190,9 +195,9 @@ function logStartup(
  * Waits until the server configuration file given by `--members-file` has stopped changing, and
  * then returns the settings updated with the members and ports from that file.
  */
-async function loadMembersFile(command: ServeCommand): Promise<ServeCommand> {
+async function loadMembersFile(command: ServeCommandSettings): Promise<ServeCommandSettings> {
   if (command.membersFile === null) return command;
-  await waitUntilUnmodified(command.membersFile, {
+  await waitUntilFileStopsChanging(command.membersFile, {
     wallMs: () => Date.now(),
     pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
   });

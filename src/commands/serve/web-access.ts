@@ -1,6 +1,6 @@
 import type { RequestHandler } from 'express';
-import { type ReadText, readSecretText, watchFiles } from '../../collectors/file-watcher.ts';
-import type { ServeCommand } from '../../config/settings.ts';
+import { readSecretText, type TextFileReader, watchFiles } from '../../collectors/file-watcher.ts';
+import type { ServeCommandSettings } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import type { TlsMaterial, TlsServerFactory } from '../../http/tls.ts';
 import { getErrorMessage } from '../../model/errors.ts';
@@ -13,7 +13,10 @@ import { MAX_CONFIG_BYTES } from '../../util/regular-file.ts';
  */
 const RELOAD_INTERVAL_MS = 2_000;
 
-type AccessSettings = Pick<ServeCommand, 'webConfig' | 'ask' | 'peerClientConfig' | 'listenHealth'>;
+type AccessSettings = Pick<
+  ServeCommandSettings,
+  'webConfig' | 'ask' | 'peerClientConfig' | 'listenHealth'
+>;
 
 interface WebAccessCallbacks {
   /** Called if a changed configuration cannot be applied. */
@@ -43,7 +46,7 @@ export async function loadListenerSecurity(
   if (path === null) return NO_SECURITY;
   let first: LoadedWebConfig | null = null;
   let maker: TlsServerFactory | null = null;
-  const read = async (text: ReadText) => {
+  const read = async (text: TextFileReader) => {
     const loaded = await loadWebConfig(path, text);
     rejectLockout(command, path, loaded.config);
     if (first !== null) rejectTlsModeChange(path, first, loaded);
@@ -109,9 +112,11 @@ async function createAuthenticator(
   users: () => ReadonlyMap<string, string>,
   onError: (error: unknown) => void,
 ): Promise<RequestHandler> {
-  const { createBasicAuth, createPasswordChecker, verifyInThread } = await import(
-    '../../http/auth/passwords.ts'
-  );
+  const {
+    createBasicAuth,
+    createPasswordChecker,
+    verifyPasswordInWorkerThread: verifyInThread,
+  } = await import('../../http/auth/passwords.ts');
   const checks = createPasswordChecker({
     verify: verifyInThread,
     nowMs: () => performance.now(),
@@ -131,7 +136,7 @@ interface LoadedWebConfig {
  * Reads the `--web-config` file and the TLS certificates and key that it references. Rejects if any
  * of these files is missing or invalid.
  */
-async function loadWebConfig(path: string, read: ReadText): Promise<LoadedWebConfig> {
+async function loadWebConfig(path: string, read: TextFileReader): Promise<LoadedWebConfig> {
   const { readWebConfig } = await import('../../config/web-config.ts');
   const config = readWebConfig(path, await read(path, MAX_CONFIG_BYTES));
   return {
@@ -143,7 +148,7 @@ async function loadWebConfig(path: string, read: ReadText): Promise<LoadedWebCon
 async function readTlsMaterial(
   path: string,
   config: TlsServerConfig,
-  read: ReadText,
+  read: TextFileReader,
 ): Promise<TlsMaterial> {
   const { cert, key, clientCa } = config;
   const material: TlsMaterial = {

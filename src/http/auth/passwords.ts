@@ -189,7 +189,7 @@ const WORKER_SCRIPT = new URL('./password-worker.js', import.meta.url);
  * Checks a password in a worker thread, because bcrypt would block scans and health checks for
  * about 100 ms. Results are cached, so the thread is not kept for reuse.
  */
-export function verifyInThread(password: string, hash: string): Promise<boolean> {
+export function verifyPasswordInWorkerThread(password: string, hash: string): Promise<boolean> {
   const workerData = { password, hash };
   const thread = new Worker(WORKER_SCRIPT, {
     workerData,

@@ -1,11 +1,11 @@
 import { MTLS_MODES, SERVER_MODES } from '../../model/vocabulary.ts';
 import {
   defineCounter,
+  defineEnumSeries,
   defineGauge,
   defineInfoSeries,
   defineSeriesPerPeer,
   defineSeriesPerPortAndState,
-  defineStateSet,
   type MetricDefinition,
   toSeconds,
 } from './definition.ts';
@@ -22,7 +22,7 @@ const connectFailures = defineSeriesPerPeer((name, { report, totals }) => {
  * Metrics from the optional queries (`--ask`) to the local server, the mesh proxy and the other
  * members' sidecars. A value is NaN if its source is unavailable.
  */
-export const collectorMetrics: readonly MetricDefinition[] = [
+export const serverProxyAndPeerQueryMetrics: readonly MetricDefinition[] = [
   defineGauge(
     'quorum_probe_server_info',
     'Version that the server reports (--ask srvr), or an empty label if unknown. The value is always 1.',
@@ -31,7 +31,7 @@ export const collectorMetrics: readonly MetricDefinition[] = [
   defineGauge(
     'quorum_probe_server_mode',
     'Mode that the server reports (--ask srvr): 1 for the current mode. All series are 0 if the mode is unknown.',
-    defineStateSet('mode', SERVER_MODES, ({ report }) => report.asked.srvr?.mode ?? null),
+    defineEnumSeries('mode', SERVER_MODES, ({ report }) => report.asked.srvr?.mode ?? null),
   ),
   defineGauge(
     'quorum_probe_server_answers',

@@ -1,4 +1,4 @@
-import type { AgentTotals } from '../../model/agent-view.ts';
+import type { SidecarCounters } from '../../model/agent-view.ts';
 import type { Report } from '../../model/report.ts';
 import type { MonitoredTargets } from '../health.ts';
 
@@ -20,11 +20,11 @@ export interface ProcessStats {
 }
 
 /** The data from which the response to one Prometheus scrape is computed. */
-export interface MetricSource {
+export interface MetricsInput {
   readonly report: Report;
   /** Whether `/readyz` responds with 200. Unlike `report.ready`, this is false during shutdown. */
   readonly ready: boolean;
-  readonly totals: AgentTotals;
+  readonly totals: SidecarCounters;
   readonly watched: MonitoredTargets;
   readonly build: BuildInfo;
   readonly process: ProcessStats;
@@ -42,16 +42,16 @@ export interface Sample {
 }
 
 /** The label names of a metric and the function that collects its samples. */
-export interface Series {
+export interface MetricSeriesDefinition {
   readonly labels: readonly string[];
-  samples(source: MetricSource): readonly Sample[];
+  samples(source: MetricsInput): readonly Sample[];
 }
 
 /**
  * Defines a metric. Both the `/metrics` endpoint and the generated documentation use this
  * definition.
  */
-export interface MetricDefinition extends Series {
+export interface MetricDefinition extends MetricSeriesDefinition {
   readonly name: string;
   readonly type: 'gauge' | 'counter';
   readonly help: string;
@@ -64,7 +64,7 @@ export interface MetricDefinition extends Series {
 type Value = number | boolean | null;
 
 /** Either labelled series, or a function that returns the value of an unlabelled metric. */
-type SeriesSource = Series | ((source: MetricSource) => Value);
+type SeriesSource = MetricSeriesDefinition | ((source: MetricsInput) => Value);
 
 export function defineGauge(name: string, help: string, values: SeriesSource): MetricDefinition {
   return { name, type: 'gauge', help, ...toSeries(values) };
@@ -74,7 +74,7 @@ export function defineCounter(name: string, help: string, values: SeriesSource):
   return { name, type: 'counter', help, ...toSeries(values) };
 }
 
-function toSeries(values: SeriesSource): Series {
+function toSeries(values: SeriesSource): MetricSeriesDefinition {
   if (typeof values !== 'function') return values;
   return { labels: [], samples: (source) => [createSample({}, values(source))] };
 }
@@ -90,8 +90,8 @@ export function toSeconds(ms: number | null | undefined): number | null {
 /** Defines an info metric, whose value is always 1 and whose labels hold the data. */
 export function defineInfoSeries<Label extends string>(
   labels: readonly Label[],
-  getLabels: (source: MetricSource) => Readonly<Record<Label, string>>,
-): Series {
+  getLabels: (source: MetricsInput) => Readonly<Record<Label, string>>,
+): MetricSeriesDefinition {
   return { labels, samples: (source) => [createSample(getLabels(source), 1)] };
 }
 
@@ -99,8 +99,8 @@ export function defineInfoSeries<Label extends string>(
 export function defineSeriesPerState<State extends string>(
   label: string,
   states: readonly State[],
-  value: (state: State, source: MetricSource) => Value,
-): Series {
+  value: (state: State, source: MetricsInput) => Value,
+): MetricSeriesDefinition {
   return {
     labels: [label],
     samples: (source) =>
@@ -109,16 +109,18 @@ export function defineSeriesPerState<State extends string>(
 }
 
 /** Defines a state set: the series of the current state is 1, and the others are 0. */
-export function defineStateSet(
+export function defineEnumSeries(
   label: string,
   states: readonly string[],
-  current: (source: MetricSource) => string | null,
-): Series {
+  current: (source: MetricsInput) => string | null,
+): MetricSeriesDefinition {
   return defineSeriesPerState(label, states, (state, source) => state === current(source));
 }
 
 /** Defines one series for each configured peer. */
-export function defineSeriesPerPeer(value: (peer: string, source: MetricSource) => Value): Series {
+export function defineSeriesPerPeer(
+  value: (peer: string, source: MetricsInput) => Value,
+): MetricSeriesDefinition {
   return {
     labels: ['peer'],
     samples: (source) =>
@@ -127,7 +129,9 @@ export function defineSeriesPerPeer(value: (peer: string, source: MetricSource) 
 }
 
 /** Defines one series for each monitored port. */
-export function defineSeriesPerPort(value: (port: number, source: MetricSource) => Value): Series {
+export function defineSeriesPerPort(
+  value: (port: number, source: MetricsInput) => Value,
+): MetricSeriesDefinition {
   return {
     labels: ['port', 'port_role'],
     samples: (source) =>
@@ -141,8 +145,8 @@ export function defineSeriesPerPort(value: (port: number, source: MetricSource) 
 export function defineSeriesPerPortAndState<State extends string>(
   label: string,
   states: readonly State[],
-  value: (port: number, state: State, source: MetricSource) => Value,
-): Series {
+  value: (port: number, state: State, source: MetricsInput) => Value,
+): MetricSeriesDefinition {
   return {
     labels: ['port', 'port_role', label],
     samples: (source) =>

@@ -1,30 +1,35 @@
 import { toVerdictChangeKey } from '../../model/agent-view.ts';
 import { FINDING_SEVERITIES } from '../../model/findings.ts';
 import type { PeerReport } from '../../model/report.ts';
-import { CHECK_STATUSES, MEMBER_ROLES, STOP_STATES, VERDICTS } from '../../model/vocabulary.ts';
+import {
+  CHECK_STATUSES,
+  HEALTH_VERDICTS,
+  MEMBER_ROLES,
+  SHUTDOWN_REQUEST_STATES,
+} from '../../model/vocabulary.ts';
 import {
   createSample,
   defineCounter,
+  defineEnumSeries,
   defineGauge,
   defineInfoSeries,
   defineSeriesPerPeer,
-  defineStateSet,
   type MetricDefinition,
-  type Series,
+  type MetricSeriesDefinition,
   toSeconds,
 } from './definition.ts';
 
-const verdictChanges: Series = {
+const verdictChanges: MetricSeriesDefinition = {
   labels: ['from', 'to'],
   samples: ({ totals }) =>
-    VERDICTS.flatMap((from) =>
-      VERDICTS.filter((to) => to !== from).map((to) =>
+    HEALTH_VERDICTS.flatMap((from) =>
+      HEALTH_VERDICTS.filter((to) => to !== from).map((to) =>
         createSample({ from, to }, totals.verdictChanges.get(toVerdictChangeKey(from, to)) ?? 0),
       ),
     ),
 };
 
-const checks: Series = {
+const checks: MetricSeriesDefinition = {
   labels: ['check', 'status'],
   samples({ report, watched }) {
     const names = new Set([...watched.checks, ...report.checks.map(({ name }) => name)]);
@@ -35,7 +40,7 @@ const checks: Series = {
   },
 };
 
-const findings: Series = {
+const findings: MetricSeriesDefinition = {
   labels: ['code', 'severity'],
   samples({ report }) {
     const found = new Set(report.findings.map(({ code, severity }) => `${severity} ${code}`));
@@ -68,12 +73,16 @@ export const memberMetrics: readonly MetricDefinition[] = [
   defineGauge(
     'quorum_probe_stopping',
     'State of a /stop-allowed request: waiting until the member can stop safely, or answered while the server shuts down.',
-    defineStateSet('state', STOP_STATES, ({ report }) => report.stopping?.state ?? null),
+    defineEnumSeries(
+      'state',
+      SHUTDOWN_REQUEST_STATES,
+      ({ report }) => report.stopping?.state ?? null,
+    ),
   ),
   defineGauge(
     'quorum_probe_verdict',
     'Overall health of this member: 1 for the current verdict, 0 for the others.',
-    defineStateSet('verdict', VERDICTS, ({ report }) => report.verdict),
+    defineEnumSeries('verdict', HEALTH_VERDICTS, ({ report }) => report.verdict),
   ),
   defineCounter(
     'quorum_probe_transitions_total',
@@ -83,7 +92,7 @@ export const memberMetrics: readonly MetricDefinition[] = [
   defineGauge(
     'quorum_probe_member_role',
     'The role of this member in its ensemble: 1 for the current one, 0 for the others.',
-    defineStateSet('role', MEMBER_ROLES, ({ report }) => report.role),
+    defineEnumSeries('role', MEMBER_ROLES, ({ report }) => report.role),
   ),
   defineGauge(
     'quorum_probe_check',
@@ -174,7 +183,7 @@ export const peerMetrics: readonly MetricDefinition[] = [
 
 function defineTcpInfoSeries(
   value: (of: NonNullable<PeerReport['vitals']>) => number | null,
-): Series {
+): MetricSeriesDefinition {
   return defineSeriesPerPeer((peer, { report }) => {
     const known = report.peers.find(({ name }) => name === peer)?.vitals ?? null;
     return known && value(known);

@@ -1,5 +1,5 @@
 import type { ListenerBindScope } from '../../model/link.ts';
-import type { Counters, InterfaceReport, PortReport } from '../../model/report.ts';
+import type { InterfaceReport, KernelTcpCounters, PortReport } from '../../model/report.ts';
 import { TCP_STATES } from '../../model/socket.ts';
 import {
   createSample,
@@ -8,8 +8,8 @@ import {
   defineSeriesPerPort,
   defineSeriesPerPortAndState,
   type MetricDefinition,
-  type MetricSource,
-  type Series,
+  type MetricSeriesDefinition,
+  type MetricsInput,
 } from './definition.ts';
 
 const BIND_SCOPES = ['wildcard', 'pod', 'loopback'] as const satisfies readonly ListenerBindScope[];
@@ -88,14 +88,16 @@ export const portMetrics: readonly MetricDefinition[] = [
  * Defines one series for each monitored port. The value is NaN if the report does not contain the
  * port.
  */
-function definePortSeries(value: (port: PortReport) => number | boolean | null): Series {
+function definePortSeries(
+  value: (port: PortReport) => number | boolean | null,
+): MetricSeriesDefinition {
   return defineSeriesPerPort((port, source) => {
     const found = findPortReport(port, source);
     return found && value(found);
   });
 }
 
-function findPortReport(port: number, { report }: MetricSource): PortReport | null {
+function findPortReport(port: number, { report }: MetricsInput): PortReport | null {
   return report.ports.find((one) => one.port === port) ?? null;
 }
 
@@ -161,7 +163,11 @@ export const kernelMetrics: readonly MetricDefinition[] = [
   ),
 ];
 
-function defineTcpCounter(name: string, field: keyof Counters, help: string): MetricDefinition {
+function defineTcpCounter(
+  name: string,
+  field: keyof KernelTcpCounters,
+  help: string,
+): MetricDefinition {
   return defineCounter(
     `quorum_probe_tcp_${name}_total`,
     help,

@@ -2,10 +2,10 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { SCAN_ERRORS } from '../../model/agent-view.ts';
 import {
   defineCounter,
+  defineEnumSeries,
   defineGauge,
   defineInfoSeries,
   defineSeriesPerState,
-  defineStateSet,
   type MetricDefinition,
   type ProcessStats,
 } from './definition.ts';
@@ -54,7 +54,7 @@ const LAG_WINDOW_MS = 60_000;
 /**
  * Starts monitoring event loop lag. Returns a function that reads the current process statistics.
  */
-export function watchProcess(): () => ProcessStats {
+export function createProcessStatsReader(): () => ProcessStats {
   const startedAtSeconds = Date.now() / 1000 - process.uptime();
   const delays = monitorEventLoopDelay({ resolution: LAG_RESOLUTION_MS });
   delays.enable();
@@ -83,7 +83,7 @@ const SCAN_REASONS = ['start', 'change', 'max-age', 'confirm'] as const;
 /**
  * Metrics about quorum-probe itself: its reads of the socket table, dropped log lines and version.
  */
-export const scanMetrics: readonly MetricDefinition[] = [
+export const selfMonitoringMetrics: readonly MetricDefinition[] = [
   defineGauge(
     'quorum_probe_scan_duration_seconds',
     'How long the last scan of the socket tables took, from its first read to its last.',
@@ -92,7 +92,7 @@ export const scanMetrics: readonly MetricDefinition[] = [
   defineGauge(
     'quorum_probe_scan_source',
     'Where the last scan read the socket table: 1 for the source that was used.',
-    defineStateSet('source', SCAN_SOURCES, ({ report }) => report.scan.source),
+    defineEnumSeries('source', SCAN_SOURCES, ({ report }) => report.scan.source),
   ),
   defineCounter(
     'quorum_probe_scans_total',

@@ -18,7 +18,7 @@ export function renderTable(
 /**
  * Renders a coloured status label. `tone` is the CSS class that sets the colour, such as `fail`.
  */
-export function renderStatus(tone: string, label: string | number = tone): Markup {
+export function renderStatusLabel(tone: string, label: string | number = tone): Markup {
   return markup`<span class="status ${tone}">${label}</span>`;
 }
 
@@ -26,7 +26,7 @@ export function renderStatus(tone: string, label: string | number = tone): Marku
  * Renders a note that `count` items were left out of a list, with a link to the full JSON report.
  * Renders nothing if no item was left out.
  */
-export function renderOmittedCount(count: number): Markup {
+export function renderOmittedItemsNote(count: number): Markup {
   if (count <= 0) return EMPTY_MARKUP;
   return markup`<p class="legend">${count} more in the <a href="api/v1/report">report</a>.</p>`;
 }
@@ -34,7 +34,7 @@ export function renderOmittedCount(count: number): Markup {
 /** The page's script makes this button copy the text of the preceding element. */
 export const COPY_BUTTON = markup`<button type="button" data-copy>Copy</button>`;
 
-export function renderCommand(command: string): Markup {
+export function renderCopyableCommand(command: string): Markup {
   return markup`<code>${command}</code> ${COPY_BUTTON}`;
 }
 
@@ -43,7 +43,7 @@ export function renderTextWithInlineCode(text: string): readonly Markup[] {
   return text.split(/`([^`]+)`/).map((part, i) => {
     if (i % 2 === 0) return markup`${part}`;
     return /^(?:kubectl|quorum-probe) \S+ /.test(part)
-      ? renderCommand(part)
+      ? renderCopyableCommand(part)
       : markup`<code>${part}</code>`;
   });
 }

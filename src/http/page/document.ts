@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { type Markup, markup, trustMarkup } from './markup.ts';
+import { createUnescapedMarkup, type Markup, markup } from './markup.ts';
 
 const STYLE = readAsset('./style.css')
   .replace(/\/\*.*?\*\//gs, '')
@@ -48,11 +48,11 @@ export function renderDocument({ title, iconUrl, attributes, body }: DocumentCon
 <meta name="color-scheme" content="light dark">
 <title>${title}</title>
 <link rel="icon" id="icon" href="${iconUrl}">
-<style>${trustMarkup(STYLE)}</style>
+<style>${createUnescapedMarkup(STYLE)}</style>
 </head>
 <body>
 ${body}
-<script type="module">${trustMarkup(SCRIPT)}</script>
+<script type="module">${createUnescapedMarkup(SCRIPT)}</script>
 </body>
 </html>
 `.text;

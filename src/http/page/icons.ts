@@ -1,5 +1,5 @@
 import type { CheckStatus, Severity, Verdict } from '../../model/report.ts';
-import { type Markup, markup, trustMarkup } from './markup.ts';
+import { createUnescapedMarkup, type Markup, markup } from './markup.ts';
 
 /**
  * The status that determines the colour and icon of the status page. It is the member's overall
@@ -43,7 +43,7 @@ const SHAPE_BY_STATUS: Readonly<Record<IconStatus, keyof typeof SHAPES>> = {
 };
 
 /** Text symbols for the page title, which cannot contain an icon. */
-export const TITLE_SYMBOLS: Readonly<Record<DisplayStatus, string>> = {
+export const PAGE_TITLE_STATUS_SYMBOLS: Readonly<Record<DisplayStatus, string>> = {
   healthy: '✓',
   degraded: '⚠',
   broken: '✗',
@@ -52,7 +52,7 @@ export const TITLE_SYMBOLS: Readonly<Record<DisplayStatus, string>> = {
 };
 
 export function renderIcon(status: IconStatus): Markup {
-  return markup`<svg class="icon ${status}" viewBox="0 0 24 24" aria-hidden="true">${trustMarkup(SHAPES[SHAPE_BY_STATUS[status]])}</svg>`;
+  return markup`<svg class="icon ${status}" viewBox="0 0 24 24" aria-hidden="true">${createUnescapedMarkup(SHAPES[SHAPE_BY_STATUS[status]])}</svg>`;
 }
 
 const FAVICON_COLOURS: Readonly<Record<DisplayStatus, string>> = {

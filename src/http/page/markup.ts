@@ -43,7 +43,7 @@ export function markup(parts: TemplateStringsArray, ...values: readonly MarkupVa
 }
 
 /** Marks text as safe without escaping it. Never pass text from the network or from users. */
-export function trustMarkup(text: string): Markup {
+export function createUnescapedMarkup(text: string): Markup {
   return { text };
 }
 

@@ -23,11 +23,11 @@ export interface DisplayedMember extends EnsembleMember {
  * Lists the cluster members for display, sorted by name. If there are more than `limit`, the local
  * member, the leader and faulty members are kept in preference to the others.
  */
-export function listMembers(
+export function listDisplayedMembers(
   state: PageState,
   limit = Number.POSITIVE_INFINITY,
 ): readonly DisplayedMember[] {
-  const formatName = createNameFormatter(state);
+  const formatName = createMemberNameFormatter(state);
   const leaders = findLeaders(state);
   const members = state.ensemble.members.map((member): DisplayedMember => {
     const isLeader = leaders.includes(member.name);
@@ -73,14 +73,16 @@ function findLeaders({ report, profile: { quorum }, ensemble }: PageState): read
     ({ role, port, direction }) =>
       role === quorum.port && port !== quorum.relayPort && direction === 'outbound',
   );
-  return report.peers.filter((peer) => link && connectsToPeer(peer, link)).map(({ name }) => name);
+  return report.peers
+    .filter((peer) => link && isConnectionToPeer(peer, link))
+    .map(({ name }) => name);
 }
 
-export function connectsToPeer(peer: PeerReport, link: Report['links'][number]): boolean {
+export function isConnectionToPeer(peer: PeerReport, link: Report['links'][number]): boolean {
   return link.peer !== null && (link.peer === peer.name || peer.addresses.includes(link.peer));
 }
 
 /** Returns a function that shortens a member's name to its pod name, if that is unambiguous. */
-export function createNameFormatter({ report, ensemble }: PageState): NameShortener {
+export function createMemberNameFormatter({ report, ensemble }: PageState): NameShortener {
   return createNameShortener([...report.peers, report.member, ...ensemble.members]);
 }

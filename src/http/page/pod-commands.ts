@@ -1,6 +1,6 @@
 import type { EnsembleMember } from '../../model/ensemble.ts';
 import type { Report } from '../../model/report.ts';
-import { renderCommand } from './components.ts';
+import { renderCopyableCommand } from './components.ts';
 import { type Markup, markup } from './markup.ts';
 
 /**
@@ -24,7 +24,7 @@ function parseNamespace(host: string): string | null {
 }
 
 /** Returns this pod's namespace if all members' DNS names agree on it, or else `null`. */
-export function findNamespace({ member, peers }: Report): string | null {
+export function inferPodNamespace({ member, peers }: Report): string | null {
   const [namespace = null, another] = new Set(
     [member, ...peers].flatMap(({ name }) => parseNamespace(name) ?? []),
   );
@@ -40,7 +40,7 @@ export function fillInPodName(remedy: string, report: Report): string {
     ? remedy
     : remedy.replaceAll(
         'kubectl exec POD ',
-        `kubectl exec ${formatNamespaceFlag(findNamespace(report))}${pod} `,
+        `kubectl exec ${formatNamespaceFlag(inferPodNamespace(report))}${pod} `,
       );
 }
 
@@ -52,7 +52,7 @@ function formatNamespaceFlag(namespace: string | null): string {
  * Renders a `kubectl port-forward` command for each member's status page. Hyperlinks would not
  * work, because the user's browser usually cannot reach pod addresses.
  */
-export function renderPortForwards(
+export function renderPortForwardCommands(
   members: readonly EnsembleMember[],
   port: number,
 ): readonly Markup[] {
@@ -63,6 +63,6 @@ export function renderPortForwards(
     if (pod === null) return [];
 
     const command = `kubectl port-forward ${formatNamespaceFlag(parseNamespace(name))}pod/${pod} :${port}`;
-    return [markup`<p class="command">${renderCommand(command)}</p>`];
+    return [markup`<p class="command">${renderCopyableCommand(command)}</p>`];
   });
 }

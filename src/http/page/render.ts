@@ -1,25 +1,25 @@
 import { getFirstDnsLabel } from '../../model/member-names.ts';
 import type { Verdict } from '../../model/report.ts';
 import { renderDocument } from './document.ts';
-import { createFaviconUrl, TITLE_SYMBOLS } from './icons.ts';
-import { type Markup, markup, trustMarkup } from './markup.ts';
-import { renderChanges } from './sections/changes.ts';
+import { createFaviconUrl, PAGE_TITLE_STATUS_SYMBOLS } from './icons.ts';
+import { createUnescapedMarkup, type Markup, markup } from './markup.ts';
+import { renderRecentStateChanges } from './sections/changes.ts';
 import { renderChecks } from './sections/checks.ts';
-import { renderDiagram } from './sections/diagram.ts';
+import { renderConnectionDiagram } from './sections/diagram.ts';
 import { renderFindings } from './sections/findings.ts';
 import { renderConnectivityMatrix } from './sections/matrix.ts';
 import { renderPorts } from './sections/ports.ts';
 import { renderQuorum } from './sections/quorum.ts';
 import { renderPeerTables } from './sections/tables.ts';
 import { renderTimeline } from './sections/timeline.ts';
-import { renderVerdict } from './sections/verdict.ts';
+import { renderHealthBanner } from './sections/verdict.ts';
 import {
   formatClockTime,
   formatCount,
-  formatHeadline,
+  formatHealthHeadline,
   getDisplayStatus,
   getReadinessBadge,
-  getTransientPhase,
+  getWarmUpPhase,
 } from './text.ts';
 import type { PageState } from './view.ts';
 
@@ -27,16 +27,16 @@ import type { PageState } from './view.ts';
  * The sections of the status page, in display order. Each key is the section's HTML element ID,
  * which also identifies the section in live updates from `/api/v1/stream`.
  */
-export const SECTIONS = {
-  verdict: { label: 'Verdict', render: renderVerdict },
+export const STATUS_PAGE_SECTIONS = {
+  verdict: { label: 'Verdict', render: renderHealthBanner },
   findings: { label: 'Findings', render: renderFindings },
   ports: { label: 'Ports', render: renderPorts },
   graph: { label: 'Quorum', render: renderQuorum },
   ensemble: { label: 'Connectivity between members', render: renderConnectivityMatrix },
-  picture: { label: 'Connection diagram', render: renderDiagram },
+  picture: { label: 'Connection diagram', render: renderConnectionDiagram },
   timeline: { label: 'Timeline', render: renderTimeline },
   checks: { label: 'Checks', render: renderChecks },
-  transitions: { label: 'What changed', render: renderChanges },
+  transitions: { label: 'What changed', render: renderRecentStateChanges },
   tables: { label: 'Peers and connections', render: renderPeerTables },
   scan: { label: 'Last scan', render: renderScan },
 } as const;
@@ -59,18 +59,18 @@ export interface PageUpdate {
 export function renderPageUpdate(state: PageState): PageUpdate {
   const { report } = state;
   const tone = getDisplayStatus(report);
-  const status = getTransientPhase(report) ?? report.verdict;
+  const status = getWarmUpPhase(report) ?? report.verdict;
   // Until the socket table has been read once, render only the health summary, because the other
   // sections would wrongly show every port as closed.
-  const sections = Object.entries(SECTIONS).map(([id, { render }]) => [
+  const sections = Object.entries(STATUS_PAGE_SECTIONS).map(([id, { render }]) => [
     id,
     status === 'starting' && id !== 'verdict' ? '' : render(state).text,
   ]);
   return {
-    title: `${TITLE_SYMBOLS[tone]} ${status} · ${getFirstDnsLabel(report.member.name)}`,
+    title: `${PAGE_TITLE_STATUS_SYMBOLS[tone]} ${status} · ${getFirstDnsLabel(report.member.name)}`,
     verdict: report.verdict,
     icon: createFaviconUrl(tone),
-    spoken: `${status}, ${getReadinessBadge(report).label}. ${formatHeadline(report)}. Ensemble ${report.ensemble.verdict}.`,
+    spoken: `${status}, ${getReadinessBadge(report).label}. ${formatHealthHeadline(report)}. Ensemble ${report.ensemble.verdict}.`,
     sections: Object.fromEntries(sections),
   };
 }
@@ -79,9 +79,9 @@ export function renderPageUpdate(state: PageState): PageUpdate {
 export function renderPage(state: PageState): string {
   const { report, profile, nowMs } = state;
   const update = renderPageUpdate(state);
-  const sections = Object.entries(SECTIONS).map(
+  const sections = Object.entries(STATUS_PAGE_SECTIONS).map(
     ([id, { label }]) =>
-      markup`<section id="${id}" aria-label="${label}">${trustMarkup(update.sections[id] ?? '')}</section>\n`,
+      markup`<section id="${id}" aria-label="${label}">${createUnescapedMarkup(update.sections[id] ?? '')}</section>\n`,
   );
   return renderDocument({
     title: update.title,

@@ -4,15 +4,15 @@ import { memoizeLast } from '../memoize.ts';
 import { CONTENT_SECURITY_POLICY } from './document.ts';
 import { renderPage, renderPageUpdate } from './render.ts';
 import { readRunbookSection } from './runbook.ts';
-import { createStreamHandler, STREAM_LIMITS, type StreamLimits } from './stream.ts';
-import type { PageState, PageView } from './view.ts';
+import { createLiveUpdateHandler, STREAM_LIMITS, type StreamLimits } from './stream.ts';
+import type { PageState, StatusPageDataProvider } from './view.ts';
 
 /**
  * Serves the status page, its event stream and the runbook. The pages use relative URLs, so they
  * also work behind a path prefix such as the API server's pod proxy.
  */
 export function createPageRouter(
-  view: PageView,
+  view: StatusPageDataProvider,
   limits: StreamLimits = STREAM_LIMITS,
   getNowMs: () => number = Date.now,
 ): Router {
@@ -32,7 +32,7 @@ export function createPageRouter(
   router.get('/', (_request, response) => sendHtml(response, getPage()));
   router.get(
     '/api/v1/stream',
-    createStreamHandler(view, cacheRendering(renderPageUpdate), limits, getNowMs),
+    createLiveUpdateHandler(view, cacheRendering(renderPageUpdate), limits, getNowMs),
   );
   router.get('/runbook/:code', async (request, response) => {
     const section = await readRunbookSection(request.params.code);

@@ -3,8 +3,8 @@ import { getFirstDnsLabel } from '../../model/member-names.ts';
 import type { Report } from '../../model/report.ts';
 import { COPY_BUTTON } from './components.ts';
 import { renderDocument } from './document.ts';
-import { EMPTY_MARKUP, type Markup, markup, trustMarkup } from './markup.ts';
-import { findNamespace, parsePodName } from './pod-commands.ts';
+import { createUnescapedMarkup, EMPTY_MARKUP, type Markup, markup } from './markup.ts';
+import { inferPodNamespace, parsePodName } from './pod-commands.ts';
 import { type RunbookSection, readRunbookSection } from './runbook.ts';
 
 const markdown = new Marked({
@@ -15,7 +15,7 @@ const markdown = new Marked({
       return depth <= 3 ? '' : `<h2>${this.parser.parseInline(tokens)}</h2>`;
     },
     link({ href, tokens }) {
-      const label = trustMarkup(this.parser.parseInline(tokens));
+      const label = createUnescapedMarkup(this.parser.parseInline(tokens));
       if (href.startsWith('#')) return markup`<a href="./${href.slice(1)}">${label}</a>`.text;
       // Returning false makes the Markdown library render an external link in its default way.
       if (/^https?:/.test(href)) return false;
@@ -64,7 +64,7 @@ ${hasSetup ? markup`<section id="start-here"><h2>${setup.title}</h2>${renderSect
 function renderSection(section: RunbookSection, report: Report): Markup {
   const html =
     renderedSections.get(section) ??
-    trustMarkup(markdown.parse(section.markdown, { async: false }));
+    createUnescapedMarkup(markdown.parse(section.markdown, { async: false }));
   renderedSections.set(section, html);
   return section.anchor === 'start-here' ? fillInVariables(html, report) : html;
 }
@@ -79,9 +79,9 @@ function fillInVariables({ text }: Markup, report: Report): Markup {
   const values = new Map([
     ['POD', pod],
     ['ENSEMBLE', pod?.replace(/-\d+$/, '')],
-    ['NAMESPACE', findNamespace(report)],
+    ['NAMESPACE', inferPodNamespace(report)],
   ]);
-  return trustMarkup(
+  return createUnescapedMarkup(
     text.replace(/\b([A-Z]+)=[\w-]+ */g, (example, name: string) => {
       const value = values.get(name);
       return value ? `${name}=${value} `.padEnd(example.length) : example;

@@ -1,7 +1,7 @@
 import type { RequestHandler } from 'express';
 import { createEventStreams } from '../event-streams.ts';
 import type { PageUpdate } from './render.ts';
-import type { PageView } from './view.ts';
+import type { StatusPageDataProvider } from './view.ts';
 
 export interface StreamLimits {
   readonly maxStreams: number;
@@ -21,8 +21,8 @@ export const STREAM_LIMITS: StreamLimits = { maxStreams: 16, heartbeatMs: 5_000,
  * exists) and `alive` (a heartbeat). The HTML is rendered once for all clients, and only while at
  * least one is connected.
  */
-export function createStreamHandler(
-  view: PageView,
+export function createLiveUpdateHandler(
+  view: StatusPageDataProvider,
   render: () => PageUpdate,
   limits: StreamLimits,
   getNowMs: () => number,

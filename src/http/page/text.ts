@@ -1,5 +1,5 @@
 import type { LinkStatus } from '../../model/ensemble.ts';
-import { groupFindingsByCause, REDUCED_SEVERITIES } from '../../model/findings.ts';
+import { groupFindingsByCause, LOW_IMPACT_SEVERITY_BY_CODE } from '../../model/findings.ts';
 
 import type { Profile } from '../../model/profile.ts';
 import { describeReadiness } from '../../model/readiness.ts';
@@ -7,7 +7,7 @@ import type { CheckStatus, Finding, MemberRole, Report } from '../../model/repor
 import type { ServerFault } from '../../model/vocabulary.ts';
 import type { DisplayStatus } from './icons.ts';
 
-export const LINK_STATUS_LABELS: Readonly<Record<LinkStatus, string>> = {
+export const CONNECTION_STATUS_LABELS: Readonly<Record<LinkStatus, string>> = {
   linked: 'connected',
   'one-sided': 'seen by one end',
   troubled: 'stalled, opening or closing',
@@ -19,7 +19,11 @@ export const LINK_STATUS_LABELS: Readonly<Record<LinkStatus, string>> = {
 /**
  * The statuses that indicate a problem with a connection between two members, most severe first.
  */
-export const FAULTY_LINK_STATUSES: readonly LinkStatus[] = ['missing', 'one-sided', 'troubled'];
+export const FAULTY_CONNECTION_STATUSES: readonly LinkStatus[] = [
+  'missing',
+  'one-sided',
+  'troubled',
+];
 
 export function formatRtt(ms: number): string {
   return `${ms.toFixed(ms < 10 ? 2 : 0)} ms`;
@@ -75,9 +79,9 @@ export function canReadSockets({ checks }: Report): boolean {
  * A temporary state that needs no intervention. `starting` lasts until the first socket scan.
  * `settling` means that the member is healthy but is not reported as ready yet.
  */
-export type TransientPhase = 'starting' | 'settling';
+export type WarmUpPhase = 'starting' | 'settling';
 
-export function getTransientPhase({ scan, verdict, readiness }: Report): TransientPhase | null {
+export function getWarmUpPhase({ scan, verdict, readiness }: Report): WarmUpPhase | null {
   if (scan.at === null && scan.error === null) return 'starting';
 
   const isAlmostReady = readiness.state === 'settling' || readiness.state === 'awaiting-server';
@@ -85,12 +89,12 @@ export function getTransientPhase({ scan, verdict, readiness }: Report): Transie
 }
 
 export function getDisplayStatus(report: Report): DisplayStatus {
-  return getTransientPhase(report) === null ? report.verdict : 'settling';
+  return getWarmUpPhase(report) === null ? report.verdict : 'settling';
 }
 
 /** Returns the status page's headline, which summarizes the local member's health in one line. */
-export function formatHeadline(report: Report): string {
-  if (getTransientPhase(report) === 'starting') return 'Starting';
+export function formatHealthHeadline(report: Report): string {
+  if (getWarmUpPhase(report) === 'starting') return 'Starting';
   if (report.verdict === 'unknown') {
     return canReadSockets(report)
       ? 'Unknown: the sockets do not show whether there is a quorum'
@@ -113,10 +117,10 @@ export function formatHeadline(report: Report): string {
  * member this can be a problem with severity `info`, because some problems are downgraded during
  * startup and leader elections to avoid alerts.
  */
-export function findMainFinding({ findings, verdict }: Report): Finding | null {
+export function findMainProblem({ findings, verdict }: Report): Finding | null {
   const { first, notes } = groupFindingsByCause(findings);
   if (first !== null || verdict === 'healthy') return first;
-  return notes.find(({ code }) => code in REDUCED_SEVERITIES) ?? null;
+  return notes.find(({ code }) => code in LOW_IMPACT_SEVERITY_BY_CODE) ?? null;
 }
 
 /**
@@ -124,12 +128,12 @@ export function findMainFinding({ findings, verdict }: Report): Finding | null {
  * problem if there is one, otherwise the first failed check, and otherwise why the member is or is
  * not ready.
  */
-export function explainVerdict(report: Report, profile: Profile, nowMs: number): string {
+export function explainMemberHealth(report: Report, profile: Profile, nowMs: number): string {
   return formatSentence(findReason(report, profile, nowMs));
 }
 
 function findReason(report: Report, profile: Profile, nowMs: number): string {
-  const finding = findMainFinding(report);
+  const finding = findMainProblem(report);
   if (finding) return finding.summary;
   if (report.verdict === 'unknown' && report.scan.error) return report.scan.error;
   const bad = findCheck(report, 'fail') ?? findCheck(report, 'warn');
@@ -165,6 +169,6 @@ const READINESS_BADGES: Readonly<Record<Report['readiness']['state'], Badge>> = 
 };
 
 export function getReadinessBadge(report: Report): Badge {
-  if (getTransientPhase(report) === 'starting') return { label: 'not ready yet', tone: 'settling' };
+  if (getWarmUpPhase(report) === 'starting') return { label: 'not ready yet', tone: 'settling' };
   return READINESS_BADGES[report.readiness.state];
 }

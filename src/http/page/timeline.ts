@@ -28,13 +28,13 @@ export const MEMBER_STATUSES = [
 ] as const;
 export type MemberStatus = (typeof MEMBER_STATUSES)[number];
 
-export interface MemberSample {
+export interface MemberStatusSample {
   readonly status: MemberStatus;
   readonly isLeader: boolean;
 }
 
 /** A period in which a member's status did not change, in Unix seconds. The end is exclusive. */
-export interface StatusPeriod extends MemberSample {
+export interface StatusPeriod extends MemberStatusSample {
   readonly startSeconds: number;
   readonly endSeconds: number;
 }
@@ -48,10 +48,10 @@ export const EMPTY_TIMELINE: Timeline = new Map();
  * Returns the current status of each member by name. If `responses` is `null`, because the other
  * members' sidecars are not queried, the result contains only this member.
  */
-export function sampleMembers(
+export function getCurrentMemberStatuses(
   report: Report,
   responses: ReadonlyMap<string, PeerResponse> | null,
-): ReadonlyMap<string, MemberSample> {
+): ReadonlyMap<string, MemberStatusSample> {
   const peers = (responses === null ? [] : report.peers).map(({ name }) => {
     const response = responses?.get(name);
     return { name, report: response?.kind === 'answered' ? response.report : null };
@@ -113,9 +113,9 @@ function getMemberStatus(
  * Adds each member's status at the wall-clock time `atMs` to the timeline, and drops history that
  * is older than the retention time.
  */
-export function recordSamples(
+export function addStatusesToTimeline(
   timeline: Timeline,
-  samples: ReadonlyMap<string, MemberSample>,
+  samples: ReadonlyMap<string, MemberStatusSample>,
   atMs: number,
 ): Timeline {
   const second = Math.floor(atMs / 1_000);
@@ -134,14 +134,14 @@ export function recordSamples(
 
 function appendSample(
   periods: readonly StatusPeriod[],
-  sample: MemberSample,
+  sample: MemberStatusSample,
   second: number,
 ): readonly StatusPeriod[] {
   const next = { ...sample, startSeconds: second, endSeconds: second + 1 };
   const last = periods.at(-1);
   if (last === undefined) return [next];
   const older = periods.slice(0, -1);
-  const extended = extendPeriod(last, second);
+  const extended = extendStatusPeriod(last, second);
   if (
     extended.endSeconds === second &&
     last.status === sample.status &&
@@ -154,7 +154,7 @@ function appendSample(
   // kept, which limits memory use.
   const [previous] = older.slice(-1);
   const isShared = previous?.startSeconds === second;
-  const worst = { ...next, ...(isShared ? mergeSamples(previous, last) : last) };
+  const worst = { ...next, ...(isShared ? mergeToWorstStatus(previous, last) : last) };
   return [...(isShared ? older.slice(0, -1) : older), worst, next];
 }
 
@@ -162,7 +162,7 @@ function appendSample(
  * Extends a status period up to `endSeconds`, but by at most `MAX_REPORT_AGE_SECONDS`, so that a
  * long time without reports appears as a gap in the timeline.
  */
-export function extendPeriod(period: StatusPeriod, endSeconds: number): StatusPeriod {
+export function extendStatusPeriod(period: StatusPeriod, endSeconds: number): StatusPeriod {
   return {
     ...period,
     endSeconds: Math.min(endSeconds, period.endSeconds + MAX_REPORT_AGE_SECONDS),
@@ -170,7 +170,10 @@ export function extendPeriod(period: StatusPeriod, endSeconds: number): StatusPe
 }
 
 /** Keeps the worse status of two samples, so that a short outage stays visible. */
-export function mergeSamples(a: MemberSample, b: MemberSample): MemberSample {
+export function mergeToWorstStatus(
+  a: MemberStatusSample,
+  b: MemberStatusSample,
+): MemberStatusSample {
   const { status } = MEMBER_STATUSES.indexOf(a.status) > MEMBER_STATUSES.indexOf(b.status) ? a : b;
   return { status, isLeader: a.isLeader || b.isLeader };
 }

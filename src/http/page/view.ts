@@ -1,11 +1,16 @@
-import type { AgentView } from '../../model/agent-view.ts';
-import type { EnsembleView } from '../../model/ensemble.ts';
+import type { SidecarStateReader } from '../../model/agent-view.ts';
+import type { EnsembleTopology } from '../../model/ensemble.ts';
 import type { QueryResults } from '../../model/evidence.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { Report } from '../../model/report.ts';
 import type { Transition } from '../../model/transition.ts';
 import { buildEnsembleView } from '../../quorum/ensemble/view.ts';
-import { EMPTY_TIMELINE, recordSamples, sampleMembers, type Timeline } from './timeline.ts';
+import {
+  addStatusesToTimeline,
+  EMPTY_TIMELINE,
+  getCurrentMemberStatuses,
+  type Timeline,
+} from './timeline.ts';
 
 /** The data from which the status page is rendered. */
 export interface PageState {
@@ -20,7 +25,7 @@ export interface PageState {
    * The combined health reports of all members. It contains only the local member's report unless
    * this sidecar queries the other sidecars (`--ask peers`).
    */
-  readonly ensemble: EnsembleView;
+  readonly ensemble: EnsembleTopology;
   /**
    * The value of `--runbook-url`. If it is `null`, findings link to the runbook that this sidecar
    * serves.
@@ -31,15 +36,16 @@ export interface PageState {
 }
 
 /** Gives the status page read-only access to the sidecar's monitoring results. */
-export interface PageView extends Pick<PageSources, 'onReport' | 'stopSignal'> {
+export interface StatusPageDataProvider
+  extends Pick<StatusPageDependencies, 'onReport' | 'stopSignal'> {
   report(): Report;
   /** Collects the page's data at the wall-clock time `nowMs`. */
   state(nowMs: number): PageState;
 }
 
 /** The monitoring results and settings from which the status page gets its data. */
-export interface PageSources {
-  readonly view: AgentView;
+export interface StatusPageDependencies {
+  readonly view: SidecarStateReader;
   /** Subscribes to new reports. Returns a function that unsubscribes. */
   readonly onReport: (listener: (report: Report) => void) => () => void;
   /** Aborted when the sidecar shuts down, which ends the page's live updates. */
@@ -56,11 +62,17 @@ export interface PageSources {
 /**
  * Creates the data provider for the status page, and starts recording each member's status history.
  */
-export function createPageView(sources: PageSources): PageView {
+export function createStatusPageDataProvider(
+  sources: StatusPageDependencies,
+): StatusPageDataProvider {
   let timeline = EMPTY_TIMELINE;
   sources.onReport((report) => {
     const answers = sources.asked().peers?.answer.answers ?? null;
-    timeline = recordSamples(timeline, sampleMembers(report, answers), Date.parse(report.at));
+    timeline = addStatusesToTimeline(
+      timeline,
+      getCurrentMemberStatuses(report, answers),
+      Date.parse(report.at),
+    );
   });
   const { view, profile, runbookUrl, probePort, transitions, onReport, stopSignal } = sources;
   return {
@@ -75,7 +87,7 @@ export function createPageView(sources: PageSources): PageView {
       probePort: probePort(),
       report: view.report(),
       transitions: transitions(),
-      ensemble: readEnsembleView(sources),
+      ensemble: combineLatestMemberReports(sources),
     }),
   };
 }
@@ -84,12 +96,12 @@ export function createPageView(sources: PageSources): PageView {
  * Builds a view of the whole ensemble from this member's report and the latest reports of the other
  * members' sidecars.
  */
-export function readEnsembleView({
+export function combineLatestMemberReports({
   view,
   asked,
   profile,
   observers,
-}: Pick<PageSources, 'view' | 'asked' | 'profile' | 'observers'>): EnsembleView {
+}: Pick<StatusPageDependencies, 'view' | 'asked' | 'profile' | 'observers'>): EnsembleTopology {
   const { peers } = asked();
   const answers = peers?.answer.answers ?? null;
   return buildEnsembleView({ own: view.report(), answers, profile, observers: observers() });

@@ -1,7 +1,7 @@
 import type { LogRules } from '../../model/log-schema.ts';
 import { DATA_DIR_NOT_WRITABLE, DISK_FULL, HEAP_EXHAUSTED, TOO_MANY_OPEN_FILES } from './common.ts';
 
-export const CASSANDRA_LOGS: LogRules = {
+export const CASSANDRA_LOG_RULES: LogRules = {
   started: /Configuration location:/.source,
   joined: /Startup complete|Starting listening for CQL clients/.source,
   signatures: [

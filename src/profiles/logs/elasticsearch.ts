@@ -5,7 +5,7 @@ import { DATA_DIR_NOT_WRITABLE, DISK_FULL, HEAP_EXHAUSTED, TOO_MANY_OPEN_FILES }
  * The patterns that identify problems in an Elasticsearch log. They also match OpenSearch, which
  * calls the master a cluster manager.
  */
-export const ELASTICSEARCH_LOGS: LogRules = {
+export const ELASTICSEARCH_LOG_RULES: LogRules = {
   started: /version\[\d[^\]]{0,40}\], pid\[/.source,
   joined: /node changed \{previous \[.{0,2000}current \[\{/.source,
   left: /current \[\]\}|(?:master|manager) not discovered/.source,

@@ -4,7 +4,7 @@ import { DATA_DIR_NOT_WRITABLE, DISK_FULL, TOO_MANY_OPEN_FILES } from './common.
 const REPLACE_MEMBER =
   "First check that the other members have a quorum: etcdctl endpoint health must succeed on them. Only then move this member's data directory to a backup folder, register it again with etcdctl member remove and member add, and start it with --initial-cluster-state=existing.";
 
-export const ETCD_LOGS: LogRules = {
+export const ETCD_LOG_RULES: LogRules = {
   started: /starting an etcd server|etcd Version:/.source,
   joined: /published local member|ready to serve client requests/.source,
   signatures: [

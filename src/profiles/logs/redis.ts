@@ -4,7 +4,7 @@ import { DATA_DIR_NOT_WRITABLE, DISK_FULL } from './common.ts';
 const CHECK_FAILOVER =
   'First check that the other members have a quorum and that one of them is now the master of this data (CLUSTER NODES or SENTINEL MASTER).';
 
-export const REDIS_LOGS: LogRules = {
+export const REDIS_LOG_RULES: LogRules = {
   started: /(?:Redis|Valkey) is starting/.source,
   joined:
     /Ready to accept connections|Cluster state changed: ok|sync: Finished with success|DB saved on disk/

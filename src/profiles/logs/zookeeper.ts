@@ -12,7 +12,7 @@ const CHECK_NAMES =
  * "following - broadcast" when it joins a quorum. `joined` also matches the equivalent lines of
  * older releases.
  */
-export const ZOOKEEPER_LOGS: LogRules = {
+export const ZOOKEEPER_LOG_RULES: LogRules = {
   started: /Reading configuration from/.source,
   joined:
     /(?:leading|following|observing) - broadcast|Have quorum of supporters|Learner received UPTODATE|Learner@\d+\] - Getting a (?:diff|snapshot)|Committing global session/

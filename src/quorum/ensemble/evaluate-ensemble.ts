@@ -1,22 +1,22 @@
-import type { EnsembleView } from '../../model/ensemble.ts';
+import type { EnsembleTopology } from '../../model/ensemble.ts';
 import type { MemberReport } from '../../model/evidence.ts';
-import { type Condition, getConditionAge } from '../conditions.ts';
+import { getConditionAge, type TrackedConditionKey } from '../conditions.ts';
 import type { EvaluationInput } from '../input.ts';
 import { listObserverNames } from '../members.ts';
-import { getVotes, toInQuorumFlag } from '../membership.ts';
+import { getConnectedVoterCount, toInQuorumFlag } from '../membership.ts';
 import type { ConfiguredPeer, QuorumStatus } from '../quorum-status.ts';
-import { listPartitionConditions } from './partition.ts';
-import type { ReportTimeline } from './report-timing.ts';
-import { type EnsembleSummary, reportEnsemble, toProblemCondition } from './summary.ts';
-import { mergeReports } from './view.ts';
+import { listPartitionConditionKeys } from './partition.ts';
+import type { PeerReportFreshness } from './report-timing.ts';
+import { type EnsembleSummary, summarizeEnsembleHealth, toProblemTrackingKey } from './summary.ts';
+import { mergeMemberReports } from './view.ts';
 
 /**
  * The health of the whole cluster, computed from the local member's connections and the reports of
  * the other members' sidecars.
  */
 export interface EnsembleEvaluation extends EnsembleSummary {
-  readonly view: EnsembleView;
-  readonly timeline: ReportTimeline;
+  readonly view: EnsembleTopology;
+  readonly timeline: PeerReportFreshness;
   /**
    * The number of working voters that are connected to the local member, including itself. Null if
    * the member cannot count them, for example because a follower connects only to its leader.
@@ -38,11 +38,16 @@ export function evaluateEnsemble(
   const { profile, podName } = settings;
   const results = observation.asked.peers?.answer;
   const report = describeLocalMember(input, status, peers);
-  const view = mergeReports(
+  const view = mergeMemberReports(
     { name: podName, at: observation.at, majority, report },
     { answers: results?.answers ?? null, profile, observers: listObserverNames(members, podName) },
   );
-  const { model, ensemble, partition } = reportEnsemble(view, profile.quorum, observation, history);
+  const { model, ensemble, partition } = summarizeEnsembleHealth(
+    view,
+    profile.quorum,
+    observation,
+    history,
+  );
   // If the local connections show a quorum but the peers' reports do not, the local result stands,
   // because those reports can be stale or wrong.
   const isDisputed = report.inQuorum === true && ensemble.verdict === 'broken';
@@ -62,22 +67,25 @@ export function evaluateEnsemble(
     margin,
     ensemble: isDisputed ? { ...ensemble, verdict: 'unknown', summary, inQuorum: null } : ensemble,
     timeline: {
-      sights: results?.sights ?? new Map(),
+      reportTimings: results?.reportTimings ?? new Map(),
       roleSinceMs: getConditionAge(history, `role ${status.role}`).sinceMs,
       listSinceMs: getConditionAge(history, toMemberListCondition(view)).sinceMs,
     },
   };
 }
 
-export function listEnsembleConditions({ view, ensemble }: EnsembleEvaluation): Condition[] {
+export function listEnsembleConditionKeys({
+  view,
+  ensemble,
+}: EnsembleEvaluation): TrackedConditionKey[] {
   return [
     toMemberListCondition(view),
-    ...listPartitionConditions(view),
-    ...ensemble.troubles.map(toProblemCondition),
+    ...listPartitionConditionKeys(view),
+    ...ensemble.troubles.map(toProblemTrackingKey),
   ];
 }
 
-function toMemberListCondition({ members }: EnsembleView): Condition {
+function toMemberListCondition({ members }: EnsembleTopology): TrackedConditionKey {
   return `member-list ${members.map(({ name }) => name).join(' ')}`;
 }
 
@@ -109,7 +117,7 @@ function describeLocalMember(
     ready: null,
     verdict: isUnknown ? 'unknown' : knownVerdict,
     stopping: null,
-    quorum: { size, votes: role === 'standalone' ? 1 : getVotes(status) },
+    quorum: { size, votes: role === 'standalone' ? 1 : getConnectedVoterCount(status) },
     ...(fault && { fault }),
     voters: members
       .filter(({ observer }) => !observer)

@@ -3,7 +3,7 @@ import type { MemberReport } from '../../model/evidence.ts';
 import { getFirstDnsLabel } from '../../model/member-names.ts';
 
 /** Translates a name or address from any member's report to the name that the local member uses. */
-export type NameResolver = (nameOrAddress: string) => string;
+export type MemberAliasResolver = (nameOrAddress: string) => string;
 
 /**
  * Returns a function that maps any name or address of a member to the name that the local sidecar
@@ -13,10 +13,10 @@ export type NameResolver = (nameOrAddress: string) => string;
  * The function tries these sources in order: the local member list, each member's own name and
  * addresses, the addresses in the other members' lists, and a unique first DNS label.
  */
-export function createNameResolver(
+export function createMemberAliasResolver(
   selfName: string,
   reports: ReadonlyMap<string, MemberReport>,
-): NameResolver {
+): MemberAliasResolver {
   const names = new Map<string, string>();
   const addAliases = (aliases: readonly string[], name: string): void => {
     for (const alias of aliases) if (!names.has(alias)) names.set(alias, name);

@@ -1,12 +1,12 @@
-import type { EnsembleView, MemberReachability } from '../../model/ensemble.ts';
-import { formatNames } from '../../model/lists.ts';
+import type { EnsembleTopology, MemberReachability } from '../../model/ensemble.ts';
+import { formatNameList } from '../../model/lists.ts';
 import type { NameShortener } from '../../model/member-names.ts';
 import type { Reach } from '../../model/vocabulary.ts';
 import {
-  type Condition,
   type ConditionTracker,
   hasConditionLasted,
   isOneShotScan,
+  type TrackedConditionKey,
 } from '../conditions.ts';
 
 /**
@@ -49,7 +49,7 @@ export function isPeerUnreachable(reach: Reach): boolean {
   return reach !== 'answered' && reach !== 'unknown';
 }
 
-export function isPartitioned({ reachability }: MemberPair): boolean {
+export function isMemberPairPartitioned({ reachability }: MemberPair): boolean {
   return reachability === 'cut' || reachability === 'cut-by-one';
 }
 
@@ -60,7 +60,7 @@ export function isPartitioned({ reachability }: MemberPair): boolean {
 export function listMemberPairs({
   members,
   reaches,
-}: Pick<EnsembleView, 'members' | 'reaches'>): MemberPair[] {
+}: Pick<EnsembleTopology, 'members' | 'reaches'>): MemberPair[] {
   if (reaches.length === 0 || members.length > MAX_MEMBERS_FOR_PAIR_CHECKS) return [];
   const reported = new Map(reaches.map((one) => [toPairKey(one), one.reach]));
   const asked = new Set(reaches.map(({ from }) => from));
@@ -69,7 +69,10 @@ export function listMemberPairs({
     reported.get(toPairKey({ from, to })) ?? (asked.has(from) ? 'unknown' : 'unasked');
   return names.flatMap((a, at) =>
     names.slice(at + 1).map((b): MemberPair => {
-      return { between: [a, b], reachability: combineReachability(getReach(a, b), getReach(b, a)) };
+      return {
+        between: [a, b],
+        reachability: getMutualReachability(getReach(a, b), getReach(b, a)),
+      };
     }),
   );
 }
@@ -82,7 +85,10 @@ function toPairKey({ from, to }: Pick<MemberReachability, 'from' | 'to'>): strin
  * Decides whether two members can reach each other, given what each of them reports about the
  * other. The argument `unasked` means that the member's report is unavailable.
  */
-export function combineReachability(a: Reach | 'unasked', b: Reach | 'unasked'): PairReachability {
+export function getMutualReachability(
+  a: Reach | 'unasked',
+  b: Reach | 'unasked',
+): PairReachability {
   const ends = [a, b];
   const unanswered = ends.filter(
     (reachability) => reachability !== 'unasked' && isPeerUnreachable(reachability),
@@ -109,7 +115,7 @@ export function findPartialPartition(pairs: readonly MemberPair[]): PartialParti
   const findBridgingMembers = ({ between }: MemberPair): string[] =>
     names.filter((from) => between.every((to) => met.has(toPairKey({ from, to }))));
   const bridged = pairs.filter(
-    (pair) => isPartitioned(pair) && findBridgingMembers(pair).length > 0,
+    (pair) => isMemberPairPartitioned(pair) && findBridgingMembers(pair).length > 0,
   );
   if (bridged.length === 0) return null;
   const counts = new Map<string, number>();
@@ -141,8 +147,8 @@ const SUSPECTED_PARTITION_DELAY_MS = 10_000;
  * scan cannot measure durations, so it requires instead that both affected members report the
  * partition.
  */
-export function findLastingPartition(
-  view: EnsembleView,
+export function findPersistentNetworkPartition(
+  view: EnsembleTopology,
   tracker: ConditionTracker,
 ): PartialPartition | null {
   const pairs = listMemberPairs(view);
@@ -156,16 +162,18 @@ export function findLastingPartition(
           reachability === 'cut' ? CONFIRMED_PARTITION_DELAY_MS : SUSPECTED_PARTITION_DELAY_MS,
         );
   return findPartialPartition(
-    pairs.filter((pair) => !isPartitioned(pair) || (bridged.has(pair) && isLasting(pair))),
+    pairs.filter(
+      (pair) => !isMemberPairPartitioned(pair) || (bridged.has(pair) && isLasting(pair)),
+    ),
   );
 }
 
 export function describePartition({ hubs, pairs }: PartialPartition, short: NameShortener): string {
-  const cut = formatNames(pairs.map(({ between }) => between.map(short).join(' and ')));
-  return `${cut} cannot reach each other, but ${formatNames(hubs.map(short))} can reach them`;
+  const cut = formatNameList(pairs.map(({ between }) => between.map(short).join(' and ')));
+  return `${cut} cannot reach each other, but ${formatNameList(hubs.map(short))} can reach them`;
 }
 
-export function listPartitionConditions(view: EnsembleView): Condition[] {
+export function listPartitionConditionKeys(view: EnsembleTopology): TrackedConditionKey[] {
   const pairs = findPartialPartition(listMemberPairs(view))?.pairs ?? [];
-  return pairs.map(({ between: [a, b] }): Condition => `partitioned ${a} ${b}`);
+  return pairs.map(({ between: [a, b] }): TrackedConditionKey => `partitioned ${a} ${b}`);
 }

@@ -1,17 +1,17 @@
 import { groupBy } from '../../model/collections.ts';
 import {
-  type EnsembleLink,
   type EnsembleMember,
   type EnsembleProblem,
-  type EnsembleView,
+  type EnsembleTopology,
   getCombinedLinkStatus,
-  type ProbeRequestResult,
+  type MemberPairConnection,
+  type SidecarRequestResult,
 } from '../../model/ensemble.ts';
-import { formatNames } from '../../model/lists.ts';
+import { formatNameList } from '../../model/lists.ts';
 import { compareNames, createNameShortener } from '../../model/member-names.ts';
 import { needsMajority, type QuorumRule } from '../../model/profile.ts';
 import { describePartition, type PartialPartition } from './partition.ts';
-import { isFailedLink, type MemberState, type QuorumModel } from './quorum-model.ts';
+import { isRequiredConnectionFailing, type MemberState, type QuorumModel } from './quorum-model.ts';
 
 /**
  * A cluster-wide problem, such as two leaders. The start time (`since`) is added when the report is
@@ -23,8 +23,8 @@ export type Problem = Omit<EnsembleProblem, 'since'>;
  * Lists the problems of the whole cluster, such as two leaders, a network partition or a member
  * whose state is unknown. The most serious problem comes first.
  */
-export function listProblems(
-  view: EnsembleView,
+export function listEnsembleProblems(
+  view: EnsembleTopology,
   model: QuorumModel,
   rule: QuorumRule,
   partition: PartialPartition | null,
@@ -41,7 +41,7 @@ export function listProblems(
     add(
       'leaders',
       view.leaders,
-      `${formatNames(view.leaders.map(shorten))} are leaders at the same time`,
+      `${formatNameList(view.leaders.map(shorten))} are leaders at the same time`,
     );
   if (partition !== null) {
     const affected = new Set(partition.pairs.flatMap(({ between }) => between));
@@ -82,7 +82,7 @@ export function listProblems(
     add(
       'unseen',
       members.map(({ name }) => name),
-      `the state of ${formatNames(members.map(label))} is unknown${explainUnknown(probe, view)}`,
+      `the state of ${formatNameList(members.map(label))} is unknown${explainUnknown(probe, view)}`,
     );
   }
   return problems;
@@ -96,7 +96,10 @@ function describeNonWorkingMember(member: EnsembleMember | undefined, rule: Quor
   return needsMajority(rule) ? 'out of the quorum' : 'disconnected from the other members';
 }
 
-function explainUnknown(probe: ProbeRequestResult | undefined, { asked }: EnsembleView): string {
+function explainUnknown(
+  probe: SidecarRequestResult | undefined,
+  { asked }: EnsembleTopology,
+): string {
   if (probe === 'self') return '';
   if (probe === 'answered') return ' (the sidecar responded but could not determine the state)';
   return asked ? ` (request to the sidecar: ${probe})` : ' without --ask peers';
@@ -106,14 +109,17 @@ function explainUnknown(probe: ProbeRequestResult | undefined, { asked }: Ensemb
  * Lists the failed connections between members that otherwise work. Connections to a member that is
  * down are omitted, because that member is already reported.
  */
-function listFailedLinks({ links }: EnsembleView, { members }: QuorumModel): EnsembleLink[] {
+function listFailedLinks(
+  { links }: EnsembleTopology,
+  { members }: QuorumModel,
+): MemberPairConnection[] {
   const joined = new Set(
     members
       .filter(({ state, reason }) => state === 'working' || reason === 'disconnected')
       .map(({ name }) => name),
   );
   return links.filter(
-    (link) => isFailedLink(link) && link.between.every((name) => joined.has(name)),
+    (link) => isRequiredConnectionFailing(link) && link.between.every((name) => joined.has(name)),
   );
 }
 

@@ -1,14 +1,14 @@
 import { findMostFrequent, groupBy } from '../../model/collections.ts';
 import {
-  type EnsembleLink,
   type EnsembleMember,
-  type EnsembleView,
+  type EnsembleTopology,
   getCombinedLinkStatus,
-  type ObservedLinkState,
+  type MemberPairConnection,
+  type ReportedConnectionState,
 } from '../../model/ensemble.ts';
 import type { QuorumRule } from '../../model/profile.ts';
 import type { VoterState } from '../../model/vocabulary.ts';
-import { isPartitioned, listMemberPairs } from './partition.ts';
+import { isMemberPairPartitioned, listMemberPairs } from './partition.ts';
 import { findSplitBrainRisk, type SplitBrainRisk, type VoterList } from './split-brain.ts';
 
 export interface MemberState {
@@ -57,7 +57,7 @@ export interface QuorumModel {
  * Computes the state of each member and the number of failures that the quorum can still tolerate.
  * The majority is based on the local member's list of voters.
  */
-export function buildQuorumModel(view: EnsembleView, rule: QuorumRule): QuorumModel {
+export function buildQuorumModel(view: EnsembleTopology, rule: QuorumRule): QuorumModel {
   const { size, majority } = view.quorum;
   const links = view.links.filter(({ role }) => 'port' in rule && role === rule.port);
   const counter = findVoteCounter(view);
@@ -91,7 +91,7 @@ export function buildQuorumModel(view: EnsembleView, rule: QuorumRule): QuorumMo
   };
 }
 
-export interface QuorumCheck {
+export interface QuorumAfterStopResult {
   /**
    * Whether the quorum survives if the given members stop. The outcome is `unknown` if it depends
    * on voters whose state is unknown.
@@ -102,7 +102,10 @@ export interface QuorumCheck {
 }
 
 /** Checks whether a majority of working voters that can reach each other remains if the named members stop. */
-export function checkQuorumWithout(model: QuorumModel, names: readonly string[]): QuorumCheck {
+export function checkQuorumIfMembersStop(
+  model: QuorumModel,
+  names: readonly string[],
+): QuorumAfterStopResult {
   const removed = new Set(names);
   const remaining = countRemainingVoters(model, removed);
   if (model.majority === null) return { outcome: 'unknown', remaining };
@@ -118,7 +121,7 @@ export function checkQuorumWithout(model: QuorumModel, names: readonly string[])
  * Returns true if the member's sidecar reports that the member is in a quorum and that its server
  * has no fault.
  */
-export function reportsQuorum({ report }: EnsembleMember): boolean {
+export function isMemberReportingQuorum({ report }: EnsembleMember): boolean {
   return report?.inQuorum === true && report.verdict !== 'unknown' && report.fault === null;
 }
 
@@ -130,12 +133,14 @@ function findVoteCounter({
   members,
   leaders,
   quorum: { size },
-}: EnsembleView): EnsembleMember | undefined {
+}: EnsembleTopology): EnsembleMember | undefined {
   // Ignore members that report a different cluster size, as happens during a resize, because they
   // count a different set of voters.
   const counting = members.filter(
     (member) =>
-      reportsQuorum(member) && member.report?.votes !== null && member.report?.size === size,
+      isMemberReportingQuorum(member) &&
+      member.report?.votes !== null &&
+      member.report?.size === size,
   );
   const leading = counting.filter(({ name }) => leaders.includes(name));
   return counting.find(({ self }) => self) ?? (leading.length === 1 ? leading[0] : undefined);
@@ -146,11 +151,11 @@ const WORKING: StateAndReason = { state: 'working', reason: null };
 const UNKNOWN: StateAndReason = { state: 'unknown', reason: null };
 
 function evaluateMembers(
-  view: EnsembleView,
-  links: readonly EnsembleLink[],
+  view: EnsembleTopology,
+  links: readonly MemberPairConnection[],
   counter: EnsembleMember | undefined,
 ): MemberState[] {
-  const witnesses = new Set(view.members.filter(reportsQuorum).map(({ name }) => name));
+  const witnesses = new Set(view.members.filter(isMemberReportingQuorum).map(({ name }) => name));
   const observations = groupBy(
     links.flatMap(({ between: [a, b], sight: [fromA, fromB], need }) =>
       [
@@ -187,7 +192,7 @@ function readReportedState(member: EnsembleMember): StateAndReason {
   if (report === null || report.verdict === 'unknown') return UNKNOWN;
   if (report.role === 'absent') return { state: 'out', reason: 'absent' };
   if (report.inQuorum === null) return UNKNOWN;
-  return reportsQuorum(member) ? WORKING : { state: 'out', reason: 'not-joined' };
+  return isMemberReportingQuorum(member) ? WORKING : { state: 'out', reason: 'not-joined' };
 }
 
 /**
@@ -195,7 +200,7 @@ function readReportedState(member: EnsembleMember): StateAndReason {
  * it.
  */
 function inferStateFromLinks(
-  observed: readonly { readonly state: ObservedLinkState }[],
+  observed: readonly { readonly state: ReportedConnectionState }[],
 ): StateAndReason {
   const states = observed.map(({ state }) => state);
   // Check for failing connections first, because an idle connection can still look healthy long
@@ -211,17 +216,20 @@ function inferStateFromLinks(
  * Returns true if two members must be connected and at least one of them reports the connection as
  * missing or failing.
  */
-export function isFailedLink(link: EnsembleLink): boolean {
+export function isRequiredConnectionFailing(link: MemberPairConnection): boolean {
   if (link.need !== 'needed') return false;
   const status = getCombinedLinkStatus(link);
   return status !== 'linked' && status !== 'unknown';
 }
 
 function listUnreachablePairs(
-  view: EnsembleView,
-  links: readonly EnsembleLink[],
+  view: EnsembleTopology,
+  links: readonly MemberPairConnection[],
 ): QuorumModel['unreachablePairs'] {
-  const pairs = [...listMemberPairs(view).filter(isPartitioned), ...links.filter(isFailedLink)];
+  const pairs = [
+    ...listMemberPairs(view).filter(isMemberPairPartitioned),
+    ...links.filter(isRequiredConnectionFailing),
+  ];
   return [...new Map(pairs.map(({ between }) => [between.join(' '), between])).values()];
 }
 
@@ -276,7 +284,7 @@ function countRemainingVoters(
  * The risk exists only in systems where each server counts votes against its own configuration file
  * (quorum rule `hub`). Other systems replicate their membership, so the result is empty for them.
  */
-function listVoterLists({ members }: EnsembleView, rule: QuorumRule): VoterList[] {
+function listVoterLists({ members }: EnsembleTopology, rule: QuorumRule): VoterList[] {
   if (rule.kind !== 'hub') return [];
   return members.flatMap(({ name, report }) =>
     report?.voters ? { member: name, voters: report.voters } : [],

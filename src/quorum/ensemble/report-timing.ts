@@ -17,13 +17,13 @@ const MAX_REPORT_DELAY_MS = 1_000;
  * `askedMs` is when the peers' reports were requested, and `nowMs` is when all of those requests
  * had completed.
  */
-export function updateReportTimings(
+export function updatePeerReportTimestamps(
   before: ReadonlyMap<string, PeerReportTiming> = new Map(),
   answers: ReadonlyMap<string, PeerResponse>,
   askedMs: number,
   nowMs: number,
 ): ReadonlyMap<string, PeerReportTiming> {
-  const sights = new Map<string, PeerReportTiming>();
+  const timings = new Map<string, PeerReportTiming>();
   for (const [name, answer] of answers) {
     const earlier = before.get(name);
     if (answer.kind === 'answered') {
@@ -34,28 +34,32 @@ export function updateReportTimings(
         ? earlier.askedMs - MAX_REPORT_DELAY_MS
         : (earlier?.madeAfterMs ?? NEVER);
       const leadsSinceMs = role === 'leader' ? (earlier?.leadsSinceMs ?? nowMs) : null;
-      sights.set(name, { at, askedMs, madeAfterMs, leadsSinceMs });
+      timings.set(name, { at, askedMs, madeAfterMs, leadsSinceMs });
     } else if (earlier !== undefined) {
-      sights.set(name, { ...earlier, leadsSinceMs: null });
+      timings.set(name, { ...earlier, leadsSinceMs: null });
     }
   }
-  return sights;
+  return timings;
 }
 
 /**
  * The timestamps needed to tell whether a peer's report was created before or after the local
  * member's role or member list changed. All times come from the local monotonic clock.
  */
-export interface ReportTimeline {
+export interface PeerReportFreshness {
   readonly roleSinceMs: number;
   /** When the local member list last changed. */
   readonly listSinceMs: number;
-  readonly sights: ReadonlyMap<string, PeerReportTiming>;
+  readonly reportTimings: ReadonlyMap<string, PeerReportTiming>;
 }
 
 /** Returns true if the peer's latest report is known to have been created after `atMs`. */
-export function isReportNewerThan({ sights }: ReportTimeline, name: string, atMs: number): boolean {
-  return (sights.get(name)?.madeAfterMs ?? NEVER) >= atMs;
+export function isReportNewerThan(
+  { reportTimings: timings }: PeerReportFreshness,
+  name: string,
+  atMs: number,
+): boolean {
+  return (timings.get(name)?.madeAfterMs ?? NEVER) >= atMs;
 }
 
 /**
@@ -65,7 +69,7 @@ export function isReportNewerThan({ sights }: ReportTimeline, name: string, atMs
  */
 export function findConcurrentLeaders(
   leaders: readonly EnsembleMember[],
-  timeline: ReportTimeline,
+  timeline: PeerReportFreshness,
 ): readonly EnsembleMember[] {
   // Compute the period in which each peer was certainly the leader. It starts when the peer's first
   // report as leader arrived, and ends at the earliest time at which its latest report can have
@@ -73,7 +77,7 @@ export function findConcurrentLeaders(
   const leads = leaders
     .filter(({ report }) => report?.fault !== 'hung')
     .map((leader) => {
-      const timing = timeline.sights.get(leader.name);
+      const timing = timeline.reportTimings.get(leader.name);
       const fromMs = timing?.leadsSinceMs ?? Number.POSITIVE_INFINITY;
       return { leader, fromMs, toMs: timing?.madeAfterMs ?? NEVER };
     });

@@ -1,5 +1,5 @@
 import { groupBy } from '../../model/collections.ts';
-import { countMajority } from '../members.ts';
+import { computeMajorityThreshold } from '../members.ts';
 
 /** The voters according to one member. All lists that are compared must use the same name for the same voter. */
 export interface VoterList {
@@ -61,10 +61,10 @@ function findDisjointMajorities(
   const taken = new Set(
     first
       .toSorted((a, b) => Number(inSecond.has(a)) - Number(inSecond.has(b)))
-      .slice(0, countMajority(first.length)),
+      .slice(0, computeMajorityThreshold(first.length)),
   );
   const remaining = second.filter((voter) => !taken.has(voter));
-  const needed = countMajority(second.length);
+  const needed = computeMajorityThreshold(second.length);
   if (taken.size === 0 || remaining.length < needed) return null;
   return [first.filter((voter) => taken.has(voter)), remaining.slice(0, needed)];
 }

@@ -1,9 +1,13 @@
-import type { EnsembleReport, EnsembleView } from '../../model/ensemble.ts';
+import type { EnsembleReport, EnsembleTopology } from '../../model/ensemble.ts';
 import { needsMajority, type QuorumRule } from '../../model/profile.ts';
-import { type Condition, getConditionAge, ONE_SHOT_TRACKER } from '../conditions.ts';
-import { findLastingPartition, type PartialPartition } from './partition.ts';
-import { listProblems, type Problem } from './problems.ts';
-import { buildQuorumModel, type QuorumModel, reportsQuorum } from './quorum-model.ts';
+import {
+  getConditionAge,
+  SINGLE_SCAN_CONDITION_TRACKER,
+  type TrackedConditionKey,
+} from '../conditions.ts';
+import { findPersistentNetworkPartition, type PartialPartition } from './partition.ts';
+import { listEnsembleProblems, type Problem } from './problems.ts';
+import { buildQuorumModel, isMemberReportingQuorum, type QuorumModel } from './quorum-model.ts';
 
 const MAX_PROBLEMS = 32;
 
@@ -32,17 +36,17 @@ export interface EnsembleSummary {
  * Summarizes the health of the whole cluster: how many voters work, how many more may fail, and
  * which problems exist. `at` is the time of the scan in ISO 8601 format.
  */
-export function reportEnsemble(
-  view: EnsembleView,
+export function summarizeEnsembleHealth(
+  view: EnsembleTopology,
   rule: QuorumRule,
   { at }: { readonly at: string },
-  tracker = ONE_SHOT_TRACKER,
+  tracker = SINGLE_SCAN_CONDITION_TRACKER,
 ): EnsembleSummary {
   const model = buildQuorumModel(view, rule);
-  const partition = findLastingPartition(view, tracker);
-  const problems = listProblems(view, model, rule, partition);
+  const partition = findPersistentNetworkPartition(view, tracker);
+  const problems = listEnsembleProblems(view, model, rule, partition);
   const verdict = decideVerdict(view, model, problems);
-  const isQuorumReported = view.members.some(reportsQuorum);
+  const isQuorumReported = view.members.some(isMemberReportingQuorum);
   const relevant =
     verdict === 'broken' || !isQuorumReported
       ? problems.filter(({ kind }) => PROBLEMS_WITHOUT_QUORUM.has(kind))
@@ -58,14 +62,14 @@ export function reportEnsemble(
       .map(({ name, state }) => ({ name, state })),
     troubles: relevant.slice(0, MAX_PROBLEMS).map((problem) => {
       const durationMs =
-        tracker.nowMs - getConditionAge(tracker, toProblemCondition(problem)).sinceMs;
+        tracker.nowMs - getConditionAge(tracker, toProblemTrackingKey(problem)).sinceMs;
       return { ...problem, since: new Date(Date.parse(at) - durationMs).toISOString() };
     }),
   };
   return { model, ensemble, partition };
 }
 
-export function toProblemCondition({ text }: Problem): Condition {
+export function toProblemTrackingKey({ text }: Problem): TrackedConditionKey {
   return `ensemble-problem ${text}`;
 }
 
@@ -73,7 +77,7 @@ export function toProblemCondition({ text }: Problem): Condition {
  * Creates a cluster summary with the verdict `unknown`, for use when the sidecar cannot read its
  * pod's socket table.
  */
-export function createUnknownEnsemble(size: number | null): EnsembleReport {
+export function createUnknownHealthSummary(size: number | null): EnsembleReport {
   const summary =
     'The state of the ensemble is unknown because quorum-probe cannot read the sockets of this pod';
   return {
@@ -88,19 +92,19 @@ export function createUnknownEnsemble(size: number | null): EnsembleReport {
 }
 
 function decideVerdict(
-  view: EnsembleView,
+  view: EnsembleTopology,
   { size, majority, workingVoters, unknownVoters }: QuorumModel,
   problems: readonly Problem[],
 ): EnsembleReport['verdict'] {
   if (workingVoters + unknownVoters < (majority ?? 1)) return 'broken';
-  if (!view.members.some(reportsQuorum)) return 'unknown';
+  if (!view.members.some(isMemberReportingQuorum)) return 'unknown';
   if (problems.some(({ kind }) => kind !== 'unseen')) return 'degraded';
   return problems.length === 0 && size !== null && workingVoters >= size ? 'healthy' : 'unknown';
 }
 
 function describeQuorum(
   verdict: EnsembleReport['verdict'],
-  { members, asked }: EnsembleView,
+  { members, asked }: EnsembleTopology,
   { size, majority, workingVoters, unknownVoters, margin }: QuorumModel,
   rule: QuorumRule,
 ): string {
@@ -110,7 +114,7 @@ function describeQuorum(
       ? 'No quorum'
       : `No quorum: ${majority} of ${size} voters are required`;
   }
-  if (!members.some(reportsQuorum)) {
+  if (!members.some(isMemberReportingQuorum)) {
     if (members.some(({ self, report }) => self && report?.verdict === 'unknown'))
       return 'The state of the ensemble is unknown';
     return needsMajority(rule)

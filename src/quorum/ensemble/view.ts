@@ -1,19 +1,19 @@
 import { groupBy } from '../../model/collections.ts';
 import type {
-  EnsembleLink,
+  ConnectionRequirement,
   EnsembleMember,
-  EnsembleView,
-  LinkRequirement,
+  EnsembleTopology,
   MemberListMismatch,
+  MemberPairConnection,
   MemberReachability,
-  ObservedLinkState,
+  ReportedConnectionState,
 } from '../../model/ensemble.ts';
 import type { MemberReport, PeerInMemberReport, PeerResponse } from '../../model/evidence.ts';
 import { compareNames } from '../../model/member-names.ts';
 import { isPeerPort, type PortSpec, type Profile, type QuorumRule } from '../../model/profile.ts';
 import type { PeerReport, Report } from '../../model/report.ts';
 import type { Address } from '../../model/socket.ts';
-import { createNameResolver, type NameResolver } from './name-resolver.ts';
+import { createMemberAliasResolver, type MemberAliasResolver } from './name-resolver.ts';
 import { isPeerUnreachable, MAX_MEMBERS_FOR_PAIR_CHECKS } from './partition.ts';
 
 /**
@@ -22,7 +22,7 @@ import { isPeerUnreachable, MAX_MEMBERS_FOR_PAIR_CHECKS } from './partition.ts';
  */
 export type LocalReport = Omit<Report, 'ensemble'> & Partial<Pick<Report, 'ensemble'>>;
 
-export interface EnsembleEvidence {
+export interface EnsembleViewInput {
   readonly own: LocalReport;
   /**
    * The responses of the other members' sidecars, keyed by the member names that the local report
@@ -73,8 +73,8 @@ export function toMemberReport(report: LocalReport): MemberReport {
  * Builds a view of the whole cluster by merging one member's report with the reports of the other
  * members' sidecars.
  */
-export function buildEnsembleView({ own, ...evidence }: EnsembleEvidence): EnsembleView {
-  return mergeReports(
+export function buildEnsembleView({ own, ...evidence }: EnsembleViewInput): EnsembleTopology {
+  return mergeMemberReports(
     {
       name: own.member.name,
       at: own.at,
@@ -89,15 +89,15 @@ export function buildEnsembleView({ own, ...evidence }: EnsembleEvidence): Ensem
  * Merges the reports of all members' sidecars into one view of the cluster's members and
  * connections. Members are identified by the names that the local sidecar uses.
  */
-export function mergeReports(
+export function mergeMemberReports(
   local: LocalMember,
-  { answers, profile, observers }: Omit<EnsembleEvidence, 'own'>,
-): EnsembleView {
+  { answers, profile, observers }: Omit<EnsembleViewInput, 'own'>,
+): EnsembleTopology {
   const reports = new Map([[local.name, local.report]]);
   for (const [name, answer] of answers ?? []) {
     if (answer.kind === 'answered' && name !== local.name) reports.set(name, answer.report);
   }
-  const resolveName = createNameResolver(local.name, reports);
+  const resolveName = createMemberAliasResolver(local.name, reports);
   const syncing = new Set(
     [...reports.values()].flatMap(({ peers }) =>
       peers.entries
@@ -137,7 +137,7 @@ export function mergeReports(
       (reports.get(name)?.inQuorum === true &&
         leaders.every((leader) => observeLink(name, leader, role) === 'none')));
   const links = specs.flatMap((spec) =>
-    pairs.map((between): EnsembleLink => {
+    pairs.map((between): MemberPairConnection => {
       const [a, b] = between;
       const sight = [observeLink(a, b, spec.role), observeLink(b, a, spec.role)] as const;
       const oneSided =
@@ -184,7 +184,7 @@ function listLeaders(members: readonly EnsembleMember[]): string[] {
 function summarizeReport(
   name: string,
   report: MemberReport,
-  resolveName: NameResolver,
+  resolveName: MemberAliasResolver,
 ): EnsembleMember['report'] {
   const { schema, role, inQuorum, ready, verdict, quorum, peers } = report;
   // Older quorum-probe releases do not report a voter list, so fall back to their member list. It
@@ -211,7 +211,7 @@ function summarizeReport(
  * looks healthy. The status takes precedence because it reflects all sockets and heartbeats of the
  * peer.
  */
-const LINK_STATE_BY_PEER_STATUS: Partial<Record<PeerReport['status'], ObservedLinkState>> = {
+const LINK_STATE_BY_PEER_STATUS: Partial<Record<PeerReport['status'], ReportedConnectionState>> = {
   stalled: 'troubled',
   connecting: 'troubled',
   'not-serving': 'troubled',
@@ -223,9 +223,9 @@ const LINK_STATE_BY_PEER_STATUS: Partial<Record<PeerReport['status'], ObservedLi
  */
 function createLinkObserver(
   reports: Reports,
-  resolveName: NameResolver,
+  resolveName: MemberAliasResolver,
   rule: QuorumRule,
-): (from: string, to: string, role: string) => ObservedLinkState {
+): (from: string, to: string, role: string) => ReportedConnectionState {
   const indexes = new Map(
     [...reports].map(([name, report]) => [name, indexReport(report, resolveName)]),
   );
@@ -256,7 +256,7 @@ function toLinkKey(role: string, peer: string | null): string {
   return `${role} ${peer ?? ''}`;
 }
 
-function indexReport(report: MemberReport, resolveName: NameResolver) {
+function indexReport(report: MemberReport, resolveName: MemberAliasResolver) {
   const { links, peers, quorum } = report;
   const statuses = new Map(peers.entries.map(({ name, status }) => [resolveName(name), status]));
   const withUnknownPeers = links.entries.filter(
@@ -283,7 +283,7 @@ function getLinkNeed(
   pair: readonly [string, string],
   reports: Reports,
   leaders: readonly string[],
-): LinkRequirement {
+): ConnectionRequirement {
   const roles = pair.map((name) => reports.get(name)?.role ?? 'unknown');
   switch (links.kind) {
     case 'clients':
@@ -321,7 +321,7 @@ function listComparedPairs(
 function findListMismatches(
   local: LocalMember,
   reports: Reports,
-  resolveName: NameResolver,
+  resolveName: MemberAliasResolver,
 ): MemberListMismatch[] {
   const listMembers = (name: string, peers: readonly PeerInMemberReport[]) =>
     new Set([name, ...peers.map((peer) => resolveName(peer.name))]);
@@ -342,7 +342,10 @@ function findListMismatches(
  * Lists whether each member can reach each other member, according to its own report. The list is
  * empty if no member reports an unreachable peer.
  */
-function listReachability(reports: Reports, resolveName: NameResolver): MemberReachability[] {
+function listReachability(
+  reports: Reports,
+  resolveName: MemberAliasResolver,
+): MemberReachability[] {
   const hasFailure = [...reports.values()].some(({ peers }) =>
     peers.entries.some(({ reach }) => reach !== null && isPeerUnreachable(reach)),
   );

@@ -1,6 +1,6 @@
-import { isLinkSeenInTwoScans, isPendingConnect } from '../links.ts';
-import { IN_QUORUM, OUT_OF_QUORUM, type QuorumRuleResult } from '../membership.ts';
-import { countConnectedPeers, listPeerLinks, type QuorumRuleInput } from '../peers.ts';
+import { isConnectionSeenInTwoScans, isPendingConnect } from '../links.ts';
+import { IN_QUORUM, OUT_OF_QUORUM, type RoleAndQuorumMembership } from '../membership.ts';
+import { countConnectedPeers, listConnectionsOfPeers, type QuorumRuleInput } from '../peers.ts';
 
 /**
  * Decides whether the local member is part of a gossip-based cluster, which needs no majority. The
@@ -10,22 +10,22 @@ import { countConnectedPeers, listPeerLinks, type QuorumRuleInput } from '../pee
  * that has never had a working connection also counts as the first to start, because it may be
  * connecting to outdated addresses.
  */
-export function applyGossipRule({
+export function evaluateGossipMembership({
   sockets,
   history,
   quorumPeers,
-}: QuorumRuleInput): QuorumRuleResult {
+}: QuorumRuleInput): RoleAndQuorumMembership {
   // The output of `ss` or `netstat` may lack retransmission counts. For such input, any outbound
   // connection that is not established counts as a failing attempt.
   const isCommandOutput = sockets.coverage.kind === 'listing';
   // Check whether the local server has, or tries to open, any connection to a member. An attempt
   // with a retransmitted SYN counts immediately, because it may be gone before a second scan can
   // confirm it.
-  const hasLinks = listPeerLinks(quorumPeers.members).some(
+  const hasLinks = listConnectionsOfPeers(quorumPeers.members).some(
     (link) =>
       (isPendingConnect(link) && link.rows.some(({ retransmits }) => retransmits > 0)) ||
       (isCommandOutput && link.direction === 'outbound' && link.state !== 'up') ||
-      (link.state !== 'closing' && isLinkSeenInTwoScans(link, history)),
+      (link.state !== 'closing' && isConnectionSeenInTwoScans(link, history)),
   );
   const isInCluster =
     !hasLinks || !history.everLinked || countConnectedPeers(quorumPeers.members) > 0;

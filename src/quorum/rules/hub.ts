@@ -5,46 +5,55 @@ import {
   type QuorumVerifier,
   type VoteWeights,
 } from '../../model/settings.ts';
-import { isLinkSeenInTwoScans, isLinkUsable } from '../links.ts';
-import { findMemberByAddress, getQuorumVerifier } from '../members.ts';
+import { isConnectionSeenInTwoScans, isPeerConnectionUsable } from '../links.ts';
+import { findMemberByAddress, getCustomQuorumDefinition } from '../members.ts';
 import {
   createUnknownMembership,
   IN_QUORUM,
   isListening,
   LOOKING_FOR_LEADER_RESULT,
-  type Membership,
   OUT_OF_QUORUM,
-  type QuorumRuleResult,
+  type QuorumMembership,
+  type RoleAndQuorumMembership,
   SERVER_NOT_RUNNING_RESULT,
 } from '../membership.ts';
-import { countUsableLinksWithHiddenSource, listPeerLinks, type QuorumRuleInput } from '../peers.ts';
+import {
+  countUsableConnectionsWithoutSourceIp,
+  listConnectionsOfPeers,
+  type QuorumRuleInput,
+} from '../peers.ts';
 import { getFreshServerStatus } from '../server-status.ts';
-import { countVotes } from '../votes.ts';
+import { countVotesAndCheckQuorum } from '../votes.ts';
 
 /**
  * Determines the local member's role and quorum membership in a system where only the leader
  * listens on the quorum port and the other members connect to it (quorum rule `hub`). Every running
  * member listens on the election port and the client port.
  */
-export function applyHubRule(
+export function evaluateQuorumByLeaderPort(
   input: QuorumRuleInput,
   rule: Extract<QuorumRule, { kind: 'hub' }>,
-): QuorumRuleResult {
+): RoleAndQuorumMembership {
   const { sockets, size, history, settings } = input;
   const peers = input.quorumPeers.members;
   const isLeader =
     sockets.provenRoles.has(rule.port) ||
     sockets.listeners.some(({ role, port }) => role === rule.port && port !== rule.relayPort);
   if (isLeader) {
-    const count = countVotes(input, peers, getPortSpec(settings.profile, rule.port), 1);
-    const verifier = getQuorumVerifier(settings.ensemble);
+    const count = countVotesAndCheckQuorum(
+      input,
+      peers,
+      getPortSpec(settings.profile, rule.port),
+      1,
+    );
+    const verifier = getCustomQuorumDefinition(settings.ensemble);
     const inQuorum =
       verifier === null ? count.inQuorum : evaluateCustomQuorum(input, verifier, count.votes ?? 1);
     return { role: 'leader', basis: 'leader', ...count, inQuorum };
   }
-  const outbound = listPeerLinks(peers).filter((link) => link.direction === 'outbound');
-  const usable = outbound.find((link) => isLinkUsable(link, history));
-  const leader = usable ?? outbound.find((link) => isLinkSeenInTwoScans(link, history));
+  const outbound = listConnectionsOfPeers(peers).filter((link) => link.direction === 'outbound');
+  const usable = outbound.find((link) => isPeerConnectionUsable(link, history));
+  const leader = usable ?? outbound.find((link) => isConnectionSeenInTwoScans(link, history));
   if (leader !== undefined) {
     const inQuorum = usable === undefined ? OUT_OF_QUORUM : IN_QUORUM;
     return { role: 'learner', inQuorum, basis: `learner ${leader.key}`, leader };
@@ -74,7 +83,7 @@ function evaluateCustomQuorum(
   input: QuorumRuleInput,
   verifier: QuorumVerifier,
   votes: number,
-): Membership {
+): QuorumMembership {
   if (verifier.kind === 'weights') return evaluateWeightedQuorum(input, verifier);
   return votes >= 2 ? IN_QUORUM : createUnknownMembership('oracle');
 }
@@ -86,7 +95,7 @@ function evaluateCustomQuorum(
 function evaluateWeightedQuorum(
   { members, quorumPeers }: QuorumRuleInput,
   weights: VoteWeights,
-): Membership {
+): QuorumMembership {
   const self = members.find((member) => member.self);
   const linked = quorumPeers.members
     .filter(({ status }) => status === 'linked')
@@ -95,7 +104,7 @@ function evaluateWeightedQuorum(
   if (hasWeightedQuorum(weights, new Set(names))) return IN_QUORUM;
   if (self === undefined) return createUnknownMembership('whose-votes');
   const hasUnknownPeer =
-    linked.includes(undefined) || countUsableLinksWithHiddenSource(quorumPeers.members) > 0;
+    linked.includes(undefined) || countUsableConnectionsWithoutSourceIp(quorumPeers.members) > 0;
   return hasUnknownPeer && hasWeightedQuorum(weights, new Set(listWeightedVoters(weights)))
     ? createUnknownMembership('whose-votes')
     : OUT_OF_QUORUM;

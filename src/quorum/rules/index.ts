@@ -2,31 +2,31 @@ import { listRequiredPorts } from '../members.ts';
 import {
   IN_QUORUM,
   isListening,
-  type QuorumRuleResult,
+  type RoleAndQuorumMembership,
   SERVER_NOT_RUNNING_RESULT,
 } from '../membership.ts';
 import type { QuorumRuleInput } from '../peers.ts';
-import { applyGossipRule } from './gossip.ts';
-import { applyHubRule } from './hub.ts';
-import { applyPairwiseRule } from './pairwise.ts';
-import { applyStarRule } from './star.ts';
+import { evaluateGossipMembership } from './gossip.ts';
+import { evaluateQuorumByLeaderPort } from './hub.ts';
+import { evaluateAllToAllQuorum } from './pairwise.ts';
+import { evaluateLeaderFollowerQuorum } from './star.ts';
 
 /**
  * Infers the local member's role and whether it is in a quorum from its connections. The method
  * depends on the monitored system's topology, such as leader-follower, all-to-all or gossip.
  */
-export function applyQuorumRule(input: QuorumRuleInput): QuorumRuleResult {
+export function evaluateQuorumFromConnections(input: QuorumRuleInput): RoleAndQuorumMembership {
   const rule = input.settings.profile.quorum;
   if (rule.kind !== 'hub' && !isServerRunning(input)) return SERVER_NOT_RUNNING_RESULT;
   switch (rule.kind) {
     case 'hub':
-      return applyHubRule(input, rule);
+      return evaluateQuorumByLeaderPort(input, rule);
     case 'star':
-      return applyStarRule(input, rule);
+      return evaluateLeaderFollowerQuorum(input, rule);
     case 'pairwise':
-      return applyPairwiseRule(input, rule);
+      return evaluateAllToAllQuorum(input, rule);
     case 'gossip':
-      return applyGossipRule(input);
+      return evaluateGossipMembership(input);
     case 'none':
       return { role: 'member', inQuorum: IN_QUORUM, votes: null, unmatched: 0, basis: 'member' };
   }

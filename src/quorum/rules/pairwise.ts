@@ -1,20 +1,20 @@
 import { getPortSpec, type QuorumRule } from '../../model/profile.ts';
 import { countObservers, countVoters, isLocalMemberObserver } from '../members.ts';
-import type { QuorumRuleResult } from '../membership.ts';
+import type { RoleAndQuorumMembership } from '../membership.ts';
 import { countConnectedPeers, type QuorumRuleInput } from '../peers.ts';
-import { countVotes, replaceVoteCount } from '../votes.ts';
+import { countVotesAndCheckQuorum, recheckQuorumWithVoteCount } from '../votes.ts';
 
 /**
  * Decides whether the local member is in a quorum in a system where every voter connects to every
  * other voter. The member must reach a majority of the voters.
  */
-export function applyPairwiseRule(
+export function evaluateAllToAllQuorum(
   input: QuorumRuleInput,
   rule: Extract<QuorumRule, { kind: 'pairwise' }>,
-): QuorumRuleResult {
+): RoleAndQuorumMembership {
   const { members, quorumPeers, settings, majority } = input;
   const ownVote = isLocalMemberObserver(members) ? 0 : 1;
-  const count = countVotes(
+  const count = countVotesAndCheckQuorum(
     input,
     quorumPeers.members,
     getPortSpec(settings.profile, rule.port),
@@ -24,7 +24,7 @@ export function applyPairwiseRule(
     rule.voters === 'fixed' || input.voterSource === 'server'
       ? count.votes
       : estimateVotesAfterFailovers(input, count.votes);
-  return { role: 'member', basis: 'member', ...replaceVoteCount(count, votes, majority) };
+  return { role: 'member', basis: 'member', ...recheckQuorumWithVoteCount(count, votes, majority) };
 }
 
 /**

@@ -1,13 +1,13 @@
 import { groupBy } from '../../model/collections.ts';
-import { type Direction, isLinkEstablished, type Link } from '../../model/link.ts';
+import { type ConnectionDirection, isLinkEstablished, type Link } from '../../model/link.ts';
 import { getPortSpec, type QuorumRule } from '../../model/profile.ts';
 import { isOneShotScan } from '../conditions.ts';
-import type { LinkHistory } from '../input.ts';
+import type { PeerConnectionHistory } from '../input.ts';
 import {
   getSocketAge,
+  isConnectionSeenInTwoScans,
   isConnectUnanswered,
-  isLinkSeenInTwoScans,
-  isLinkUsable,
+  isPeerConnectionUsable,
   isPendingConnect,
 } from '../links.ts';
 import { isLocalMemberObserver } from '../members.ts';
@@ -16,11 +16,11 @@ import {
   IN_QUORUM,
   LOOKING_FOR_LEADER_RESULT,
   OUT_OF_QUORUM,
-  type QuorumRuleResult,
+  type RoleAndQuorumMembership,
 } from '../membership.ts';
-import { listPeerLinks, type QuorumRuleInput } from '../peers.ts';
+import { listConnectionsOfPeers, type QuorumRuleInput } from '../peers.ts';
 import { isLeaderByServerStatus, listReportedLeaderAddresses } from '../server-status.ts';
-import { countVotes, replaceVoteCount } from '../votes.ts';
+import { countVotesAndCheckQuorum, recheckQuorumWithVoteCount } from '../votes.ts';
 
 type StarRule = Extract<QuorumRule, { kind: 'star' }>;
 
@@ -59,12 +59,15 @@ interface LeaderFollowerLinks {
  * the same port and most connections join the leader with a follower (quorum rule `star`).
  * `rule.dials` states which side opens these connections, so their direction indicates the role.
  */
-export function applyStarRule(input: QuorumRuleInput, rule: StarRule): QuorumRuleResult {
-  const links = listPeerLinks(input.quorumPeers.members).filter((link) =>
-    isLinkSeenInTwoScans(link, input.history),
+export function evaluateLeaderFollowerQuorum(
+  input: QuorumRuleInput,
+  rule: StarRule,
+): RoleAndQuorumMembership {
+  const links = listConnectionsOfPeers(input.quorumPeers.members).filter((link) =>
+    isConnectionSeenInTwoScans(link, input.history),
   );
   const open = dropIdleLinks(links.filter(isLinkEstablished));
-  const leaderDirection: Direction = rule.dials === 'followers' ? 'inbound' : 'outbound';
+  const leaderDirection: ConnectionDirection = rule.dials === 'followers' ? 'inbound' : 'outbound';
   const star: LeaderFollowerLinks = {
     links,
     unansweredPeers: new Set(links.filter(isPendingConnect).map(({ peer }) => peer)),
@@ -94,10 +97,10 @@ function followReportedLeader({
   observation,
   quorumPeers,
   history,
-}: QuorumRuleInput): QuorumRuleResult | null {
+}: QuorumRuleInput): RoleAndQuorumMembership | null {
   const addresses = listReportedLeaderAddresses(observation);
   const peer = quorumPeers.members.find(({ address }) => addresses.includes(address ?? ''));
-  const leader = peer?.links.find((link) => isLinkUsable(link, history) && !isIdle(link));
+  const leader = peer?.links.find((link) => isPeerConnectionUsable(link, history) && !isIdle(link));
   if (peer === undefined || leader === undefined) return null;
   return {
     role: 'learner',
@@ -118,7 +121,7 @@ function appearsToLead(
   const servesNonVoters =
     rule.dials === 'followers' &&
     withLeader.length + withFollowers.length === 0 &&
-    quorumPeers.clientLinks.some((link) => isLinkUsable(link, history));
+    quorumPeers.clientLinks.some((link) => isPeerConnectionUsable(link, history));
   // In some server versions, the leader and each follower both open a connection, so the direction
   // does not reveal the leader. The leader is then the member that exchanges data with several
   // peers.
@@ -132,7 +135,7 @@ function evaluateLeader(
   input: QuorumRuleInput,
   rule: StarRule,
   { unansweredPeers, withFollowers }: LeaderFollowerLinks,
-): QuorumRuleResult {
+): RoleAndQuorumMembership {
   const { size, majority, settings } = input;
   // Do not count a peer as a follower if it does not answer a connection attempt. Its other
   // connections may look established although the peer is gone.
@@ -140,12 +143,17 @@ function evaluateLeader(
   const followers = input.quorumPeers.members.filter(
     ({ address }) => following.has(address) && !unansweredPeers.has(address),
   );
-  const count = countVotes(input, followers, getPortSpec(settings.profile, rule.port), 1);
+  const count = countVotesAndCheckQuorum(
+    input,
+    followers,
+    getPortSpec(settings.profile, rule.port),
+    1,
+  );
   // Subtract the unreachable peers from the maximum number of votes. If a mesh proxy hides source
   // addresses, their leftover inbound connections would otherwise still be counted.
   const maxVotes = size === null ? Number.POSITIVE_INFINITY : size - unansweredPeers.size;
   const votes = count.votes === null ? null : Math.min(count.votes, maxVotes);
-  const result = replaceVoteCount(count, votes, majority);
+  const result = recheckQuorumWithVoteCount(count, votes, majority);
   // Pending connection attempts without a majority indicate an election, because a candidate keeps
   // retrying unreachable peers whereas a leader soon gives up.
   if (result.inQuorum.kind === 'out' && unansweredPeers.size > 0) return LOOKING_FOR_LEADER_RESULT;
@@ -156,7 +164,7 @@ function evaluateFollower(
   input: QuorumRuleInput,
   rule: StarRule,
   { links, unansweredPeers, withLeader, withFollowers }: LeaderFollowerLinks,
-): QuorumRuleResult {
+): RoleAndQuorumMembership {
   const { size, majority, history, quorumPeers } = input;
   // If the cluster size is unknown, a server without peer connections may be either disconnected or
   // a healthy single-member cluster.
@@ -167,7 +175,7 @@ function evaluateFollower(
     quorumPeers.members.filter(({ status }) => status === 'linked').map(({ address }) => address),
   );
   const isWorking = (link: Link): boolean =>
-    linked.has(link.peer) && isLinkUsable(link, history) && !isIdle(link);
+    linked.has(link.peer) && isPeerConnectionUsable(link, history) && !isIdle(link);
   // For each peer, subtract the connections whose direction suggests a follower from those whose
   // direction suggests a leader. The peer with the highest result is most likely the leader.
   const leaders = groupBy(withLeader, ({ peer }) => peer);
@@ -198,7 +206,7 @@ function evaluateFollower(
  * indicates an election. Shorter attempts are ignored because a follower may briefly retry its
  * previous leader.
  */
-function hasLongPendingConnect(links: readonly Link[], history: LinkHistory): boolean {
+function hasLongPendingConnect(links: readonly Link[], history: PeerConnectionHistory): boolean {
   return links
     .filter(isPendingConnect)
     .flatMap(({ rows }) => rows)

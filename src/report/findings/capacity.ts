@@ -1,15 +1,19 @@
 import type { Listener } from '../../model/link.ts';
-import { formatNames, truncateList } from '../../model/lists.ts';
+import { formatNameList, truncateList } from '../../model/lists.ts';
 import type { Socket } from '../../model/socket.ts';
 import { type ConditionTracker, isOneShotScan } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getSocketAge } from '../../quorum/links.ts';
 import { getAcceptQueueKey, getReceiveQueueKey, isQueueStuck } from '../../quorum/queues.ts';
-import { formatEvidence, formatPeer } from '../format.ts';
-import { type Detector, type FindingDraft, HUNG_SERVER_REMEDY } from './finding.ts';
+import { formatPeer, formatSocketEvidence } from '../format.ts';
+import {
+  type FindingWithoutSeverity,
+  HUNG_SERVER_REMEDY,
+  type ProblemDetector,
+} from './finding.ts';
 
 /** Detects a local server that is hung, or that cannot take more connections. */
-export const CAPACITY_DETECTORS: readonly Detector[] = [
+export const CAPACITY_DETECTORS: readonly ProblemDetector[] = [
   detectAcceptQueueBacklog,
   detectExhaustedDescriptors,
   detectUnreadBytes,
@@ -20,7 +24,7 @@ function listStuckListeners({ sockets, history }: Evaluation): Listener[] {
   return sockets.listeners.filter(({ port }) => isQueueStuck(history, getAcceptQueueKey(port)));
 }
 
-function detectAcceptQueueBacklog(evaluation: Evaluation): FindingDraft | null {
+function detectAcceptQueueBacklog(evaluation: Evaluation): FindingWithoutSeverity | null {
   const waiting = listStuckListeners(evaluation);
   if (waiting.length === 0) return null;
   const where = waiting.map(
@@ -31,7 +35,7 @@ function detectAcceptQueueBacklog(evaluation: Evaluation): FindingDraft | null {
     code: 'accept-queue-backlog',
     certainty: 'confirmed',
     summary: `Connections are waiting to be accepted: ${where.join(', ')}.`,
-    evidence: formatEvidence(waiting),
+    evidence: formatSocketEvidence(waiting),
     cause:
       'The server does not accept connections because it is hung, starved of CPU, in a long garbage collection pause, or out of file descriptors. Once the queue is full, the kernel drops new connections.',
     remedy: HUNG_SERVER_REMEDY,
@@ -48,7 +52,7 @@ const RECENT_SEND_MS = 3_000;
  * Detects a server that has probably run out of file descriptors. In that state, accept(2) fails
  * with EMFILE, so new connections queue up while existing connections keep working.
  */
-function detectExhaustedDescriptors(evaluation: Evaluation): FindingDraft | null {
+function detectExhaustedDescriptors(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { sockets, history, quorumStatus } = evaluation;
   const listeners = listStuckListeners(evaluation).filter(({ port }) =>
     hasStartedAccepting(evaluation, port),
@@ -67,8 +71,8 @@ function detectExhaustedDescriptors(evaluation: Evaluation): FindingDraft | null
   return {
     code: 'file-descriptors-exhausted',
     certainty: 'suspected',
-    summary: `The server appears to be out of file descriptors. It still exchanges data with its peers but accepts no new connections on port ${formatNames(listeners.map(({ port }) => String(port)))}.`,
-    evidence: formatEvidence([...listeners, ...active]),
+    summary: `The server appears to be out of file descriptors. It still exchanges data with its peers but accepts no new connections on port ${formatNameList(listeners.map(({ port }) => String(port)))}.`,
+    evidence: formatSocketEvidence([...listeners, ...active]),
     cause:
       'The server has reached its limit of open file descriptors, usually because clients leak connections. Less often, only its accept thread is stuck.',
     remedy: `Look for "Too many open files" in the server's log, and compare the number of entries in /proc/PID/fd with /proc/PID/limits. Stop the client that leaks connections, or raise the limit (ulimit -n).`,
@@ -100,7 +104,7 @@ function isSendingOnOldSocket(history: ConditionTracker, socket: Socket): boolea
   );
 }
 
-function detectUnreadBytes(evaluation: Evaluation): FindingDraft | null {
+function detectUnreadBytes(evaluation: Evaluation): FindingWithoutSeverity | null {
   const links = evaluation.sockets.links.filter((link) =>
     isQueueStuck(evaluation.history, getReceiveQueueKey(link)),
   );
@@ -110,8 +114,8 @@ function detectUnreadBytes(evaluation: Evaluation): FindingDraft | null {
   return {
     code: 'unread-bytes',
     certainty: 'confirmed',
-    summary: `The server has not read ${bytes} bytes that ${formatNames(peers)} sent.`,
-    evidence: formatEvidence(links),
+    summary: `The server has not read ${bytes} bytes that ${formatNameList(peers)} sent.`,
+    evidence: formatSocketEvidence(links),
     cause:
       'The server is hung, starved of CPU, in a long garbage collection pause, or blocked on its disk.',
     remedy: HUNG_SERVER_REMEDY,
@@ -128,7 +132,7 @@ const MAX_REJECTED_CONNECTIONS = 2;
 function detectClientLimit({
   settings: { profile, ensemble },
   table,
-}: Evaluation): FindingDraft | null {
+}: Evaluation): FindingWithoutSeverity | null {
   const spec = profile.ports.find(({ clientLimit }) => clientLimit !== undefined);
   if (spec?.clientLimit === undefined) return null;
   const configured = ensemble.kind === 'members' ? ensemble.maxClientConnections : undefined;
@@ -148,7 +152,7 @@ function detectClientLimit({
   return {
     code: 'client-connection-limit',
     certainty: configured === undefined ? 'suspected' : 'confirmed',
-    summary: `These client addresses have reached ${setting} (${limit}${configured === undefined ? ' by default' : ''}), so the server rejects their new connections: ${formatNames(clients.map(([address]) => address))}.`,
+    summary: `These client addresses have reached ${setting} (${limit}${configured === undefined ? ' by default' : ''}), so the server rejects their new connections: ${formatNameList(clients.map(([address]) => address))}.`,
     evidence: truncateList(
       clients.map(([address, count]) => `${count} established connections from ${address}`),
     ),

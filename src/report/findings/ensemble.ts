@@ -1,23 +1,23 @@
-import type { EnsembleView } from '../../model/ensemble.ts';
-import { formatNames, truncateList } from '../../model/lists.ts';
+import type { EnsembleTopology } from '../../model/ensemble.ts';
+import { formatNameList, truncateList } from '../../model/lists.ts';
 import { createNameShortener } from '../../model/member-names.ts';
-import type { Advice, Profile } from '../../model/profile.ts';
+import type { Profile, TroubleshootingAdvice } from '../../model/profile.ts';
 import { describePartition, type PartialPartition } from '../../quorum/ensemble/partition.ts';
-import { reportsQuorum } from '../../quorum/ensemble/quorum-model.ts';
+import { isMemberReportingQuorum } from '../../quorum/ensemble/quorum-model.ts';
 import {
   findConcurrentLeaders,
   isReportNewerThan,
-  type ReportTimeline,
+  type PeerReportFreshness,
 } from '../../quorum/ensemble/report-timing.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import type { Isolation } from '../../quorum/reachability.ts';
-import type { Detector, FindingDraft } from './finding.ts';
+import type { NetworkIsolationStatus } from '../../quorum/reachability.ts';
+import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 
 /**
  * The detectors for cluster-wide faults, such as a network partition or two leaders. They use the
  * responses of the other members' sidecars.
  */
-export const ENSEMBLE_DETECTORS: readonly Detector[] = [
+export const ENSEMBLE_DETECTORS: readonly ProblemDetector[] = [
   detectIsolatedMember,
   detectSplitBrainRisk,
   ({ partition, view, settings }) => buildPartitionFindings(partition, view, settings.profile),
@@ -29,10 +29,10 @@ export const ENSEMBLE_DETECTORS: readonly Detector[] = [
  * lists.
  */
 export function detectEnsembleFindings(
-  view: EnsembleView,
-  timeline: ReportTimeline,
-  advice: Advice,
-): FindingDraft[] {
+  view: EnsembleTopology,
+  timeline: PeerReportFreshness,
+  advice: TroubleshootingAdvice,
+): FindingWithoutSeverity[] {
   const found = [
     detectDuplicateLeader(view, timeline, advice),
     detectMemberListMismatch(view, timeline, advice),
@@ -46,10 +46,10 @@ export function detectEnsembleFindings(
  * the cluster has a split brain.
  */
 function detectDuplicateLeader(
-  { members }: EnsembleView,
-  timeline: ReportTimeline,
-  advice: Advice,
-): FindingDraft | null {
+  { members }: EnsembleTopology,
+  timeline: PeerReportFreshness,
+  advice: TroubleshootingAdvice,
+): FindingWithoutSeverity | null {
   const claiming = members.filter(
     ({ report }) => report?.role === 'leader' && report.schema === 'same',
   );
@@ -59,7 +59,7 @@ function detectDuplicateLeader(
   return {
     code: 'duplicate-leader',
     certainty: withMajority.length > 1 ? 'confirmed' : 'suspected',
-    summary: `${withMajority.length > 1 ? 'Split brain: several' : 'Several'} members act as the leader at the same time: ${formatNames(leading.map(({ name }) => name))}. Leaders with a majority: ${formatNames(withMajority.map(({ name }) => name)) || 'none of them'}.`,
+    summary: `${withMajority.length > 1 ? 'Split brain: several' : 'Several'} members act as the leader at the same time: ${formatNameList(leading.map(({ name }) => name))}. Leaders with a majority: ${formatNameList(withMajority.map(({ name }) => name)) || 'none of them'}.`,
     evidence: leading.map(
       ({ name, report }) =>
         `${name}: leader, ${report?.votes ?? '?'} of ${report?.size ?? '?'} voters, ${report?.inQuorum === true ? 'in quorum' : 'not in quorum'}`,
@@ -74,10 +74,10 @@ function detectDuplicateLeader(
 }
 
 function detectMemberListMismatch(
-  view: EnsembleView,
-  timeline: ReportTimeline,
-  { memberList, memberListChanges }: Advice,
-): FindingDraft | null {
+  view: EnsembleTopology,
+  timeline: PeerReportFreshness,
+  { memberList, memberListChanges }: TroubleshootingAdvice,
+): FindingWithoutSeverity | null {
   const mismatches = view.mismatches.filter(({ name }) =>
     isReportNewerThan(timeline, name, timeline.listSinceMs),
   );
@@ -85,11 +85,11 @@ function detectMemberListMismatch(
   return {
     code: 'member-list-mismatch',
     certainty: 'confirmed',
-    summary: `These peers have a different member list from this member: ${formatNames(mismatches.map(({ name }) => name))}.`,
+    summary: `These peers have a different member list from this member: ${formatNameList(mismatches.map(({ name }) => name))}.`,
     evidence: truncateList(
       mismatches.map(
         ({ name, more, fewer }) =>
-          `listed only by ${name}: ${formatNames(more) || 'none'}; listed only by this member: ${formatNames(fewer) || 'none'}`,
+          `listed only by ${name}: ${formatNameList(more) || 'none'}; listed only by this member: ${formatNameList(fewer) || 'none'}`,
       ),
     ),
     cause:
@@ -102,21 +102,21 @@ function detectMemberListMismatch(
  * Detects a network partition from timeouts of requests to the other members' sidecars, before the
  * server's own TCP connections show it.
  */
-function detectIsolatedMember(evaluation: Evaluation): FindingDraft | null {
+function detectIsolatedMember(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { observation, settings, quorumStatus } = evaluation;
   return buildIsolationFinding(quorumStatus.isolation, observation.nowMs, settings.profile.advice);
 }
 
 export function buildIsolationFinding(
-  isolation: Isolation,
+  isolation: NetworkIsolationStatus,
   nowMs: number,
-  { givesUp }: Advice,
-): FindingDraft | null {
+  { givesUp }: TroubleshootingAdvice,
+): FindingWithoutSeverity | null {
   if (isolation.kind !== 'isolated') return null;
   return {
     code: 'isolated',
     certainty: 'suspected',
-    summary: `A network partition isolates this member: no packets arrive from ${formatNames(isolation.silent)}.`,
+    summary: `A network partition isolates this member: no packets arrive from ${formatNameList(isolation.silent)}.`,
     evidence: truncateList(
       isolation.silent.map(
         (name) =>
@@ -134,12 +134,12 @@ export function buildIsolationFinding(
  */
 export function buildPartitionFindings(
   partition: PartialPartition | null,
-  view: EnsembleView,
+  view: EnsembleTopology,
   profile: Pick<Profile, 'title'>,
-): FindingDraft[] {
+): FindingWithoutSeverity[] {
   if (partition === null) return [];
   const shorten = createNameShortener(view.members);
-  const hasQuorum = view.members.some(reportsQuorum);
+  const hasQuorum = view.members.some(isMemberReportingQuorum);
   const seen = view.reaches.filter(({ from, to }) =>
     partition.pairs.some(({ between }) => between.includes(from) && between.includes(to)),
   );
@@ -166,7 +166,7 @@ export function explainPartition(
 ): string {
   const quorum = hasQuorum
     ? 'The ensemble still has a quorum, but the next election may change which members are in it.'
-    : `No member reports a quorum. ${title} cannot elect a leader, although these members still reach both sides: ${formatNames(hubs)}.`;
+    : `No member reports a quorum. ${title} cannot elect a leader, although these members still reach both sides: ${formatNameList(hubs)}.`;
   return `The network drops packets between these members only. Common reasons are a failed switch or link, a missing route, a network policy and a firewall. ${quorum}`;
 }
 
@@ -180,17 +180,19 @@ export const PARTITION_REMEDY =
 function detectSplitBrainRisk({
   model: { splitBrainRisk },
   view,
-}: Evaluation): FindingDraft | null {
+}: Evaluation): FindingWithoutSeverity | null {
   if (splitBrainRisk === null) return null;
   const shorten = createNameShortener(view.members);
-  const [first, second] = splitBrainRisk.majorities.map((names) => formatNames(names.map(shorten)));
+  const [first, second] = splitBrainRisk.majorities.map((names) =>
+    formatNameList(names.map(shorten)),
+  );
   return {
     code: 'split-brain-risk',
     certainty: 'confirmed',
     summary: `The members' voter lists allow a split brain: {${first}} and {${second}} can each elect a leader.`,
     evidence: splitBrainRisk.lists.map(
       ({ member, voters }) =>
-        `voters according to ${shorten(member)}: ${formatNames(voters.map(shorten))}`,
+        `voters according to ${shorten(member)}: ${formatNameList(voters.map(shorten))}`,
     ),
     cause:
       'More than one voter was added, removed or replaced in a single step, and only some members have the new list. The next election can produce two leaders and lose acknowledged writes.',

@@ -1,4 +1,8 @@
-import { FINDING_CODES, type FindingCode, REDUCED_SEVERITIES } from '../../model/findings.ts';
+import {
+  FINDING_CODES,
+  type FindingCode,
+  LOW_IMPACT_SEVERITY_BY_CODE,
+} from '../../model/findings.ts';
 import type { Finding } from '../../model/report.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 
@@ -6,7 +10,7 @@ import type { Evaluation } from '../../quorum/evaluation.ts';
  * A diagnosed problem with its evidence, cause and remedy. It has no severity yet, because the
  * severity is looked up later from `code`.
  */
-export interface FindingDraft {
+export interface FindingWithoutSeverity {
   readonly code: FindingCode;
   /**
    * True if the problem is reported with a lower severity than usual, for example because the
@@ -25,7 +29,7 @@ export interface FindingDraft {
   readonly explainedBy?: readonly FindingCode[];
 }
 
-export type Explanation = Pick<FindingDraft, 'cause' | 'remedy' | 'explainedBy'>;
+export type CauseAndRemedy = Pick<FindingWithoutSeverity, 'cause' | 'remedy' | 'explainedBy'>;
 
 /**
  * Returns the certainty of a finding that is concluded from the absence of a socket. The finding is
@@ -33,7 +37,9 @@ export type Explanation = Pick<FindingDraft, 'cause' | 'remedy' | 'explainedBy'>
  * applies if another user listens on a monitored port, because the server may have restarted as
  * that user.
  */
-export function getMissingSocketCertainty({ sockets }: Evaluation): FindingDraft['certainty'] {
+export function getCertaintyThatSocketIsAbsent({
+  sockets,
+}: Evaluation): FindingWithoutSeverity['certainty'] {
   const { coverage, foreign } = sockets;
   const isAssumed = coverage.kind === 'listing' && coverage.basis === 'assumed';
   const othersListen = foreign.some(({ state }) => state === 'listen');
@@ -44,13 +50,15 @@ export function getMissingSocketCertainty({ sockets }: Evaluation): FindingDraft
  * A function that checks the result of a scan for one kind of fault. It returns `null` or an empty
  * list if it does not find the fault.
  */
-export type Detector = (evaluation: Evaluation) => FindingDraft | readonly FindingDraft[] | null;
+export type ProblemDetector = (
+  evaluation: Evaluation,
+) => FindingWithoutSeverity | readonly FindingWithoutSeverity[] | null;
 
 /**
  * Gives each finding the severity that is defined for its code, and sorts the findings in the order
  * in which `FINDING_CODES` lists the codes.
  */
-export function finalizeFindings(drafts: readonly FindingDraft[]): Finding[] {
+export function assignSeveritiesAndSort(drafts: readonly FindingWithoutSeverity[]): Finding[] {
   return FINDING_CODES.flatMap(({ code, severity }) =>
     drafts
       .filter((draft) => draft.code === code)
@@ -58,7 +66,7 @@ export function finalizeFindings(drafts: readonly FindingDraft[]): Finding[] {
         code,
         certainty,
         summary,
-        severity: hasReducedSeverity ? (REDUCED_SEVERITIES[code] ?? severity) : severity,
+        severity: hasReducedSeverity ? (LOW_IMPACT_SEVERITY_BY_CODE[code] ?? severity) : severity,
         evidence: [...evidence],
         cause,
         remedy,

@@ -1,4 +1,4 @@
-import { type Condition, hasConditionLasted } from '../../quorum/conditions.ts';
+import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { countReachableVoters } from './peer-facts.ts';
 
@@ -7,10 +7,10 @@ const STARTUP_GRACE_MS = 30_000;
 /** The time that an election may take, including the timeout for a member that is gone. */
 const ELECTION_GRACE_MS = 10_000;
 
-const STARTING: Condition = 'finding no-quorum starting';
-const OUTAGE: Condition = 'finding no-quorum outage';
+const STARTING: TrackedConditionKey = 'finding no-quorum starting';
+const OUTAGE: TrackedConditionKey = 'finding no-quorum outage';
 
-export function listGraceConditions(evaluation: Evaluation): Condition[] {
+export function listStartupAndOutageConditions(evaluation: Evaluation): TrackedConditionKey[] {
   if (evaluation.quorumStatus.role === 'absent') return [STARTING];
   if (isReadyAndInQuorum(evaluation)) return [];
   return isServerStartingUp(evaluation) ? [STARTING, OUTAGE] : [OUTAGE];
@@ -25,7 +25,7 @@ export function isReadyAndInQuorum({ quorumStatus, readiness }: Evaluation): boo
 }
 
 /** Returns true while a startup or an election explains why this member has no quorum. */
-export function isInGracePeriod(evaluation: Evaluation): boolean {
+export function isInStartupOrElectionGracePeriod(evaluation: Evaluation): boolean {
   return (
     evaluation.quorumStatus.inQuorum.kind !== 'in' &&
     (isServerStartingUp(evaluation) || isElecting(evaluation))

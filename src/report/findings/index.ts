@@ -1,34 +1,37 @@
-import { type FindingCode, REDUCED_SEVERITIES } from '../../model/findings.ts';
+import { type FindingCode, LOW_IMPACT_SEVERITY_BY_CODE } from '../../model/findings.ts';
 import type { Finding } from '../../model/report.ts';
-import { type Condition, isOneShotScan } from '../../quorum/conditions.ts';
+import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { CAPACITY_DETECTORS } from './capacity.ts';
 import { ENSEMBLE_DETECTORS } from './ensemble.ts';
-import { type Detector, finalizeFindings } from './finding.ts';
-import { isInGracePeriod, listGraceConditions } from './grace-period.ts';
-import { JOIN_DETECTORS } from './join.ts';
-import { LINK_DETECTORS, listLinkConditions } from './links.ts';
-import { listMemberConditions, MEMBER_DETECTORS } from './members.ts';
-import { listMeshConditions, MESH_DETECTORS } from './mesh.ts';
-import { listNetworkConditions, NETWORK_DETECTORS } from './network.ts';
-import { addNodePressure } from './node-pressure.ts';
+import { assignSeveritiesAndSort, type ProblemDetector } from './finding.ts';
+import {
+  isInStartupOrElectionGracePeriod,
+  listStartupAndOutageConditions,
+} from './grace-period.ts';
+import { CONNECT_FAILURE_DETECTORS } from './join.ts';
+import { listMissingPeerSymptoms, PEER_CONNECTION_DETECTORS } from './links.ts';
+import { listMemberListSymptoms, MEMBER_DETECTORS } from './members.ts';
+import { listMeshFaultSymptoms, MESH_DETECTORS } from './mesh.ts';
+import { listMtuBlackHoleSymptoms, NETWORK_DETECTORS } from './network.ts';
+import { appendNodePressureNote } from './node-pressure.ts';
 import { QUORUM_DETECTORS } from './quorum.ts';
-import { listReplicationConditions, REPLICATION_DETECTORS } from './replication.ts';
+import { listStalledCommitSymptoms, REPLICATION_DETECTORS } from './replication.ts';
 import { SERVER_DETECTORS } from './server.ts';
 import {
-  addServerReason,
-  listServerStatusConditions,
+  appendNotServingReason,
+  listRoleMismatchSymptoms,
   SERVER_STATUS_DETECTORS,
 } from './server-status.ts';
 
-const DETECTORS: readonly Detector[] = [
+const DETECTORS: readonly ProblemDetector[] = [
   ...QUORUM_DETECTORS,
-  ...JOIN_DETECTORS,
+  ...CONNECT_FAILURE_DETECTORS,
   ...SERVER_DETECTORS,
   ...SERVER_STATUS_DETECTORS,
   ...REPLICATION_DETECTORS,
   ...CAPACITY_DETECTORS,
-  ...LINK_DETECTORS,
+  ...PEER_CONNECTION_DETECTORS,
   ...NETWORK_DETECTORS,
   ...MEMBER_DETECTORS,
   ...MESH_DETECTORS,
@@ -39,29 +42,29 @@ const DETECTORS: readonly Detector[] = [
  * Lists the symptoms in this scan whose duration must be tracked, such as a missing peer. Many
  * problems are reported only after their symptom has lasted for some time.
  */
-export function listFindingConditions(evaluation: Evaluation): Condition[] {
+export function listSymptomsToTrack(evaluation: Evaluation): TrackedConditionKey[] {
   return [
-    listGraceConditions,
-    listReplicationConditions,
-    listServerStatusConditions,
-    listLinkConditions,
-    listNetworkConditions,
-    listMemberConditions,
-    listMeshConditions,
+    listStartupAndOutageConditions,
+    listStalledCommitSymptoms,
+    listRoleMismatchSymptoms,
+    listMissingPeerSymptoms,
+    listMtuBlackHoleSymptoms,
+    listMemberListSymptoms,
+    listMeshFaultSymptoms,
   ].flatMap((list) => list(evaluation));
 }
 
 /** Runs all detectors and returns their findings, with the most likely root cause first. */
 export function detectFindings(evaluation: Evaluation): Finding[] {
-  const isTransient = isInGracePeriod(evaluation);
+  const isTransient = isInStartupOrElectionGracePeriod(evaluation);
   const drafts = DETECTORS.flatMap((detect) => detect(evaluation) ?? [])
-    .map((draft) => addServerReason(draft, evaluation.observation))
+    .map((draft) => appendNotServingReason(draft, evaluation.observation))
     .map((draft) =>
-      isTransient && REDUCED_SEVERITIES[draft.code] === 'info'
+      isTransient && LOW_IMPACT_SEVERITY_BY_CODE[draft.code] === 'info'
         ? { ...draft, hasReducedSeverity: true }
-        : addNodePressure(draft, evaluation.observation.node),
+        : appendNodePressureNote(draft, evaluation.observation.node),
     );
-  let findings = finalizeFindings(drafts);
+  let findings = assignSeveritiesAndSort(drafts);
   // List the missing quorum before the closed client port, because some leaderless systems open
   // that port only after they have joined a quorum.
   if (evaluation.quorumStatus.role === 'member')

@@ -1,5 +1,5 @@
 import type { Link } from '../../model/link.ts';
-import { formatNames, truncateList } from '../../model/lists.ts';
+import { formatNameList, truncateList } from '../../model/lists.ts';
 import { getQuorumPort } from '../../model/profile.ts';
 import type { Endpoint } from '../../model/socket.ts';
 import { isOneShotScan } from '../../quorum/conditions.ts';
@@ -9,22 +9,25 @@ import {
   getPeerReport,
 } from '../../quorum/connect-failures.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { isLinkSeenInTwoScans, isPendingConnect } from '../../quorum/links.ts';
+import { isConnectionSeenInTwoScans, isPendingConnect } from '../../quorum/links.ts';
 import { findMemberByAddress } from '../../quorum/members.ts';
 import {
   formatEndpoint,
-  formatLinkEvidence,
   formatPeer,
+  formatPeerConnectionEvidence,
   formatPeerPorts,
   formatSockets,
 } from '../format.ts';
-import type { Detector, Explanation, FindingDraft } from './finding.ts';
+import type { CauseAndRemedy, FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 import { findWorkingLeader, isMeshConfigUnknown } from './peer-facts.ts';
 
 /** Detects failed attempts to connect to peers. */
-export const JOIN_DETECTORS: readonly Detector[] = [detectConnectTimeouts, detectFailingHandshakes];
+export const CONNECT_FAILURE_DETECTORS: readonly ProblemDetector[] = [
+  detectConnectTimeouts,
+  detectFailingHandshakes,
+];
 
-export const HANDSHAKE_FAILURE: Explanation = {
+export const HANDSHAKE_FAILURE_EXPLANATION: CauseAndRemedy = {
   cause:
     'The members reach each other, but one side rejects the handshake. Common reasons are a TLS certificate that is expired, untrusted or issued for another name, TLS on one side only, different SASL credentials or shared secrets, a wrong or duplicate server ID (such as myid), and a different cluster name or version. The peer may also be unable to connect back because it has an old address for this pod.',
   remedy:
@@ -47,15 +50,15 @@ export function listPeerEndpoints(links: readonly Link[]): Endpoint[] {
 }
 
 export function formatPeerEndpoints(evaluation: Evaluation, targets: readonly Endpoint[]): string {
-  return formatNames(
+  return formatNameList(
     targets.map(({ address, port }) => `${formatPeer(evaluation, address)} on port ${port}`),
   );
 }
 
-function detectConnectTimeouts(evaluation: Evaluation): FindingDraft | null {
+function detectConnectTimeouts(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { sockets, history } = evaluation;
   const links = sockets.links.filter(
-    (link) => isPendingConnect(link) && isLinkSeenInTwoScans(link, history),
+    (link) => isPendingConnect(link) && isConnectionSeenInTwoScans(link, history),
   );
   const earlier = listConnectFailures(evaluation, 'timeout').filter(
     ({ lastSeenMs }) => lastSeenMs < history.nowMs,
@@ -91,7 +94,7 @@ function detectConnectTimeouts(evaluation: Evaluation): FindingDraft | null {
 export function explainDroppedPackets(
   evaluation: Evaluation,
   targets: readonly Endpoint[],
-): Explanation {
+): CauseAndRemedy {
   const { members, observation } = evaluation;
   const areSidecarsReachable = targets.every(
     ({ address }) =>
@@ -111,7 +114,7 @@ export function explainDroppedPackets(
       };
 }
 
-function detectFailingHandshakes(evaluation: Evaluation): FindingDraft | null {
+function detectFailingHandshakes(evaluation: Evaluation): FindingWithoutSeverity | null {
   const failures = listConnectFailures(evaluation, 'handshake');
   if (failures.length === 0) return null;
   return {
@@ -119,7 +122,7 @@ function detectFailingHandshakes(evaluation: Evaluation): FindingDraft | null {
     certainty: 'suspected',
     summary: `Connections with ${formatPeerEndpoints(evaluation, failures)} open and then close immediately.`,
     evidence: truncateList(failures.map((failure) => formatClosedCount(evaluation, failure))),
-    ...HANDSHAKE_FAILURE,
+    ...HANDSHAKE_FAILURE_EXPLANATION,
   };
 }
 
@@ -159,7 +162,9 @@ function findRejoinLoop(evaluation: Evaluation): Endpoint | undefined {
  * Builds the finding for a member that stays out of the quorum although a leader exists. Returns
  * `null` if no leader is known.
  */
-export function describeJoinFailure(evaluation: Evaluation): FindingDraft | null {
+export function buildCannotJoinLeaderFinding(
+  evaluation: Evaluation,
+): FindingWithoutSeverity | null {
   const leader = findWorkingLeader(evaluation);
   const loop = findRejoinLoop(evaluation);
   const name = leader?.name ?? (loop && formatPeer(evaluation, loop.address));
@@ -177,7 +182,7 @@ export function describeJoinFailure(evaluation: Evaluation): FindingDraft | null
         ? []
         : [`quorum-probe on ${name} reports that its member is the leader and has a quorum`]),
       ...(loop === undefined ? [] : [formatClosedCount(evaluation, loop)]),
-      ...formatLinkEvidence(evaluation),
+      ...formatPeerConnectionEvidence(evaluation),
     ],
     cause: isConnected
       ? `This member reaches the leader but does not finish syncing with it. Common reasons are a full or stalled disk, a data directory that is damaged or has a newer epoch than the leader, a snapshot transfer that times out, and a transaction that exceeds this server's size limit.${loop === undefined ? ' A firewall may also reject connections to the quorum port.' : ''}${meshNote}`

@@ -1,17 +1,21 @@
-import { detectStall } from '../../links/stall.ts';
+import { detectTcpStall } from '../../links/stall.ts';
 import { isLinkEstablished } from '../../model/link.ts';
-import { formatNames, truncateList } from '../../model/lists.ts';
-import { dialsBothWays, isPeerPort } from '../../model/profile.ts';
-import type { Counters } from '../../model/report.ts';
+import { formatNameList, truncateList } from '../../model/lists.ts';
+import { isPeerPort, requiresConnectionInEachDirection } from '../../model/profile.ts';
+import type { KernelTcpCounters } from '../../model/report.ts';
 import type { Address, Socket } from '../../model/socket.ts';
-import { type Condition, hasConditionLasted, isOneShotScan } from '../../quorum/conditions.ts';
+import {
+  hasConditionLasted,
+  isOneShotScan,
+  type TrackedConditionKey,
+} from '../../quorum/conditions.ts';
 import { getPeerReport } from '../../quorum/connect-failures.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import type { PeerSilence } from '../../quorum/heartbeat.ts';
+import type { PeerHeartbeatOutage } from '../../quorum/heartbeat.ts';
 import {
-  getLinksByRole,
+  getConnectionsByPortName,
   groupPortSocketsByPeer,
-  isLinkUsable,
+  isPeerConnectionUsable,
   isPendingConnect,
   isSocketSeenInTwoScans,
 } from '../../quorum/links.ts';
@@ -19,26 +23,26 @@ import { countObservers, findFormerAddressOwner } from '../../quorum/members.ts'
 import { isConnectionListComplete } from '../../quorum/membership.ts';
 import { type ConfiguredPeer, countMissingVoters } from '../../quorum/quorum-status.ts';
 import {
-  formatEvidence,
-  formatLinkEvidence,
   formatPeer,
-  formatRolePorts,
+  formatPeerConnectionEvidence,
+  formatPortNumbersForRole,
+  formatSocketEvidence,
   formatSockets,
 } from '../format.ts';
 import {
-  type Detector,
-  type FindingDraft,
-  getMissingSocketCertainty,
+  type FindingWithoutSeverity,
+  getCertaintyThatSocketIsAbsent,
   HUNG_SERVER_REMEDY,
   ISOLATED_POD_REMEDY,
+  type ProblemDetector,
   SILENT_PEER_REMEDY,
 } from './finding.ts';
 import { listUnresolvedMembers } from './members.ts';
-import { confirmMtuEvidence } from './network.ts';
+import { findConfirmedMtuBlackHoleEvidence } from './network.ts';
 import { areAllPeersUnreachable, describeMissingPeers, isMeshConfigUnknown } from './peer-facts.ts';
 
 /** Detects peer connections that are stalled, silent, missing or closed while idle. */
-export const LINK_DETECTORS: readonly Detector[] = [
+export const PEER_CONNECTION_DETECTORS: readonly ProblemDetector[] = [
   detectStalledLink,
   detectSilentPeer,
 
@@ -48,36 +52,36 @@ export const LINK_DETECTORS: readonly Detector[] = [
   detectKeepaliveOff,
 ];
 
-export function listLinkConditions(evaluation: Evaluation): Condition[] {
+export function listMissingPeerSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
   const { members, peers, quorumStatus } = evaluation;
   if (members.length > 0)
     return peers
       .filter(lacksWorkingLink)
-      .map(({ name }): Condition => `finding peer-missing ${name}`);
+      .map(({ name }): TrackedConditionKey => `finding peer-missing ${name}`);
   return countMissingVoters(evaluation, quorumStatus) > 0 ? ['finding peer-missing by-count'] : [];
 }
 
-function detectStalledLink(evaluation: Evaluation): FindingDraft | null {
+function detectStalledLink(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { history, sockets, addressHistory, members, quorumStatus } = evaluation;
   const links = evaluation.sockets.links.filter(
-    (link) => link.state === 'stalled' && !isLinkUsable(link, history),
+    (link) => link.state === 'stalled' && !isPeerConnectionUsable(link, history),
   );
   const captured = sockets.capturedPeers.flatMap(({ rows }) =>
-    rows.filter((socket) => detectStall(socket) === 'retransmission'),
+    rows.filter((socket) => detectTcpStall(socket) === 'retransmission'),
   );
   const rows = [
-    ...links.flatMap((link) => link.rows.filter((socket) => detectStall(socket) !== null)),
+    ...links.flatMap((link) => link.rows.filter((socket) => detectTcpStall(socket) !== null)),
     ...captured,
-  ].filter((socket) => confirmMtuEvidence(evaluation, socket) === null);
+  ].filter((socket) => findConfirmedMtuBlackHoleEvidence(evaluation, socket) === null);
   if (rows.length === 0) return null;
-  const names = formatNames(rows.map(({ remote }) => formatPeer(evaluation, remote.address)));
+  const names = formatNameList(rows.map(({ remote }) => formatPeer(evaluation, remote.address)));
   const bytes = rows.reduce((sum, socket) => sum + socket.txQueueBytes, 0);
   const found = {
     code: 'stalled-link',
     certainty: 'confirmed',
     evidence: formatSockets(rows),
   } as const;
-  if (rows.every((socket) => detectStall(socket) === 'zero-window')) {
+  if (rows.every((socket) => detectTcpStall(socket) === 'zero-window')) {
     return {
       ...found,
       summary: `The server at ${names} has stopped reading. ${bytes} bytes are waiting because its TCP receive window is zero.`,
@@ -99,13 +103,13 @@ function detectStalledLink(evaluation: Evaluation): FindingDraft | null {
     cause:
       'Packets between the pods are dropped without a reset, because of a network partition or because the peer or its node has failed. A server without its own timeout waits about 15 minutes for the kernel to give up (net.ipv4.tcp_retries2).',
     remedy: mustRestart
-      ? `Delete this member's own pod, which is already out of the quorum. Its server still writes to the old address of ${formatNames(moved)}, whose pod was replaced, and reconnects only after a restart or a kernel timeout.`
+      ? `Delete this member's own pod, which is already out of the quorum. Its server still writes to the old address of ${formatNameList(moved)}, whose pod was replaced, and reconnects only after a restart or a kernel timeout.`
       : remedy,
   };
 }
 
 /** Detects peers whose regular heartbeats have stopped. */
-function detectSilentPeer(evaluation: Evaluation): FindingDraft | null {
+function detectSilentPeer(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { history, sockets, silences: all, settings, quorumStatus } = evaluation;
   const role = history.quorumRole ?? '';
   const rows = groupPortSocketsByPeer(sockets, role);
@@ -113,7 +117,7 @@ function detectSilentPeer(evaluation: Evaluation): FindingDraft | null {
   // Skip peers whose TCP connections are stalled, because `detectStalledLink` already reports them.
   const silences = all.filter(
     ({ peers }) =>
-      !peers.some((peer) => getPeerSockets(peer).some((socket) => detectStall(socket) !== null)),
+      !peers.some((peer) => getPeerSockets(peer).some((socket) => detectTcpStall(socket) !== null)),
   );
   const [first] = silences;
   if (first === undefined) return null;
@@ -134,7 +138,7 @@ function detectSilentPeer(evaluation: Evaluation): FindingDraft | null {
     certainty: silences.some(({ corroboration }) => corroboration !== null)
       ? 'confirmed'
       : 'suspected',
-    summary: `No heartbeat has arrived from ${formatNames(peers.map((peer) => formatPeer(evaluation, peer)))} on port ${formatRolePorts(evaluation, role)} for ${formatSeconds(minSilenceMs)}. A healthy peer sends one every ${formatSeconds(first.thresholds.everyMs)}.`,
+    summary: `No heartbeat has arrived from ${formatNameList(peers.map((peer) => formatPeer(evaluation, peer)))} on port ${formatPortNumbersForRole(evaluation, role)} for ${formatSeconds(minSilenceMs)}. A healthy peer sends one every ${formatSeconds(first.thresholds.everyMs)}.`,
     evidence: truncateList([
       ...formatSockets(peers.flatMap(getPeerSockets)),
       ...silences.map(describeSilence),
@@ -151,7 +155,7 @@ function describeSilence({
   thresholds,
   corroboration,
   hasTimedOut,
-}: PeerSilence): string {
+}: PeerHeartbeatOutage): string {
   const details = {
     unacknowledged: ', and data to the peer is being retransmitted',
     'probe-silent': ", and the peer's quorum-probe sidecar does not respond",
@@ -169,24 +173,24 @@ function formatSeconds(ms: number): string {
  * because they connect only to the leader. If the quorum is lost, the `no-quorum` finding names the
  * missing peers instead.
  */
-function detectMissingPeers(evaluation: Evaluation): FindingDraft | null {
+function detectMissingPeers(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { quorumStatus, members, settings } = evaluation;
   const { role, inQuorum } = quorumStatus;
   const peers = listMissingPeers(evaluation);
   const missing =
     members.length > 0
-      ? formatNames(peers.map(formatConfiguredPeer))
+      ? formatNameList(peers.map(formatConfiguredPeer))
       : describeMissingCount(evaluation);
   if (!missing || inQuorum.kind === 'out') return null;
   if (role !== 'leader' && role !== 'member') return null;
-  const leftover = settings.profile.ports.some(dialsBothWays)
+  const leftover = settings.profile.ports.some(requiresConnectionInEachDirection)
     ? ' An inbound connection from such a peer may still appear open although the peer closed it long ago.'
     : '';
   return {
     code: 'peer-missing',
-    certainty: getMissingSocketCertainty(evaluation),
+    certainty: getCertaintyThatSocketIsAbsent(evaluation),
     summary: `These peers are missing from the quorum: ${missing}.`,
-    evidence: formatLinkEvidence(evaluation),
+    evidence: formatPeerConnectionEvidence(evaluation),
     cause: `${describeMissingPeers(evaluation, peers)}${isMeshConfigUnknown(evaluation) ? ' The mesh may also reject a peer, for example if its pod has no mesh proxy.' : ''}${leftover}`,
     remedy: `Check the pods first (kubectl get pod, kubectl logs). If they are running, read their quorum-probe reports and check the network policies between the pods.${members.length > 0 ? '' : ' Set --members, or --service and --replicas, to see the names of the missing peers.'}`,
   };
@@ -248,10 +252,10 @@ function detectConnectionChurn({
   observation,
   settings,
   table,
-}: Evaluation): FindingDraft | null {
+}: Evaluation): FindingWithoutSeverity | null {
   const { counters } = observation;
   const before = counterSamples[0]?.counters ?? counters;
-  const countFailures = ({ attemptFails, estabResets }: Counters): number =>
+  const countFailures = ({ attemptFails, estabResets }: KernelTcpCounters): number =>
     (attemptFails ?? 0) + (estabResets ?? 0);
   const failed = countFailures(counters) - countFailures(before);
   // Ignore the ports on which the monitored system normally uses short-lived connections.
@@ -282,13 +286,13 @@ function detectConnectionChurn({
  * Detects missing connections on the leader election port. These connections are idle between
  * elections, so proxies and firewalls often close them.
  */
-function detectIdleElectionLinks(evaluation: Evaluation): FindingDraft | null {
+function detectIdleElectionLinks(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { quorumStatus, settings, sockets, size } = evaluation;
   const spec = settings.profile.ports.find(
     ({ mayBeIdleCut, links }) => mayBeIdleCut && links.kind === 'pairwise' && !links.bothWays,
   );
   if (spec === undefined || quorumStatus.inQuorum.kind !== 'in' || size === null) return null;
-  const open = getLinksByRole(sockets, spec.role).filter(isLinkEstablished);
+  const open = getConnectionsByPortName(sockets, spec.role).filter(isLinkEstablished);
   // Do not expect a connection to a peer whose server is down, because an idle timeout is not the
   // reason why that connection is missing.
   const stopped = evaluation.peers.filter(
@@ -296,12 +300,12 @@ function detectIdleElectionLinks(evaluation: Evaluation): FindingDraft | null {
   );
   const wanted = size - 1 - Math.max(stopped.length, countMissingVoters(evaluation, quorumStatus));
   if (open.length >= wanted || !isConnectionListComplete(sockets, spec)) return null;
-  const port = formatRolePorts(evaluation, spec.role);
+  const port = formatPortNumbersForRole(evaluation, spec.role);
   return {
     code: 'idle-election-links',
     certainty: 'confirmed',
     summary: `${open.length} of ${wanted} connections on the ${spec.title} ${port} are open. The other peers have stopped, or their idle connections were closed.`,
-    evidence: formatEvidence(open, `no connection on port ${port}`),
+    evidence: formatSocketEvidence(open, `no connection on port ${port}`),
     cause:
       'A member has left since the last election, or a proxy closed idle connections (Envoy does after one hour).',
     remedy:
@@ -309,7 +313,7 @@ function detectIdleElectionLinks(evaluation: Evaluation): FindingDraft | null {
   };
 }
 
-function detectKeepaliveOff(evaluation: Evaluation): FindingDraft | null {
+function detectKeepaliveOff(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { ports, title, advice } = evaluation.settings.profile;
   if (evaluation.sockets.mesh.kind !== 'none' || advice.keepalive === null) return null;
   const roles = ports

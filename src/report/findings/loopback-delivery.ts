@@ -1,18 +1,22 @@
-import type { EnvoyResponse, LoopbackForwardingCause, ResourceName } from '../../model/evidence.ts';
+import type {
+  EnvoyResponse,
+  IstioResourceName,
+  LoopbackForwardingCause,
+} from '../../model/evidence.ts';
 import type { Listener } from '../../model/link.ts';
-import { formatNames } from '../../model/lists.ts';
+import { formatNameList } from '../../model/lists.ts';
 import { listPeerPorts } from '../../model/profile.ts';
-import type { Counters } from '../../model/report.ts';
+import type { KernelTcpCounters } from '../../model/report.ts';
 import { isLoopback, isWildcard, type Socket } from '../../model/socket.ts';
 import {
-  type Condition,
   getConditionAge,
   hasConditionLasted,
   isOneShotScan,
+  type TrackedConditionKey,
 } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { formatEndpoint, formatEvidence, formatSentence, formatSockets } from '../format.ts';
-import type { Explanation, FindingDraft } from './finding.ts';
+import { formatEndpoint, formatSentence, formatSocketEvidence, formatSockets } from '../format.ts';
+import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
 import { isServerStartingUp } from './grace-period.ts';
 import { adviseExcludingPorts } from './mesh-remedies.ts';
 
@@ -50,7 +54,9 @@ export function getEnvoyStatus({
  * address. Istio did this by default before 1.10. The pod's own kernel then resets each of the
  * proxy's connection attempts, which raises both AttemptFails and OutRsts.
  */
-export function detectLoopbackDelivery(evaluation: Evaluation): FindingDraft | null {
+export function detectProxyForwardingToLoopback(
+  evaluation: Evaluation,
+): FindingWithoutSeverity | null {
   const { mesh, listeners } = evaluation.sockets;
   const { role, inQuorumByLinks } = evaluation.quorumStatus;
   if (mesh.kind === 'none' || mesh.kind === 'istio-ambient') return null;
@@ -76,7 +82,7 @@ export function detectLoopbackDelivery(evaluation: Evaluation): FindingDraft | n
   }
   const looped = own.filter(({ port }) => {
     const delivery = getEnvoyStatus(evaluation)?.ports.get(port)?.delivery;
-    return delivery?.kind === 'loopback' && !acceptsOnLoopback(evaluation, delivery.port);
+    return delivery?.kind === 'loopback' && !isPortReachableOnLoopback(evaluation, delivery.port);
   });
   return looped.length === 0
     ? null
@@ -84,25 +90,28 @@ export function detectLoopbackDelivery(evaluation: Evaluation): FindingDraft | n
 }
 
 /** Returns true if a loopback or wildcard listener exists on the port. */
-export function acceptsOnLoopback({ table }: Evaluation, port: number): boolean {
+export function isPortReachableOnLoopback({ table }: Evaluation, port: number): boolean {
   return table.listeners.some(
     ({ local }) => local.port === port && (isLoopback(local.address) || isWildcard(local.address)),
   );
 }
 
-type FindingDetails = Pick<FindingDraft, 'certainty' | 'evidence' | 'cause' | 'remedy'>;
+type FindingDetails = Pick<FindingWithoutSeverity, 'certainty' | 'evidence' | 'cause' | 'remedy'>;
 
-function buildFinding(listeners: readonly Listener[], details: FindingDetails): FindingDraft {
+function buildFinding(
+  listeners: readonly Listener[],
+  details: FindingDetails,
+): FindingWithoutSeverity {
   const addresses = listeners.flatMap(({ addresses: all, port }) =>
     all.map((address) => formatEndpoint({ address, port })),
   );
   const delivers = details.certainty === 'confirmed' ? 'delivers' : 'seems to deliver';
   return {
     code: 'mesh-loopback-delivery',
-    summary: `The mesh proxy ${delivers} peer traffic to 127.0.0.1, where nothing listens: the server listens only on ${formatNames(addresses)}, so no peer can reach it through the proxy.`,
+    summary: `The mesh proxy ${delivers} peer traffic to 127.0.0.1, where nothing listens: the server listens only on ${formatNameList(addresses)}, so no peer can reach it through the proxy.`,
     ...details,
     evidence: [
-      ...formatEvidence(listeners),
+      ...formatSocketEvidence(listeners),
       'no connection comes from 127.0.0.6, which the mesh proxy would use as its source address if it forwarded traffic to the pod IP',
       ...details.evidence,
     ],
@@ -122,7 +131,7 @@ function explainFromEnvoy(
 ): FindingDetails {
   const knowsExclusions = getEnvoyStatus(evaluation)?.redirection === 'told';
   const ports = looped.map(({ port }) => port);
-  const bypassing = formatSockets(listBypassingSockets(evaluation, ports));
+  const bypassing = formatSockets(listSocketsBypassingProxy(evaluation, ports));
   const isSure = bypassing.length === 0 && (knowsExclusions || resets !== null);
   return {
     certainty: isSure ? 'confirmed' : 'suspected',
@@ -134,14 +143,17 @@ function explainFromEnvoy(
           `this connection bypassed the proxy, so the port may be excluded from the mesh: ${row}`,
       ),
     ],
-    ...explainLoopbackDelivery(evaluation),
+    ...explainProxyForwardingToLoopback(evaluation),
   };
 }
 
 /**
  * Lists inbound connections that bypassed the proxy and therefore have the peer's source address.
  */
-export function listBypassingSockets(evaluation: Evaluation, ports: readonly number[]): Socket[] {
+export function listSocketsBypassingProxy(
+  evaluation: Evaluation,
+  ports: readonly number[],
+): Socket[] {
   return evaluation.sockets.links
     .filter(
       ({ direction, path, peer, port }) =>
@@ -154,7 +166,7 @@ export function listBypassingSockets(evaluation: Evaluation, ports: readonly num
  * Names the Istio settings that make the proxy forward inbound traffic to 127.0.0.1, and explains
  * how to revert them.
  */
-export function explainLoopbackDelivery(evaluation: Evaluation): Explanation {
+export function explainProxyForwardingToLoopback(evaluation: Evaluation): CauseAndRemedy {
   const explanations = listPeerPorts(evaluation.settings.profile).flatMap((number) => {
     const { causes = [], sidecar = null } = getEnvoyStatus(evaluation)?.ports.get(number) ?? {};
     return causes.map((cause) => EXPLANATIONS[cause](sidecar));
@@ -167,7 +179,7 @@ export function explainLoopbackDelivery(evaluation: Evaluation): Explanation {
 }
 
 const EXPLANATIONS: Readonly<
-  Record<LoopbackForwardingCause, (sidecar: ResourceName | null) => Explanation>
+  Record<LoopbackForwardingCause, (sidecar: IstioResourceName | null) => CauseAndRemedy>
 > = {
   'istio-before-1.10': () => ({
     cause: 'Istiod is older than Istio 1.10',
@@ -199,7 +211,7 @@ function findResetEvidence(evaluation: Evaluation): string[] | null {
   const { history, quorumStatus, settings } = evaluation;
   const { counters } = evaluation.observation;
   const { attemptFails, outRsts } = counters;
-  const role: Condition = `role ${quorumStatus.role}`;
+  const role: TrackedConditionKey = `role ${quorumStatus.role}`;
   // Require the member to stay out of the quorum for a while before weak evidence counts, because
   // some connection attempts fail during every startup and election.
   const hasPersisted = hasConditionLasted(history, role, history.persistMs);
@@ -256,7 +268,7 @@ const OUTBOUND_CAPTURE_PORT = 15_001;
 
 function findRisingCounters(
   { counterSamples, observation }: Evaluation,
-  now: Counters,
+  now: KernelTcpCounters,
   sinceMs: number,
 ): string[] | null {
   const [oldest] = counterSamples.filter(({ atMs }) => atMs >= sinceMs);

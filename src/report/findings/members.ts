@@ -1,29 +1,33 @@
 import type { Link } from '../../model/link.ts';
-import { formatNames, truncateList } from '../../model/lists.ts';
-import { formatPodFqdn, isOwnService } from '../../model/names.ts';
+import { formatNameList, truncateList } from '../../model/lists.ts';
+import { formatPodFqdn, isLocalPodService } from '../../model/names.ts';
 import { getQuorumPort } from '../../model/profile.ts';
 import { getReadinessOverride } from '../../model/readiness.ts';
 import type { Address } from '../../model/socket.ts';
-import { type Condition, hasConditionLasted, isOneShotScan } from '../../quorum/conditions.ts';
+import {
+  hasConditionLasted,
+  isOneShotScan,
+  type TrackedConditionKey,
+} from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import type { LinkHistory } from '../../quorum/input.ts';
-import { getLinksByRole, isLinkSeenInTwoScans } from '../../quorum/links.ts';
+import type { PeerConnectionHistory } from '../../quorum/input.ts';
+import { getConnectionsByPortName, isConnectionSeenInTwoScans } from '../../quorum/links.ts';
 import {
   countVoters,
-  DNS_CONFIRMATION_MS,
+  DNS_RECHECK_DELAY_MS,
   type FormerAddressOwner,
   findFormerAddressOwner,
   findMemberByAddress,
   listRequiredPorts,
   type Member,
 } from '../../quorum/members.ts';
-import { countUnmatchedVotes, isListening } from '../../quorum/membership.ts';
+import { countVotersWithUnknownAddress, isListening } from '../../quorum/membership.ts';
 import { findLocalMemberMissingFromDns } from '../../quorum/readiness.ts';
-import { formatEvidence, formatRolePorts } from '../format.ts';
-import type { Detector, FindingDraft } from './finding.ts';
+import { formatPortNumbersForRole, formatSocketEvidence } from '../format.ts';
+import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 
 /** Detects problems with the configured member list and with the members' DNS names. */
-export const MEMBER_DETECTORS: readonly Detector[] = [
+export const MEMBER_DETECTORS: readonly ProblemDetector[] = [
   detectServiceMismatch,
   detectUnlistedPod,
   detectUnresolvedMembers,
@@ -50,14 +54,14 @@ const REMOVED_NAME_GRACE_MS = 120_000;
  */
 const STALE_ADDRESS_GRACE_MS = 60_000;
 
-export function listMemberConditions(evaluation: Evaluation): Condition[] {
-  const conditions: Condition[] = [];
+export function listMemberListSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
+  const conditions: TrackedConditionKey[] = [];
   for (const { name } of evaluation.members.filter(isUnresolved))
     conditions.push(`finding members-unresolved ${name}`);
   for (const { link } of listLinksToNonMembers(evaluation))
     conditions.push(`finding stale-peer-address ${link.key}`);
   if (isPodUnlisted(evaluation)) conditions.push('finding not-a-member self');
-  if (countUnmatchedVotes(evaluation.quorumStatus) > 0)
+  if (countVotersWithUnknownAddress(evaluation.quorumStatus) > 0)
     conditions.push('finding members-unmatched votes');
   if (evaluation.voterListDifference !== null)
     conditions.push('finding configured-voters-differ list');
@@ -78,9 +82,9 @@ function formatDnsResults(members: readonly Member[]): string[] {
 
 function detectServiceMismatch({
   settings: { service, identity },
-}: Evaluation): FindingDraft | null {
+}: Evaluation): FindingWithoutSeverity | null {
   if (service.from !== 'option' || identity.kind === 'unknown') return null;
-  if (isOwnService(service.name, identity)) return null;
+  if (isLocalPodService(service.name, identity)) return null;
   return {
     code: 'service-mismatch',
     certainty: 'confirmed',
@@ -105,7 +109,7 @@ function isPodUnlisted({ members, sockets }: Evaluation): boolean {
   );
 }
 
-function detectUnlistedPod(evaluation: Evaluation): FindingDraft | null {
+function detectUnlistedPod(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { members, sockets, settings, history } = evaluation;
   // Wait longer if any member's DNS name does not resolve yet, because that name could turn out to
   // be the local pod's.
@@ -119,7 +123,7 @@ function detectUnlistedPod(evaluation: Evaluation): FindingDraft | null {
   return {
     code: 'not-a-member',
     certainty: isUnsure ? 'suspected' : 'confirmed',
-    summary: `This pod, ${formatPodFqdn(settings.identity) ?? settings.podName} (${formatNames(sockets.podAddresses)}), is not in its own list of members.`,
+    summary: `This pod, ${formatPodFqdn(settings.identity) ?? settings.podName} (${formatNameList(sockets.podAddresses)}), is not in its own list of members.`,
     evidence: formatDnsResults(members),
     cause:
       'The member list is out of date (for example after scaling up), belongs to another ensemble, or has a wrong name or address for this pod.',
@@ -137,7 +141,7 @@ export function listUnresolvedMembers({ members, history }: Evaluation): Member[
   );
 }
 
-function detectUnresolvedMembers(evaluation: Evaluation): FindingDraft | null {
+function detectUnresolvedMembers(evaluation: Evaluation): FindingWithoutSeverity | null {
   const unresolved = listUnresolvedMembers(evaluation);
   if (unresolved.length === 0) return null;
   const isDnsFailing = unresolved.every(({ answer }) => answer?.kind === 'failed');
@@ -145,7 +149,7 @@ function detectUnresolvedMembers(evaluation: Evaluation): FindingDraft | null {
   return {
     code: 'members-unresolved',
     certainty: isOneShotScan(evaluation.history) || isDnsFailing ? 'suspected' : 'confirmed',
-    summary: `These member names have not resolved since quorum-probe started: ${formatNames(unresolved.map(({ name }) => name))}.`,
+    summary: `These member names have not resolved since quorum-probe started: ${formatNameList(unresolved.map(({ name }) => name))}.`,
     evidence: formatDnsResults(unresolved),
     cause: isDnsFailing
       ? 'DNS lookups of these names fail, so quorum-probe cannot tell whether the members exist.'
@@ -155,7 +159,7 @@ function detectUnresolvedMembers(evaluation: Evaluation): FindingDraft | null {
 }
 
 /** Detects the deadlock in which DNS hides unready pods, but pods need DNS to become ready. */
-function detectUnpublishedPod(evaluation: Evaluation): FindingDraft | null {
+function detectUnpublishedPod(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { readiness, members, quorumStatus, settings, sockets } = evaluation;
   const bootstrap = getReadinessOverride(readiness)?.by === 'bootstrap';
   const { identity, profile } = settings;
@@ -172,7 +176,7 @@ function detectUnpublishedPod(evaluation: Evaluation): FindingDraft | null {
   const cannotBind =
     closed === undefined || bootstrap
       ? ''
-      : ` Nothing listens on port ${formatRolePorts(evaluation, closed.role)}, so quorum-probe cannot break the deadlock by reporting the pod as ready (--bootstrap). A server cannot bind to its own name until that name resolves. If you cannot change the Service, use the members' full names (${formatPodFqdn(identity) ?? "see the pod's /etc/hosts"}), or set ${profile.advice.listenEverywhere}.`;
+      : ` Nothing listens on port ${formatPortNumbersForRole(evaluation, closed.role)}, so quorum-probe cannot break the deadlock by reporting the pod as ready (--bootstrap). A server cannot bind to its own name until that name resolves. If you cannot change the Service, use the members' full names (${formatPodFqdn(identity) ?? "see the pod's /etc/hosts"}), or set ${profile.advice.listenEverywhere}.`;
   return {
     code: 'bootstrap-unpublished',
     certainty: bootstrap ? 'confirmed' : 'suspected',
@@ -191,7 +195,7 @@ function detectRemovedNames({
   peers,
   quorumStatus,
   observation: { nowMs },
-}: Evaluation): FindingDraft | null {
+}: Evaluation): FindingWithoutSeverity | null {
   const linked = peers.flatMap(({ name, status }) => (status === 'linked' ? [name] : []));
   const gone = members.filter(
     ({ name, answer }) =>
@@ -203,7 +207,7 @@ function detectRemovedNames({
   return {
     code: 'quorum-at-risk',
     certainty: 'confirmed',
-    summary: `The names of these connected members no longer resolve, so reconnecting after a restart or an election may fail: ${formatNames(gone.map(({ name }) => name))}.`,
+    summary: `The names of these connected members no longer resolve, so reconnecting after a restart or an election may fail: ${formatNameList(gone.map(({ name }) => name))}.`,
     evidence: formatDnsResults(gone),
     cause:
       'The headless Service was deleted, its selector no longer matches these pods, or it does not publish unready pods.',
@@ -233,25 +237,25 @@ function listLinksToNonMembers({
 }
 
 /** Detects outbound connections to addresses that no longer belong to any member. */
-function detectStaleAddresses(evaluation: Evaluation): FindingDraft | null {
+function detectStaleAddresses(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { members, addressHistory, history, settings } = evaluation;
   const { resolvesNames, staleAddress } = settings.profile.advice;
   const stale = listLinksToNonMembers(evaluation).flatMap(({ link, address }) => {
     const former = findFormerAddressOwner(addressHistory, members, address);
-    if (!isPeerAddressStale(link, former, history) || !isLinkSeenInTwoScans(link, history))
+    if (!isPeerAddressStale(link, former, history) || !isConnectionSeenInTwoScans(link, history))
       return [];
     const now =
       former === null
         ? null
-        : `${former.member.name} is ${formatNames(former.member.addresses)} now`;
+        : `${former.member.name} is ${formatNameList(former.member.addresses)} now`;
     return [{ rows: link.rows, former, text: now === null ? address : `${address} (${now})` }];
   });
   if (stale.length === 0) return null;
   return {
     code: 'stale-peer-address',
     certainty: 'confirmed',
-    summary: `This member is connected, or connecting, to addresses that no member has: ${formatNames(stale.map(({ text }) => text))}.`,
-    evidence: [...formatEvidence(stale), ...formatDnsResults(members)],
+    summary: `This member is connected, or connecting, to addresses that no member has: ${formatNameList(stale.map(({ text }) => text))}.`,
+    evidence: [...formatSocketEvidence(stale), ...formatDnsResults(members)],
     cause: `The peer's pod was replaced and got another address, and this server still uses the one it resolved before${stale.every(({ former }) => former !== null) ? '' : "; or quorum-probe's list of members is out of date"}.`,
     remedy: `Compare these addresses with the output of kubectl get pod -o wide. Restart this member's server if it keeps using an old address${resolvesNames === null ? '' : ` (${resolvesNames})`}, or correct --members.${staleAddress === null ? '' : ` ${staleAddress}`}`,
   };
@@ -265,7 +269,7 @@ function detectStaleAddresses(evaluation: Evaluation): FindingDraft | null {
 function isPeerAddressStale(
   link: Link,
   former: FormerAddressOwner | null,
-  history: LinkHistory,
+  history: PeerConnectionHistory,
 ): boolean {
   // Accept a working connection to an address that no member ever had, because it probably reaches
   // a member through a ClusterIP, NAT or a mesh.
@@ -273,20 +277,22 @@ function isPeerAddressStale(
   if (hasConditionLasted(history, `finding stale-peer-address ${link.key}`, STALE_ADDRESS_GRACE_MS))
     return true;
   const answer = former?.member.answer;
-  return answer?.kind === 'published' && answer.atMs >= (former?.leftMs ?? 0) + DNS_CONFIRMATION_MS;
+  return (
+    answer?.kind === 'published' && answer.atMs >= (former?.leftMs ?? 0) + DNS_RECHECK_DELAY_MS
+  );
 }
 
 /**
  * Detects connections that are counted toward the quorum although their source address matches no
  * configured member, for example because of NAT.
  */
-function detectUnmatchedMembers(evaluation: Evaluation): FindingDraft | null {
+function detectUnmatchedMembers(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { history, sockets, members, peers } = evaluation;
   const port = getQuorumPort(evaluation.settings.profile);
-  if (countUnmatchedVotes(evaluation.quorumStatus) === 0 || port === null) return null;
+  if (countVotersWithUnknownAddress(evaluation.quorumStatus) === 0 || port === null) return null;
   if (!hasConditionLasted(history, 'finding members-unmatched votes', history.persistMs))
     return null;
-  const links = getLinksByRole(sockets, port.role).filter(
+  const links = getConnectionsByPortName(sockets, port.role).filter(
     ({ peer }) => peer !== null && findMemberByAddress(members, peer) === undefined,
   );
   const unlinked = new Set(peers.flatMap(({ name, status }) => (status === 'linked' ? [] : name)));
@@ -294,8 +300,8 @@ function detectUnmatchedMembers(evaluation: Evaluation): FindingDraft | null {
   return {
     code: 'members-unmatched',
     certainty: 'suspected',
-    summary: `Peers connect from addresses that match no configured member: ${formatNames(links.flatMap(({ peer }) => peer ?? []))}. quorum-probe assumes that they are these members and counts their votes: ${formatNames(unlinked)}.`,
-    evidence: [...formatEvidence(links), ...formatDnsResults(missing)],
+    summary: `Peers connect from addresses that match no configured member: ${formatNameList(links.flatMap(({ peer }) => peer ?? []))}. quorum-probe assumes that they are these members and counts their votes: ${formatNameList(unlinked)}.`,
+    evidence: [...formatSocketEvidence(links), ...formatDnsResults(missing)],
     cause:
       "The members' names do not resolve to the source addresses of their packets. Common reasons are one ClusterIP Service per pod, NAT between the pods, dual-stack addresses and a wrong name.",
     remedy:
@@ -308,7 +314,7 @@ function detectVoterDifference({
   configuredEnsemble,
   size,
   history,
-}: Evaluation): FindingDraft | null {
+}: Evaluation): FindingWithoutSeverity | null {
   if (
     voterListDifference === null ||
     !hasConditionLasted(history, 'finding configured-voters-differ list', history.persistMs)

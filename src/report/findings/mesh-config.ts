@@ -1,18 +1,18 @@
-import type { EnvoyPort } from '../../model/evidence.ts';
+import type { EnvoyPortConfig } from '../../model/evidence.ts';
 import type { FindingCode } from '../../model/findings.ts';
-import { formatNames } from '../../model/lists.ts';
+import { formatNameList } from '../../model/lists.ts';
 import { listPeerPorts } from '../../model/profile.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { formatSentence } from '../format.ts';
-import type { Explanation, FindingDraft } from './finding.ts';
+import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
 import {
-  acceptsOnLoopback,
-  explainLoopbackDelivery,
+  explainProxyForwardingToLoopback,
   getEnvoyStatus,
-  listBypassingSockets,
+  isPortReachableOnLoopback,
+  listSocketsBypassingProxy,
 } from './loopback-delivery.ts';
 import {
-  adviseAddingSidecar,
+  adviseAddingMeshProxy,
   adviseExcludingPorts,
   adviseFasterElections,
 } from './mesh-remedies.ts';
@@ -22,7 +22,7 @@ import {
  * configuration.
  */
 interface Misconfiguration {
-  readonly applies: (port: EnvoyPort, number: number, evaluation: Evaluation) => boolean;
+  readonly applies: (port: EnvoyPortConfig, number: number, evaluation: Evaluation) => boolean;
   /**
    * The finding code to report while the member has a quorum, followed by the code to report after
    * it has lost the quorum. `null` means that another detector reports the second case.
@@ -38,10 +38,10 @@ interface Misconfiguration {
   /** How the fault appears in Envoy's admin interface. */
   readonly evidence: string;
   readonly explain: (
-    port: EnvoyPort,
+    port: EnvoyPortConfig,
     ports: readonly number[],
     evaluation: Evaluation,
-  ) => Explanation;
+  ) => CauseAndRemedy;
 }
 
 /**
@@ -61,7 +61,7 @@ const MISCONFIGURATIONS: readonly Misconfiguration[] = [
       `the mesh proxy delivers new connections to ${ports} to 127.0.0.1, where nothing listens`,
     impact: LOST_AFTER_DRAIN,
     evidence: 'the inbound Envoy clusters have the static endpoint 127.0.0.1',
-    explain: (_, __, evaluation) => explainLoopbackDelivery(evaluation),
+    explain: (_, __, evaluation) => explainProxyForwardingToLoopback(evaluation),
   },
   {
     applies: ({ protocol }) => protocol === 'http',
@@ -148,12 +148,12 @@ const MISCONFIGURATIONS: readonly Misconfiguration[] = [
  * Detects Envoy settings that break connections between members. Each is reported as a risk while
  * the member still has a quorum, and as the cause of the outage otherwise.
  */
-export function detectMeshMisconfigurations(evaluation: Evaluation): FindingDraft[] {
+export function detectMeshMisconfigurations(evaluation: Evaluation): FindingWithoutSeverity[] {
   const admin = getEnvoyStatus(evaluation);
   const { inQuorum } = evaluation.quorumStatus;
   if (admin === null || inQuorum.kind === 'unknown') return [];
   const isIn = inQuorum.kind === 'in';
-  return MISCONFIGURATIONS.flatMap((rule): FindingDraft[] => {
+  return MISCONFIGURATIONS.flatMap((rule): FindingWithoutSeverity[] => {
     const affected = listPeerPorts(evaluation.settings.profile).flatMap((number) => {
       const port = admin.ports.get(number);
       return port !== undefined && rule.applies(port, number, evaluation) ? [{ number, port }] : [];
@@ -187,7 +187,7 @@ function formatSummary(code: FindingCode, description: string, impact: string): 
  * Returns true if the proxy forwards to loopback but the server listens only on the pod address.
  */
 function isForwardedToClosedPort(
-  { delivery }: EnvoyPort,
+  { delivery }: EnvoyPortConfig,
   number: number,
   evaluation: Evaluation,
 ): boolean {
@@ -195,8 +195,8 @@ function isForwardedToClosedPort(
   return (
     delivery.kind === 'loopback' &&
     listener?.reach === 'pod' &&
-    !acceptsOnLoopback(evaluation, delivery.port) &&
-    listBypassingSockets(evaluation, [number]).length === 0
+    !isPortReachableOnLoopback(evaluation, delivery.port) &&
+    listSocketsBypassingProxy(evaluation, [number]).length === 0
   );
 }
 
@@ -206,7 +206,7 @@ function isForwardedToClosedPort(
  * can have the same effect on a Service port, so the result is false if one applies.
  */
 function isInNoService(
-  { delivery, mtls }: EnvoyPort,
+  { delivery, mtls }: EnvoyPortConfig,
   number: number,
   evaluation: Evaluation,
 ): boolean {
@@ -225,7 +225,7 @@ function isInNoService(
  * if the new leader is not listening yet. This slows down elections.
  */
 function lacksConnectRetry(
-  { triesAgain, mtls, sending }: EnvoyPort,
+  { triesAgain, mtls, sending }: EnvoyPortConfig,
   number: number,
   { settings: { profile } }: Evaluation,
 ): boolean {
@@ -242,10 +242,10 @@ const MISSING_SIDECAR_EFFECT =
 
 /** Explains why members send plain text to proxies that require mutual TLS. */
 function explainPlainText(
-  { sending }: EnvoyPort,
+  { sending }: EnvoyPortConfig,
   ports: readonly number[],
   { observation }: Evaluation,
-): Explanation {
+): CauseAndRemedy {
   const { kind, rule } = sending;
   const withoutSidecar = [...(observation.asked.peers?.answer.answers ?? [])].flatMap(
     ([name, answer]) => (answer.kind === 'answered' && answer.report.mesh === 'none' ? [name] : []),
@@ -259,14 +259,16 @@ function explainPlainText(
   }
   if (withoutSidecar.length > 0) {
     return {
-      cause: `There is no Istio sidecar in ${formatNames(withoutSidecar)}. ${MISSING_SIDECAR_EFFECT}`,
-      remedy: adviseAddingSidecar(`the pod without a sidecar (${formatNames(withoutSidecar)})`),
+      cause: `There is no Istio sidecar in ${formatNameList(withoutSidecar)}. ${MISSING_SIDECAR_EFFECT}`,
+      remedy: adviseAddingMeshProxy(
+        `the pod without a sidecar (${formatNameList(withoutSidecar)})`,
+      ),
     };
   }
   if (rule === null) {
     return {
       cause: `A member has no Istio sidecar because its pod was created before injection was enabled or has opted out. ${MISSING_SIDECAR_EFFECT}`,
-      remedy: adviseAddingSidecar(
+      remedy: adviseAddingMeshProxy(
         'the pod without a sidecar (kubectl get pods shows it with one container less)',
       ),
     };

@@ -9,7 +9,7 @@ export function adviseExcludingPorts(ports: readonly number[]): string {
 }
 
 /** Explains how to give one pod a mesh sidecar without restarting the other members. */
-export function adviseAddingSidecar(pod: string): string {
+export function adviseAddingMeshProxy(pod: string): string {
   return `Delete ${pod}. Its replacement gets an Istio sidecar if the namespace has the label istio-injection=enabled or istio.io/rev. Do not restart any other member until then.`;
 }
 
@@ -29,7 +29,7 @@ export function adviseFasterElections(
   const minor = /^1\.(\d+)/.exec(istioVersion ?? '')?.[1] ?? MIN_ISTIO_MINOR_WITH_BACKOFF;
   return Number(minor) < MIN_ISTIO_MINOR_WITH_BACKOFF
     ? `${formatSentence(adviseExcludingPorts(ports))} Their traffic is then unencrypted. If mutual TLS is STRICT, allow plain text on these ports first, or the rollout stops at its first pod.`
-    : `Make the proxies retry until the leader listens (Istio 1.${MIN_ISTIO_MINOR_WITH_BACKOFF} and later). The change causes one short election. Apply this EnvoyFilter in the members' namespace: ${JSON.stringify(buildConnectRetryFilter(ports))}`;
+    : `Make the proxies retry until the leader listens (Istio 1.${MIN_ISTIO_MINOR_WITH_BACKOFF} and later). The change causes one short election. Apply this EnvoyFilter in the members' namespace: ${JSON.stringify(buildConnectRetryEnvoyFilter(ports))}`;
 }
 
 /** The StatefulSet whose pods an EnvoyFilter selects. */
@@ -44,7 +44,7 @@ export interface EnvoyFilterTarget {
  * backoff is required, because all attempts would otherwise be over within 20 ms. Without a target,
  * the filter applies to these port numbers in the whole namespace.
  */
-export function buildConnectRetryFilter(
+export function buildConnectRetryEnvoyFilter(
   ports: readonly number[],
   { name, namespace, labels }: EnvoyFilterTarget = {
     name: 'members',

@@ -1,36 +1,36 @@
 import type { MeshKind } from '../../model/link.ts';
-import { formatNames, truncateList } from '../../model/lists.ts';
+import { formatNameList, truncateList } from '../../model/lists.ts';
 import { listPeerPorts } from '../../model/profile.ts';
 import { isLoopback } from '../../model/socket.ts';
-import { type Condition, hasConditionLasted } from '../../quorum/conditions.ts';
+import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { isLinkSeenInTwoScans } from '../../quorum/links.ts';
+import { isConnectionSeenInTwoScans } from '../../quorum/links.ts';
 import {
-  formatEvidence,
-  formatLinkEvidence,
   formatPeer,
+  formatPeerConnectionEvidence,
   formatSentence,
+  formatSocketEvidence,
   formatSockets,
 } from '../format.ts';
-import type { Detector, FindingDraft } from './finding.ts';
-import { detectLoopbackDelivery, getEnvoyStatus } from './loopback-delivery.ts';
+import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
+import { detectProxyForwardingToLoopback, getEnvoyStatus } from './loopback-delivery.ts';
 import { detectMeshMisconfigurations } from './mesh-config.ts';
-import { adviseAddingSidecar, adviseExcludingPorts } from './mesh-remedies.ts';
+import { adviseAddingMeshProxy, adviseExcludingPorts } from './mesh-remedies.ts';
 
 /** Detects faults that a service mesh causes. */
-export const MESH_DETECTORS: readonly Detector[] = [
+export const MESH_DETECTORS: readonly ProblemDetector[] = [
   detectMissingSidecar,
-  detectLoopbackDelivery,
+  detectProxyForwardingToLoopback,
   detectMeshMisconfigurations,
   detectInboundOnlyExclusion,
   detectMissingUpstream,
   detectExhaustedPorts,
 ];
 
-export function listMeshConditions(evaluation: Evaluation): Condition[] {
+export function listMeshFaultSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
   const conditions = evaluation.sockets.links
     .filter(({ path }) => path === 'unattributed')
-    .map(({ key }): Condition => `finding proxy-missing-upstream ${key}`);
+    .map(({ key }): TrackedConditionKey => `finding proxy-missing-upstream ${key}`);
   if (findInboundOnlyExclusion(evaluation) !== null)
     conditions.push('finding mesh-refuses-peers exclusion');
   return conditions;
@@ -52,7 +52,7 @@ function isDisconnectedFromAllPeers(evaluation: Evaluation): boolean {
  * Detects that this pod has no mesh proxy while other members have one. Their proxies reject its
  * unencrypted connections if they require mutual TLS.
  */
-function detectMissingSidecar(evaluation: Evaluation): FindingDraft | null {
+function detectMissingSidecar(evaluation: Evaluation): FindingWithoutSeverity | null {
   const answers = [...(evaluation.observation.asked.peers?.answer.answers ?? [])];
   const inMesh = answers.flatMap(([name, answer]) =>
     answer.kind === 'answered' && !WITHOUT_PROXY.has(answer.report.mesh ?? 'none') ? [name] : [],
@@ -66,10 +66,10 @@ function detectMissingSidecar(evaluation: Evaluation): FindingDraft | null {
   return {
     code: 'mesh-refuses-peers',
     certainty: 'suspected',
-    summary: `This pod has no mesh sidecar, but these members have one: ${formatNames(inMesh)}. They reject its connections if mutual TLS is STRICT.`,
-    evidence: formatLinkEvidence(evaluation),
+    summary: `This pod has no mesh sidecar, but these members have one: ${formatNameList(inMesh)}. They reject its connections if mutual TLS is STRICT.`,
+    evidence: formatPeerConnectionEvidence(evaluation),
     cause: 'The pod was created before sidecar injection was enabled, or has opted out of it.',
-    remedy: adviseAddingSidecar('this pod'),
+    remedy: adviseAddingMeshProxy('this pod'),
   };
 }
 
@@ -84,7 +84,7 @@ const MIN_CLOSED_CONNECTIONS = 3;
  * that is excluded inbound only, so that the peers' proxies still send mutual TLS to it. The admin
  * interface does not show mesh-wide exclusions, so the sockets are the only evidence.
  */
-function findInboundOnlyExclusion(evaluation: Evaluation): FindingDraft | null {
+function findInboundOnlyExclusion(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { table, sockets, settings } = evaluation;
   if (sockets.mesh.inbound !== 'unknown' || !isDisconnectedFromAllPeers(evaluation)) return null;
   const ports = listPeerPorts(settings.profile);
@@ -114,7 +114,7 @@ function findInboundOnlyExclusion(evaluation: Evaluation): FindingDraft | null {
   };
 }
 
-function detectInboundOnlyExclusion(evaluation: Evaluation): FindingDraft | null {
+function detectInboundOnlyExclusion(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { history } = evaluation;
   return hasConditionLasted(history, 'finding mesh-refuses-peers exclusion', history.persistMs)
     ? findInboundOnlyExclusion(evaluation)
@@ -122,7 +122,7 @@ function detectInboundOnlyExclusion(evaluation: Evaluation): FindingDraft | null
 }
 
 /** Detects outbound connections that the local proxy has accepted but not forwarded. */
-function detectMissingUpstream(evaluation: Evaluation): FindingDraft | null {
+function detectMissingUpstream(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { history } = evaluation;
   const links = evaluation.sockets.links.filter(
     (link) =>
@@ -133,7 +133,7 @@ function detectMissingUpstream(evaluation: Evaluation): FindingDraft | null {
         history.persistMs,
       ) &&
       link.state === 'up' &&
-      isLinkSeenInTwoScans(link, history),
+      isConnectionSeenInTwoScans(link, history),
   );
   if (links.length === 0) return null;
   const peers = links.map(({ peer, port }) => `${formatPeer(evaluation, peer)} port ${port}`);
@@ -144,9 +144,9 @@ function detectMissingUpstream(evaluation: Evaluation): FindingDraft | null {
   return {
     code: 'proxy-missing-upstream',
     certainty: failures.length > 0 ? 'confirmed' : 'suspected',
-    summary: `The connection to ${formatNames(peers)} ends at the local proxy, which has no connection to the peer.`,
+    summary: `The connection to ${formatNameList(peers)} ends at the local proxy, which has no connection to the peer.`,
     evidence: [
-      ...formatEvidence(links),
+      ...formatSocketEvidence(links),
       ...truncateList(
         failures.map(
           (one) => `proxy: ${one.failures} failed connects to ${one.address}:${one.port}`,
@@ -172,7 +172,7 @@ const EXHAUSTED_SHARE = 0.9;
  * to the local server from the single address 127.0.0.6, so each connection uses one port of that
  * address.
  */
-function detectExhaustedPorts({ settings, table }: Evaluation): FindingDraft | null {
+function detectExhaustedPorts({ settings, table }: Evaluation): FindingWithoutSeverity | null {
   const used = settings.profile.ports
     .flatMap(({ ports }) => ports)
     .flatMap((port) => {

@@ -1,15 +1,23 @@
-import { detectStall } from '../../links/stall.ts';
-import { formatNames, truncateList } from '../../model/lists.ts';
+import { detectTcpStall } from '../../links/stall.ts';
+import { formatNameList, truncateList } from '../../model/lists.ts';
 import { formatFourTuple, type Socket } from '../../model/socket.ts';
-import { type Condition, getConditionAge, isOneShotScan } from '../../quorum/conditions.ts';
+import {
+  getConditionAge,
+  isOneShotScan,
+  type TrackedConditionKey,
+} from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getStallStartMs, groupSocketsByPeer } from '../../quorum/links.ts';
-import { getTrafficKey, measureRecentTraffic, type RecentTraffic } from '../../quorum/traffic.ts';
+import {
+  getPeerNameOrAddress,
+  measureRecentTraffic,
+  type RecentTraffic,
+} from '../../quorum/traffic.ts';
 import { formatPeer, formatSockets } from '../format.ts';
-import type { Detector, FindingDraft } from './finding.ts';
+import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 
 /** Detects network faults and slow peers from the kernel's per-connection TCP statistics. */
-export const NETWORK_DETECTORS: readonly Detector[] = [
+export const NETWORK_DETECTORS: readonly ProblemDetector[] = [
   detectMtuBlackHole,
   detectLossyLink,
   detectSlowPeer,
@@ -43,9 +51,13 @@ function findMtuEvidence({ history }: Evaluation, row: Socket): MtuEvidence {
  * healed network partition would look the same, because a segment can wait 30 s for its next
  * retransmission. A single scan cannot wait for the second loss and skips this requirement.
  */
-export function confirmMtuEvidence(evaluation: Evaluation, row: Socket): MtuEvidence {
+export function findConfirmedMtuBlackHoleEvidence(
+  evaluation: Evaluation,
+  row: Socket,
+): MtuEvidence {
   const { history } = evaluation;
-  const evidence = detectStall(row) === 'retransmission' ? findMtuEvidence(evaluation, row) : null;
+  const evidence =
+    detectTcpStall(row) === 'retransmission' ? findMtuEvidence(evaluation, row) : null;
   if (evidence === null || isOneShotScan(history)) return evidence;
   const [suspected, retransmitted] = getMtuConditions(row);
   const isLostAgain =
@@ -58,22 +70,22 @@ export function confirmMtuEvidence(evaluation: Evaluation, row: Socket): MtuEvid
  * black hole has been suspected on the socket. The second includes the retransmission count, so it
  * measures the time since the latest retransmission.
  */
-function getMtuConditions(row: Socket): [Condition, Condition] {
+function getMtuConditions(row: Socket): [TrackedConditionKey, TrackedConditionKey] {
   const suspected = `finding mtu-black-hole ${formatFourTuple(row)}` as const;
   return [suspected, `${suspected} ${row.retransmits}`];
 }
 
-export function listNetworkConditions(evaluation: Evaluation): Condition[] {
+export function listMtuBlackHoleSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
   return [...groupSocketsByPeer(evaluation.sockets).values()]
     .flat()
     .filter((row) => findMtuEvidence(evaluation, row) !== null)
     .flatMap(getMtuConditions);
 }
 
-function detectMtuBlackHole(evaluation: Evaluation): FindingDraft | null {
+function detectMtuBlackHole(evaluation: Evaluation): FindingWithoutSeverity | null {
   const stuck = [...groupSocketsByPeer(evaluation.sockets)].flatMap(([peer, rows]) =>
     rows.flatMap((row) => {
-      const evidence = confirmMtuEvidence(evaluation, row);
+      const evidence = findConfirmedMtuBlackHoleEvidence(evaluation, row);
       return evidence === null ? [] : [{ peer, row, passes: evidence }];
     }),
   );
@@ -84,7 +96,7 @@ function detectMtuBlackHole(evaluation: Evaluation): FindingDraft | null {
     certainty: stuck.some(({ passes: evidence }) => evidence === 'sacked')
       ? 'confirmed'
       : 'suspected',
-    summary: `Full-size packets to ${formatNames(stuck.map(({ peer }) => formatPeer(evaluation, peer)))} are lost, while small ones get through: the first ${vitals.segmentBytes ?? 0} waiting bytes keep being retransmitted.`,
+    summary: `Full-size packets to ${formatNameList(stuck.map(({ peer }) => formatPeer(evaluation, peer)))} are lost, while small ones get through: the first ${vitals.segmentBytes ?? 0} waiting bytes keep being retransmitted.`,
     evidence: truncateList(
       stuck.flatMap(({ row, passes: evidence }) => [
         ...formatSockets([row]),
@@ -118,8 +130,9 @@ interface PeerActivity {
 function measurePeerActivity(evaluation: Evaluation, withinMs: number): readonly PeerActivity[] {
   const { members, history, traffic, sockets } = evaluation;
   return [...groupSocketsByPeer(sockets)].flatMap(([peer, rows]) => {
-    const known = traffic.get(getTrafficKey(members, peer));
-    if (known === undefined || rows.some((row) => detectStall(row) === 'retransmission')) return [];
+    const known = traffic.get(getPeerNameOrAddress(members, peer));
+    if (known === undefined || rows.some((row) => detectTcpStall(row) === 'retransmission'))
+      return [];
     const recent = measureRecentTraffic(known, withinMs, history.nowMs);
     return [{ name: formatPeer(evaluation, peer), rows, recent }];
   });
@@ -158,14 +171,14 @@ function getLossRatio({ sentBytes, retransmittedBytes }: RecentTraffic): number 
   return sentBytes === 0 ? 0 : retransmittedBytes / sentBytes;
 }
 
-function detectLossyLink(evaluation: Evaluation): FindingDraft | null {
+function detectLossyLink(evaluation: Evaluation): FindingWithoutSeverity | null {
   const found = measurePeerActivity(evaluation, LOSS_WINDOW_MS).filter(isLossy);
   if (found.length === 0) return null;
   const worst = Math.max(...found.map(({ recent }) => getLossRatio(recent)));
   return {
     code: 'lossy-link',
     certainty: 'confirmed',
-    summary: `The path to ${formatNames(found.map(({ name }) => name))} loses packets: ${(worst * 100).toFixed(1)} % of the bytes sent in the last minute were retransmitted.`,
+    summary: `The path to ${formatNameList(found.map(({ name }) => name))} loses packets: ${(worst * 100).toFixed(1)} % of the bytes sent in the last minute were retransmitted.`,
     evidence: truncateList(
       found.map(
         ({ name, recent: { elapsedMs, ...sent } }) =>
@@ -184,7 +197,7 @@ const SLOW_WINDOW_MS = 20_000;
 const MIN_SLOW_WINDOW_MS = 10_000;
 const MIN_BLOCKED_RATIO = 0.5;
 
-function detectSlowPeer(evaluation: Evaluation): FindingDraft | null {
+function detectSlowPeer(evaluation: Evaluation): FindingWithoutSeverity | null {
   const found = measurePeerActivity(evaluation, SLOW_WINDOW_MS).filter(
     ({ recent: { elapsedMs, windowLimitedMs } }) =>
       elapsedMs >= MIN_SLOW_WINDOW_MS && windowLimitedMs >= MIN_BLOCKED_RATIO * elapsedMs,
@@ -193,7 +206,7 @@ function detectSlowPeer(evaluation: Evaluation): FindingDraft | null {
   return {
     code: 'slow-peer',
     certainty: 'confirmed',
-    summary: `These peers read more slowly than this member sends, so their TCP receive windows are full: ${formatNames(found.map(({ name }) => name))}.`,
+    summary: `These peers read more slowly than this member sends, so their TCP receive windows are full: ${formatNameList(found.map(({ name }) => name))}.`,
     evidence: truncateList(
       found.flatMap(({ name, rows, recent: { windowLimitedMs, elapsedMs } }) => [
         ...formatSockets(rows.filter(({ txQueueBytes }) => txQueueBytes > 0)),

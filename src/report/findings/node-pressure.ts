@@ -1,6 +1,6 @@
 import type { FindingCode } from '../../model/findings.ts';
 import type { NodeLoad } from '../../model/report.ts';
-import type { FindingDraft } from './finding.ts';
+import type { FindingWithoutSeverity } from './finding.ts';
 
 /** Findings that an overloaded node can cause. */
 const SLOWNESS_CODES: ReadonlySet<FindingCode> = new Set([
@@ -26,7 +26,10 @@ const MIN_AVAILABLE_BYTES = 100 * MEBIBYTE;
  * Appends a note about the node's CPU or memory pressure to a diagnosed problem that the pressure
  * could cause, such as missed heartbeats.
  */
-export function addNodePressure(draft: FindingDraft, node: NodeLoad | null): FindingDraft {
+export function appendNodePressureNote(
+  draft: FindingWithoutSeverity,
+  node: NodeLoad | null,
+): FindingWithoutSeverity {
   if (node === null || !SLOWNESS_CODES.has(draft.code)) return draft;
   const { load, cpus, availableBytes, memoryBytes } = node;
   const toMebibytes = (bytes: number): number => Math.round(bytes / MEBIBYTE);

@@ -1,17 +1,17 @@
 import { groupBy } from '../../model/collections.ts';
 import type { Link } from '../../model/link.ts';
-import { formatNames } from '../../model/lists.ts';
+import { formatNameList } from '../../model/lists.ts';
 import { getElectionPort } from '../../model/profile.ts';
 import { getPeerReport } from '../../quorum/connect-failures.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { getLinksByRole } from '../../quorum/links.ts';
+import { getConnectionsByPortName } from '../../quorum/links.ts';
 import type { ConfiguredPeer } from '../../quorum/quorum-status.ts';
 
 /**
  * Counts the peers that have an established connection. If a mesh proxy hides the source addresses,
  * each such connection counts as a separate peer.
  */
-export function countPeersWithOpenLinks(
+export function countPeersWithOpenConnections(
   { quorumPeers }: Evaluation,
   links: readonly Link[],
 ): number {
@@ -36,7 +36,7 @@ export function countReachableVoters(evaluation: Evaluation, links: readonly Lin
   const ownVotes = members.some(({ self, observer }) => self && observer) ? 0 : 1;
   return (
     ownVotes +
-    countPeersWithOpenLinks(
+    countPeersWithOpenConnections(
       evaluation,
       links.filter(({ peer }) => !excluded.has(peer ?? '')),
     )
@@ -45,11 +45,11 @@ export function countReachableVoters(evaluation: Evaluation, links: readonly Lin
 
 function listElectionLinks({ settings, sockets }: Evaluation): readonly Link[] {
   const port = getElectionPort(settings.profile);
-  return port === null ? [] : getLinksByRole(sockets, port.role);
+  return port === null ? [] : getConnectionsByPortName(sockets, port.role);
 }
 
-export function countElectionPeers(evaluation: Evaluation): number {
-  return countPeersWithOpenLinks(evaluation, listElectionLinks(evaluation));
+export function countPeersConnectedOnElectionPort(evaluation: Evaluation): number {
+  return countPeersWithOpenConnections(evaluation, listElectionLinks(evaluation));
 }
 
 /** Returns the peer whose own sidecar reports that it is the leader and has a quorum. */
@@ -87,7 +87,7 @@ export function areAllPeersUnreachable({ sockets: { links }, peers, size }: Eval
   );
 }
 
-export function listUnlinkedPeers({ peers }: Evaluation): ConfiguredPeer[] {
+export function listPeersWithoutWorkingConnection({ peers }: Evaluation): ConfiguredPeer[] {
   return peers.filter(({ status }) => status !== 'linked');
 }
 
@@ -109,7 +109,7 @@ export function describeMissingPeers(
   });
   const [stopped, faulty, running, unknown] = (
     ['stopped', 'faulty', 'running', 'unknown'] as const
-  ).map((state) => formatNames((groups.get(state) ?? []).map(({ name }) => name)));
+  ).map((state) => formatNameList((groups.get(state) ?? []).map(({ name }) => name)));
   const { memberList } = settings.profile.advice;
   const sentences: string[] = [];
   if (stopped) sentences.push(`The server is not running on ${stopped}.`);

@@ -1,7 +1,11 @@
-import { CAPTURE_PORTS } from '../../links/mesh.ts';
+import { MESH_REDIRECT_PORTS } from '../../links/mesh.ts';
 import type { FindingCode } from '../../model/findings.ts';
-import { formatNames } from '../../model/lists.ts';
-import { dialsBothWays, getElectionPort, listPeerPorts } from '../../model/profile.ts';
+import { formatNameList } from '../../model/lists.ts';
+import {
+  getElectionPort,
+  listPeerPorts,
+  requiresConnectionInEachDirection,
+} from '../../model/profile.ts';
 import {
   type Endpoint,
   includesAllListenersOnPort,
@@ -11,38 +15,38 @@ import {
 } from '../../model/socket.ts';
 import { getPeerReport } from '../../quorum/connect-failures.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { isLinkSeenInTwoScans, isPendingConnect } from '../../quorum/links.ts';
+import { isConnectionSeenInTwoScans, isPendingConnect } from '../../quorum/links.ts';
 import { formatEndpoint, formatPeer, formatPeerPorts } from '../format.ts';
 import {
-  type Explanation,
+  type CauseAndRemedy,
   HUNG_SERVER_REMEDY,
   ISOLATED_POD_REMEDY,
   SILENT_PEER_REMEDY,
 } from './finding.ts';
 import {
-  describeJoinFailure,
+  buildCannotJoinLeaderFinding,
   explainDroppedPackets,
   formatPeerEndpoints,
-  HANDSHAKE_FAILURE,
+  HANDSHAKE_FAILURE_EXPLANATION,
   listConnectFailures,
   listPeerEndpoints,
 } from './join.ts';
 import { adviseExcludingPorts } from './mesh-remedies.ts';
 import {
   areAllPeersUnreachable,
-  countElectionPeers,
+  countPeersConnectedOnElectionPort,
   describeMissingPeers,
   findWorkingLeader,
   hasElectionMajority,
   isMeshConfigUnknown,
-  listUnlinkedPeers,
+  listPeersWithoutWorkingConnection,
 } from './peer-facts.ts';
 
 /**
  * The codes of the network problems that can explain a broken connection between members, with the
  * most specific first.
  */
-export const NETWORK_CAUSES: readonly FindingCode[] = [
+export const NETWORK_FAULT_FINDING_CODES: readonly FindingCode[] = [
   'mtu-black-hole',
   'stalled-link',
   'silent-peer',
@@ -56,7 +60,7 @@ const CONFIGURATION_CAUSES: readonly FindingCode[] = [
   'stale-peer-address',
 ];
 
-export const HUNG_SERVER_EXPLANATION: Explanation = {
+export const HUNG_SERVER_EXPLANATION: CauseAndRemedy = {
   cause:
     "This server's own process is hung or still starting. It does not read its peers' data or accept their connections.",
   remedy: HUNG_SERVER_REMEDY,
@@ -67,7 +71,7 @@ export const HUNG_SERVER_EXPLANATION: Explanation = {
  * The functions that each test one possible cause of a missing quorum. The first match is reported,
  * so the causes with the strongest evidence come first.
  */
-const EXPLAINERS: readonly ((evaluation: Evaluation) => Explanation | null)[] = [
+const EXPLAINERS: readonly ((evaluation: Evaluation) => CauseAndRemedy | null)[] = [
   explainIsolation,
   explainHungServer,
   explainProxyAsPeer,
@@ -84,7 +88,7 @@ const EXPLAINERS: readonly ((evaluation: Evaluation) => Explanation | null)[] = 
 ];
 
 /** Explains why this member is connected to too few peers, or to no leader. */
-export function explainMissingQuorum(evaluation: Evaluation): Explanation {
+export function explainMissingQuorum(evaluation: Evaluation): CauseAndRemedy {
   for (const explain of EXPLAINERS) {
     const explanation = explain(evaluation);
     if (explanation !== null) return explanation;
@@ -92,25 +96,25 @@ export function explainMissingQuorum(evaluation: Evaluation): Explanation {
   return explainMissingPeers(evaluation);
 }
 
-function explainMissingPeers(evaluation: Evaluation): Explanation {
+function explainMissingPeers(evaluation: Evaluation): CauseAndRemedy {
   return {
-    cause: `${describeMissingPeers(evaluation, listUnlinkedPeers(evaluation))}${describeHiddenMesh(evaluation)}`,
+    cause: `${describeMissingPeers(evaluation, listPeersWithoutWorkingConnection(evaluation))}${describeHiddenMesh(evaluation)}`,
     remedy: adviseCheckingPeers(evaluation),
-    explainedBy: [...NETWORK_CAUSES, ...CONFIGURATION_CAUSES],
+    explainedBy: [...NETWORK_FAULT_FINDING_CODES, ...CONFIGURATION_CAUSES],
   };
 }
 
-function explainIsolation(evaluation: Evaluation): Explanation | null {
+function explainIsolation(evaluation: Evaluation): CauseAndRemedy | null {
   if (!areAllPeersUnreachable(evaluation)) return null;
   return {
     cause:
       'None of the other members responds. A network partition that isolates this pod is more likely than a failure of all of them at once.',
     remedy: ISOLATED_POD_REMEDY,
-    explainedBy: NETWORK_CAUSES,
+    explainedBy: NETWORK_FAULT_FINDING_CODES,
   };
 }
 
-function explainHungServer({ history }: Evaluation): Explanation | null {
+function explainHungServer({ history }: Evaluation): CauseAndRemedy | null {
   return history.isServerHung ? HUNG_SERVER_EXPLANATION : null;
 }
 
@@ -119,7 +123,7 @@ function explainHungServer({ history }: Evaluation): Explanation | null {
  * happens if the server learns peer addresses from inbound connections, which all appear to come
  * from the proxy.
  */
-function explainProxyAsPeer(evaluation: Evaluation): Explanation | null {
+function explainProxyAsPeer(evaluation: Evaluation): CauseAndRemedy | null {
   const [connection] = listConnectionsToProxy(evaluation);
   if (connection === undefined) return null;
   const { profile } = evaluation.settings;
@@ -162,10 +166,10 @@ function selectTargetsBlockingQuorum(
   return targets.filter(({ port }) => !electionPorts.includes(port));
 }
 
-function explainTimeouts(evaluation: Evaluation): Explanation | null {
+function explainTimeouts(evaluation: Evaluation): CauseAndRemedy | null {
   const { sockets, history } = evaluation;
   const pending = sockets.links.filter(
-    (link) => isPendingConnect(link) && isLinkSeenInTwoScans(link, history),
+    (link) => isPendingConnect(link) && isConnectionSeenInTwoScans(link, history),
   );
   const targets = selectTargetsBlockingQuorum(evaluation, [
     ...listPeerEndpoints(pending),
@@ -180,16 +184,18 @@ function explainTimeouts(evaluation: Evaluation): Explanation | null {
   };
 }
 
-function explainHandshakes(evaluation: Evaluation): Explanation | null {
+function explainHandshakes(evaluation: Evaluation): CauseAndRemedy | null {
   const failures = selectTargetsBlockingQuorum(
     evaluation,
     listConnectFailures(evaluation, 'handshake'),
   );
-  return failures.length === 0 ? null : { ...HANDSHAKE_FAILURE, explainedBy: ['handshake-fails'] };
+  return failures.length === 0
+    ? null
+    : { ...HANDSHAKE_FAILURE_EXPLANATION, explainedBy: ['handshake-fails'] };
 }
 
-function explainJoinFailure(evaluation: Evaluation): Explanation | null {
-  const failure = describeJoinFailure(evaluation);
+function explainJoinFailure(evaluation: Evaluation): CauseAndRemedy | null {
+  const failure = buildCannotJoinLeaderFinding(evaluation);
   if (failure === null) return null;
   const stalled = listPeerEndpoints(
     evaluation.sockets.links.filter(({ state }) => state === 'stalled'),
@@ -198,7 +204,7 @@ function explainJoinFailure(evaluation: Evaluation): Explanation | null {
     return {
       cause: 'A leader exists, but the connection to it has stalled.',
       remedy: SILENT_PEER_REMEDY,
-      explainedBy: NETWORK_CAUSES,
+      explainedBy: NETWORK_FAULT_FINDING_CODES,
     };
   }
   return {
@@ -208,9 +214,10 @@ function explainJoinFailure(evaluation: Evaluation): Explanation | null {
   };
 }
 
-function explainElection(evaluation: Evaluation): Explanation | null {
+function explainElection(evaluation: Evaluation): CauseAndRemedy | null {
   const { quorumStatus, majority } = evaluation;
-  if (quorumStatus.role !== 'looking' || countElectionPeers(evaluation) === 0) return null;
+  if (quorumStatus.role !== 'looking' || countPeersConnectedOnElectionPort(evaluation) === 0)
+    return null;
   if (hasElectionMajority(evaluation)) {
     return {
       cause:
@@ -231,10 +238,10 @@ function explainElection(evaluation: Evaluation): Explanation | null {
  * Explains a missing quorum if connection attempts to other pods' client ports get no response.
  * Some servers discover their peers through a client port.
  */
-function explainDiscoveryTimeouts(evaluation: Evaluation): Explanation | null {
-  const attempts = listDiscoveryAttempts(evaluation);
+function explainDiscoveryTimeouts(evaluation: Evaluation): CauseAndRemedy | null {
+  const attempts = listPendingPeerDiscoveryConnections(evaluation);
   if (attempts.length === 0) return null;
-  const targets = formatNames(attempts.map(({ remote }) => formatEndpoint(remote)));
+  const targets = formatNameList(attempts.map(({ remote }) => formatEndpoint(remote)));
   return {
     cause: `No peer is connected, and connection attempts get no response from ${targets}. This server discovers its peers through ${evaluation.settings.profile.advice.memberList}.`,
     remedy: `Check the server at ${targets} and the network policies between the pods (kubectl get networkpolicy).`,
@@ -245,7 +252,10 @@ function explainDiscoveryTimeouts(evaluation: Evaluation): Explanation | null {
  * Lists the unanswered connection attempts to client ports, through which some servers discover
  * their peers. The list is empty if the member has any connection with a peer.
  */
-export function listDiscoveryAttempts({ sockets, table }: Evaluation): readonly Socket[] {
+export function listPendingPeerDiscoveryConnections({
+  sockets,
+  table,
+}: Evaluation): readonly Socket[] {
   return sockets.links.length === 0 ? table.attempts : [];
 }
 
@@ -253,9 +263,9 @@ export function listDiscoveryAttempts({ sockets, table }: Evaluation): readonly 
  * Explains a missing quorum if a peer is connected in only one direction, in a system where each
  * member of a pair must open its own connection.
  */
-function explainOneWayLinks(evaluation: Evaluation): Explanation | null {
+function explainOneWayLinks(evaluation: Evaluation): CauseAndRemedy | null {
   const { ports, advice } = evaluation.settings.profile;
-  const roles = ports.filter(dialsBothWays).map(({ role }) => role);
+  const roles = ports.filter(requiresConnectionInEachDirection).map(({ role }) => role);
   const missing = evaluation.peers.flatMap(({ status, addresses }) =>
     status === 'missing' ? addresses : [],
   );
@@ -266,7 +276,7 @@ function explainOneWayLinks(evaluation: Evaluation): Explanation | null {
   if (links.length === 0) return null;
   const isOutbound = links.some(({ direction }) => direction === 'outbound');
   return {
-    cause: `This member has only ${isOutbound ? 'outbound' : 'inbound'} connections with ${formatNames(links.map(({ peer }) => formatPeer(evaluation, peer)))}, but each pair needs both directions.`,
+    cause: `This member has only ${isOutbound ? 'outbound' : 'inbound'} connections with ${formatNameList(links.map(({ peer }) => formatPeer(evaluation, peer)))}, but each pair needs both directions.`,
     remedy: `Check the member list on both sides (${advice.memberList}), and look for network policies that block traffic ${isOutbound ? 'into' : 'out of'} this pod on the ${formatPeerPorts(evaluation)}.`,
   };
 }
@@ -275,8 +285,8 @@ function explainOneWayLinks(evaluation: Evaluation): Explanation | null {
  * Explains a missing quorum if the sidecars of all disconnected peers report that their servers are
  * not running.
  */
-function explainStoppedPeers(evaluation: Evaluation): Explanation | null {
-  const peers = listUnlinkedPeers(evaluation);
+function explainStoppedPeers(evaluation: Evaluation): CauseAndRemedy | null {
+  const peers = listPeersWithoutWorkingConnection(evaluation);
   const areStopped =
     peers.length > 0 &&
     peers.every(({ name }) => getPeerReport(evaluation.observation, name)?.role === 'absent');
@@ -292,7 +302,7 @@ function explainStoppedPeers(evaluation: Evaluation): Explanation | null {
  * Explains a missing quorum if connections to all other members' sidecars are refused. A sidecar
  * keeps running when its server stops, so these refusals suggest a firewall.
  */
-function explainRefusedSidecarRequests(evaluation: Evaluation): Explanation | null {
+function explainRefusedSidecarRequests(evaluation: Evaluation): CauseAndRemedy | null {
   const { peers, observation } = evaluation;
   const results = observation.asked.peers?.answer;
   const areAllRejected =
@@ -310,7 +320,7 @@ function explainRefusedSidecarRequests(evaluation: Evaluation): Explanation | nu
   };
 }
 
-function explainMesh(evaluation: Evaluation): Explanation | null {
+function explainMesh(evaluation: Evaluation): CauseAndRemedy | null {
   if (!isMeshConfigUnknown(evaluation)) return null;
   const missing = explainMissingPeers(evaluation);
   return {
@@ -324,7 +334,7 @@ function explainMesh(evaluation: Evaluation): Explanation | null {
  * Explains a missing quorum if connections to peers were opened and then closed. The network path
  * works in that case, so the handshake is the likely cause.
  */
-function explainClosedConnections(evaluation: Evaluation): Explanation | null {
+function explainClosedConnections(evaluation: Evaluation): CauseAndRemedy | null {
   const { sockets, table, settings } = evaluation;
   const ports = listPeerPorts(settings.profile);
   const linked = new Set(
@@ -353,7 +363,7 @@ function explainClosedConnections(evaluation: Evaluation): Explanation | null {
  * sockets.
  */
 function describeHiddenMesh({ sockets, settings }: Evaluation): string {
-  const showsProxyPorts = [...CAPTURE_PORTS].every((port) =>
+  const showsProxyPorts = [...MESH_REDIRECT_PORTS].every((port) =>
     includesAllListenersOnPort(sockets.coverage, port),
   );
   if (sockets.mesh.kind !== 'none' || settings.mesh !== 'auto' || showsProxyPorts) return '';

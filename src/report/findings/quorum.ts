@@ -4,60 +4,67 @@ import type { Evaluation } from '../../quorum/evaluation.ts';
 import { hasHeartbeatTimedOut } from '../../quorum/links.ts';
 import { getReceiveQueueKey, isQueueStuck } from '../../quorum/queues.ts';
 import {
-  formatEvidence,
-  formatLinkEvidence,
   formatPeer,
-  formatRolePorts,
+  formatPeerConnectionEvidence,
+  formatPortNumbersForRole,
+  formatSocketEvidence,
   formatSockets,
 } from '../format.ts';
 import {
-  type Detector,
-  type Explanation,
-  type FindingDraft,
-  getMissingSocketCertainty,
+  type CauseAndRemedy,
+  type FindingWithoutSeverity,
+  getCertaintyThatSocketIsAbsent,
+  type ProblemDetector,
 } from './finding.ts';
 import { hasOutageExceededGracePeriod } from './grace-period.ts';
-import { describeJoinFailure } from './join.ts';
+import { buildCannotJoinLeaderFinding } from './join.ts';
 import {
-  countElectionPeers,
+  countPeersConnectedOnElectionPort,
   describeMissingPeers,
   findWorkingLeader,
-  listUnlinkedPeers,
+  listPeersWithoutWorkingConnection,
 } from './peer-facts.ts';
 import {
   adviseCheckingPeers,
   explainMissingQuorum,
   HUNG_SERVER_EXPLANATION,
   listConnectionsToProxy,
-  listDiscoveryAttempts,
-  NETWORK_CAUSES,
+  listPendingPeerDiscoveryConnections,
+  NETWORK_FAULT_FINDING_CODES,
 } from './quorum-causes.ts';
 
 /** Detects that this member has no quorum. */
-export const QUORUM_DETECTORS: readonly Detector[] = [detectNoQuorum, detectLeaderWithoutQuorum];
+export const QUORUM_DETECTORS: readonly ProblemDetector[] = [
+  detectNoQuorum,
+  detectLeaderWithoutQuorum,
+];
 
-function detectNoQuorum(evaluation: Evaluation): FindingDraft[] {
+function detectNoQuorum(evaluation: Evaluation): FindingWithoutSeverity[] {
   const { quorumStatus, settings, sockets } = evaluation;
   const rule = settings.profile.quorum;
   if (quorumStatus.inQuorumByLinks.kind !== 'out' || rule.kind === 'none') return [];
   if (quorumStatus.role === 'learner' && quorumStatus.leader !== null)
     return [describeLostLeader(evaluation, quorumStatus.leader)];
   if (quorumStatus.role !== 'looking' && quorumStatus.role !== 'member') return [];
-  const listeners = quorumStatus.role === 'looking' ? formatEvidence(sockets.listeners) : [];
+  const listeners = quorumStatus.role === 'looking' ? formatSocketEvidence(sockets.listeners) : [];
   const otherSockets = [
     ...listConnectionsToProxy(evaluation),
-    ...listDiscoveryAttempts(evaluation),
+    ...listPendingPeerDiscoveryConnections(evaluation),
   ];
-  const finding: FindingDraft = {
+  const finding: FindingWithoutSeverity = {
     code: 'no-quorum',
-    certainty: getMissingSocketCertainty(evaluation),
+    certainty: getCertaintyThatSocketIsAbsent(evaluation),
     summary: summarizeMissingQuorum(evaluation, rule),
-    evidence: [...listeners, ...formatLinkEvidence(evaluation), ...formatSockets(otherSockets)],
+    evidence: [
+      ...listeners,
+      ...formatPeerConnectionEvidence(evaluation),
+      ...formatSockets(otherSockets),
+    ],
     ...explainMissingQuorum(evaluation),
   };
   const isJoinFailing =
     finding.explainedBy?.includes('cannot-join-leader') && hasOutageExceededGracePeriod(evaluation);
-  const joinFailure = isJoinFailing ? describeJoinFailure(evaluation) : null;
+  const joinFailure = isJoinFailing ? buildCannotJoinLeaderFinding(evaluation) : null;
   return joinFailure === null ? [finding] : [finding, joinFailure];
 }
 
@@ -66,7 +73,7 @@ function summarizeMissingQuorum(
   rule: Exclude<QuorumRule, { kind: 'none' }>,
 ): string {
   const { quorumStatus, peers, size, majority } = evaluation;
-  const port = formatRolePorts(evaluation, rule.port);
+  const port = formatPortNumbersForRole(evaluation, rule.port);
   if (quorumStatus.role === 'looking') {
     const others = peers.length || (size ?? 1) - 1;
     const leader = findWorkingLeader(evaluation);
@@ -74,7 +81,7 @@ function summarizeMissingQuorum(
       leader === undefined
         ? `This member is looking for a leader and has no connection to one on port ${port}.`
         : `This member cannot join the leader, ${leader.name}, on port ${port}.`;
-    return `${state} Peers connected for the election: ${countElectionPeers(evaluation)}${others === 0 ? '' : ` of ${others}`}.`;
+    return `${state} Peers connected for the election: ${countPeersConnectedOnElectionPort(evaluation)}${others === 0 ? '' : ` of ${others}`}.`;
   }
   return rule.kind === 'gossip'
     ? `No other member responds to this member on port ${port}.`
@@ -82,7 +89,7 @@ function summarizeMissingQuorum(
 }
 
 /** Builds the finding for a follower whose connection to its leader has stopped working. */
-function describeLostLeader(evaluation: Evaluation, link: Link): FindingDraft {
+function describeLostLeader(evaluation: Evaluation, link: Link): FindingWithoutSeverity {
   const { history } = evaluation;
   const leader = link.peer === null ? 'its leader' : formatPeer(evaluation, link.peer);
   const problem = hasHeartbeatTimedOut(link, history)
@@ -93,12 +100,12 @@ function describeLostLeader(evaluation: Evaluation, link: Link): FindingDraft {
     history.isServerHung ||
     isQueueStuck(history, getReceiveQueueKey(link)) ||
     (isClosed && link.unreadBytes > 0);
-  const lostConnection: Explanation = {
+  const lostConnection: CauseAndRemedy = {
     cause: isClosed
       ? 'The leader closed the connection because it stepped down, was stopped, or dropped this member.'
       : `The leader does not respond on this connection. It is hung${findWorkingLeader(evaluation) === undefined ? ' or has failed' : ''}, or the network drops packets to or from it.`,
     remedy: `Check that ${leader} is running and reachable from this pod (network policy, node, proxy). If it has failed, the remaining members elect a new leader automatically.`,
-    explainedBy: NETWORK_CAUSES,
+    explainedBy: NETWORK_FAULT_FINDING_CODES,
   };
   return {
     code: 'no-quorum',
@@ -109,7 +116,7 @@ function describeLostLeader(evaluation: Evaluation, link: Link): FindingDraft {
   };
 }
 
-function detectLeaderWithoutQuorum(evaluation: Evaluation): FindingDraft | null {
+function detectLeaderWithoutQuorum(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { quorumStatus, majority, size, history } = evaluation;
   if (quorumStatus.role !== 'leader' || quorumStatus.inQuorum.kind !== 'out') return null;
   const { votes } = evaluation;
@@ -118,16 +125,16 @@ function detectLeaderWithoutQuorum(evaluation: Evaluation): FindingDraft | null 
       ? quorumStatus.inQuorumByLinks.kind === 'out'
       : votes !== null && votes < majority;
   if (!hasTooFewVotes) return null;
-  const lostFollowers: Explanation = {
-    cause: describeMissingPeers(evaluation, listUnlinkedPeers(evaluation)),
+  const lostFollowers: CauseAndRemedy = {
+    cause: describeMissingPeers(evaluation, listPeersWithoutWorkingConnection(evaluation)),
     remedy: adviseCheckingPeers(evaluation),
-    explainedBy: ['mtu-black-hole', 'member-syncing', ...NETWORK_CAUSES],
+    explainedBy: ['mtu-black-hole', 'member-syncing', ...NETWORK_FAULT_FINDING_CODES],
   };
   return {
     code: 'leader-without-quorum',
-    certainty: getMissingSocketCertainty(evaluation),
+    certainty: getCertaintyThatSocketIsAbsent(evaluation),
     summary: `This member is the leader but has no quorum. It has ${votes} of ${size ?? '?'} votes, including its own, and ${majority === null ? 'their weights and groups do not form a quorum' : `${majority} are needed`}.`,
-    evidence: formatLinkEvidence(evaluation),
+    evidence: formatPeerConnectionEvidence(evaluation),
     ...(history.isServerHung ? HUNG_SERVER_EXPLANATION : lostFollowers),
   };
 }

@@ -1,27 +1,27 @@
 import { formatDuration } from '../../model/duration.ts';
-import { formatNames } from '../../model/lists.ts';
-import { type Condition, hasConditionLasted } from '../../quorum/conditions.ts';
+import { formatNameList } from '../../model/lists.ts';
+import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../../quorum/server-status.ts';
-import { formatLinkEvidence } from '../format.ts';
-import type { Detector, Explanation, FindingDraft } from './finding.ts';
+import { formatPeerConnectionEvidence } from '../format.ts';
+import type { CauseAndRemedy, FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 import { isReadyAndInQuorum } from './grace-period.ts';
 import { hasElectionMajority } from './peer-facts.ts';
 
 /** Detects members that are connected but do not replicate writes. */
-export const REPLICATION_DETECTORS: readonly Detector[] = [
+export const REPLICATION_DETECTORS: readonly ProblemDetector[] = [
   detectStalledCommits,
   detectSyncingMembers,
 ];
 
-const STALLED: Condition = 'finding commits-stalled unrecovered';
+const STALLED: TrackedConditionKey = 'finding commits-stalled unrecovered';
 
 /**
  * Remembers across scans that the local server's commits have stalled. This is needed because a
  * server with a stalled disk soon leaves the quorum and stops reporting its progress. The stall is
  * forgotten when the member recovers or restarts, or when a network fault explains it.
  */
-export function listReplicationConditions(evaluation: Evaluation): Condition[] {
+export function listStalledCommitSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
   const { quorumStatus, history, sockets } = evaluation;
   const { fault, role, inQuorumByLinks } = quorumStatus;
   if (
@@ -34,7 +34,7 @@ export function listReplicationConditions(evaluation: Evaluation): Condition[] {
   return isStalled || history.conditions.has(STALLED) ? [STALLED] : [];
 }
 
-const STALL_EXPLANATION: Explanation = {
+const STALL_EXPLANATION: CauseAndRemedy = {
   cause:
     'A stalled or full disk blocks the transaction log, or a server thread is hung. If the other members still commit, the fault is in this member. Otherwise it is in the leader or in a majority of the voters.',
   remedy:
@@ -42,7 +42,7 @@ const STALL_EXPLANATION: Explanation = {
   explainedBy: ['mtu-black-hole'],
 };
 
-function detectStalledCommits(evaluation: Evaluation): FindingDraft | null {
+function detectStalledCommits(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { quorumStatus, observation, history } = evaluation;
   const server = getFreshServerStatus(observation);
   // Do not report a stall that began after the member lost its connections to the quorum, because
@@ -64,12 +64,12 @@ function detectStalledCommits(evaluation: Evaluation): FindingDraft | null {
     certainty: 'suspected',
     summary:
       'Commits stalled before this member left the quorum, and it has not rejoined although its peers are connected.',
-    evidence: formatLinkEvidence(evaluation),
+    evidence: formatPeerConnectionEvidence(evaluation),
     ...STALL_EXPLANATION,
   };
 }
 
-function detectSyncingMembers(evaluation: Evaluation): FindingDraft | null {
+function detectSyncingMembers(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { quorumStatus, peers, history } = evaluation;
   const isLocal = quorumStatus.fault === 'syncing';
   // A follower normally needs a moment to catch up with the leader. Report it only if that takes
@@ -86,8 +86,8 @@ function detectSyncingMembers(evaluation: Evaluation): FindingDraft | null {
     certainty: 'confirmed',
     summary: isLocal
       ? 'This member is still syncing with its leader, so it does not serve clients or vote yet.'
-      : `These peers are still syncing and do not vote yet: ${formatNames(syncing.map(({ name }) => name))}.`,
-    evidence: formatLinkEvidence(evaluation),
+      : `These peers are still syncing and do not vote yet: ${formatNameList(syncing.map(({ name }) => name))}.`,
+    evidence: formatPeerConnectionEvidence(evaluation),
     cause:
       'A member that joins must first receive and store the missing transactions or a full snapshot. A large snapshot, a slow network or a slow disk prolongs this.',
     remedy:

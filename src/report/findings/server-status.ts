@@ -3,17 +3,25 @@ import type { FindingCode } from '../../model/findings.ts';
 import type { Observation } from '../../model/observation.ts';
 import type { ServerStatus } from '../../model/server-status.ts';
 import type { MemberRole } from '../../model/vocabulary.ts';
-import { type Condition, hasConditionLasted, isOneShotScan } from '../../quorum/conditions.ts';
+import {
+  hasConditionLasted,
+  isOneShotScan,
+  type TrackedConditionKey,
+} from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { doesLeaderServeClients } from '../../quorum/members.ts';
 import { toInQuorumFlag } from '../../quorum/membership.ts';
 import { isServerFaultTheOnlyProblem } from '../../quorum/quorum-status.ts';
 import { getFreshServerStatus } from '../../quorum/server-status.ts';
-import { formatEvidence, formatSentence } from '../format.ts';
-import { type Detector, type FindingDraft, HUNG_SERVER_REMEDY } from './finding.ts';
+import { formatSentence, formatSocketEvidence } from '../format.ts';
+import {
+  type FindingWithoutSeverity,
+  HUNG_SERVER_REMEDY,
+  type ProblemDetector,
+} from './finding.ts';
 
 /** Detects problems that the local server reports about itself. */
-export const SERVER_STATUS_DETECTORS: readonly Detector[] = [
+export const SERVER_STATUS_DETECTORS: readonly ProblemDetector[] = [
   detectUnresponsiveServer,
   detectServerNotServing,
   detectRejectedWork,
@@ -22,7 +30,7 @@ export const SERVER_STATUS_DETECTORS: readonly Detector[] = [
   detectSrvrDisagreement,
 ];
 
-export function listServerStatusConditions(evaluation: Evaluation): Condition[] {
+export function listRoleMismatchSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
   return findContradiction(evaluation) === null ? [] : ['finding srvr-disagrees role'];
 }
 
@@ -30,7 +38,7 @@ function detectUnresponsiveServer({
   observation,
   quorumStatus,
   history,
-}: Evaluation): FindingDraft | null {
+}: Evaluation): FindingWithoutSeverity | null {
   const server = getFreshServerStatus(observation);
   if (quorumStatus.fault !== 'hung' || server?.status.state !== 'unresponsive') return null;
   // Some servers block status requests while they wait for a quorum. The missing quorum is then the cause.
@@ -57,7 +65,10 @@ function detectUnresponsiveServer({
  * fault. If the connections show a lost quorum too, the server's reason is appended to that finding
  * instead.
  */
-function detectServerNotServing({ observation, quorumStatus }: Evaluation): FindingDraft | null {
+function detectServerNotServing({
+  observation,
+  quorumStatus,
+}: Evaluation): FindingWithoutSeverity | null {
   const status = getFreshServerStatus(observation)?.status;
   if (
     quorumStatus.fault !== 'not-serving' ||
@@ -87,7 +98,10 @@ const CODES_WITH_SERVER_REASON: ReadonlySet<FindingCode> = new Set([
  * Appends the local server's own reason for not serving to a finding about a missing quorum or a
  * closed port.
  */
-export function addServerReason(draft: FindingDraft, observation: Observation): FindingDraft {
+export function appendNotServingReason(
+  draft: FindingWithoutSeverity,
+  observation: Observation,
+): FindingWithoutSeverity {
   const status = getFreshServerStatus(observation)?.status;
   if (status?.state !== 'not-serving' || !CODES_WITH_SERVER_REASON.has(draft.code)) return draft;
   return { ...draft, summary: `${draft.summary} ${describeRefusal(status)}` };
@@ -101,7 +115,7 @@ function formatStatus({ state, reason }: ServerStatus): string {
   return `server status: ${state}${reason === null ? '' : ` (${reason})`}`;
 }
 
-function detectRejectedWork({ observation }: Evaluation): FindingDraft | null {
+function detectRejectedWork({ observation }: Evaluation): FindingWithoutSeverity | null {
   const status = getFreshServerStatus(observation)?.status;
   if (status === undefined || status.warning === null) return null;
   return {
@@ -116,7 +130,7 @@ function detectRejectedWork({ observation }: Evaluation): FindingDraft | null {
   };
 }
 
-function detectRejectedLogin({ observation }: Evaluation): FindingDraft | null {
+function detectRejectedLogin({ observation }: Evaluation): FindingWithoutSeverity | null {
   const status = getFreshServerStatus(observation)?.status;
   if (status?.state !== 'unauthorized') return null;
   return {
@@ -142,7 +156,7 @@ function detectUnknownStatus({
   observation,
   quorumStatus,
   history,
-}: Evaluation): FindingDraft | null {
+}: Evaluation): FindingWithoutSeverity | null {
   const server = getFreshServerStatus(observation);
   if (server?.status.state !== 'unknown' || quorumStatus.fault !== null) return null;
   if (!isOneShotScan(history) && server.consecutive < MIN_UNKNOWN_RESPONSES) return null;
@@ -165,7 +179,7 @@ function detectUnknownStatus({
  */
 const DISAGREEMENT_MS = 15_000;
 
-function detectSrvrDisagreement(evaluation: Evaluation): FindingDraft | null {
+function detectSrvrDisagreement(evaluation: Evaluation): FindingWithoutSeverity | null {
   const claim = findContradiction(evaluation);
   if (
     claim === null ||
@@ -177,7 +191,7 @@ function detectSrvrDisagreement(evaluation: Evaluation): FindingDraft | null {
     code: 'srvr-disagrees',
     certainty: 'confirmed',
     summary: `The sockets show a ${role} that is ${inQuorum.kind === 'in' ? '' : 'not '}in a quorum, but the server ${claim}.`,
-    evidence: [`srvr: the server ${claim}`, ...formatEvidence(evaluation.sockets.links)],
+    evidence: [`srvr: the server ${claim}`, ...formatSocketEvidence(evaluation.sockets.links)],
     cause:
       'The server is still syncing with its leader, is hung, or serves on ports that quorum-probe does not watch.',
     remedy:

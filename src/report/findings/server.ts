@@ -1,15 +1,19 @@
 import { formatDuration } from '../../model/duration.ts';
-import { formatNames } from '../../model/lists.ts';
+import { formatNameList } from '../../model/lists.ts';
 import { isPeerPort, type PortSpec } from '../../model/profile.ts';
 import { formatOwner, includesAllListenersOnPort } from '../../model/socket.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { listRequiredPorts } from '../../quorum/members.ts';
 import { getListenerState } from '../../quorum/membership.ts';
-import { formatEvidence, formatRolePorts, formatSockets } from '../format.ts';
-import { type Detector, type FindingDraft, getMissingSocketCertainty } from './finding.ts';
+import { formatPortNumbersForRole, formatSocketEvidence, formatSockets } from '../format.ts';
+import {
+  type FindingWithoutSeverity,
+  getCertaintyThatSocketIsAbsent,
+  type ProblemDetector,
+} from './finding.ts';
 
 /** Detects problems with the local server's listeners, socket owners and certificate. */
-export const SERVER_DETECTORS: readonly Detector[] = [
+export const SERVER_DETECTORS: readonly ProblemDetector[] = [
   detectAbsentServer,
   detectClosedClientPort,
   detectClosedPeerPorts,
@@ -21,7 +25,7 @@ export const SERVER_DETECTORS: readonly Detector[] = [
 ];
 
 function formatListeners({ sockets }: Evaluation): string[] {
-  return formatEvidence(
+  return formatSocketEvidence(
     sockets.listeners,
     'the server has no listening socket on any monitored port',
   );
@@ -32,7 +36,7 @@ function adviseCheckingServer({ role }: PortSpec): string {
 }
 
 /** Detects a server that has none of its required ports open. */
-function detectAbsentServer(evaluation: Evaluation): FindingDraft | null {
+function detectAbsentServer(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { profile } = evaluation.settings;
   const required = listRequiredPorts(profile, evaluation.members);
   const forClients = required.find((spec) => !isPeerPort(spec));
@@ -42,7 +46,7 @@ function detectAbsentServer(evaluation: Evaluation): FindingDraft | null {
   const spec = forClients ?? closed[0];
   if (evaluation.quorumStatus.role !== 'absent' || spec === undefined) return null;
   const ports = closed
-    .map(({ role, title }) => `${title} ${formatRolePorts(evaluation, role)}`)
+    .map(({ role, title }) => `${title} ${formatPortNumbersForRole(evaluation, role)}`)
     .join(', ');
   const { listeners } = evaluation.sockets;
   const open = listeners.map(({ role, port }) => `${role} port ${port}`).join(', ');
@@ -51,7 +55,7 @@ function detectAbsentServer(evaluation: Evaluation): FindingDraft | null {
       forClients !== undefined || listeners.length === 0
         ? 'client-port-closed'
         : 'peer-port-closed',
-    certainty: getMissingSocketCertainty(evaluation),
+    certainty: getCertaintyThatSocketIsAbsent(evaluation),
     summary: `${profile.title} is not listening on any of its ports: ${ports}.`,
     evidence: formatListeners(evaluation),
     cause: `The server process is not running, has not started yet, or uses other ports.${open === '' ? '' : ` The listener on ${open} belongs to another process or to a non-voting member (--observers).`}`,
@@ -59,36 +63,36 @@ function detectAbsentServer(evaluation: Evaluation): FindingDraft | null {
   };
 }
 
-function detectClosedClientPort(evaluation: Evaluation): FindingDraft | null {
+function detectClosedClientPort(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { profile } = evaluation.settings;
   const spec = listRequiredPorts(profile, evaluation.members).find((port) => !isPeerPort(port));
   if (evaluation.quorumStatus.role === 'absent' || spec === undefined) return null;
   if (getListenerState(evaluation.sockets, spec) !== 'closed') return null;
   return {
     code: 'client-port-closed',
-    certainty: getMissingSocketCertainty(evaluation),
-    summary: `${profile.title} is not listening on its ${spec.title} ${formatRolePorts(evaluation, spec.role)}.`,
+    certainty: getCertaintyThatSocketIsAbsent(evaluation),
+    summary: `${profile.title} is not listening on its ${spec.title} ${formatPortNumbersForRole(evaluation, spec.role)}.`,
     evidence: formatListeners(evaluation),
     cause: 'The server is starting, uses another port number, or opens this port only in a quorum.',
     remedy: adviseCheckingServer(spec),
   };
 }
 
-function detectClosedPeerPorts(evaluation: Evaluation): FindingDraft[] {
+function detectClosedPeerPorts(evaluation: Evaluation): FindingWithoutSeverity[] {
   const { quorumStatus, settings, sockets, size } = evaluation;
   if (quorumStatus.role === 'absent' || size === 1) return [];
   const closed = listRequiredPorts(settings.profile, evaluation.members).filter(
     (spec) => isPeerPort(spec) && getListenerState(sockets, spec) === 'closed',
   );
   const isIn = quorumStatus.inQuorum.kind === 'in';
-  return closed.flatMap((spec): FindingDraft[] => {
-    const port = `${spec.title} ${formatRolePorts(evaluation, spec.role)}`;
+  return closed.flatMap((spec): FindingWithoutSeverity[] => {
+    const port = `${spec.title} ${formatPortNumbersForRole(evaluation, spec.role)}`;
     const cause = isIn
       ? 'The server closed the port after an error, could not bind it, or uses another port number.'
       : `The server ${sockets.listeners.length > 0 ? '' : 'is not running, '}runs standalone because its configuration lists no other members, could not bind the port, or uses another port number.`;
-    const finding: FindingDraft = {
+    const finding: FindingWithoutSeverity = {
       code: 'peer-port-closed',
-      certainty: getMissingSocketCertainty(evaluation),
+      certainty: getCertaintyThatSocketIsAbsent(evaluation),
       summary: `This server is not listening on its ${port}, so other members cannot connect to it.`,
       evidence: formatListeners(evaluation),
       cause: spec.closedWhile === undefined ? cause : `${spec.closedWhile} Otherwise: ${cause}`,
@@ -103,7 +107,7 @@ function detectLoopbackListeners({
   sockets,
   settings,
   quorumStatus,
-}: Evaluation): FindingDraft | null {
+}: Evaluation): FindingWithoutSeverity | null {
   const { ports, title, advice } = settings.profile;
   const peerPorts = ports.filter(isPeerPort);
   const unreachable = sockets.listeners.filter(
@@ -122,8 +126,8 @@ function detectLoopbackListeners({
     certainty: unreachable.every(({ port }) => includesAllListenersOnPort(sockets.coverage, port))
       ? 'confirmed'
       : 'suspected',
-    summary: `The server listens only on loopback, so other pods cannot connect to its ${formatNames(unreachable.map(({ role, port }) => `${role} port ${port}`))}.`,
-    evidence: formatEvidence(unreachable),
+    summary: `The server listens only on loopback, so other pods cannot connect to its ${formatNameList(unreachable.map(({ role, port }) => `${role} port ${port}`))}.`,
+    evidence: formatSocketEvidence(unreachable),
     cause: isDefault
       ? `${title} listens on loopback by default.`
       : 'The server is bound to localhost, most often because its own host name resolves to a loopback address in the pod.',
@@ -135,7 +139,11 @@ function detectLoopbackListeners({
  * Detects a client port that is bound only to loopback. The member keeps its vote and stays ready,
  * but clients in other pods cannot connect to it.
  */
-function detectLoopbackClientPort({ sockets, settings, members }: Evaluation): FindingDraft | null {
+function detectLoopbackClientPort({
+  sockets,
+  settings,
+  members,
+}: Evaluation): FindingWithoutSeverity | null {
   // Skip the check if a mesh proxy may forward clients to loopback, because the port would then be
   // reachable.
   if (sockets.mesh.inbound === 'loopback' || sockets.mesh.inbound === 'unknown') return null;
@@ -152,8 +160,8 @@ function detectLoopbackClientPort({ sockets, settings, members }: Evaluation): F
     // The problem is only suspected, because a proxy container in the pod could accept clients on
     // another port and forward them.
     certainty: 'suspected',
-    summary: `The ${spec.title} ${formatNames(listeners.map(({ port }) => String(port)))} is bound only to loopback, so clients in other pods cannot connect to it.`,
-    evidence: formatEvidence(listeners),
+    summary: `The ${spec.title} ${formatNameList(listeners.map(({ port }) => String(port)))} is bound only to loopback, so clients in other pods cannot connect to it.`,
+    evidence: formatSocketEvidence(listeners),
     cause:
       spec.defaultBind === 'loopback'
         ? `${settings.profile.title} binds this port to loopback by default.`
@@ -168,7 +176,7 @@ function detectLoopbackClientPort({ sockets, settings, members }: Evaluation): F
  */
 function detectMixedOwners({
   sockets: { owner, listeners, links },
-}: Evaluation): FindingDraft | null {
+}: Evaluation): FindingWithoutSeverity | null {
   if (owner.kind !== 'unproven') return null;
   const { names, others, trusted } = owner;
   if (others.size === 0 && (trusted || names.size < 2)) return null;
@@ -178,7 +186,7 @@ function detectMixedOwners({
   return {
     code: 'mixed-owners',
     certainty: 'suspected',
-    summary: `The server's ports and its connections belong to several users or processes, which may be different servers. Listening: ${formatNames(names)}.${others.size === 0 ? '' : ` Connected with other members: ${formatNames(others)}.`}`,
+    summary: `The server's ports and its connections belong to several users or processes, which may be different servers. Listening: ${formatNameList(names)}.${others.size === 0 ? '' : ` Connected with other members: ${formatNameList(others)}.`}`,
     evidence: formatSockets([...listeners.flatMap(({ rows }) => rows), ...connected]),
     cause:
       "The server binds its ports as root and then switches users, another container in this pod connects to the members, or another program listens on one of the server's ports.",
@@ -191,13 +199,15 @@ function detectMixedOwners({
  * Reports sockets on the monitored ports that belong to a process other than the server or its mesh
  * proxy.
  */
-function detectForeignSockets({ sockets: { owner, foreign } }: Evaluation): FindingDraft | null {
+function detectForeignSockets({
+  sockets: { owner, foreign },
+}: Evaluation): FindingWithoutSeverity | null {
   if (foreign.length === 0 || owner.kind === 'unnamed') return null;
   const names = foreign.flatMap((row) => formatOwner(row.owner) ?? []);
   return {
     code: 'foreign-sockets',
     certainty: 'confirmed',
-    summary: `quorum-probe ignores sockets of ${formatNames(names)} on the monitored ports because they do not belong to the server (${formatNames(owner.names)}).`,
+    summary: `quorum-probe ignores sockets of ${formatNameList(names)} on the monitored ports because they do not belong to the server (${formatNameList(owner.names)}).`,
     evidence: formatSockets(foreign),
     cause:
       'Another process in this pod uses the same ports, such as a client, a script or a debug container.',
@@ -216,7 +226,7 @@ const EXPIRY_WARNING_FRACTION = 0.2;
 
 function detectExpiringCertificate({
   observation: { certificate, at },
-}: Evaluation): FindingDraft | null {
+}: Evaluation): FindingWithoutSeverity | null {
   if (certificate === null) return null;
   const { subject, notBefore, notAfter } = certificate;
   const leftMs = Date.parse(notAfter) - Date.parse(at);

@@ -1,6 +1,6 @@
 import type { DnsAnswer } from '../../../src/model/names.ts';
 import {
-  findAwaitedPod,
+  findMissingPodBlockedByReadiness,
   INITIAL_MISSING_POD_STATE,
   updateMissingPodState,
 } from '../../../src/quorum/missing-pod.ts';
@@ -72,7 +72,10 @@ export function createProbe(
       const input = { siblings, majority, everInQuorum, nowMs };
       state = updateMissingPodState(state, input, inQuorum);
       if (inQuorum) return true;
-      return answers.get(self)?.kind === 'published' && findAwaitedPod(input, state) !== null;
+      return (
+        answers.get(self)?.kind === 'published' &&
+        findMissingPodBlockedByReadiness(input, state) !== null
+      );
     },
   };
 }

@@ -6,7 +6,7 @@ import {
   readConnectFailures,
   readInboundClusters,
 } from '../../../src/collectors/envoy/clusters.ts';
-import { findLoopbackCauses } from '../../../src/collectors/envoy/ports.ts';
+import { findLoopbackForwardingCauses } from '../../../src/collectors/envoy/ports.ts';
 import type { LoopbackForwardingCause } from '../../../src/model/evidence.ts';
 import { LOOPBACK_FORWARDING_CAUSES } from '../../../src/model/vocabulary.ts';
 import { parseBothSpellings, readEnvoyFixture } from './fixture.ts';
@@ -58,10 +58,16 @@ function findCauses(
   clusters: InboundClusters,
   proxyMinor: number | null,
   port = 3888,
-  more: Partial<Parameters<typeof findLoopbackCauses>[1]> = {},
+  more: Partial<Parameters<typeof findLoopbackForwardingCauses>[1]> = {},
 ): readonly LoopbackForwardingCause[] {
   const origin = { kind: 'unknown' } as const;
-  return findLoopbackCauses(port, { clusters, proxyMinor, origin, configsNamed: false, ...more });
+  return findLoopbackForwardingCauses(port, {
+    clusters,
+    proxyMinor,
+    origin,
+    configsNamed: false,
+    ...more,
+  });
 }
 
 test('the loopback causes cover every istiod version that supports the proxy', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { queryEnvoy } from '../../../src/collectors/envoy/admin.ts';
-import type { EnvoyPort, EnvoyResponse } from '../../../src/model/evidence.ts';
+import type { EnvoyPortConfig, EnvoyResponse } from '../../../src/model/evidence.ts';
 import { type FakeAdminResponses, startFakeAdmin } from './fake-admin.ts';
 
 /** Trimmed responses of a real Envoy configured by istiod 1.32, with the expected results. */
@@ -57,7 +57,7 @@ async function queryRecording(
   return answer;
 }
 
-const address = ({ delivery }: EnvoyPort): string | null | undefined =>
+const address = ({ delivery }: EnvoyPortConfig): string | null | undefined =>
   delivery.kind === 'original-destination'
     ? delivery.source
     : delivery.kind === 'loopback'

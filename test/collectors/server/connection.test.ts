@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { extractHost } from '../../../src/collectors/server/hosts.ts';
-import { buildLocalTarget } from '../../../src/collectors/server/query.ts';
+import { buildLocalServerTarget } from '../../../src/collectors/server/query.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
 import { flood } from '../hostile-server.ts';
 import { queryStatus, serveTcp } from './fake-servers.ts';
@@ -43,7 +43,7 @@ test('the target follows the listeners but never leaves the pod', () => {
     ['192.0.2.2', [2181], undefined, '127.0.0.1 2181'],
   ] as const) {
     const listeners = ports.map((port) => ({ address, port }));
-    const target = buildLocalTarget(zookeeper, null, client, {
+    const target = buildLocalServerTarget(zookeeper, null, client, {
       listeners,
       localAddresses: ['192.0.2.1'],
     });

@@ -8,7 +8,7 @@ import { createHttpAdapter } from '../../../src/collectors/server/http.ts';
 import { queryServerOnce } from '../../../src/collectors/server/query.ts';
 import { readProfileFile } from '../../../src/config/profile-file.ts';
 import { consul } from '../../../src/profiles/consul.ts';
-import { authority } from '../../support/certificates.ts';
+import { createCertificateAuthority } from '../../support/certificates.ts';
 import { queryStatus, serveHttp, serveResponses } from './fake-servers.ts';
 
 /** These responses were written from the systems' sources and documentation, not recorded. */
@@ -89,7 +89,7 @@ test('polls share one connection, and a denied optional request is not repeated'
 });
 
 test('TLS settings and a token are read from files, and a misconfiguration never gives not-serving', async (t) => {
-  const { folder, ca, issue, textOf } = authority(t);
+  const { folder, ca, issue, textOf } = createCertificateAuthority(t);
   const { cert, key } = issue('server');
   issue('probe');
   const port = await serveHttp(

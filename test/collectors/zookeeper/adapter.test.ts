@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { createZooKeeperAdapter } from '../../../src/collectors/zookeeper/adapter.ts';
-import { parseConfigNode } from '../../../src/collectors/zookeeper/config-node.ts';
+import { parseMembershipZnode } from '../../../src/collectors/zookeeper/config-node.ts';
 import { queryStatus, serveTcp } from '../server/fake-servers.ts';
 
 const LEADER = readFileSync(new URL('../../fixtures/srvr/leader.txt', import.meta.url), 'utf8');
@@ -67,7 +67,7 @@ test('a server that rejects the session is still serving', async (t) => {
 
 test('an empty or weighted configuration yields no member list', () => {
   for (const text of ['', `${SERVERS}group.1=1\nweight.1=2`])
-    assert.equal(parseConfigNode(text).members, null);
+    assert.equal(parseMembershipZnode(text).members, null);
 });
 
 test("ClickHouse Keeper's variant of srvr is understood", async (t) => {

@@ -13,7 +13,7 @@ import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import {
   readMembersFile,
-  waitUntilUnmodified,
+  waitUntilFileStopsChanging,
   watchMembersFile,
 } from '../../../src/collectors/zookeeper/members-file.ts';
 import type { Ensemble } from '../../../src/model/settings.ts';
@@ -155,7 +155,10 @@ test('a special or oversized file is reported in one line and does not block', a
     [() => makeFifo(path), /zoo\.cfg is a pipe; expected a regular file/],
     [() => mkdirSync(path), /zoo\.cfg is a folder; expected a regular file/],
     [() => symlinkSync('/dev/zero', path), /zoo\.cfg is a device; expected a regular file/],
-    [() => writeFileSync(path, THREE + '#'.repeat(2 << 20)), /has 2\d* bytes, which exceeds the limit of 1048576/],
+    [
+      () => writeFileSync(path, THREE + '#'.repeat(2 << 20)),
+      /has 2\d* bytes, which exceeds the limit of 1048576/,
+    ],
   ] as const) {
     const reportedErrors: string[] = [];
     replace(path, TWO);
@@ -189,7 +192,7 @@ test('start-up waits until the file has been unchanged for two seconds', async (
     let nowMs = startMs;
     let left = rewrites;
     times(writtenMs);
-    await waitUntilUnmodified(path, {
+    await waitUntilFileStopsChanging(path, {
       wallMs: () => nowMs,
       async pause(ms) {
         nowMs += ms;
@@ -209,7 +212,7 @@ test('start-up waits until the file has been unchanged for two seconds', async (
 test('start-up does not wait for a missing file', async (t) => {
   const path = writeZooCfg(t, TWO);
   rmSync(path);
-  await waitUntilUnmodified(path, { wallMs: () => 0, pause: () => assert.fail() });
+  await waitUntilFileStopsChanging(path, { wallMs: () => 0, pause: () => assert.fail() });
 });
 
 /** Writes a new dynamic file and points zoo.cfg at it, as ZooKeeper does. */

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { diagnosisSchema } from '../../../src/commands/diagnose/analyze/schema.ts';
-import type { CollectDependencies } from '../../../src/commands/diagnose/collect/read-pod.ts';
+import type { DataCollectionDependencies } from '../../../src/commands/diagnose/collect/read-pod.ts';
 import { diagnose } from '../../../src/commands/diagnose/diagnose.ts';
 import {
   createKubectl,
@@ -155,7 +155,7 @@ export async function runDiagnose(
 /** Runs `diagnose` with the given dependencies. By default, kubectl is not installed. */
 export async function runDiagnoseWith(
   args: readonly string[],
-  createDependencies: (flags: readonly string[]) => CollectDependencies = () =>
+  createDependencies: (flags: readonly string[]) => DataCollectionDependencies = () =>
     createProcessDependencies('/nowhere/kubectl'),
   stopSignal: () => Promise<unknown> = () => new Promise(() => {}),
 ): Promise<Omit<DiagnoseResult, 'calls'>> {
@@ -180,7 +180,7 @@ export async function runDiagnoseWith(
 export function createProcessDependencies(
   program: string,
   flags: readonly string[] = [],
-): CollectDependencies {
+): DataCollectionDependencies {
   return {
     kubectl: createKubectl({ program, flags, concurrency: 12 }),
     clock: () => performance.now(),
@@ -194,7 +194,7 @@ export function createFakeDependencies(
   cluster: FakeCluster,
   flags: readonly string[],
   calls: string[],
-): CollectDependencies {
+): DataCollectionDependencies {
   let nowMs = 1_000;
   const reads = new Map<string, number>();
   const respond = (args: readonly string[]): KubectlResult => {

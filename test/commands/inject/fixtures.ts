@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readInjectArguments } from '../../../src/commands/inject/arguments.ts';
-import { injectInto } from '../../../src/commands/inject/inject.ts';
+import { injectIntoManifests } from '../../../src/commands/inject/inject.ts';
 
 const TESTS = join(import.meta.dirname, '../..');
 const EXAMPLES = join(TESTS, '../deploy/examples');
@@ -25,7 +25,7 @@ export function readFixture(name: string): string {
 
 /** Runs `inject` in-process on a text. */
 export function runInject(text: string, ...args: string[]) {
-  return injectInto(text, 'standard input', readInjectArguments(args, '0.1.0'));
+  return injectIntoManifests(text, 'standard input', readInjectArguments(args, '0.1.0'));
 }
 
 /** Combinations of options that together cover every field that `inject` can change. */

@@ -4,7 +4,7 @@ import { inject } from '../../../src/commands/inject/inject.ts';
 import {
   buildPreStopHook,
   PRE_STOP_GRACE_PERIOD_SECONDS,
-  PROBE_PORT,
+  SIDECAR_HTTP_PORT,
 } from '../../../src/commands/inject/sidecar.ts';
 import { DETECTION_RULES } from '../../../src/profiles/index.ts';
 import { getContainer, getStatefulSet, readEnv } from '../../deploy/manifest.ts';
@@ -193,7 +193,7 @@ test('--hold adds a preStop hook and a grace period, and queries the peers', () 
     const hooks = spec.containers.map(({ name, ...one }) => [name, one['lifecycle'] ?? null]);
     return { hooks, probe, graceSeconds: spec['terminationGracePeriodSeconds'] };
   };
-  const hook = { preStop: buildPreStopHook(PROBE_PORT) };
+  const hook = { preStop: buildPreStopHook(SIDECAR_HTTP_PORT) };
   const both = `${SET}        - name: metrics\n          image: any\n${buildSet('image: zookeeper').slice(SET.length)}`;
   const ordinary = injectHold(both);
   assert.deepEqual(ordinary.hooks, [
@@ -221,7 +221,7 @@ test('--hold keeps existing hooks and warns about an existing preStop hook', () 
     .containers;
   assert.deepEqual(server?.['lifecycle'], {
     postStart: { exec: { command: ['a'] } },
-    preStop: buildPreStopHook(PROBE_PORT),
+    preStop: buildPreStopHook(SIDECAR_HTTP_PORT),
   });
   assert.equal(runInject(text, '--remove').text, started);
   const stopped = buildSet('image: zookeeper', 'lifecycle:', '  preStop: {exec: {command: [a]}}');

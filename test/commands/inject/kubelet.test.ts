@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import {
   buildPreStopHook,
   buildReadinessProbe,
-  PROBE_PORT,
+  SIDECAR_HTTP_PORT,
 } from '../../../src/commands/inject/sidecar.ts';
 import { getContainer, getStatefulSet, readEnv } from '../../deploy/manifest.ts';
 import { parseManifestText } from '../../deploy/render.ts';
@@ -37,7 +37,10 @@ function parseSet(text: string) {
 
 test('--gate adds a readinessProbe to the server and the sidecar, but to no other container', () => {
   const set = parseSet(runInject(zookeeper(), '--gate').text);
-  assert.deepEqual(getContainer(set, 'server').readinessProbe, buildReadinessProbe(PROBE_PORT));
+  assert.deepEqual(
+    getContainer(set, 'server').readinessProbe,
+    buildReadinessProbe(SIDECAR_HTTP_PORT),
+  );
   assert.deepEqual(
     getContainer(set, 'quorum-probe').readinessProbe,
     buildReadinessProbe('quorum-probe'),

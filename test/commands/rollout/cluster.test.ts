@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts';
-import { connectToCluster } from '../../../src/commands/rollout/cluster.ts';
+import { createRolloutClusterClient } from '../../../src/commands/rollout/cluster.ts';
 import { UsageError } from '../../../src/config/usage-error.ts';
 import { type Kubectl, parseKubectlError } from '../../../src/kubernetes/kubectl.ts';
 import {
@@ -26,7 +26,7 @@ async function connect(fake: FakeCluster, evictionError = '') {
     );
   };
   const settings = await readRolloutArguments(['sts/zookeeper']);
-  const cluster = connectToCluster(settings, {
+  const cluster = createRolloutClusterClient(settings, {
     ...dependencies,
     kubectl: { ...dependencies.kubectl, run },
   });

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { run } from '../../../src/commands/dispatch.ts';
+import { dispatchCommand } from '../../../src/commands/dispatch.ts';
 import type { HostReport } from '../../../src/model/report.ts';
-import { hostsReportSchema, reportSchema } from '../../../src/model/report-schema.ts';
+import { multiHostReportSchema, reportSchema } from '../../../src/model/report-schema.ts';
 
 /** The expected result of scanning a listing. */
 export interface Expectation {
@@ -56,7 +56,7 @@ export function scanInput(path: string, ...argv: readonly string[]): Promise<Sca
 export async function scan(...argv: readonly string[]): Promise<ScanResult> {
   const out: string[] = [];
   const error: string[] = [];
-  const code = await run(
+  const code = await dispatchCommand(
     ['scan', ...argv],
     {},
     {
@@ -75,7 +75,7 @@ export async function scan(...argv: readonly string[]): Promise<ScanResult> {
 /** Parses and validates the report of each host in the JSON output. */
 export function parseHostReports(out: string): readonly HostReport[] {
   const parsed: unknown = JSON.parse(out);
-  const several = hostsReportSchema.safeParse(parsed);
+  const several = multiHostReportSchema.safeParse(parsed);
   if (several.success) return several.data.hosts;
   const report = reportSchema.parse(parsed);
   return [{ name: report.member.name, report }];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { run } from '../../../src/commands/dispatch.ts';
+import { dispatchCommand } from '../../../src/commands/dispatch.ts';
 import { reportSchema } from '../../../src/model/report-schema.ts';
 import { startFakeAdmin } from '../../collectors/envoy/fake-admin.ts';
 
@@ -9,7 +9,7 @@ const CASES = new URL('../../fixtures/envoy/istiod/', import.meta.url);
 
 async function scan(...argv: readonly string[]): Promise<string> {
   let out = '';
-  await run(
+  await dispatchCommand(
     ['scan', ...argv],
     {},
     {

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { run } from '../../../src/commands/dispatch.ts';
+import { dispatchCommand } from '../../../src/commands/dispatch.ts';
 import type { Report } from '../../../src/model/report.ts';
 import { reportSchema } from '../../../src/model/report-schema.ts';
 import { member, POD, row } from '../../links/rows.ts';
@@ -27,7 +27,7 @@ async function scan(
 ): Promise<Outcome> {
   let out = '';
   let error = '';
-  const code = await run(['scan', ...argv], environment, {
+  const code = await dispatchCommand(['scan', ...argv], environment, {
     hostname: 'zk-0',
     hostsFile: () => null,
     readText: () => Promise.reject(new Error('no file')),

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:net';
 import { test } from 'node:test';
-import { type Listeners, openListeners } from '../../../src/commands/serve/listeners.ts';
+import { type HttpListeners, openHttpListeners } from '../../../src/commands/serve/listeners.ts';
 import { waitUntil } from '../../http/test-server.ts';
 
 const FREE = { host: '127.0.0.1', port: 0 };
-const APPS: Parameters<typeof openListeners>[1] = {
+const APPS: Parameters<typeof openHttpListeners>[1] = {
   app: (_request, response) => void response.end('all'),
   healthApp: (_request, response) => void response.end('health'),
 };
 
-type Listen = Parameters<typeof openListeners>[0];
+type Listen = Parameters<typeof openHttpListeners>[0];
 
-function open(listen: Listen): Promise<Listeners> {
-  return openListeners(listen, APPS, { onError: assert.fail, factory: null });
+function open(listen: Listen): Promise<HttpListeners> {
+  return openHttpListeners(listen, APPS, { onError: assert.fail, factory: null });
 }
 
 async function fetchBody(port: number): Promise<string> {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { logTransitions } from '../../../src/commands/serve/log.ts';
+import { logStateTransitions } from '../../../src/commands/serve/log.ts';
 import type { Transition } from '../../../src/model/transition.ts';
 import { createFakeClock } from '../../agent/fakes.ts';
 import { createLookingReport } from '../../http/sample-report.ts';
@@ -16,7 +16,7 @@ function captureLog() {
       assert.ok(typeof fields === 'object');
       lines.push(`${level} ${text}`);
     };
-  logTransitions(
+  logStateTransitions(
     {
       onTransition(listener) {
         notify = listener;

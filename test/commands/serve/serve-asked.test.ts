@@ -6,7 +6,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Report } from '../../../src/model/report.ts';
-import { podFolder } from '../../agent/pod.ts';
+import { createFakeProcDirectory } from '../../agent/pod.ts';
 import { drip, flood } from '../../collectors/hostile-server.ts';
 import { createLeaderReport } from '../../http/sample-report.ts';
 import { listens } from '../../links/rows.ts';
@@ -151,7 +151,7 @@ test('malformed responses from peers, server and proxy do not affect the verdict
   if (proxy === null)
     t.diagnostic(`port ${ADMIN_PORT} is in use, so the unresponsive proxy is not tested`);
   // The member is neither the leader nor connected to one. No response may change that result.
-  const pod = podFolder(t, [listens(`*:${server.port}`), listens(`${POD}:3888`)]);
+  const pod = createFakeProcDirectory(t, [listens(`*:${server.port}`), listens(`${POD}:3888`)]);
 
   const child = built.start([
     'serve',

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
-import { podFolder } from '../../agent/pod.ts';
+import { createFakeProcDirectory } from '../../agent/pod.ts';
 import { member, PEERS, POD, row } from '../../links/rows.ts';
 import { READ_PATHS, STREAM_PATHS } from '../../load/paths.ts';
 import { LIVE_HEAP, liveHeapMiB } from '../../load/worst-case.ts';
@@ -30,7 +30,7 @@ const ROWS = [
 
 test('half of the heap stays free under repeated requests to all endpoints, with the Node.js flags of the image', async (t) => {
   const program = buildProgram();
-  const { root } = podFolder(t, ROWS);
+  const { root } = createFakeProcDirectory(t, ROWS);
   const options = ['--members', [POD, ...PEERS].join(), '--pod-ip', POD, '--listen', '127.0.0.1:0'];
   const child = spawn(
     process.execPath,

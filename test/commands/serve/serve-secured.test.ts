@@ -7,11 +7,15 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { hashSync } from 'bcryptjs';
 import type { Report } from '../../../src/model/report.ts';
-import { podFolder } from '../../agent/pod.ts';
+import { createFakeProcDirectory } from '../../agent/pod.ts';
 import { member, PEERS, POD, row } from '../../links/rows.ts';
 import { followLog } from '../../support/agent-log.ts';
 import { buildProgram } from '../../support/built-program.ts';
-import { type Authority, authority, type KeyPair } from '../../support/certificates.ts';
+import {
+  type Authority,
+  createCertificateAuthority,
+  type KeyPair,
+} from '../../support/certificates.ts';
 import { startPrometheus } from '../../support/prometheus.ts';
 import { skipWithout, toolPath } from '../../support/tools.ts';
 
@@ -37,7 +41,7 @@ interface TlsFixture {
 
 /** Creates a CA and a server certificate for all loopback addresses that these tests use. */
 function createTlsFixture(t: TestContext): TlsFixture {
-  const by = authority(t);
+  const by = createCertificateAuthority(t);
   const hosts = ['127.0.0.1', ...OTHER_HOSTS].map((host) => `IP:${host}`);
   return {
     by,
@@ -60,7 +64,7 @@ async function startSidecar(
   port = 0,
   members: readonly string[] = [POD, ...PEERS],
 ): Promise<Agent> {
-  const { root } = podFolder(t, LEARNER);
+  const { root } = createFakeProcDirectory(t, LEARNER);
   const child = built.start([
     ...['serve', '--proc', root, '--members', members.join(), '--settle', '0s'],
     ...['--pod-ip', members[0] === POD ? POD : host, '--listen', `${host}:${port}`],
@@ -133,7 +137,7 @@ test('certificates and passwords are reloaded, and invalid updates are ignored',
   const failed = /web-config-unreadable"\} [1-9]/;
   while (!failed.test((await curl('/metrics', ...enter)).body)) await delay(100);
 
-  const later = authority(t, 'the next authority');
+  const later = createCertificateAuthority(t, 'the next authority');
   const next = later.issue('server', 'IP:127.0.0.1');
   const users = `basic_auth_users:\n  alice: ${hashSync('another', 4)}\n`;
   copyFileSync(next.cert, server.cert);
@@ -156,7 +160,10 @@ test('sidecars query each other with TLS and a password, and reject an untrusted
   const members = ['127.0.0.1', ...OTHER_HOSTS];
   const args = ['--web-config', config, '--peer-client-config', client, '--ask', 'peers'];
   const first = await startSidecar(t, args, '127.0.0.1', 0, members);
-  const untrustedKeyPair = authority(t, 'an untrusted CA').issue('server', 'IP:127.0.0.3');
+  const untrustedKeyPair = createCertificateAuthority(t, 'an untrusted CA').issue(
+    'server',
+    'IP:127.0.0.3',
+  );
   const untrusted = file('untrusted.yaml', formatTlsConfig(untrustedKeyPair) + USERS);
   await startSidecar(t, args, '127.0.0.2', first.port, members);
   const untrustedArgs = [
@@ -277,7 +284,7 @@ const REFUSED: readonly (readonly [string, (fixture: TlsFixture) => readonly str
   ];
 
 test('an invalid web configuration gives one error line and exit code 2', { skip }, (t) => {
-  const { root } = podFolder(t, LEARNER);
+  const { root } = createFakeProcDirectory(t, LEARNER);
   const argv = ['serve', '--proc', root, '--members', POD, '--listen', '127.0.0.1:0'];
   const files = createTlsFixture(t);
   for (const [what, args, message] of REFUSED) {

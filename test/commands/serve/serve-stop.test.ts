@@ -3,7 +3,7 @@ import { request } from 'node:http';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Report } from '../../../src/model/report.ts';
-import { podFolder } from '../../agent/pod.ts';
+import { createFakeProcDirectory } from '../../agent/pod.ts';
 import { member, PEERS, POD, row } from '../../links/rows.ts';
 import { type AgentLog, followLog } from '../../support/agent-log.ts';
 import { buildProgram } from '../../support/built-program.ts';
@@ -61,7 +61,7 @@ async function waitForVotes(agent: Agent, votes: number): Promise<void> {
 }
 
 test('a stop is delayed and reported while a voter is missing, then released', async (t) => {
-  const pod = podFolder(t, buildLeaderSockets(PEERS.slice(0, 1)));
+  const pod = createFakeProcDirectory(t, buildLeaderSockets(PEERS.slice(0, 1)));
   const agent = await startSidecar(t, pod.root);
   await waitForVotes(agent, 2);
   const asked = agent.get('/stop-allowed?wait=60s');
@@ -86,7 +86,7 @@ test('a stop is delayed and reported while a voter is missing, then released', a
 });
 
 test('a delayed stop gets a response at its timeout, or immediately when the probe shuts down', async (t) => {
-  const pod = podFolder(t, buildLeaderSockets(PEERS.slice(0, 1)));
+  const pod = createFakeProcDirectory(t, buildLeaderSockets(PEERS.slice(0, 1)));
   const agent = await startSidecar(t, pod.root);
   await waitForVotes(agent, 2);
   const { status, body } = await agent.get('/stop-allowed?wait=500ms');

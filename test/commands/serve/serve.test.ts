@@ -6,7 +6,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type PodFolder, podFolder } from '../../agent/pod.ts';
+import { createFakeProcDirectory, type FakeProcDirectory } from '../../agent/pod.ts';
 import { listens, member, PEERS, POD, row } from '../../links/rows.ts';
 import { type AgentLog, followLog } from '../../support/agent-log.ts';
 import { buildProgram, type Environment } from '../../support/built-program.ts';
@@ -15,7 +15,7 @@ const LEARNER = [...member(POD, 'other'), row(`${POD}:40000`, `${PEERS[0]}:2888`
 
 const built = buildProgram();
 
-function buildServeArgs(pod: PodFolder): string[] {
+function buildServeArgs(pod: FakeProcDirectory): string[] {
   return [
     'serve',
     '--proc',
@@ -70,7 +70,7 @@ async function startSidecar(
 }
 
 test('serves every endpoint, and fails /readyz before it shuts down', async (t) => {
-  const agent = await startSidecar(t, buildServeArgs(podFolder(t, LEARNER)));
+  const agent = await startSidecar(t, buildServeArgs(createFakeProcDirectory(t, LEARNER)));
   await agent.until('/readyz', 200);
   for (const path of [
     '/livez',
@@ -105,7 +105,7 @@ test('two sidecars in one pod monitor different services and listen on different
       row(`${POD}:${SENTINEL}`, `${peer}:${42_000 + at}`),
     ]),
   ];
-  const pod = podFolder(t, [...LEARNER, ...sentinel]);
+  const pod = createFakeProcDirectory(t, [...LEARNER, ...sentinel]);
   const one = await startSidecar(t, buildServeArgs(pod));
   const other = await startSidecar(t, [...buildServeArgs(pod), '--profile', 'redis-sentinel']);
   await Promise.all([one.until('/readyz', 200), other.until('/readyz', 200)]);
@@ -122,7 +122,7 @@ test('two sidecars in one pod monitor different services and listen on different
 });
 
 test('a second signal terminates the sidecar immediately', async (t) => {
-  const agent = await startSidecar(t, buildServeArgs(podFolder(t, LEARNER)));
+  const agent = await startSidecar(t, buildServeArgs(createFakeProcDirectory(t, LEARNER)));
   // The test waits for readiness, because during startup the first signal would already terminate
   // the sidecar.
   await agent.until('/readyz', 200);
@@ -133,7 +133,7 @@ test('a second signal terminates the sidecar immediately', async (t) => {
 });
 
 test('reports unknown while the socket table is unreadable, and then recovers', async (t) => {
-  const pod = podFolder(t, LEARNER);
+  const pod = createFakeProcDirectory(t, LEARNER);
   const agent = await startSidecar(t, buildServeArgs(pod));
   await agent.until('/readyz', 200);
   pod.shows(LEARNER);
@@ -151,7 +151,7 @@ test('reports unknown while the socket table is unreadable, and then recovers', 
 });
 
 test('fails /readyz and logs a warning if the connection to the leader is lost', async (t) => {
-  const pod = podFolder(t, LEARNER);
+  const pod = createFakeProcDirectory(t, LEARNER);
   const agent = await startSidecar(t, buildServeArgs(pod));
   await agent.until('/readyz', 200);
   pod.shows(member(POD, 'other'));
@@ -162,7 +162,7 @@ test('fails /readyz and logs a warning if the connection to the leader is lost',
 });
 
 test('ignores the variables that Kubernetes injects for a Service named quorum-probe', async (t) => {
-  const agent = await startSidecar(t, buildServeArgs(podFolder(t, LEARNER)), {
+  const agent = await startSidecar(t, buildServeArgs(createFakeProcDirectory(t, LEARNER)), {
     QUORUM_PROBE_SERVICE_HOST: '10.255.0.9',
     QUORUM_PROBE_SERVICE_PORT: '4888',
     QUORUM_PROBE_SERVICE_PORT_HTTP: '4888',
@@ -188,7 +188,10 @@ test('prints one error line and exits with code 2 if the port is in use', async 
   t.after(() => other.close());
   const address = other.address();
   assert.ok(address !== null && typeof address === 'object');
-  const argv = [...buildServeArgs(podFolder(t, LEARNER)).slice(0, -1), `127.0.0.1:${address.port}`];
+  const argv = [
+    ...buildServeArgs(createFakeProcDirectory(t, LEARNER)).slice(0, -1),
+    `127.0.0.1:${address.port}`,
+  ];
   assert.match(
     expectStartupError(argv),
     new RegExp(`127\\.0\\.0\\.1:${address.port}: the port is in use`),
@@ -196,13 +199,13 @@ test('prints one error line and exits with code 2 if the port is in use', async 
 });
 
 test('prints one error line and exits with code 2 if the socket table is unreadable', (t) => {
-  const pod = podFolder(t, LEARNER);
+  const pod = createFakeProcDirectory(t, LEARNER);
   rmSync(join(pod.root, 'net', 'tcp'));
   assert.match(expectStartupError(buildServeArgs(pod)), /net\/tcp/);
 });
 
 test('prints one error line and exits with code 2 if the members file is missing or invalid', (t) => {
-  const pod = podFolder(t, LEARNER);
+  const pod = createFakeProcDirectory(t, LEARNER);
   const argv = ['serve', '--proc', pod.root, '--listen', '127.0.0.1:0'];
   assert.match(
     expectStartupError([...argv, '--members-file', join(pod.root, 'zoo.cfg')]),
@@ -215,7 +218,7 @@ test('prints one error line and exits with code 2 if the members file is missing
 });
 
 test('prints one error line and exits with code 2 for an unknown flag or environment variable', (t) => {
-  const argv = buildServeArgs(podFolder(t, LEARNER));
+  const argv = buildServeArgs(createFakeProcDirectory(t, LEARNER));
   assert.match(expectStartupError([...argv, '--settel', '5s']), /--settle/);
   assert.match(expectStartupError(argv, { QUORUM_PROBE_SETTEL: '5s' }), /QUORUM_PROBE_SETTLE/);
 });

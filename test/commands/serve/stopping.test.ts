@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
-import { podFolder } from '../../agent/pod.ts';
+import { createFakeProcDirectory } from '../../agent/pod.ts';
 import { member, PEERS, POD, row } from '../../links/rows.ts';
 import { buildProgram } from '../../support/built-program.ts';
 import { makePipe } from '../../support/pipe.ts';
@@ -20,7 +20,10 @@ const PRELOAD = `data:text/javascript,${encodeURIComponent(`
 `)}`;
 
 function buildServeArgs(t: TestContext): string[] {
-  const { root } = podFolder(t, [...member(POD, 'other'), row(`${POD}:40000`, `${PEERS[0]}:2888`)]);
+  const { root } = createFakeProcDirectory(t, [
+    ...member(POD, 'other'),
+    row(`${POD}:40000`, `${PEERS[0]}:2888`),
+  ]);
   const members = ['--members', [POD, ...PEERS].join(), '--pod-ip', POD];
   return ['serve', '--proc', root, ...members, '--listen', '127.0.0.1:0'];
 }

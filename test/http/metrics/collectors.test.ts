@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { collectorMetrics } from '../../../src/http/metrics/collectors.ts';
+import { serverProxyAndPeerQueryMetrics } from '../../../src/http/metrics/collectors.ts';
 import type { Sample } from '../../../src/http/metrics/definition.ts';
-import type { AgentTotals } from '../../../src/model/agent-view.ts';
+import type { SidecarCounters } from '../../../src/model/agent-view.ts';
 import type { QueryResultsReport } from '../../../src/model/report.ts';
 import { BUILD, createLeaderReport, TOTALS, WATCHED } from '../sample-report.ts';
 
@@ -11,9 +11,9 @@ const NOTHING: QueryResultsReport = { srvr: null, envoy: null, peers: null };
 function samples(
   name: string,
   asked: Partial<QueryResultsReport>,
-  totals: AgentTotals = TOTALS,
+  totals: SidecarCounters = TOTALS,
 ): readonly Sample[] {
-  const definition = collectorMetrics.find((one) => one.name === name);
+  const definition = serverProxyAndPeerQueryMetrics.find((one) => one.name === name);
   assert.ok(definition);
   const report = createLeaderReport({ asked: { ...NOTHING, ...asked } });
   return definition.samples({

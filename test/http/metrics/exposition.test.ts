@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import type { MetricDefinition, MetricSource } from '../../../src/http/metrics/definition.ts';
+import type { MetricDefinition, MetricsInput } from '../../../src/http/metrics/definition.ts';
 import { createMetricsRenderer } from '../../../src/http/metrics.ts';
 import type { Report } from '../../../src/model/report.ts';
 import { BUILD, createLeaderReport, TOTALS, WATCHED } from '../sample-report.ts';
 import { parseExposition } from './parse.ts';
 
-function source(report: Report): MetricSource {
+function source(report: Report): MetricsInput {
   return {
     report,
     ready: report.ready,

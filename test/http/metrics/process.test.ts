@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { watchProcess } from '../../../src/http/metrics/process.ts';
+import { createProcessStatsReader } from '../../../src/http/metrics/process.ts';
 
 test('two scrapers see the same maximum lag, which expires after two minutes', async (t) => {
   t.mock.timers.enable({ apis: ['setInterval'] });
-  const read = watchProcess();
+  const read = createProcessStatsReader();
   const beganMs = performance.now();
   // The histogram has a resolution of one second.
   while (read().eventLoopLagSeconds < 0.2 && performance.now() - beganMs < 20_000) {

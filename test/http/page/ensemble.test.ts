@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { renderPortForwards } from '../../../src/http/page/pod-commands.ts';
+import { renderPortForwardCommands } from '../../../src/http/page/pod-commands.ts';
 import type { PageState } from '../../../src/http/page/view.ts';
 import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
 import { buildEvidence, capturedReports } from '../../report/captured-ensemble.ts';
@@ -67,7 +67,7 @@ test('port-forward commands contain the real pod and namespace, and only valid n
     ['10.0.0.1', null, undefined],
     ['10.0.0.1', 'zk; date', undefined],
   ] as const) {
-    const [command] = renderPortForwards(
+    const [command] = renderPortForwardCommands(
       [{ ...createEnsembleMember(name, 'answered', 'leader'), pod }],
       4888,
     );

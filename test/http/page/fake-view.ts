@@ -1,7 +1,7 @@
-import type { PageState, PageView } from '../../../src/http/page/view.ts';
+import type { PageState, StatusPageDataProvider } from '../../../src/http/page/view.ts';
 
 export interface FakeView {
-  readonly view: PageView;
+  readonly view: StatusPageDataProvider;
   /** Replaces the state and notifies the listeners, as a new report does. */
   show(state: PageState): void;
   stop(): void;

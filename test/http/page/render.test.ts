@@ -2,7 +2,11 @@ import assert from 'node:assert/strict';
 
 import { test } from 'node:test';
 import { renderPage } from '../../../src/http/page/render.ts';
-import { EMPTY_TIMELINE, MEMBER_STATUSES, recordSamples } from '../../../src/http/page/timeline.ts';
+import {
+  addStatusesToTimeline,
+  EMPTY_TIMELINE,
+  MEMBER_STATUSES,
+} from '../../../src/http/page/timeline.ts';
 import type { PageState } from '../../../src/http/page/view.ts';
 import { FINDING_CODES } from '../../../src/model/findings.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
@@ -65,7 +69,7 @@ test('nine constantly changing members produce a page under 160 KiB', () => {
       const status = MEMBER_STATUSES[(column + row) % MEMBER_STATUSES.length] ?? 'unknown';
       return [name, { status, isLeader: column % 2 === 0 }] as const;
     });
-    timeline = recordSamples(timeline, new Map(samples), NOW_MS - column * 6_000);
+    timeline = addStatusesToTimeline(timeline, new Map(samples), NOW_MS - column * 6_000);
   }
   const answers = new Map(
     own.peers.map(({ name }) => [name, answered({ ...own, role: 'learner' })]),

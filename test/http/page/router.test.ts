@@ -4,7 +4,7 @@ import { createServer, get, type IncomingMessage, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import express from 'express';
-import { SECTIONS } from '../../../src/http/page/render.ts';
+import { STATUS_PAGE_SECTIONS } from '../../../src/http/page/render.ts';
 import { createPageRouter } from '../../../src/http/page/router.ts';
 import { STREAM_LIMITS, type StreamLimits } from '../../../src/http/page/stream.ts';
 import { FINDING_CODES } from '../../../src/model/findings.ts';
@@ -96,7 +96,7 @@ test('the stream sends page and changed events at the start and after each repor
     'spoken',
     'sections',
   ]);
-  assert.deepEqual(Object.keys(first.data['sections'] ?? {}), Object.keys(SECTIONS));
+  assert.deepEqual(Object.keys(first.data['sections'] ?? {}), Object.keys(STATUS_PAGE_SECTIONS));
   assert.equal((await stream.next()).name, 'changed');
   show(createPageState({ ready: false, verdict: 'degraded' }));
   const { name, data } = await stream.next();

@@ -1,16 +1,20 @@
-import { SECTIONS } from '../../../src/http/page/render.ts';
+import { STATUS_PAGE_SECTIONS } from '../../../src/http/page/render.ts';
 import {
+  addStatusesToTimeline,
   EMPTY_TIMELINE,
   type MemberStatus,
-  recordSamples,
   type Timeline,
 } from '../../../src/http/page/timeline.ts';
 import type { PageState } from '../../../src/http/page/view.ts';
-import type { EnsembleLink, EnsembleMember, EnsembleView } from '../../../src/model/ensemble.ts';
+import type {
+  EnsembleMember,
+  EnsembleTopology,
+  MemberPairConnection,
+} from '../../../src/model/ensemble.ts';
 import type { FindingCode } from '../../../src/model/findings.ts';
 import type { Check, Finding, PeerReport, PortReport, Report } from '../../../src/model/report.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { reportEnsemble } from '../../../src/quorum/ensemble/summary.ts';
+import { summarizeEnsembleHealth } from '../../../src/quorum/ensemble/summary.ts';
 import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
 import { type ReportWithoutReadiness, withReadiness } from '../derived-fields.ts';
 
@@ -210,7 +214,7 @@ export function createTimeline(members: Readonly<Record<string, Steps>>): Timeli
           : [[name, { status: last[1], isLeader: last[2] === 'leads' }]];
       }),
     );
-    if (samples.size > 0) timeline = recordSamples(timeline, samples, NOW_MS - agoMs);
+    if (samples.size > 0) timeline = addStatusesToTimeline(timeline, samples, NOW_MS - agoMs);
   }
   return timeline;
 }
@@ -220,7 +224,7 @@ export function createPageState(report: Partial<Report>, more: Partial<PageState
   const own = withReadiness({ ...leader, ...report });
   const seen = { own, answers: null, profile: zookeeper, observers: new Set<string>() };
   const view = more.ensemble ?? buildEnsembleView(seen);
-  const { ensemble } = reportEnsemble(view, zookeeper.quorum, own);
+  const { ensemble } = summarizeEnsembleHealth(view, zookeeper.quorum, own);
   return {
     nowMs: NOW_MS,
     report: { ...own, ensemble },
@@ -317,14 +321,14 @@ export function createEnsembleMember(
 function ensembleLink(
   role: string,
   [a, b]: readonly [number, number],
-  sight: EnsembleLink['sight'],
-  need: EnsembleLink['need'],
-): EnsembleLink {
+  sight: MemberPairConnection['sight'],
+  need: MemberPairConnection['need'],
+): MemberPairConnection {
   const oneSided = sight.includes('up') && sight.includes('none');
   return { role, between: [createPeer(a).name, createPeer(b).name], sight, oneSided, need };
 }
 
-const ensemble: EnsembleView = {
+const ensemble: EnsembleTopology = {
   at: at(900),
   asked: true,
   quorum: { size: 3, majority: 2 },
@@ -724,6 +728,6 @@ export const STATES = {
 } as const satisfies Record<string, PageState>;
 
 /** Returns the HTML of one section of the page. */
-export function renderSection(state: PageState, id: keyof typeof SECTIONS): string {
-  return SECTIONS[id].render(state).text;
+export function renderSection(state: PageState, id: keyof typeof STATUS_PAGE_SECTIONS): string {
+  return STATUS_PAGE_SECTIONS[id].render(state).text;
 }

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  explainVerdict,
+  explainMemberHealth,
   formatBytes,
   formatClockTime,
-  formatHeadline,
+  formatHealthHeadline,
 } from '../../../src/http/page/text.ts';
 import { formatDuration } from '../../../src/model/duration.ts';
 import { createNameShortener, getFirstDnsLabel } from '../../../src/model/member-names.ts';
@@ -64,8 +64,8 @@ test('an invalid time is shown unchanged', () => {
 test('every state has a headline and a reason', () => {
   const text = Object.entries(STATES).map(([name, { report, profile }]) => [
     name,
-    formatHeadline(report),
-    explainVerdict(report, profile, Date.parse(report.at)),
+    formatHealthHeadline(report),
+    explainMemberHealth(report, profile, Date.parse(report.at)),
   ]);
   assert.deepEqual(text, [
     ['leader', 'Leading the quorum', '2 learners are linked on 2888.'],
@@ -105,12 +105,15 @@ test('every state has a headline and a reason', () => {
 
 test('a member that is healthy and not yet ready is settling', () => {
   const { report, profile } = createPageState({ ready: false });
-  assert.match(explainVerdict(report, profile, Date.parse(report.at)), /^Settling, ready in 3 s/);
+  assert.match(
+    explainMemberHealth(report, profile, Date.parse(report.at)),
+    /^Settling, ready in 3 s/,
+  );
 });
 
 test('an informational finding does not explain a healthy verdict', () => {
   const { report, profile } = createPageState({
     findings: STATES.looking.report.findings.slice(1),
   });
-  assert.match(explainVerdict(report, profile, Date.parse(report.at)), /2 learners/);
+  assert.match(explainMemberHealth(report, profile, Date.parse(report.at)), /2 learners/);
 });

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import {
+  addStatusesToTimeline,
   EMPTY_TIMELINE,
+  getCurrentMemberStatuses,
   MEMBER_STATUSES,
   type MemberStatus,
-  recordSamples,
-  sampleMembers,
   TIMELINE_RETENTION_SECONDS,
   type Timeline,
 } from '../../../src/http/page/timeline.ts';
@@ -18,7 +18,11 @@ import { createPageState, createTimeline, renderSection } from './states.ts';
 function record(...steps: readonly (readonly [seconds: number, MemberStatus])[]): Timeline {
   return steps.reduce<Timeline>(
     (timeline, [seconds, status]) =>
-      recordSamples(timeline, new Map([['zk-0', { status, isLeader: false }]]), seconds * 1_000),
+      addStatusesToTimeline(
+        timeline,
+        new Map([['zk-0', { status, isLeader: false }]]),
+        seconds * 1_000,
+      ),
     EMPTY_TIMELINE,
   );
 }
@@ -73,7 +77,7 @@ test('peers are sampled only if their probes are queried', () => {
   const own = createLeaderReport();
   const timeout: PeerResponse = { kind: 'timeout', reason: 'no response' };
   const absent = { kind: 'absent', members: ['zk-3.zk'], text: '', since: '' } as const;
-  const samples = sampleMembers(
+  const samples = getCurrentMemberStatuses(
     { ...own, ensemble: { ...own.ensemble, troubles: [absent] } },
     new Map([
       ['zk-0.zk', answered(createLookingReport())],
@@ -85,7 +89,7 @@ test('peers are sampled only if their probes are queried', () => {
     [...samples].map(([name, { status }]) => `${name} ${status}`),
     ['zk-2 ready', 'zk-0.zk out', 'zk-1.zk unreported', 'zk-3.zk absent', 'zk-4.zk unreported'],
   );
-  assert.deepEqual([...sampleMembers(own, null).keys()], ['zk-2']);
+  assert.deepEqual([...getCurrentMemberStatuses(own, null).keys()], ['zk-2']);
 });
 
 test('the chart has a bounded size and ends at the present, however often the status changes', () => {

@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { ownProgram, waitForExit } from '../../support/programs.ts';
+import { buildTestProgramCommand, waitForExit } from '../../support/programs.ts';
 import { stageCheckout } from '../agent.ts';
 import { checkRequirements } from '../requirements.ts';
 import { getWorkspace } from '../workspace.ts';
@@ -111,7 +111,7 @@ function readGateArguments(checkout: string): string[] {
 }
 
 async function runJob(job: Job): Promise<ScenarioResult> {
-  const command = ownProgram('lab/accuracy/worker.ts', JSON.stringify(job));
+  const command = buildTestProgramCommand('lab/accuracy/worker.ts', JSON.stringify(job));
   const code = await waitForExit(
     spawn('unshare', ['--net', ...command], { stdio: ['pipe', process.stderr, 'inherit'] }),
   );

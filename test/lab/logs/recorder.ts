@@ -67,7 +67,7 @@ async function createServer(profile: string, launcher: Launcher, place: Place) {
     eventually({
       what: `the log matches ${pattern}`,
       withinMs: LOG_TIMEOUT_MS,
-      ask: async () => pattern.test(await readLog()) || null,
+      check: async () => pattern.test(await readLog()) || null,
     }).catch(async () => {
       throw new Error(`the log does not match ${pattern}:\n${shorten(await readLog(), directory)}`);
     });

@@ -170,6 +170,6 @@ export async function waitUntil(what: string, condition: () => Promise<boolean>)
   await eventually({
     what,
     withinMs: SETUP_TIMEOUT_MS,
-    ask: async () => (await condition()) || null,
+    check: async () => (await condition()) || null,
   });
 }

@@ -1,34 +1,34 @@
-import type { EnsembleDocument } from '../../../model/ensemble.ts';
+import type { EnsembleStatusDocument } from '../../../model/ensemble.ts';
 import type { MemberReport, PeerResponse } from '../../../model/evidence.ts';
 import type { Report } from '../../../model/report.ts';
 import type { EvaluationSettings } from '../../../model/settings.ts';
-import { reportEnsemble } from '../../../quorum/ensemble/summary.ts';
+import { summarizeEnsembleHealth } from '../../../quorum/ensemble/summary.ts';
 import { buildEnsembleView, toMemberReport } from '../../../quorum/ensemble/view.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
-import { findCauses } from './causes.ts';
+import { findRankedFailureCauses } from './causes.ts';
 import {
   type EvaluatedMember,
-  evaluateMember,
+  evaluateMemberQuorumState,
   isLeader,
   isMemberDown,
-  type ObservedMember,
+  type ParsedMemberData,
 } from './members.ts';
 import { analyzeNetworkPaths } from './paths.ts';
-import { findPodCauses } from './pod-causes.ts';
-import type { Cause, DiagnosedMember, EnsembleDiagnosis, Health } from './schema.ts';
+import { findPodFailureCauses } from './pod-causes.ts';
+import type { DiagnosedMember, DiagnosedProblem, EnsembleDiagnosis, Health } from './schema.ts';
 import { summarizeDiagnosis } from './summary.ts';
 
 /**
  * The parsed data about all members of an ensemble, from which `diagnose` determines the health and
  * the causes of failures.
  */
-export interface EnsembleEvidence
+export interface ParsedEnsembleData
   extends Pick<
     CollectedEnsembleData,
     'at' | 'target' | 'namespace' | 'size' | 'surroundings' | 'gaps' | 'damage'
   > {
   /** All members in pod ordinal order, including those whose sockets could not be read. */
-  readonly members: readonly ObservedMember[];
+  readonly members: readonly ParsedMemberData[];
   /** The settings for evaluating each member, such as the monitored system and its ports. */
   readonly settings: EvaluationSettings;
   /**
@@ -43,7 +43,7 @@ export interface EnsembleEvidence
  * The function is pure, so data saved with `diagnose --save` gives the same result when it is
  * analyzed later.
  */
-export function analyzeEnsemble(evidence: EnsembleEvidence): EnsembleDiagnosis {
+export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleDiagnosis {
   const { at, target, namespace, size, surroundings, settings } = evidence;
   const { profile } = settings;
   const members = evaluateMembers(evidence.members, settings);
@@ -59,8 +59,8 @@ export function analyzeEnsemble(evidence: EnsembleEvidence): EnsembleDiagnosis {
   const context = { members, paths, surroundings, profile, hasQuorum };
   // Causes from logs and Kubernetes events are left out when the health is determined. They only
   // explain a failure that other data has shown.
-  const health = determineHealth(evidence, members, ensemble, findCauses(context, []));
-  const causes = findCauses(context, findPodCauses(context));
+  const health = determineHealth(evidence, members, ensemble, findRankedFailureCauses(context, []));
+  const causes = findRankedFailureCauses(context, findPodFailureCauses(context));
   const kinds = members.flatMap(({ report }) => report?.mesh.kind ?? []);
   return {
     schemaVersion: 1,
@@ -89,16 +89,16 @@ export function analyzeEnsemble(evidence: EnsembleEvidence): EnsembleDiagnosis {
  * members without one.
  */
 function evaluateMembers(
-  observed: readonly ObservedMember[],
+  observed: readonly ParsedMemberData[],
   settings: EvaluationSettings,
 ): EvaluatedMember[] {
-  const members = observed.map((member) => evaluateMember(member, settings));
+  const members = observed.map((member) => evaluateMemberQuorumState(member, settings));
   const unmeshed = members.filter(({ report }) => report?.mesh.kind === 'none');
   if (unmeshed.length === 0 || unmeshed.length === members.length) return members;
   const answers = new Map(unmeshed.map((member) => [member.name, toPeerResponse(member)]));
   const peers = { answer: { answers, history: new Map(), sights: new Map() }, atMs: 0 };
   return members.map((member) =>
-    unmeshed.includes(member) ? member : evaluateMember(member, settings, { peers }),
+    unmeshed.includes(member) ? member : evaluateMemberQuorumState(member, settings, { peers }),
   );
 }
 
@@ -108,8 +108,8 @@ function evaluateMembers(
  */
 function buildEnsembleDocument(
   members: readonly EvaluatedMember[],
-  { settings: { profile }, at }: EnsembleEvidence,
-): EnsembleDocument | null {
+  { settings: { profile }, at }: ParsedEnsembleData,
+): EnsembleStatusDocument | null {
   // The ensemble's state is built from one member's report, whose voter list determines the size of
   // a majority. Prefer the leader, then a member in the quorum, then any member with a known state.
   const own =
@@ -128,7 +128,7 @@ function buildEnsembleDocument(
     profile,
     observers: new Set(configured.filter(({ observer }) => observer).map(({ name }) => name)),
   });
-  const { ensemble: state } = reportEnsemble(view, profile.quorum, { at });
+  const { ensemble: state } = summarizeEnsembleHealth(view, profile.quorum, { at });
   return { schemaVersion: 1, ...state, ...view };
 }
 
@@ -208,7 +208,7 @@ function toDiagnosedMember(member: EvaluatedMember): DiagnosedMember {
 }
 
 function listMissingData(
-  { size, gaps }: EnsembleEvidence,
+  { size, gaps }: ParsedEnsembleData,
   members: readonly EvaluatedMember[],
 ): string[] {
   return [
@@ -229,10 +229,10 @@ function listMissingData(
  * is `healthy` only if both socket snapshots of every member succeeded.
  */
 function determineHealth(
-  { size, damage }: EnsembleEvidence,
+  { size, damage }: ParsedEnsembleData,
   members: readonly EvaluatedMember[],
-  ensemble: EnsembleDocument | null,
-  causes: readonly Cause[],
+  ensemble: EnsembleStatusDocument | null,
+  causes: readonly DiagnosedProblem[],
 ): Health {
   if (damage.length > 0) return 'unknown';
   const hasFailingMember = members.some(

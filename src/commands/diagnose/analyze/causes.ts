@@ -1,20 +1,20 @@
-import { SYMPTOM_CODES } from '../../../model/findings.ts';
+import { SYMPTOM_FINDING_CODES } from '../../../model/findings.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import {
   findDownMembers,
   findHungMembers,
   findMembersReportedBroken,
-  groupMemberFindings,
+  groupMemberProblemsByCode,
 } from './member-causes.ts';
-import { type AnalysisContext, createCause, isInQuorum } from './members.ts';
+import { type AnalysisContext, createDiagnosedProblem, isInQuorum } from './members.ts';
 import {
   findDifferingVoterLists,
   findScaledDownVoters,
   findSplitBrain,
 } from './membership-causes.ts';
-import { findNetworkCauses } from './network-causes.ts';
+import { findNetworkFailureCauses } from './network-causes.ts';
 import { findUnreadyPods } from './pod-causes.ts';
-import type { Cause } from './schema.ts';
+import type { DiagnosedProblem } from './schema.ts';
 
 /**
  * The problem codes for Kubernetes misconfigurations that keep the members from resolving each
@@ -29,26 +29,30 @@ const DNS_MISCONFIGURATION_CODES: ReadonlySet<string> = new Set([
  * Finds all problems of an ensemble, and sorts them so that root causes come before their symptoms.
  * `podCauses` are the problems already found in container states, events and logs.
  */
-export function findCauses(context: AnalysisContext, podCauses: readonly Cause[]): Cause[] {
+export function findRankedFailureCauses(
+  context: AnalysisContext,
+  podCauses: readonly DiagnosedProblem[],
+): DiagnosedProblem[] {
   const down = findDownMembers(context);
   const hung = findHungMembers(context);
-  const findings = groupMemberFindings(context, collectMembers(down));
+  const findings = groupMemberProblemsByCode(context, collectMembers(down));
   const resources = context.surroundings.map((finding) =>
-    createCause({ ...finding, certainty: 'suspected', members: [] }),
+    createDiagnosedProblem({ ...finding, certainty: 'suspected', members: [] }),
   );
   const podRoots = podCauses.filter(({ follows }) => !follows);
   const splitBrain = findSplitBrain(context);
   const scaledDown = findScaledDownVoters(context);
   const differing = splitBrain.length > 0 ? [] : findDifferingVoterLists(context);
   const explained = collectMembers([...podRoots, ...scaledDown]);
-  const isUnexplained = ({ members }: Cause) => members.some((name) => !explained.has(name));
+  const isUnexplained = ({ members }: DiagnosedProblem) =>
+    members.some((name) => !explained.has(name));
   const outages = [
     ...down,
     ...hung,
-    ...findNetworkCauses(context, collectMembers([...down, ...hung])),
+    ...findNetworkFailureCauses(context, collectMembers([...down, ...hung])),
   ];
   const failures = findings.filter(
-    (cause) => isWarningOrCritical(cause) && !SYMPTOM_CODES.has(cause.code),
+    (cause) => isWarningOrCritical(cause) && !SYMPTOM_FINDING_CODES.has(cause.code),
   );
   const observed = [...outages, ...failures].filter((cause) => !down.includes(cause));
   // A misconfigured Kubernetes object, such as a Service, is considered a possible root cause only
@@ -74,9 +78,9 @@ export function findCauses(context: AnalysisContext, podCauses: readonly Cause[]
     ...podCauses,
     ...down,
     ...observed,
-    ...findings.filter(({ code }) => SYMPTOM_CODES.has(code)),
+    ...findings.filter(({ code }) => SYMPTOM_FINDING_CODES.has(code)),
   ].filter((cause) => !roots.includes(cause));
-  const hasExplanation = (cause: Cause) =>
+  const hasExplanation = (cause: DiagnosedProblem) =>
     roots.length > 0 || (podCauses.length > 0 && !podCauses.includes(cause));
   const ranked = [
     ...roots,
@@ -101,10 +105,10 @@ export function findCauses(context: AnalysisContext, podCauses: readonly Cause[]
  */
 function findMembersMissingFromDns(
   { members, hasQuorum }: AnalysisContext,
-  resources: readonly Cause[],
-  podCauses: readonly Cause[],
-  otherRoots: readonly Cause[],
-): Cause[] {
+  resources: readonly DiagnosedProblem[],
+  podCauses: readonly DiagnosedProblem[],
+  otherRoots: readonly DiagnosedProblem[],
+): DiagnosedProblem[] {
   const note = resources.find(({ code }) => code === 'service-hides-unready');
   const failing = collectMembers(podCauses.filter((cause) => !cause.follows && !isDnsError(cause)));
   const dnsErrors = podCauses.filter(isDnsError);
@@ -130,14 +134,14 @@ function findMembersMissingFromDns(
   ];
 }
 
-function isDnsError({ code }: Cause): boolean {
+function isDnsError({ code }: DiagnosedProblem): boolean {
   return code === 'own-name-unresolved' || code === 'peer-name-unresolved';
 }
 
-export function isWarningOrCritical({ severity }: Cause): boolean {
+export function isWarningOrCritical({ severity }: DiagnosedProblem): boolean {
   return severity !== 'info';
 }
 
-function collectMembers(causes: readonly Cause[]): Set<string> {
+function collectMembers(causes: readonly DiagnosedProblem[]): Set<string> {
   return new Set(causes.flatMap(({ members }) => members));
 }

@@ -1,13 +1,13 @@
 import { groupBy } from '../../../model/collections.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
-import type { LogMatch } from '../logs/scanner.ts';
-import { createCause } from './members.ts';
-import type { Cause } from './schema.ts';
+import type { LogErrorMatch } from '../logs/scanner.ts';
+import { createDiagnosedProblem } from './members.ts';
+import type { DiagnosedProblem } from './schema.ts';
 
 /** The reason why one member is failing, according to its pod status, events or log. */
 export interface MemberFailureExplanation
-  extends Pick<Cause, 'code' | 'summary' | 'cause' | 'remedy' | 'evidence'>,
-    Partial<Pick<Cause, 'severity' | 'certainty' | 'follows'>> {
+  extends Pick<DiagnosedProblem, 'code' | 'summary' | 'cause' | 'remedy' | 'evidence'>,
+    Partial<Pick<DiagnosedProblem, 'severity' | 'certainty' | 'follows'>> {
   /**
    * The pod's name. The name is empty if the explanation comes from a `--log` file whose lines do
    * not name their pod.
@@ -20,9 +20,9 @@ export interface MemberFailureExplanation
   readonly title: string;
 }
 
-export function describeLogMatch(
+export function explainLoggedError(
   member: string,
-  { signature, lines }: LogMatch,
+  { signature, lines }: LogErrorMatch,
 ): MemberFailureExplanation {
   const { code, title, cause, remedy, symptom = false } = signature;
   return {
@@ -42,12 +42,14 @@ export function describeLogMatch(
  * Merges the explanations that have the same problem code, such as `oom-killed`, into one cause
  * that lists all affected members.
  */
-export function mergeExplanations(explanations: readonly MemberFailureExplanation[]): Cause[] {
+export function mergeFailureExplanationsByCode(
+  explanations: readonly MemberFailureExplanation[],
+): DiagnosedProblem[] {
   return [...groupBy(explanations, ({ code }) => code).values()].flatMap((group) => {
     if (group[0] === undefined) return [];
     const { member: _, title, ...first } = group[0];
     const members = group.map(({ member }) => member).filter((name) => name !== '');
-    return createCause({
+    return createDiagnosedProblem({
       ...first,
       members,
       headline: addPrefix(joinWithAnd(members), title),

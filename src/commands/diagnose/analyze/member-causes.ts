@@ -3,23 +3,23 @@ import { formatSockets } from '../../../report/format.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import {
   type AnalysisContext,
-  createCause,
+  createDiagnosedProblem,
   type EvaluatedMember,
-  findHungSockets,
   findServerContainerState,
+  findSocketsOfHungServer,
   isMemberDown,
 } from './members.ts';
-import { describeContainer } from './pod-causes.ts';
-import type { Cause } from './schema.ts';
+import { describeContainerState } from './pod-causes.ts';
+import type { DiagnosedProblem } from './schema.ts';
 
-export function findDownMembers({ members, profile }: AnalysisContext): Cause[] {
+export function findDownMembers({ members, profile }: AnalysisContext): DiagnosedProblem[] {
   const down = members.filter(isMemberDown);
   const [first] = down;
   if (first === undefined) return [];
   const names = down.map(({ name }) => name);
   const isMissing = first.phase === 'Absent';
   return [
-    createCause({
+    createDiagnosedProblem({
       code: 'member-down',
       members: names,
       headline: `${joinWithAnd(names)} ${names.length === 1 ? 'is' : 'are'} not running`,
@@ -41,17 +41,17 @@ function describeDownMember(member: EvaluatedMember): string {
   const server = findServerContainerState(member);
   return [
     `the pod is ${details.isTerminating ? 'Terminating' : phase} (restarts: ${restarts})`,
-    ...(server && (!server.isRunning || server.lastExit) ? [describeContainer(server)] : []),
+    ...(server && (!server.isRunning || server.lastExit) ? [describeContainerState(server)] : []),
     ...(report === null ? [] : ['the server is not listening on any of its expected ports']),
   ].join('; ');
 }
 
-export function findHungMembers({ members, profile }: AnalysisContext): Cause[] {
+export function findHungMembers({ members, profile }: AnalysisContext): DiagnosedProblem[] {
   return members.flatMap((member) => {
-    const sockets = findHungSockets(member, profile);
+    const sockets = findSocketsOfHungServer(member, profile);
     if (sockets.length === 0) return [];
     const { name } = member;
-    return createCause({
+    return createDiagnosedProblem({
       code: 'hung',
       members: [name],
       headline: `${name} is hung`,
@@ -93,10 +93,10 @@ function getFirstSentence(text: string): string {
  * Merges the problems that were found on individual running members, so that each problem code,
  * such as `no-quorum`, is reported once with all affected members.
  */
-export function groupMemberFindings(
+export function groupMemberProblemsByCode(
   { members }: AnalysisContext,
   down: ReadonlySet<string>,
-): Cause[] {
+): DiagnosedProblem[] {
   const all = members
     .filter(({ name }) => !down.has(name))
     .flatMap(({ name, report }) => (report?.findings ?? []).map((finding) => ({ finding, name })));
@@ -106,7 +106,7 @@ export function groupMemberFindings(
     const names = [...new Set(group.map(({ name }) => name))];
     const { severity, summary, cause, remedy } = first.finding;
     const others = names.length === 1 ? '' : ` The same applies to ${joinWithAnd(names.slice(1))}.`;
-    return createCause({
+    return createDiagnosedProblem({
       code,
       severity,
       certainty: group.every(({ finding }) => finding.certainty === 'confirmed')
@@ -134,7 +134,7 @@ export function groupMemberFindings(
 export function findMembersReportedBroken(
   members: readonly EvaluatedMember[],
   explained: ReadonlySet<string>,
-): Cause[] {
+): DiagnosedProblem[] {
   const broken = members.filter(
     ({ name, probe }) => probe?.verdict === 'broken' && !explained.has(name),
   );
@@ -142,7 +142,7 @@ export function findMembersReportedBroken(
   const names = broken.map(({ name }) => name);
   const report = `quorum-probe sidecar of ${joinWithAnd(names)} reports its member as broken`;
   return [
-    createCause({
+    createDiagnosedProblem({
       code: 'reported-broken',
       certainty: 'suspected',
       members: names,

@@ -6,19 +6,19 @@ import type { Report } from '../../../model/report.ts';
 import type { ServerStatus } from '../../../model/server-status.ts';
 import type { Ensemble, EvaluationSettings } from '../../../model/settings.ts';
 import { formatFourTuple, type Socket } from '../../../model/socket.ts';
-import { INITIAL_STATE } from '../../../quorum/state.ts';
-import { assess } from '../../../report/assess.ts';
+import { INITIAL_EVALUATOR_STATE } from '../../../quorum/state.ts';
+import { assessMemberHealth } from '../../../report/assess.ts';
 import type {
   ContainerState,
-  PodDetails,
-  PodFacts,
-  ReadFailure,
-  ResourceFinding,
+  KubernetesResourceProblem,
+  PodFailureDetails,
+  PodStatusSummary,
+  ProcReadFailureKind,
 } from '../collect/collection.ts';
-import type { LogResult } from '../logs/scanner.ts';
+import type { LogScanResult } from '../logs/scanner.ts';
 import type { MemberList } from './member-lists.ts';
 import type { TimedSocketTable } from './paths.ts';
-import type { Cause, NetworkPath } from './schema.ts';
+import type { DiagnosedProblem, NetworkPath } from './schema.ts';
 
 /**
  * One parsed snapshot of a member's TCP sockets. `diagnose` takes two snapshots a few seconds
@@ -32,7 +32,7 @@ export interface ParsedSocketSnapshot extends TimedSocketTable {
  * The parsed data that `diagnose` collected about one member: its pod status, sockets, server
  * status and log.
  */
-export interface ObservedMember extends PodFacts {
+export interface ParsedMemberData extends PodStatusSummary {
   /**
    * The reason why a snapshot of the pod's sockets could not be taken. Null if both snapshots
    * succeeded.
@@ -42,7 +42,7 @@ export interface ObservedMember extends PodFacts {
    * The kind of failure, such as `forbidden`, if both attempts to read the pod's sockets failed.
    * Null otherwise.
    */
-  readonly failure: ReadFailure | null;
+  readonly failure: ProcReadFailureKind | null;
   /** The container in which `kubectl exec` read the pod's /proc/net/tcp, or null if that failed. */
   readonly container: string | null;
   /** The snapshots of the pod's sockets that were read successfully, oldest first. */
@@ -52,7 +52,7 @@ export interface ObservedMember extends PodFacts {
    * respond.
    */
   readonly probe: MemberReport | null;
-  readonly details: PodDetails;
+  readonly details: PodFailureDetails;
   readonly server: ServerStatus | null;
   /** True if the pod's ordinal is outside the StatefulSet's `replicas`. */
   readonly isSurplus: boolean;
@@ -64,11 +64,11 @@ export interface ObservedMember extends PodFacts {
    */
   readonly ensemble: Ensemble;
   /** The result of searching the server's log for known errors. Null if the log was not read. */
-  readonly log: LogResult | null;
+  readonly log: LogScanResult | null;
 }
 
 /** The collected data of a member, together with the role and quorum state derived from it. */
-export interface EvaluatedMember extends ObservedMember {
+export interface EvaluatedMember extends ParsedMemberData {
   /** The member's role, quorum state and problems. Null if its sockets could not be read. */
   readonly report: Report | null;
 }
@@ -77,13 +77,13 @@ export interface EvaluatedMember extends ObservedMember {
  * Determines one member's role and quorum state from its sockets, as the `scan` command does. The
  * first snapshot provides the baseline for the TCP counters in the second.
  */
-export function evaluateMember(
-  member: ObservedMember,
+export function evaluateMemberQuorumState(
+  member: ParsedMemberData,
   settings: EvaluationSettings,
   asked: Partial<QueryResults> = {},
 ): EvaluatedMember {
   const own = { ...settings, podName: member.name, ensemble: member.ensemble };
-  let state = INITIAL_STATE;
+  let state = INITIAL_EVALUATOR_STATE;
   let report: Report | null = null;
   for (const read of member.reads) {
     const observation = { ...read.observation, asked: { ...read.observation.asked, ...asked } };
@@ -92,9 +92,9 @@ export function evaluateMember(
     const sample = { atMs: observation.nowMs, counters: observation.counters };
     const counterSamples =
       state.counterSamples.length === 0 ? [] : [...state.counterSamples, sample];
-    ({ state, report } = assess(
+    ({ state, report } = assessMemberHealth(
       observation,
-      { ...INITIAL_STATE, counterSamples: counterSamples },
+      { ...INITIAL_EVALUATOR_STATE, counterSamples: counterSamples },
       own,
     ));
   }
@@ -117,7 +117,9 @@ export function isLeader({ report }: EvaluatedMember): boolean {
   return report?.role === 'leader' && report.inQuorum === true;
 }
 
-export function findServerContainerState({ details }: ObservedMember): ContainerState | undefined {
+export function findServerContainerState({
+  details,
+}: ParsedMemberData): ContainerState | undefined {
   return details.containers.find(({ role }) => role === 'server');
 }
 
@@ -131,7 +133,10 @@ export function isInQuorum(member: EvaluatedMember): boolean | null {
 }
 
 /** Returns the sockets that show that the server process is hung, or an empty list. */
-export function findHungSockets({ reads }: EvaluatedMember, profile: Profile): readonly Socket[] {
+export function findSocketsOfHungServer(
+  { reads }: EvaluatedMember,
+  profile: Profile,
+): readonly Socket[] {
   const [first, second] = reads.map(({ table }) => table);
   if (!first || !second) return [];
   const before = new Map(
@@ -180,7 +185,7 @@ export function findHungSockets({ reads }: EvaluatedMember, profile: Profile): r
 export interface AnalysisContext {
   readonly members: readonly EvaluatedMember[];
   readonly paths: readonly NetworkPath[];
-  readonly surroundings: readonly ResourceFinding[];
+  readonly surroundings: readonly KubernetesResourceProblem[];
   readonly profile: Profile;
   /** True if a majority of the voters is known to be working. */
   readonly hasQuorum: boolean;
@@ -190,8 +195,8 @@ export interface AnalysisContext {
  * Creates a problem entry for the `diagnose` output. By default, the problem is critical,
  * confirmed, and not a symptom of another problem.
  */
-export function createCause(
-  one: Omit<Cause, 'severity' | 'certainty' | 'follows'> & Partial<Cause>,
-): Cause {
+export function createDiagnosedProblem(
+  one: Omit<DiagnosedProblem, 'severity' | 'certainty' | 'follows'> & Partial<DiagnosedProblem>,
+): DiagnosedProblem {
   return { severity: 'critical', certainty: 'confirmed', follows: false, ...one };
 }

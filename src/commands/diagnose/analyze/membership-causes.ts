@@ -5,13 +5,13 @@ import { joinWithAnd } from '../../../util/terminal.ts';
 import { formatVoters, includesMember, type MemberList } from './member-lists.ts';
 import {
   type AnalysisContext,
-  createCause,
+  createDiagnosedProblem,
   type EvaluatedMember,
   isInQuorum,
   isLeader,
   isMemberDown,
 } from './members.ts';
-import type { Cause } from './schema.ts';
+import type { DiagnosedProblem } from './schema.ts';
 
 const RESIZE_GUIDE = 'deploy/ROLLOUT.md#resizing';
 
@@ -21,12 +21,12 @@ type MemberWithList = EvaluatedMember & { readonly list: MemberList };
  * Reports a split brain. If there is none, the function reports the risk of one if the members'
  * voter lists allow two separate majorities.
  */
-export function findSplitBrain(context: AnalysisContext): Cause[] {
+export function findSplitBrain(context: AnalysisContext): DiagnosedProblem[] {
   const byLeader = groupByLeader(context);
   const sides = byLeader.length > 1 ? byLeader : groupByClusterId(context);
   if (sides.length < 2) return findUnsafeVoterLists(context);
   return [
-    createCause({
+    createDiagnosedProblem({
       code: 'split-brain',
       members: sides.flatMap(({ members }) => members),
       headline: `Split brain: ${sides.map(({ description }) => description).join(', while ')}; stop all clients, keep one side and rebuild the other`,
@@ -86,7 +86,7 @@ function groupByClusterId({ members }: AnalysisContext): SplitBrainSide[] {
   }));
 }
 
-function findUnsafeVoterLists(context: AnalysisContext): Cause[] {
+function findUnsafeVoterLists(context: AnalysisContext): DiagnosedProblem[] {
   const members = listMembersWithOwnList(context).filter(({ list }) => list.externalVoters === 0);
   const risk = findSplitBrainRisk(
     members.map(({ name, list }) => ({ member: name, voters: list.voters })),
@@ -94,7 +94,7 @@ function findUnsafeVoterLists(context: AnalysisContext): Cause[] {
   if (risk === null) return [];
   const [first, second] = risk.majorities.map((majority) => `{${majority.join(', ')}}`);
   return [
-    createCause({
+    createDiagnosedProblem({
       code: 'split-brain-risk',
       certainty: members.every(({ list }) => list.source === 'server') ? 'confirmed' : 'suspected',
       members: listNames(members),
@@ -112,7 +112,7 @@ function findUnsafeVoterLists(context: AnalysisContext): Cause[] {
  * Reports members that are still configured as voters although a scale-down of the StatefulSet
  * removes their pods.
  */
-export function findScaledDownVoters({ members }: AnalysisContext): Cause[] {
+export function findScaledDownVoters({ members }: AnalysisContext): DiagnosedProblem[] {
   const lists = members.flatMap(({ list, isSurplus }) =>
     list === null || isSurplus ? [] : [list],
   );
@@ -125,7 +125,7 @@ export function findScaledDownVoters({ members }: AnalysisContext): Cause[] {
   if (first === undefined) return [];
   const replicas = members.filter(({ isSurplus }) => !isSurplus).length;
   return [
-    createCause({
+    createDiagnosedProblem({
       code: 'scaled-below-voters',
       severity: 'warning',
       certainty: lists.some(({ source }) => source === 'server') ? 'confirmed' : 'suspected',
@@ -146,10 +146,10 @@ export function findScaledDownVoters({ members }: AnalysisContext): Cause[] {
  * unfinished. If the updated members cannot join the leader, the remedy explains how to unblock
  * them.
  */
-export function findDifferingVoterLists(context: AnalysisContext): Cause[] {
+export function findDifferingVoterLists(context: AnalysisContext): DiagnosedProblem[] {
   const members = listMembersWithOwnList(context);
   if (new Set(members.map(({ list }) => formatVoters(list))).size < 2) return [];
-  const unfinished = createCause({
+  const unfinished = createDiagnosedProblem({
     code: 'voter-lists-differ',
     severity: 'warning',
     members: listNames(members),

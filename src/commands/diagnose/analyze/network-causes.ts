@@ -5,17 +5,17 @@ import {
 } from '../../../quorum/ensemble/partition.ts';
 import { explainPartition, PARTITION_REMEDY } from '../../../report/findings/ensemble.ts';
 import { describeOtherMembers, joinWithAnd } from '../../../util/terminal.ts';
-import { type AnalysisContext, createCause } from './members.ts';
-import type { Cause, NetworkPath } from './schema.ts';
+import { type AnalysisContext, createDiagnosedProblem } from './members.ts';
+import type { DiagnosedProblem, NetworkPath } from './schema.ts';
 
 /**
  * Finds network partitions and packet loss between members. The members in `explained` are skipped,
  * because they are known to be down or hung and only appear to be partitioned.
  */
-export function findNetworkCauses(
+export function findNetworkFailureCauses(
   context: AnalysisContext,
   explained: ReadonlySet<string>,
-): Cause[] {
+): DiagnosedProblem[] {
   const { members, paths } = context;
   const names = members
     .filter(({ name, report }) => report !== null && !explained.has(name))
@@ -36,9 +36,13 @@ export function findNetworkCauses(
 const NETWORK_REMEDY =
   'Check the network policies on both sides, the routes and firewalls of the nodes, and the MTU.';
 
-function describePartitionedGroup({ members, others: rest, lost }: PartitionedGroup): Cause {
+function describePartitionedGroup({
+  members,
+  others: rest,
+  lost,
+}: PartitionedGroup): DiagnosedProblem {
   const [groupNames, otherNames] = [joinWithAnd(members), describeOtherMembers(rest)];
-  return createCause({
+  return createDiagnosedProblem({
     code: 'partition',
     certainty: lost.some(({ kind }) => kind === 'one-way') ? 'suspected' : 'confirmed',
     members: [...members],
@@ -51,11 +55,11 @@ function describePartitionedGroup({ members, others: rest, lost }: PartitionedGr
   });
 }
 
-function describeLossyPath(path: NetworkPath): Cause {
+function describeLossyPath(path: NetworkPath): DiagnosedProblem {
   const { kind, between, lost, otherArrives, evidence } = path;
   const [a, b] = between;
   if (kind === 'half-open') {
-    return createCause({
+    return createDiagnosedProblem({
       code: 'half-open',
       severity: 'warning',
       members: [a, b],
@@ -76,7 +80,7 @@ function describeLossyPath(path: NetworkPath): Cause {
     };
   }
   const qualifier = otherArrives ? '' : 'it is unknown whether ';
-  return createCause({
+  return createDiagnosedProblem({
     code: 'one-way-loss',
     certainty: otherArrives ? 'confirmed' : 'suspected',
     members: [a, b],
@@ -156,7 +160,7 @@ const REACHABILITY: Readonly<Record<NetworkPath['kind'], PairReachability>> = {
 export function findPartialPartitionCause(
   paths: readonly NetworkPath[],
   { profile, hasQuorum }: Pick<AnalysisContext, 'profile' | 'hasQuorum'>,
-): { readonly causes: readonly Cause[]; readonly paths: readonly NetworkPath[] } {
+): { readonly causes: readonly DiagnosedProblem[]; readonly paths: readonly NetworkPath[] } {
   const pairs = paths.map(({ between, kind, otherArrives }) => ({
     between,
     reachability: otherArrives ? 'unknown' : REACHABILITY[kind],
@@ -173,7 +177,7 @@ export function findPartialPartitionCause(
   return {
     paths: own,
     causes: [
-      createCause({
+      createDiagnosedProblem({
         code: 'partial-partition',
         severity: hasQuorum ? 'warning' : 'critical',
         certainty: partition.certainty,

@@ -1,9 +1,9 @@
-import { detectStall, isStartingToRetransmit } from '../../../links/stall.ts';
+import { detectTcpStall, isStartingToRetransmit } from '../../../links/stall.ts';
 import type { MeshKind } from '../../../model/link.ts';
 import {
   type Address,
   formatFourTuple,
-  formatReversedTuple,
+  formatReversedFourTuple,
   type Socket,
   type SocketTable,
 } from '../../../model/socket.ts';
@@ -25,7 +25,7 @@ export interface TimedSocketTable {
  * A member at one end of a network path, with two snapshots of its sockets. Comparing the snapshots
  * shows whether a connection is stuck.
  */
-export interface PathEndpoint {
+export interface NetworkPathEndpoint {
   readonly name: string;
   readonly addresses: readonly Address[];
   readonly mesh: MeshKind;
@@ -37,7 +37,7 @@ export interface PathEndpoint {
  * The minimum time between the two snapshots of a pod's sockets. A shorter interval cannot show
  * that a connection is stuck.
  */
-export const MIN_READ_INTERVAL_MS = 2_000;
+export const MIN_SOCKET_SNAPSHOT_INTERVAL_MS = 2_000;
 
 const MAX_EVIDENCE_ROWS = 6;
 
@@ -45,12 +45,16 @@ const MAX_EVIDENCE_ROWS = 6;
  * Determines the state of the network between each pair of members, such as connected or losing
  * packets, by comparing the sockets at both ends of their TCP connections.
  */
-export function analyzeNetworkPaths(ends: readonly PathEndpoint[]): NetworkPath[] {
+export function analyzeNetworkPaths(ends: readonly NetworkPathEndpoint[]): NetworkPath[] {
   const members = new Set(ends.flatMap(({ addresses }) => addresses));
   return ends.flatMap((a, at) => ends.slice(at + 1).map((b) => analyzePath(a, b, members)));
 }
 
-function analyzePath(a: PathEndpoint, b: PathEndpoint, members: ReadonlySet<Address>): NetworkPath {
+function analyzePath(
+  a: NetworkPathEndpoint,
+  b: NetworkPathEndpoint,
+  members: ReadonlySet<Address>,
+): NetworkPath {
   const between = [a.name, b.name] as const;
   const defaults = { between, lost: null, otherArrives: false, reason: '', evidence: [] };
   const hidden =
@@ -58,7 +62,11 @@ function analyzePath(a: PathEndpoint, b: PathEndpoint, members: ReadonlySet<Addr
   if (hidden !== null) return { ...defaults, kind: 'unknown', reason: hidden };
   const [ab, ba] = [analyzeDirection(a, b), analyzeDirection(b, a)];
   const evidence = [...new Set([...ab.rows, ...ba.rows])].slice(0, MAX_EVIDENCE_ROWS);
-  const oneWay = (from: PathEndpoint, to: PathEndpoint, otherArrives: boolean): NetworkPath => ({
+  const oneWay = (
+    from: NetworkPathEndpoint,
+    to: NetworkPathEndpoint,
+    otherArrives: boolean,
+  ): NetworkPath => ({
     ...defaults,
     kind: 'one-way',
     evidence,
@@ -80,7 +88,7 @@ function analyzePath(a: PathEndpoint, b: PathEndpoint, members: ReadonlySet<Addr
  * they can.
  */
 function explainWhySocketsCannotBeMatched(
-  end: PathEndpoint,
+  end: NetworkPathEndpoint,
   members: ReadonlySet<Address>,
 ): string | null {
   if (end.mesh !== 'none')
@@ -88,8 +96,8 @@ function explainWhySocketsCannotBeMatched(
   if (end.hostNetwork)
     return `${end.name} uses hostNetwork, so its sockets cannot be distinguished from other sockets on the node`;
   const [first, second] = end.reads;
-  if (second.startMs - first.endMs < MIN_READ_INTERVAL_MS) {
-    return `the two socket snapshots of ${end.name} cannot be compared because they are less than ${MIN_READ_INTERVAL_MS / 1000} s apart`;
+  if (second.startMs - first.endMs < MIN_SOCKET_SNAPSHOT_INTERVAL_MS) {
+    return `the two socket snapshots of ${end.name} cannot be compared because they are less than ${MIN_SOCKET_SNAPSHOT_INTERVAL_MS / 1000} s apart`;
   }
   if (second.table.coverage.kind !== 'whole' || first.table.coverage.kind !== 'whole') {
     return `the socket table of ${end.name} was truncated`;
@@ -119,7 +127,7 @@ interface MatchedConnection {
  * Determines whether packets from the member `here` to its peer `there` are lost, and whether
  * packets from that peer arrive.
  */
-function analyzeDirection(here: PathEndpoint, there: PathEndpoint) {
+function analyzeDirection(here: NetworkPathEndpoint, there: NetworkPathEndpoint) {
   const connections = matchConnections(here, there);
   const losing = connections.filter(isLosingPackets);
   const open = connections.filter(isHalfOpen);
@@ -147,7 +155,10 @@ function analyzeDirection(here: PathEndpoint, there: PathEndpoint) {
   };
 }
 
-function matchConnections(here: PathEndpoint, there: PathEndpoint): MatchedConnection[] {
+function matchConnections(
+  here: NetworkPathEndpoint,
+  there: NetworkPathEndpoint,
+): MatchedConnection[] {
   const [before, now] = here.reads.map(({ table }) => indexSocketsToPeer(table, here, there));
   const [otherBefore, otherNow] = there.reads.map(({ table }) =>
     indexSocketsToPeer(table, there, here),
@@ -155,8 +166,8 @@ function matchConnections(here: PathEndpoint, there: PathEndpoint): MatchedConne
   return [...(now ?? [])].map(([tuple, row]) => ({
     row,
     before: before?.get(tuple),
-    other: otherNow?.get(formatReversedTuple(row)),
-    otherBefore: otherBefore?.get(formatReversedTuple(row)),
+    other: otherNow?.get(formatReversedFourTuple(row)),
+    otherBefore: otherBefore?.get(formatReversedFourTuple(row)),
   }));
 }
 
@@ -174,7 +185,7 @@ function isHalfOpen({ row, before, other, otherBefore }: MatchedConnection): boo
 
 function isUpAtBothEnds({ row, other }: MatchedConnection): boolean {
   if (row.state !== 'established' || other?.state !== 'established') return false;
-  return detectStall(row) === null && detectStall(other) === null;
+  return detectTcpStall(row) === null && detectTcpStall(other) === null;
 }
 
 /**
@@ -183,8 +194,8 @@ function isUpAtBothEnds({ row, other }: MatchedConnection): boolean {
  */
 function indexSocketsToPeer(
   { connections, timeWaits }: SocketTable,
-  own: PathEndpoint,
-  other: PathEndpoint,
+  own: NetworkPathEndpoint,
+  other: NetworkPathEndpoint,
 ): ReadonlyMap<string, Socket> {
   const here = new Set(own.addresses);
   const there = new Set(other.addresses);
@@ -201,7 +212,7 @@ function indexSocketsToPeer(
  */
 function isUnacknowledged(row: Socket, before: Socket | undefined): boolean {
   if (row.state === 'established') {
-    if (detectStall(row) === 'retransmission') return true;
+    if (detectTcpStall(row) === 'retransmission') return true;
     return (
       isStartingToRetransmit(row) &&
       before !== undefined &&

@@ -1,21 +1,21 @@
 import { joinWithAnd } from '../../../util/terminal.ts';
-import type { ContainerState, PodDetails } from '../collect/collection.ts';
+import type { ContainerState, PodFailureDetails } from '../collect/collection.ts';
 import {
-  describeLogMatch,
+  explainLoggedError,
   type MemberFailureExplanation,
-  mergeExplanations,
+  mergeFailureExplanationsByCode,
 } from './explanations.ts';
 import {
   type AnalysisContext,
-  createCause,
+  createDiagnosedProblem,
   type EvaluatedMember,
   findServerContainerState,
   isInQuorum,
   isMemberDown,
 } from './members.ts';
-import type { Cause } from './schema.ts';
+import type { DiagnosedProblem } from './schema.ts';
 
-type PodEvent = PodDetails['events'][number];
+type PodEvent = PodFailureDetails['events'][number];
 
 interface EventRule extends Pick<MemberFailureExplanation, 'code' | 'title' | 'cause' | 'remedy'> {
   /** The pattern is tested against a Kubernetes event in the form `REASON: MESSAGE`. */
@@ -112,7 +112,7 @@ function formatEvent({ reason, message }: PodEvent): string {
 }
 
 /** Returns true if an event can explain a failing pod. Other events are not collected. */
-export function isRelevantEvent(event: PodEvent): boolean {
+export function isPodFailureEvent(event: PodEvent): boolean {
   return EVENT_RULES.some(({ pattern }) => pattern.test(formatEvent(event)));
 }
 
@@ -120,7 +120,7 @@ export function isRelevantEvent(event: PodEvent): boolean {
  * Searches the container states, server logs and Kubernetes events for the reasons why members are
  * not in the quorum.
  */
-export function findPodCauses({ members }: AnalysisContext): Cause[] {
+export function findPodFailureCauses({ members }: AnalysisContext): DiagnosedProblem[] {
   const explanations = members.flatMap((member) => {
     if (isInQuorum(member) === true) return [];
     // Ignore an earlier crash if the server is running and has recovered. A server has recovered if
@@ -135,7 +135,7 @@ export function findPodCauses({ members }: AnalysisContext): Cause[] {
       fromContainers ?? (fromLog?.follows ? (fromEvents ?? fromLog) : (fromLog ?? fromEvents)) ?? []
     );
   });
-  return mergeExplanations(explanations);
+  return mergeFailureExplanationsByCode(explanations);
 }
 
 function explainLog(
@@ -144,7 +144,7 @@ function explainLog(
 ): MemberFailureExplanation | null {
   const { name, log } = member;
   if (!log?.match) return null;
-  const explanation = describeLogMatch(name, log.match);
+  const explanation = explainLoggedError(name, log.match);
   if (isInQuorum(member) === false) return explanation;
   // The member's quorum state is unknown at this point, so report the logged error only if the log
   // or the pod's readiness suggests that the member is outside the quorum. A single server is
@@ -183,7 +183,12 @@ function isFailing({ role, isReady, reason, lastExit }: ContainerState): boolean
   return lastExit !== null || !STARTING_REASONS.includes(reason);
 }
 
-export function describeContainer({ name, isRunning, reason, lastExit }: ContainerState): string {
+export function describeContainerState({
+  name,
+  isRunning,
+  reason,
+  lastExit,
+}: ContainerState): string {
   const state = isRunning ? 'has restarted' : `is not running (${reason})`;
   const exit =
     lastExit === null ? '' : `; its last exit was ${lastExit.reason} with code ${lastExit.code}`;
@@ -201,7 +206,7 @@ function explainContainer(
   const { name, reason, message, lastExit, memoryLimit } = container;
   const common = {
     member,
-    summary: `In ${member}, ${describeContainer(container)}.`,
+    summary: `In ${member}, ${describeContainerState(container)}.`,
     evidence: [],
   };
   if (/Image/.test(reason)) {
@@ -250,7 +255,7 @@ function describeCrash(member: string, container: ContainerState): MemberFailure
     member,
     code: 'init-container-failed',
     title: `container ${container.name} keeps exiting`,
-    summary: `In ${member}, ${describeContainer(container)}.`,
+    summary: `In ${member}, ${describeContainerState(container)}.`,
     cause: 'The server starts only after all init containers have succeeded.',
     remedy: `Fix the error that kubectl logs ${member} -c ${container.name} --previous shows. ${REPLACE_POD_ADVICE}`,
     evidence: [],
@@ -264,7 +269,7 @@ function describeCrash(member: string, container: ContainerState): MemberFailure
 const UNREADY_GRACE_MS = 90_000;
 
 /** Reports pods that Services do not route to although their server is running. */
-export function findUnreadyPods({ members }: AnalysisContext): Cause[] {
+export function findUnreadyPods({ members }: AnalysisContext): DiagnosedProblem[] {
   const unready = members.filter(
     (member) => member.ready === false && !isMemberDown(member) && !member.details.isTerminating,
   );
@@ -290,10 +295,10 @@ export function findUnreadyPods({ members }: AnalysisContext): Cause[] {
     .filter((member) => isInQuorum(member) === true && member.details.unreadyMs > UNREADY_GRACE_MS)
     .map(({ name }) => name)
     .filter((name) => !sidecars.some(({ member }) => member === name));
-  if (names.length === 0) return mergeExplanations(sidecars);
+  if (names.length === 0) return mergeFailureExplanationsByCode(sidecars);
   return [
-    ...mergeExplanations(sidecars),
-    createCause({
+    ...mergeFailureExplanationsByCode(sidecars),
+    createDiagnosedProblem({
       code: 'pod-not-ready',
       severity,
       members: names,

@@ -184,4 +184,4 @@ export type DiagnosedMember = EnsembleDiagnosis['members'][number];
 /** The state of the network between two members. */
 export type NetworkPath = EnsembleDiagnosis['paths'][number];
 /** A problem that `diagnose` found, with the affected members, the likely reason and the fix. */
-export type Cause = EnsembleDiagnosis['causes'][number];
+export type DiagnosedProblem = EnsembleDiagnosis['causes'][number];

@@ -1,15 +1,15 @@
-import { type EnsembleDocument, formatEnsembleLine } from '../../../model/ensemble.ts';
+import { type EnsembleStatusDocument, formatEnsembleHealthLine } from '../../../model/ensemble.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
 import { isWarningOrCritical } from './causes.ts';
 import { type EvaluatedMember, isMemberDown } from './members.ts';
-import type { Cause, Health } from './schema.ts';
+import type { DiagnosedProblem, Health } from './schema.ts';
 
 interface SummaryInput extends Pick<CollectedEnsembleData, 'damage' | 'size'> {
   readonly members: readonly EvaluatedMember[];
   /** The combined quorum state of all members. Null if no member's sockets could be evaluated. */
-  readonly ensemble: EnsembleDocument | null;
-  readonly causes: readonly Cause[];
+  readonly ensemble: EnsembleStatusDocument | null;
+  readonly causes: readonly DiagnosedProblem[];
   readonly health: Health;
 }
 
@@ -48,7 +48,7 @@ export function summarizeDiagnosis(input: SummaryInput): string {
   return [
     causes.length > 0 || health === 'unknown'
       ? describeQuorum(ensemble, causes)
-      : formatEnsembleLine(ensemble, Date.parse(ensemble.at)),
+      : formatEnsembleHealthLine(ensemble, Date.parse(ensemble.at)),
     ...headlines,
     ...(health === 'unknown' ? describeMissingData(input) : []),
   ].join('; ');
@@ -58,7 +58,7 @@ export function summarizeDiagnosis(input: SummaryInput): string {
  * Selects the problems to name in the first line of the `diagnose` output. The second most
  * important problem is included only if both it and the first are independent outages.
  */
-function selectHeadlines(causes: readonly Cause[]): string[] {
+function selectHeadlines(causes: readonly DiagnosedProblem[]): string[] {
   const leading = causes.slice(0, 2);
   const areOutages = leading.every(({ code, follows }) => OUTAGE_CODES.has(code) && !follows);
   return leading.slice(0, areOutages ? 2 : 1).map(({ headline }) => headline);
@@ -68,7 +68,10 @@ function selectHeadlines(causes: readonly Cause[]): string[] {
  * Describes how many voters remain in the quorum. Servers keep counting a hung or partitioned
  * member until a timeout expires, so this function subtracts such members.
  */
-function describeQuorum(ensemble: EnsembleDocument, causes: readonly Cause[]): string {
+function describeQuorum(
+  ensemble: EnsembleStatusDocument,
+  causes: readonly DiagnosedProblem[],
+): string {
   const { summary, size, inQuorum, verdict, leaders, members, quorum } = ensemble;
   if (causes[0]?.code === 'quorum-at-risk') {
     return `${inQuorum} of ${size ?? '?'} voters are in a quorum that would not survive an election`;

@@ -1,21 +1,25 @@
 import { quote, UsageError } from '../../../config/usage-error.ts';
-import { MIN_READ_INTERVAL_MS } from '../analyze/paths.ts';
-import { type DetectionOverrides, formatTarget, type Target } from '../arguments.ts';
+import { MIN_SOCKET_SNAPSHOT_INTERVAL_MS } from '../analyze/paths.ts';
+import { type DetectionOverrides, type DiagnoseTarget, formatTarget } from '../arguments.ts';
 import type { CollectedEnsembleData } from './collection.ts';
 import {
   detectProfileFromListeners,
   detectProfileFromPods,
   resolveProfile,
 } from './detect-profile.ts';
-import type { LocatedEnsemble } from './locate.ts';
-import { createMissingPod, describePod } from './pod-details.ts';
+import type { EnsembleKubernetesObjects } from './locate.ts';
+import { createMissingPodPlaceholder, extractPodStatusAndConfig } from './pod-details.ts';
 
-import { NO_RESPONSES, queryPod } from './query-pod.ts';
-import { type CollectDependencies, createPodReader, isRunning } from './read-pod.ts';
-import { checkResources } from './resource-checks.ts';
+import { EMPTY_POD_STATUS_RESPONSES, queryPodStatusEndpoints } from './query-pod.ts';
+import {
+  createPodSocketReader,
+  type DataCollectionDependencies,
+  isPodRunning,
+} from './read-pod.ts';
+import { findKubernetesMisconfigurations } from './resource-checks.ts';
 
-export interface CollectRequest {
-  readonly target: Target;
+export interface DataCollectionOptions {
+  readonly target: DiagnoseTarget;
   readonly overrides: DetectionOverrides;
   readonly debugImage: string | null;
   /** If false, only the quorum state is collected, without logs, events and related Kubernetes objects. */
@@ -33,10 +37,10 @@ const TIMER_MARGIN_MS = 50;
  * server. Rejects with a UsageError if it is unknown which system the pods run. All other failures
  * are recorded in the result.
  */
-export async function collect(
-  located: LocatedEnsemble,
-  { target, overrides, debugImage, explain }: CollectRequest,
-  dependencies: CollectDependencies,
+export async function collectEnsembleData(
+  located: EnsembleKubernetesObjects,
+  { target, overrides, debugImage, explain }: DataCollectionOptions,
+  dependencies: DataCollectionDependencies,
 ): Promise<CollectedEnsembleData> {
   const { kubectl, onProgress, wallClock, clock, delay } = dependencies;
   const at = wallClock().toISOString();
@@ -49,7 +53,7 @@ export async function collect(
   const members = await Promise.all(
     names.map(async (name) => {
       const pod = located.pods.find(({ metadata }) => metadata.name === name);
-      const read = await createPodReader(dependencies, pod, debugImage);
+      const read = await createPodSocketReader(dependencies, pod, debugImage);
       return { name, pod, read, first: await read() };
     }),
   );
@@ -60,26 +64,37 @@ export async function collect(
       : fromPods;
   const profile = resolveProfile(detected, overrides);
   const lastMs = Math.max(...firstReads.map((read) => (read.kind === 'read' ? read.endMs : 0)));
-  const interval = delay(Math.max(0, lastMs + MIN_READ_INTERVAL_MS + TIMER_MARGIN_MS - clock()));
+  const interval = delay(
+    Math.max(0, lastMs + MIN_SOCKET_SNAPSHOT_INTERVAL_MS + TIMER_MARGIN_MS - clock()),
+  );
   const [pods, resources] = await Promise.all([
     Promise.all(
       members.map(async ({ name, pod, read, first }) => {
         // The status requests are sent between the two socket snapshots, so that the responses and
         // the sockets describe the same period.
         const [{ gaps, ...responses }, second] = await Promise.all([
-          isRunning(pod)
-            ? queryPod({ ...dependencies, pod, profile, serverClient: overrides.serverClient })
-            : NO_RESPONSES,
+          isPodRunning(pod)
+            ? queryPodStatusEndpoints({
+                ...dependencies,
+                pod,
+                profile,
+                serverClient: overrides.serverClient,
+              })
+            : EMPTY_POD_STATUS_RESPONSES,
           // Skip the second socket snapshot if the first one failed, because another attempt would
           // probably wait for the same timeout.
           interval.then(() => (first.kind === 'failed' ? first : read())),
         ]);
         const described =
-          pod === undefined ? createMissingPod(name) : describePod(pod, located, profile, at);
+          pod === undefined
+            ? createMissingPodPlaceholder(name)
+            : extractPodStatusAndConfig(pod, located, profile, at);
         return { gaps, collected: { ...described, ...responses, reads: [first, second] as const } };
       }),
     ),
-    explain ? checkResources(kubectl, located, profile) : { surroundings: [], gaps: [] },
+    explain
+      ? findKubernetesMisconfigurations(kubectl, located, profile)
+      : { surroundings: [], gaps: [] },
   ]);
   return {
     at,
@@ -102,7 +117,7 @@ export async function collect(
  * UsageError if a name is neither an existing nor an expected pod.
  */
 function selectMembers(
-  { names }: LocatedEnsemble,
+  { names }: EnsembleKubernetesObjects,
   selected: readonly string[] | null,
 ): readonly string[] {
   if (selected === null) return names;
@@ -118,7 +133,7 @@ function selectMembers(
  * Replaces the detected system and member count with the values from the command line, such as
  * `--profile` and `--ensemble-size`.
  */
-export function applyOverrides(
+export function applyDetectionOverrides(
   collection: CollectedEnsembleData,
   { profile, size }: DetectionOverrides,
 ): CollectedEnsembleData {

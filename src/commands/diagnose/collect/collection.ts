@@ -4,14 +4,14 @@ import {
   countSchema,
   envoyResponseSchema,
   memberReportSchema,
-  printableLines,
-  printableText,
+  printableLinesSchema,
+  printableTextSchema,
   srvrResponseSchema,
 } from '../../../model/evidence-schema.ts';
 import { logSignatureSchema } from '../../../model/log-schema.ts';
 import { serverStatusSchema } from '../../../model/server-status-schema.ts';
 import { type Immutable, SEVERITIES } from '../../../model/vocabulary.ts';
-import { LOG_STATES } from '../logs/scanner.ts';
+import { LOGGED_MEMBERSHIP_STATES } from '../logs/scanner.ts';
 
 /**
  * The format version of the folders that `diagnose --save` writes. The version increases only if
@@ -30,7 +30,7 @@ const savedFile = z.strictObject({
   bytes: countSchema,
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
 });
-export type SavedFile = z.infer<typeof savedFile>;
+export type SavedFileChecksum = z.infer<typeof savedFile>;
 
 /**
  * The metadata of one successful snapshot of a pod's /proc files. `startMs` and `endMs` come from a
@@ -43,7 +43,7 @@ const successfulRead = z.strictObject({
   /** The wall-clock time at which `kubectl exec` finished reading the /proc files. */
   at: z.iso.datetime(),
   /** The container in which `kubectl exec` read the /proc files. */
-  container: printableText,
+  container: printableTextSchema,
   files: z.partialRecord(z.enum(PROC_FILES), savedFile),
 });
 
@@ -54,10 +54,10 @@ const failedRead = z.strictObject({
    * RBAC permission is missing.
    */
   why: z.enum(['not-running', 'forbidden', 'unreadable']),
-  reason: printableText,
+  reason: printableTextSchema,
 });
 type FailedRead = Immutable<z.infer<typeof failedRead>>;
-export type ReadFailure = FailedRead['why'];
+export type ProcReadFailureKind = FailedRead['why'];
 
 const read = z.discriminatedUnion('kind', [successfulRead, failedRead]);
 export type SavedProcSnapshot = z.infer<typeof read>;
@@ -74,29 +74,29 @@ export type PodProcSnapshot =
 const facts = z.strictObject({
   name: podName,
   addresses: z.array(addressSchema).max(8),
-  node: printableText.nullable(),
+  node: printableTextSchema.nullable(),
   hostNetwork: z.boolean(),
   /** The pod phase, or `Absent` if the pod does not exist. */
-  phase: printableText,
+  phase: printableTextSchema,
   ready: z.boolean().nullable(),
   /** The reasons of waiting or terminated containers, such as `server: CrashLoopBackOff`. */
-  troubles: printableLines,
+  troubles: printableLinesSchema,
   /** The total restart count of all containers. */
   restarts: countSchema,
 });
-export type PodFacts = Immutable<z.infer<typeof facts>>;
+export type PodStatusSummary = Immutable<z.infer<typeof facts>>;
 
 const containerState = z.strictObject({
-  name: printableText,
+  name: printableTextSchema,
   role: z.enum(['server', 'sidecar', 'init']),
   isRunning: z.boolean(),
   isReady: z.boolean(),
   /** Why the container is waiting or terminated, such as `CrashLoopBackOff`. Empty while it runs. */
-  reason: printableText,
-  message: printableText,
+  reason: printableTextSchema,
+  message: printableTextSchema,
   /** The last termination. Null if there was none, or if the container has been running for a long time since. */
-  lastExit: z.strictObject({ reason: printableText, code: z.number() }).nullable(),
-  memoryLimit: printableText.nullable(),
+  lastExit: z.strictObject({ reason: printableTextSchema, code: z.number() }).nullable(),
+  memoryLimit: printableTextSchema.nullable(),
 });
 export type ContainerState = Immutable<z.infer<typeof containerState>>;
 
@@ -107,9 +107,9 @@ const podDetails = z.strictObject({
   /** How long the pod has been unready. Zero if it is ready. */
   unreadyMs: z.number(),
   /** The relevant events and pod conditions, newest first. */
-  events: z.array(z.strictObject({ reason: printableText, message: printableText })),
+  events: z.array(z.strictObject({ reason: printableTextSchema, message: printableTextSchema })),
 });
-export type PodDetails = Immutable<z.infer<typeof podDetails>>;
+export type PodFailureDetails = Immutable<z.infer<typeof podDetails>>;
 
 /**
  * The status that the server in a pod reported, and whether its commits advanced while `diagnose`
@@ -129,8 +129,8 @@ const polledStatus = z.strictObject({
  * them.
  */
 const logResult = z.strictObject({
-  state: z.enum(LOG_STATES),
-  match: z.strictObject({ signature: logSignatureSchema, lines: printableLines }).nullable(),
+  state: z.enum(LOGGED_MEMBERSHIP_STATES),
+  match: z.strictObject({ signature: logSignatureSchema, lines: printableLinesSchema }).nullable(),
 });
 
 const pod = z.strictObject({
@@ -145,7 +145,7 @@ const pod = z.strictObject({
   /** The member list in the pod's environment, arguments or ConfigMaps. */
   configuredMembers: serverStatusSchema.shape.members.default(null),
   /** The revision of the StatefulSet from which the pod was created. */
-  revision: printableText.nullable().default(null),
+  revision: printableTextSchema.nullable().default(null),
   /** True if the pod's ordinal is outside the StatefulSet's `replicas`. */
   isSurplus: z.boolean().default(false),
   reads: z.tuple([read, read]),
@@ -164,18 +164,18 @@ export type CollectedPod = Omit<Immutable<z.infer<typeof pod>>, 'reads'> & {
 
 /** A problem in the ensemble's Kubernetes objects, with its remedy. */
 const resourceFinding = z.strictObject({
-  code: printableText,
+  code: printableTextSchema,
   severity: z.enum(SEVERITIES),
   /** A short description of the problem for the first line of the `diagnose` output. */
-  headline: printableText,
-  summary: printableText,
-  evidence: printableLines,
-  cause: printableText,
-  remedy: printableText,
+  headline: printableTextSchema,
+  summary: printableTextSchema,
+  evidence: printableLinesSchema,
+  cause: printableTextSchema,
+  remedy: printableTextSchema,
 });
-export type ResourceFinding = Immutable<z.infer<typeof resourceFinding>>;
+export type KubernetesResourceProblem = Immutable<z.infer<typeof resourceFinding>>;
 
-const unknown = z.strictObject({ kind: z.literal('unknown'), reason: printableText });
+const unknown = z.strictObject({ kind: z.literal('unknown'), reason: printableTextSchema });
 
 /**
  * Which clustered system the pods run (`name`), and how it was detected (`by`), for example from a
@@ -184,10 +184,10 @@ const unknown = z.strictObject({ kind: z.literal('unknown'), reason: printableTe
 const system = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('known'),
-    name: printableText,
-    by: printableText,
+    name: printableTextSchema,
+    by: printableTextSchema,
     /** The ports that differ from the detected system's defaults, in the syntax of `--ports`. */
-    ports: printableText.optional(),
+    ports: printableTextSchema.optional(),
   }),
   unknown,
 ]);
@@ -198,7 +198,7 @@ const size = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('known'),
     members: z.int().min(1).max(1_024),
-    by: printableText,
+    by: printableTextSchema,
   }),
   unknown,
 ]);
@@ -208,7 +208,7 @@ export type EnsembleSize = Immutable<z.infer<typeof size>>;
  * Parses only the format version of `collection.json`, so that `diagnose --from` can recognize data
  * that an incompatible release saved.
  */
-export const savedVersionSchema = z.looseObject({ schemaVersion: z.int() });
+export const savedFormatVersionSchema = z.looseObject({ schemaVersion: z.int() });
 
 /**
  * The maximum total size of the /proc files that `diagnose --from` loads into memory from a saved
@@ -234,13 +234,13 @@ const pods = z
   );
 
 /** The format of `collection.json`, the index file that `diagnose --save` writes. */
-export const savedCollectionSchema = z.strictObject({
+export const savedEnsembleDataSchema = z.strictObject({
   schemaVersion: z.literal(SAVED_FOLDER_FORMAT_VERSION),
   /** The time at which `diagnose` started to collect data from the cluster. */
   at: z.iso.datetime(),
   /** The target from the command line, such as `statefulset/NAME`. */
-  target: printableText,
-  namespace: printableText.nullable(),
+  target: printableTextSchema,
+  namespace: printableTextSchema.nullable(),
   profile: system,
   size,
   /** The members in ordinal order, including members whose pod is missing. */
@@ -250,12 +250,12 @@ export const savedCollectionSchema = z.strictObject({
    * One message for each piece of data that could not be collected, such as a log that RBAC forbids
    * reading.
    */
-  gaps: printableLines,
+  gaps: printableLinesSchema,
 });
-export type SavedCollection = z.infer<typeof savedCollectionSchema>;
+export type SavedEnsembleData = z.infer<typeof savedEnsembleDataSchema>;
 
 /** All data about one ensemble, collected from a cluster or loaded from a saved folder. */
-export type CollectedEnsembleData = Immutable<Omit<SavedCollection, 'schemaVersion' | 'pods'>> & {
+export type CollectedEnsembleData = Immutable<Omit<SavedEnsembleData, 'schemaVersion' | 'pods'>> & {
   readonly pods: readonly CollectedPod[];
   /**
    * One error message for each problem that makes the data unreliable, such as a missing or

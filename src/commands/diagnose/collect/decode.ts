@@ -1,7 +1,7 @@
 import {
-  EMPTY_OBSERVATION_CONTEXT,
+  EMPTY_NON_SOCKET_HEALTH_INPUTS,
   getWatchedPorts,
-  summarizeScan,
+  summarizeSocketScan,
 } from '../../../agent/socket-poller.ts';
 import { convertSrvrToStatus } from '../../../collectors/zookeeper/srvr.ts';
 import type { QueryResults } from '../../../model/evidence.ts';
@@ -12,24 +12,24 @@ import type { Ensemble, EvaluationSettings } from '../../../model/settings.ts';
 import { ONE_SHOT_SETTINGS } from '../../../model/settings.ts';
 import { detectKernel, formatFourTuple } from '../../../model/socket.ts';
 import { PROFILES } from '../../../profiles/index.ts';
-import { parseCounterGroup, parseCounters } from '../../../sockets/counters.ts';
-import type { EnsembleEvidence } from '../analyze/analyze.ts';
-import type { ObservedMember, ParsedSocketSnapshot } from '../analyze/members.ts';
+import { parseKernelTcpCounters, parseProcNetCounterGroup } from '../../../sockets/counters.ts';
+import type { ParsedEnsembleData } from '../analyze/analyze.ts';
+import type { ParsedMemberData, ParsedSocketSnapshot } from '../analyze/members.ts';
 import type { DetectionOverrides } from '../arguments.ts';
 import type { CollectedEnsembleData, CollectedPod, PodProcSnapshot } from './collection.ts';
 import { resolveProfile } from './detect-profile.ts';
 import { type Membership, resolveMembership } from './membership.ts';
-import { restorePodDetails } from './pod-details.ts';
+import { convertLegacyPodStatus } from './pod-details.ts';
 import { parseSocketTable } from './read-pod.ts';
 
 /**
  * Parses the raw /proc files and status responses of all pods into the per-member data that
  * `analyzeEnsemble` takes.
  */
-export function decodeCollection(
+export function parseCollectedData(
   collection: CollectedEnsembleData,
   overrides: DetectionOverrides,
-): EnsembleEvidence {
+): ParsedEnsembleData {
   const detected = collection.profile;
   const profile = resolveProfile(detected, overrides);
   const membership = resolveMembership(collection, profile, overrides);
@@ -82,7 +82,7 @@ function decodeMember(
   profile: Profile,
   names: DnsAnswers,
   membership: Membership,
-): ObservedMember {
+): ParsedMemberData {
   const own = membership.byPod.get(pod.facts.name);
   const [first, second] = pod.reads;
   const readings = pod.reads.map((read) => parseProcSnapshot(read, pod, profile, names));
@@ -97,7 +97,7 @@ function decodeMember(
       pod.server?.isCommitting === true,
     ),
     probe: pod.report,
-    details: pod.details ?? restorePodDetails(pod.facts),
+    details: pod.details ?? convertLegacyPodStatus(pod.facts),
     log: pod.log,
     server: pod.server?.status ?? null,
     isSurplus: pod.isSurplus,
@@ -158,18 +158,19 @@ function parseProcSnapshot(
     startMs,
     endMs,
     table,
-    duplicates: parseCounterGroup(text('net/netstat') ?? '', 'TcpExt').get('TCPDSACKOldSent') ?? 0,
+    duplicates:
+      parseProcNetCounterGroup(text('net/netstat') ?? '', 'TcpExt').get('TCPDSACKOldSent') ?? 0,
     observation: {
-      ...EMPTY_OBSERVATION_CONTEXT,
+      ...EMPTY_NON_SOCKET_HEALTH_INPUTS,
       names,
       nowMs: endMs,
       at,
       table,
-      counters: parseCounters(text('net/snmp'), text('net/netstat')),
+      counters: parseKernelTcpCounters(text('net/snmp'), text('net/netstat')),
       podAddresses: pod.facts.addresses.length > 0 ? pod.facts.addresses : null,
       asked: buildQueryResults(pod, endMs),
       kernel: detectKernel(text('version') ?? ''),
-      scan: { ...summarizeScan(table), at, durationMs: endMs - startMs },
+      scan: { ...summarizeSocketScan(table), at, durationMs: endMs - startMs },
     },
   };
 }
@@ -199,7 +200,7 @@ function buildQueryResults({ srvr, server, envoy }: CollectedPod, atMs: number):
  * healthy ensemble would appear to be down.
  */
 function detectProfileMismatch(
-  members: readonly ObservedMember[],
+  members: readonly ParsedMemberData[],
   profile: Profile,
 ): string | null {
   const hosts = members.flatMap(({ reads }) =>

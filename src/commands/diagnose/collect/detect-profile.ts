@@ -2,7 +2,7 @@ import { withErrorContext } from '../../../config/sources.ts';
 import { UsageError } from '../../../config/usage-error.ts';
 import {
   getBuiltInProfile,
-  portOverrideType,
+  portOverrideOptionType,
   validatePortOverrides,
 } from '../../../config/values.ts';
 import type { PodObject } from '../../../kubernetes/objects.ts';
@@ -10,18 +10,18 @@ import { readServerSettings } from '../../../kubernetes/server-settings.ts';
 import type { Profile } from '../../../model/profile.ts';
 import {
   ADMIN_PORT_BY_MESH_CONTAINER,
-  DETECTION_PORTS,
-  detectFromContainers,
-  detectFromListeners,
+  detectSystemFromContainers,
+  detectSystemFromListeningPorts,
   isContainerRunningSystem,
+  KNOWN_SYSTEM_PORTS,
 } from '../../../profiles/detect.ts';
 import { readDeclaredPorts } from '../../../profiles/from-settings.ts';
 import { formatPorts, overridePorts, type PortOverride } from '../../../profiles/index.ts';
 import type { DetectionOverrides } from '../arguments.ts';
 import type { DetectedProfile, PodProcSnapshot } from './collection.ts';
-import type { LocatedEnsemble } from './locate.ts';
+import type { EnsembleKubernetesObjects } from './locate.ts';
 import {
-  isProbeContainer,
+  isQuorumProbeContainer,
   listDeclaredPorts,
   listLongRunningContainers,
   summarizeContainer,
@@ -32,13 +32,13 @@ import { parseSocketTable } from './read-pod.ts';
 export function detectProfileFromPods({
   pods,
   configMaps,
-}: Pick<LocatedEnsemble, 'pods' | 'configMaps'>): DetectedProfile {
+}: Pick<EnsembleKubernetesObjects, 'pods' | 'configMaps'>): DetectedProfile {
   const containers = pods.flatMap((pod) =>
     listLongRunningContainers(pod)
-      .filter((one) => !isProbeContainer(one) && !ADMIN_PORT_BY_MESH_CONTAINER.has(one.name))
+      .filter((one) => !isQuorumProbeContainer(one) && !ADMIN_PORT_BY_MESH_CONTAINER.has(one.name))
       .map(summarizeContainer),
   );
-  const found = detectFromContainers(containers);
+  const found = detectSystemFromContainers(containers);
   if (found.kind === 'known') {
     const { profile: name, by } = found;
     return createDetectedProfile(name, by, detectPorts(pods, configMaps, name));
@@ -60,8 +60,8 @@ function createDetectedProfile(name: string, by: string, ports: PortOverride): D
  * declared container ports.
  */
 function detectPorts(
-  pods: LocatedEnsemble['pods'],
-  configMaps: LocatedEnsemble['configMaps'],
+  pods: EnsembleKubernetesObjects['pods'],
+  configMaps: EnsembleKubernetesObjects['configMaps'],
   name: string,
 ): PortOverride {
   const profile = getBuiltInProfile(name);
@@ -77,7 +77,7 @@ export function detectProfileFromListeners(
   reads: readonly PodProcSnapshot[],
   ports: PortOverride | null,
 ): DetectedProfile {
-  const counted = [...DETECTION_PORTS, ...[...(ports?.values() ?? [])].flat()];
+  const counted = [...KNOWN_SYSTEM_PORTS, ...[...(ports?.values() ?? [])].flat()];
   const watched = { counted, peer: [], capture: [], markers: [] };
   const hosts = reads.flatMap((read) =>
     read.kind === 'read' ? [parseSocketTable(read.files, watched).listeners] : [],
@@ -89,7 +89,7 @@ export function detectProfileFromListeners(
       reason: `no pod's sockets can be read: ${why ?? 'no pod was found'}`,
     };
   }
-  const found = detectFromListeners(hosts, ports ?? undefined);
+  const found = detectSystemFromListeningPorts(hosts, ports ?? undefined);
   if (found.kind === 'known')
     return createDetectedProfile(found.name, found.by, found.ports ?? new Map());
   const reason =
@@ -115,7 +115,7 @@ export function resolveProfile(detected: DetectedProfile, overrides: DetectionOv
   const isDetected = detected.kind === 'known' && detected.name === profile.name;
   const own =
     isDetected && detected.ports !== undefined
-      ? overridePorts(profile, portOverrideType.parse(detected.ports))
+      ? overridePorts(profile, portOverrideOptionType.parse(detected.ports))
       : profile;
   const { ports } = overrides;
   if (ports === null) return own;
@@ -123,13 +123,13 @@ export function resolveProfile(detected: DetectedProfile, overrides: DetectionOv
   return overridePorts(own, ports);
 }
 
-export interface ProxyAdmin {
+export interface MeshProxyAdminEndpoint {
   readonly container: string;
   readonly port: number;
 }
 
 /** Returns the mesh proxy's container and admin port, or null if the pod has no supported proxy. */
-export function findMeshProxy(pod: PodObject): ProxyAdmin | null {
+export function findMeshProxy(pod: PodObject): MeshProxyAdminEndpoint | null {
   const [proxy] = listLongRunningContainers(pod).flatMap(({ name }) => {
     const port = ADMIN_PORT_BY_MESH_CONTAINER.get(name) ?? null;
     return port === null ? [] : [{ container: name, port }];
@@ -141,8 +141,8 @@ export function findMeshProxy(pod: PodObject): ProxyAdmin | null {
  * Returns the HTTP port of the pod's quorum-probe sidecar that monitors the given system, or null
  * if the pod has no such sidecar.
  */
-export function findProbePort(pod: PodObject, profile: Profile): number | null {
-  const probes = listLongRunningContainers(pod).filter(isProbeContainer);
+export function findQuorumProbeSidecarPort(pod: PodObject, profile: Profile): number | null {
+  const probes = listLongRunningContainers(pod).filter(isQuorumProbeContainer);
   const probe =
     probes.find((one) => getProbeProfileName(one) === profile.name) ??
     probes.find((one) => getProbeProfileName(one) === null);

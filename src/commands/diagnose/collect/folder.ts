@@ -12,11 +12,11 @@ import {
   PROC_FILES,
   type ProcFile,
   SAVED_FOLDER_FORMAT_VERSION,
-  type SavedCollection,
-  type SavedFile,
+  type SavedEnsembleData,
+  type SavedFileChecksum,
   type SavedProcSnapshot,
-  savedCollectionSchema,
-  savedVersionSchema,
+  savedEnsembleDataSchema,
+  savedFormatVersionSchema,
 } from './collection.ts';
 
 const INDEX_FILE_NAME = 'collection.json';
@@ -29,7 +29,7 @@ const MAX_FILE_BYTES = 64 * 1024 * 1024;
  * Saves the collected data in a folder, so that `diagnose --from` can analyze it without a cluster.
  * Each snapshot of a pod's /proc files becomes a subfolder that `scan --proc` accepts.
  */
-export async function saveCollection(
+export async function saveCollectedData(
   folder: string,
   collection: CollectedEnsembleData,
 ): Promise<void> {
@@ -84,7 +84,7 @@ function serializeCollection({ damage: _, ...collection }: CollectedEnsembleData
   };
 }
 
-function computeChecksum(bytes: Buffer): SavedFile {
+function computeChecksum(bytes: Buffer): SavedFileChecksum {
   return { bytes: bytes.length, sha256: createHash('sha256').update(bytes).digest('hex') };
 }
 
@@ -93,7 +93,7 @@ function computeChecksum(bytes: Buffer): SavedFile {
  * `collection.json` is unusable. If a saved /proc file is missing, truncated or modified, the
  * result lists the error in `damage` and marks that socket snapshot as failed.
  */
-export async function readCollection(folder: string): Promise<CollectedEnsembleData> {
+export async function loadCollectedData(folder: string): Promise<CollectedEnsembleData> {
   const saved = await readIndex(folder);
   const damage: string[] = [];
   const loadRead = async (
@@ -125,7 +125,7 @@ export async function readCollection(folder: string): Promise<CollectedEnsembleD
   return { ...saved, pods, damage: damage.slice(0, 64) };
 }
 
-async function readIndex(folder: string): Promise<SavedCollection> {
+async function readIndex(folder: string): Promise<SavedEnsembleData> {
   const text = await readInsideFolder(folder, INDEX_FILE_NAME, MAX_INDEX_BYTES).catch(
     (error: unknown) => {
       throw new UsageError(
@@ -141,13 +141,13 @@ async function readIndex(folder: string): Promise<SavedCollection> {
       : 'is not valid JSON; the file may have been truncated or modified';
     throw new UsageError(`${index} ${why}`);
   }
-  const version = savedVersionSchema.safeParse(json.value).data?.schemaVersion;
+  const version = savedFormatVersionSchema.safeParse(json.value).data?.schemaVersion;
   if (version !== undefined && version !== SAVED_FOLDER_FORMAT_VERSION) {
     throw new UsageError(
       `--from: ${quote(folder)} was saved by another release: its schemaVersion is ${version}, and this release reads ${SAVED_FOLDER_FORMAT_VERSION}; use the release that saved it`,
     );
   }
-  const { data, error } = savedCollectionSchema.safeParse(json.value);
+  const { data, error } = savedEnsembleDataSchema.safeParse(json.value);
   if (data !== undefined) return data;
   const [issue] = error.issues;
   const path = sanitizeLine((issue?.path ?? []).join('.'));
@@ -169,7 +169,7 @@ async function readInsideFolder(folder: string, path: string, maxBytes: number):
 async function readVerified(
   folder: string,
   path: string,
-  { bytes, sha256 }: SavedFile,
+  { bytes, sha256 }: SavedFileChecksum,
 ): Promise<Buffer | string> {
   try {
     const content = await readInsideFolder(folder, path, MAX_FILE_BYTES);

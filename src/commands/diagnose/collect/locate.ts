@@ -9,12 +9,12 @@ import {
   selectPods,
   selectStatefulSets,
 } from '../../../kubernetes/objects.ts';
-import { formatTarget, type Target } from '../arguments.ts';
+import { type DiagnoseTarget, formatTarget } from '../arguments.ts';
 import type { EnsembleSize } from './collection.ts';
 import { getOwningStatefulSet, listConfigMapNames } from './pods.ts';
 
 /** The Kubernetes objects that make up an ensemble. */
-export interface LocatedEnsemble {
+export interface EnsembleKubernetesObjects {
   readonly namespace: string | null;
   /**
    * The StatefulSet that owns the pods. Null if there is not exactly one, or if RBAC forbids
@@ -42,7 +42,10 @@ const MAX_MEMBERS = 64;
  * Finds the pods, StatefulSet and ConfigMaps of the ensemble that the command line selects. Rejects
  * with a UsageError if the pods cannot be listed.
  */
-export async function locateEnsemble(kubectl: Kubectl, target: Target): Promise<LocatedEnsemble> {
+export async function fetchEnsembleKubernetesObjects(
+  kubectl: Kubectl,
+  target: DiagnoseTarget,
+): Promise<EnsembleKubernetesObjects> {
   const found = await findMembers(kubectl, target);
   const { names, pods, namespace } = found;
   if (names.length === 0) {
@@ -63,13 +66,13 @@ export async function locateEnsemble(kubectl: Kubectl, target: Target): Promise<
   return { ...found, configMaps: objects, gaps: [...found.gaps, ...gaps] };
 }
 
-type FoundMembers = Omit<LocatedEnsemble, 'configMaps'>;
+type FoundMembers = Omit<EnsembleKubernetesObjects, 'configMaps'>;
 
 /**
  * Finds the existing and expected pods of the ensemble. The owning StatefulSet is read even if the
  * user selected individual pods, because its `replicas` shows which pods are missing.
  */
-async function findMembers(kubectl: Kubectl, target: Target): Promise<FoundMembers> {
+async function findMembers(kubectl: Kubectl, target: DiagnoseTarget): Promise<FoundMembers> {
   const named =
     target.kind === 'statefulset'
       ? null
@@ -102,7 +105,9 @@ async function findMembers(kubectl: Kubectl, target: Target): Promise<FoundMembe
   };
 }
 
-function buildPodArguments(target: Exclude<Target, { kind: 'statefulset' }>): readonly string[] {
+function buildPodArguments(
+  target: Exclude<DiagnoseTarget, { kind: 'statefulset' }>,
+): readonly string[] {
   return target.kind === 'selector' ? ['-l', target.selector] : target.names;
 }
 
@@ -175,7 +180,7 @@ async function getSizeFromOwner(
 
 async function getPods(
   kubectl: Kubectl,
-  target: Target,
+  target: DiagnoseTarget,
   which: readonly string[],
 ): Promise<PodObject[]> {
   const { objects, failure } = await getObjects(kubectl, ['pods', ...which], selectPods);
@@ -183,7 +188,7 @@ async function getPods(
   return objects;
 }
 
-function createLookupError(target: Target, { why, reason }: KubectlGetFailure): UsageError {
+function createLookupError(target: DiagnoseTarget, { why, reason }: KubectlGetFailure): UsageError {
   if (why === 'no-kubectl') {
     return new UsageError(`${reason}; install kubectl, or put it on the PATH`);
   }

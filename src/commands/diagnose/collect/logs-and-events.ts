@@ -3,11 +3,11 @@ import { type PodObject, selectEvents } from '../../../kubernetes/objects.ts';
 import type { LogRules } from '../../../model/log-schema.ts';
 import type { Profile } from '../../../model/profile.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
-import { isRelevantEvent } from '../analyze/pod-causes.ts';
+import { isPodFailureEvent } from '../analyze/pod-causes.ts';
 import { readLogLines } from '../logs/lines.ts';
-import { createLogScanner, type LogResult } from '../logs/scanner.ts';
-import type { CollectedEnsembleData, CollectedPod, PodDetails } from './collection.ts';
-import type { LocatedEnsemble } from './locate.ts';
+import { createLogScanner, type LogScanResult } from '../logs/scanner.ts';
+import type { CollectedEnsembleData, CollectedPod, PodFailureDetails } from './collection.ts';
+import type { EnsembleKubernetesObjects } from './locate.ts';
 import { EMPTY_POD_DETAILS } from './pod-details.ts';
 
 const MAX_LOG_LINES = 5_000;
@@ -29,7 +29,7 @@ export async function addLogsAndEvents(
   {
     located,
     collection,
-  }: { readonly located: LocatedEnsemble; readonly collection: CollectedEnsembleData },
+  }: { readonly located: EnsembleKubernetesObjects; readonly collection: CollectedEnsembleData },
   { logs }: Profile,
   suspects: ReadonlySet<string>,
 ): Promise<CollectedEnsembleData> {
@@ -55,7 +55,7 @@ async function readEvents(
   { kubectl, gaps }: Reader,
   { name, uid }: PodObject['metadata'],
   podName: string,
-): Promise<PodDetails['events']> {
+): Promise<PodFailureDetails['events']> {
   const selector = `--field-selector=involvedObject.name=${name}`;
   const { objects, failure } = await getObjects(kubectl, ['events', selector], selectEvents);
   if (failure !== null) gaps.add(`events cannot be read: ${failure.reason}`);
@@ -65,7 +65,7 @@ async function readEvents(
       .filter(({ involvedObject }) => involvedObject.name === name && involvedObject.uid === uid)
       .filter(
         (event) =>
-          isRelevantEvent(event) && (name === podName || event.message.includes(`${podName} `)),
+          isPodFailureEvent(event) && (name === podName || event.message.includes(`${podName} `)),
       )
       .map((event) => ({ ...event, time: event.lastTimestamp ?? event.eventTime ?? '' }))
       .sort((a, b) => b.time.localeCompare(a.time))
@@ -81,9 +81,9 @@ async function readEvents(
 async function scanServerLog(
   { kubectl, gaps }: Reader,
   pod: string,
-  { containers }: PodDetails,
+  { containers }: PodFailureDetails,
   rules: LogRules,
-): Promise<LogResult | null> {
+): Promise<LogScanResult | null> {
   const server = containers.find(({ role }) => role === 'server');
   if (server === undefined || (!server.isRunning && server.lastExit === null)) return null;
   const args = ['logs', pod, '-c', server.name, `--tail=${MAX_LOG_LINES}`];

@@ -4,7 +4,7 @@ import type { Ensemble } from '../../../model/settings.ts';
 import { type MemberList, resolveMemberLists } from '../analyze/member-lists.ts';
 import type { DetectionOverrides } from '../arguments.ts';
 import type { CollectedEnsembleData } from './collection.ts';
-import { createMissingPod } from './pod-details.ts';
+import { createMissingPodPlaceholder } from './pod-details.ts';
 
 export interface Membership extends Pick<CollectedEnsembleData, 'pods' | 'size'> {
   /** The default membership, which is used to evaluate a pod whose own member list is unknown. */
@@ -35,7 +35,7 @@ export function resolveMembership(
   // already has an entry, so these voters must be beyond `replicas` (`isSurplus`).
   const missing = names
     .slice(existing.length)
-    .map((name) => ({ ...createMissingPod(name), isSurplus: size.kind === 'known' }));
+    .map((name) => ({ ...createMissingPodPlaceholder(name), isSurplus: size.kind === 'known' }));
   const { reference } = lists;
   const members = names.length + reference.externalVoters;
   return {

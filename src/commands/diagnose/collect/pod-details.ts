@@ -7,15 +7,20 @@ import {
 } from '../../../profiles/detect.ts';
 import { readDeclaredVoters } from '../../../profiles/from-settings.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
-import type { CollectedPod, ContainerState, PodDetails, PodFacts } from './collection.ts';
-import type { LocatedEnsemble } from './locate.ts';
+import type {
+  CollectedPod,
+  ContainerState,
+  PodFailureDetails,
+  PodStatusSummary,
+} from './collection.ts';
+import type { EnsembleKubernetesObjects } from './locate.ts';
 import {
-  isProbeContainer,
+  isQuorumProbeContainer,
   listConfigMapNames,
   listLongRunningContainers,
-  MISSING_POD_FACTS,
-  readPodFacts,
+  MISSING_POD_STATUS,
   summarizeContainer,
+  summarizePodStatus,
 } from './pods.ts';
 
 /**
@@ -24,7 +29,7 @@ import {
  */
 const RECENT_EXIT_MS = 600_000;
 
-export const EMPTY_POD_DETAILS: PodDetails = {
+export const EMPTY_POD_DETAILS: PodFailureDetails = {
   containers: [],
   isTerminating: false,
   unreadyMs: 0,
@@ -45,14 +50,14 @@ function findServerContainer({ spec }: PodObject, profileName: string) {
 }
 
 function isKnownSidecar(name: string): boolean {
-  return isProbeContainer({ name }) || ADMIN_PORT_BY_MESH_CONTAINER.has(name);
+  return isQuorumProbeContainer({ name }) || ADMIN_PORT_BY_MESH_CONTAINER.has(name);
 }
 
 /** Creates the entry for a member whose pod does not exist. */
-export function createMissingPod(name: string): CollectedPod {
+export function createMissingPodPlaceholder(name: string): CollectedPod {
   const read = { kind: 'failed', why: 'not-running', reason: 'the pod does not exist' } as const;
   return {
-    facts: { ...MISSING_POD_FACTS, name },
+    facts: { ...MISSING_POD_STATUS, name },
     details: EMPTY_POD_DETAILS,
     configuredMembers: null,
     revision: null,
@@ -70,9 +75,9 @@ export function createMissingPod(name: string): CollectedPod {
  * Extracts a pod's status, container states, revision and configured member list from the Pod
  * object and its ConfigMaps. Durations are measured up to the timestamp `at`.
  */
-export function describePod(
+export function extractPodStatusAndConfig(
   pod: PodObject,
-  { configMaps, surplus }: LocatedEnsemble,
+  { configMaps, surplus }: EnsembleKubernetesObjects,
   profile: Profile,
   at: string,
 ) {
@@ -92,7 +97,7 @@ export function describePod(
     self: false,
   }));
   return {
-    facts: readPodFacts(pod),
+    facts: summarizePodStatus(pod),
     details: readPodDetails(pod, profile.name, Date.parse(at)),
     configuredMembers: isComplete ? members : null,
     revision: pod.metadata.labels?.['controller-revision-hash'] ?? null,
@@ -101,7 +106,7 @@ export function describePod(
   };
 }
 
-function readPodDetails(pod: PodObject, profileName: string, nowMs: number): PodDetails {
+function readPodDetails(pod: PodObject, profileName: string, nowMs: number): PodFailureDetails {
   const { metadata, status } = pod;
   const findFailedCondition = (type: string) =>
     status.conditions?.find((condition) => condition.type === type && condition.status === 'False');
@@ -160,7 +165,7 @@ function getAgeMs(timestamp: string | null | undefined, nowMs: number): number {
  * Reconstructs the container states for data from an earlier release of `diagnose --save`, which
  * stored only strings such as `server: CrashLoopBackOff`.
  */
-export function restorePodDetails({ troubles }: PodFacts): PodDetails {
+export function convertLegacyPodStatus({ troubles }: PodStatusSummary): PodFailureDetails {
   const containers = troubles.map((entry): ContainerState => {
     const [name = '', reason = ''] = entry.split(': ');
     const role = isKnownSidecar(name) ? 'sidecar' : 'server';

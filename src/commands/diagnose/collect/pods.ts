@@ -3,7 +3,7 @@ import type { ContainerSummary } from '../../../profiles/detect.ts';
 import type { DeclaredPort } from '../../../profiles/from-settings.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import { CONTAINER_NAME } from '../../inject/sidecar.ts';
-import type { PodFacts } from './collection.ts';
+import type { PodStatusSummary } from './collection.ts';
 
 /** Returns the regular containers and the native sidecars of a pod. */
 export function listLongRunningContainers({ spec }: PodObject): ContainerObject[] {
@@ -13,7 +13,7 @@ export function listLongRunningContainers({ spec }: PodObject): ContainerObject[
   return [...spec.containers, ...sidecars];
 }
 
-export function isProbeContainer({ name }: { readonly name: string }): boolean {
+export function isQuorumProbeContainer({ name }: { readonly name: string }): boolean {
   return name === CONTAINER_NAME || name.startsWith(`${CONTAINER_NAME}-`);
 }
 
@@ -51,7 +51,11 @@ export function listConfigMapNames({ spec }: Pick<PodObject, 'spec'>): string[] 
 }
 
 /** Extracts the parts of a pod's status that a diagnosis shows and saves. */
-export function readPodFacts({ metadata: { name }, spec, status }: PodObject): PodFacts {
+export function summarizePodStatus({
+  metadata: { name },
+  spec,
+  status,
+}: PodObject): PodStatusSummary {
   const addresses = (status.podIPs ?? []).map(({ ip }) => ip);
   const statuses = status.containerStatuses ?? [];
   const ready = (status.conditions ?? []).find(({ type }) => type === 'Ready')?.status;
@@ -71,7 +75,7 @@ export function readPodFacts({ metadata: { name }, spec, status }: PodObject): P
 }
 
 /** The status of a member whose pod does not exist. */
-export const MISSING_POD_FACTS: Omit<PodFacts, 'name'> = {
+export const MISSING_POD_STATUS: Omit<PodStatusSummary, 'name'> = {
   addresses: [],
   node: null,
   hostNetwork: false,

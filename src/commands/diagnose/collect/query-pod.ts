@@ -6,9 +6,9 @@ import { listStatusPorts, type Profile } from '../../../model/profile.ts';
 import { recordServerStatus } from '../../../model/server-status.ts';
 import { queryMeshProxy } from '../../scan/scan-sources.ts';
 import type { CollectedPod } from './collection.ts';
-import { findMeshProxy, findProbePort } from './detect-profile.ts';
-import { fetchProbeReport, fetchProbeReportByProxy } from './query-probe.ts';
-import type { CollectDependencies } from './read-pod.ts';
+import { findMeshProxy, findQuorumProbeSidecarPort } from './detect-profile.ts';
+import { fetchSidecarReport, fetchSidecarReportViaApiServer } from './query-sidecar.ts';
+import type { DataCollectionDependencies } from './read-pod.ts';
 
 type ServerResponses = Pick<CollectedPod, 'srvr' | 'server'>;
 
@@ -21,7 +21,7 @@ type PodResponses = ServerResponses &
     readonly gaps: readonly string[];
   };
 
-export const NO_RESPONSES: PodResponses = {
+export const EMPTY_POD_STATUS_RESPONSES: PodResponses = {
   srvr: null,
   server: null,
   envoy: null,
@@ -29,7 +29,7 @@ export const NO_RESPONSES: PodResponses = {
   gaps: [],
 };
 
-interface PodQuery extends CollectDependencies {
+interface PodQuery extends DataCollectionDependencies {
   readonly serverClient: HttpClientConfig | undefined;
   readonly pod: PodObject;
   readonly profile: Profile;
@@ -56,7 +56,9 @@ const EXEC_TIMEOUT_MS = 15_000;
  * Requests the status of a pod's quorum-probe sidecar, mesh proxy and server. Each failed request
  * adds an error message to the result's list of missing data (`gaps`).
  */
-export async function queryPod(request: Omit<PodQuery, 'reportGap'>): Promise<PodResponses> {
+export async function queryPodStatusEndpoints(
+  request: Omit<PodQuery, 'reportGap'>,
+): Promise<PodResponses> {
   const gaps: string[] = [];
   const reportGap = (message: string) => gaps.push(`${request.pod.metadata.name}: ${message}`);
   const query = { ...request, reportGap };
@@ -87,13 +89,13 @@ async function withPortForward<Response>(
 
 async function queryProbe(query: PodQuery): Promise<MemberReport | null> {
   const { kubectl, pod, profile, reportGap } = query;
-  const port = findProbePort(pod, profile);
+  const port = findQuorumProbeSidecarPort(pod, profile);
   if (port === null) return null;
   const result = await withPortForward(query, port, (localPort) =>
-    fetchProbeReport(pod.metadata.name, localPort),
+    fetchSidecarReport(pod.metadata.name, localPort),
   );
   const report =
-    'error' in result ? await fetchProbeReportByProxy(kubectl, pod, port) : result.response;
+    'error' in result ? await fetchSidecarReportViaApiServer(kubectl, pod, port) : result.response;
   if (typeof report !== 'string') return report;
   reportGap(report);
   return null;
@@ -146,11 +148,11 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
   // Use the last status port if TLS is configured and the first otherwise, because each system's
   // profile lists the plaintext port before the TLS port.
   const port = listStatusPorts(profile).at(serverClient?.tls ? -1 : 0);
-  if (profile.status === undefined || port === undefined) return NO_RESPONSES;
+  if (profile.status === undefined || port === undefined) return EMPTY_POD_STATUS_RESPONSES;
   const result = await withPortForward(query, port, (localPort) => pollServer(query, localPort));
   if ('error' in result) {
     reportGap(`the server could not be queried: ${result.error}`);
-    return NO_RESPONSES;
+    return EMPTY_POD_STATUS_RESPONSES;
   }
   const { srvr, server } = result.response;
   const { state, reason } = server.status;

@@ -8,11 +8,11 @@ import {
 } from '../../../kubernetes/kubectl.ts';
 import { type PodObject, selectPods } from '../../../kubernetes/objects.ts';
 import type { SocketTable } from '../../../model/socket.ts';
-import { createTableScanner } from '../../../sockets/proc.ts';
+import { createProcNetTcpParser } from '../../../sockets/proc.ts';
 import type { WatchedPorts } from '../../../sockets/table.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import { type PodProcSnapshot, PROC_FILES, type ProcFile } from './collection.ts';
-import { isProbeContainer, listLongRunningContainers, readPodFacts } from './pods.ts';
+import { isQuorumProbeContainer, listLongRunningContainers, summarizePodStatus } from './pods.ts';
 
 /**
  * The timeout and output limit for reading a pod's /proc files with `kubectl exec`. The limits are
@@ -21,7 +21,7 @@ import { isProbeContainer, listLongRunningContainers, readPodFacts } from './pod
 const READ_LIMITS = { timeoutMs: 15_000, maxBytes: 64 * 1024 * 1024 };
 
 /** The kubectl client and the clocks. Tests replace them. */
-export interface CollectDependencies {
+export interface DataCollectionDependencies {
   readonly kubectl: Kubectl;
   /** A monotonic clock in milliseconds. */
   readonly clock: () => number;
@@ -71,7 +71,7 @@ const CAT_COMMANDS: Readonly<Record<ProcReader['program'], readonly string[]>> =
  * Returns true if the pod's phase is Running or any of its containers is running. A pod stays
  * Pending until all its containers have started, so the server can already run in a Pending pod.
  */
-export function isRunning(pod: PodObject | undefined): pod is PodObject {
+export function isPodRunning(pod: PodObject | undefined): pod is PodObject {
   const containers = pod?.status.containerStatuses ?? [];
   return pod?.status.phase === 'Running' || containers.some(({ state }) => state?.running);
 }
@@ -80,16 +80,16 @@ export function isRunning(pod: PodObject | undefined): pod is PodObject {
 const NOT_RUNNING_PHASES: ReadonlySet<string> = new Set(['Pending', 'Failed', 'Succeeded']);
 
 /** Returns a function that reads the pod's socket tables each time it is called. */
-export async function createPodReader(
-  dependencies: CollectDependencies,
+export async function createPodSocketReader(
+  dependencies: DataCollectionDependencies,
   pod: PodObject | undefined,
   debugImage: string | null,
 ): Promise<() => Promise<PodProcSnapshot>> {
   const alwaysFail = (why: 'not-running' | 'unreadable', reason: string) => () =>
     Promise.resolve<PodProcSnapshot>({ kind: 'failed', why, reason });
   if (pod === undefined) return alwaysFail('not-running', 'the pod does not exist');
-  const { name, phase, troubles } = readPodFacts(pod);
-  if (!isRunning(pod)) {
+  const { name, phase, troubles } = summarizePodStatus(pod);
+  if (!isPodRunning(pod)) {
     const why = NOT_RUNNING_PHASES.has(phase) ? 'not-running' : 'unreadable';
     return alwaysFail(why, `the pod's status is ${[phase, ...troubles].join(', ')}`);
   }
@@ -106,7 +106,10 @@ export async function createPodReader(
  */
 function listReaders(pod: PodObject): ProcReader[] {
   const readers = listLongRunningContainers(pod).map(
-    (one): ProcReader => ({ container: one.name, program: isProbeContainer(one) ? 'node' : 'cat' }),
+    (one): ProcReader => ({
+      container: one.name,
+      program: isQuorumProbeContainer(one) ? 'node' : 'cat',
+    }),
   );
   return readers.sort((a, b) => a.program.localeCompare(b.program));
 }
@@ -116,7 +119,7 @@ function listReaders(pod: PodObject): ProcReader[] {
  * All containers of a pod share one network namespace, so they all show the same sockets.
  */
 async function readPod(
-  { kubectl, clock, wallClock }: CollectDependencies,
+  { kubectl, clock, wallClock }: DataCollectionDependencies,
   pod: string,
   readers: readonly ProcReader[],
 ): Promise<PodProcSnapshot> {
@@ -171,7 +174,7 @@ const DEBUG_CONTAINER_PREFIX = 'quorum-probe-reader-';
  * no `cat` or `sleep`, the container runs Node.js instead.
  */
 export async function startDebugContainer(
-  dependencies: CollectDependencies,
+  dependencies: DataCollectionDependencies,
   { metadata: { name: pod }, status }: PodObject,
   image: string,
 ): Promise<ProcReader | string> {
@@ -214,7 +217,7 @@ export async function startDebugContainer(
 
 /** Resolves to null when the container runs, or to an error message if it cannot start. */
 async function waitForContainer(
-  { kubectl, clock, delay }: CollectDependencies,
+  { kubectl, clock, delay }: DataCollectionDependencies,
   pod: string,
   container: string,
 ): Promise<string | null> {
@@ -265,7 +268,7 @@ export function parseSocketTable(
   files: ReadonlyMap<ProcFile, Buffer>,
   watched: WatchedPorts,
 ): SocketTable {
-  const scanner = createTableScanner({ watched, rowCap: MAX_PEER_SOCKETS });
+  const scanner = createProcNetTcpParser({ watched, rowCap: MAX_PEER_SOCKETS });
   for (const file of ['net/tcp', 'net/tcp6'] as const) {
     scanner.push(files.get(file) ?? Buffer.alloc(0));
     scanner.end();

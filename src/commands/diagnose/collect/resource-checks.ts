@@ -14,19 +14,22 @@ import {
 import { listPeerPorts, type Profile } from '../../../model/profile.ts';
 import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../../profiles/detect.ts';
 import { joinWithAnd, sanitizeLine } from '../../../util/terminal.ts';
-import { hasManualUpdates, hasParallelPodManagement } from '../../inject/update-strategy.ts';
-import type { ResourceFinding } from './collection.ts';
-import type { LocatedEnsemble } from './locate.ts';
 import {
-  isProbeContainer,
+  hasParallelPodManagement,
+  requiresManualPodReplacement,
+} from '../../inject/update-strategy.ts';
+import type { KubernetesResourceProblem } from './collection.ts';
+import type { EnsembleKubernetesObjects } from './locate.ts';
+import {
+  isQuorumProbeContainer,
   listLongRunningContainers,
   matchesSelector,
-  readPodFacts,
   summarizeContainer,
+  summarizePodStatus,
 } from './pods.ts';
 
 /** The ensemble and its related objects. A field is null if the objects could not be read. */
-interface ClusterResources extends LocatedEnsemble {
+interface ClusterResources extends EnsembleKubernetesObjects {
   readonly profile: Profile;
   readonly services: readonly ServiceObject[] | null;
   readonly slices: readonly EndpointSliceObject[] | null;
@@ -37,7 +40,7 @@ interface ClusterResources extends LocatedEnsemble {
 }
 
 /** The checks for misconfigured Kubernetes objects, in the order in which problems are reported. */
-const CHECKS: readonly ((resources: ClusterResources) => ResourceFinding | null)[] = [
+const CHECKS: readonly ((resources: ClusterResources) => KubernetesResourceProblem | null)[] = [
   checkParallelPodManagement,
   checkMaxUnavailable,
   checkServiceExists,
@@ -53,12 +56,12 @@ const CHECKS: readonly ((resources: ClusterResources) => ResourceFinding | null)
  * the quorum. Returns the problems found (`surroundings`), and an error message for each kind of
  * object that could not be read (`gaps`).
  */
-export async function checkResources(
+export async function findKubernetesMisconfigurations(
   kubectl: Kubectl,
-  located: LocatedEnsemble,
+  located: EnsembleKubernetesObjects,
   profile: Profile,
 ): Promise<{
-  readonly surroundings: readonly ResourceFinding[];
+  readonly surroundings: readonly KubernetesResourceProblem[];
   readonly gaps: readonly string[];
 }> {
   const gaps: string[] = [];
@@ -96,8 +99,8 @@ async function getKubernetesMinorVersion(kubectl: Kubectl): Promise<number | nul
  * and `summary` defaults to `headline` written as a sentence.
  */
 function createResourceFinding(
-  one: Omit<ResourceFinding, 'severity' | 'summary'> & Partial<ResourceFinding>,
-): ResourceFinding {
+  one: Omit<KubernetesResourceProblem, 'severity' | 'summary'> & Partial<KubernetesResourceProblem>,
+): KubernetesResourceProblem {
   const [first = '', ...rest] = one.headline;
   return { severity: 'warning', summary: `${first.toUpperCase()}${rest.join('')}.`, ...one };
 }
@@ -112,14 +115,19 @@ function checkParallelPodManagement({
   set,
   pods,
   minor,
-}: ClusterResources): ResourceFinding | null {
+}: ClusterResources): KubernetesResourceProblem | null {
   // Native sidecars are listed among the init containers.
   const isGated = pods.some(({ spec: { containers, initContainers } }) =>
     [...(initContainers ?? []), ...containers].some(
-      (one) => isProbeContainer(one) && Boolean(one.readinessProbe),
+      (one) => isQuorumProbeContainer(one) && Boolean(one.readinessProbe),
     ),
   );
-  if (set === null || !isGated || !hasParallelPodManagement(set) || hasManualUpdates(set))
+  if (
+    set === null ||
+    !isGated ||
+    !hasParallelPodManagement(set) ||
+    requiresManualPodReplacement(set)
+  )
     return null;
   const { name } = set.metadata;
   const deletesAll = minor !== null && minor >= FIRST_MINOR_THAT_DELETES_ALL;
@@ -139,9 +147,9 @@ function checkParallelPodManagement({
   });
 }
 
-function checkMaxUnavailable({ set }: ClusterResources): ResourceFinding | null {
+function checkMaxUnavailable({ set }: ClusterResources): KubernetesResourceProblem | null {
   const maxUnavailable = set?.spec.updateStrategy?.rollingUpdate?.maxUnavailable ?? 1;
-  if (set === null || maxUnavailable === 1 || hasManualUpdates(set)) return null;
+  if (set === null || maxUnavailable === 1 || requiresManualPodReplacement(set)) return null;
   const { name } = set.metadata;
   return createResourceFinding({
     code: 'roll-out-takes-several',
@@ -158,7 +166,7 @@ function checkMaxUnavailable({ set }: ClusterResources): ResourceFinding | null 
 /**
  * Reports a missing headless Service, without which the pods of a StatefulSet have no DNS names.
  */
-function checkServiceExists({ set, services }: ClusterResources): ResourceFinding | null {
+function checkServiceExists({ set, services }: ClusterResources): KubernetesResourceProblem | null {
   const name = set?.spec.serviceName;
   if (!name || !services || services.some(({ metadata }) => metadata.name === name)) return null;
   return createResourceFinding({
@@ -174,7 +182,7 @@ function checkServiceExists({ set, services }: ClusterResources): ResourceFindin
 function checkPublishNotReadyAddresses({
   set,
   services,
-}: ClusterResources): ResourceFinding | null {
+}: ClusterResources): KubernetesResourceProblem | null {
   const service = services?.find(({ metadata }) => metadata.name === set?.spec.serviceName);
   if (service === undefined || service.spec.publishNotReadyAddresses === true) return null;
   const { name } = service.metadata;
@@ -193,7 +201,11 @@ function checkPublishNotReadyAddresses({
 const SERVICE_LABEL = 'kubernetes.io/service-name';
 
 /** Reports running members whose address is not an endpoint of the headless Service. */
-function checkPublishedMembers({ set, pods, slices }: ClusterResources): ResourceFinding | null {
+function checkPublishedMembers({
+  set,
+  pods,
+  slices,
+}: ClusterResources): KubernetesResourceProblem | null {
   const name = set?.spec.serviceName;
   const own = (slices ?? []).filter(({ metadata }) => metadata.labels?.[SERVICE_LABEL] === name);
   if (!name || own.length === 0) return null;
@@ -201,7 +213,7 @@ function checkPublishedMembers({ set, pods, slices }: ClusterResources): Resourc
     (endpoints ?? []).flatMap(({ addresses }) => addresses ?? []),
   );
   const hidden = pods
-    .map(readPodFacts)
+    .map(summarizePodStatus)
     .filter(
       ({ addresses: [first, ...more] }) =>
         first && ![first, ...more].some((one) => published.includes(one)),
@@ -224,7 +236,7 @@ function hasMeshSidecar(pod: PodObject): boolean {
 }
 
 /** Reports pods that have no mesh sidecar although a policy requires mutual TLS. */
-function checkStrictMtls({ pods, policies }: ClusterResources): ResourceFinding | null {
+function checkStrictMtls({ pods, policies }: ClusterResources): KubernetesResourceProblem | null {
   const inside = pods.filter(hasMeshSidecar);
   const outside = pods.filter((pod) => !hasMeshSidecar(pod));
   const strict = policies?.find(
@@ -251,7 +263,7 @@ function checkDisruptionBudget({
   pods,
   size,
   budgets,
-}: ClusterResources): ResourceFinding | null {
+}: ClusterResources): KubernetesResourceProblem | null {
   if (budgets === null) return null;
   const [pod] = pods;
   const budget = budgets.find(({ spec }) =>
@@ -296,7 +308,7 @@ const MAX_NAMES_SHOWN = 3;
 const MAX_EVIDENCE_ROWS = 8;
 
 /** Reports configured peer addresses that match no pod of the ensemble. */
-function checkConfiguredNames(resources: ClusterResources): ResourceFinding | null {
+function checkConfiguredNames(resources: ClusterResources): KubernetesResourceProblem | null {
   const { pods, configMaps, set, names, profile } = resources;
   const texts = [
     ...pods.flatMap((pod) =>
@@ -343,7 +355,7 @@ function explainUnknownName(
 ) {
   if (name === 'localhost' || /^(?:0\.0\.0\.0|127\.)/.test(name)) return null;
   if (isIP(name) !== 0) {
-    const known = pods.flatMap((pod) => readPodFacts(pod).addresses);
+    const known = pods.flatMap((pod) => summarizePodStatus(pod).addresses);
     return known.length < names.length || known.includes(name) ? null : 'no pod has this address';
   }
   const service = set?.spec.serviceName ?? null;

@@ -2,10 +2,10 @@ import { describeFileError, UsageError } from '../../../config/usage-error.ts';
 import type { Profile } from '../../../model/profile.ts';
 import { openInput } from '../../../util/regular-file.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
-import { describeLogMatch, mergeExplanations } from '../analyze/explanations.ts';
+import { explainLoggedError, mergeFailureExplanationsByCode } from '../analyze/explanations.ts';
 import type { EnsembleDiagnosis } from '../analyze/schema.ts';
 import { readLogLines } from './lines.ts';
-import { createLogScanner, type LogResult, type LogScanner } from './scanner.ts';
+import { createLogScanner, type LogScanner, type LogScanResult } from './scanner.ts';
 
 const MAX_LOG_SOURCES = 256;
 
@@ -13,16 +13,16 @@ const MAX_LOG_SOURCES = 256;
  * Searches a server log for known errors and returns their causes and remedies. The path `-` means
  * standard input. The result is never `healthy`, because a log cannot prove that an ensemble works.
  */
-export async function explainLog(
+export async function diagnoseLogFile(
   path: string,
   profile: Profile,
   profileSource: string,
 ): Promise<EnsembleDiagnosis> {
   const results = await scanLog(path, profile);
   const explanations = results.flatMap(({ source, match }) =>
-    match === null ? [] : [describeLogMatch(source, match)],
+    match === null ? [] : [explainLoggedError(source, match)],
   );
-  const causes = mergeExplanations(explanations).sort(
+  const causes = mergeFailureExplanationsByCode(explanations).sort(
     (a, b) => Number(a.follows) - Number(b.follows),
   );
   const [first] = causes;
@@ -55,7 +55,7 @@ export async function explainLog(
 async function scanLog(
   path: string,
   { name, logs }: Profile,
-): Promise<(LogResult & { source: string })[]> {
+): Promise<(LogScanResult & { source: string })[]> {
   if (logs === undefined) {
     throw new UsageError(
       `--log: the profile ${name} defines no error patterns for logs; define them under logs.signatures in a --profile-file`,

@@ -2,9 +2,9 @@ import type { LogRules, LogSignature } from '../../../model/log-schema.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 
 /** Whether the member was in the cluster at the end of its log. */
-export const LOG_STATES = ['joined', 'out', 'unknown'] as const;
+export const LOGGED_MEMBERSHIP_STATES = ['joined', 'out', 'unknown'] as const;
 
-export interface LogMatch {
+export interface LogErrorMatch {
   readonly signature: LogSignature;
   /**
    * The log line that shows the error, preceded by the previous line if the error's pattern needs
@@ -13,21 +13,21 @@ export interface LogMatch {
   readonly lines: readonly string[];
 }
 
-export interface LogResult {
-  readonly state: (typeof LOG_STATES)[number];
+export interface LogScanResult {
+  readonly state: (typeof LOGGED_MEMBERSHIP_STATES)[number];
   /**
    * The most specific known error that was logged after the member last joined the cluster, or null
    * if there is none.
    */
-  readonly match: LogMatch | null;
+  readonly match: LogErrorMatch | null;
 }
 
 export interface LogScanner {
   push(line: string): void;
-  getResult(): LogResult;
+  getResult(): LogScanResult;
 }
 
-interface RankedMatch extends LogMatch {
+interface RankedMatch extends LogErrorMatch {
   /**
    * The position of the matched pattern in the system's list of known log errors. A lower rank is
    * more specific and takes precedence.
@@ -62,7 +62,7 @@ export function createLogScanner(rules: LogRules): LogScanner {
     pattern: new RegExp(signature.pattern),
     context: compile(signature.context),
   }));
-  let state: LogResult['state'] = 'unknown';
+  let state: LogScanResult['state'] = 'unknown';
   let previousLine = '';
   let cause: RankedMatch | null = null;
   let symptoms: RankedMatch[] = [];

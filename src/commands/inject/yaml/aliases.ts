@@ -6,10 +6,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isAlias, isMap, isNode, isPair, isSeq, visit } from 'yaml';
 import {
-  findEntry,
-  findMergedValue,
-  findNode,
-  formatFlowNode,
+  findValueFromYamlMergeKey,
+  findYamlChildEntry,
+  findYamlNodeAtPath,
+  formatYamlNodeInline,
   getYamlEntryKey,
   getYamlEntryValue,
   type YamlPath,
@@ -27,14 +27,14 @@ import {
  * A place in a YAML document where `inject` replaced an alias or a merged value (`<<`) with a copy
  * of the value.
  */
-export interface NodeCopy {
+export interface ExpandedYamlAlias {
   readonly path: YamlPath;
   /** The anchor that the replaced alias named, or `null` if the value came from a merge key. */
   readonly anchor: string | null;
 }
 
 interface CopyEdit {
-  readonly copy: NodeCopy;
+  readonly copy: ExpandedYamlAlias;
   readonly edit: TextEdit;
 }
 
@@ -43,15 +43,15 @@ interface CopyEdit {
  * returns the text edits that give the fields separate copies. Returns no edits if no node is
  * shared.
  */
-export function copySharedNode(source: YamlSource, path: YamlPath): readonly CopyEdit[] {
+export function expandYamlAliasesOnPath(source: YamlSource, path: YamlPath): readonly CopyEdit[] {
   let node: unknown = source.document.contents;
   for (const [depth, step] of path.entries()) {
-    const entry = findEntry(source, node, step);
+    const entry = findYamlChildEntry(source, node, step);
     if (entry === undefined) {
       if (!isMap(node)) return [];
-      const merged = findMergedValue(source, node, String(step));
+      const merged = findValueFromYamlMergeKey(source, node, String(step));
       if (merged === undefined) return [];
-      const line = `${step}: ${formatFlowNode(merged)}`;
+      const line = `${step}: ${formatYamlNodeInline(merged)}`;
       const edit = addEntry(source.text, node, { block: [line], flow: [line], inline: line });
       return [{ copy: { path: path.slice(0, depth + 1), anchor: null }, edit }];
     }
@@ -78,7 +78,7 @@ function expandAliases({ document, aliasTargets }: YamlSource, node: unknown): C
         if (isPair(ancestor)) return [getYamlEntryKey(ancestor) ?? ''];
         return isSeq(ancestor) ? [ancestor.items.indexOf(ancestors[index + 1] ?? alias)] : [];
       });
-      const edit = replaceNode(alias, formatFlowNode(target));
+      const edit = replaceNode(alias, formatYamlNodeInline(target));
       copies.push({ copy: { path, anchor: alias.source }, edit });
     },
   });
@@ -89,17 +89,20 @@ function expandAliases({ document, aliasTargets }: YamlSource, node: unknown): C
  * Returns the edits that turn a copied value back into the YAML alias or merged value that it
  * replaced. The copy stays if the original node is gone or no longer has the same value.
  */
-export function restoreSharedNode(source: YamlSource, { path, anchor }: NodeCopy): TextEdit[] {
+export function restoreYamlAlias(
+  source: YamlSource,
+  { path, anchor }: ExpandedYamlAlias,
+): TextEdit[] {
   const { text, document } = source;
-  const copy = findNode(source, path);
+  const copy = findYamlNodeAtPath(source, path);
   if (!isNode(copy)) return [];
   const equalsCopy = (original: unknown) =>
     isNode(original) && isDeepStrictEqual(original.toJS(document), copy.toJS(document));
   if (anchor === null) {
-    const parent = findNode(source, path.slice(0, -1));
+    const parent = findYamlNodeAtPath(source, path.slice(0, -1));
     const key = String(path.at(-1));
-    return isMap(parent) && equalsCopy(findMergedValue(source, parent, key))
-      ? [removeEntry(text, parent, findEntry(source, parent, key))]
+    return isMap(parent) && equalsCopy(findValueFromYamlMergeKey(source, parent, key))
+      ? [removeEntry(text, parent, findYamlChildEntry(source, parent, key))]
       : [];
   }
   let anchored: unknown;

@@ -70,7 +70,11 @@ export function getYamlEntryValue(entry: unknown): unknown {
  * Finds a direct child of a YAML node: a mapping entry by its key, or a list item by its index or
  * `name` field. Entries that are inherited through a merge key (`<<`) are ignored.
  */
-export function findEntry(source: YamlSource, parent: unknown, step: string | number): unknown {
+export function findYamlChildEntry(
+  source: YamlSource,
+  parent: unknown,
+  step: string | number,
+): unknown {
   if (isMap(parent)) return parent.items.findLast((pair) => getYamlEntryKey(pair) === step);
   if (!isSeq(parent)) return undefined;
   if (typeof step === 'number') return parent.items[step];
@@ -81,15 +85,15 @@ export function findEntry(source: YamlSource, parent: unknown, step: string | nu
 }
 
 /** Finds the node at a path, without following aliases. */
-export function findNode(source: YamlSource, path: YamlPath): unknown {
+export function findYamlNodeAtPath(source: YamlSource, path: YamlPath): unknown {
   return path.reduce<unknown>(
-    (node, step) => getYamlEntryValue(findEntry(source, node, step)),
+    (node, step) => getYamlEntryValue(findYamlChildEntry(source, node, step)),
     source.document.contents,
   );
 }
 
 /** Finds the value that a mapping inherits for `key` through its merge keys. */
-export function findMergedValue(source: YamlSource, map: YAMLMap, key: string): unknown {
+export function findValueFromYamlMergeKey(source: YamlSource, map: YAMLMap, key: string): unknown {
   return map.items
     .filter((pair) => getYamlEntryKey(pair) === '<<')
     .flatMap(({ value }) => (isSeq(value) ? value.items : [value]))
@@ -100,7 +104,9 @@ export function findMergedValue(source: YamlSource, map: YAMLMap, key: string): 
 function lookUpKey(source: YamlSource, node: unknown, key: string): unknown {
   const map = resolveAlias(source, node);
   if (!isMap(map)) return undefined;
-  const value = getYamlEntryValue(findEntry(source, map, key)) ?? findMergedValue(source, map, key);
+  const value =
+    getYamlEntryValue(findYamlChildEntry(source, map, key)) ??
+    findValueFromYamlMergeKey(source, map, key);
   return resolveAlias(source, value);
 }
 
@@ -112,11 +118,11 @@ function resolveAlias({ aliasTargets }: YamlSource, node: unknown): unknown {
  * Formats a node on one line, in flow style. Plain scalars keep their spelling, because kubectl
  * follows YAML 1.1 and reads `0644` as an octal number and `yes` as a boolean.
  */
-export function formatFlowNode(node: unknown): string {
+export function formatYamlNodeInline(node: unknown): string {
   if (isAlias(node)) return `*${node.source}`;
-  if (isPair(node)) return `${formatFlowNode(node.key)}: ${formatFlowNode(node.value)}`;
+  if (isPair(node)) return `${formatYamlNodeInline(node.key)}: ${formatYamlNodeInline(node.value)}`;
   if (isCollection(node)) {
-    const entries = node.items.map(formatFlowNode).join(', ');
+    const entries = node.items.map(formatYamlNodeInline).join(', ');
     return isMap(node) ? `{${entries}}` : `[${entries}]`;
   }
   if (!isScalar(node)) return 'null';

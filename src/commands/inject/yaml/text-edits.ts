@@ -195,7 +195,11 @@ export function replaceValue(
 }
 
 /** Restores the inline value that `replaceValue` replaced. `original` is empty if the key had no value. */
-export function restoreValue(text: string, pair: Pair, original: string): readonly TextEdit[] {
+export function restoreOriginalYamlValue(
+  text: string,
+  pair: Pair,
+  original: string,
+): readonly TextEdit[] {
   const colonEnd = findColonEnd(text, pair);
   const start = getNodeStartOffset(pair.value);
   const insertion = insertText(colonEnd, original === '' ? '' : ` ${original}`);

@@ -1,13 +1,13 @@
-import { parsePipelineFilters, type SocketSelection } from './filters.ts';
+import { parsePipelineFilters, type SocketCommandScope } from './filters.ts';
 import { parseLsofArguments } from './lsof-arguments.ts';
-import { collectOptionLetters, splitPipeline } from './shell.ts';
+import { collectShortFlagLetters, splitPipeline } from './shell.ts';
 import { parseSsArguments } from './ss-arguments.ts';
 
 /**
  * A shell command that lists sockets, such as `netstat -tan | grep 8080`, found in the terminal
  * output that the user passed to `scan --input`.
  */
-export interface ListingCommand extends SocketSelection {
+export interface SocketToolCommand extends SocketCommandScope {
   readonly tool: 'netstat' | 'ss' | 'lsof' | 'proc';
   readonly text: string;
 }
@@ -24,7 +24,7 @@ const PROC =
  * parses it, or returns `null`. Any text may precede the command, such as a prompt, `sudo` or
  * `kubectl exec POD --`. A tool name in ordinary prose is ignored unless options follow it.
  */
-export function parseListingCommand(whole: string): ListingCommand | null {
+export function parseSocketToolCommand(whole: string): SocketToolCommand | null {
   if (!ANY_TOOL.test(whole)) return null;
   const line = whole.slice(0, 4000);
   const proc = [...line.matchAll(PROC)].at(-1);
@@ -36,7 +36,7 @@ export function parseListingCommand(whole: string): ListingCommand | null {
   return null;
 }
 
-function parseToolCommand(text: string, before: string): ListingCommand | null {
+function parseToolCommand(text: string, before: string): SocketToolCommand | null {
   const [[name = '', ...args] = [], ...rest] = splitPipeline(text);
   const tool = /^ss/i.test(name) ? 'ss' : /^lsof/i.test(name) ? 'lsof' : 'netstat';
   const hasOptions = args[0]?.startsWith('-') === true;
@@ -52,7 +52,7 @@ function parseToolCommand(text: string, before: string): ListingCommand | null {
   return { ...selection, tool, text: text.slice(0, 200).trim(), filters };
 }
 
-function parseProcCommand(text: string): ListingCommand {
+function parseProcCommand(text: string): SocketToolCommand {
   const [words = [], ...rest] = splitPipeline(text);
   const files = words.filter((word) => word.includes('/net/tcp'));
   const isBoth = files.length > 1 || files.some((file) => /[*}]$/.test(file));
@@ -73,8 +73,8 @@ function parseProcCommand(text: string): ListingCommand {
  * Parses the arguments of net-tools, BusyBox, BSD or Windows `netstat`. Listeners require `-a` or
  * `-l`, and `-l` alone omits connections.
  */
-function parseNetstatArguments(args: readonly string[]): SocketSelection {
-  const letters = collectOptionLetters(args);
+function parseNetstatArguments(args: readonly string[]): SocketCommandScope {
+  const letters = collectShortFlagLetters(args);
   const listens = letters.includes('l');
   const isAll = letters.includes('a');
   const isPart = /[46]/.test(letters) || args.some((word) => /^inet6?$/.test(word));

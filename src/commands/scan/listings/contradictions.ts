@@ -1,7 +1,7 @@
 import { groupBy } from '../../../model/collections.ts';
 import type { Socket } from '../../../model/socket.ts';
 import type { HostSocketList } from './hosts.ts';
-import type { PortGroups } from './port-groups.ts';
+import type { ServerPortsByPurpose } from './port-groups.ts';
 
 /**
  * A reason why pasted netstat, ss or lsof output may lack some of a host's sockets. For example,
@@ -37,7 +37,7 @@ export type IncompleteOutputReason =
  */
 export function excludePortsWithOmittedSockets(
   host: HostSocketList,
-  ports: PortGroups,
+  ports: ServerPortsByPurpose,
   origin: { readonly stated: boolean; readonly unfiltered: boolean },
   completePorts: { readonly listeners: Set<number>; readonly connections: Set<number> },
   incompleteReasons: Set<IncompleteOutputReason>,
@@ -129,7 +129,7 @@ function* inferListeningPorts(
  */
 function findUndercountedPorts(
   established: readonly Socket[],
-  { minConnections }: PortGroups,
+  { minConnections }: ServerPortsByPurpose,
 ): number[] {
   const isUndercounted = ([port, minimum]: readonly [number, number]): boolean => {
     const outbound = established.filter(({ remote }) => remote.port === port);

@@ -1,19 +1,26 @@
 import type { Profile } from '../../../model/profile.ts';
 import type { FullyScannedPorts, Socket, SocketScanCompleteness } from '../../../model/socket.ts';
 import { excludePortsWithOmittedSockets, type IncompleteOutputReason } from './contradictions.ts';
-import type { SocketSelection } from './filters.ts';
+import type { SocketCommandScope } from './filters.ts';
 import {
+  findClientPortsOffByOne,
   findLoopbackPeerPorts,
-  findNonVoterPorts,
   findPortForwarders,
-  findShiftedClientPorts,
+  findPortsSuggestingNonVotingMember,
   hasLoopbackPeers,
   hasSeveralMembersOnHost,
 } from './host-setups.ts';
 import type { HostSocketList } from './hosts.ts';
-import { groupProfilePorts, hasRequiredListener, type PortGroups } from './port-groups.ts';
+import {
+  groupServerPortsByPurpose,
+  listensOnAnyRequiredPort,
+  type ServerPortsByPurpose,
+} from './port-groups.ts';
 import { hasSocketRows } from './section.ts';
-import { type OutputWithKnownSocketSelection, printsAllSocketsOnPort } from './selection.ts';
+import {
+  type SocketOutputWithKnownCommandScope,
+  wouldCommandListAllSocketsOnPort,
+} from './selection.ts';
 
 /**
  * The ports for which pasted netstat, ss or lsof output shows all of a host's sockets, and the
@@ -47,9 +54,9 @@ export function assessSocketListCompleteness(
   capture: readonly number[],
   votersKnown = false,
 ): SocketListCompleteness {
-  const ports = groupProfilePorts(profile);
+  const ports = groupServerPortsByPurpose(profile);
   const gaps = new Set<IncompleteOutputReason>();
-  const selection = host.sections.flatMap((section): OutputWithKnownSocketSelection[] =>
+  const selection = host.sections.flatMap((section): SocketOutputWithKnownCommandScope[] =>
     section.selection === null ? [] : [{ ...section, selection: section.selection }],
   );
   const usable = selection.filter((one) => includesServerSockets(one.selection, host, ports, gaps));
@@ -67,9 +74,11 @@ export function assessSocketListCompleteness(
   );
   const unfiltered = usable.length > 0 && usable.every((one) => one.selection.filters.length === 0);
   excludeUncertainPorts(host, profile, ports, completePorts, gaps);
-  const nonVoterPorts = votersKnown ? [] : findNonVoterPorts(host.sockets, profile);
+  const nonVoterPorts = votersKnown
+    ? []
+    : findPortsSuggestingNonVotingMember(host.sockets, profile);
   if (nonVoterPorts.length > 0) gaps.add('possibly-non-voting');
-  const moved = findShiftedClientPorts(host.sockets, ports);
+  const moved = findClientPortsOffByOne(host.sockets, ports);
   if (moved.length > 0) gaps.add('shifted-client-port');
   for (const port of [...nonVoterPorts, ...moved]) completePorts.listeners.delete(port);
   excludePortsWithOmittedSockets(host, ports, { stated, unfiltered }, completePorts, gaps);
@@ -93,7 +102,7 @@ export function assessSocketListCompleteness(
  */
 function isCompleteProcTable(
   host: HostSocketList,
-  usable: readonly OutputWithKnownSocketSelection[],
+  usable: readonly SocketOutputWithKnownCommandScope[],
 ): boolean {
   return (
     usable.length > 0 &&
@@ -115,19 +124,19 @@ function isCompleteProcTable(
  * listener of that server. Otherwise this function adds the reason to `gaps`.
  */
 function includesServerSockets(
-  selection: SocketSelection,
+  selection: SocketCommandScope,
   host: HostSocketList,
-  ports: PortGroups,
+  ports: ServerPortsByPurpose,
   gaps: Set<IncompleteOutputReason>,
 ): boolean {
-  if (selection.part === null || hasRequiredListener(host.sockets, ports)) return true;
+  if (selection.part === null || listensOnAnyRequiredPort(host.sockets, ports)) return true;
   gaps.add(selection.part);
   return false;
 }
 
 function deriveCompletePortsFromCommands(
-  sections: readonly OutputWithKnownSocketSelection[],
-  { all: own, roles, required, links }: PortGroups,
+  sections: readonly SocketOutputWithKnownCommandScope[],
+  { all: own, roles, required, links }: ServerPortsByPurpose,
   capture: readonly number[],
   gaps: Set<IncompleteOutputReason>,
 ): CompletePorts {
@@ -144,7 +153,9 @@ function deriveCompletePortsFromCommands(
   const shown = (listens: boolean): Set<number> => {
     const ports = new Set(
       [...own, ...capture].filter((port) =>
-        sections.some((section) => printsAllSocketsOnPort(section, port, listens, getOwner(port))),
+        sections.some((section) =>
+          wouldCommandListAllSocketsOnPort(section, port, listens, getOwner(port)),
+        ),
       ),
     );
     // Some ports are alternatives for one purpose, such as a plaintext and a TLS client port. Users
@@ -174,14 +185,14 @@ function deriveCompletePortsFromCommands(
  */
 function guessCompletePortsFromSockets(
   sockets: readonly Socket[],
-  ports: PortGroups,
+  ports: ServerPortsByPurpose,
   gaps: Set<IncompleteOutputReason>,
 ): CompletePorts {
   const listens = sockets.some(({ state }) => state === 'listen');
   const connects = sockets.some(({ state }) => state !== 'listen');
   if (!listens) gaps.add('no-listeners');
   if (!connects) gaps.add('no-connections');
-  if (!listens || !connects || !hasRequiredListener(sockets, ports)) {
+  if (!listens || !connects || !listensOnAnyRequiredPort(sockets, ports)) {
     gaps.add('fragment');
     // The input is only an excerpt. If it shows a peer port that is bound only to loopback, assume
     // that the user included every listening socket of that port, so that the wrong bind address
@@ -209,7 +220,7 @@ function guessCompletePortsFromSockets(
 function excludeUncertainPorts(
   { sections, sockets, wasSplit }: HostSocketList,
   profile: Profile,
-  ports: PortGroups,
+  ports: ServerPortsByPurpose,
   { listeners, connections }: CompletePorts,
   gaps: Set<IncompleteOutputReason>,
 ): void {

@@ -1,6 +1,6 @@
 import type { Endpoint } from '../../../model/socket.ts';
 import { parseAddress } from '../../../sockets/printed-address.ts';
-import type { ListingTool } from './formats.ts';
+import type { SocketToolName } from './formats.ts';
 
 /** A parsed local or remote `ADDRESS:PORT` column of netstat, ss or lsof output. */
 interface ParsedEndpoint {
@@ -30,7 +30,7 @@ const COLUMN_CHARS = 23;
  */
 export function parseEndpoint(
   text: string,
-  tool: ListingTool,
+  tool: SocketToolName,
 ): ParsedEndpoint | EndpointParseError {
   const at = text.lastIndexOf(hasDottedPort(text) ? '.' : ':');
   const host = text.slice(0, at);

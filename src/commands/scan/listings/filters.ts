@@ -1,12 +1,12 @@
 import type { Endpoint, TcpState } from '../../../model/socket.ts';
-import { compilePatterns, type PatternOptions } from './pattern.ts';
+import { compileGrepPatterns, type GrepPatternOptions } from './pattern.ts';
 
 /**
  * One socket as netstat, ss or lsof prints it. quorum-probe tests such sockets against the filters
  * in the user's command to learn which sockets the command would hide. `grep` tests the line of
  * text, and the filter arguments of `ss` and `lsof` test the endpoints.
  */
-export interface PrintedSocket {
+export interface SocketOutputLine {
   readonly text: string;
   readonly local: Endpoint;
   readonly remote: Endpoint;
@@ -16,13 +16,13 @@ export interface PrintedSocket {
  * Emulates a filter in a pasted command line, such as `grep 8080`, and returns true if the filter
  * would print the socket. `null` represents a filter that cannot be emulated.
  */
-export type RowFilter = ((row: PrintedSocket) => boolean) | null;
+export type SocketLineFilter = ((row: SocketOutputLine) => boolean) | null;
 
 /**
  * Describes which sockets a netstat, ss or lsof command line prints. For example, `ss -ltn` prints
  * listeners but no connections.
  */
-export interface SocketSelection {
+export interface SocketCommandScope {
   readonly listeners: boolean;
   readonly connections: boolean;
   /**
@@ -30,7 +30,7 @@ export interface SocketSelection {
    * processes.
    */
   readonly part: 'one-family' | 'some-processes' | null;
-  readonly filters: readonly RowFilter[];
+  readonly filters: readonly SocketLineFilter[];
   /** If `ss` filters by a single state, it omits the state column. This field holds that state. */
   readonly onlyState?: TcpState;
 }
@@ -50,7 +50,7 @@ const NON_FILTERING_COMMAND =
 export function parsePipelineFilters(
   commands: readonly (readonly string[])[],
   headerLines: number,
-): readonly RowFilter[] {
+): readonly SocketLineFilter[] {
   return commands.flatMap((command) => {
     const [path = '', ...args] = command[0] === 'sudo' ? command.slice(1) : command;
     const name = path.toLowerCase().replace(/^.*[\\/]|\.exe$/g, '');
@@ -65,7 +65,7 @@ function keepsAllRows(name: string, args: readonly string[], headerLines: number
   return firstLine !== undefined && Number(firstLine) <= headerLines + 1;
 }
 
-function parseFilter(name: string, args: readonly string[]): RowFilter {
+function parseFilter(name: string, args: readonly string[]): SocketLineFilter {
   if (/^(?:[zef]?grep|rg|ag)$/.test(name)) return parseGrep(name, args);
   if (/^[gmn]?awk$/.test(name)) return parseAwk(args.at(-1) ?? '');
   if (name === 'findstr' || name === 'find') return parseWindowsFind(name, args);
@@ -75,9 +75,9 @@ function parseFilter(name: string, args: readonly string[]): RowFilter {
 
 function createTextFilter(
   patterns: readonly string[],
-  options: PatternOptions & { readonly invert?: boolean },
-): RowFilter {
-  const matches = compilePatterns(patterns, options);
+  options: GrepPatternOptions & { readonly invert?: boolean },
+): SocketLineFilter {
+  const matches = compileGrepPatterns(patterns, options);
   return matches && (({ text }) => matches(text) !== (options.invert ?? false));
 }
 
@@ -99,7 +99,7 @@ const LONG_GREP_OPTIONS: ReadonlyMap<string, string> = new Map([
  */
 const GREP_OUTPUT_OPTION = /^--(?:$|colou?r|line-buffered|no-|(?:after-|before-)?context=)/;
 
-function parseGrep(name: string, allArgs: readonly string[]): RowFilter {
+function parseGrep(name: string, allArgs: readonly string[]): SocketLineFilter {
   const args = allArgs
     .filter((arg, i) => !GREP_OUTPUT_OPTION.test(arg) && !/^-\w*[ABC]$/.test(allArgs[i - 1] ?? ''))
     .map((arg) => LONG_GREP_OPTIONS.get(arg) ?? arg.replace(/^--regexp=/, ''));
@@ -125,7 +125,7 @@ function parseGrep(name: string, allArgs: readonly string[]): RowFilter {
  * Converts a simple awk program to a function that tests a line. It supports `/PATTERN/`, `$N ~
  * /PATTERN/` and `$N == "TEXT"`, and ignores a trailing `{…}` action.
  */
-function parseAwk(program: string): RowFilter {
+function parseAwk(program: string): SocketLineFilter {
   const condition = program.replace(/\{[^{}]*\}\s*$/, '').trim();
   const match = /^(?:\$(\d)\s*(~|==)\s*)?(?:\/([^/]+)\/|"([^"]*)")$/.exec(condition);
   if (match === null) return null;
@@ -133,13 +133,13 @@ function parseAwk(program: string): RowFilter {
   const matches =
     operator === '=='
       ? (field: string) => field === quoted
-      : compilePatterns([regex ?? quoted], { syntax: 'extended' });
+      : compileGrepPatterns([regex ?? quoted], { syntax: 'extended' });
   if (matches === null) return null;
   return ({ text }) => matches([text, ...text.trim().split(/\s+/)][Number(column)] ?? '');
 }
 
 /** Parses `sed -n '/PATTERN/p'`. */
-function parseSed(args: readonly string[]): RowFilter {
+function parseSed(args: readonly string[]): SocketLineFilter {
   const pattern = /^\/([^/]+)\/p$/.exec(args.at(-1) ?? '')?.[1];
   if (pattern === undefined || !args.includes('-n')) return null;
   const isExtended = args.includes('-E') || args.includes('-r');
@@ -150,7 +150,7 @@ function parseSed(args: readonly string[]): RowFilter {
  * Converts a Windows `find` or `findstr` command to a function that tests a line. `findstr "2181
  * 2888"` matches either number, whereas `find` and `findstr /c:` match the whole string.
  */
-function parseWindowsFind(name: 'find' | 'findstr', args: readonly string[]): RowFilter {
+function parseWindowsFind(name: 'find' | 'findstr', args: readonly string[]): SocketLineFilter {
   const phrases = args.filter((arg) => /^\/c:/i.test(arg)).map((arg) => arg.slice(3));
   const operands = args.filter((arg) => !arg.startsWith('/'));
   const options = args.filter((arg) => /^\/(?!c:)/i.test(arg)).map((arg) => arg.toLowerCase());
@@ -167,7 +167,7 @@ function parseWindowsFind(name: 'find' | 'findstr', args: readonly string[]): Ro
 }
 
 /** Parses PowerShell's `Select-String`, which takes a comma-separated list of patterns. */
-function parseSelectString(args: readonly string[]): RowFilter {
+function parseSelectString(args: readonly string[]): SocketLineFilter {
   const options = args.map((arg) => arg.toLowerCase());
   const patterns = args.filter((arg) => !arg.startsWith('-')).flatMap((arg) => arg.split(','));
   return createTextFilter(

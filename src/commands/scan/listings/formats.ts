@@ -1,5 +1,5 @@
 /** The tools whose lists of sockets `scan --input` can parse. */
-export type ListingTool =
+export type SocketToolName =
   | 'netstat'
   | 'bsd-netstat'
   | 'windows-netstat'
@@ -25,7 +25,7 @@ export interface SupportedFormat {
 }
 
 /** The supported formats by tool. The table in REFERENCE.md is generated from this object. */
-export const SUPPORTED_FORMATS: Readonly<Record<ListingTool, SupportedFormat>> = {
+export const SUPPORTED_FORMATS: Readonly<Record<SocketToolName, SupportedFormat>> = {
   proc: {
     name: '/proc/net/tcp',
     commands: '`cat /proc/net/tcp /proc/net/tcp6`',

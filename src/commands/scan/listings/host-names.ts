@@ -33,7 +33,7 @@ const OPTION_WITH_VALUE =
  * A shell prompt, remote command or heading in pasted terminal output that shows which host printed
  * the following lines. `host` is `null` for a prompt without a host name.
  */
-export interface HostMarker {
+export interface HostNameHint {
   readonly host: string | null;
 }
 
@@ -43,7 +43,7 @@ const FILE = /\.(?:sh|py|txt|log|cfg|conf|ya?ml|json|properties|md|exe|jar)$/i;
  * Determines which host printed the following terminal output. The line may be a shell prompt, a
  * command such as `ssh HOST` or `kubectl exec POD`, or a heading such as `node1:`.
  */
-export function parseHostMarker(line: string): HostMarker | null {
+export function parseHostFromPromptOrHeading(line: string): HostNameHint | null {
   const text = line.slice(0, 400);
   for (const pattern of REMOTE_COMMANDS) {
     const name = parseTarget(pattern.exec(text)?.[1]);
@@ -62,7 +62,7 @@ export function parseHostMarker(line: string): HostMarker | null {
  * Parses the host name from the line prefix of a log or parallel shell, such as `zk-0 | `, `zk1: `
  * or `Nov 25 10:00:00 zk-0 agent: `.
  */
-export function parseHostPrefix(before: string): string | null {
+export function parseHostFromLogPrefix(before: string): string | null {
   const text = before.trim().slice(-120);
   const syslog = /^[A-Z][a-z]{2}\s{1,2}\d{1,2} [\d:]{8} ([\w.-]{1,80})\s/.exec(text)?.[1];
   if (syslog !== undefined) return syslog;

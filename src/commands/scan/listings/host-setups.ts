@@ -6,14 +6,17 @@ import { groupBy } from '../../../model/collections.ts';
 import type { Profile } from '../../../model/profile.ts';
 import { isLoopback, type Socket } from '../../../model/socket.ts';
 import { findLocalConnectionPorts } from './contradictions.ts';
-import type { PortGroups } from './port-groups.ts';
+import type { ServerPortsByPurpose } from './port-groups.ts';
 
 /**
  * Detects a host that may be a non-voting member: it serves clients and connects to a port that
  * only voting members open, but does not listen on that port itself. Returns those ports, so that
  * they are not wrongly reported as closed.
  */
-export function findNonVoterPorts(sockets: readonly Socket[], { ports }: Profile): number[] {
+export function findPortsSuggestingNonVotingMember(
+  sockets: readonly Socket[],
+  { ports }: Profile,
+): number[] {
   const listens = (port: number): boolean =>
     sockets.some(({ state, local }) => state === 'listen' && local.port === port);
   const serves = ports
@@ -35,9 +38,9 @@ export function findNonVoterPorts(sockets: readonly Socket[], { ports }: Profile
  * + 1. Operators often move the client port in this way if a proxy runs in front of each server, so
  * the closed port does not prove a fault.
  */
-export function findShiftedClientPorts(
+export function findClientPortsOffByOne(
   sockets: readonly Socket[],
-  { all, requiredClient }: PortGroups,
+  { all, requiredClient }: ServerPortsByPurpose,
 ): number[] {
   const listeners = sockets.flatMap(({ state, local: { port }, owner }) =>
     state === 'listen' ? [{ port, program: owner.kind === 'process' ? owner.program : null }] : [],
@@ -86,7 +89,10 @@ export function isOwnedByPortForwarder({ owner }: Socket): boolean {
  * socket on the monitored server's required ports. The server then runs in a container or on
  * another host, so this host's netstat or ss output does not show its sockets.
  */
-export function findPortForwarders(sockets: readonly Socket[], { required }: PortGroups): string[] {
+export function findPortForwarders(
+  sockets: readonly Socket[],
+  { required }: ServerPortsByPurpose,
+): string[] {
   const listeners = sockets.filter(
     ({ state, local }) => state === 'listen' && required.has(local.port),
   );
@@ -111,7 +117,7 @@ function isForwarder(program: string): boolean {
 export function hasSeveralMembersOnHost(
   sockets: readonly Socket[],
   profile: Profile,
-  ports: PortGroups,
+  ports: ServerPortsByPurpose,
 ): boolean {
   const listening = new Set(
     sockets.filter(({ state }) => state === 'listen').map(({ local }) => local.port),
@@ -127,7 +133,10 @@ export function hasSeveralMembersOnHost(
 }
 
 /** Returns the peer ports whose listeners are all bound to a loopback address. */
-export function findLoopbackPeerPorts(sockets: readonly Socket[], { links }: PortGroups): number[] {
+export function findLoopbackPeerPorts(
+  sockets: readonly Socket[],
+  { links }: ServerPortsByPurpose,
+): number[] {
   const listeners = sockets.filter(
     ({ state, local }) => state === 'listen' && links.has(local.port),
   );
@@ -147,7 +156,7 @@ const MAX_PORT_DISTANCE = 9;
  * host. This works even if a filter such as `grep PID` removed the other members' sockets from the
  * output.
  */
-export function hasLoopbackPeers(sockets: readonly Socket[], ports: PortGroups): boolean {
+export function hasLoopbackPeers(sockets: readonly Socket[], ports: ServerPortsByPurpose): boolean {
   const loopbackPorts = findLoopbackPeerPorts(sockets, ports);
   const connections = sockets.filter(
     ({ state, remote }) => state === 'established' && isLoopback(remote.address),

@@ -1,14 +1,14 @@
-import { CAPTURE_PORTS } from '../../../links/mesh.ts';
+import { MESH_REDIRECT_PORTS } from '../../../links/mesh.ts';
 import { findMostFrequent } from '../../../model/collections.ts';
 import {
   type Address,
   formatFourTuple,
-  formatReversedTuple,
+  formatReversedFourTuple,
   type Socket,
 } from '../../../model/socket.ts';
 import { isSameHost } from './host-names.ts';
 import { hasSocketRows, type SocketCommandOutput } from './section.ts';
-import { type OutputWithSocketSelection, splitCurrentAndObsoleteOutputs } from './selection.ts';
+import { type SocketOutputWithCommandScope, splitCurrentAndObsoleteOutputs } from './selection.ts';
 
 /**
  * All sockets of one host in pasted terminal output, merged from one or several netstat, ss or lsof
@@ -21,7 +21,7 @@ export interface HostSocketList {
    * The output of each netstat, ss or lsof command that ran on this host. If a command was
    * repeated, only its latest output is included.
    */
-  readonly sections: readonly OutputWithSocketSelection[];
+  readonly sections: readonly SocketOutputWithCommandScope[];
   /**
    * The number of command outputs that are ignored because a later command printed the same sockets
    * again.
@@ -106,7 +106,7 @@ const isListener = ({ state }: Socket): boolean => state === 'listen';
  * not reliably identify the host, because a transparent proxy can bind to a remote peer's address.
  */
 function hasMeshProxyListener(rows: readonly Socket[]): boolean {
-  return rows.some((row) => isListener(row) && CAPTURE_PORTS.includes(row.local.port));
+  return rows.some((row) => isListener(row) && MESH_REDIRECT_PORTS.includes(row.local.port));
 }
 
 /**
@@ -138,7 +138,7 @@ function showsBothConnectionEnds(a: readonly Socket[], b: readonly Socket[]): bo
       isSpecific(row.local.address) &&
       isSpecific(row.remote.address) &&
       row.local.address !== row.remote.address &&
-      seen.has(formatReversedTuple(row)),
+      seen.has(formatReversedFourTuple(row)),
   );
 }
 
@@ -203,7 +203,7 @@ function splitByAddress(host: HostSocketList): HostSocketList[] {
 }
 
 /** The suffix that marks a truncated address. */
-export const TRUNCATION_MARK = '…';
+export const TRUNCATED_ADDRESS_SUFFIX = '…';
 
 /**
  * Replaces the truncated forms of the host's IPv6 address with the longest one. netstat cuts
@@ -214,11 +214,12 @@ export const TRUNCATION_MARK = '…';
 function normalizeTruncatedAddresses(rows: readonly Socket[]): readonly Socket[] {
   const prefixes = rows
     .map(({ local }) => local.address)
-    .filter((one) => one.endsWith(TRUNCATION_MARK));
+    .filter((one) => one.endsWith(TRUNCATED_ADDRESS_SUFFIX));
   const [own] = prefixes.sort((a, b) => b.length - a.length);
   if (own === undefined) return rows;
   const looksOwn = (address: Address): boolean =>
-    address.endsWith(TRUNCATION_MARK) && own.startsWith(address.slice(0, -TRUNCATION_MARK.length));
+    address.endsWith(TRUNCATED_ADDRESS_SUFFIX) &&
+    own.startsWith(address.slice(0, -TRUNCATED_ADDRESS_SUFFIX.length));
   const ends = new Set(rows.map(({ local, remote }) => `${local.port} ${remote.port}`));
   return rows.map((row) => {
     const { local, remote } = row;

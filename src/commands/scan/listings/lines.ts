@@ -28,7 +28,7 @@ const ENTITIES: ReadonlyMap<string, string> = new Map([
  * codes, quote markers, table borders, HTML tags and JSON escapes. Blank lines and code fences
  * become `''`, so that the parser does not join the lines around them.
  */
-export function* readCleanLines(text: string): Generator<string> {
+export function* readLinesWithoutMarkup(text: string): Generator<string> {
   // Some editors and terminals end a line with one or two carriage returns.
   const plain = (HTML.test(text.slice(0, 1_000_000)) ? convertHtmlToText(text) : text).replace(
     /\r+\n?/g,

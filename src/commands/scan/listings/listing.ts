@@ -1,14 +1,14 @@
-import { parseListingCommand } from './command.ts';
-import { isSameHost, parseHostMarker, parseHostPrefix } from './host-names.ts';
-import { readCleanLines } from './lines.ts';
-import { createUnreadableRow } from './row.ts';
+import { parseSocketToolCommand } from './command.ts';
+import { isSameHost, parseHostFromLogPrefix, parseHostFromPromptOrHeading } from './host-names.ts';
+import { readLinesWithoutMarkup } from './lines.ts';
+import { createSocketParseFailure } from './row.ts';
 import {
-  isPartialRow,
+  isIncompleteSocketLine,
   isSocketRowContinuation,
   looksLikeSocketRow,
   type MatchedSocketRow,
-  parseRowsInLine,
-  type RowLayout,
+  parseSocketsInLine,
+  type SocketTableLayout,
 } from './rows.ts';
 import {
   createCommandOutput,
@@ -30,10 +30,10 @@ interface ParserState {
    */
   previous: 'listing' | 'blank' | 'other';
   /** The layout of the current table of sockets, according to its header line. */
-  layout: RowLayout;
+  layout: SocketTableLayout;
 }
 
-const NO_HEADER: RowLayout = { datagrams: false, stateless: false, edge: null };
+const NO_HEADER: SocketTableLayout = { datagrams: false, stateless: false, edge: null };
 
 /**
  * The maximum number of command outputs that are parsed from one pasted text. Real input has far
@@ -53,7 +53,7 @@ const MAX_FILTERED_LINE_CHARS = 1_000;
  * command in input order. The text may mix `netstat`, `ss`, `lsof` and `/proc/net/tcp` output with
  * prompts, log prefixes and other lines. Parsing takes linear time.
  */
-export function parseListing(text: string): readonly SocketCommandOutput[] {
+export function parseSocketToolOutput(text: string): readonly SocketCommandOutput[] {
   const first = createCommandOutput(null, null);
   const parser: ParserState = {
     sections: [first],
@@ -62,7 +62,7 @@ export function parseListing(text: string): readonly SocketCommandOutput[] {
     layout: NO_HEADER,
   };
   let row = '';
-  for (const line of readCleanLines(text)) {
+  for (const line of readLinesWithoutMarkup(text)) {
     if (isSocketRowContinuation(row, line)) {
       row += ` ${line.trim()}`;
       continue;
@@ -92,7 +92,7 @@ function readLine(parser: ParserState, line: string): void {
     return;
   }
   const { layout, section } = parser;
-  const found = parseRowsInLine(line, layout, section.command?.onlyState ?? null);
+  const found = parseSocketsInLine(line, layout, section.command?.onlyState ?? null);
   if (found.rows.length > 0) {
     applyCommandAndHost(parser, found.before, true);
     parser.previous = 'listing';
@@ -102,7 +102,7 @@ function readLine(parser: ParserState, line: string): void {
     for (const one of found.rows)
       addRow(
         parser.section,
-        isTruncated ? { ...one, row: createUnreadableRow('cut-port') } : one,
+        isTruncated ? { ...one, row: createSocketParseFailure('cut-port') } : one,
         line,
       );
     return;
@@ -112,7 +112,7 @@ function readLine(parser: ParserState, line: string): void {
   applyCommandAndHost(parser, line, false);
   if (header === null) applyOmission(parser, line);
   const text = line.slice(0, 160);
-  if (isPartialRow(line)) parser.section.unread.push({ reason: 'short', text });
+  if (isIncompleteSocketLine(line)) parser.section.unread.push({ reason: 'short', text });
   else if (!layout.datagrams && looksLikeSocketRow(line))
     parser.section.unread.push({ reason: 'unknown-form', text });
 }
@@ -152,9 +152,9 @@ function applyHeader(parser: ParserState, header: SocketTableHeader, line: strin
 function applyCommandAndHost(parser: ParserState, text: string, beforeRow: boolean): void {
   if (text.trim() === '') return;
   const { section } = parser;
-  const command = parseListingCommand(text);
-  const marker = parseHostMarker(text);
-  const prefix = beforeRow && command === null ? parseHostPrefix(text) : null;
+  const command = parseSocketToolCommand(text);
+  const marker = parseHostFromPromptOrHeading(text);
+  const prefix = beforeRow && command === null ? parseHostFromLogPrefix(text) : null;
   const host = prefix ?? (beforeRow && command === null ? null : (marker?.host ?? null));
   // A following shell prompt or heading proves that the previous command ran, even if it printed
   // nothing. Commands without prompts may be instructions that the user copied but never ran.

@@ -1,5 +1,5 @@
 import { parsePort } from './endpoint.ts';
-import type { RowFilter, SocketSelection } from './filters.ts';
+import type { SocketCommandScope, SocketLineFilter } from './filters.ts';
 
 /** Matches `-i` and its address, as in `-iTCP`, `-nPiTCP` and `-i TCP`. */
 const INTERNET_OPTION = /(?<=^| )-([A-Za-z]*?)i(?: (?!-))?(\S*)/g;
@@ -9,7 +9,7 @@ const INTERNET_OPTION = /(?<=^| )-([A-Za-z]*?)i(?: (?!-))?(\S*)/g;
  * sockets that match any of its selection options. It prints other users' sockets only if it runs
  * as root.
  */
-export function parseLsofArguments(args: readonly string[], isRoot: boolean): SocketSelection {
+export function parseLsofArguments(args: readonly string[], isRoot: boolean): SocketCommandScope {
   const line = args.join(' ');
   const addresses = [...line.matchAll(INTERNET_OPTION)].map(([, , address = '']) => address);
   const options = line.replace(INTERNET_OPTION, '-$1');
@@ -38,7 +38,7 @@ function selectsState(states: readonly string[], state: string): boolean {
   return isExclusion ? !states.includes(`^${state}`) : states.includes(state);
 }
 
-function combineWithOr(filters: readonly RowFilter[]): RowFilter {
+function combineWithOr(filters: readonly SocketLineFilter[]): SocketLineFilter {
   return filters.includes(null) ? null : (row) => filters.some((filter) => filter?.(row));
 }
 
@@ -46,7 +46,7 @@ function combineWithOr(filters: readonly RowFilter[]): RowFilter {
  * Converts the argument of `lsof -i`, `[46][TCP][@HOST][:PORTS]`, to a filter that accepts a socket
  * if its local or remote endpoint matches.
  */
-function parseInternetAddress(text: string): RowFilter {
+function parseInternetAddress(text: string): SocketLineFilter {
   const match = /^[46]?(tcp|udp)?(?:@([\d.]+))?(?::([\w,-]+))?$/i.exec(text);
   if (match === null) return null;
   const [, protocol = 'tcp', host, ports = '0-65535'] = match;
@@ -54,7 +54,7 @@ function parseInternetAddress(text: string): RowFilter {
   return combineWithOr(ports.split(',').map((range) => parsePortRange(range, host)));
 }
 
-function parsePortRange(range: string, host: string | undefined): RowFilter {
+function parsePortRange(range: string, host: string | undefined): SocketLineFilter {
   const [first, last = first] = (/^\d+-\d+$/.test(range) ? range.split('-') : [range]).map(
     parsePort,
   );

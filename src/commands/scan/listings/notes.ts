@@ -1,4 +1,4 @@
-import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../../../links/mesh.ts';
+import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../../links/mesh.ts';
 import { findMostFrequent } from '../../../model/collections.ts';
 import { isPeerPort, type Profile } from '../../../model/profile.ts';
 import type { SocketToolOutputReport } from '../../../model/report.ts';
@@ -6,10 +6,10 @@ import type { SocketScanCompleteness } from '../../../model/socket.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import type { IncompleteOutputReason } from './contradictions.ts';
 import type { SocketListCompleteness } from './coverage.ts';
-import { type ListingTool, SUPPORTED_FORMATS } from './formats.ts';
-import { findPortForwarders, findShiftedClientPorts } from './host-setups.ts';
+import { type SocketToolName, SUPPORTED_FORMATS } from './formats.ts';
+import { findClientPortsOffByOne, findPortForwarders } from './host-setups.ts';
 import type { HostSocketList } from './hosts.ts';
-import { groupProfilePorts } from './port-groups.ts';
+import { groupServerPortsByPurpose } from './port-groups.ts';
 import { hasSocketRows } from './section.ts';
 
 const FIRST_UNPRIVILEGED_PORT = 1024;
@@ -18,7 +18,7 @@ const FIRST_UNPRIVILEGED_PORT = 1024;
  * Builds the part of a scan report that describes the pasted input: how many sockets were parsed,
  * what the input leaves out, and which command would print the rest.
  */
-export function buildListingReport(
+export function buildInputCompletenessReport(
   host: HostSocketList,
   { coverage, gaps, filtered }: SocketListCompleteness,
   profile: Profile,
@@ -26,7 +26,7 @@ export function buildListingReport(
 ): SocketToolOutputReport {
   const unread = host.sections.flatMap((section) => section.unread);
   const tools = [...new Set(host.sections.flatMap((section) => [...section.tools]))];
-  const ports = groupProfilePorts(profile).all;
+  const ports = groupServerPortsByPurpose(profile).all;
   const usesNoProfilePort = !host.sockets.some(
     ({ local, remote }) => ports.includes(local.port) || ports.includes(remote.port),
   );
@@ -64,7 +64,7 @@ function describeUnmatchedPorts(
 ): string {
   // Do not suggest the ports of the quorum-probe sidecar, a mesh proxy or system services such as
   // SSH. They stay open while the monitored server is down and could be mistaken for its ports.
-  const unrelated = [probePort, ...CAPTURE_PORTS, ...MESH_MARKER_PORTS];
+  const unrelated = [probePort, ...MESH_REDIRECT_PORTS, ...MESH_DETECTION_PORTS];
   const isCandidate = (port: number) =>
     port >= FIRST_UNPRIVILEGED_PORT && !unrelated.includes(port);
   const ports = sockets
@@ -73,7 +73,7 @@ function describeUnmatchedPorts(
   const [shared, another] = findMostFrequent(ports);
   const role = profile.ports.find(isPeerPort)?.role ?? 'ROLE';
   const port = another === undefined ? 'PORT' : shared;
-  const own = formatList(groupProfilePorts(profile).all);
+  const own = formatList(groupServerPortsByPurpose(profile).all);
   return `No row is on a port of ${profile.name} (${own}), so the input shows none of its sockets. If the servers use non-default ports, specify them, for example with --ports ${role}=${port}.`;
 }
 
@@ -90,7 +90,7 @@ function serializeCoverage(
 }
 
 function suggestCommand(
-  tools: readonly ListingTool[],
+  tools: readonly SocketToolName[],
   gaps: ReadonlySet<IncompleteOutputReason>,
 ): string {
   const tool = tools[0] ?? 'netstat';
@@ -129,10 +129,10 @@ function describeIncompleteOutput(
       'The socket listing is incomplete, so sockets that are missing from the input may still exist. The input shows at least one of these inconsistencies: an inbound connection without a listening socket, only one end of a local connection, a connected member without a client port, or fewer peer connections than the server always opens.',
     omitted:
       'The input indicates that lines were omitted, for example with "...", so sockets that are missing from the input may still exist.',
-    forwarded: `The ports of ${profile.name} are owned by ${formatList(findPortForwarders(host.sockets, groupProfilePorts(profile)))}, which only forwards connections. List the sockets in the container or on the host where the server runs.`,
+    forwarded: `The ports of ${profile.name} are owned by ${formatList(findPortForwarders(host.sockets, groupServerPortsByPurpose(profile)))}, which only forwards connections. List the sockets in the container or on the host where the server runs.`,
     'possibly-non-voting':
       'This host may be a non-voting member, because it connects to the port of the voting members but does not listen on that port itself. List all members with --members and the non-voting members with --observers.',
-    'shifted-client-port': `The expected client port is closed, but the server listens on the next port after ${formatList(findShiftedClientPorts(host.sockets, groupProfilePorts(profile)))}. If clients use that port, specify it with --ports.`,
+    'shifted-client-port': `The expected client port is closed, but the server listens on the next port after ${formatList(findClientPortsOffByOne(host.sockets, groupServerPortsByPurpose(profile)))}. If clients use that port, specify it with --ports.`,
     'several-members':
       'This host connects to its own peer ports, so several members may run on it. The sockets cannot be attributed to one member.',
     fragment:

@@ -1,6 +1,6 @@
 import { RE2JS } from 're2js';
 
-export interface PatternOptions {
+export interface GrepPatternOptions {
   /** POSIX basic or extended regular expression, or a fixed string. */
   readonly syntax: 'basic' | 'extended' | 'literal';
   readonly ignoreCase?: boolean;
@@ -19,9 +19,9 @@ const LARGE_REPETITION = /\d\d,?\\?\}|\}.*\)\\?\{/;
  * Returns `null` if a pattern is invalid or too large. Pasted text is untrusted, so this function
  * uses RE2, which matches in linear time.
  */
-export function compilePatterns(
+export function compileGrepPatterns(
   patterns: readonly string[],
-  { syntax, ignoreCase = false, wholeWord = false }: PatternOptions,
+  { syntax, ignoreCase = false, wholeWord = false }: GrepPatternOptions,
 ): ((text: string) => boolean) | null {
   const source = patterns.map((pattern) => convertToRe2(pattern, syntax)).join('|');
   if (source === '' || source.length > MAX_PATTERN_CHARS || LARGE_REPETITION.test(source)) {
@@ -38,7 +38,7 @@ export function compilePatterns(
   }
 }
 
-function convertToRe2(pattern: string, syntax: PatternOptions['syntax']): string {
+function convertToRe2(pattern: string, syntax: GrepPatternOptions['syntax']): string {
   if (syntax === 'literal') return RE2JS.quote(pattern);
   return pattern.replace(/^\*|\\.|[(){}+?]/g, (token) => {
     if (token === '*') return '\\*';

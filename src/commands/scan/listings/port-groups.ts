@@ -1,14 +1,14 @@
-import { getLinksPerPair, isPeerPort, type Profile } from '../../../model/profile.ts';
+import { getConnectionsPerMemberPair, isPeerPort, type Profile } from '../../../model/profile.ts';
 import type { Socket } from '../../../model/socket.ts';
 
-export type PortGroups = ReturnType<typeof groupProfilePorts>;
+export type ServerPortsByPurpose = ReturnType<typeof groupServerPortsByPurpose>;
 
 /**
  * Groups the ports of the monitored system by the sockets that a healthy member has on them, such
  * as a listener or long-lived peer connections. The groups are used to check whether pasted output
  * is complete.
  */
-export function groupProfilePorts({ ports }: Profile) {
+export function groupServerPortsByPurpose({ ports }: Profile) {
   const required = ports.filter(
     ({ listens }) => listens === 'every-member' || listens === 'voters',
   );
@@ -34,7 +34,9 @@ export function groupProfilePorts({ ports }: Profile) {
      * connections.
      */
     minConnections: new Map(
-      links.flatMap((spec) => spec.ports.map((port) => [port, getLinksPerPair(spec)?.least ?? 1])),
+      links.flatMap((spec) =>
+        spec.ports.map((port) => [port, getConnectionsPerMemberPair(spec)?.least ?? 1]),
+      ),
     ),
     /**
      * The ports that only have short-lived connections. Users tend to omit these sockets when they
@@ -48,6 +50,9 @@ export function groupProfilePorts({ ports }: Profile) {
  * Returns true if the sockets include a listener on a port that every voting member must open,
  * which shows that the monitored server appears in the output.
  */
-export function hasRequiredListener(sockets: readonly Socket[], { required }: PortGroups): boolean {
+export function listensOnAnyRequiredPort(
+  sockets: readonly Socket[],
+  { required }: ServerPortsByPurpose,
+): boolean {
   return sockets.some(({ state, local }) => state === 'listen' && required.has(local.port));
 }

@@ -8,7 +8,7 @@ import {
 } from '../../../model/socket.ts';
 import type { SocketLineParseError } from '../../../sockets/proc-row.ts';
 import { type EndpointParseError, parseEndpoint } from './endpoint.ts';
-import type { ListingTool } from './formats.ts';
+import type { SocketToolName } from './formats.ts';
 
 /**
  * The reason why a line of netstat, ss or lsof output could not be parsed: a malformed field, an
@@ -39,7 +39,7 @@ export type ParsedSocketRow =
  * does not print it.
  */
 interface PrintedRow {
-  readonly tool: ListingTool;
+  readonly tool: SocketToolName;
   readonly local: string;
   /** The remote `ADDRESS:PORT`. It is undefined if the tool omits it for a listening socket. */
   readonly remote: string | undefined;
@@ -64,21 +64,21 @@ const NO_TIMER: TcpTimerState = { timer: 'none', retransmits: 0, unansweredProbe
  * Converts the columns of one line of netstat, ss or lsof output to a socket, or returns the reason
  * why they cannot be parsed.
  */
-export function parseRowColumns(printed: PrintedRow): ParsedSocketRow {
+export function parseSocketFromColumns(printed: PrintedRow): ParsedSocketRow {
   const local = parseEndpoint(printed.local, printed.tool);
   const remote = parseEndpoint(printed.remote ?? '*:*', printed.tool);
   if (typeof local === 'string' || typeof remote === 'string') {
     const reasons = (['bad-address', 'cut-port'] as const).filter(
       (reason) => local === reason || remote === reason,
     );
-    return createUnreadableRow(reasons[0] ?? 'name');
+    return createSocketParseFailure(reasons[0] ?? 'name');
   }
   const state = inferState(printed, remote.endpoint);
-  if (state === null) return createUnreadableRow('bad-state');
+  if (state === null) return createSocketParseFailure('bad-state');
   const rxQueueBytes = Number(printed.rxQueue ?? 0);
   const txQueueBytes = state === 'listen' ? 0 : Number(printed.txQueue ?? 0);
   if (!(rxQueueBytes <= MAX_QUEUE && txQueueBytes <= MAX_QUEUE))
-    return createUnreadableRow('bad-number');
+    return createSocketParseFailure('bad-number');
   const { timer, retransmits, unansweredProbes } = printed.timer ?? NO_TIMER;
   return {
     kind: 'socket',
@@ -111,7 +111,7 @@ function inferState({ state, impliedState }: PrintedRow, remote: Endpoint): TcpS
   return known === null && remote.port === 0 && isWord ? 'listen' : known;
 }
 
-export function createUnreadableRow(reason: RowParseError): ParsedSocketRow {
+export function createSocketParseFailure(reason: RowParseError): ParsedSocketRow {
   return { kind: 'unread', reason };
 }
 

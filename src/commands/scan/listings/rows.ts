@@ -1,16 +1,16 @@
 import type { TcpState } from '../../../model/socket.ts';
 import {
+  parseProcSocketLine,
   parseSocketLinePrefix,
-  readSocket,
   type SocketLinePrefix,
 } from '../../../sockets/proc-row.ts';
 import { hasDottedPort } from './endpoint.ts';
-import type { ListingTool } from './formats.ts';
+import type { SocketToolName } from './formats.ts';
 import {
-  createUnreadableRow,
+  createSocketParseFailure,
   type ParsedSocketRow,
   parseLsofOwner,
-  parseRowColumns,
+  parseSocketFromColumns,
   parseSocketOwner,
   parseTcpStateName,
   parseTcpTimer,
@@ -22,7 +22,7 @@ import {
  * matches.
  */
 export interface MatchedSocketRow {
-  readonly tool: ListingTool;
+  readonly tool: SocketToolName;
   readonly row: ParsedSocketRow;
   /** The row number (the `sl` column) in a `/proc/net` table. */
   readonly slot?: number;
@@ -32,7 +32,7 @@ export interface MatchedSocketRow {
  * The socket entries in one line of pasted text, and the text before the first entry, such as a
  * prompt or a log prefix. A line has several entries if line breaks were lost in copying.
  */
-export interface ParsedLine {
+export interface SocketsParsedFromLine {
   readonly rows: readonly MatchedSocketRow[];
   readonly before: string;
 }
@@ -41,7 +41,7 @@ export interface ParsedLine {
  * Describes how to parse the lines below a header of netstat, ss or /proc/net output, for example
  * whether they have a state column.
  */
-export interface RowLayout {
+export interface SocketTableLayout {
   /**
    * True if the table lists UDP or raw sockets, as /proc/net/udp does. The parser must skip its
    * lines, which look the same as those of TCP sockets.
@@ -67,7 +67,7 @@ const SS_STATE =
  * The regular expression that matches one socket in each tool's output. The parser uses the first
  * one that matches a line.
  */
-const ROW_PATTERNS: readonly (readonly [ListingTool, RegExp])[] = [
+const ROW_PATTERNS: readonly (readonly [SocketToolName, RegExp])[] = [
   // `tcp` may match in the middle of a word, because copying can lose the line break after the
   // command, as in `netstat -antcp 0 0 …`.
   ['netstat', new RegExp(String.raw`tcp(?:46|64|4|6)?\s+${QUEUES}${ENDPOINTS}\s+${STATE}`, 'gu')],
@@ -105,18 +105,18 @@ const PROC_ROW =
 /** A line below this length is too short to describe a socket, so the parser skips it. */
 const MIN_ROW_CHARS = 15;
 
-const NO_ROWS: ParsedLine = { rows: [], before: '' };
+const NO_ROWS: SocketsParsedFromLine = { rows: [], before: '' };
 
 /**
  * Parses the TCP sockets in one line of netstat, ss, lsof or /proc/net/tcp output. A line has
  * several sockets if line breaks were lost in copying. `onlyState` is the state from a command such
  * as `ss state established`, which prints no state column.
  */
-export function parseRowsInLine(
+export function parseSocketsInLine(
   line: string,
-  { datagrams, stateless }: RowLayout,
+  { datagrams, stateless }: SocketTableLayout,
   onlyState: TcpState | null,
-): ParsedLine {
+): SocketsParsedFromLine {
   if (line.length < MIN_ROW_CHARS) return NO_ROWS;
   const raw = datagrams ? null : parseProcLine(line);
   if (raw !== null) return raw;
@@ -135,10 +135,10 @@ export function parseRowsInLine(
  */
 function matchRows(
   line: string,
-  tool: ListingTool,
+  tool: SocketToolName,
   pattern: RegExp,
   impliedState: TcpState | null,
-): ParsedLine {
+): SocketsParsedFromLine {
   if (tool === 'ss' && NON_TCP_SOCKET.test(line)) return NO_ROWS;
   if (tool === 'lsof' && !/\sIPv[46]\s/.test(line)) return NO_ROWS;
   const matches = [...line.matchAll(pattern)].filter(
@@ -163,7 +163,10 @@ function matchRows(
     const timer = parseTcpTimer(after);
     const found = isBsd ? 'bsd-netstat' : tool;
     const ends = { tool: found, local, remote, state, impliedState };
-    return { tool: found, row: parseRowColumns({ ...ends, rxQueue, txQueue, timer, owner }) };
+    return {
+      tool: found,
+      row: parseSocketFromColumns({ ...ends, rxQueue, txQueue, timer, owner }),
+    };
   });
   // The caller searches `before` for a shell prompt or host name. It is empty for `lsof`, whose
   // lines start with the COMMAND and PID columns.
@@ -171,7 +174,7 @@ function matchRows(
 }
 
 /** Parses a row of `/proc/net/tcp` or `tcp6`, which may have a log prefix. */
-function parseProcLine(line: string): ParsedLine | null {
+function parseProcLine(line: string): SocketsParsedFromLine | null {
   const match = PROC_ROW.exec(line);
   if (match === null) return null;
   // Normalize the whitespace, because text that was copied from a web page may have tabs or
@@ -182,13 +185,13 @@ function parseProcLine(line: string): ParsedLine | null {
   const before = line.slice(0, match.index);
   const slot = Number(match[1]);
   if (parseError !== null)
-    return { rows: [{ tool: 'proc', row: createUnreadableRow(parseError), slot }], before };
+    return { rows: [{ tool: 'proc', row: createSocketParseFailure(parseError), slot }], before };
   // /proc/net/tcp prints addresses in the byte order of its host, which is unknown for copied text.
   // Assume little-endian, which is far more common.
-  const socket = readSocket(row, row.length, head, true);
+  const socket = parseProcSocketLine(row, row.length, head, true);
   const found: ParsedSocketRow =
     typeof socket === 'string'
-      ? createUnreadableRow(socket)
+      ? createSocketParseFailure(socket)
       : { kind: 'socket', socket, named: false, truncated: false };
   return { rows: [{ tool: 'proc', row: found, slot }], before };
 }
@@ -213,7 +216,7 @@ const DETAILS =
  * Returns true if a line starts like a socket in netstat, ss or lsof output but lacks the last
  * columns, because it was wrapped or truncated.
  */
-export function isPartialRow(line: string): boolean {
+export function isIncompleteSocketLine(line: string): boolean {
   return line.length <= 1024 && PARTIAL.test(line);
 }
 
@@ -224,7 +227,7 @@ export function isPartialRow(line: string): boolean {
 export function isSocketRowContinuation(row: string, line: string): boolean {
   if (row.length > 4096) return false;
   if (DETAILS.test(line)) return ENDPOINT_PAIR.test(row);
-  if (line === '' || !isPartialRow(row)) return false;
+  if (line === '' || !isIncompleteSocketLine(row)) return false;
   const [first = ''] = line.trim().split(/\s/, 1);
   return /^\(|[:.](?:[\w-]+|\*)$/.test(first) || parseTcpStateName(first) !== null;
 }

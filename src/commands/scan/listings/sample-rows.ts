@@ -1,6 +1,6 @@
 import type { Endpoint } from '../../../model/socket.ts';
-import type { PrintedSocket } from './filters.ts';
-import type { ListingTool } from './formats.ts';
+import type { SocketOutputLine } from './filters.ts';
+import type { SocketToolName } from './formats.ts';
 
 const LOCAL_ADDRESS = '198.51.100.7';
 const REMOTE_ADDRESS = '203.0.113.9';
@@ -11,7 +11,7 @@ export interface ExampleSocketOwner {
   readonly pid: number;
 }
 
-type Endpoints = Pick<PrintedSocket, 'local' | 'remote'>;
+type Endpoints = Pick<SocketOutputLine, 'local' | 'remote'>;
 
 /**
  * Creates example lines that netstat, ss or lsof could print for the listeners (or the connections)
@@ -19,9 +19,9 @@ type Endpoints = Pick<PrintedSocket, 'local' | 'remote'>;
  * examples pass, the filters cannot have hidden a socket on that port.
  */
 export function createExampleSocketRows(
-  tool: ListingTool,
+  tool: SocketToolName,
   { port, listens, process }: { port: number; listens: boolean; process: ExampleSocketOwner },
-): readonly PrintedSocket[] {
+): readonly SocketOutputLine[] {
   const connect = (localPort: number, remotePort: number): Endpoints => ({
     local: { address: LOCAL_ADDRESS, port: localPort },
     remote: { address: REMOTE_ADDRESS, port: remotePort },
@@ -39,7 +39,7 @@ export function createExampleSocketRows(
 }
 
 function formatRows(
-  tool: ListingTool,
+  tool: SocketToolName,
   { local, remote }: Endpoints,
   { program, pid }: ExampleSocketOwner,
 ): string[] {
@@ -72,7 +72,7 @@ function formatRows(
   }
 }
 
-function formatEndpoint(tool: ListingTool, { address, port }: Endpoint): string {
+function formatEndpoint(tool: SocketToolName, { address, port }: Endpoint): string {
   if (tool === 'proc') {
     const bytes = Buffer.from(address.split('.').map(Number).reverse());
     const hex = `${bytes.toString('hex').padStart(8, '0')}:${port.toString(16).padStart(4, '0')}`;

@@ -1,6 +1,6 @@
 import type { Socket } from '../../../model/socket.ts';
-import type { ListingCommand } from './command.ts';
-import type { ListingTool } from './formats.ts';
+import type { SocketToolCommand } from './command.ts';
+import type { SocketToolName } from './formats.ts';
 import type { RowParseError } from './row.ts';
 
 /** A line of pasted text that seems to describe a socket but could not be parsed. */
@@ -20,7 +20,7 @@ export interface SocketCommandOutput {
    * is `null` if the input does not name the host.
    */
   host: string | null;
-  readonly command: ListingCommand | null;
+  readonly command: SocketToolCommand | null;
   /**
    * What the `netstat` header says about the output. `all` means that the output includes both
    * listeners and connections. `as-shown` means that it includes only one of the two kinds, which
@@ -29,7 +29,7 @@ export interface SocketCommandOutput {
   header: 'all' | 'as-shown' | null;
   readonly sockets: Socket[];
   readonly unread: UnreadRow[];
-  readonly tools: Set<ListingTool>;
+  readonly tools: Set<SocketToolName>;
   /** The ports of the sockets whose IP addresses netstat may have truncated to fit its columns. */
   readonly truncatedPorts: Set<number>;
   /**
@@ -71,7 +71,7 @@ export interface SocketCommandOutput {
 
 export function createCommandOutput(
   host: string | null,
-  command: ListingCommand | null,
+  command: SocketToolCommand | null,
 ): SocketCommandOutput {
   return {
     host,

@@ -1,4 +1,4 @@
-import type { SocketSelection } from './filters.ts';
+import type { SocketCommandScope } from './filters.ts';
 import { createExampleSocketRows, type ExampleSocketOwner } from './sample-rows.ts';
 import { hasSocketRows, type SocketCommandOutput } from './section.ts';
 
@@ -7,19 +7,19 @@ import { hasSocketRows, type SocketCommandOutput } from './section.ts';
  * such as only listeners. `selection` is `null` if neither a command line nor a header reveals
  * them.
  */
-export interface OutputWithSocketSelection extends SocketCommandOutput {
-  readonly selection: SocketSelection | null;
+export interface SocketOutputWithCommandScope extends SocketCommandOutput {
+  readonly selection: SocketCommandScope | null;
 }
 
 /**
  * The output of a netstat, ss or lsof command for which it is known, from the command line or the
  * table header, which kinds of sockets were requested, such as only listening sockets.
  */
-export interface OutputWithKnownSocketSelection extends OutputWithSocketSelection {
-  readonly selection: SocketSelection;
+export interface SocketOutputWithKnownCommandScope extends SocketOutputWithCommandScope {
+  readonly selection: SocketCommandScope;
 }
 
-function inferSelection(section: SocketCommandOutput): SocketSelection | null {
+function inferSelection(section: SocketCommandOutput): SocketCommandScope | null {
   const { command, header, sockets, tables } = section;
   const listens = sockets.some(({ state }) => state === 'listen');
   const connects = sockets.some(({ state }) => state !== 'listen');
@@ -30,7 +30,7 @@ function inferSelection(section: SocketCommandOutput): SocketSelection | null {
     (command?.listeners !== false || !listens) &&
     (command?.connections !== false || !connects);
   if (command !== null && isPrinted && (hasSocketRows(section) || section.ended)) return command;
-  const all: SocketSelection = { listeners: true, connections: true, part: null, filters: [] };
+  const all: SocketCommandScope = { listeners: true, connections: true, part: null, filters: [] };
   if (header === 'all') return all;
   if (header === 'as-shown') return { ...all, listeners: listens, connections: connects };
   if (tables.size === 0 || !section.contiguous) return null;
@@ -48,8 +48,8 @@ const MAX_PROGRAMS = 6;
  * connection) on the port. `server` is the process that would own those sockets, if it is known,
  * and is needed for filters such as `grep PID`.
  */
-export function printsAllSocketsOnPort(
-  { selection, sockets, tools, command }: OutputWithKnownSocketSelection,
+export function wouldCommandListAllSocketsOnPort(
+  { selection, sockets, tools, command }: SocketOutputWithKnownCommandScope,
   port: number,
   listens: boolean,
   server: ExampleSocketOwner | undefined,
@@ -77,7 +77,7 @@ export function printsAllSocketsOnPort(
  */
 export function splitCurrentAndObsoleteOutputs(
   sections: readonly SocketCommandOutput[],
-): Readonly<Record<'newest' | 'repeated', readonly OutputWithSocketSelection[]>> {
+): Readonly<Record<'newest' | 'repeated', readonly SocketOutputWithCommandScope[]>> {
   const all = sections.map((section) => ({ ...section, selection: inferSelection(section) }));
   const repeated = all.filter(
     (one, at) =>
@@ -90,7 +90,10 @@ export function splitCurrentAndObsoleteOutputs(
  * Returns true if the later command prints every socket that the earlier command would print, which
  * makes the earlier output obsolete.
  */
-function supersedes(later: OutputWithSocketSelection, earlier: OutputWithSocketSelection): boolean {
+function supersedes(
+  later: SocketOutputWithCommandScope,
+  earlier: SocketOutputWithCommandScope,
+): boolean {
   // Piping netstat through `sort` can move the header into the middle of the output. The lines
   // below the header then look like a second run, but must not replace the lines above it.
   const isSorted = later.command === null && earlier.header === null && earlier.tables.size === 0;

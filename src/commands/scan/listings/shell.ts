@@ -38,7 +38,7 @@ const LONG_OPTIONS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Returns the option letters of a `netstat` or `ss` command, such as `tan` for `-t --all -n`. */
-export function collectOptionLetters(args: readonly string[]): string {
+export function collectShortFlagLetters(args: readonly string[]): string {
   return args
     .filter((arg) => /^[-/]/.test(arg))
     .map((arg) => (arg.startsWith('--') ? (LONG_OPTIONS.get(arg) ?? '') : arg.slice(1)))

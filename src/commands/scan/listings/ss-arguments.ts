@@ -1,14 +1,14 @@
 import { TCP_STATES, type TcpState } from '../../../model/socket.ts';
 import { parsePort } from './endpoint.ts';
-import type { RowFilter, SocketSelection } from './filters.ts';
+import type { SocketCommandScope, SocketLineFilter } from './filters.ts';
 import { parseTcpStateName } from './row.ts';
-import { collectOptionLetters } from './shell.ts';
+import { collectShortFlagLetters } from './shell.ts';
 
 const OPTION_WITH_VALUE = /^(?:-\w*[fADN]|--family|--query|--socket|--net)$/;
 
 /** Parses `ss [OPTIONS] [state NAME | exclude NAME]... [EXPRESSION]`, as described in ss(8). */
-export function parseSsArguments(args: readonly string[]): SocketSelection {
-  const letters = collectOptionLetters(args);
+export function parseSsArguments(args: readonly string[]): SocketCommandScope {
+  const letters = collectShortFlagLetters(args);
   const isOneFamily = /[46f]/.test(letters) || args.some((arg) => arg.startsWith('--family'));
   const part = isOneFamily ? 'one-family' : null;
   const operands = args.filter(
@@ -68,7 +68,7 @@ function extractStates(text: string): { states: Set<TcpState> | null; expression
 }
 
 /** Parses predicates that are combined with `and`, `or`, `not` and parentheses. */
-function parseExpression(text: string): RowFilter {
+function parseExpression(text: string): SocketLineFilter {
   const tokens = [...(text.match(/[()]|[!=<>]=?|&&?|\|\|?|[^\s()!=<>&|]+/g) ?? [])];
   const filter = parseOr(tokens);
   return tokens.length === 0 ? filter : null;
@@ -83,7 +83,7 @@ function acceptToken(tokens: string[], expected: readonly string[]): boolean {
 
 const OR_OPERATORS = ['or', '|', '||'];
 
-function parseOr(tokens: string[]): RowFilter {
+function parseOr(tokens: string[]): SocketLineFilter {
   const left = parseAnd(tokens);
   if (left === null || !acceptToken(tokens, OR_OPERATORS)) return left;
   const right = parseOr(tokens);
@@ -94,7 +94,7 @@ function parseOr(tokens: string[]): RowFilter {
  * Parses conditions of an `ss` filter that are joined by `and`. `ss` also treats adjacent
  * conditions without an operator as AND.
  */
-function parseAnd(tokens: string[]): RowFilter {
+function parseAnd(tokens: string[]): SocketLineFilter {
   const left = parseOperand(tokens);
   const [next] = tokens;
   if (left === null || next === undefined || next === ')' || OR_OPERATORS.includes(next))
@@ -104,7 +104,7 @@ function parseAnd(tokens: string[]): RowFilter {
   return right && ((row) => left(row) && right(row));
 }
 
-function parseOperand(tokens: string[]): RowFilter {
+function parseOperand(tokens: string[]): SocketLineFilter {
   if (acceptToken(tokens, ['not', '!'])) {
     const operand = parseOperand(tokens);
     return operand && ((row) => !operand(row));
@@ -115,7 +115,7 @@ function parseOperand(tokens: string[]): RowFilter {
 }
 
 /** Parses `sport = :2181` or `dst 10.0.0.5:2888`. Port ranges and subnets are not supported. */
-function parsePredicate(tokens: string[]): RowFilter {
+function parsePredicate(tokens: string[]): SocketLineFilter {
   const field = tokens.shift() ?? '';
   if (!['sport', 'dport', 'src', 'dst'].includes(field)) return null;
   const isNegated = acceptToken(tokens, ['!=', 'ne', 'neq']);

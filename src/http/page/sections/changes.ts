@@ -15,7 +15,7 @@ const MAX_CHANGES = 40;
  * Renders the member's recent state changes, such as a new role, newest first. Older changes are
  * collapsed, and each timestamp is a permalink.
  */
-export function renderChanges({ transitions }: PageState): Markup {
+export function renderRecentStateChanges({ transitions }: PageState): Markup {
   const changes = transitions.filter(isNotableTransition).slice(-MAX_CHANGES).reverse();
   if (changes.length === 0) return EMPTY_MARKUP;
   const items = changes.map((change, i) => {

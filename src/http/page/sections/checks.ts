@@ -1,5 +1,9 @@
-import { type Check, isNotApplicable, NOT_APPLICABLE } from '../../../model/report.ts';
-import { renderStatus } from '../components.ts';
+import {
+  type Check,
+  isCheckNotApplicable,
+  NOT_APPLICABLE_REASON_PREFIX,
+} from '../../../model/report.ts';
+import { renderStatusLabel } from '../components.ts';
 import { renderIcon } from '../icons.ts';
 import { type Markup, markup } from '../markup.ts';
 import type { PageState } from '../view.ts';
@@ -13,11 +17,11 @@ export function renderChecks({ report }: PageState): Markup {
 }
 
 function renderCheck(check: Check): Markup {
-  const isSkipped = isNotApplicable(check);
+  const isSkipped = isCheckNotApplicable(check);
   const tone = isSkipped ? 'skipped' : check.status;
-  const status = renderStatus(tone, isSkipped ? NOT_APPLICABLE : check.status);
+  const status = renderStatusLabel(tone, isSkipped ? NOT_APPLICABLE_REASON_PREFIX : check.status);
   const reason = isSkipped
-    ? check.reason.slice(NOT_APPLICABLE.length).replace(/^: /, '')
+    ? check.reason.slice(NOT_APPLICABLE_REASON_PREFIX.length).replace(/^: /, '')
     : check.reason;
   return markup`<li>${renderIcon(tone)}<span><strong>${check.name}</strong> ${status} <span class="muted">${reason}</span></span></li>`;
 }

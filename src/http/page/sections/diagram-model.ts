@@ -1,6 +1,6 @@
 import { groupBy } from '../../../model/collections.ts';
 import type { PeerReport, Report } from '../../../model/report.ts';
-import { connectsToPeer, type DisplayedMember, listMembers } from '../members.ts';
+import { type DisplayedMember, isConnectionToPeer, listDisplayedMembers } from '../members.ts';
 import type { PageState } from '../view.ts';
 
 type ReportLink = Report['links'][number];
@@ -13,14 +13,19 @@ type ReportLink = Report['links'][number];
  * - `hidden`: the connection exists, but the service mesh proxy hides it.
  * - `unknown`: the sidecar cannot determine the reason.
  */
-export type LineState = ReportLink['state'] | 'missing' | 'idle' | 'hidden' | 'unknown';
+export type DiagramConnectionState =
+  | ReportLink['state']
+  | 'missing'
+  | 'idle'
+  | 'hidden'
+  | 'unknown';
 
 /** One line of the diagram: the connections to a peer that share a port, direction and state. */
-export interface DiagramLine {
+export interface DiagramConnectionLine {
   /** The purpose of the port, such as `election`, and its number, if they are known. */
   readonly label: string;
   readonly direction: 'inbound' | 'outbound' | null;
-  readonly state: LineState;
+  readonly state: DiagramConnectionState;
   /**
    * The connections that this line represents. The list is empty if the line shows that no
    * connection is visible.
@@ -36,16 +41,16 @@ export interface DiagramPeer {
   /** The peer's role, such as `leader`, or an empty string if it is unknown. */
   readonly role: string;
   readonly member: DisplayedMember | undefined;
-  readonly lines: readonly DiagramLine[];
+  readonly lines: readonly DiagramConnectionLine[];
 }
 
 /** Returns the configured peers, followed by the connected addresses that belong to no member. */
 export function buildDiagramPeers(state: PageState): readonly DiagramPeer[] {
   const { links, peers } = state.report;
-  const membersByName = new Map(listMembers(state).map((member) => [member.name, member]));
+  const membersByName = new Map(listDisplayedMembers(state).map((member) => [member.name, member]));
   const members = peers.map((peer): DiagramPeer => {
     const member = membersByName.get(peer.name);
-    const own = links.filter((link) => connectsToPeer(peer, link));
+    const own = links.filter((link) => isConnectionToPeer(peer, link));
     const lines = [...groupIntoLines(own), ...buildAbsentLines(state, peer, own)];
     return {
       name: peer.name,
@@ -57,7 +62,7 @@ export function buildDiagramPeers(state: PageState): readonly DiagramPeer[] {
     };
   });
   const others = links.filter(
-    (link) => link.peer !== null && !peers.some((peer) => connectsToPeer(peer, link)),
+    (link) => link.peer !== null && !peers.some((peer) => isConnectionToPeer(peer, link)),
   );
   const unlisted = [...groupBy(others, ({ peer }) => peer ?? '')].map(
     ([name, own]): DiagramPeer => ({
@@ -83,7 +88,7 @@ function inferPeerStatus(links: readonly ReportLink[]): PeerReport['status'] {
   return states.has('connecting') ? 'connecting' : 'unknown';
 }
 
-function groupIntoLines(links: readonly ReportLink[]): readonly DiagramLine[] {
+function groupIntoLines(links: readonly ReportLink[]): readonly DiagramConnectionLine[] {
   const groups = groupBy(links, (link) =>
     [link.role, link.port, link.direction, link.state].join(' '),
   );
@@ -105,7 +110,7 @@ function buildAbsentLines(
   { report, profile, ensemble }: PageState,
   peer: PeerReport,
   links: readonly ReportLink[],
-): readonly DiagramLine[] {
+): readonly DiagramConnectionLine[] {
   const self = report.member.name;
   return profile.ports.flatMap(({ role, ports, mayBeIdleCut }) => {
     const pair = ensemble.links.find(
@@ -114,19 +119,21 @@ function buildAbsentLines(
     if (pair === undefined || links.some((link) => link.role === role)) return [];
     const isHidden = pair.sight[pair.between[0] === self ? 0 : 1] === 'unknown';
     const port = report.ports.find((one) => one.role === role)?.port ?? ports[0] ?? '';
-    const createLine = (state: LineState) => [createAbsentLine(`${role} ${port}`, state)];
+    const createLine = (state: DiagramConnectionState) => [
+      createAbsentLine(`${role} ${port}`, state),
+    ];
     if (pair.need !== 'needed') return mayBeIdleCut && !isHidden ? createLine('idle') : [];
     if (!isHidden) return createLine('missing');
     return peer.status === 'linked' ? createLine('hidden') : [];
   });
 }
 
-function getAbsentLineState({ status }: PeerReport): LineState {
+function getAbsentLineState({ status }: PeerReport): DiagramConnectionState {
   if (status === 'missing') return 'missing';
   return status === 'linked' ? 'hidden' : 'unknown';
 }
 
-function createAbsentLine(label: string, state: LineState): DiagramLine {
+function createAbsentLine(label: string, state: DiagramConnectionState): DiagramConnectionLine {
   return { label, direction: null, state, links: [] };
 }
 
@@ -142,7 +149,10 @@ function isFollowingThisMember(
 }
 
 /** Truncates a long list of peers, keeping those with a problem. */
-export function limitPeers(peers: readonly DiagramPeer[], limit: number): readonly DiagramPeer[] {
+export function selectPeersToDisplay(
+  peers: readonly DiagramPeer[],
+  limit: number,
+): readonly DiagramPeer[] {
   if (peers.length <= limit) return peers;
   const rank = ({ status, member }: DiagramPeer) =>
     member?.isFaulty ? -1 : ['unlisted', 'unknown', 'linked'].indexOf(status);
@@ -153,7 +163,7 @@ export function limitPeers(peers: readonly DiagramPeer[], limit: number): readon
  * Returns true if this member needs no connection to the peer, as between two followers. The two
  * may still have a connection that is left over from a leader election.
  */
-export function isOptionalPeer({ status, lines }: DiagramPeer): boolean {
+export function isPeerConnectionOptional({ status, lines }: DiagramPeer): boolean {
   return status === 'unknown' && lines.every(({ state }) => state === 'idle' || state === 'up');
 }
 
@@ -163,7 +173,7 @@ export function describePeerStatus(peer: DiagramPeer): string {
   // Either end can cause a connection to stall, so the label describes the connection and not the
   // peer.
   if (peer.status === 'stalled') return 'connection stalled';
-  if (!isOptionalPeer(peer)) return peer.status;
+  if (!isPeerConnectionOptional(peer)) return peer.status;
   if (peer.lines.some(({ state }) => state === 'up')) return 'connected';
   return peer.member?.isFaulty ? 'not connected' : 'no connection needed';
 }

@@ -1,42 +1,42 @@
 import { formatDuration } from '../../../model/duration.ts';
 import type { NameShortener } from '../../../model/member-names.ts';
 import { formatRole } from '../../../model/vocabulary.ts';
-import { renderOmittedCount } from '../components.ts';
+import { renderOmittedItemsNote } from '../components.ts';
 import { LEADER_ICON } from '../icons.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
-import { createNameFormatter } from '../members.ts';
+import { createMemberNameFormatter } from '../members.ts';
 import { formatBytes, formatRtt, getDisplayStatus } from '../text.ts';
 import { MAX_DISPLAYED_MEMBERS } from '../timeline.ts';
 import type { PageState } from '../view.ts';
 import {
   buildDiagramPeers,
-  type DiagramLine,
+  type DiagramConnectionLine,
+  type DiagramConnectionState,
   type DiagramPeer,
   describePeerStatus,
-  isOptionalPeer,
-  type LineState,
-  limitPeers,
+  isPeerConnectionOptional,
+  selectPeersToDisplay,
 } from './diagram-model.ts';
 
 /**
  * Renders this member, its peers and a line for each kind of connection between them. The diagram
  * uses HTML instead of SVG, so that the browser wraps long names at any width.
  */
-export function renderDiagram(state: PageState): Markup {
+export function renderConnectionDiagram(state: PageState): Markup {
   const { report } = state;
   const peers = buildDiagramPeers(state);
   const heading = markup`<h2>This member's connections</h2>`;
   if (peers.length === 0)
     return markup`${heading}<p class="muted">No peer is configured or connected.</p>`;
-  const formatName = createNameFormatter(state);
+  const formatName = createMemberNameFormatter(state);
   const { kind } = report.mesh;
   return markup`${heading}<div class="diagram">
 <div class="box member ${getDisplayStatus(report)}"><p class="address">this member</p>
 <p class="name">${report.role === 'leader' ? LEADER_ICON : EMPTY_MARKUP}${formatName(report.member.name)}</p>
 <p class="address">${report.member.addresses.join(', ')}</p><p class="status">${formatRole(report.role)}</p></div>
 ${kind === 'none' || kind === 'unknown' ? EMPTY_MARKUP : markup`<p class="proxy">${kind} proxy</p>`}
-<ul class="peers">${limitPeers(peers, MAX_DISPLAYED_MEMBERS).map((peer) => drawPeer(peer, formatName))}</ul></div>
-${renderOmittedCount(peers.length - MAX_DISPLAYED_MEMBERS)}`;
+<ul class="peers">${selectPeersToDisplay(peers, MAX_DISPLAYED_MEMBERS).map((peer) => drawPeer(peer, formatName))}</ul></div>
+${renderOmittedItemsNote(peers.length - MAX_DISPLAYED_MEMBERS)}`;
 }
 
 function drawPeer(peer: DiagramPeer, formatName: NameShortener): Markup {
@@ -44,7 +44,7 @@ function drawPeer(peer: DiagramPeer, formatName: NameShortener): Markup {
   // If the peer itself is faulty, its box shows that fault instead of the connection status, which
   // the lines of the diagram already show.
   const fault = member?.isFaulty ? member.state : null;
-  const tone = fault ?? (isOptionalPeer(peer) ? 'optional' : status);
+  const tone = fault ?? (isPeerConnectionOptional(peer) ? 'optional' : status);
   return markup`<li class="peer ${tone}"><ul>${lines.map(drawLine)}</ul>
 <div class="box"><p class="name" title="${name}">${role === 'leader' ? LEADER_ICON : EMPTY_MARKUP}${formatName(name)}</p>
 <p class="address">${addresses.filter((address) => address !== formatName(name)).join(', ')}</p>
@@ -55,7 +55,7 @@ function drawPeer(peer: DiagramPeer, formatName: NameShortener): Markup {
  * The symbol that the diagram draws on a connection in each state, so that readers do not have to
  * rely on colour.
  */
-const LINE_SYMBOLS: Partial<Record<LineState, string>> = {
+const LINE_SYMBOLS: Partial<Record<DiagramConnectionState, string>> = {
   stalled: '‖',
   missing: '✕',
   connecting: '…',
@@ -63,7 +63,7 @@ const LINE_SYMBOLS: Partial<Record<LineState, string>> = {
   unknown: '?',
 };
 
-function drawLine(line: DiagramLine): Markup {
+function drawLine(line: DiagramConnectionLine): Markup {
   const { label, direction, state, links } = line;
   const symbol = LINE_SYMBOLS[state];
   return markup`<li class="line ${state} ${direction ?? ''}"><span>${label}${links.length > 1 ? ` ×${links.length}` : ''}<span class="sr-only"> ${direction ?? ''} ${state}</span></span>
@@ -71,7 +71,7 @@ function drawLine(line: DiagramLine): Markup {
 <span class="detail">${describeLine(line)}</span></li>`;
 }
 
-function describeLine({ state, links }: DiagramLine): string {
+function describeLine({ state, links }: DiagramConnectionLine): string {
   switch (state) {
     case 'up': {
       const rttMs = findMax(links.map(({ vitals }) => vitals?.rttMs));

@@ -1,11 +1,11 @@
 import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../../model/findings.ts';
 import type { Finding } from '../../../model/report.ts';
-import { renderOmittedCount, renderTextWithInlineCode } from '../components.ts';
+import { renderOmittedItemsNote, renderTextWithInlineCode } from '../components.ts';
 import { renderIcon } from '../icons.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
-import { listMembers } from '../members.ts';
-import { fillInPodName, renderPortForwards } from '../pod-commands.ts';
-import { canReadSockets, findMainFinding, formatCount } from '../text.ts';
+import { listDisplayedMembers } from '../members.ts';
+import { fillInPodName, renderPortForwardCommands } from '../pod-commands.ts';
+import { canReadSockets, findMainProblem, formatCount } from '../text.ts';
 import { MAX_DISPLAYED_MEMBERS } from '../timeline.ts';
 import type { PageState } from '../view.ts';
 
@@ -20,7 +20,7 @@ const MAX_EVIDENCE_ROWS = 8;
 export function renderFindings(state: PageState): Markup {
   const { report, runbookUrl } = state;
   const { following, others, notes } = groupFindingsByCause(report.findings);
-  const main = findMainFinding(report);
+  const main = findMainProblem(report);
   const remaining = [...others, ...notes].filter((finding) => finding !== main);
   const visible = remaining.slice(0, MAX_FINDINGS - 1);
   const renderCard = (finding: Finding) => markup`<article class="finding ${finding.severity}">
@@ -31,7 +31,7 @@ ${main === null ? renderNoFinding(state) : markup`<article class="finding">${ren
 ${renderFaultyPeers(state)}
 ${visible.filter(({ severity }) => severity !== 'info').map(renderCard)}
 ${collapsed.length === 0 ? EMPTY_MARKUP : markup`<details id="notes"><summary>${formatCount(collapsed.length, 'informational finding')}</summary>${collapsed}</details>`}
-${renderOmittedCount(remaining.length - visible.length)}`;
+${renderOmittedItemsNote(remaining.length - visible.length)}`;
 }
 
 function renderNoFinding({ report }: PageState): Markup {
@@ -48,10 +48,10 @@ function renderNoFinding({ report }: PageState): Markup {
  */
 function renderFaultyPeers(state: PageState): Markup {
   if (state.report.verdict === 'broken') return EMPTY_MARKUP;
-  const faulty = listMembers(state, MAX_DISPLAYED_MEMBERS).filter(
+  const faulty = listDisplayedMembers(state, MAX_DISPLAYED_MEMBERS).filter(
     ({ self, isFaulty }) => isFaulty && !self,
   );
-  const commands = renderPortForwards(faulty, state.probePort);
+  const commands = renderPortForwardCommands(faulty, state.probePort);
   if (commands.length === 0) return EMPTY_MARKUP;
   const states = faulty.map((member) => `${member.shortName} is ${member.state}`).join(', ');
   return markup`<div class="hint"><p><strong>${states}.</strong> To see the cause, open the member's own page:</p>${commands}</div>`;
@@ -87,7 +87,7 @@ function renderSymptoms(symptoms: readonly Finding[], runbookUrl: string | null)
 
 function renderEvidence(evidence: readonly string[]): Markup {
   const rows = evidence.slice(0, MAX_EVIDENCE_ROWS).map((row) => markup`<li>${row}</li>`);
-  return markup`<ul class="evidence scroll" tabindex="0" aria-label="Evidence">${rows}</ul>${renderOmittedCount(evidence.length - rows.length)}`;
+  return markup`<ul class="evidence scroll" tabindex="0" aria-label="Evidence">${rows}</ul>${renderOmittedItemsNote(evidence.length - rows.length)}`;
 }
 
 /**

@@ -1,8 +1,8 @@
-import { type EnsembleView, getCombinedLinkStatus } from '../../../model/ensemble.ts';
-import { renderOmittedCount } from '../components.ts';
+import { type EnsembleTopology, getCombinedLinkStatus } from '../../../model/ensemble.ts';
+import { renderOmittedItemsNote } from '../components.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
-import { type DisplayedMember, listMembers } from '../members.ts';
-import { FAULTY_LINK_STATUSES, LINK_STATUS_LABELS } from '../text.ts';
+import { type DisplayedMember, listDisplayedMembers } from '../members.ts';
+import { CONNECTION_STATUS_LABELS, FAULTY_CONNECTION_STATUSES } from '../text.ts';
 import type { PageState } from '../view.ts';
 
 const MAX_NODES = 9;
@@ -24,7 +24,7 @@ interface GraphNode {
 
 /** Draws the members on an ellipse, with one edge for each pair that has or needs a connection. */
 export function drawEnsembleGraph(state: PageState): Markup {
-  const members = listMembers(state, MAX_NODES);
+  const members = listDisplayedMembers(state, MAX_NODES);
   if (members.length < 2) return EMPTY_MARKUP;
   const isCompact = members.length > 4;
   const nodeWidth = isCompact ? 84 : 136;
@@ -46,24 +46,24 @@ export function drawEnsembleGraph(state: PageState): Markup {
     .join('; ');
   return markup`<svg class="graph" role="img" aria-label="${description}" viewBox="0 0 ${WIDTH} ${height}">
 ${edges}${nodes.map((node) => drawNode(node, nodeWidth, isCompact))}</svg>
-${renderOmittedCount(state.ensemble.members.length - members.length)}`;
+${renderOmittedItemsNote(state.ensemble.members.length - members.length)}`;
 }
 
 /**
  * Draws the line between two members, styled by the worst status among the connections that they
  * require. If the members have only optional connections, the line is thin.
  */
-function drawEdge(view: EnsembleView, from: GraphNode, to: GraphNode): Markup {
+function drawEdge(view: EnsembleTopology, from: GraphNode, to: GraphNode): Markup {
   const links = view.links.filter(
     ({ between }) => between.includes(from.member.name) && between.includes(to.member.name),
   );
   const required = links.filter(({ need }) => need !== 'not-needed').map(getCombinedLinkStatus);
-  const fault = FAULTY_LINK_STATUSES.find((status) => required.includes(status));
+  const fault = FAULTY_CONNECTION_STATUSES.find((status) => required.includes(status));
   if (fault === undefined && !links.map(getCombinedLinkStatus).includes('linked'))
     return EMPTY_MARKUP;
   const tone = fault ?? (required.includes('linked') ? 'linked' : 'optional');
   const title = links
-    .map((link) => `${link.role} port: ${LINK_STATUS_LABELS[getCombinedLinkStatus(link)]}`)
+    .map((link) => `${link.role} port: ${CONNECTION_STATUS_LABELS[getCombinedLinkStatus(link)]}`)
     .join(', ');
   const badge =
     fault === undefined

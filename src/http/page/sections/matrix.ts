@@ -1,15 +1,15 @@
 import {
-  type EnsembleLink,
   getCombinedLinkStatus,
   getLinkStatus,
   type LinkStatus,
+  type MemberPairConnection,
 } from '../../../model/ensemble.ts';
 import type { NameShortener } from '../../../model/member-names.ts';
-import { renderOmittedCount, renderStatus, renderTable } from '../components.ts';
+import { renderOmittedItemsNote, renderStatusLabel, renderTable } from '../components.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
-import { createNameFormatter, listMembers } from '../members.ts';
-import { renderPortForwards } from '../pod-commands.ts';
-import { FAULTY_LINK_STATUSES, LINK_STATUS_LABELS } from '../text.ts';
+import { createMemberNameFormatter, listDisplayedMembers } from '../members.ts';
+import { renderPortForwardCommands } from '../pod-commands.ts';
+import { CONNECTION_STATUS_LABELS, FAULTY_CONNECTION_STATUSES } from '../text.ts';
 import { MAX_DISPLAYED_MEMBERS } from '../timeline.ts';
 import type { PageState } from '../view.ts';
 
@@ -29,11 +29,11 @@ const SYMBOLS = new Map<LinkStatus, string>([
 export function renderConnectivityMatrix(state: PageState): Markup {
   const { ensemble, probePort } = state;
   if (!ensemble.asked) return EMPTY_MARKUP;
-  const members = listMembers(state, MAX_DISPLAYED_MEMBERS);
+  const members = listDisplayedMembers(state, MAX_DISPLAYED_MEMBERS);
   const renderCell = (from: string, to: string) =>
     ensemble.roles.map((role) => {
       const status = getLinkStatus(ensemble, role, from, to);
-      return markup`<b class="${status}" role="img" title="${role}: ${LINK_STATUS_LABELS[status]}">${SYMBOLS.get(status) ?? ''}</b>`;
+      return markup`<b class="${status}" role="img" title="${role}: ${CONNECTION_STATUS_LABELS[status]}">${SYMBOLS.get(status) ?? ''}</b>`;
     });
   const rows = members.map((from) => [
     from.shortName,
@@ -41,37 +41,38 @@ export function renderConnectivityMatrix(state: PageState): Markup {
   ]);
   const legend = [...SYMBOLS].map(
     ([status, symbol]) =>
-      markup`<span>${renderStatus(status, symbol)} ${LINK_STATUS_LABELS[status]}</span> `,
+      markup`<span>${renderStatusLabel(status, symbol)} ${CONNECTION_STATUS_LABELS[status]}</span> `,
   );
-  const commands = renderPortForwards(
+  const commands = renderPortForwardCommands(
     members.filter(({ self }) => !self),
     probePort,
   );
   return markup`<h2>Connectivity between members</h2>
 <div class="matrix">${renderTable('Connections between members', ['Seen by', ...members.map(({ shortName }) => shortName)], rows)}</div>
 <p class="legend">Each cell has one symbol per port: ${ensemble.roles.join(', ')}.<br>${legend}</p>
-${renderOmittedCount(ensemble.members.length - members.length)}
+${renderOmittedItemsNote(ensemble.members.length - members.length)}
 ${renderFaultyLinks(state)}
 ${commands.length === 0 ? EMPTY_MARKUP : markup`<details id="pages" ${commands.length <= 4 ? 'open' : ''}><summary>Open another member's page</summary>${commands}</details>`}`;
 }
 
 function renderFaultyLinks(state: PageState): Markup {
-  const formatName = createNameFormatter(state);
+  const formatName = createMemberNameFormatter(state);
   const items = state.ensemble.links
     .filter(
       (link) =>
-        link.need !== 'not-needed' && FAULTY_LINK_STATUSES.includes(getCombinedLinkStatus(link)),
+        link.need !== 'not-needed' &&
+        FAULTY_CONNECTION_STATUSES.includes(getCombinedLinkStatus(link)),
     )
     .slice(0, MAX_DISPLAYED_MEMBERS)
     .map((link) => renderFaultyLink(link, formatName));
   return items.length === 0 ? EMPTY_MARKUP : markup`<ul class="faulty-links">${items}</ul>`;
 }
 
-function renderFaultyLink(link: EnsembleLink, formatName: NameShortener): Markup {
+function renderFaultyLink(link: MemberPairConnection, formatName: NameShortener): Markup {
   const [a = '', b = ''] = link.between.map(formatName);
   const status = getCombinedLinkStatus(link);
   const problem = link.oneSided
     ? `seen only by ${link.sight[0] === 'up' ? a : b}`
-    : LINK_STATUS_LABELS[status];
-  return markup`<li>${renderStatus(status, `${a} – ${b}`)}: the connection on the ${link.role} port is ${problem}.</li>`;
+    : CONNECTION_STATUS_LABELS[status];
+  return markup`<li>${renderStatusLabel(status, `${a} – ${b}`)}: the connection on the ${link.role} port is ${problem}.</li>`;
 }

@@ -1,5 +1,5 @@
 import type { PortReport, Report } from '../../../model/report.ts';
-import { renderStatus, renderTable } from '../components.ts';
+import { renderStatusLabel, renderTable } from '../components.ts';
 import { EMPTY_MARKUP, type Markup, type MarkupValue, markup } from '../markup.ts';
 import { canReadSockets, formatBytes } from '../text.ts';
 import type { PageState } from '../view.ts';
@@ -45,7 +45,7 @@ function buildRow(state: PageState, port: PortReport): readonly MarkupValue[] {
   // health check does not pass.
   const queueStatus = report.checks.find(({ name }) => name === 'queues')?.status ?? 'pass';
   const renderQueue = (length: number, label: string | number) =>
-    length > 0 && queueStatus !== 'pass' ? renderStatus(queueStatus, label) : label;
+    length > 0 && queueStatus !== 'pass' ? renderStatusLabel(queueStatus, label) : label;
   const otherStates = Object.entries(port.states)
     .filter(([name, count]) => count > 0 && name !== 'listen' && name !== 'established')
     .map(([name, count]) => `${count} ${name.toUpperCase()}`);
@@ -53,7 +53,7 @@ function buildRow(state: PageState, port: PortReport): readonly MarkupValue[] {
     markup`${port.port}<small>${port.role}${isStrict ? ', mTLS' : ''}</small>`,
     renderListener(state, port),
     renderEstablished(port),
-    links.stalled > 0 ? renderStatus('stalled', links.stalled) : 0,
+    links.stalled > 0 ? renderStatusLabel('stalled', links.stalled) : 0,
     listener === null ? '–' : renderQueue(listener.acceptQueue, listener.acceptQueue),
     renderQueue(unreadBytes, formatBytes(unreadBytes)),
     formatBytes(unackedBytes),
@@ -76,9 +76,9 @@ function renderListener(
     const endpoints = listener.addresses.map(
       (address) => `${address.includes(':') ? `[${address}]` : address}:${port}`,
     );
-    return markup`${renderStatus(status, endpoints.join(' '))}<small>${BINDINGS[listener.reach]}</small>`;
+    return markup`${renderStatusLabel(status, endpoints.join(' '))}<small>${BINDINGS[listener.reach]}</small>`;
   }
-  if (status === 'fail' || status === 'warn') return renderStatus(status, 'not listening');
+  if (status === 'fail' || status === 'warn') return renderStatusLabel(status, 'not listening');
   const isLeaderOnly = profile.ports.some(
     (spec) => spec.role === role && spec.listens === 'leader',
   );

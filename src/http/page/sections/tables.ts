@@ -1,10 +1,10 @@
 import { formatDuration } from '../../../model/duration.ts';
-import { renderOmittedCount, renderStatus, renderTable } from '../components.ts';
+import { renderOmittedItemsNote, renderStatusLabel, renderTable } from '../components.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
-import { createNameFormatter } from '../members.ts';
+import { createMemberNameFormatter } from '../members.ts';
 import { formatBytes, formatRtt } from '../text.ts';
 import type { PageState } from '../view.ts';
-import { buildDiagramPeers, describePeerStatus, limitPeers } from './diagram-model.ts';
+import { buildDiagramPeers, describePeerStatus, selectPeersToDisplay } from './diagram-model.ts';
 
 const MAX_PEERS = 32;
 const MAX_CONNECTIONS = 48;
@@ -17,26 +17,26 @@ export function renderPeerTables(state: PageState): Markup {
 function renderPeers(state: PageState): Markup {
   const peers = buildDiagramPeers(state);
   if (peers.length === 0) return EMPTY_MARKUP;
-  const rows = limitPeers(peers, MAX_PEERS).map((peer) => {
+  const rows = selectPeersToDisplay(peers, MAX_PEERS).map((peer) => {
     const { name, addresses, status, role, member } = peer;
     const probe = member?.rttMs == null ? member?.probe : formatRtt(member.rttMs);
     return [
       addresses.includes(name) ? (member?.shortName ?? name) : name,
-      member ? renderStatus(member.state) : '–',
+      member ? renderStatusLabel(member.state) : '–',
       role || '–',
-      renderStatus(status, describePeerStatus(peer)),
+      renderStatusLabel(status, describePeerStatus(peer)),
       addresses.join(', ') || '–',
       state.ensemble.asked ? (probe ?? '–') : 'not queried',
     ];
   });
   const headers = ['Member', 'State', 'Role', 'Connection', 'Addresses', 'Sidecar response'];
-  return markup`<h2>Peers</h2>${renderTable('Peers', headers, rows)}${renderOmittedCount(peers.length - rows.length)}`;
+  return markup`<h2>Peers</h2>${renderTable('Peers', headers, rows)}${renderOmittedItemsNote(peers.length - rows.length)}`;
 }
 
 function renderConnections(state: PageState): Markup {
   const { links } = state.report;
   if (links.length === 0) return EMPTY_MARKUP;
-  const formatName = createNameFormatter(state);
+  const formatName = createMemberNameFormatter(state);
   const rows = links
     .toSorted((a, b) => Number(a.state === 'up') - Number(b.state === 'up'))
     .slice(0, MAX_CONNECTIONS)
@@ -44,7 +44,7 @@ function renderConnections(state: PageState): Markup {
       `${link.port} ${link.role}`,
       link.peer === null ? 'hidden by the proxy' : formatName(link.peer),
       link.direction,
-      renderStatus(
+      renderStatusLabel(
         link.state,
         stalledMs === null ? link.state : `${link.state} for ${formatDuration(stalledMs)}`,
       ),
@@ -53,5 +53,5 @@ function renderConnections(state: PageState): Markup {
       vitals?.rttMs == null ? '–' : formatRtt(vitals.rttMs),
     ]);
   const headers = ['Port', 'Peer', 'Direction', 'State', 'Unacknowledged', 'Last received', 'RTT'];
-  return markup`<h2>Connections</h2>${renderTable('Connections', headers, rows)}${renderOmittedCount(links.length - rows.length)}`;
+  return markup`<h2>Connections</h2>${renderTable('Connections', headers, rows)}${renderOmittedItemsNote(links.length - rows.length)}`;
 }

@@ -1,13 +1,13 @@
 import { formatDuration } from '../../../model/duration.ts';
 import { compareNames } from '../../../model/member-names.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
-import { createNameFormatter } from '../members.ts';
+import { createMemberNameFormatter } from '../members.ts';
 import {
-  extendPeriod,
+  extendStatusPeriod,
   MEMBER_STATUSES,
-  type MemberSample,
   type MemberStatus,
-  mergeSamples,
+  type MemberStatusSample,
+  mergeToWorstStatus,
   type StatusPeriod,
   TIMELINE_RETENTION_SECONDS,
 } from '../timeline.ts';
@@ -67,7 +67,7 @@ export function renderTimeline(state: PageState): Markup {
     { id: 'range-15', label: '15 min', seconds: 15 * 60 },
     { id: 'range-30', label: '30 min', seconds: TIMELINE_RETENTION_SECONDS },
   ];
-  const formatName = createNameFormatter(state);
+  const formatName = createMemberNameFormatter(state);
   const rows = [...state.timeline]
     .map(([name, periods]) => ({
       name: formatName(name),
@@ -108,26 +108,27 @@ export function renderTimeline(state: PageState): Markup {
  * A member's worst status in each time interval of the chart, oldest first. `null` marks an
  * interval without data.
  */
-type Columns = readonly (MemberSample | null)[];
+type Columns = readonly (MemberStatusSample | null)[];
 
 function downsample(
   periods: readonly StatusPeriod[],
   endSeconds: number,
   columnSeconds: number,
 ): Columns {
-  const columns = new Array<MemberSample | null>(MAX_COLUMNS).fill(null);
+  const columns = new Array<MemberStatusSample | null>(MAX_COLUMNS).fill(null);
   const toColumn = (seconds: number) => MAX_COLUMNS - (endSeconds - seconds) / columnSeconds;
   for (const recorded of periods) {
-    const period = recorded === periods.at(-1) ? extendPeriod(recorded, endSeconds) : recorded;
+    const period =
+      recorded === periods.at(-1) ? extendStatusPeriod(recorded, endSeconds) : recorded;
     const end = Math.min(MAX_COLUMNS, toColumn(period.endSeconds));
     for (let i = Math.max(0, Math.floor(toColumn(period.startSeconds))); i < end; i += 1) {
-      columns[i] = mergeSamples(columns[i] ?? period, period);
+      columns[i] = mergeToWorstStatus(columns[i] ?? period, period);
     }
   }
   return columns;
 }
 
-function hasBar(sample: MemberSample | null | undefined, bar: Bar): boolean {
+function hasBar(sample: MemberStatusSample | null | undefined, bar: Bar): boolean {
   return bar === 'leads' ? sample?.isLeader === true : sample?.status === bar;
 }
 

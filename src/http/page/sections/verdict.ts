@@ -1,14 +1,14 @@
 import { formatDuration } from '../../../model/duration.ts';
-import { formatEnsembleLine } from '../../../model/ensemble.ts';
+import { formatEnsembleHealthLine } from '../../../model/ensemble.ts';
 import { renderTextWithInlineCode } from '../components.ts';
 import { renderIcon } from '../icons.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
 import {
-  explainVerdict,
-  formatHeadline,
+  explainMemberHealth,
+  formatHealthHeadline,
   getDisplayStatus,
   getReadinessBadge,
-  getTransientPhase,
+  getWarmUpPhase,
 } from '../text.ts';
 import type { PageState } from '../view.ts';
 
@@ -16,19 +16,19 @@ import type { PageState } from '../view.ts';
  * Renders the banner at the top of the status page, which shows the health of the whole cluster and
  * of the local member.
  */
-export function renderVerdict(state: PageState): Markup {
+export function renderHealthBanner(state: PageState): Markup {
   const { report, profile, nowMs } = state;
   const tone = getDisplayStatus(report);
   const readiness = getReadinessBadge(report);
   const verdict =
-    getTransientPhase(report) === null
+    getWarmUpPhase(report) === null
       ? markup`<strong class="badge ${tone}">${report.verdict}</strong> `
       : EMPTY_MARKUP;
   return markup`${renderEnsembleVerdict(state)}
 <div class="verdict ${tone}">${renderIcon(tone)}<div>
 <p class="badges">${verdict}<strong class="badge ${readiness.tone}">${readiness.label}</strong></p>
-<h1>${formatHeadline(report)}${renderDuration(state)}</h1>
-<p class="reason">${renderTextWithInlineCode(explainVerdict(report, profile, nowMs))}</p>
+<h1>${formatHealthHeadline(report)}${renderDuration(state)}</h1>
+<p class="reason">${renderTextWithInlineCode(explainMemberHealth(report, profile, nowMs))}</p>
 </div></div>`;
 }
 
@@ -39,9 +39,9 @@ export function renderVerdict(state: PageState): Markup {
  */
 function renderEnsembleVerdict({ report, ensemble: { asked }, nowMs }: PageState): Markup {
   const { verdict } = report.ensemble;
-  if (getTransientPhase(report) === 'starting' || (!asked && verdict === 'unknown'))
+  if (getWarmUpPhase(report) === 'starting' || (!asked && verdict === 'unknown'))
     return EMPTY_MARKUP;
-  return markup`<p class="ensemble-verdict ${verdict}">${renderIcon(verdict)}<span><strong>Ensemble ${verdict}</strong> ${formatEnsembleLine(report.ensemble, nowMs)}</span></p>`;
+  return markup`<p class="ensemble-verdict ${verdict}">${renderIcon(verdict)}<span><strong>Ensemble ${verdict}</strong> ${formatEnsembleHealthLine(report.ensemble, nowMs)}</span></p>`;
 }
 
 /** Renders the time since the member's role, readiness or overall health last changed. */

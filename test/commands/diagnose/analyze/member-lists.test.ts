@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { DetectionOverrides } from '../../../../src/commands/diagnose/arguments.ts';
 import type { CollectedPod } from '../../../../src/commands/diagnose/collect/collection.ts';
-import { analyzeCollection, inspectEnsemble } from '../../../../src/commands/diagnose/inspect.ts';
+import {
+  analyzeCollectedData,
+  inspectEnsemble,
+} from '../../../../src/commands/diagnose/inspect.ts';
 import { createServerStatus, type ServerStatus } from '../../../../src/model/server-status.ts';
 import { ADDRESSES } from '../../scan/captures.ts';
 import {
@@ -49,7 +52,7 @@ async function analyze(getStatus: (index: number) => Partial<ServerStatus>, stal
     });
     return { ...collected, server: { status, consecutive: 1, stalledMs, isCommitting: false } };
   });
-  return analyzeCollection({ ...collection, pods }, OVERRIDES);
+  return analyzeCollectedData({ ...collection, pods }, OVERRIDES);
 }
 
 test("a StatefulSet that was scaled below the servers' voter list survives no failure", async () => {

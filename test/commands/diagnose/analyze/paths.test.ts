@@ -3,12 +3,12 @@ import { test } from 'node:test';
 import { findPartitionedGroups } from '../../../../src/commands/diagnose/analyze/network-causes.ts';
 import {
   analyzeNetworkPaths,
-  type PathEndpoint,
+  type NetworkPathEndpoint,
 } from '../../../../src/commands/diagnose/analyze/paths.ts';
 import type { Socket, TcpState } from '../../../../src/model/socket.ts';
-import { createTableScanner } from '../../../../src/sockets/proc.ts';
+import { createProcNetTcpParser } from '../../../../src/sockets/proc.ts';
 
-const EMPTY = createTableScanner({
+const EMPTY = createProcNetTcpParser({
   watched: { counted: [], peer: [], capture: [], markers: [] },
   rowCap: 1,
 }).table();
@@ -39,11 +39,15 @@ interface EndpointOptions {
   readonly first: readonly SocketFields[];
   readonly second: readonly SocketFields[];
   readonly duplicates?: readonly [number, number];
-  readonly mesh?: PathEndpoint['mesh'];
+  readonly mesh?: NetworkPathEndpoint['mesh'];
   readonly apartMs?: number;
 }
 
-function createEndpoint(name: string, address: string, options: EndpointOptions): PathEndpoint {
+function createEndpoint(
+  name: string,
+  address: string,
+  options: EndpointOptions,
+): NetworkPathEndpoint {
   const [before, now] = options.duplicates ?? [0, 0];
   const apartMs = options.apartMs ?? 2_000;
   const read = (rows: readonly SocketFields[], startMs: number, duplicates: number) => ({

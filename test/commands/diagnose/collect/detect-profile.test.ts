@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   detectProfileFromPods,
-  findProbePort,
+  findQuorumProbeSidecarPort,
 } from '../../../../src/commands/diagnose/collect/detect-profile.ts';
 import {
   parseObjectList,
@@ -25,7 +25,7 @@ function findPort(containers: readonly object[], profile: string): number | null
     pod('any-0', '10.0.0.1', { spec: { containers: [server, ...containers] } }),
   );
   const [read] = selectPods(parseObjectList(Buffer.from(text)) ?? []);
-  return findProbePort(read ?? assert.fail(text), getProfile(profile));
+  return findQuorumProbeSidecarPort(read ?? assert.fail(text), getProfile(profile));
 }
 
 const createSidecar = (name: string, port: number, profile: string | null): object => ({

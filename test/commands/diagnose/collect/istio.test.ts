@@ -102,7 +102,10 @@ for (const [situation, first, excluded = {}] of [
     `${REFUSED}the pods exclude these ports from the mesh for inbound traffic, but not for outbound traffic`,
     { inbound: '2888,3888,4888' },
   ],
-  ['strict-one-member-without-sidecar-no-quorum', `${REFUSED}there is no Istio sidecar in zookeeper-2`],
+  [
+    'strict-one-member-without-sidecar-no-quorum',
+    `${REFUSED}there is no Istio sidecar in zookeeper-2`,
+  ],
   ['two-servers-down', `${LOST}zookeeper-0 and zookeeper-1 are not running`],
   ['healthy-strict', 'HEALTHY  3 of 3 voters in quorum; can tolerate one failure'],
 ] as const) {

@@ -3,8 +3,8 @@ import {
   type SocketListCompleteness,
 } from '../../../../src/commands/scan/listings/coverage.ts';
 import { groupOutputsByHost } from '../../../../src/commands/scan/listings/hosts.ts';
-import { parseListing } from '../../../../src/commands/scan/listings/listing.ts';
-import { CAPTURE_PORTS } from '../../../../src/links/mesh.ts';
+import { parseSocketToolOutput } from '../../../../src/commands/scan/listings/listing.ts';
+import { MESH_REDIRECT_PORTS } from '../../../../src/links/mesh.ts';
 import type { Profile } from '../../../../src/model/profile.ts';
 import type { FullyScannedPorts } from '../../../../src/model/socket.ts';
 import { zookeeper } from '../../../../src/profiles/zookeeper.ts';
@@ -23,8 +23,8 @@ export function computeHostCoverage(
   text: string,
   profile: Profile = zookeeper,
 ): SocketListCompleteness[] {
-  const hosts = groupOutputsByHost(parseListing(text));
-  return hosts.map((host) => assessSocketListCompleteness(host, profile, CAPTURE_PORTS));
+  const hosts = groupOutputsByHost(parseSocketToolOutput(text));
+  return hosts.map((host) => assessSocketListCompleteness(host, profile, MESH_REDIRECT_PORTS));
 }
 
 export function summarizeCoverage(text: string, profile: Profile = zookeeper): CoverageSummary {

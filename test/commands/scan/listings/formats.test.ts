@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ListingTool } from '../../../../src/commands/scan/listings/formats.ts';
+import type { SocketToolName } from '../../../../src/commands/scan/listings/formats.ts';
 import {
   explainUnsupportedInput,
   SUPPORTED_FORMATS,
   UNSUPPORTED_FORMATS,
 } from '../../../../src/commands/scan/listings/formats.ts';
-import { parseListing } from '../../../../src/commands/scan/listings/listing.ts';
+import { parseSocketToolOutput } from '../../../../src/commands/scan/listings/listing.ts';
 
 /** A sample row of every supported format. */
-const ROWS: Readonly<Record<ListingTool, readonly string[]>> = {
+const ROWS: Readonly<Record<SocketToolName, readonly string[]>> = {
   proc: ['   0: 0100000A:0B48 00000000:0000 0A 00000000:00000000 00:00000000 00000000 1000 0 77 1'],
   ss: [
     'LISTEN 0 50 *:2181 *:*',
@@ -44,7 +44,7 @@ const ROWS: Readonly<Record<ListingTool, readonly string[]>> = {
 for (const [tool, rows] of Object.entries(ROWS)) {
   test(`rows of ${tool} are read as the documentation says`, () => {
     for (const row of rows) {
-      const [section] = parseListing(row);
+      const [section] = parseSocketToolOutput(row);
       assert.equal(section?.sockets.length, 1, row);
       assert.deepEqual([...section.tools], [tool], row);
     }
@@ -89,7 +89,7 @@ test('the error for an unsupported format names it and suggests a command', () =
   for (const { name, run } of UNSUPPORTED_FORMATS) {
     const text = REFUSED[name] ?? '';
     assert.ok(
-      parseListing(text).every(({ sockets }) => sockets.length === 0),
+      parseSocketToolOutput(text).every(({ sockets }) => sockets.length === 0),
       name,
     );
     const why = explainUnsupportedInput(text);
@@ -106,7 +106,7 @@ test('unrecognized text gets a generic error', () => {
 
 test('every unreadable row is counted', () => {
   const count = (text: string): number =>
-    parseListing(text).reduce((sum, { unread }) => sum + unread.length, 0);
+    parseSocketToolOutput(text).reduce((sum, { unread }) => sum + unread.length, 0);
   assert.equal(count('tcp 0 0 10.0.0.1:99999 0.0.0.0:* LISTEN'), 1);
   assert.equal(count('tcp 0 0 10.0.0.1:2888 10.0.0.2:5 DAZED'), 1);
   assert.equal(count('tcp 0 0 10.0.0.1:2888 10.0.0.2:5'), 1);

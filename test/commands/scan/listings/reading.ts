@@ -1,6 +1,6 @@
 import { groupOutputsByHost } from '../../../../src/commands/scan/listings/hosts.ts';
-import { parseListing } from '../../../../src/commands/scan/listings/listing.ts';
-import { buildHostTable } from '../../../../src/commands/scan/observe-listing.ts';
+import { parseSocketToolOutput } from '../../../../src/commands/scan/listings/listing.ts';
+import { buildHostSocketTable } from '../../../../src/commands/scan/observe-listing.ts';
 import { COMPLETE_SOCKET_SCAN, type Socket } from '../../../../src/model/socket.ts';
 import type { WatchedPorts } from '../../../../src/sockets/table.ts';
 
@@ -18,12 +18,12 @@ export interface ParsedListing {
 const NONE: WatchedPorts = { counted: [], peer: [], capture: [], markers: [] };
 
 export function read(text: string): ParsedListing {
-  const sections = parseListing(text);
+  const sections = parseSocketToolOutput(text);
   const hosts = groupOutputsByHost(sections);
   const malformed: Record<string, number> = {};
   for (const host of hosts) {
     for (const [reason, rows] of Object.entries(
-      buildHostTable(host, NONE, COMPLETE_SOCKET_SCAN).malformed,
+      buildHostSocketTable(host, NONE, COMPLETE_SOCKET_SCAN).malformed,
     )) {
       malformed[reason] = (malformed[reason] ?? 0) + rows;
     }

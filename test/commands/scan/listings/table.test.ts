@@ -3,10 +3,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { groupOutputsByHost } from '../../../../src/commands/scan/listings/hosts.ts';
-import { parseListing } from '../../../../src/commands/scan/listings/listing.ts';
-import { buildHostTable } from '../../../../src/commands/scan/observe-listing.ts';
+import { parseSocketToolOutput } from '../../../../src/commands/scan/listings/listing.ts';
+import { buildHostSocketTable } from '../../../../src/commands/scan/observe-listing.ts';
 import { COMPLETE_SOCKET_SCAN, type SocketTable } from '../../../../src/model/socket.ts';
-import { createTableScanner } from '../../../../src/sockets/proc.ts';
+import { createProcNetTcpParser } from '../../../../src/sockets/proc.ts';
 import type { WatchedPorts } from '../../../../src/sockets/table.ts';
 import { CAPTURES } from '../../../support/captures.ts';
 
@@ -21,11 +21,11 @@ const watched: WatchedPorts = {
 
 /** Builds the socket table of a single-host listing. */
 function buildTable(text: string): SocketTable {
-  const hosts = groupOutputsByHost(parseListing(text));
+  const hosts = groupOutputsByHost(parseSocketToolOutput(text));
   assert.ok(hosts.length <= 1);
   const [host] = hosts;
-  if (host === undefined) return createTableScanner({ watched, rowCap: 1 }).table();
-  return buildHostTable(host, watched, COMPLETE_SOCKET_SCAN);
+  if (host === undefined) return createProcNetTcpParser({ watched, rowCap: 1 }).table();
+  return buildHostSocketTable(host, watched, COMPLETE_SOCKET_SCAN);
 }
 
 const captures = [fixtures, CAPTURES].flatMap((folder) =>
@@ -46,7 +46,7 @@ test('every capture gives the same table as pasted text and through the scanner'
   assert.ok(captures.length > 100, `${captures.length} captures`);
   for (const path of captures) {
     const bytes = withoutRepeats(readFileSync(path, 'latin1'));
-    const scanner = createTableScanner({ watched, rowCap: 10_000, littleEndian: true });
+    const scanner = createProcNetTcpParser({ watched, rowCap: 10_000, littleEndian: true });
     scanner.push(Buffer.from(bytes));
     scanner.end();
     const expected = scanner.table();

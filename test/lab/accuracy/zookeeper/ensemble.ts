@@ -127,7 +127,7 @@ export async function findRoles(members: readonly ZooKeeperMember[]): Promise<Ro
   const leader = await eventually({
     what: 'a leader',
     withinMs: 30_000,
-    async ask() {
+    async check() {
       for (const member of members) {
         if ((await sendCommand(member, 'srvr')).includes('Mode: leader')) return member;
       }

@@ -129,7 +129,7 @@ async function waitForDynamicFiles(members: readonly MemberLocation[]): Promise<
     await eventually({
       what: 'a dynamic configuration file',
       withinMs: 90_000,
-      ask: () => findDynamicFile(member),
+      check: () => findDynamicFile(member),
     });
   }
 }

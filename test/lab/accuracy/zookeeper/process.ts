@@ -144,7 +144,7 @@ async function suspendCommitThread({ pod }: LabMember): Promise<void> {
   const thread = await eventually({
     what: 'jdb lists the CommitProcessor thread',
     withinMs: 60_000,
-    ask() {
+    check() {
       const id = /CommitProcessor\)(\w+)/.exec(output)?.[1];
       if (id === undefined && output.endsWith('> ')) jdb.stdin.write('threads\n');
       return id ?? null;

@@ -1,18 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { openNamespace, whyNoNamespaces } from '../bench/network.ts';
+import { checkNamespaceSupport, openNamespace } from '../bench/network.ts';
 import { buildProgram } from '../support/built-program.ts';
-import { ownProgram, startProgram } from '../support/programs.ts';
-import type { Step } from './beside.ts';
+import { buildTestProgramCommand, startProgram } from '../support/programs.ts';
+import type { Step } from './source-parity.ts';
 
 const built = buildProgram();
 
 test('sidecars that use /proc and netlink report the same results while the leader fails and returns', {
-  skip: whyNoNamespaces() ?? false,
+  skip: checkNamespaceSupport() ?? false,
   timeout: 180_000,
 }, async (t) => {
   const namespace = await openNamespace();
-  const world = startProgram(namespace.inside(ownProgram('sockets/beside-world.ts', built.path)));
+  const world = startProgram(
+    namespace.inside(buildTestProgramCommand('sockets/source-parity-process.ts', built.path)),
+  );
   t.after(async () => {
     await world.stop();
     await namespace.close();

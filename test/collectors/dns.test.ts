@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import {
-  createClusterLookup,
+  createClusterDnsLookup,
   createDnsPoller,
   createMissingPodCheck,
   type DnsPoller,
   lookupHostAlias,
-} from '../../src/collectors/names.ts';
+} from '../../src/collectors/dns.ts';
 import type { PodIdentity } from '../../src/model/names.ts';
 import type { Address } from '../../src/model/socket.ts';
 
@@ -168,7 +168,7 @@ const OWN = 'zk-0.zk.data.svc.cluster.local';
 /** Simulates cluster DNS without an upstream resolver: queries outside its zone time out. */
 function createAirGappedLookup(published: ReadonlyMap<string, readonly Address[]>) {
   const queries: string[] = [];
-  const lookup = createClusterLookup(
+  const lookup = createClusterDnsLookup(
     IDENTITY,
     (name) => {
       queries.push(name);
@@ -209,7 +209,7 @@ test('a peer falls back to the hosts file, and never to a relative DNS query', a
 });
 
 test('a DNS timeout is not reported as an unpublished name', async () => {
-  const lookup = createClusterLookup(IDENTITY, () => Promise.reject(tryAgain()));
+  const lookup = createClusterDnsLookup(IDENTITY, () => Promise.reject(tryAgain()));
   await assert.rejects(lookup('zk-0.zk'), { code: 'EAI_AGAIN' });
   await assert.rejects(lookup('zk-1.zk'), { code: 'EAI_AGAIN' });
 });
@@ -221,14 +221,14 @@ test('a name is resolved unchanged if it is external or the pod identity is unkn
     return Promise.resolve(['10.0.0.1']);
   };
   const names = ['zk1.example.org', 'zk-0.other', 'localhost', 'zk-0.zk.data.svc.cluster.local.'];
-  for (const name of names) await createClusterLookup(IDENTITY, lookup)(name);
-  await createClusterLookup({ kind: 'unknown' }, lookup)('zk-0.zk');
+  for (const name of names) await createClusterDnsLookup(IDENTITY, lookup)(name);
+  await createClusterDnsLookup({ kind: 'unknown' }, lookup)('zk-0.zk');
   assert.deepEqual(queries, [...names, 'zk-0.zk']);
 });
 
 test('the name of another Service is made absolute if it contains svc', async () => {
   const queries: string[] = [];
-  const lookup = createClusterLookup(IDENTITY, (name) => {
+  const lookup = createClusterDnsLookup(IDENTITY, (name) => {
     queries.push(name);
     return Promise.resolve([]);
   });

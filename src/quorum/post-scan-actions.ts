@@ -2,8 +2,8 @@ import { isStartingToRetransmit } from '../links/stall.ts';
 import type { Address } from '../model/socket.ts';
 import type { Evaluation } from './evaluation.ts';
 import { isHeartbeatNewlyLate } from './heartbeat.ts';
-import { getSocketAge, isLinkSeenInTwoScans, listPeerSockets } from './links.ts';
-import { findMemberByAddress, needsConfirmingDnsLookup } from './members.ts';
+import { getSocketAge, isConnectionSeenInTwoScans, listPeerSockets } from './links.ts';
+import { findMemberByAddress, isDnsRecheckDue } from './members.ts';
 import { hasPossiblyStuckQueue } from './queues.ts';
 import { getFreshServerStatus } from './server-status.ts';
 
@@ -42,7 +42,7 @@ export const NO_POST_SCAN_ACTIONS: PostScanActions = {
 
 export function planPostScanActions(evaluation: Evaluation): PostScanActions {
   const { sockets, history } = evaluation;
-  const confirmed = sockets.links.filter((link) => isLinkSeenInTwoScans(link, history));
+  const confirmed = sockets.links.filter((link) => isConnectionSeenInTwoScans(link, history));
   return {
     rescan: planRescan(evaluation),
     unknownAddresses: findAddressesToLookUp(evaluation),
@@ -92,9 +92,7 @@ function findAddressesToLookUp({
   const unknown = sockets.links.filter(({ peer, rows: [row] }) => {
     if (peer === null || findMemberByAddress(members, peer) !== undefined) return false;
     const firstSeenMs = row === undefined ? nowMs : getSocketAge(history, row).sinceMs;
-    return (
-      askedMs < firstSeenMs || needsConfirmingDnsLookup(peer, addressHistory, { askedMs, nowMs })
-    );
+    return askedMs < firstSeenMs || isDnsRecheckDue(peer, addressHistory, { askedMs, nowMs });
   });
   return [...new Set(unknown.flatMap(({ peer }) => peer ?? []))];
 }

@@ -6,7 +6,7 @@ import { APP, listens, PEERS, POD, PROXY, row, unanswered } from '../links/rows.
 const NEIGHBOUR = 2000;
 
 /** A pattern of sockets that floods the table. */
-export interface Crowd {
+export interface SocketFlood {
   readonly name: string;
   /** Generates `count` rows in addition to the server's listeners. */
   readonly rows: (profile: Profile, count: number) => readonly Socket[];
@@ -16,7 +16,7 @@ export interface Crowd {
 type RowAt = (index: number, port: number) => Socket;
 
 /** Returns distinct addresses that belong to no member. */
-export function strangerAt(index: number): string {
+export function getNonMemberAddress(index: number): string {
   return `10.${100 + (index >> 16)}.${(index >> 8) & 255}.${index & 255}`;
 }
 
@@ -38,9 +38,9 @@ const into: RowAt = (index, port) =>
     NEIGHBOUR,
   );
 const outAnywhere: RowAt = (index, port) =>
-  row(from(pod, index), `${strangerAt(index)}:${port}`, NEIGHBOUR);
+  row(from(pod, index), `${getNonMemberAddress(index)}:${port}`, NEIGHBOUR);
 const inAnywhere: RowAt = (index, port) =>
-  row(`${POD}:${port}`, `${strangerAt(index)}:30000`, NEIGHBOUR);
+  row(`${POD}:${port}`, `${getNonMemberAddress(index)}:30000`, NEIGHBOUR);
 
 const SHAPES: Readonly<Record<string, RowAt>> = {
   'out to one peer': out,
@@ -84,11 +84,11 @@ const SHAPES: Readonly<Record<string, RowAt>> = {
     owner: { kind: 'unknown' },
   }),
   'one local port to all addresses': (index, port) =>
-    row(`${POD}:40000`, `${strangerAt(index)}:${port}`, NEIGHBOUR),
+    row(`${POD}:40000`, `${getNonMemberAddress(index)}:${port}`, NEIGHBOUR),
   'both ends on the port': (index, port) =>
-    row(`${POD}:${port}`, `${strangerAt(index)}:${port}`, NEIGHBOUR),
+    row(`${POD}:${port}`, `${getNonMemberAddress(index)}:${port}`, NEIGHBOUR),
   "from addresses that are not the pod's": (index, port) =>
-    row(`${strangerAt(index)}:40000`, `${PEERS[0]}:${port}`, NEIGHBOUR),
+    row(`${getNonMemberAddress(index)}:40000`, `${PEERS[0]}:${port}`, NEIGHBOUR),
   'all of it in turn': (index, port) =>
     [
       out(index, port),
@@ -114,28 +114,31 @@ const BEHIND_PROXY: Readonly<Record<string, RowAt>> = {
       APP,
     ),
   'behind a proxy, captured from all addresses': (index) =>
-    row(`${POD}:15006`, `${strangerAt(index)}:30000`, PROXY),
+    row(`${POD}:15006`, `${getNonMemberAddress(index)}:30000`, PROXY),
   'behind a proxy, captured from the peer port': (index, port) =>
-    unanswered(row(`${POD}:15006`, `${strangerAt(index % 7)}:${port}`, PROXY), index % 6),
+    unanswered(row(`${POD}:15006`, `${getNonMemberAddress(index % 7)}:${port}`, PROXY), index % 6),
   'behind a proxy, as far as the proxy': (index, port) =>
     index % 2 === 0
-      ? row(from(pod, index), `${strangerAt(index)}:${port}`, APP)
+      ? row(from(pod, index), `${getNonMemberAddress(index)}:${port}`, APP)
       : row('127.0.0.1:15001', from(pod, index - 1), PROXY),
   'behind a proxy, of nobody': (index, port) => ({
-    ...row(from(pod, index), `${strangerAt(index)}:${port}`, PROXY),
+    ...row(from(pod, index), `${getNonMemberAddress(index)}:${port}`, PROXY),
     owner: { kind: 'unknown' },
   }),
 };
 
-export const CROWDS: readonly Crowd[] = [
+export const SOCKET_FLOODS: readonly SocketFlood[] = [
   ...Object.entries(SHAPES).flatMap(([name, rowAt]) => [
-    { name, rows: beside(own, rowAt) },
+    { name, rows: combineWithListeners(listServerListeners, rowAt) },
     // If only the leader listens on the quorum port, followers are evaluated by different rules.
-    { name: `${name}, as a learner`, rows: beside(listLearnerListeners, rowAt) },
+    { name: `${name}, as a learner`, rows: combineWithListeners(listLearnerListeners, rowAt) },
   ]),
   ...Object.entries(BEHIND_PROXY).map(([name, rowAt]) => ({
     name,
-    rows: beside((profile) => [...own(profile), ...PROXY_LISTENERS], rowAt),
+    rows: combineWithListeners(
+      (profile) => [...listServerListeners(profile), ...PROXY_LISTENERS],
+      rowAt,
+    ),
   })),
   { name: 'listeners by the thousand', rows: thousandsOfListeners },
 ];
@@ -144,7 +147,7 @@ const PROXY_LISTENERS: readonly Socket[] = ['*:15001', '*:15006', '*:15020', '*:
   (local) => listens(local, PROXY),
 );
 
-function own(profile: Profile): Socket[] {
+function listServerListeners(profile: Profile): Socket[] {
   return profile.ports.flatMap(({ ports }) => ports.map((port) => listens(`*:${port}`)));
 }
 
@@ -161,7 +164,10 @@ function listPeerPorts({ ports, quorum }: Profile): number[] {
   return [...deciding, ...peer].flatMap((spec) => spec.ports.slice(0, 1));
 }
 
-function beside(listeners: (profile: Profile) => readonly Socket[], rowAt: RowAt): Crowd['rows'] {
+function combineWithListeners(
+  listeners: (profile: Profile) => readonly Socket[],
+  rowAt: RowAt,
+): SocketFlood['rows'] {
   return (profile, count) => {
     const [deciding = 1] = listPeerPorts(profile);
     return [
@@ -178,10 +184,10 @@ function beside(listeners: (profile: Profile) => readonly Socket[], rowAt: RowAt
 function thousandsOfListeners(profile: Profile, count: number): readonly Socket[] {
   const [deciding = 1] = listPeerPorts(profile);
   return [
-    ...own(profile),
+    ...listServerListeners(profile),
     ...Array.from({ length: count }, (_, index) =>
       listens(
-        `${index % 2 === 0 ? `127.1.${index >> 8}.${index & 255}` : strangerAt(index)}:${deciding}`,
+        `${index % 2 === 0 ? `127.1.${index >> 8}.${index & 255}` : getNonMemberAddress(index)}:${deciding}`,
         NEIGHBOUR,
       ),
     ),

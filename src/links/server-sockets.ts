@@ -17,7 +17,7 @@ import {
 import {
   type Address,
   formatFourTuple,
-  formatReversedTuple,
+  formatReversedFourTuple,
   includesAllListenersOnPort,
   isLoopback,
   isWildcard,
@@ -25,12 +25,16 @@ import {
   type SocketScanCompleteness,
   type SocketTable,
 } from '../model/socket.ts';
-import { findInboundLinks, findOutboundLinks, findPeersConnectedToProxy } from './connections.ts';
+import {
+  findInboundPeerConnections,
+  findOutboundPeerConnections,
+  findPeersConnectedToProxy,
+} from './connections.ts';
 import { detectMesh, type SocketTableContext } from './mesh.ts';
 import {
-  createForeignSocketFilter,
-  createSocketHolderClassifier,
-  findServerOwner,
+  createOtherProcessSocketFilter,
+  createSocketProcessClassifier,
+  detectServerUnixUser,
   type ServerUserHints,
 } from './owners.ts';
 import { getLinkState } from './stall.ts';
@@ -70,11 +74,11 @@ export function extractServerSockets(
   const unmeshed = { ...plain, own, isOwn, memberAddresses };
   const mesh = detectMesh(unmeshed, options.mesh, options.wasPassthrough);
   const context = { ...unmeshed, mesh };
-  const owner = findServerOwner(context, options.owner);
-  const isForeign = createForeignSocketFilter(context, owner);
+  const owner = detectServerUnixUser(context, options.owner);
+  const isForeign = createOtherProcessSocketFilter(context, owner);
   const watched = table.listeners.filter(({ local }) => watchedPorts.has(local.port));
   const foreign = [...watched, ...table.connections].filter(isForeign);
-  const openedByOtherProcesses = new Set(foreign.map(formatReversedTuple));
+  const openedByOtherProcesses = new Set(foreign.map(formatReversedFourTuple));
   // Ignore a closing socket that no process holds (inode 0), because the server has already closed
   // it.
   const rows = table.connections.filter(
@@ -83,13 +87,13 @@ export function extractServerSockets(
       !isForeign(row) &&
       !openedByOtherProcesses.has(formatFourTuple(row)),
   );
-  const classified = { ...context, rows, classifyRow: createSocketHolderClassifier(context) };
+  const classified = { ...context, rows, classifyRow: createSocketProcessClassifier(context) };
   const links = profile.ports
     .filter(isPeerPort)
     .flatMap(({ role, ports }) =>
       ports.flatMap((port) => [
-        ...findInboundLinks(classified, { role, port }),
-        ...findOutboundLinks(classified, { role, port }),
+        ...findInboundPeerConnections(classified, { role, port }),
+        ...findOutboundPeerConnections(classified, { role, port }),
       ]),
     );
   const clients = countClientLinks(table, profile, mesh);

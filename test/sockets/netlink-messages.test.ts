@@ -3,7 +3,10 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import type { Socket } from '../../src/model/socket.ts';
 import { TCP_STATES } from '../../src/model/socket.ts';
-import { createResponseReader, type ParsedChunk } from '../../src/sockets/netlink-messages.ts';
+import {
+  createNetlinkResponseParser,
+  type NetlinkChunkParseResult,
+} from '../../src/sockets/netlink-messages.ts';
 import recorded from '../fixtures/netlink/every-kind.json' with { type: 'json' };
 import { listens, row } from '../links/rows.ts';
 import { doneMessage, errorMessage, message, rowMessage } from './messages.ts';
@@ -12,7 +15,7 @@ const SEQUENCE = 7;
 const LITTLE = { littleEndian: true, sequence: SEQUENCE };
 
 interface Taken {
-  readonly piece: ParsedChunk;
+  readonly piece: NetlinkChunkParseResult;
   readonly sockets: (Socket | string)[];
   readonly refused: string[];
 }
@@ -21,7 +24,7 @@ interface Taken {
 function read(bytes: Uint8Array, littleEndian = true, sequence = SEQUENCE): Taken {
   const sockets: (Socket | string)[] = [];
   const refused: string[] = [];
-  const piece = createResponseReader(littleEndian).read(bytes, sequence, {
+  const piece = createNetlinkResponseParser(littleEndian).read(bytes, sequence, {
     keep(one) {
       one.remoteHash();
       one.queues();

@@ -4,9 +4,9 @@ import type { Socket } from '../../src/model/socket.ts';
 import { openNetlinkSource } from '../../src/sockets/source.ts';
 import { member, PEERS, POD, row, unanswered } from '../links/rows.ts';
 import { VITALS } from '../links/vitals.ts';
-import { answering, fakeNetlink } from '../sockets/fake-kernel.ts';
-import { podFolder } from './pod.ts';
-import { type Watching, watch } from './watching.ts';
+import { fakeNetlink, respondWithSockets } from '../sockets/fake-kernel.ts';
+import { type AgentHarness, createAgentHarness } from './harness.ts';
+import { createFakeProcDirectory } from './pod.ts';
 
 const [PEER, OTHER] = PEERS;
 
@@ -21,11 +21,11 @@ const LEARNER = [...LISTENERS, TO_LEADER, ...ELECTION];
  */
 async function createNetlinkHarness(t: TestContext, rows: readonly Socket[] = LEARNER) {
   let now = rows;
-  const { netlink } = fakeNetlink((request, writing) => answering(now)(request, writing));
+  const { netlink } = fakeNetlink((request, writing) => respondWithSockets(now)(request, writing));
   const sockets = await openNetlinkSource(async () => ({ kind: 'open', netlink }));
-  const pod = podFolder(t, rows);
+  const pod = createFakeProcDirectory(t, rows);
   return {
-    harness: watch(pod, { sockets }),
+    harness: createAgentHarness(pod, { sockets }),
     setSockets(next: readonly Socket[]): void {
       now = next;
     },
@@ -36,21 +36,21 @@ async function createNetlinkHarness(t: TestContext, rows: readonly Socket[] = LE
   };
 }
 
-async function startUntilReady(harness: Watching): Promise<void> {
+async function startUntilReady(harness: AgentHarness): Promise<void> {
   await harness.agent.start();
   await harness.pass(6_000);
   assert.equal(harness.agent.report().ready, true);
 }
 
 /** Advances the clock by `ms` and returns the number of reports published in that time. */
-async function countReportsDuring({ published, pass }: Watching, ms: number): Promise<number> {
+async function countReportsDuring({ published, pass }: AgentHarness, ms: number): Promise<number> {
   const before = published.length;
   await pass(ms);
   return published.length - before;
 }
 
 /** Advances the clock until the member is unready, and returns the elapsed milliseconds. */
-async function measureMsUntilUnready(harness: Watching): Promise<number> {
+async function measureMsUntilUnready(harness: AgentHarness): Promise<number> {
   const fromMs = harness.nowMs();
   while (harness.agent.report().ready && harness.nowMs() - fromMs < 20_000) {
     await harness.pass(100);
@@ -175,7 +175,7 @@ function withLastReceivedMs(socket: Socket, lastHeardMs: number): Socket {
   return { ...socket, vitals: { ...VITALS, lastHeardMs } };
 }
 
-function getLastReceivedMs({ agent }: Watching): number | null {
+function getLastReceivedMs({ agent }: AgentHarness): number | null {
   const link = agent.report().links.find(({ role }) => role === 'quorum');
   return link?.vitals?.lastHeardMs ?? null;
 }

@@ -1,18 +1,18 @@
 import { setImmediate as pause } from 'node:timers/promises';
-import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../../src/links/mesh.ts';
+import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../src/links/mesh.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { openNetlink } from '../../src/sockets/netlink.ts';
-import { readTables, TABLE_FILES } from '../../src/sockets/proc.ts';
+import { PROC_NET_TCP_FILES, readProcSocketTables } from '../../src/sockets/proc.ts';
 import { openNetlinkSource } from '../../src/sockets/source.ts';
 import {
-  groupWatchedPorts,
+  groupPortsByPurpose,
   type SocketSource,
   type SocketTableReadResult,
 } from '../../src/sockets/table.ts';
 import { createCpuMeter } from '../../src/sockets/timing.ts';
 
 const OPTIONS = {
-  watched: groupWatchedPorts(zookeeper, CAPTURE_PORTS, MESH_MARKER_PORTS),
+  watched: groupPortsByPurpose(zookeeper, MESH_REDIRECT_PORTS, MESH_DETECTION_PORTS),
   rowCap: 4_096,
 };
 const TIMING = {
@@ -22,7 +22,7 @@ const TIMING = {
   meter: createCpuMeter(),
 };
 
-const WHOLE = { files: TABLE_FILES, whole: true };
+const WHOLE = { files: PROC_NET_TCP_FILES, whole: true };
 const NO_CLIENTS = { ...OPTIONS, watched: { ...OPTIONS.watched, counted: [] } };
 
 let netlink: Promise<SocketSource> | null = null;
@@ -40,12 +40,12 @@ export async function scanOthersByNetlink(): Promise<SocketTableReadResult> {
 }
 
 /** Refreshes the listeners and the connections of the last netlink scan. */
-export async function watchKnown(): Promise<unknown> {
+export async function refreshKnownConnections(): Promise<unknown> {
   netlink ??= openNetlinkSource(openNetlink);
   return (await netlink).read({ ...OPTIONS, ...WHOLE, whole: false }, TIMING);
 }
 
 /** Runs one full scan of /proc, including the flooded client port. */
 export function scanOnce(): Promise<SocketTableReadResult> {
-  return readTables('/proc', TABLE_FILES, OPTIONS, TIMING);
+  return readProcSocketTables('/proc', PROC_NET_TCP_FILES, OPTIONS, TIMING);
 }

@@ -2,19 +2,19 @@ import {
   type Agent,
   type AgentDependencies,
   createAgent,
-  type PodContext,
-  type ScanFeedback,
+  type PodEnvironmentSnapshot,
+  type SocketScanOutcome,
 } from '../../src/agent/loop.ts';
-import { createTotalsRecorder } from '../../src/agent/totals.ts';
+import { createMetricCounterRecorder } from '../../src/agent/totals.ts';
 import { NO_QUERY_RESULTS } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { EvaluationSettings, ScanSettings } from '../../src/model/settings.ts';
-import { createProcSource } from '../../src/sockets/source.ts';
+import { createProcSocketSource } from '../../src/sockets/source.ts';
 import { POD } from '../links/rows.ts';
 import { AGENT } from '../quorum/scans.ts';
-import type { PodFolder } from './pod.ts';
+import type { FakeProcDirectory } from './pod.ts';
 
-export const SCAN: ScanSettings = {
+export const TEST_SCAN_SETTINGS: ScanSettings = {
   hintIntervalMs: 1_000,
   minIntervalMs: 1_000,
   maxIntervalMs: 5_000,
@@ -26,14 +26,14 @@ export const SCAN: ScanSettings = {
   rowCap: 4_096,
 };
 
-export interface Watching {
+export interface AgentHarness {
   readonly agent: Agent;
   /** Every published report with its time. */
   readonly published: readonly { readonly atMs: number; readonly report: Report }[];
   /** When each scan began, and why. */
   readonly scans: readonly string[];
   /** The feedback that the agent gave the collectors after each scan. */
-  readonly seen: readonly ScanFeedback[];
+  readonly seen: readonly SocketScanOutcome[];
   nowMs(): number;
   /** Advances the clock and fires the agent's timers. */
   pass(ms: number): Promise<void>;
@@ -46,14 +46,14 @@ export interface Watching {
 }
 
 /** Creates an agent with a fake /proc and a fake clock. */
-export function watch(
-  pod: PodFolder,
+export function createAgentHarness(
+  pod: FakeProcDirectory,
   changes: Partial<AgentDependencies> & {
     readonly judge?: Partial<EvaluationSettings>;
-    readonly around?: () => Partial<PodContext>;
+    readonly around?: () => Partial<PodEnvironmentSnapshot>;
     readonly scan?: Partial<ScanSettings>;
   } = {},
-): Watching {
+): AgentHarness {
   const { judge, scan, around = () => ({}), ...overrides } = changes;
   const settings = { ...AGENT, ...judge };
   let nowMs = 0;
@@ -62,11 +62,11 @@ export function watch(
   let rearmed: () => void = () => {};
   const published: { atMs: number; report: Report }[] = [];
   const scans: string[] = [];
-  const seen: ScanFeedback[] = [];
-  const scanning = { ...SCAN, ...scan };
+  const seen: SocketScanOutcome[] = [];
+  const scanning = { ...TEST_SCAN_SETTINGS, ...scan };
   const agent = createAgent(settings, scanning, {
     procRoot: pod.root,
-    sockets: createProcSource(pod.root),
+    sockets: createProcSocketSource(pod.root),
     isLiveProc: true,
     clock: () => nowMs,
     wallClock: () => new Date(Date.UTC(2026, 0, 1) + nowMs),
@@ -87,7 +87,7 @@ export function watch(
       }),
       onScan: (one) => seen.push(one),
     },
-    totals: createTotalsRecorder(settings.profile),
+    totals: createMetricCounterRecorder(settings.profile),
     onFault(error) {
       throw error;
     },

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import type { TestContext } from 'node:test';
 
 /** Clients from one address that reconnect whenever they are disconnected. */
-export interface Crowd {
+export interface ClientFlood {
   readonly many: number;
   readonly sends: string;
   readonly reads: boolean;
@@ -11,13 +11,13 @@ export interface Crowd {
 }
 
 /** Starts the clients and waits until all have connected. */
-export async function crowd(
+export async function startClientFlood(
   t: TestContext,
   port: number,
-  { many, sends, reads, drips = '' }: Crowd,
+  { many, sends, reads, drips = '' }: ClientFlood,
 ) {
-  const script = new URL('crowd-of-clients.ts', import.meta.url).pathname;
-  const words = [
+  const script = new URL('client-flood-process.ts', import.meta.url).pathname;
+  const args = [
     port,
     many,
     JSON.stringify(sends),
@@ -26,7 +26,7 @@ export async function crowd(
   ];
   const child = spawn(
     process.execPath,
-    ['--import', 'tsx', script, ...words.map((word) => `${word}`)],
+    ['--import', 'tsx', script, ...args.map((arg) => `${arg}`)],
     { stdio: ['ignore', 'pipe', 'inherit'] },
   );
   t.after(() => child.kill('SIGKILL'));

@@ -3,7 +3,7 @@ import { before, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type BuiltProgram, buildProgram } from '../support/built-program.ts';
 import { type HostileAgent, type Probe, startAgent } from './agent.ts';
-import { type Crowd, crowd } from './crowd.ts';
+import { type ClientFlood, startClientFlood } from './client-flood.ts';
 
 const PROBES = 8;
 /** The response time limit while any number of other clients have sent incomplete requests. */
@@ -24,7 +24,7 @@ before(() => {
 });
 
 /** Sends health requests as the kubelet does, each over a new connection. */
-async function kubelet(agent: HostileAgent, port: number): Promise<Probe[]> {
+async function sendHealthRequests(agent: HostileAgent, port: number): Promise<Probe[]> {
   const probes: Probe[] = [];
   for (let count = 0; count < PROBES; count += 1) {
     probes.push(await agent.probe(PATHS[count % PATHS.length] ?? '/livez', port));
@@ -37,7 +37,7 @@ const UNFINISHED = 'GET /livez HTTP/1.1\r\nX: y';
 const ask = (path: string) => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`;
 
 /** The client floods to test. `withinMs` is the response time limit for each health request. */
-const CLIENT_FLOODS: readonly (readonly [string, Crowd & { readonly withinMs: number }])[] = [
+const CLIENT_FLOODS: readonly (readonly [string, ClientFlood & { readonly withinMs: number }])[] = [
   [
     '128 unfinished requests',
     { many: 128, sends: UNFINISHED, reads: true, withinMs: ANSWERED_WITHIN_MS },
@@ -107,17 +107,17 @@ const CLIENT_FLOODS: readonly (readonly [string, Crowd & { readonly withinMs: nu
 for (const [name, clients] of CLIENT_FLOODS) {
   test(`health endpoints respond despite ${name} from one address`, async (t) => {
     const agent = await startAgent(t, program);
-    await crowd(t, agent.port, clients);
-    const probes = await kubelet(agent, agent.port);
+    await startClientFlood(t, agent.port, clients);
+    const probes = await sendHealthRequests(agent, agent.port);
     const apart = await agent.probe('/readyz', agent.healthPort);
     const peakBytes = agent.peakBytes();
-    const most = Math.max(...probes.map(({ tookMs }) => tookMs));
-    t.diagnostic(`at most ${most.toFixed(0)} ms, peak ${(peakBytes / 2 ** 20).toFixed(0)} MiB`);
+    const maxMs = Math.max(...probes.map(({ tookMs }) => tookMs));
+    t.diagnostic(`at most ${maxMs.toFixed(0)} ms, peak ${(peakBytes / 2 ** 20).toFixed(0)} MiB`);
     assert.deepEqual(
       probes.map(({ status }) => status),
       probes.map(() => 200),
     );
-    assert.ok(most < clients.withinMs, `${most} ms`);
+    assert.ok(maxMs < clients.withinMs, `${maxMs} ms`);
     assert.ok(apart.status === 200 && apart.tookMs < clients.withinMs);
     assert.ok(peakBytes < MAX_BYTES, `${peakBytes} bytes`);
     assert.ok(agent.openFiles() <= 512);

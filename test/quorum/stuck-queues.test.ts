@@ -4,10 +4,10 @@ import type { Socket } from '../../src/model/socket.ts';
 import {
   hasPossiblyStuckQueue,
   isQueueStuck,
-  type QueueStates,
-  updateQueues,
+  type SocketQueueStates,
+  updateSocketQueueStates,
 } from '../../src/quorum/queues.ts';
-import { mergeUnconfirmedState } from '../../src/quorum/state.ts';
+import { retainSocketHistoryUntilRescan } from '../../src/quorum/state.ts';
 import { POD, row } from '../links/rows.ts';
 import { randomNumbers } from '../support/random.ts';
 import { startScans } from './scans.ts';
@@ -17,10 +17,12 @@ const PERSIST_MS = 10_000;
 const NAME = 'unread one link';
 
 /** Records a queue's length at several points in time. */
-function trackQueue(readings: readonly (readonly [atMs: number, level: number])[]): QueueStates {
-  let queues: QueueStates = new Map();
+function trackQueue(
+  readings: readonly (readonly [atMs: number, level: number])[],
+): SocketQueueStates {
+  let queues: SocketQueueStates = new Map();
   for (const [atMs, level] of readings) {
-    queues = updateQueues(
+    queues = updateSocketQueueStates(
       queues,
       level > 0 ? new Map([[NAME, level]]) : new Map(),
       atMs,
@@ -29,7 +31,7 @@ function trackQueue(readings: readonly (readonly [atMs: number, level: number])[
   }
   return queues;
 }
-const isStuck = (queues: QueueStates): boolean =>
+const isStuck = (queues: SocketQueueStates): boolean =>
   isQueueStuck({ queues, persistMs: PERSIST_MS }, NAME);
 const each = (stepMs: number, untilMs: number, level: (at: number) => number) =>
   Array.from(
@@ -80,7 +82,7 @@ test('a stuck queue stays stuck until it shrinks', () => {
 });
 
 test('any backlog counts in a one-shot scan', () => {
-  const queues = updateQueues(new Map(), new Map([[NAME, 1]]), 0, 0);
+  const queues = updateSocketQueueStates(new Map(), new Map([[NAME, 1]]), 0, 0);
   assert.equal(isQueueStuck({ queues, persistMs: 0 }, NAME), true);
   assert.equal(hasPossiblyStuckQueue(queues, 0), false);
 });
@@ -106,11 +108,11 @@ test('a busy link is not mistaken for a hang in a simulated week', () => {
     for (const share of [0.1, 0.3, 0.5, 0.8]) {
       for (const costMs of [1, 100]) {
         const random = randomNumbers(scanMs * share + costMs);
-        let queues: QueueStates = new Map();
+        let queues: SocketQueueStates = new Map();
         let hangs = 0;
         const read = (atMs: number): void => {
           const level = random() < share ? 1 + Math.floor(random() * 65_536) : 0;
-          queues = updateQueues(
+          queues = updateSocketQueueStates(
             queues,
             level > 0 ? new Map([[NAME, level]]) : new Map(),
             atMs,
@@ -146,7 +148,7 @@ test('an unconfirmed scan still clears the stalls and queues that it saw recover
     for (let nowMs = 0; nowMs < 9_000; nowMs += 500) scans.scan(nowMs, waiting(changes));
     const before = scans.last().state;
     scans.scan(9_000, waiting({}));
-    const { conditions, queues } = mergeUnconfirmedState(before, scans.last().state);
+    const { conditions, queues } = retainSocketHistoryUntilRescan(before, scans.last().state);
     const isHeldUp = (what: string) => /^(?:stalled|unread) /.test(what);
     assert.ok([...before.conditions.keys(), ...before.queues.keys()].some(isHeldUp));
     assert.deepEqual([...conditions.keys(), ...queues.keys()].filter(isHeldUp), []);

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { extractServerSockets, type ServerSocketOptions } from '../../src/links/fold.ts';
-import { CAPTURE_PORTS, MESH_MARKER_PORTS } from '../../src/links/mesh.ts';
+import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../src/links/mesh.ts';
+import { extractServerSockets, type ServerSocketOptions } from '../../src/links/server-sockets.ts';
 import type { Link, ServerSockets } from '../../src/model/link.ts';
 import type { Socket, SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { createTableScanner } from '../../src/sockets/proc.ts';
-import { groupWatchedPorts } from '../../src/sockets/table.ts';
+import { createProcNetTcpParser } from '../../src/sockets/proc.ts';
+import { groupPortsByPurpose } from '../../src/sockets/table.ts';
 import {
   APP,
   buildTable,
@@ -54,8 +54,8 @@ function captured({ capturedPeers }: ServerSockets): string[] {
 
 /** Loads a socket table that was recorded in pod A (10.96.8.10) or pod B (10.96.8.11). */
 function capture(name: string): SocketTable {
-  const scanner = createTableScanner({
-    watched: groupWatchedPorts(zookeeper, CAPTURE_PORTS, MESH_MARKER_PORTS),
+  const scanner = createProcNetTcpParser({
+    watched: groupPortsByPurpose(zookeeper, MESH_REDIRECT_PORTS, MESH_DETECTION_PORTS),
     rowCap: 4096,
     littleEndian: true,
   });

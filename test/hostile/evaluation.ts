@@ -2,11 +2,11 @@ import { type DnsAnswer, UNKNOWN_POD } from '../../src/model/names.ts';
 import type { Profile } from '../../src/model/profile.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { Ensemble, EvaluationSettings } from '../../src/model/settings.ts';
-import { type EvaluatorState, INITIAL_STATE } from '../../src/quorum/state.ts';
-import { assess } from '../../src/report/assess.ts';
+import { type EvaluatorState, INITIAL_EVALUATOR_STATE } from '../../src/quorum/state.ts';
+import { assessMemberHealth } from '../../src/report/assess.ts';
 import { PEERS, POD } from '../links/rows.ts';
 import { observe, published } from '../quorum/observation.ts';
-import { type Crowd, strangerAt } from './crowds.ts';
+import { getNonMemberAddress, type SocketFlood } from './socket-floods.ts';
 
 /** How the member list is configured. */
 export type Membership = 'literal' | 'named' | 'counted' | 'thousands';
@@ -25,7 +25,7 @@ export type Pace = 'agent' | 'look-once';
 /** With `knowsPod`, the pod's addresses are given instead of inferred from the rows. */
 export function createEvaluator(
   profile: Profile,
-  crowd: Crowd,
+  flood: SocketFlood,
   count: number,
   given: { membership?: Membership; pace?: Pace; knowsPod?: boolean; members?: number } = {},
 ): Evaluator {
@@ -46,14 +46,14 @@ export function createEvaluator(
   const names = new Map<string, DnsAnswer>(
     PEERS.map((address, at) => [`peer-${at}`, published(0, address)]),
   );
-  const seen = observe(crowd.rows(profile, count), { names }, profile);
+  const seen = observe(flood.rows(profile, count), { names }, profile);
   const observation = { ...seen, podAddresses: knowsPod ? seen.podAddresses : null };
-  let memory: EvaluatorState = INITIAL_STATE;
+  let memory: EvaluatorState = INITIAL_EVALUATOR_STATE;
   let nowMs = 0;
   return {
     once() {
       nowMs += 5_000;
-      const assessment = assess({ ...observation, nowMs }, memory, settings);
+      const assessment = assessMemberHealth({ ...observation, nowMs }, memory, settings);
       if (pace === 'agent') ({ state: memory } = assessment);
       return assessment.report;
     },
@@ -81,7 +81,7 @@ function createEnsemble(membership: Membership, members: number): Ensemble {
         members: [
           literal(POD),
           ...PEERS.map(literal),
-          ...Array.from({ length: members }, (_, at) => literal(strangerAt(at * 3))),
+          ...Array.from({ length: members }, (_, at) => literal(getNonMemberAddress(at * 3))),
         ],
       };
   }
@@ -100,32 +100,32 @@ const RUNS = 3;
  */
 export function findExcessGrowth(
   profile: Profile,
-  crowd: Crowd,
+  flood: SocketFlood,
   count: number,
   given: Parameters<typeof createEvaluator>[3] = {},
 ): string | null {
-  const few = costMs(profile, crowd, count / INPUT_GROWTH_FACTOR, given);
+  const few = costMs(profile, flood, count / INPUT_GROWTH_FACTOR, given);
   const allowedMs = Math.max(few, MIN_MS) * LONGER;
   let many = Number.POSITIVE_INFINITY;
   // Noise slows down one measurement, but a quadratic algorithm slows down all of them.
   for (let tried = 0; tried < 3 && many > allowedMs; tried += 1) {
-    many = Math.min(many, costMs(profile, crowd, count, given));
+    many = Math.min(many, costMs(profile, flood, count, given));
   }
   return many <= allowedMs
     ? null
-    : `${profile.name}, ${crowd.name}: ${few.toFixed(1)} ms, and ${many.toFixed(0)} ms for ${INPUT_GROWTH_FACTOR} times the rows`;
+    : `${profile.name}, ${flood.name}: ${few.toFixed(1)} ms, and ${many.toFixed(0)} ms for ${INPUT_GROWTH_FACTOR} times the rows`;
 }
 
 function costMs(
   profile: Profile,
-  crowd: Crowd,
+  flood: SocketFlood,
   count: number,
   given: Parameters<typeof createEvaluator>[3],
 ): number {
-  const judging = createEvaluator(profile, crowd, count, { members: count, ...given });
+  const evaluator = createEvaluator(profile, flood, count, { members: count, ...given });
   // The first scan initializes the state.
-  judging.once();
-  return measureBestMs(() => judging.once(), RUNS);
+  evaluator.once();
+  return measureBestMs(() => evaluator.once(), RUNS);
 }
 
 /** Returns the lowest CPU time of several runs, in milliseconds. */

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Socket, TcpInfo } from '../../src/model/socket.ts';
 import {
-  createDestroyedSocketSink,
+  createClosedSocketCollector,
   recordShortLivedConnections,
 } from '../../src/sockets/netlink-table.ts';
-import type { TableRow } from '../../src/sockets/table.ts';
+import type { SocketTableEntry } from '../../src/sockets/table.ts';
 import { buildTable, row } from '../links/rows.ts';
 import { withVitals } from '../links/vitals.ts';
 
@@ -18,7 +18,7 @@ function destroyed(figures: Partial<TcpInfo>, link: Socket = LINK): Socket {
   return { ...socket, state: 'close' };
 }
 
-function rowOf(socket: Socket): TableRow {
+function rowOf(socket: Socket): SocketTableEntry {
   return {
     state: socket.state,
     localPort: socket.local.port,
@@ -65,7 +65,7 @@ test('short-lived connections expire after a minute and are limited in number', 
 });
 
 test('at most 64 destroyed sockets are kept, and only from watched ports', () => {
-  const sink = createDestroyedSocketSink({ peer: [3888], capture: [15_006] });
+  const sink = createClosedSocketCollector({ peer: [3888], capture: [15_006] });
   sink.keep(rowOf(row('10.96.8.10:8080', '10.0.0.1:1')));
   assert.equal(sink.sawWatched(), false);
   sink.keep(rowOf(row('10.96.8.10:15006', '10.0.0.1:1')));

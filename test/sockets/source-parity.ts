@@ -1,16 +1,16 @@
 import type { Report } from '../../src/model/report.ts';
 
 /** The report fields that must not depend on the socket source. */
-export type Answer = ReturnType<typeof answerOf>;
+export type ComparableReport = ReturnType<typeof toComparableReport>;
 
 /** The stable results of both sources. */
 export interface Step {
   readonly step: string;
-  readonly proc: Answer;
-  readonly netlink: Answer;
+  readonly proc: ComparableReport;
+  readonly netlink: ComparableReport;
 }
 
-export function answerOf({
+export function toComparableReport({
   role,
   ready,
   verdict,

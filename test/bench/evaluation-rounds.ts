@@ -3,13 +3,13 @@
  * ROUNDS, EVERY (use every nth flood pattern), and `literal` or `thousands`.
  */
 import { PROFILES } from '../../src/profiles/index.ts';
-import { CROWDS } from '../hostile/crowds.ts';
-import { createEvaluator, type Membership } from '../hostile/judging.ts';
+import { createEvaluator, type Membership } from '../hostile/evaluation.ts';
+import { SOCKET_FLOODS } from '../hostile/socket-floods.ts';
 import { measureCost } from './cost.ts';
 import { median } from './table.ts';
 
 /** The median CPU times of one profile's evaluation. */
-export interface Judged {
+export interface EvaluationCost {
   readonly profile: string;
   readonly crowd: string;
   readonly cpuMs: number;
@@ -22,18 +22,18 @@ const WARM_UP = 3;
 
 const [rounds = '1', every = '1', membership = 'literal'] = process.argv.slice(2);
 
-const judged: Judged[] = [];
+const evaluationCosts: EvaluationCost[] = [];
 for (const profile of PROFILES.values()) {
   const costs: { readonly crowd: string; readonly cpuMs: number }[] = [];
-  for (const [at, crowd] of CROWDS.entries()) {
+  for (const [at, crowd] of SOCKET_FLOODS.entries()) {
     if (at % Number(every) > 0) continue;
-    const judging = createEvaluator(profile, crowd, ROWS, {
+    const evaluator = createEvaluator(profile, crowd, ROWS, {
       membership: parseMembership(membership),
     });
-    for (let run = 0; run < WARM_UP; run += 1) judging.once();
+    for (let run = 0; run < WARM_UP; run += 1) evaluator.once();
     const all: number[] = [];
     for (let run = 0; run < Number(rounds); run += 1) {
-      all.push((await measureCost(() => judging.once())).cpuMs);
+      all.push((await measureCost(() => evaluator.once())).cpuMs);
     }
     costs.push({ crowd: crowd.name, cpuMs: median(all) });
   }
@@ -41,9 +41,9 @@ for (const profile of PROFILES.values()) {
   const [worst] = costs;
   if (worst === undefined) continue;
   const usualCpuMs = median(costs.map(({ cpuMs }) => cpuMs));
-  judged.push({ profile: profile.name, ...worst, usualCpuMs });
+  evaluationCosts.push({ profile: profile.name, ...worst, usualCpuMs });
 }
-process.stdout.write(`${JSON.stringify(judged)}\n`);
+process.stdout.write(`${JSON.stringify(evaluationCosts)}\n`);
 
 function parseMembership(text: string): Membership {
   return text === 'thousands' ? 'thousands' : 'literal';

@@ -113,7 +113,7 @@ interface Campaign {
 }
 
 /** Evaluates sequences of random scans and passes every report to `check`. */
-function campaign(profile: Profile, runs: number, check: (campaign: Campaign) => void): void {
+function fuzzScans(profile: Profile, runs: number, check: (campaign: Campaign) => void): void {
   const step = fc.record({
     rows: anyRows(profile, 14),
     afterMs: fc.constantFrom(200, 1_000, 5_000, 15_000),
@@ -208,14 +208,14 @@ async function assertMetrics({ report, profile }: Campaign): Promise<void> {
     },
     logLinesDropped: 0,
   });
-  const most = MAX_SERIES + (NAMES.length - 2) * MORE_SERIES;
+  const maxSeries = MAX_SERIES + (NAMES.length - 2) * MORE_SERIES;
   const { length } = parseExposition(text);
-  assert.ok(length <= most, `${length} series`);
+  assert.ok(length <= maxSeries, `${length} series`);
 }
 
 for (const profile of PROFILES.values()) {
   test(`${profile.name}: arbitrary input yields a complete and consistent report`, () => {
-    campaign(profile, 250, (one) => {
+    fuzzScans(profile, 250, (one) => {
       assertConsistent(one);
       // Validate the report after a JSON round trip, because clients receive it in that form.
       reportSchema.parse(JSON.parse(JSON.stringify(one.report)));
@@ -224,7 +224,7 @@ for (const profile of PROFILES.values()) {
 
   test(`${profile.name}: page and metrics of any report are well-formed`, async () => {
     const some: Campaign[] = [];
-    campaign(profile, 40, (one) => {
+    fuzzScans(profile, 40, (one) => {
       assertPage(one);
       some.push(one);
     });

@@ -2,11 +2,11 @@ import type { Observation } from '../model/observation.ts';
 import type { Report } from '../model/report.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import { createTcpStateCounts } from '../model/socket.ts';
-import { createUnknownEnsemble } from '../quorum/ensemble/summary.ts';
+import { createUnknownHealthSummary } from '../quorum/ensemble/summary.ts';
 import { countVoters, getMajoritySize, resolveMembers } from '../quorum/members.ts';
+import { buildBaseReportFields } from './base-fields.ts';
 import { listCheckNames } from './checks.ts';
-import { type FindingDraft, finalizeFindings } from './findings/finding.ts';
-import { reportObservation } from './observed.ts';
+import { assignSeveritiesAndSort, type FindingWithoutSeverity } from './findings/finding.ts';
 
 /** Builds the report for a scan that could not read the socket table. */
 export function buildFailedScanReport(
@@ -18,7 +18,7 @@ export function buildFailedScanReport(
   const addresses = [...(observation.podAddresses ?? [])];
   const unknownPeer = { status: 'unknown', reach: 'unknown', vitals: null } as const;
   const blank = {
-    ...reportObservation(observation, settings),
+    ...buildBaseReportFields(observation, settings),
     member: { name: podName, addresses },
     quorum: {
       size: countVoters(ensemble),
@@ -67,7 +67,7 @@ function buildUnknownFields(
   since: string | null,
 ) {
   const reason = error ?? 'the first socket scan has not finished yet';
-  const fault: FindingDraft = {
+  const fault: FindingWithoutSeverity = {
     code: 'stale-scan',
     certainty: 'confirmed',
     summary: `quorum-probe cannot see this pod's sockets: ${reason}.`,
@@ -85,12 +85,12 @@ function buildUnknownFields(
     verdict: 'unknown',
     quorum: { ...seen.quorum, votes: null, margin: null },
     peers: seen.peers.map((peer) => ({ ...peer, status: 'unknown', vitals: null })),
-    ensemble: createUnknownEnsemble(seen.quorum.size),
+    ensemble: createUnknownHealthSummary(seen.quorum.size),
     checks: seen.checks.map(({ name }) => ({
       name,
       reason,
       status: name === 'scan' && error !== null ? 'fail' : 'unknown',
     })),
-    findings: finalizeFindings(error === null ? [] : [fault]),
+    findings: assignSeveritiesAndSort(error === null ? [] : [fault]),
   } satisfies Partial<Report>;
 }

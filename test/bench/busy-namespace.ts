@@ -1,8 +1,8 @@
-import { ownProgram, type Program, startProgram } from '../support/programs.ts';
+import { buildTestProgramCommand, type Program, startProgram } from '../support/programs.ts';
 import { type Namespace, openNamespace } from './network.ts';
 
 /** A network namespace that holds both ends of many connections on the client port. */
-export interface Crowd {
+export interface BusyNamespace {
   readonly namespace: Namespace;
   /** Opens connections until the namespace has this many sockets. */
   growTo(sockets: number): Promise<void>;
@@ -12,7 +12,7 @@ export interface Crowd {
 /** Each connection takes two descriptors, and a process is usually limited to 20,000. */
 const CONNECTIONS_PER_HOLDER = 8_000;
 
-export async function openCrowd(): Promise<Crowd> {
+export async function openBusyNamespace(): Promise<BusyNamespace> {
   const namespace = await openNamespace();
   const holders: Program[] = [];
   let connections = 0;
@@ -20,7 +20,7 @@ export async function openCrowd(): Promise<Crowd> {
   async function addHolder(count: number): Promise<void> {
     const address = `127.0.1.${holders.length + 1}`;
     const holder = startProgram(
-      namespace.inside(ownProgram('bench/holder.ts', address, `${count}`)),
+      namespace.inside(buildTestProgramCommand('bench/holder.ts', address, `${count}`)),
     );
     holders.push(holder);
     await holder.nextLine();

@@ -1,40 +1,40 @@
 import { IMAGE_FLAGS } from '../support/image-flags.ts';
-import { ownProgram, startProgram } from '../support/programs.ts';
-import type { Judged } from './judge-rounds.ts';
-import { figure, markdown } from './table.ts';
+import { buildTestProgramCommand, startProgram } from '../support/programs.ts';
+import type { EvaluationCost } from './evaluation-rounds.ts';
+import { formatMeasurement, markdown } from './table.ts';
 
 /** TypeScript is compiled in the same process, which needs more memory than the image gives. */
 const FLAGS = IMAGE_FLAGS.filter((flag) => !flag.startsWith('--max-old-space-size'));
 
 /** Measures the evaluation of a flooded table for each profile, and returns a Markdown table. */
-export async function benchJudge(rounds: number, every: number): Promise<string> {
-  const few = await judged(rounds, every, 'literal');
-  const many = await judged(rounds, every, 'thousands');
+export async function benchEvaluation(rounds: number, every: number): Promise<string> {
+  const few = await measureEvaluation(rounds, every, 'literal');
+  const many = await measureEvaluation(rounds, every, 'thousands');
   return markdown(
     ['4,096 rows', 'usual CPU ms', 'longest CPU ms', 'with 5,000 members', 'longest by'],
     few.map(({ profile, crowd, cpuMs, usualCpuMs }, at) => [
       profile,
-      figure(usualCpuMs),
-      figure(cpuMs),
-      figure(many[at]?.cpuMs ?? Number.NaN),
+      formatMeasurement(usualCpuMs),
+      formatMeasurement(cpuMs),
+      formatMeasurement(many[at]?.cpuMs ?? Number.NaN),
       crowd,
     ]),
   );
 }
 
-async function judged(
+async function measureEvaluation(
   rounds: number,
   every: number,
   membership: 'literal' | 'thousands',
-): Promise<readonly Judged[]> {
-  const [node = '', ...args] = ownProgram(
-    'bench/judge-rounds.ts',
+): Promise<readonly EvaluationCost[]> {
+  const [node = '', ...args] = buildTestProgramCommand(
+    'bench/evaluation-rounds.ts',
     `${rounds}`,
     `${every}`,
     membership,
   );
   const worker = startProgram([node, ...FLAGS, ...args]);
-  const result: Judged[] = JSON.parse(await worker.nextLine());
+  const result: EvaluationCost[] = JSON.parse(await worker.nextLine());
   await worker.stop();
   return result;
 }

@@ -9,7 +9,7 @@ import { MEMBERS } from '../bench/pod.ts';
 import { buildAgentArguments } from '../demo/agent.ts';
 import { startStandIn, ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
 import { startProgram } from '../support/programs.ts';
-import { type Answer, answerOf, type Step } from './beside.ts';
+import { type ComparableReport, type Step, toComparableReport } from './source-parity.ts';
 
 const [program = ''] = process.argv.slice(2);
 const SOURCES = ['proc', 'netlink'] as const;
@@ -28,25 +28,34 @@ const agents = SOURCES.map((source, at) => {
   return { source, url: `http://127.0.0.1:${port}/api/v1/report` };
 });
 
-await rests('a healthy learner', (answer) => answer.ready);
+await waitForStableState('a healthy learner', (answer) => answer.ready);
 await standIn.loseLeader();
-await rests('the leader is lost', (answer) => answer.role === 'looking' && !answer.ready);
+await waitForStableState(
+  'the leader is lost',
+  (answer) => answer.role === 'looking' && !answer.ready,
+);
 await standIn.elect();
-await rests('another leads', (answer) => answer.ready);
+await waitForStableState('another leads', (answer) => answer.ready);
 await standIn.restore();
-await rests('the lost one is back', (answer) => answer.ready && answer.links.length === 3);
+await waitForStableState(
+  'the lost one is back',
+  (answer) => answer.ready && answer.links.length === 3,
+);
 process.exit(0);
 
 /** Waits until both agents report the expected state for a second, then prints their results. */
-async function rests(step: string, isWanted: (answer: Answer) => boolean): Promise<void> {
+async function waitForStableState(
+  step: string,
+  isWanted: (answer: ComparableReport) => boolean,
+): Promise<void> {
   for (let before = ''; ; ) {
     const answers = await Promise.all(agents.map(({ url }) => ask(url)));
     const text = JSON.stringify(answers);
     if (text === before && answers.every((one) => one !== null && isWanted(one))) {
       const [proc = null, netlink = null] = answers;
       if (proc === null || netlink === null) continue;
-      const said: Step = { step, proc, netlink };
-      process.stdout.write(`${JSON.stringify(said)}\n`);
+      const stepResult: Step = { step, proc, netlink };
+      process.stdout.write(`${JSON.stringify(stepResult)}\n`);
       return;
     }
     before = text;
@@ -54,10 +63,10 @@ async function rests(step: string, isWanted: (answer: Answer) => boolean): Promi
   }
 }
 
-async function ask(url: string): Promise<Answer | null> {
+async function ask(url: string): Promise<ComparableReport | null> {
   try {
     const response = await fetch(url, { headers: { connection: 'close' } });
-    return answerOf(reportSchema.parse(await response.json()));
+    return toComparableReport(reportSchema.parse(await response.json()));
   } catch {
     return null;
   }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type ClientRequest, type IncomingMessage, request } from 'node:http';
 import { type TestContext, test } from 'node:test';
 import { createEnsembleApiRouter } from '../../src/http/api.ts';
-import type { EnsembleDocument } from '../../src/model/ensemble.ts';
+import type { EnsembleStatusDocument } from '../../src/model/ensemble.ts';
 import type { Transition } from '../../src/model/transition.ts';
 import { createFakeView, createLeaderReport } from './sample-report.ts';
 import { serve, type TestServer, waitUntil } from './test-server.ts';
@@ -15,7 +15,7 @@ const LOST: Transition = {
   lastedMs: 5_000,
   detail: '',
 };
-const TOGETHER: EnsembleDocument = {
+const TOGETHER: EnsembleStatusDocument = {
   schemaVersion: 1,
   ...createLeaderReport().ensemble,
   asked: true,
@@ -45,7 +45,7 @@ interface Stream {
 
 async function serveEvidence(
   t: TestContext,
-  ensemble: EnsembleDocument | null = null,
+  ensemble: EnsembleStatusDocument | null = null,
 ): Promise<Evidence> {
   const onTransition = new Set<(transition: Transition) => void>();
   const stopping = new AbortController();
@@ -155,15 +155,15 @@ test('a client that does not read is disconnected without affecting the others',
   const slow = await evidence.stream();
   slow.response.pause();
   const long = { ...LOST, detail: 'x'.repeat(60_000) };
-  let told = 0;
+  let sentCount = 0;
   const open = evidence.server.connections().open;
   // The kernel buffers several megabytes before data queues in the process.
-  while (evidence.server.connections().open === open && told < 1_000) {
+  while (evidence.server.connections().open === open && sentCount < 1_000) {
     evidence.tells(long);
-    told += 1;
-    await waitUntil(() => events(reader) === told);
+    sentCount += 1;
+    await waitUntil(() => events(reader) === sentCount);
   }
-  assert.ok(told < 1_000, 'the slow reader was kept');
+  assert.ok(sentCount < 1_000, 'the slow reader was kept');
   assert.equal(reader.ended(), false);
 });
 

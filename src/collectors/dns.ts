@@ -5,9 +5,9 @@ import {
   type DnsAnswer,
   type DnsAnswers,
   formatPodFqdn,
-  isOwnName,
+  isLocalPodDnsName,
   type PodIdentity,
-  toAbsoluteName,
+  toAbsoluteDnsName,
   toSiblingPodName,
 } from '../model/names.ts';
 import type { Address } from '../model/socket.ts';
@@ -17,11 +17,11 @@ const IDLE_INTERVAL_MS = 30_000;
 const WAITING_INTERVAL_MS = 3_000;
 const URGENT_INTERVAL_MS = 1_000;
 
-export type Lookup = (name: string) => Promise<readonly Address[]>;
+export type DnsLookupFunction = (name: string) => Promise<readonly Address[]>;
 
 export interface DnsPollerDependencies {
   /** Resolves a name to its addresses. It rejects with the code ENOTFOUND if the name has none. */
-  readonly lookup: Lookup;
+  readonly lookup: DnsLookupFunction;
   /** Returns true if DNS proves that the named pod does not exist. */
   readonly isPodMissing: (name: string) => Promise<boolean>;
   /** Returns the monotonic time in milliseconds. */
@@ -115,7 +115,7 @@ function isNotFound(error: unknown): boolean {
  * Resolves a name to its IPv4 and IPv6 addresses with `getaddrinfo`, so that the result matches
  * what the monitored server gets when it resolves its peers.
  */
-export async function lookupName(name: string): Promise<readonly Address[]> {
+export async function lookupHostAddresses(name: string): Promise<readonly Address[]> {
   const found = await systemLookup(name, { all: true, verbatim: true });
   return [...new Set(found.map(({ address }) => address))];
 }
@@ -149,7 +149,7 @@ interface FamilyResolver {
 export function createMissingPodCheck(
   identity: PodIdentity,
   createResolver = (): FamilyResolver => new Resolver({ timeout: DNS_QUERY_TIMEOUT_MS, tries: 1 }),
-  lookupAlias: Lookup = lookupHostAlias,
+  lookupAlias: DnsLookupFunction = lookupHostAlias,
 ): (name: string) => Promise<boolean> {
   return async (name) => {
     const sibling = toSiblingPodName(name, identity);
@@ -181,18 +181,18 @@ async function queryBothFamilies(resolver: FamilyResolver, name: string): Promis
  * /etc/hosts. The pod's own name has no fallback, because /etc/hosts always contains it, which
  * would hide a missing DNS record.
  */
-export function createClusterLookup(
+export function createClusterDnsLookup(
   identity: PodIdentity,
-  lookup: Lookup = lookupName,
-  lookupAlias: Lookup = lookupHostAlias,
-): Lookup {
+  lookup: DnsLookupFunction = lookupHostAddresses,
+  lookupAlias: DnsLookupFunction = lookupHostAlias,
+): DnsLookupFunction {
   return async (name) => {
-    const absolute = toAbsoluteName(name, identity);
+    const absolute = toAbsoluteDnsName(name, identity);
     if (absolute === null) return lookup(name);
     try {
       return await lookup(absolute);
     } catch (error) {
-      const addresses = isOwnName(name, identity) ? [] : await lookupAlias(name);
+      const addresses = isLocalPodDnsName(name, identity) ? [] : await lookupAlias(name);
       if (addresses.length === 0) throw error;
       return addresses;
     }

@@ -12,7 +12,7 @@ type BaseReportFields = Pick<
   | ('counters' | 'interfaces' | 'node' | 'certificate')
 >;
 
-export function reportObservation(
+export function buildBaseReportFields(
   observation: Observation,
   { profile, profileBy }: EvaluationSettings,
 ): BaseReportFields {

@@ -1,5 +1,9 @@
 import type { HttpClientConfig } from '../../../collectors/bounded-get.ts';
-import { PEER_REQUEST_LIMITS, queryPeers, readReport } from '../../../collectors/peers.ts';
+import {
+  PEER_REQUEST_LIMITS,
+  parsePeerReportResponse,
+  queryPeers,
+} from '../../../collectors/peers.ts';
 import { DEFAULT_KUBECTL_LIMITS, type Kubectl } from '../../../kubernetes/kubectl.ts';
 import type { PodObject } from '../../../kubernetes/objects.ts';
 import type { MemberReport, PeerResponse } from '../../../model/evidence.ts';
@@ -20,7 +24,7 @@ const UNVERIFIED_TLS: HttpClientConfig = {
  * Fetches the report of a quorum-probe sidecar through a `kubectl port-forward`, over HTTP or
  * HTTPS. Returns an error message on failure.
  */
-export async function fetchProbeReport(
+export async function fetchSidecarReport(
   pod: string,
   localPort: number,
 ): Promise<MemberReport | string> {
@@ -48,7 +52,7 @@ export async function fetchProbeReport(
  * Fetches the report of a quorum-probe sidecar through the API server proxy, which needs the RBAC
  * permission to get `pods/proxy`. Returns an error message on failure.
  */
-export async function fetchProbeReportByProxy(
+export async function fetchSidecarReportViaApiServer(
   kubectl: Kubectl,
   { metadata: { name, namespace } }: PodObject,
   port: number,
@@ -60,7 +64,8 @@ export async function fetchProbeReportByProxy(
       ...DEFAULT_KUBECTL_LIMITS,
       maxBytes: PEER_REQUEST_LIMITS.maxBytes,
     });
-    const response = result.kind === 'ok' ? readReport(result.out.toString('utf8'), 0) : result;
+    const response =
+      result.kind === 'ok' ? parsePeerReportResponse(result.out.toString('utf8'), 0) : result;
     if (response.kind === 'answered') return response.report;
     reason = response.reason;
     if (result.kind === 'failed' && ['forbidden', 'timeout'].includes(result.why)) break;
