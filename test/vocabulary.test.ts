@@ -49,8 +49,6 @@ const ALLOWED = new Map<string, Allowed>([
   ['model/status-query-schema.ts', PROTOCOLS],
   ['collectors/server/', PROTOCOLS],
   ['collectors/redis/', PROTOCOLS],
-  ['collectors/server/', PROTOCOLS],
-  ['collectors/redis/', PROTOCOLS],
   ['links/mesh.ts', MESH],
   ['model/link.ts', MESH],
   ['config/', CONTRACT],

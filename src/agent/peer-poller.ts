@@ -65,13 +65,13 @@ export async function pollPeers(
     const next = answer === undefined ? memory : recordPeerResponse(memory, answer, askedMs);
     history.set(name, reachable.has(name) ? recordPeerReachable(next) : next);
   }
-  const sights = updatePeerReportTimestamps(
+  const reportTimings = updatePeerReportTimestamps(
     before?.reportTimings,
     answers,
     askedMs,
     dependencies.clock(),
   );
-  return { answers, history, reportTimings: sights };
+  return { answers, history, reportTimings: reportTimings };
 }
 
 /**

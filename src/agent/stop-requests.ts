@@ -8,6 +8,7 @@ import {
   type StopDecision,
   type StopDecisionInput,
 } from '../quorum/stop-allowed.ts';
+import type { ElectionPortCheck } from './election-check.ts';
 
 /**
  * How often the sidecar checks again whether the local server may shut down, while a
@@ -40,6 +41,8 @@ interface StopDependencies {
   readonly onReport: (listener: (report: Report) => void) => unknown;
   readonly asked: () => QueryResults;
   readonly profile: Profile;
+  /** Null if the system has no separate election port, or if `--ask peers` is not set. */
+  readonly electionCheck: ElectionPortCheck | null;
   /** The names of the members without a vote. */
   readonly observers: () => ReadonlySet<string>;
   /**
@@ -57,10 +60,10 @@ interface StopDependencies {
 /** Handles the `/stop-allowed` requests of the server's preStop hook. */
 export interface PreStopCoordinator {
   /**
-   * Returns whether the local server may shut down right now. The call does not wait and does not
+   * Returns whether the local server may shut down right now. The call does not
    * announce a shutdown to the other members.
    */
-  decide(): PreStopResponse;
+  decide(): Promise<PreStopResponse>;
   /**
    * Waits until the local server may shut down or `waitMs` has passed, and then calls `answer` once
    * with the result. The returned function cancels the wait, for example if the HTTP client has
@@ -108,11 +111,27 @@ interface ShutdownTracker {
  * through this member's report.
  */
 export function createPreStopCoordinator(dependencies: StopDependencies): PreStopCoordinator {
-  const { clock, wallClock, asked } = dependencies;
+  const { clock, wallClock, asked, electionCheck } = dependencies;
   const listRejoined = trackRejoinedVoters(dependencies);
   const waiting = new Set<PendingRequest>();
   let stop: ShutdownTracker | null = null;
   let stopPolling: () => void = () => {};
+
+  /**
+   * Decides whether the local server may shut down. Stopping the leader causes an election, so the
+   * other voters' election ports are checked if nothing else prevents the leader's shutdown.
+   */
+  function decideWithElectionCheck(): StopDecision & { readonly usesElectionCheck: boolean } {
+    const decision = decide(dependencies, stop, listRejoined(), []);
+    if (decision.kind === 'held' || electionCheck === null || dependencies.report().role !== 'leader')
+      return { ...decision, usesElectionCheck: false };
+    void electionCheck.refresh();
+    const blocked = electionCheck.listBlockedVoters();
+    const checked: StopDecision = blocked === null
+      ? { kind: 'held', reason: "quorum-probe is still checking the other voters' election ports" }
+      : decide(dependencies, stop, listRejoined(), blocked);
+    return { ...checked, usesElectionCheck: true };
+  }
 
   function beginShutdown(): ShutdownTracker {
     stopPolling = dependencies.every(POLL_INTERVAL_MS, pollShutdown);
@@ -147,7 +166,7 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
    * only to those that have timed out.
    */
   function respondToWaitingRequests(now: ShutdownTracker): void {
-    const { kind, reason } = decide(dependencies, now, listRejoined());
+    const { kind, reason } = decideWithElectionCheck();
     for (const request of [...waiting]) {
       const hasTimedOut = clock() >= request.untilMs;
       if (kind === 'held' && !hasTimedOut) continue;
@@ -183,7 +202,11 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
   });
 
   return {
-    decide: () => decide(dependencies, stop, listRejoined()),
+    async decide() {
+      if (decideWithElectionCheck().usesElectionCheck) await electionCheck?.refresh();
+      const { kind, reason } = decideWithElectionCheck();
+      return { kind, reason };
+    },
     hold(waitMs, answer) {
       stop ??= beginShutdown();
       const request: PendingRequest = { untilMs: clock() + waitMs, waitMs, answer };
@@ -219,6 +242,7 @@ function decide(
   dependencies: StopDependencies,
   stop: ShutdownTracker | null,
   rejoined: readonly string[],
+  electionPortBlocked: readonly string[],
 ): StopDecision {
   const asked = dependencies.asked();
   const own = dependencies.report();
@@ -238,6 +262,7 @@ function decide(
     stopping: stopping.filter(({ name }) => !observers.has(name)),
     unresponsive: listUnresponsivePeers(asked),
     rejoined,
+    electionPortBlocked,
     // The first poll of the other members does not count, because it may have begun before this
     // member announced its shutdown.
     rounds: asked.peers === null || stop === null ? null : Math.max(0, stop.roundEnds - 1),

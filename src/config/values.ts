@@ -170,14 +170,13 @@ export const portOverrideOptionType: OptionValueType<PortOverride> = {
 /** Parses the runbook's HTTP or HTTPS URL. It must have neither credentials nor a fragment. */
 export function parseRunbookUrl(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : null;
+  // This error does not quote the URL, because the password would end up in the container's log.
+  if (url !== null && (url.username !== '' || url.password !== '')) {
+    throw new UsageError('the URL contains a user name or a password, which the status page would expose; remove the credentials');
+  }
   if (url === null || !/^https?:$/.test(url.protocol)) {
     throw new UsageError(
       `${quote(text)} is not an HTTP or HTTPS URL; use a value such as https://example.org/RUNBOOK.md`,
-    );
-  }
-  if (url.username !== '' || url.password !== '') {
-    throw new UsageError(
-      `${quote(text)} contains a user name or a password, which the status page would expose; remove the credentials`,
     );
   }
   if (text.includes('#')) {

@@ -9,8 +9,8 @@ export interface StopAllowedResponse {
 
 /** Decides whether the server in this pod can shut down without the ensemble losing its quorum. */
 export interface StopRequestHandler {
-  /** Returns whether the server in this pod may shut down right now, without waiting. */
-  decide(): StopAllowedResponse;
+  /** Returns whether the server in this pod may shut down right now. */
+  decide(): Promise<StopAllowedResponse>;
   /**
    * Waits until the server in this pod may shut down or `waitMs` has passed, and then calls
    * `answer` once with the result. Returns a function that cancels the wait.
@@ -67,7 +67,7 @@ export function createStopAllowedRouter(handler: StopRequestHandler): Router {
     });
   }
 
-  router.get('/stop-allowed', (request, response) => {
+  router.get('/stop-allowed', async (request, response) => {
     const waitMs = parseWaitMs(request.query['wait']);
     if (waitMs === null) {
       const text =
@@ -75,7 +75,7 @@ export function createStopAllowedRouter(handler: StopRequestHandler): Router {
       response.status(400).type('text/plain').send(text);
       return;
     }
-    if (waitMs === 0 || request.method === 'HEAD') sendDecision(response, handler.decide());
+    if (waitMs === 0 || request.method === 'HEAD') sendDecision(response, await handler.decide());
     else hold(request, response, waitMs);
   });
   return router;

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { labelSelectorSchema } from './label-selector.ts';
 
 /** Makes a field optional. A value of the wrong type is parsed as null. */
 const maybe = <Type extends z.ZodType>(type: Type) => type.nullish().catch(null);
@@ -167,7 +168,7 @@ const service = z.looseObject({
 const disruptionBudget = z.looseObject({
   kind: z.literal('PodDisruptionBudget'),
   metadata,
-  spec: z.looseObject({ maxUnavailable: numberOrText, selector }),
+  spec: z.looseObject({ maxUnavailable: numberOrText, minAvailable: numberOrText, selector: labelSelectorSchema.catch(null) }),
 });
 
 const endpointSlice = z.looseObject({

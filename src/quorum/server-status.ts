@@ -11,7 +11,7 @@ const STATUS_VALID_MS = 10_000;
  * Commits count as stalled if the local server has had pending client requests for this long
  * without committing any transaction.
  */
-const COMMIT_STALL_MS = 4_000;
+const COMMIT_STALL_MS = 3_000;
 /**
  * The local server counts as hung after this many consecutive status requests time out. A garbage
  * collection pause can cause one or two timeouts.

@@ -1,3 +1,4 @@
+import { formatNameList } from '../model/lists.ts';
 import { compareNames } from '../model/member-names.ts';
 import type { StopState } from '../model/vocabulary.ts';
 import { checkQuorumIfMembersStop, type QuorumModel } from './ensemble/quorum-model.ts';
@@ -38,6 +39,8 @@ export interface StopDecisionInput {
    * that keeps joining and dropping out looks healthy for a second at a time.
    */
   readonly rejoined: readonly string[];
+  /** The voters that could not help to elect a new leader, because their election port is blocked. */
+  readonly electionPortBlocked: readonly string[];
   /**
    * How many times this sidecar has polled all other sidecars since its server was asked to stop.
    * Null if it does not poll them.
@@ -100,7 +103,7 @@ export function decideIfServerMayStop(evidence: StopDecisionInput): StopDecision
 }
 
 function decideByRemainingVoters(
-  { model, name, stopping, unresponsive, rejoined }: StopDecisionInput,
+  { model, name, stopping, unresponsive, rejoined, electionPortBlocked }: StopDecisionInput,
   majority: number,
 ): StopDecision {
   const ahead = stopping.filter(
@@ -108,12 +111,11 @@ function decideByRemainingVoters(
   );
   const leaving = [name, ...unresponsive, ...ahead.map((member) => member.name)];
   const { outcome, remaining } = checkQuorumIfMembersStop(model, leaving);
-  if (
-    outcome !== 'lost' &&
-    checkQuorumIfMembersStop(model, [...leaving, ...rejoined]).outcome === 'lost'
-  ) {
-    return hold('a voter that the quorum needs rejoined only moments ago');
-  }
+  const needsAnyOf = (voters: readonly string[]): boolean =>
+    outcome !== 'lost' && checkQuorumIfMembersStop(model, [...leaving, ...voters]).outcome === 'lost';
+  if (needsAnyOf(rejoined)) return hold('a voter that the quorum needs rejoined only moments ago');
+  if (needsAnyOf([...rejoined, ...electionPortBlocked]))
+    return hold(`the election port of ${formatNameList(electionPortBlocked)} does not respond, so the remaining voters may be unable to elect a new leader; check the NetworkPolicies`);
   if (outcome === 'kept')
     return allow(`${remaining} working voters remain, and a majority needs ${majority}`);
   if (outcome === 'unknown')

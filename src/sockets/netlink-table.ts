@@ -1,7 +1,6 @@
 import { endianness } from 'node:os';
 import {
   formatFourTuple,
-  type PortSocketCounts,
   type ShortLivedConnection,
   type Socket,
   type SocketTable,
@@ -157,7 +156,6 @@ async function refreshKnownSockets(
       ...before,
       listeners: listeners.rows(),
       connections: now.filter((socket) => socket !== null),
-      ports: updateQueueTotals(before, now, watched.peer),
       brief: recordShortLivedConnections(
         before.brief ?? [],
         destroyed.between(),
@@ -181,30 +179,6 @@ async function lookUpAll(
     now.push(client.lookUp(socket));
   }
   return now;
-}
-
-/**
- * Updates the totals of unread and unacknowledged bytes for each member-to-member port. `now` holds
- * the current state of each connection in the previous table.
- */
-function updateQueueTotals(
-  { connections, ports }: SocketTable,
-  now: readonly (Socket | null)[],
-  peerPorts: readonly number[],
-): ReadonlyMap<number, PortSocketCounts> {
-  const counts = new Map(ports);
-  connections.forEach((before, at) => {
-    const { port } = before.local;
-    const count = counts.get(port);
-    if (count === undefined || !peerPorts.includes(port)) return;
-    const { rxQueueBytes = 0, txQueueBytes = 0 } = now[at] ?? {};
-    counts.set(port, {
-      ...count,
-      unreadBytes: Math.max(0, count.unreadBytes + rxQueueBytes - before.rxQueueBytes),
-      unackedBytes: Math.max(0, count.unackedBytes + txQueueBytes - before.txQueueBytes),
-    });
-  });
-  return counts;
 }
 
 /**

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
+import { createElectionPortCheck } from '../../src/agent/election-check.ts';
 import { createPreStopCoordinator, type PreStopResponse } from '../../src/agent/stop-requests.ts';
 import {
   NO_QUERY_RESULTS,
@@ -40,7 +41,7 @@ function describeMember(self: string): Partial<Report> {
 }
 
 /** Creates one of three members. The test controls its clock and the responses of its peers. */
-function createMember(own: Partial<Report> = {}) {
+function createMember(own: Partial<Report> = {}, isBlocked?: (address: string) => Promise<boolean>) {
   let nowMs = 0;
   let report: Report = createLeaderReport({
     ...describeMember('zk-1'),
@@ -55,6 +56,7 @@ function createMember(own: Partial<Report> = {}) {
     onReport: (listener) => listeners.add(listener),
     asked: () => asked,
     profile: zookeeper,
+    electionCheck: isBlocked ? createElectionPortCheck({ clock: () => nowMs, isBlocked, listOtherMembers: () => OTHERS.map((name) => ({ name, voter: true, addresses: [`address of ${name}`] })) }) : null,
     observers: () => new Set(),
     publish(stopping) {
       report = { ...report, stopping };
@@ -97,7 +99,7 @@ function createMember(own: Partial<Report> = {}) {
           { lastAnswerMs: 0, timeouts: kind === 'timeout' ? 1 : 0, silentSinceMs: null },
         ]),
       );
-      const answer = { answers: new Map(all), history, sights: new Map() };
+      const answer = { answers: new Map(all), history, reportTimings: new Map() };
       asked = { ...asked, peers: { answer, atMs: nowMs } };
       work?.();
     },
@@ -218,9 +220,9 @@ test('a repeated request is decided again', () => {
   assert.equal(report().stopping?.state, 'going');
 });
 
-test('a request without a wait is not announced to the peers', () => {
+test('a request without a wait is not announced to the peers', async () => {
   const { requests, states } = createMember();
-  assert.equal(requests.decide().kind, 'allowed');
+  assert.equal((await requests.decide()).kind, 'allowed');
   assert.deepEqual(states, []);
 });
 
@@ -265,14 +267,48 @@ test('all members may stop together even if the first is already gone', () => {
   assert.match(answers[0]?.reason ?? '', /3 of the 3 voters are stopping/);
 });
 
-test('a shutdown is delayed until a voter that rejoined has been healthy for five seconds', () => {
+test('a shutdown is delayed until a voter that rejoined has been healthy for five seconds', async () => {
   const { requests, updateReport, report, pass } = createMember();
   for (const state of ['out', 'working'] as const) {
     pass(10_000);
     updateReport({ ensemble: { ...report().ensemble, voters: [{ name: 'zk-0', state }] } });
   }
   pass(4_000);
-  assert.equal(requests.decide().kind, 'held');
+  assert.equal((await requests.decide()).kind, 'held');
   pass(1_000);
-  assert.equal(requests.decide().kind, 'allowed');
+  assert.equal((await requests.decide()).kind, 'allowed');
+});
+
+test("the leader may not stop while a needed voter's election port is blocked", async () => {
+  const isBlocked = mock.fn(async (address: string) => address === 'address of zk-2');
+  const { requests, completePeerPoll, pass } = createMember({}, isBlocked);
+  completePeerPoll({ 'zk-0': {}, 'zk-2': {} });
+  const { kind, reason } = await requests.decide();
+  assert.equal(kind, 'held');
+  assert.match(reason, /election port of zk-2/);
+  await requests.decide();
+  assert.equal(isBlocked.mock.callCount(), 2, 'a repeated request opens no new connection');
+  isBlocked.mock.mockImplementation(async () => false);
+  pass(3_000);
+  assert.equal((await requests.decide()).kind, 'allowed');
+});
+
+test('a waiting leader stops only after the election ports have been checked', async () => {
+  const { requests, completePeerPoll, pass } = createMember({}, async () => false);
+  const responses: string[] = [];
+  completePeerPoll({ 'zk-0': {}, 'zk-2': {} });
+  requests.hold(60_000, ({ kind }) => responses.push(kind));
+  for (let count = 0; count < 3; count += 1) completePeerPoll({ 'zk-0': {}, 'zk-2': {} });
+  assert.deepEqual(responses, []);
+  await new Promise(setImmediate);
+  pass(200);
+  assert.deepEqual(responses, ['allowed']);
+});
+
+test('a follower stops without connecting to any election port', async () => {
+  const isBlocked = mock.fn(async () => true);
+  const { requests, completePeerPoll } = createMember({ role: 'learner' }, isBlocked);
+  completePeerPoll({ 'zk-0': {}, 'zk-2': { role: 'learner' } });
+  assert.equal((await requests.decide()).kind, 'allowed');
+  assert.equal(isBlocked.mock.callCount(), 0);
 });

@@ -15,7 +15,7 @@ test('rejects runbook URLs with another scheme, credentials or a fragment', () =
     ['RUNBOOK.md', /is not an HTTP or HTTPS URL; use a value such as https:/],
     ['javascript:alert(1)', /is not an HTTP or HTTPS URL/],
     ['file:///etc/passwd', /is not an HTTP or HTTPS URL/],
-    ['https://user:secret@example.org/', /contains a user name or a password/],
+    ['https://user:secret@example.org/', /^(?!.*secret).*contains a user name or a password/],
     ['https://example.org/RUNBOOK.md#top', /has a fragment/],
   ];
   for (const [text, problem] of cases) assert.throws(() => parseRunbookUrl(text), problem, text);

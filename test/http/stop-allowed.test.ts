@@ -14,7 +14,7 @@ const HOLD = formatRequest('/stop-allowed?wait=60s', 'GET', CLOSE);
 function createStopHandler() {
   const open = new Map<(answer: StopAllowedResponse) => void, number>();
   const all: StopRequestHandler = {
-    decide: () => ({ kind: 'held', reason: 'one is missing' }),
+    decide: async () => ({ kind: 'held', reason: 'one is missing' }),
     hold(waitMs, answer) {
       open.set(answer, waitMs);
       return () => void open.delete(answer);

@@ -60,7 +60,7 @@ export async function serve(
 
 /** A `/stop-allowed` handler that allows every shutdown immediately. */
 export const NO_STOPS: SidecarHttpAppOptions['stops'] = {
-  decide: () => ({ kind: 'allowed', reason: 'nobody is needed' }),
+  decide: async () => ({ kind: 'allowed', reason: 'nobody is needed' }),
   hold(_waitMs, answer) {
     answer({ kind: 'allowed', reason: 'nobody is needed' });
     return () => {};

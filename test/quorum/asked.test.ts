@@ -65,7 +65,7 @@ test('a follower that reaches its leader stays in the quorum even if other peers
     const history = [PEER, OTHER, ...others].map(
       (name) => [name, names.includes(name) ? silence : silent(10_000, 0)] as const,
     );
-    const answer = { answers: new Map(), history: new Map(history), sights: new Map() };
+    const answer = { answers: new Map(), history: new Map(history), reportTimings: new Map() };
     return { rows: LEARNER, atMs: 11_000, asked: { peers: { answer, atMs: 11_000 } } };
   };
   const bridged = getLastReport([...learns, cutFrom(OTHER, ...others)], { ensemble });

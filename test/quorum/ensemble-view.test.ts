@@ -29,7 +29,7 @@ const moments = readdirSync(captures).flatMap((name) =>
   readdirSync(join(captures, name)).map((moment) => `${name}/${moment}`),
 );
 
-const sights = (view: EnsembleTopology): string[] =>
+const reportTimings = (view: EnsembleTopology): string[] =>
   view.links.map(({ role, sight }) => `${role} ${sight.join('/')}`);
 
 test('no capture of a real ensemble shows two leaders, a one-sided link or a list mismatch', async () => {
@@ -50,7 +50,7 @@ test('no capture of a real ensemble shows two leaders, a one-sided link or a lis
 test('a healthy ensemble has one leader, two quorum links and all election links', async () => {
   const view = await capturedView('none-basic/healthy');
   assert.deepEqual(view.leaders, ['10.96.7.10']);
-  assert.deepEqual(sights(view), [
+  assert.deepEqual(reportTimings(view), [
     'quorum up/up',
     'quorum none/none',
     'quorum up/up',
@@ -62,7 +62,7 @@ test('a healthy ensemble has one leader, two quorum links and all election links
 
 test('a link whose source a mesh hides is not one-sided', async () => {
   const view = await capturedView('passthrough-basic/healthy');
-  assert.ok(sights(view).includes('quorum up/unknown'));
+  assert.ok(reportTimings(view).includes('quorum up/unknown'));
   assert.ok(view.links.every(({ oneSided }) => !oneSided));
 });
 

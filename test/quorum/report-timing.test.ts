@@ -36,8 +36,8 @@ function watch(
   for (let nowMs = 0; nowMs <= 60_000; nowMs += 250) {
     if (nowMs % 1_000 === 0) {
       const answers = new Map(peers.map((peer) => [peer.name, buildResponse(peer, own, nowMs)]));
-      const sights = updatePeerReportTimestamps(asked.reportTimings, answers, nowMs, nowMs + 100);
-      asked = { answers, history: new Map(), reportTimings: sights };
+      const reportTimings = updatePeerReportTimestamps(asked.reportTimings, answers, nowMs, nowMs + 100);
+      asked = { answers, history: new Map(), reportTimings: reportTimings };
     }
     const report = zk.scan(nowMs, rows(nowMs), {
       asked: { peers: { answer: asked, atMs: nowMs } },
@@ -147,8 +147,8 @@ test('a one-shot scan does not know the age of any report', () => {
   const answers = new Map([
     [PEER, buildResponse({ name: PEER, roleAt: LEADS }, zk.scan(0, LEADER), 0)],
   ]);
-  const sights = updatePeerReportTimestamps(undefined, answers, 0, 100);
-  const asked = { peers: { answer: { answers, history: new Map(), sights }, atMs: 100 } };
+  const reportTimings = updatePeerReportTimestamps(undefined, answers, 0, 100);
+  const asked = { peers: { answer: { answers, history: new Map(), reportTimings }, atMs: 100 } };
   const report = startScans({ persistMs: 0, settleMs: 0 }).scan(0, LEADER, { asked });
   assert.ok(!listCodes(report).includes('duplicate-leader'));
 });

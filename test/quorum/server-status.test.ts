@@ -10,9 +10,10 @@ import {
 } from '../../src/model/server-status.ts';
 import type { Ensemble } from '../../src/model/settings.ts';
 import type { TcpInfo } from '../../src/model/socket.ts';
+import { elasticsearch } from '../../src/profiles/elasticsearch.ts';
 import { vault } from '../../src/profiles/vault.ts';
 import { compareVoterLists, preferServerReportedMembers } from '../../src/quorum/server-voters.ts';
-import { buildTable, listens, member, PEERS, POD, row } from '../links/rows.ts';
+import { APP, buildTable, listens, member, PEERS, POD, row } from '../links/rows.ts';
 import { withVitals } from '../links/vitals.ts';
 import { type ObservationOverrides, observe, published } from './observation.ts';
 import { listByName, ONE_SHOT, scanOnce, startScans } from './scans.ts';
@@ -44,8 +45,8 @@ test("only a recent negative status vetoes a connected member's readiness", () =
     ['unresponsive', { consecutive: 3 }, 'hung'],
     ['unauthorized', { consecutive: 9 }, undefined],
     ['unknown', { consecutive: 9 }, undefined],
-    ['serving', { stalledMs: 3_000 }, undefined],
-    ['serving', { stalledMs: 4_000 }, 'commits-stalled'],
+    ['serving', { stalledMs: 2_000 }, undefined],
+    ['serving', { stalledMs: 3_000 }, 'commits-stalled'],
   ] as const) {
     const { ready, quorum } = scanOnce(LEADER, {}, withStatus(state, {}, evidence));
     assert.deepEqual([ready, quorum.fault], [fault === undefined, fault], state);
@@ -153,4 +154,19 @@ test('an unlisted follower does not replace a lost voter of a leader that still 
     ).quorum.votes,
     2,
   );
+});
+
+test('an Elasticsearch node that reaches a majority is unready if it cannot reach its master', () => {
+  const stalled = { txQueueBytes: 200, retransmits: 5, timer: 'retransmit' } as const;
+  const connections = PEERS.flatMap((peer) =>
+    [40_000, 40_001, 40_002].flatMap((port) => [
+      row(`${POD}:${port}`, `${peer}:9300`, APP, peer === PEER ? stalled : {}),
+      row(`${POD}:9300`, `${peer}:${port}`),
+    ]),
+  );
+  const rows = [listens('*:9200'), listens('*:9300'), ...connections];
+  for (const leader of [POD, ...PEERS]) {
+    const { ready } = scanOnce(rows, { profile: elasticsearch }, withStatus('serving', { leader }));
+    assert.equal(ready, leader !== PEER, `the master is ${leader}`);
+  }
 });

@@ -24,6 +24,7 @@ function decide(
     stopping: [],
     unresponsive: [],
     rejoined: [],
+electionPortBlocked: [],
     rounds: 2,
     ...changes,
   }).kind;

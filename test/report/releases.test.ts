@@ -46,11 +46,11 @@ function evaluateWithPeers(own: Report, peers: ReadonlyMap<string, unknown>) {
     );
   const first = updatePeerReportTimestamps(undefined, at(1), ASKED_MS, ASKED_MS);
   const answers = at(2);
-  const sights = updatePeerReportTimestamps(first, answers, ASKED_MS + 1_000, ASKED_MS + 1_000);
+  const reportTimings = updatePeerReportTimestamps(first, answers, ASKED_MS + 1_000, ASKED_MS + 1_000);
   const view = buildEnsembleView({ own, answers, profile: zookeeper, observers: new Set() });
   const codes = detectEnsembleFindings(
     view,
-    { roleSinceMs: 0, listSinceMs: 0, reportTimings: sights },
+    { roleSinceMs: 0, listSinceMs: 0, reportTimings: reportTimings },
     zookeeper.advice,
   ).map(({ code }) => code);
   return { view, codes };
@@ -122,7 +122,7 @@ test('unknown values in a report of a newer release are treated as unknown', asy
   );
   const document = buildDocument({ own, answers, profile: zookeeper, observers: new Set() });
   const text = formatEnsembleTable(document, { colour: false, width: 100 });
-  assert.match(text, /^10\.96\.6\.11: .*different release/m);
+  assert.match(text, /^10\.96\.6\.11 .*different quorum-probe version/m);
 });
 
 test('a leader with another schema version is not a duplicate leader', async () => {

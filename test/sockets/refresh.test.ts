@@ -160,12 +160,12 @@ test('a refresh does not discover new connections', async () => {
   assert.equal(moved, false);
 });
 
-test('a refresh updates the queued bytes of peer ports', async () => {
+test('a refresh updates the queued bytes of peer connections', async () => {
   const { shows, sees } = await createNetlinkOnlySource();
   shows(ROWS.map((one) => (one === INBOUND ? { ...one, rxQueueBytes: 700 } : one)));
-  assert.equal((await sees()).table.ports.get(3888)?.unreadBytes, 700);
+  assert.equal((await sees()).table.connections[0]?.rxQueueBytes, 700);
   shows(ROWS);
-  assert.equal((await sees()).table.ports.get(3888)?.unreadBytes, 0);
+  assert.equal((await sees()).table.connections[0]?.rxQueueBytes, 0);
 });
 
 test('only sockets destroyed on peer ports trigger a full scan', async () => {

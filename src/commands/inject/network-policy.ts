@@ -3,6 +3,7 @@
  * sidecar.
  */
 import * as z from 'zod';
+import { labelSelectorSchema, matchesLabelSelector } from '../../kubernetes/label-selector.ts';
 import { isSameNamespace, type StatefulSet } from './manifest.ts';
 import {
   CONTAINER_NAME,
@@ -11,24 +12,9 @@ import {
   type SidecarPlan,
 } from './sidecar.ts';
 
-const selectorSchema = z
-  .object({
-    matchLabels: z.record(z.string(), z.coerce.string()).nullish(),
-    matchExpressions: z
-      .array(
-        z.object({
-          key: z.string(),
-          operator: z.string(),
-          values: z.array(z.coerce.string()).nullish(),
-        }),
-      )
-      .nullish(),
-  })
-  .nullish();
-
 const peerSchema = z.object({
-  podSelector: selectorSchema,
-  namespaceSelector: selectorSchema,
+  podSelector: labelSelectorSchema,
+  namespaceSelector: labelSelectorSchema,
   ipBlock: z.unknown().optional(),
 });
 
@@ -49,7 +35,7 @@ const policySchema = z.object({
   kind: z.literal('NetworkPolicy'),
   metadata: z.object({ name: z.string(), namespace: z.string().nullish() }),
   spec: z.object({
-    podSelector: selectorSchema,
+    podSelector: labelSelectorSchema,
     policyTypes: z.array(z.string()).nullish(),
     ingress: z.array(ruleSchema).nullish(),
     egress: z.array(ruleSchema).nullish(),
@@ -75,7 +61,7 @@ export function warnAboutBlockingNetworkPolicies(
 ): readonly string[] {
   const policies = allPolicies.filter(
     (policy) =>
-      isSameNamespace(policy, set) && matchesLabels(policy.spec.podSelector, getPodLabels(set)),
+      isSameNamespace(policy, set) && matchesLabelSelector(policy.spec.podSelector, getPodLabels(set)),
   );
   // Policies are additive: traffic is blocked if some policy isolates the pod and no rule allows it.
   const findBlocking = (direction: Direction, allows: (rule: Rule) => boolean) => {
@@ -134,27 +120,8 @@ function allowsMembers({ from, to }: Rule, set: StatefulSet): boolean {
   return peers.some(
     ({ podSelector, namespaceSelector, ipBlock }) =>
       !ipBlock &&
-      matchesLabels(podSelector, getPodLabels(set)) &&
-      matchesLabels(namespaceSelector, namespaceLabels),
-  );
-}
-
-/** Evaluates a label selector. An empty selector matches everything. */
-function matchesLabels(
-  selector: z.infer<typeof selectorSchema>,
-  labels: Readonly<Record<string, unknown>>,
-): boolean {
-  return (
-    Object.entries(selector?.matchLabels ?? {}).every(
-      ([key, value]) => String(labels[key]) === value,
-    ) &&
-    (selector?.matchExpressions ?? []).every(({ key, operator, values }) => {
-      const exists = labels[key] !== undefined;
-      if (operator === 'Exists') return exists;
-      if (operator === 'DoesNotExist') return !exists;
-      const isListed = exists && (values ?? []).includes(String(labels[key]));
-      return operator === 'In' ? isListed : !isListed;
-    })
+      matchesLabelSelector(podSelector, getPodLabels(set)) &&
+      matchesLabelSelector(namespaceSelector, namespaceLabels),
   );
 }
 

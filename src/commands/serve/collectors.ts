@@ -98,6 +98,7 @@ export async function createCollectors(
     onFailure: (name, reason) => onError('names-failed', `name ${name}`, reason),
   });
   const interfaces = watchNetworkInterfaces(command.procRoot);
+  let interfaceReports = interfaces.interfaces();
   let node: NodeLoad | null = null;
   let last: SocketScanOutcome | null = null;
   let topology = '';
@@ -167,13 +168,14 @@ export async function createCollectors(
       const reason = getErrorMessage(error);
       onError('interfaces-unreadable', 'interfaces', reason);
     }
+    interfaceReports = interfaces.interfaces();
     node = await readNodeLoad();
   }
 
   return {
     now: () => ({
       ...getMembership(),
-      interfaces: interfaces.interfaces(),
+      interfaces: interfaceReports,
       node,
       certificate: certificate.certificate(),
     }),

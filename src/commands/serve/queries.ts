@@ -1,12 +1,15 @@
 // The functions in this file load the clients that query the local server, the Envoy proxy and the
 // other members' sidecars. Each returns null unless `--ask` enables that query. The imports are
 // dynamic, so that unused clients take no memory.
+import type { ElectionPortCheck } from '../../agent/election-check.ts';
 import type { EnvoyQueries } from '../../agent/envoy-poller.ts';
 import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
 import type * as Peers from '../../collectors/peers.ts';
 import type { ServerResponse } from '../../collectors/server/adapter.ts';
 import type { LocalListeners } from '../../collectors/server/hosts.ts';
 import type { ServeCommandSettings, Settings } from '../../config/settings.ts';
+import type { QueryableMember } from '../../model/evidence.ts';
+import { getElectionPort } from '../../model/profile.ts';
 
 /**
  * Called with the error message if a file with client TLS settings and credentials has changed but
@@ -57,6 +60,18 @@ export async function loadPeerSidecarClient(
   const queryPeers = (await import('../../collectors/peer-pool.ts')).createPeerConnectionPool();
   const getClient = await openClientConfig(peerClientConfig, onError);
   return async (targets, limits) => queryPeers(targets, limits, await getClient());
+}
+
+export async function loadElectionPortCheck(
+  { ask, evaluation: { profile } }: ServeCommandSettings,
+  clock: () => number,
+  listOtherMembers: () => readonly QueryableMember[],
+): Promise<ElectionPortCheck | null> {
+  const port = profile.quorum.kind === 'hub' ? getElectionPort(profile)?.ports[0] : undefined;
+  if (port === undefined || !ask.includes('peers')) return null;
+  const { createElectionPortCheck } = await import('../../agent/election-check.ts');
+  const { isPortBlocked } = await import('../../collectors/blocked-port.ts');
+  return createElectionPortCheck({ clock, listOtherMembers, isBlocked: (address) => isPortBlocked(address, port) });
 }
 
 export async function loadEnvoyAdminClient({

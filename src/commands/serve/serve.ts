@@ -20,6 +20,7 @@ import {
   logStateTransitions,
   type SidecarLogger,
 } from './log.ts';
+import { loadElectionPortCheck } from './queries.ts';
 import { loadListenerSecurity } from './web-access.ts';
 
 /** On shutdown, `/readyz` returns 503 for this long before the listener closes. */
@@ -129,6 +130,7 @@ async function start(
   const stops = createPreStopCoordinator({
     asked: getQueryResults,
     observers: listObservers,
+    electionCheck: await loadElectionPortCheck(command, clock, podContext.listOtherMembers),
     clock,
     report: agent.report,
     onReport: agent.onReport,

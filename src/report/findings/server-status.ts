@@ -2,7 +2,7 @@ import type { ServerMode } from '../../model/evidence.ts';
 import type { FindingCode } from '../../model/findings.ts';
 import type { Observation } from '../../model/observation.ts';
 import type { ServerStatus } from '../../model/server-status.ts';
-import type { MemberRole } from '../../model/vocabulary.ts';
+import { formatRole, type MemberRole } from '../../model/vocabulary.ts';
 import {
   hasConditionLasted,
   isOneShotScan,
@@ -190,7 +190,7 @@ function detectSrvrDisagreement(evaluation: Evaluation): FindingWithoutSeverity 
   return {
     code: 'srvr-disagrees',
     certainty: 'confirmed',
-    summary: `The sockets show a ${role} that is ${inQuorum.kind === 'in' ? '' : 'not '}in a quorum, but the server ${claim}.`,
+    summary: `The sockets show that this member is ${inQuorum.kind === 'in' ? '' : 'not '}in a quorum (role: ${formatRole(role)}), but the server ${claim}.`,
     evidence: [`srvr: the server ${claim}`, ...formatSocketEvidence(evaluation.sockets.links)],
     cause:
       'The server is still syncing with its leader, is hung, or serves on ports that quorum-probe does not watch.',

@@ -222,6 +222,22 @@ test('a missing RBAC permission for a related object is listed and does not chan
   assert.match(out, /^- poddisruptionbudgets cannot be read: .*forbidden/m);
 });
 
+for (const [limit, isTooWide] of [
+  [{ maxUnavailable: 2 }, true],
+  [{ maxUnavailable: '34%' }, true],
+  [{ maxUnavailable: '33%' }, false],
+  [{ minAvailable: 1 }, true],
+  [{ minAvailable: '51%' }, false],
+] as const) {
+  test(`a PodDisruptionBudget with ${JSON.stringify(limit)} is ${isTooWide ? 'too wide' : 'safe'} for three voters`, async () => {
+    const selector = { matchExpressions: [{ key: 'app', operator: 'In', values: ['zookeeper'] }] };
+    const budget = { kind: 'PodDisruptionBudget', metadata: { name: 'zookeeper' }, spec: { ...limit, selector } };
+    const { out } = await runDiagnose(withObjects(healthy(), { poddisruptionbudgets: [budget] }), [TARGET]);
+    assert.equal(out.includes('disruption-budget-too-wide'), isTooWide, out);
+    assert.doesNotMatch(out, /no-disruption-budget/);
+  });
+}
+
 test('configured names that match no pod explain a lost quorum', async () => {
   const alone = loadCapturedCluster('none-basic', 'two-down-12', 'two-down-12');
   // This capture shows a member that has no connection to any peer.

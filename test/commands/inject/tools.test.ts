@@ -49,7 +49,7 @@ function runKustomize(folder: string, statefulSet: string, more: string): string
   return run(toolPath('kubectl'), ['kustomize', folder]);
 }
 
-test('a bad manifest leaves standard output empty, with exit code 2', () => {
+test('an unknown flag leaves standard output empty, with exit code 2', () => {
   const { status, stdout, stderr } = buildProgram().run(['inject', '/dev/null', '--gated']);
   assert.deepEqual([status, stdout], [2, '']);
   assert.match(stderr, /did you mean --gate/);

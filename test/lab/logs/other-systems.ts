@@ -125,6 +125,11 @@ export const ELASTICSEARCH_SCENARIOS: Readonly<Record<string, LogScenario>> = {
     await a.start();
     await a.save('data-dir-not-writable', /AccessDenied/);
   },
+  async bootstrapChecks(a) {
+    await a.shell("touch enforce-bootstrap-checks; sed -i '/initial_master/d; /seed_hosts/d' config/elasticsearch.yml");
+    await a.start();
+    await a.save('bootstrap-check-failed', /bootstrap check failure/);
+  },
   async twoClusters(a, b, c) {
     const file = 'config/elasticsearch.yml';
     for (const server of [a, b]) await server.start();

@@ -73,6 +73,7 @@ function startNode({ directory, pod }: Place, modules: readonly string[]): Runni
       modules.join(':'),
       '--add-modules',
       'ALL-MODULE-PATH,jdk.net',
+      '--add-opens=org.elasticsearch.server/org.elasticsearch.bootstrap=ALL-UNNAMED',
       PROGRAM,
       directory,
     ],

@@ -96,7 +96,7 @@ function evaluateMembers(
   const unmeshed = members.filter(({ report }) => report?.mesh.kind === 'none');
   if (unmeshed.length === 0 || unmeshed.length === members.length) return members;
   const answers = new Map(unmeshed.map((member) => [member.name, toPeerResponse(member)]));
-  const peers = { answer: { answers, history: new Map(), sights: new Map() }, atMs: 0 };
+  const peers = { answer: { answers, history: new Map(), reportTimings: new Map() }, atMs: 0 };
   return members.map((member) =>
     unmeshed.includes(member) ? member : evaluateMemberQuorumState(member, settings, { peers }),
   );

@@ -56,7 +56,7 @@ export async function fetchEnsembleKubernetesObjects(
   }
   if (names.length > MAX_MEMBERS) {
     throw new UsageError(
-      `${formatTarget(target)} has ${names.length} pods; at most ${MAX_MEMBERS} are supported, so select a single ensemble`,
+      `${formatTarget(target)} has too many pods; at most ${MAX_MEMBERS} are supported, so select a single ensemble`,
     );
   }
   const maps = [...new Set(pods.flatMap(listConfigMapNames))];

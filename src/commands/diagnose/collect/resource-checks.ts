@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../../kubernetes/kubectl.ts';
+import { matchesLabelSelector } from '../../../kubernetes/label-selector.ts';
 import {
   type DisruptionBudgetObject,
   type EndpointSliceObject,
@@ -147,13 +148,22 @@ function checkParallelPodManagement({
   });
 }
 
+/**
+ * Converts a number of pods or a percentage such as `50%` to a number of pods. The disruption
+ * controller rounds percentages up, and the StatefulSet controller rounds them down.
+ */
+function resolvePodCount(value: number | string, total: number, round: (count: number) => number): number {
+  return typeof value === 'number' ? value : round((Number.parseInt(value, 10) * total) / 100);
+}
+
 function checkMaxUnavailable({ set }: ClusterResources): KubernetesResourceProblem | null {
   const maxUnavailable = set?.spec.updateStrategy?.rollingUpdate?.maxUnavailable ?? 1;
-  if (set === null || maxUnavailable === 1 || requiresManualPodReplacement(set)) return null;
+  const count = resolvePodCount(maxUnavailable, set?.spec.replicas ?? 1, Math.floor);
+  if (set === null || count <= 1 || requiresManualPodReplacement(set)) return null;
   const { name } = set.metadata;
   return createResourceFinding({
     code: 'roll-out-takes-several',
-    headline: `a rollout of ${name} may stop ${maxUnavailable} members at once`,
+    headline: `a rollout of ${name} may stop ${count} members at once`,
     evidence: [
       `statefulset/${name}: updateStrategy.rollingUpdate.maxUnavailable: ${maxUnavailable}`,
     ],
@@ -267,7 +277,7 @@ function checkDisruptionBudget({
   if (budgets === null) return null;
   const [pod] = pods;
   const budget = budgets.find(({ spec }) =>
-    matchesSelector(spec.selector?.matchLabels, pod?.metadata.labels),
+    spec.selector && matchesLabelSelector(spec.selector, pod?.metadata.labels ?? {}),
   );
   if (budget === undefined) {
     return createResourceFinding({
@@ -281,14 +291,19 @@ function checkDisruptionBudget({
   }
   const { metadata, spec } = budget;
   const toleratedFailures = size.kind === 'known' ? Math.floor((size.members - 1) / 2) : Infinity;
-  if (typeof spec.maxUnavailable !== 'number' || spec.maxUnavailable <= toleratedFailures)
-    return null;
+  const { maxUnavailable = null, minAvailable } = spec;
+  const podCount = set?.spec.replicas ?? pods.length;
+  const evictable = maxUnavailable === null
+    ? podCount - resolvePodCount(minAvailable ?? podCount, podCount, Math.ceil)
+    : resolvePodCount(maxUnavailable, podCount, Math.ceil);
+  if (evictable <= toleratedFailures) return null;
+  const setting = maxUnavailable === null ? `minAvailable: ${minAvailable}` : `maxUnavailable: ${maxUnavailable}`;
   return createResourceFinding({
     code: 'disruption-budget-too-wide',
-    headline: `the PodDisruptionBudget ${metadata.name} allows ${spec.maxUnavailable} members to be evicted, but the quorum tolerates the loss of only ${toleratedFailures}`,
-    evidence: [`poddisruptionbudget/${metadata.name}: maxUnavailable: ${spec.maxUnavailable}`],
+    headline: `the PodDisruptionBudget ${metadata.name} allows ${evictable} members to be evicted, but the quorum tolerates the loss of only ${toleratedFailures}`,
+    evidence: [`poddisruptionbudget/${metadata.name}: ${setting}`],
     cause: 'Draining a node can cause a quorum loss.',
-    remedy: 'Set maxUnavailable: 1 in the PodDisruptionBudget.',
+    remedy: 'Set maxUnavailable: 1 in the PodDisruptionBudget, and remove any minAvailable.',
   });
 }
 

@@ -96,7 +96,7 @@ function createClient(member: MemberLocation): MemberClient {
 }
 
 async function isMaster(member: MemberLocation): Promise<boolean> {
-  return (await send(member, 'ROLE')).startsWith('master');
+  return (await send(member, 'INFO replication')).includes('role:master');
 }
 
 function killMembers(label: string, ...indexes: number[]) {

@@ -1,5 +1,6 @@
 /** Scenarios with unusual networks, and with policies that block the probe's own requests. */
 import { AGENT_PORT } from '../../agent.ts';
+import { HAPROXY } from '../../mesh.ts';
 import { PORTS } from '../../zookeeper.ts';
 import {
   addIpv6Network,
@@ -10,7 +11,7 @@ import {
   getSecondAddress,
 } from '../network.ts';
 import type { Lab, Scenario } from '../types.ts';
-import { startEnsemble, useConfigFile } from './ensemble.ts';
+import { startEnsemble, useConfigFile, type ZooKeeperOptions } from './ensemble.ts';
 import { blockPort, NETWORK_CAUSES } from './random.ts';
 
 export const NETWORK_SCENARIOS: Readonly<Record<string, Scenario>> = {
@@ -41,14 +42,8 @@ export const NETWORK_SCENARIOS: Readonly<Record<string, Scenario>> = {
     });
     await lab.recover({ repair: false });
   },
-  async 'election-port'(lab) {
-    const { leader, follower } = await startEnsemble(lab);
-    await blockPort(follower, PORTS.election);
-    await lab.observe({ seconds: 18, victim: follower });
-    // The two followers could not elect a new leader.
-    await lab.stopFirstAllowed([leader]);
-    await lab.recover();
-  },
+  'election-port': (lab) => blockElectionPort(lab, {}),
+  'election-port-mesh': (lab) => blockElectionPort(lab, { mesh: HAPROXY }),
   'policy-4888': (lab) => applyPolicy(lab, [AGENT_PORT]),
   'policy-4888-2181': (lab) => applyPolicy(lab, [AGENT_PORT, PORTS.client]),
   async 'no-whitelist'(lab) {
@@ -68,5 +63,16 @@ async function applyPolicy(lab: Lab, ports: readonly number[]): Promise<void> {
       await filterAllTraffic(lab.fabric, `${match} --dport ${port} -j DROP`);
     await lab.observe({ label, seconds: 22 });
     await lab.recover({ repair: false });
+  }
+}
+
+/** Tries to stop the leader while its followers could not hold an election, and again after the repair. */
+async function blockElectionPort(lab: Lab, options: ZooKeeperOptions): Promise<void> {
+  const { leader, follower } = await startEnsemble(lab, options);
+  await blockPort(follower, PORTS.election);
+  for (const label of ['blocked', 'repaired']) {
+    await lab.observe({ label, seconds: 18, victim: follower });
+    await lab.stopFirstAllowed([leader]);
+    await lab.recover();
   }
 }
