@@ -8,9 +8,10 @@ import { convertSrvrToStatus, querySrvr } from './srvr.ts';
 /**
  * How often ZooKeeper's member list is read: with a static configuration, with dynamic
  * reconfiguration, and if the list may be outdated. Reads are infrequent because each one opens and
- * closes a session, which ZooKeeper must commit as two transactions.
+ * closes a session, which ZooKeeper must commit as two transactions. After a reconfiguration, added
+ * members can be unready until the other sidecars have read the new list.
  */
-const CONFIG_INTERVAL_MS = { static: 600_000, dynamic: 30_000, outdated: 5_000 };
+const CONFIG_INTERVAL_MS = { static: 600_000, dynamic: 10_000, outdated: 5_000 };
 /**
  * How long a status query waits for the member list. Reading the list opens a ZooKeeper session,
  * which needs a commit and can be slow. After this time the read continues in the background.
