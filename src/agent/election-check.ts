@@ -38,7 +38,9 @@ export function createElectionPortCheck({
   let result: { readonly atMs: number; readonly blocked: readonly string[] } | null = null;
 
   async function checkVoters(): Promise<void> {
-    const voters = listOtherMembers().filter(({ voter, addresses }) => voter && addresses.length > 0);
+    const voters = listOtherMembers().filter(
+      ({ voter, addresses }) => voter && addresses.length > 0,
+    );
     const blocked = await Promise.all(
       voters.map(async ({ name, addresses }) =>
         (await Promise.all(addresses.map(isBlocked))).every(Boolean) ? [name] : [],

@@ -123,13 +123,21 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
    */
   function decideWithElectionCheck(): StopDecision & { readonly usesElectionCheck: boolean } {
     const decision = decide(dependencies, stop, listRejoined(), []);
-    if (decision.kind === 'held' || electionCheck === null || dependencies.report().role !== 'leader')
+    if (
+      decision.kind === 'held' ||
+      electionCheck === null ||
+      dependencies.report().role !== 'leader'
+    )
       return { ...decision, usesElectionCheck: false };
     void electionCheck.refresh();
     const blocked = electionCheck.listBlockedVoters();
-    const checked: StopDecision = blocked === null
-      ? { kind: 'held', reason: "quorum-probe is still checking the other voters' election ports" }
-      : decide(dependencies, stop, listRejoined(), blocked);
+    const checked: StopDecision =
+      blocked === null
+        ? {
+            kind: 'held',
+            reason: "quorum-probe is still checking the other voters' election ports",
+          }
+        : decide(dependencies, stop, listRejoined(), blocked);
     return { ...checked, usesElectionCheck: true };
   }
 

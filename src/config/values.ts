@@ -172,7 +172,9 @@ export function parseRunbookUrl(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : null;
   // This error does not quote the URL, because the password would end up in the container's log.
   if (url !== null && (url.username !== '' || url.password !== '')) {
-    throw new UsageError('the URL contains a user name or a password, which the status page would expose; remove the credentials');
+    throw new UsageError(
+      'the URL contains a user name or a password, which the status page would expose; remove the credentials',
+    );
   }
   if (url === null || !/^https?:$/.test(url.protocol)) {
     throw new UsageError(

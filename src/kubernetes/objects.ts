@@ -168,7 +168,11 @@ const service = z.looseObject({
 const disruptionBudget = z.looseObject({
   kind: z.literal('PodDisruptionBudget'),
   metadata,
-  spec: z.looseObject({ maxUnavailable: numberOrText, minAvailable: numberOrText, selector: labelSelectorSchema.catch(null) }),
+  spec: z.looseObject({
+    maxUnavailable: numberOrText,
+    minAvailable: numberOrText,
+    selector: labelSelectorSchema.catch(null),
+  }),
 });
 
 const endpointSlice = z.looseObject({

@@ -112,10 +112,13 @@ function decideByRemainingVoters(
   const leaving = [name, ...unresponsive, ...ahead.map((member) => member.name)];
   const { outcome, remaining } = checkQuorumIfMembersStop(model, leaving);
   const needsAnyOf = (voters: readonly string[]): boolean =>
-    outcome !== 'lost' && checkQuorumIfMembersStop(model, [...leaving, ...voters]).outcome === 'lost';
+    outcome !== 'lost' &&
+    checkQuorumIfMembersStop(model, [...leaving, ...voters]).outcome === 'lost';
   if (needsAnyOf(rejoined)) return hold('a voter that the quorum needs rejoined only moments ago');
   if (needsAnyOf([...rejoined, ...electionPortBlocked]))
-    return hold(`the election port of ${formatNameList(electionPortBlocked)} does not respond, so the remaining voters may be unable to elect a new leader; check the NetworkPolicies`);
+    return hold(
+      `the election port of ${formatNameList(electionPortBlocked)} does not respond, so the remaining voters may be unable to elect a new leader; check the NetworkPolicies`,
+    );
   if (outcome === 'kept')
     return allow(`${remaining} working voters remain, and a majority needs ${majority}`);
   if (outcome === 'unknown')

@@ -41,7 +41,10 @@ function describeMember(self: string): Partial<Report> {
 }
 
 /** Creates one of three members. The test controls its clock and the responses of its peers. */
-function createMember(own: Partial<Report> = {}, isBlocked?: (address: string) => Promise<boolean>) {
+function createMember(
+  own: Partial<Report> = {},
+  isBlocked?: (address: string) => Promise<boolean>,
+) {
   let nowMs = 0;
   let report: Report = createLeaderReport({
     ...describeMember('zk-1'),
@@ -56,7 +59,14 @@ function createMember(own: Partial<Report> = {}, isBlocked?: (address: string) =
     onReport: (listener) => listeners.add(listener),
     asked: () => asked,
     profile: zookeeper,
-    electionCheck: isBlocked ? createElectionPortCheck({ clock: () => nowMs, isBlocked, listOtherMembers: () => OTHERS.map((name) => ({ name, voter: true, addresses: [`address of ${name}`] })) }) : null,
+    electionCheck: isBlocked
+      ? createElectionPortCheck({
+          clock: () => nowMs,
+          isBlocked,
+          listOtherMembers: () =>
+            OTHERS.map((name) => ({ name, voter: true, addresses: [`address of ${name}`] })),
+        })
+      : null,
     observers: () => new Set(),
     publish(stopping) {
       report = { ...report, stopping };

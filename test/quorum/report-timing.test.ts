@@ -36,7 +36,12 @@ function watch(
   for (let nowMs = 0; nowMs <= 60_000; nowMs += 250) {
     if (nowMs % 1_000 === 0) {
       const answers = new Map(peers.map((peer) => [peer.name, buildResponse(peer, own, nowMs)]));
-      const reportTimings = updatePeerReportTimestamps(asked.reportTimings, answers, nowMs, nowMs + 100);
+      const reportTimings = updatePeerReportTimestamps(
+        asked.reportTimings,
+        answers,
+        nowMs,
+        nowMs + 100,
+      );
       asked = { answers, history: new Map(), reportTimings: reportTimings };
     }
     const report = zk.scan(nowMs, rows(nowMs), {

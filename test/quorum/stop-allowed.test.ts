@@ -24,7 +24,7 @@ function decide(
     stopping: [],
     unresponsive: [],
     rejoined: [],
-electionPortBlocked: [],
+    electionPortBlocked: [],
     rounds: 2,
     ...changes,
   }).kind;

@@ -46,7 +46,12 @@ function evaluateWithPeers(own: Report, peers: ReadonlyMap<string, unknown>) {
     );
   const first = updatePeerReportTimestamps(undefined, at(1), ASKED_MS, ASKED_MS);
   const answers = at(2);
-  const reportTimings = updatePeerReportTimestamps(first, answers, ASKED_MS + 1_000, ASKED_MS + 1_000);
+  const reportTimings = updatePeerReportTimestamps(
+    first,
+    answers,
+    ASKED_MS + 1_000,
+    ASKED_MS + 1_000,
+  );
   const view = buildEnsembleView({ own, answers, profile: zookeeper, observers: new Set() });
   const codes = detectEnsembleFindings(
     view,

@@ -71,7 +71,9 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalForm
     ...list(
       'For information:',
       notes.map(({ code, summary, remedy }) =>
-        remedy.startsWith('No action is needed') ? `${code}: ${summary}` : `${code}: ${summary} ${remedy}`,
+        remedy.startsWith('No action is needed')
+          ? `${code}: ${summary}`
+          : `${code}: ${summary} ${remedy}`,
       ),
     ),
     ...list('Data that could not be collected:', mergeMissingDataMessages(gaps, members)),

@@ -61,7 +61,8 @@ export function warnAboutBlockingNetworkPolicies(
 ): readonly string[] {
   const policies = allPolicies.filter(
     (policy) =>
-      isSameNamespace(policy, set) && matchesLabelSelector(policy.spec.podSelector, getPodLabels(set)),
+      isSameNamespace(policy, set) &&
+      matchesLabelSelector(policy.spec.podSelector, getPodLabels(set)),
   );
   // Policies are additive: traffic is blocked if some policy isolates the pod and no rule allows it.
   const findBlocking = (direction: Direction, allows: (rule: Rule) => boolean) => {

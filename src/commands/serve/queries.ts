@@ -71,7 +71,11 @@ export async function loadElectionPortCheck(
   if (port === undefined || !ask.includes('peers')) return null;
   const { createElectionPortCheck } = await import('../../agent/election-check.ts');
   const { isPortBlocked } = await import('../../collectors/blocked-port.ts');
-  return createElectionPortCheck({ clock, listOtherMembers, isBlocked: (address) => isPortBlocked(address, port) });
+  return createElectionPortCheck({
+    clock,
+    listOtherMembers,
+    isBlocked: (address) => isPortBlocked(address, port),
+  });
 }
 
 export async function loadEnvoyAdminClient({

@@ -39,7 +39,10 @@ export function evaluateAllToAllQuorum(
  * from the leader alone, the member still reaches a majority, and its server can keep reporting
  * that leader for half a minute, but no write through the member commits.
  */
-function findStalledLeaderConnection({ observation, quorumPeers }: QuorumRuleInput): Link | undefined {
+function findStalledLeaderConnection({
+  observation,
+  quorumPeers,
+}: QuorumRuleInput): Link | undefined {
   const addresses = listReportedLeaderAddresses(observation);
   return quorumPeers.members
     .find(({ address, status }) => status === 'stalled' && addresses.includes(address ?? ''))

@@ -128,7 +128,12 @@ function detectLeaderWithoutQuorum(evaluation: Evaluation): FindingWithoutSeveri
   const lostFollowers: CauseAndRemedy = {
     cause: describeMissingPeers(evaluation, listPeersWithoutWorkingConnection(evaluation)),
     remedy: adviseCheckingPeers(evaluation),
-    explainedBy: ['mtu-black-hole', 'member-syncing', ...NETWORK_FAULT_FINDING_CODES, 'commits-stalled'],
+    explainedBy: [
+      'mtu-black-hole',
+      'member-syncing',
+      ...NETWORK_FAULT_FINDING_CODES,
+      'commits-stalled',
+    ],
   };
   return {
     code: 'leader-without-quorum',

@@ -231,8 +231,14 @@ for (const [limit, isTooWide] of [
 ] as const) {
   test(`a PodDisruptionBudget with ${JSON.stringify(limit)} is ${isTooWide ? 'too wide' : 'safe'} for three voters`, async () => {
     const selector = { matchExpressions: [{ key: 'app', operator: 'In', values: ['zookeeper'] }] };
-    const budget = { kind: 'PodDisruptionBudget', metadata: { name: 'zookeeper' }, spec: { ...limit, selector } };
-    const { out } = await runDiagnose(withObjects(healthy(), { poddisruptionbudgets: [budget] }), [TARGET]);
+    const budget = {
+      kind: 'PodDisruptionBudget',
+      metadata: { name: 'zookeeper' },
+      spec: { ...limit, selector },
+    };
+    const { out } = await runDiagnose(withObjects(healthy(), { poddisruptionbudgets: [budget] }), [
+      TARGET,
+    ]);
     assert.equal(out.includes('disruption-budget-too-wide'), isTooWide, out);
     assert.doesNotMatch(out, /no-disruption-budget/);
   });

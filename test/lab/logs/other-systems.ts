@@ -126,7 +126,9 @@ export const ELASTICSEARCH_SCENARIOS: Readonly<Record<string, LogScenario>> = {
     await a.save('data-dir-not-writable', /AccessDenied/);
   },
   async bootstrapChecks(a) {
-    await a.shell("touch enforce-bootstrap-checks; sed -i '/initial_master/d; /seed_hosts/d' config/elasticsearch.yml");
+    await a.shell(
+      "touch enforce-bootstrap-checks; sed -i '/initial_master/d; /seed_hosts/d' config/elasticsearch.yml",
+    );
     await a.start();
     await a.save('bootstrap-check-failed', /bootstrap check failure/);
   },

@@ -152,7 +152,11 @@ function checkParallelPodManagement({
  * Converts a number of pods or a percentage such as `50%` to a number of pods. The disruption
  * controller rounds percentages up, and the StatefulSet controller rounds them down.
  */
-function resolvePodCount(value: number | string, total: number, round: (count: number) => number): number {
+function resolvePodCount(
+  value: number | string,
+  total: number,
+  round: (count: number) => number,
+): number {
   return typeof value === 'number' ? value : round((Number.parseInt(value, 10) * total) / 100);
 }
 
@@ -276,8 +280,8 @@ function checkDisruptionBudget({
 }: ClusterResources): KubernetesResourceProblem | null {
   if (budgets === null) return null;
   const [pod] = pods;
-  const budget = budgets.find(({ spec }) =>
-    spec.selector && matchesLabelSelector(spec.selector, pod?.metadata.labels ?? {}),
+  const budget = budgets.find(
+    ({ spec }) => spec.selector && matchesLabelSelector(spec.selector, pod?.metadata.labels ?? {}),
   );
   if (budget === undefined) {
     return createResourceFinding({
@@ -293,11 +297,13 @@ function checkDisruptionBudget({
   const toleratedFailures = size.kind === 'known' ? Math.floor((size.members - 1) / 2) : Infinity;
   const { maxUnavailable = null, minAvailable } = spec;
   const podCount = set?.spec.replicas ?? pods.length;
-  const evictable = maxUnavailable === null
-    ? podCount - resolvePodCount(minAvailable ?? podCount, podCount, Math.ceil)
-    : resolvePodCount(maxUnavailable, podCount, Math.ceil);
+  const evictable =
+    maxUnavailable === null
+      ? podCount - resolvePodCount(minAvailable ?? podCount, podCount, Math.ceil)
+      : resolvePodCount(maxUnavailable, podCount, Math.ceil);
   if (evictable <= toleratedFailures) return null;
-  const setting = maxUnavailable === null ? `minAvailable: ${minAvailable}` : `maxUnavailable: ${maxUnavailable}`;
+  const setting =
+    maxUnavailable === null ? `minAvailable: ${minAvailable}` : `maxUnavailable: ${maxUnavailable}`;
   return createResourceFinding({
     code: 'disruption-budget-too-wide',
     headline: `the PodDisruptionBudget ${metadata.name} allows ${evictable} members to be evicted, but the quorum tolerates the loss of only ${toleratedFailures}`,

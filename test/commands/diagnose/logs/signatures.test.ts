@@ -120,12 +120,7 @@ test('connection errors are superseded once the member reaches the leader', asyn
  * These signatures have no recorded log yet. The recorder has scenarios for the first three. The
  * lab's Elasticsearch launcher skips the bootstrap checks.
  */
-const UNRECORDED = [
-  'netty-null-pointer',
-  'cluster-name-mismatch',
-  'corrupt-commit-log',
-  'bootstrap-check-failed',
-];
+const UNRECORDED = ['cluster-name-mismatch', 'corrupt-commit-log', 'bootstrap-check-failed'];
 
 test('every signature matches a recorded log, except those that are listed as unrecorded', () => {
   const unmatched = SIGNATURES.filter(

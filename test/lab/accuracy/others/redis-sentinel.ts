@@ -53,7 +53,8 @@ async function start(lab: Lab, size = SIZE): Promise<Cluster> {
     lab,
     members,
     seconds: 30,
-    isLeader: async (member) => (await sendToRedis(member, 'INFO replication')).includes('role:master'),
+    isLeader: async (member) =>
+      (await sendToRedis(member, 'INFO replication')).includes('role:master'),
   };
 }
 
