@@ -5,6 +5,7 @@
 import { UsageError } from '../../config/usage-error.ts';
 import type { PodObject, StatefulSetObject } from '../../kubernetes/objects.ts';
 import type { QuorumRule } from '../../model/profile.ts';
+import type { ServerStatus } from '../../model/server-status.ts';
 import {
   buildQuorumModel,
   checkQuorumIfMembersStop,
@@ -107,7 +108,7 @@ export function buildRolloutState(
   const hasServerStatus = requiresStatus || withoutStatus.length < collection.pods.length;
   const suspects = [...listUnreliableMembers(diagnosis), ...(hasServerStatus ? withoutStatus : [])];
   const splitBrain = diagnosis.causes.find(({ code }) => SPLIT_BRAIN_CODES.includes(code));
-  const pods = collection.pods.map(({ facts: { name }, server }) => ({
+  const pods = collection.pods.map(({ facts: { name, addresses }, server }) => ({
     name,
     stopRisk: server?.status.stopRisk ?? null,
     ...readPodStatus(
@@ -116,6 +117,7 @@ export function buildRolloutState(
       set,
     ),
     ...readMemberStatus(name, diagnosis, model, suspects),
+    ...(server !== null && reportsItselfAsLeader(server.status, addresses) && { isLeader: true }),
   }));
   return {
     namespace,
@@ -146,6 +148,17 @@ export function fingerprintStatefulSetAndPods({ set, pods }: EnsembleKubernetesO
     status.containerStatuses?.map(({ ready, restartCount }) => [ready, restartCount]),
   ]);
   return JSON.stringify([set?.metadata.generation, states]);
+}
+
+/**
+ * Returns true if a server's status names that server as the leader. The sockets do not identify
+ * the leader in a system where every member connects to every other member.
+ */
+function reportsItselfAsLeader(
+  { role, leader }: Pick<ServerStatus, 'role' | 'leader'>,
+  addresses: readonly string[],
+): boolean {
+  return role === 'leader' || (leader !== null && addresses.includes(leader));
 }
 
 function readPodStatus(
