@@ -11,10 +11,9 @@ import { formatFourTuple, type Socket } from '../model/socket.ts';
 const EVALUATE_AFTER_CHANGE_MS = 15_000;
 
 /**
- * A connection that stops receiving heartbeats becomes a fault as time passes, even though its
- * socket does not change. The member's health is therefore re-evaluated on every poll while the
- * time since the last received data is between one heartbeat interval (at least `MIN_SILENCE_MS`)
- * and `TIMEOUT_FACTOR` times the heartbeat timeout.
+ * While a peer's heartbeat is overdue, the sidecar evaluates health on every poll, because a
+ * timeout does not change any socket. These evaluations start after at least `MIN_SILENCE_MS` of
+ * silence. They end at `TIMEOUT_FACTOR` times the heartbeat timeout.
  */
 const MIN_SILENCE_MS = 500;
 const TIMEOUT_FACTOR = 2;
@@ -43,8 +42,8 @@ export function createHealthInputChangeDetector({
       current.length === previous.length && current.every((value, at) => value === previous[at]);
     if (!isSame) changedMs = nowMs;
     previous = current;
-    // Bytes in a socket's send or receive queue are usually just a heartbeat in transit. They
-    // trigger evaluations only until the queue is empty, not for `EVALUATE_AFTER_CHANGE_MS`.
+    // Evaluate health while a socket has queued bytes, but stop as soon as the queue is empty.
+    // Queued bytes are usually just a heartbeat in transit.
     const hasQueuedBytes = sockets.some((socket) => socket.txQueueBytes + socket.rxQueueBytes > 0);
     const isQueueActive = hasQueuedBytes || hadQueuedBytes;
     hadQueuedBytes = hasQueuedBytes;
@@ -77,8 +76,8 @@ function listQueryStates({ server, srvr, envoy, peers }: QueryResults): unknown[
   return [
     isSteady ? JSON.stringify({ ...server.status, commits: null }) : (server ?? srvr),
     envoy,
-    // The `links` array (the peer's connections) stands in for the peer's whole report. It remains
-    // the same object until the peer sends a different report (see `peer-pool.ts`).
+    // Detect a changed peer report by the identity of its `links` array. `peer-pool.ts` reuses that
+    // array until the peer sends a different report.
     ...responses.map((response) =>
       response.kind === 'answered' ? response.report.links : response,
     ),

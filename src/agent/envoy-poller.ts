@@ -14,10 +14,9 @@ import type { Address } from '../model/socket.ts';
  */
 const CONFIG_INTERVAL_MS = 15_000;
 /**
- * The interval, timeout and response size limit for polling Envoy's counts of failed connection
- * attempts. The interval is short because Envoy discards these counts after about 5 s. Older Envoy
- * versions return statistics for the whole mesh; if that exceeds `maxBytes`, this poll is
- * suspended.
+ * The limits for polling Envoy's connection failure counts. The interval is short because Envoy
+ * discards the counts after about 5 s. The size is limited because older Envoy versions return
+ * statistics for the whole mesh.
  */
 const FAILURE_POLL = { everyMs: 3_000, timeoutMs: 1_000, maxBytes: 65_536 };
 /**
@@ -106,8 +105,8 @@ export function createEnvoyPoller(dependencies: EnvoyPollerDependencies): () => 
     const answer = await queries.all({ ...target, ...PROXY_REQUEST_LIMITS, skip });
     const nowMs = clock();
     allDueMs = nowMs + CONFIG_INTERVAL_MS;
-    // A failed request may mean that Envoy is restarting. Its configuration may be smaller
-    // afterwards, so requests whose responses were too large are allowed again.
+    // Retry the oversized requests after a failure, because Envoy may be restarting with a smaller
+    // configuration.
     if (answer.kind === 'failed') retryAtMs.clear();
     else for (const part of answer.tooLong) retryAtMs.set(part, nowMs + OVERSIZE_BACKOFF_MS);
     publish(answer, nowMs);
@@ -122,9 +121,9 @@ export function createEnvoyPoller(dependencies: EnvoyPollerDependencies): () => 
   }
 
   /**
-   * Adds the connection failures from earlier polls to an Envoy response, because Envoy discards
-   * its counts for the pods of a headless Service within seconds. The highest count of each
-   * destination is kept for `RETENTION_MS`. If there are too many records, the oldest are dropped.
+   * Adds the connection failure counts from earlier polls to an Envoy response. Envoy itself
+   * discards these counts within seconds for a headless Service. The sidecar keeps each
+   * destination's highest count for `RETENTION_MS`.
    */
   function mergeFailureHistory(answer: EnvoyStatus): EnvoyStatus {
     const { connectFailures: reported } = answer;

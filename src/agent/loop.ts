@@ -28,8 +28,8 @@ export interface PodEnvironmentSnapshot extends Omit<NonSocketHealthInputs, 'awa
 }
 
 /**
- * The results of a socket scan that the background collectors use to decide when to query DNS, the
- * local server and the mesh proxy.
+ * The result of a socket scan. Background collectors use this result to schedule their DNS lookups
+ * and status queries.
  */
 export interface SocketScanOutcome {
   /** This member's health report, as the HTTP endpoints serve it after the socket scan. */
@@ -123,13 +123,13 @@ export function createAgent(
     initialSettings,
   );
   let evaluatorState: EvaluatorState = INITIAL_EVALUATOR_STATE;
-  /** True if the latest health report is unpublished until a second socket scan confirms it. */
+  /** True while the latest health report waits for confirmation by a second socket scan. */
   let needsConfirmation = false;
   let rescan: PostScanActions['rescan'] = 'none';
   let polledMs = clock();
   let [publishedMs, awakeSinceMs] = [polledMs, polledMs];
   let stopping = false;
-  /** The next poll, or `null` while a poll is running. */
+  /** The timer callback that starts the next socket poll. Null while a poll is running. */
   let scheduledPoll: (() => void) | null = null;
 
   async function pollAndPublish(): Promise<void> {

@@ -244,9 +244,8 @@ export function createSocketPoller(
     fingerprint: string | null,
   ): ScanReason {
     if (last === null) return 'start';
-    // Responses from the server, the peers and Envoy are evaluated only after a socket scan.
-    // Without netlink, the sidecar has no cheap scan that it can run on every poll, so it uses the
-    // shorter interval for full scans to evaluate those responses promptly.
+    // Scan more often if status queries are enabled and netlink is unavailable. Without netlink, a
+    // status response is not evaluated until the next full socket scan.
     const hasResponses =
       !sockets.canRefresh() && (asked.server ?? asked.peers ?? asked.envoy) !== null;
     const isChanged =
@@ -255,15 +254,15 @@ export function createSocketPoller(
       expectsMore ||
       fingerprint === null ||
       fingerprint !== last.fingerprint;
-    // If the local server has just started serving, it has new connections. Skip the minimum scan
-    // interval to find them quickly. The CPU budget still applies.
+    // Scan immediately if the local server has just started serving, because the server then has
+    // new connections. The CPU budget still applies.
     const { server } = asked;
     const hasRecovered =
       server?.status.state === 'serving' && server.consecutive === 1 && server.atMs > last.atMs;
     const limits = hasRecovered ? { ...scan, minIntervalMs: 0 } : scan;
     const isDue = clock() - last.atMs >= computeScanIntervalMs(isChanged, costsMs, limits);
-    // Only a second full scan can confirm the result of a full scan, because a partial scan checks
-    // only known connections and cannot find a socket that the first scan missed.
+    // Confirm a full scan with another full scan. A partial scan reads only known connections, so
+    // it cannot find a missed socket.
     if (confirms && (isDue || wasFullScan || !sockets.canRefresh())) return 'confirm';
     if (!isDue) return 'tick';
     return isChanged ? 'change' : 'max-age';

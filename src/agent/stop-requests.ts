@@ -20,10 +20,7 @@ const POLL_INTERVAL_MS = 200;
  * that the shutdown was cancelled and stops announcing it.
  */
 const STOP_EXPIRY_MS = 120_000;
-/**
- * How long a voter that has recovered from a failure must stay healthy before this member counts on
- * that vote when it decides whether it can shut down safely.
- */
+/** How long a recovered voter must stay healthy before the preStop check counts its vote. */
 const MIN_STABLE_MS = 5_000;
 
 /**
@@ -282,9 +279,8 @@ function measureTimeOutOfQuorum(
 }
 
 /**
- * Updates and returns the other members that have announced a shutdown. If the sidecar of such a
- * member stops responding, the member counts as shutting down (`going`) until the sidecar responds
- * again, because other reports may still show it as a working voter.
+ * Updates and returns the list of peers that have announced a shutdown. A peer stays on the list if
+ * its sidecar stops responding, because stale reports may still show that peer as working.
  */
 function updateStoppingPeers(
   known: Map<string, StoppingPeer>,

@@ -81,9 +81,8 @@ export function findInboundPeerConnections(
       .filter((row) => row.remote.port === target.port)
       .map((row) => [formatReversedFourTuple(row), classifyRow(row)] as const),
   );
-  // If a mesh proxy preserves the peer's source address, two sockets appear on the server's port:
-  // one for the hop from the peer to the proxy, and one for the hop from the proxy to the server.
-  // Only the second hop has both of its ends in this pod's socket table, which tells the two apart.
+  // A transparent mesh proxy creates two connections on the server's port: peer to proxy, and proxy
+  // to server. Only the proxy-to-server connection has both ends in this pod's socket table.
   const isPeerToProxySocket = (row: Socket): boolean =>
     mesh.inbound === 'original-source' &&
     (classifyRow(row) === 'proxy' ||
@@ -204,10 +203,9 @@ export function findOutboundPeerConnections(classified: ClassifiedSockets, targe
 const MAX_UNCLAIMED_TUNNELS = 64;
 
 /**
- * Guesses which tunnel of the mesh proxy carries an outbound connection of the local server. The
- * addresses do not match if the server connects to a Service, because the tunnel then leads to a
- * pod or an Istio waypoint. The function therefore picks the tunnel that last received data closest
- * in time to the server's socket.
+ * Guesses which mesh proxy tunnel carries an outbound connection, by comparing when each socket
+ * last received data. Addresses cannot be compared, because a tunnel for a Service IP leads to a
+ * pod or an Istio waypoint.
  */
 function pickTunnel(
   row: Socket,
@@ -242,9 +240,8 @@ function splitByOwner(
   const known = groupByRemoteAddress(application);
   for (const [peer, toPeer] of groupByRemoteAddress(classified.get('unsure') ?? [])) {
     const knownToPeer = known.get(peer)?.length ?? 0;
-    // Each proxied connection has two sockets, one of the server and one of the proxy. If their
-    // owners are unknown, assign the healthier half to the server, because its sockets only lead to
-    // the local proxy and are not affected by network faults.
+    // The server and the proxy each own half of these sockets. Assign the healthiest sockets to the
+    // server, because network faults affect only the proxy's sockets.
     const wanted = Math.max(0, Math.ceil((toPeer.length + knownToPeer) / 2) - knownToPeer);
     const others = toPeer.length - wanted;
     application.push(...toPeer.slice(others));

@@ -84,9 +84,8 @@ export function detectMesh(
       (peerPorts.has(remote.port) && isMeshProxySourceAddress(local.address)),
   );
   const recognised = detectMeshKind(table.listeners);
-  // Any process can connect from Istio's source address 127.0.0.6. The address therefore counts as
-  // evidence of a proxy only if the input is `ss` or `netstat` output that may omit the proxy's own
-  // listener.
+  // Istio's source address 127.0.0.6 is weak evidence of a proxy, because any process can use it.
+  // Rely on this address only if the socket data may omit the proxy's listener.
   const named = table.listeners.some(({ owner }) => owner.kind === 'uid');
   const isCommandOutput = table.coverage.kind === 'listing';
   const mayBeHidden =

@@ -179,10 +179,9 @@ function isMemberAddress(
 }
 
 /**
- * Returns a predicate for sockets that belong to neither the local server nor its mesh proxy, such
- * as those of another container. The predicate is false on ports that carry only short-lived
- * connections, because the server's helper processes use those for node registration or state
- * transfer.
+ * Returns a predicate that matches the sockets of unrelated processes, such as another container.
+ * Ports for short-lived connections never match, because the server's helper processes use those
+ * ports.
  */
 export function createOtherProcessSocketFilter(
   context: SocketTableWithMesh,

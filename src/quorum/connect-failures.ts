@@ -30,9 +30,9 @@ type FailureInput = QuorumRuleInput & {
 };
 
 /**
- * How long a connection failure is remembered after it was last seen. Servers wait up to a minute
- * between attempts, so a failure is considered over only after two such intervals have passed
- * without it. There may be no other evidence, because a refused attempt leaves no socket.
+ * How long the sidecar remembers a connection failure. Servers wait up to a minute between
+ * attempts, so this time covers two retries. Failures must expire because a refused retry leaves no
+ * socket to inspect.
  */
 const RETENTION_MS = 150_000;
 const MAX_FAILURES = 256;

@@ -11,9 +11,9 @@ type HeartbeatInput = Pick<EvaluationInput, 'settings' | 'observation' | 'socket
 export interface HeartbeatState {
   readonly lastReceivedAtMs: number;
   /**
-   * The time since which the peer's heartbeats have arrived on schedule. The value becomes null
-   * after enough of them have arrived to prove that the peer sends heartbeats regularly. Only then
-   * is silence treated as a failure.
+   * The time at which the peer's heartbeats began to arrive on schedule. The value becomes null
+   * after `MIN_REGULAR_HEARTBEATS` intervals. From then on, a missing heartbeat counts as a
+   * failure.
    */
   readonly steadySinceMs: number | null;
   /** The number of consecutive scans in which the heartbeat was late. */

@@ -119,9 +119,8 @@ export function getSocketAge(tracker: ConditionTracker, row: Socket): ConditionA
 }
 
 /**
- * Returns when the oldest of the sockets was first seen. A single scan has no history, so it
- * returns the earliest possible time. Callers then treat the sockets as older than every DNS
- * lookup.
+ * Returns when the oldest of the sockets was first seen. A one-time scan has no history, so its
+ * sockets are treated as infinitely old.
  */
 export function getSocketsFirstSeenMs(
   rows: readonly Socket[],
@@ -199,9 +198,8 @@ export function isPeerConnectionUsable(link: Link, history: PeerConnectionHistor
   if (!isConnectionSeenInTwoScans(link, history) || hasStuckReceiveQueue(link, history))
     return false;
   if (hasHeartbeatTimedOut(link, history)) return false;
-  // On the leader, a follower that is still receiving a snapshot does not count as a vote. On the
-  // follower, the same connection stays usable, because the fault `syncing` already keeps that
-  // member unready.
+  // The leader must not count a follower that is still receiving a snapshot. The follower needs no
+  // such check, because its `syncing` fault already keeps its pod unready.
   if (link.direction === 'inbound' && history.syncingLinks.has(link)) return false;
   if (link.state === 'up') return true;
   return link.stall === 'zero-window' && getStallDurationMs(link, history) < history.persistMs;

@@ -203,10 +203,7 @@ interface AddressOwner {
   readonly leftMs: number | null;
 }
 
-/**
- * Maps each IP address that a member's DNS name has resolved to since the sidecar started to the
- * member that had the address most recently.
- */
+/** Maps each current or former member IP address to the member that used the address last. */
 export type AddressHistory = ReadonlyMap<Address, AddressOwner>;
 
 const MAX_FORMER_ADDRESSES = 64;

@@ -153,9 +153,8 @@ export function markUnknownIfScanIncomplete(
     );
     if (!areSeen) return unknown;
   }
-  // "Out of the quorum" is concluded from the absence of working connections. In a system that
-  // needs no majority, "in the cluster" is concluded from the absence of failing ones. Both
-  // conclusions require a complete list of connections.
+  // An incomplete socket list can omit a working connection, so it cannot prove a lost quorum. The
+  // list can also omit a failing connection, so it cannot prove that a gossip member is healthy.
   const restsOnAbsence = result.inQuorum.kind === 'out' || !needsMajority(profile.quorum);
   return restsOnAbsence && !isConnectionListComplete(sockets, quorumSpec)
     ? { ...result, inQuorum }

@@ -47,9 +47,8 @@ export interface MissingPodState {
 export const INITIAL_MISSING_POD_STATE: MissingPodState = { readySinceMs: null, ignoredPods: [] };
 
 /**
- * After a pod has been ready for this long, it no longer keeps the StatefulSet controller from
- * creating the next pod. The value is the `minReadySeconds` that is set when readiness depends on
- * the quorum, plus a margin.
+ * How long a pod must be ready before the StatefulSet controller creates the next pod. The value is
+ * the `minReadySeconds` used with quorum-based readiness, plus a margin.
  */
 const AVAILABLE_AFTER_MS = 30_000;
 /**
@@ -59,13 +58,13 @@ const AVAILABLE_AFTER_MS = 30_000;
 const MIN_NXDOMAIN_DURATION_MS = 2_000;
 const MAX_NXDOMAIN_AGE_MS = 10_000;
 /**
- * How long a member without a quorum is reported as ready so that a missing pod can be created, if
- * the other existing pods are enough to form a quorum without this member.
+ * A member without a quorum may report ready so that the StatefulSet controller creates a missing
+ * pod. This time limit applies if the other pods can form a quorum without this member.
  */
 const SPARE_MEMBER_TIMEOUT_MS = 120_000;
 /**
- * How long a member that has lost its quorum is reported as ready so that a missing pod can be
- * created, if the existing pods form a majority only together with this member.
+ * A member that lost its quorum may report ready so that the StatefulSet controller creates a
+ * missing pod. This time limit applies if the other pods need this member for a majority.
  */
 const NEEDED_MEMBER_TIMEOUT_MS = 300_000;
 
@@ -122,9 +121,9 @@ function chooseTimeoutMs({ siblings, everInQuorum }: MissingPodInput, isNeeded: 
   if (isNeeded) return Number.POSITIVE_INFINITY;
   const responses = siblings.flatMap(({ inQuorum }) => inQuorum ?? []);
   if (responses.length === 0) return SPARE_MEMBER_TIMEOUT_MS;
-  // If a peer reports a quorum, this new pod must join it before it becomes ready. Otherwise, the
-  // cluster is starting for the first time and the pod may be ready without a time limit, because
-  // some systems form their first quorum only after all members have started.
+  // If a quorum exists, this new pod must join the quorum before it becomes ready. If no quorum
+  // exists, the pod may stay ready indefinitely, because some systems need all pods for their first
+  // start.
   return responses.includes(true) ? 0 : Number.POSITIVE_INFINITY;
 }
 

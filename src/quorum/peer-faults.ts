@@ -32,9 +32,11 @@ export function listPeerFaultTrackingKeys(observation: Observation): TrackedCond
 }
 
 /**
- * Finds the peers that must not count toward the quorum because their sidecars report a server
- * fault, such as a hang. A peer's `inQuorum` field is deliberately ignored. It depends on the local
- * member in turn, so two sidecars could keep each other's pods unready forever.
+ * Finds the peers whose sidecars report a server fault, such as a hang. These peers do not count
+ * toward the quorum.
+ *
+ * A peer's `inQuorum` field is ignored, because two sidecars could otherwise keep each other's pods
+ * unready forever.
  */
 export function findFaultyPeers(
   {
@@ -49,9 +51,9 @@ export function findFaultyPeers(
   const faults = new Map(listReportedFaults(observation));
   const faulty = new Map<Address, 'syncing' | 'not-serving'>();
   if (faults.size === 0 || !('port' in quorum) || !needsMajority(quorum)) return faulty;
-  // A peer that does not serve its clients may still vote. Incoming data from the peer proves that
-  // it votes in two cases: the system is one in which only synced followers answer heartbeats
-  // (quorum rule `hub`), or the local server confirms that the quorum works.
+  // A peer can vote even if it does not serve clients. Incoming data proves that the peer votes if:
+  // - only synced followers answer heartbeats (quorum rule `hub`), or
+  // - the local server confirms that the quorum works.
   const trafficProvesVote =
     quorum.kind === 'hub' || getFreshServerStatus(observation)?.status.state === 'serving';
   const rowsByPeer = groupPortSocketsByPeer(sockets, quorum.port);

@@ -73,9 +73,8 @@ export function getPeerStatusFromConnections(
     hasStuckReceiveQueue(link, history) ||
     hasHeartbeatTimedOut(link, history);
   if (links.some(isBlocked)) return 'stalled';
-  // Report the peer as `connecting` only if a connection is being opened or has just appeared. An
-  // older connection in only one direction does not qualify, because the peer may already have
-  // dropped its end.
+  // Report the peer as `connecting` only if a connection is pending or new. An old one-way
+  // connection does not count, because the peer may already have closed it.
   const isOpening = (link: Link): boolean =>
     link.state === 'connecting' ||
     (link.state === 'up' && !isConnectionSeenInTwoScans(link, history));
@@ -170,8 +169,8 @@ function hasActivityAfterStall(
 }
 
 /**
- * How long after the start of a network failure data that was already in flight can still arrive.
- * Such data does not prove that the peer is reachable.
+ * Data in flight can still arrive for this long after a network failure. Such data does not prove
+ * that the peer is reachable.
  */
 const IN_FLIGHT_MS = 400;
 
@@ -198,10 +197,9 @@ function hasEnoughLinks(input: EvaluationInput, usable: readonly Link[], spec: P
 }
 
 /**
- * Lists the ports, by role name, on which a peer's inbound and outbound connections cannot be
- * paired by address. This happens if a mesh proxy hides the source address or the local server
- * connects to Service IPs. On these ports, working outbound connections are enough to count a peer
- * as connected.
+ * Lists the names of the ports on which inbound connections cannot be matched to a peer. A mesh
+ * proxy or a Service IP can prevent the match. On these ports, outbound connections alone prove
+ * that a peer is connected.
  */
 const listRolesWithUnmatchedSources = memoizeByObject(
   ({ sockets, members, hasServiceAddresses }: EvaluationInput): ReadonlySet<string> => {

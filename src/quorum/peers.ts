@@ -102,13 +102,9 @@ export function countConnectedPeers(peers: readonly Peer[]): number {
 }
 
 /**
- * Separates the connections of members from those of clients on the quorum port. This is needed if
- * clients share the port, or if the system has a leader-follower topology on one port (`star`) and
- * all members are known.
- *
- * A connection then belongs to a member if its remote address is a member's address. While the
- * members are unknown or a DNS result may be outdated, an address that the local server connects to
- * also counts as a member.
+ * Splits the connections on the quorum port into member connections and client connections, by
+ * remote address. If the member addresses are unknown or outdated, the targets of outbound
+ * connections also count as members.
  */
 function separateMemberLinks(
   { sockets, settings, members, history, hasServiceAddresses }: EvaluationInput,
@@ -121,8 +117,8 @@ function separateMemberLinks(
     members.every(({ self, addresses }) => self || addresses.length > 0);
   const isShared = spec.alsoUsedBy !== undefined;
   const isFollowed = membersAreKnown && settings.profile.quorum.kind === 'star';
-  // No filtering is needed if both members of a pair open connections. A peer then counts only if
-  // the local server also connects to it, which is never true for a client.
+  // Clients need no filtering if members must connect in both directions, because the local server
+  // never connects to a client.
   if ((!isShared && !isFollowed) || requiresConnectionInEachDirection(spec))
     return { links, clientLinks: [], ambiguousCount: 0 };
   const lookedUpMs = getOldestDnsLookupTimeMs(members);
@@ -137,9 +133,8 @@ function separateMemberLinks(
   const byMembers = sockets.capturedPeers.flatMap(({ address, rows }) =>
     isMember(address) ? rows.filter(({ state }) => state === 'established') : [],
   );
-  // A mesh proxy hides the source address from the server, but the proxy's own sockets show it.
-  // Attribute only as many anonymous connections to members as the members have opened to the
-  // proxy.
+  // A mesh proxy hides the source address of these connections. If members have N connections to
+  // the proxy, assume that N of the hidden connections come from members.
   const hidden = links.filter(({ peer }) => peer === null);
   const hiddenMembers = new Set(hidden.slice(0, byMembers.length));
   const isKnown = (link: Link): boolean =>
@@ -165,9 +160,9 @@ export function includesProxyInboundSockets({ capturedPeers, mesh }: ServerSocke
 }
 
 /**
- * Returns the time of the oldest DNS result among the other members. An unknown IP address that
- * connected after this time may belong to a member whose pod was replaced. Names that do not
- * resolve are ignored, so that they never cause an unknown address to be counted as a voter.
+ * Returns the time of the oldest DNS result for any peer. A connection from an unknown address
+ * after this time may come from a replaced pod. Failed lookups are ignored, so a DNS failure cannot
+ * turn an unknown address into a voter.
  */
 export function getOldestDnsLookupTimeMs(members: readonly Member[]): number {
   return Math.min(

@@ -24,9 +24,8 @@ export const getAcceptQueueKey = (port: number): string => `backlog ${port}`;
 const MIN_STUCK_READINGS = 10;
 
 /**
- * The longest gap between two scans across which a socket queue is assumed not to have drained. In
- * a longer gap, such as the 5 s between the scans of an idle pod, the queue may have emptied and
- * refilled unnoticed.
+ * If two scans are further apart than this, the timer for a stuck socket queue restarts. The queue
+ * may have emptied and refilled between the scans.
  */
 const MAX_READING_GAP_MS = 4_000;
 

@@ -264,9 +264,9 @@ function createStatusReader(
     if (observer && quorumStatus.role === 'leader' && mayUseRelay(input, name)) return 'unknown';
     if (input.hasServiceAddresses && hasUnknownSource)
       return hasAllVotes && !observer ? 'linked' : 'unknown';
-    // Fall back to the peer's connections to the mesh proxy. Skip this if both members of a pair
-    // open connections, because a connected peer would already have been found through the outbound
-    // connection.
+    // Look for the peer among the mesh proxy's inbound connections. This lookup is unnecessary if
+    // the local server also connects to every peer, because outbound connections show the peer's
+    // address.
     const [status] = requiresConnectionInEachDirection(spec)
       ? []
       : addresses.flatMap((one) => captured.get(one) ?? []);
@@ -279,8 +279,8 @@ function createStatusReader(
     }
     if (status !== 'linked') return status === 'missing' ? missing : status;
     if (usableHidden === 0) return missing;
-    // If more peers are connected to the mesh proxy than the proxy has connections to the server,
-    // some peer is not getting through, and the sockets do not show which one.
+    // The mesh proxy may forward only some of its connected peers to the server. The status is then
+    // unknown, because the sockets do not show which peers are forwarded.
     return usableHidden >= behindProxy ? 'linked' : 'unknown';
   };
 }
@@ -297,9 +297,9 @@ function mayUseRelay({ settings, observation }: QuorumRuleInput, name: string): 
 }
 
 /**
- * Counts the voters that have no connection with the local server, for use if only the cluster size
- * is configured and the members' names are unknown. Peers whose connections are stalled or still
- * opening are excluded, because they are reported separately.
+ * Counts the voters that have no connection with the local server. The count needs only the cluster
+ * size, not the member names. A voter with a stalled or pending connection does not count as
+ * missing.
  */
 export function countMissingVoters(input: QuorumRuleInput, quorumStatus: QuorumStatus): number {
   const { sockets, history, settings, size, quorumPeers } = input;
@@ -329,8 +329,8 @@ export function countMissingVoters(input: QuorumRuleInput, quorumStatus: QuorumS
   const byName = named.filter(
     ({ links, status }) => status === 'linked' && !links.some(isDialled),
   ).length;
-  // Ignore inbound connections whose source a mesh proxy hides if both members of a pair open
-  // connections, because the outbound connections already identify every peer.
+  // Count the inbound connections whose source address a mesh proxy hides. These connections are
+  // ignored if outbound connections already identify every peer.
   const hidden = requiresConnectionInEachDirection(spec)
     ? 0
     : listConnectionsOfPeers(quorumPeers.members.filter(({ address }) => address === null)).length;

@@ -131,10 +131,9 @@ export function buildStateForNextScan(
 }
 
 /**
- * Returns the state to keep after a scan whose result a second scan must confirm. One read of the
- * socket table can miss a socket, so a socket's history is kept until the next scan misses it too.
- * Otherwise, one faulty read would restart both the waiting period before readiness and the
- * tracking of the peer's heartbeats.
+ * Keeps the history of a vanished socket until a second scan confirms that the socket is gone. A
+ * single scan can miss a socket by accident. Losing the history would restart the readiness delay
+ * and the heartbeat tracking.
  */
 export function retainSocketHistoryUntilRescan(
   before: EvaluatorState,

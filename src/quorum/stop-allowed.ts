@@ -14,8 +14,8 @@ export interface StopDecisionInput {
    */
   readonly configuredSize: number | null;
   /**
-   * A reason, taken from the local server's status, why stopping it is unsafe even if a majority
-   * remains. Null if there is none.
+   * The reason why the local server is unsafe to stop even if a majority remains. The reason comes
+   * from the server's status response. Null if there is no such risk.
    */
   readonly stopRisk: string | null;
   /** How long the member has been out of the quorum, or null if it is not known to be out. */
@@ -78,8 +78,8 @@ export function decideIfServerMayStop(evidence: StopDecisionInput): StopDecision
     return stopRisk === null ? allow('this member has no vote') : hold(stopRisk);
   if (size === null || majority === null)
     return allow('it is unknown how many members the quorum needs');
-  // Use the configured size if it is larger, because some servers remove a failed voter from their
-  // list. The local server must still wait for that voter to return before it stops.
+  // Use the larger of the configured and the reported cluster size. Some servers remove a failed
+  // voter from their list, but the shutdown must still wait for that voter to return.
   const fullSize = Math.max(size, configuredSize ?? 0);
   if (fullSize <= computeMajorityThreshold(fullSize))
     return allow(

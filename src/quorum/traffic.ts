@@ -181,8 +181,8 @@ export function measureRecentTraffic(
 const MIN_STABLE_LINK_MS = 1_000;
 
 /**
- * Maps each member's name to the last time that it had a connection that had stayed open long
- * enough to complete the application's handshake.
+ * Records when each member last had a stable connection, keyed by member name. A connection is
+ * stable if it outlasts the application's handshake.
  */
 export type LastStableConnectionTimes = ReadonlyMap<string, number>;
 

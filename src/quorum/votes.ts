@@ -112,10 +112,9 @@ function countUnresolvedObservers(members: readonly Member[]): number {
 }
 
 /**
- * Adds the voters with a known address to those whose address a mesh proxy hides. If the sum
- * exceeds the configured cluster size, some peers cannot be voters, so the doubtful ones are left
- * out and `tooMany` is set. Peers that do not answer connection attempts can reduce the count too,
- * because they may be the real voters.
+ * Returns the total number of connected voters, limited by the configured cluster size. If there
+ * are more peers than voters, the function sets `tooMany` and does not count the doubtful peers.
+ * Unreachable peers count toward the limit, because they may be the real voters.
  */
 function limitToEnsembleSize(
   ensemble: Ensemble,
@@ -165,8 +164,8 @@ function listLinkedPeers(peers: readonly Peer[], spec: PortSpec): LinkedPeer[] {
 }
 
 /**
- * Ignores a new peer, such as a port scanner, that connects while all voters are already connected. A peer that
- * stays for `persistMs` is kept, because it may be a voter while an earlier peer is an unlisted observer.
+ * Ignores an extra peer, such as a port scanner, if all voters are already connected. The extra
+ * peer is no longer ignored after `persistMs`, because it may be a real voter.
  */
 function dropTransientPeers(
   { settings, history }: EvaluationInput,
@@ -193,8 +192,8 @@ interface VoterMatch {
   readonly missing: readonly Member[];
   readonly unknownAddresses: ReadonlySet<Address>;
   /**
-   * True if more unknown addresses have appeared since the last DNS lookup than voters are missing,
-   * so that they cannot all be replaced pods of those voters.
+   * True if new unknown addresses outnumber the missing voters. Pod replacements then cannot
+   * explain all of the new addresses.
    */
   readonly tooMany: boolean;
 }
@@ -284,9 +283,8 @@ export function countVotesAndCheckQuorum(
       inQuorum: leads ? IN_QUORUM : createUnknownMembership('too-many'),
     };
   }
-  // A missing member may be connected from an unknown address through NAT. Rule that out for
-  // members that have connected from their own address before or that do not answer connection
-  // attempts.
+  // A missing member may be connected from an unknown address through NAT. NAT is ruled out if the
+  // member has used its own address before, or if the member is unreachable.
   const dialled = new Set(sockets.links.filter(isPendingConnect).map(({ peer }) => peer));
   const isAccountedFor = (address: Address): boolean =>
     confirmedAddresses.has(address) || dialled.has(address);
@@ -307,10 +305,11 @@ export function countVotesAndCheckQuorum(
 }
 
 /**
- * Decides whether connections from unknown addresses come from members, as happens with NAT or
- * dual-stack networking. This is assumed if an earlier scan assumed it, or if there are exactly as
- * many unknown addresses as missing voters. It is also assumed if enough missing voters for a
- * majority (`needed`) resolve to this pod's own address or to another IP family.
+ * Returns true if unknown source addresses probably belong to members, as with NAT or dual-stack
+ * networking. One of these conditions must hold:
+ * - An earlier scan reached the same conclusion.
+ * - The number of unknown addresses equals the number of missing voters.
+ * - At least `needed` missing voters resolve to this pod's address or to another IP family.
  */
 function areAddressesTranslated(
   { sockets, members, hadUnmatchedVotes }: EvaluationInput,

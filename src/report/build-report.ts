@@ -254,9 +254,8 @@ function countExpectedLinks(
 }
 
 /**
- * Counts the stalled connections. If a mesh proxy hides the source of a connection, only the
- * proxy's own socket shows the stall, so each peer that is stalled at the proxy counts as one such
- * connection.
+ * Counts the stalled connections, including the stalled inbound connections of the mesh proxy. The
+ * server's own sockets do not show a stall between a peer and the proxy.
  */
 function countStalledLinks({ quorumPeers }: Evaluation, links: readonly Link[]): number {
   const own = links.filter(({ state }) => state === 'stalled').length;

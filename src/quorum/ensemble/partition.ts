@@ -27,8 +27,8 @@ export interface MemberPair {
  */
 export interface PartialPartition {
   /**
-   * The members that bridge the partition, because they still reach both members of a disconnected
-   * pair. Only the members that bridge the largest number of pairs are listed.
+   * The members that can still reach both sides of the partition. Only the members that reach the
+   * most disconnected pairs are listed.
    */
   readonly hubs: readonly string[];
   readonly pairs: readonly MemberPair[];

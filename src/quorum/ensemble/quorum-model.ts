@@ -17,10 +17,11 @@ export interface MemberState {
   readonly isLeader: boolean;
   readonly state: VoterState;
   /**
-   * Why the member is out of the quorum, or null if it is not. `absent` means that it is not
-   * running or has no connection. `not-joined` means that it is running but does not work in a
-   * quorum. `disconnected` means that it reports a quorum, but has lost its connection to the
-   * member whose vote count is used (the leader or the local member).
+   * Why the member is out of the quorum, or null if the member is not out.
+   * - `absent`: the member is not running or has no connection.
+   * - `not-joined`: the member is running but has not joined a quorum.
+   * - `disconnected`: the member reports a quorum, but the leader or the local member has lost its
+   * connection to the member.
    */
   readonly reason: 'absent' | 'not-joined' | 'disconnected' | null;
 }
@@ -75,8 +76,8 @@ export function buildQuorumModel(view: EnsembleTopology, rule: QuorumRule): Quor
   );
   const counts = { size, members, workingVoters, unreachablePairs };
   const voterLists = listVoterLists(view, rule);
-  // Voters that cannot reach each other reduce the number of tolerable failures. That number stays
-  // at zero or above while a majority still works, because the quorum is not lost yet.
+  // Reduce the failure tolerance if some voters cannot reach each other. The tolerance never drops
+  // below zero while a majority still works.
   const effectiveVoters = Math.max(
     countRemainingVoters(counts, new Set()),
     Math.min(workingVoters, majority ?? 0),
@@ -126,8 +127,8 @@ export function isMemberReportingQuorum({ report }: EnsembleMember): boolean {
 }
 
 /**
- * Selects the member whose count of connected voters is trusted. This is the local member if its
- * role lets it count voters, and otherwise the leader, provided that there is exactly one.
+ * Selects the member that provides the count of connected voters. The local member is preferred. If
+ * the local member has no count, the only leader is selected.
  */
 function findVoteCounter({
   members,
@@ -259,8 +260,8 @@ function countRemainingVoters(
   removed: ReadonlySet<string>,
 ): number {
   const working = listWorkingVoters(members);
-  // The leader can count voters without knowing their names, for example behind a mesh proxy. To be
-  // safe, assume that each stopped voter whose state is unknown was one of those.
+  // The leader's count can include unidentified voters, for example behind a mesh proxy. To be
+  // safe, subtract one unidentified voter for each stopping voter whose state is unknown.
   const unidentified = Math.max(
     0,
     workingVoters - working.size - countRemovedVoters(members, removed, 'unknown'),

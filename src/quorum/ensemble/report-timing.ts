@@ -10,12 +10,10 @@ const NEVER = Number.NEGATIVE_INFINITY;
 const MAX_REPORT_DELAY_MS = 1_000;
 
 /**
- * Records how recent each peer's report is, without comparing the clocks of different pods. A
- * peer's sidecar keeps serving its last report until its next scan, so a report is known to be
- * newer than the previous request only if it has changed.
+ * Estimates when each peer's report was created, using only the local clock. If a report has
+ * changed, the peer must have published it after the previous request.
  *
- * `askedMs` is when the peers' reports were requested, and `nowMs` is when all of those requests
- * had completed.
+ * `askedMs` and `nowMs` are the start and the end of the current round of requests.
  */
 export function updatePeerReportTimestamps(
   before: ReadonlyMap<string, PeerReportTiming> = new Map(),
@@ -71,9 +69,8 @@ export function findConcurrentLeaders(
   leaders: readonly EnsembleMember[],
   timeline: PeerReportFreshness,
 ): readonly EnsembleMember[] {
-  // Compute the period in which each peer was certainly the leader. It starts when the peer's first
-  // report as leader arrived, and ends at the earliest time at which its latest report can have
-  // been created.
+  // Compute the period in which each peer was certainly the leader. The period runs from the peer's
+  // first report as leader to its latest report.
   const leads = leaders
     .filter(({ report }) => report?.fault !== 'hung')
     .map((leader) => {

@@ -34,10 +34,7 @@ export interface EnsembleViewInput {
   readonly observers: ReadonlySet<string>;
 }
 
-/**
- * The member whose own report and member list are the starting point when the reports of all
- * members are merged.
- */
+/** The local member. The other members' reports are merged into its report. */
 interface LocalMember {
   readonly name: string;
   readonly at: string;
@@ -207,9 +204,8 @@ function summarizeReport(
 }
 
 /**
- * The peer statuses that mark the connection to that peer as failing, even if one of its sockets
- * looks healthy. The status takes precedence because it reflects all sockets and heartbeats of the
- * peer.
+ * Maps an unhealthy peer status to a failing connection state. The peer status overrides a single
+ * healthy socket, because the status covers all of the peer's sockets and heartbeats.
  */
 const LINK_STATE_BY_PEER_STATUS: Partial<Record<PeerReport['status'], ReportedConnectionState>> = {
   stalled: 'troubled',
@@ -244,8 +240,8 @@ function createLinkObserver(
     if (own.some(({ state }) => state !== 'unknown')) return 'troubled';
     if (!report.links.isWhole || own.length > 0 || links.has(toLinkKey(role, null)))
       return 'unknown';
-    // Do not report the connection as missing if there is one with an unrecognized address, because
-    // it may lead to the same member through a Service or NAT.
+    // A connection with an unknown address may lead to this member through a Service or NAT. In
+    // that case, report the state as unknown instead of missing.
     const mayBeTranslated =
       (status !== 'missing' || index.hasUnnamedVotes) && index.rolesWithUnknownPeers.has(role);
     return mayBeTranslated ? 'unknown' : 'none';
@@ -273,10 +269,10 @@ function indexReport(report: MemberReport, resolveName: MemberAliasResolver) {
 }
 
 /**
- * Returns whether two members must be connected on a port. On a leader-to-follower port (`hub`),
- * they must be connected only if one of them is the leader. On an all-to-all port (`pairwise`),
- * they must always be connected, except that a connection that may be closed while idle is required
- * only during an election.
+ * Returns whether two members must be connected on a port:
+ * - A leader-to-follower port (`hub`) needs a connection if one member is the leader.
+ * - An all-to-all port (`pairwise`) normally always needs a connection.
+ * - An all-to-all port that allows idle timeouts needs a connection only during an election.
  */
 function getLinkNeed(
   { links, mayBeIdleCut }: PortSpec,

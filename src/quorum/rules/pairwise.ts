@@ -35,9 +35,9 @@ export function evaluateAllToAllQuorum(
 }
 
 /**
- * Returns a stalled connection to the leader that the local server names. After a network partition
- * from the leader alone, the member still reaches a majority, and its server can keep reporting
- * that leader for half a minute, but no write through the member commits.
+ * Returns a stalled connection to the current leader. A member that cannot reach the leader commits
+ * no writes, even if it reaches a majority. The server's own status can take half a minute to show
+ * this failure.
  */
 function findStalledLeaderConnection({ observation, quorumPeers }: QuorumRuleInput): Link | undefined {
   const addresses = listReportedLeaderAddresses(observation);
@@ -47,9 +47,9 @@ function findStalledLeaderConnection({ observation, quorumPeers }: QuorumRuleInp
 }
 
 /**
- * Estimates the number of connected voters in a system where a failover can promote a non-voting
- * replica, so that the configured list of voters may be outdated. The count based on that list is
- * clamped to the range that is possible for the number of connected members.
+ * Estimates the number of connected voters if failovers can promote non-voting replicas. The
+ * configured voter list may then be outdated, so the number of connected members bounds the
+ * estimate.
  */
 function estimateVotesAfterFailovers(
   { settings: { ensemble }, quorumPeers }: QuorumRuleInput,

@@ -25,9 +25,8 @@ import { countVotesAndCheckQuorum, recheckQuorumWithVoteCount } from '../votes.t
 type StarRule = Extract<QuorumRule, { kind: 'star' }>;
 
 /**
- * Identifies how the member joined the quorum. A change of this value restarts the waiting period
- * before readiness, so leaders and followers use the same value and stay ready when the leader
- * changes.
+ * A change of this value would restart the pod's readiness delay. Leaders and followers therefore
+ * share one value, so that pods stay ready when the leader changes.
  */
 const BASIS = 'star';
 
@@ -176,8 +175,8 @@ function evaluateFollower(
   );
   const isWorking = (link: Link): boolean =>
     linked.has(link.peer) && isPeerConnectionUsable(link, history) && !isIdle(link);
-  // For each peer, subtract the connections whose direction suggests a follower from those whose
-  // direction suggests a leader. The peer with the highest result is most likely the leader.
+  // Find the most likely leader from the direction of each connection. A peer gains a point for
+  // each connection on which it acts as a leader, and loses a point for each opposite connection.
   const leaders = groupBy(withLeader, ({ peer }) => peer);
   const followers = groupBy(withFollowers, ({ peer }) => peer);
   const countSurplus = ({ peer }: Link): number =>

@@ -84,8 +84,8 @@ function detectExhaustedDescriptors(evaluation: Evaluation): FindingWithoutSever
  * normal. Some servers listen early but accept clients only after they have joined their cluster.
  */
 function hasStartedAccepting({ settings, table }: Evaluation, port: number): boolean {
-  // In systems where only the leader listens for followers (`hub`), the server is known to have
-  // joined, because the caller also requires a working leader-follower connection.
+  // In a leader-follower system (`hub`), the caller has already verified that the server has joined
+  // the cluster.
   if (settings.profile.quorum.kind === 'hub') return true;
   // Look for a connection with a known UID, because the kernel shows an owner only after the server
   // has accepted the connection.

@@ -32,10 +32,10 @@ export interface FindingWithoutSeverity {
 export type CauseAndRemedy = Pick<FindingWithoutSeverity, 'cause' | 'remedy' | 'explainedBy'>;
 
 /**
- * Returns the certainty of a finding that is concluded from the absence of a socket. The finding is
- * only `suspected` if the input is `ss` or `netstat` output that may be incomplete. The same
- * applies if another user listens on a monitored port, because the server may have restarted as
- * that user.
+ * Returns how certain it is that an unlisted socket does not exist. The result is only `suspected`
+ * in two cases:
+ * - The `ss` or `netstat` output may be incomplete.
+ * - Another user listens on a monitored port, so the server may have restarted as that user.
  */
 export function getCertaintyThatSocketIsAbsent({
   sockets,

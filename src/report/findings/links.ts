@@ -197,8 +197,8 @@ function detectMissingPeers(evaluation: Evaluation): FindingWithoutSeverity | nu
 }
 
 /**
- * Lists the peers that have had no working connection for long enough to be reported. A single scan
- * cannot measure that time, so it omits only the peers to which a connection attempt is pending.
+ * Lists the peers that have been disconnected for long enough to be reported. A one-time scan
+ * cannot measure durations, so it lists a disconnected peer unless a connection attempt is pending.
  */
 function listMissingPeers(evaluation: Evaluation): ConfiguredPeer[] {
   const { history, sockets, peers } = evaluation;

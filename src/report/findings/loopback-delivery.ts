@@ -27,9 +27,9 @@ import { adviseExcludingPorts } from './mesh-remedies.ts';
 const MIN_FAILED_ATTEMPTS = 3;
 const MIN_FAILED_RATIO = 0.2;
 /**
- * The highest ratio of sent TCP resets to failed connection attempts that still suggests a proxy
- * that forwards to a closed loopback port. Recordings of this fault show a ratio of about 2,
- * whereas a healthy startup showed 11.
+ * Above this number of TCP resets per failed connection attempt, the mesh proxy is not suspected. A
+ * proxy that forwards to a closed loopback port caused about 2 in recordings. A healthy startup
+ * caused 11.
  */
 const MAX_RESETS_PER_FAILURE = 3;
 /**
@@ -119,10 +119,9 @@ function buildFinding(
 }
 
 /**
- * Builds the evidence and explanation if Envoy is configured to forward peer ports to 127.0.0.1.
- * That configuration has no effect on a port that is excluded from the mesh. The fault is therefore
- * confirmed only if no connection has bypassed the proxy, and either Envoy reports which ports are
- * excluded or the kernel's counters show reset connections.
+ * Builds the finding details if Envoy forwards peer ports to 127.0.0.1. The setting is harmless for
+ * a port that bypasses the mesh. The fault is therefore confirmed only with evidence that the proxy
+ * intercepts the port.
  */
 function explainFromEnvoy(
   evaluation: Evaluation,

@@ -49,8 +49,8 @@ const UNRESOLVED_GRACE_MS = 120_000;
  */
 const REMOVED_NAME_GRACE_MS = 120_000;
 /**
- * How long the local server may keep connecting to an address of no member before this is reported.
- * The time covers two DNS refreshes, which is enough to learn the new address of a replaced pod.
+ * How long the local server may connect to an unknown address before the sidecar reports a problem.
+ * The time covers two DNS refreshes, so the sidecar can learn a replaced pod's new address.
  */
 const STALE_ADDRESS_GRACE_MS = 60_000;
 
@@ -163,8 +163,8 @@ function detectUnpublishedPod(evaluation: Evaluation): FindingWithoutSeverity | 
   const { readiness, members, quorumStatus, settings, sockets } = evaluation;
   const bootstrap = getReadinessOverride(readiness)?.by === 'bootstrap';
   const { identity, profile } = settings;
-  // If the pod is reported as ready only so that DNS publishes its name, the name now resolves.
-  // Keep reporting the problem in that case, because the Service is still misconfigured.
+  // With `--bootstrap`, the pod's name resolves only because the sidecar forces readiness. Keep
+  // reporting the problem, because the Service is still misconfigured.
   const self = bootstrap
     ? members.find((member) => member.self)
     : findLocalMemberMissingFromDns(members, identity);
