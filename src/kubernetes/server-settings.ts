@@ -26,9 +26,9 @@ function unescapeProperties(text: string): string {
 type ContainerConfig = Pick<ContainerObject, 'command' | 'args' | 'env' | 'envFrom'>;
 
 /**
- * Extracts the monitored server's configuration from Kubernetes objects, as two lists of key-value
- * settings. The first comes from the containers' environment variables and arguments, which can
- * refer to `configMaps`. The second comes from the mounted ConfigMaps in `files`.
+ * Extracts the monitored server's settings from Kubernetes objects, and returns two lists:
+ * 1. The settings from arguments and environment variables, which can refer to `configMaps`.
+ * 2. The settings from the mounted ConfigMaps in `files`.
  */
 export function readServerSettings(
   servers: readonly ContainerConfig[],

@@ -212,9 +212,8 @@ function adviseOnUids(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
 }
 
 /**
- * Warns about settings that weaken `--gate` (readiness depends on the quorum) or `--hold` (shutdown
- * waits until the quorum is safe), such as an existing readinessProbe or preStop hook on the server
- * container.
+ * Warns about settings that make `--gate` or `--hold` less effective. For example, the server
+ * container may already have a readinessProbe or a preStop hook, which `inject` does not replace.
  */
 function adviseOnServerContainer(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
   const { gate, hold, ask, profile } = plan;

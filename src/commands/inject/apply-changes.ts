@@ -109,10 +109,9 @@ function listEditSteps(target: Target): readonly EditStep[] {
         setField(source, target, change),
   );
   const annotate: EditStep = (source) => {
-    // The `quorum-probe/injected` annotation lists every key that `inject` created, so that
-    // `--remove` can delete it. Writing the annotation may itself create a key, such as
-    // `metadata.annotations`. The first call only records such keys, and the second call writes the
-    // complete annotation.
+    // The annotation lists every key that `inject` creates, which may include
+    // `metadata.annotations` itself. The first `setField` call is therefore a dry run that records
+    // the new keys. The second call writes the complete annotation.
     setField(source, target, buildAnnotation(target));
     return setField(source, { ...target, record: {} }, buildAnnotation(target));
   };
@@ -173,8 +172,8 @@ function recordOriginal(
 }
 
 /**
- * Wraps `leaf` in the parents that a path requires below its first key. For example, the path
- * `['a', 'b', 'c']` gives `{ b: { c: leaf } }` as the value for `a`.
+ * Builds the nested value for the first key of a path. For example, the path `['a', 'b', 'c']`
+ * gives `{ b: { c: leaf } }`.
  */
 function nestValue([key = '', ...rest]: FieldPath, leaf: Json): Json {
   const [next] = rest;
@@ -183,8 +182,8 @@ function nestValue([key = '', ...rest]: FieldPath, leaf: Json): Json {
 }
 
 /**
- * Returns a copy of a parsed document with the value at one path replaced. `applyChanges` compares
- * the result with the edited YAML text to verify its edits.
+ * Returns a copy of a parsed document with the value at one path replaced.
+ * `applyStatefulSetChanges` uses the copy as the expected result of its text edits.
  */
 function setValue(data: unknown, [step, ...rest]: YamlPath, value: Json): unknown {
   if (step === undefined) return value;

@@ -46,9 +46,9 @@ export interface ServerConfigFromManifests {
 export interface DerivedSidecarEnv {
   readonly overrides: EnvOverrides;
   /**
-   * One warning for each port or member list that seems to differ from the default but cannot be
-   * determined from the manifest. If there is a warning, `inject` rejects `--gate`, because a
-   * misconfigured readiness check could keep healthy pods unready.
+   * Warnings about ports or members that `inject` could not determine from the manifest. Any
+   * warning makes `inject --gate` fail, because a misconfigured readiness check could keep healthy
+   * pods unready.
    */
   readonly unclear: readonly string[];
 }
@@ -174,8 +174,8 @@ function getShortName(host: string): string {
  * may be that of a pod or of a Service in the input manifests.
  */
 function resolvePods(host: string, set: StatefulSet, { sets, services }: Manifests): Pod[] {
-  // A server often writes its own address as 0.0.0.0 in the member list if each member has a
-  // separate StatefulSet. That entry therefore refers to this StatefulSet's pods.
+  // In a member list, 0.0.0.0 means the server itself. This notation is common if each member has
+  // its own StatefulSet.
   if (host === '0.0.0.0') return listPods(set);
   const pods = sets.filter((one) => isSameNamespace(one, set)).flatMap(listPods);
   const label = getShortName(host);
@@ -288,8 +288,8 @@ function expandSeedList(
   manifests: Manifests,
 ): Member[] {
   const found = listed.flatMap((one): readonly Member[] => {
-    // Keep a host name that matches no pod in the manifests only if it ends in an ordinal, such as
-    // `db-2`. Any other name could be a Service or a placeholder.
+    // This host matches no pod in the manifests. Count it as a member only if it looks like a pod
+    // name, such as `db-2`. Any other name could be a Service or a placeholder.
     if (one.pods.length === 0) return /-\d+$/.test(getShortName(one.name)) ? [one] : [];
     const sets = one.pods.map(({ set }) => set);
     return sets
@@ -350,8 +350,8 @@ export function summarizeContainersWithConfigMaps(
 }
 
 /**
- * Returns the setting that makes a StatefulSet's servers non-voting members, such as a data-only
- * role, for use in a message. Returns `null` if there is no such setting.
+ * Returns the configuration setting that makes a StatefulSet's servers non-voting, such as a
+ * data-only role. Returns `null` if there is no such setting.
  */
 export function findNonVotingRoleSetting(
   set: StatefulSet,

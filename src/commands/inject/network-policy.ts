@@ -126,9 +126,9 @@ function allowsMembers({ from, to }: Rule, set: StatefulSet): boolean {
 }
 
 /**
- * Builds a NetworkPolicy that lets the quorum-probe sidecars reach each other. `directions` must
- * contain only directions that another policy already restricts, because the first policy for a
- * direction blocks all traffic that it does not allow.
+ * Builds a NetworkPolicy that lets the quorum-probe sidecars reach each other. The caller must pass
+ * only directions (Ingress or Egress) that are already restricted. In an unrestricted direction,
+ * the new policy would block all other traffic.
  */
 function buildPeerPolicy(set: StatefulSet, directions: readonly Direction[]): object {
   const { name, namespace } = set.metadata;

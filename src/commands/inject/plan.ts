@@ -55,8 +55,8 @@ export interface InjectedSidecarSettings {
    */
   readonly profile: string | null;
   /**
-   * The sidecar's environment variables for ports and members that the user set with a flag or by
-   * editing the manifest. Running `inject` again keeps them.
+   * The port and member environment variables that the user set on the sidecar. Running `inject`
+   * again keeps these values.
    */
   readonly overrides: EnvOverrides;
 }
@@ -118,8 +118,8 @@ export function chooseProfileForStatefulSet(
     direct.kind === 'unknown'
       ? detectSystemFromContainers(summarizeContainersWithConfigMaps(set, manifests))
       : direct;
-  // Accept a system that was detected from ConfigMap files only if the container image also
-  // matches, because a configuration file often mentions other systems that the server connects to.
+  // A ConfigMap alone cannot identify the system, because configuration files often mention other
+  // systems. The container image must match too.
   const found = byFiles.kind === 'known' && byFiles.by.startsWith('image ') ? byFiles : direct;
   const name = `--statefulset=${set.metadata.name}`;
   const why = findNonVotingRoleSetting(
@@ -210,9 +210,9 @@ export function planInjection(
 const MIN_OPENSHIFT_UID = 1_000_000_000;
 
 /**
- * Chooses the sidecar's default `runAsUser`. Returns `null` (unset) unless the pod already uses a
- * fixed ID below OpenShift's range, because OpenShift rejects IDs outside the namespace's range. If
- * the field is unset on other platforms, the image's non-root user applies.
+ * Chooses the sidecar's default `runAsUser`. The result is normally `null` (unset), because
+ * OpenShift rejects user IDs outside the namespace's range. The sidecar gets a fixed ID only if the
+ * pod already uses an ID below OpenShift's ranges.
  */
 function chooseDefaultUid(set: StatefulSet): number | null {
   const hasFixedUid = [set.spec.template.spec, ...listAppContainers(set)].some(
@@ -251,9 +251,8 @@ export function resolveSidecarSettings(
   }
   const defaultSources: StatusQueryTarget[] = [];
   if (gate || serverClientSecret !== null) defaultSources.push('server');
-  // If the sidecars require TLS or a password, they need the client settings in peers.yaml to query
-  // each other. The Secret may not contain that file, so `--gate` alone does not enable those
-  // queries.
+  // With `--web-config-secret`, `--gate` does not enable queries between sidecars. These queries
+  // would need the credentials in peers.yaml, and the Secret may lack that file.
   if (hold || (gate && webConfigSecret === null)) defaultSources.push('peers');
   return {
     ...options,

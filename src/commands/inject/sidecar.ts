@@ -94,8 +94,8 @@ const SERVER_VOLUME_NAME = 'quorum-probe-server';
 const WEB_FOLDER = '/etc/quorum-probe/web';
 const SERVER_FOLDER = '/etc/quorum-probe/server';
 /**
- * The name of the file with the TLS settings and credentials that the sidecar uses to query the
- * server in its pod. The file is a key in the Secret that `--server-client-secret` names.
+ * The required key in the `--server-client-secret` Secret. Its value holds the TLS settings and
+ * credentials for the sidecar's requests to the monitored server.
  */
 export const SERVER_CREDENTIALS_SECRET_KEY = 'server.yaml';
 /**
@@ -177,8 +177,8 @@ export function buildPreStopHook(port: number): JsonObject {
 export const PRE_STOP_GRACE_PERIOD_SECONDS = 90;
 
 /**
- * The comment that `inject` writes into manifests above the empty volume mount that hides the
- * service account token from the sidecar.
+ * A YAML comment for generated manifests. It explains why the sidecar mounts an empty volume over
+ * the service account token.
  */
 export const SERVICE_ACCOUNT_TOKEN_MASK_YAML_COMMENT = [
   'This empty mount keeps the service account token out of the probe container.',
@@ -234,8 +234,9 @@ export function buildReadinessProbe(port: number | string): JsonObject {
  * moment, and the rollout would continue to the next pod.
  */
 function buildStartupProbe(plan: SidecarPlan, portName: string): JsonObject {
-  // Istio routes HTTP and TCP probes through its proxy. If that is a regular container, it starts only
-  // after a native sidecar's startupProbe has succeeded. An exec probe avoids the deadlock.
+  // A native sidecar uses an exec probe to avoid a deadlock with Istio. Istio routes HTTP and TCP
+  // probes through its proxy. If the proxy is a regular container, it cannot start until this
+  // startupProbe succeeds.
   const connect = `net.connect(${getHealthCheckPort(plan)}, 'localhost', process.exit)`;
   const handler: JsonObject =
     plan.placement === 'native-sidecar'
@@ -327,9 +328,8 @@ function buildEnv(plan: SidecarPlan): readonly JsonObject[] {
       `${WEB_FOLDER}/${WEB_CONFIG_SECRET_KEYS.peers}`,
     QUORUM_PROBE_SERVER_CLIENT_CONFIG:
       plan.serverClientSecret !== null && `${SERVER_FOLDER}/${SERVER_CREDENTIALS_SECRET_KEY}`,
-    // With BOOTSTRAP=false, the sidecar assumes that a member without a DNS record has no pod. That
-    // is safe with `--gate`, which requires `publishNotReadyAddresses`, so unready pods have DNS
-    // records too.
+    // BOOTSTRAP=false tells the sidecar that a missing DNS record means a missing pod. This holds
+    // with `--gate`, because `--gate` requires a Service that also publishes unready pods.
     QUORUM_PROBE_BOOTSTRAP: plan.gate && 'false',
   };
   return [

@@ -109,10 +109,9 @@ function undoField(source: YamlSource, target: Target, path: FieldPath): readonl
 }
 
 /**
- * Returns true if the manifest was edited by an old quorum-probe release that expanded an empty
- * list, such as `volumes: []`, without recording the change. Only that release wrote an empty
- * `made` (created keys) or `was` (original values) field into the `quorum-probe/injected`
- * annotation.
+ * Returns true if `inject` may have filled an empty list, such as `volumes: []`, without recording
+ * the change. One old release did that. Only that release wrote an empty `made` or `was` field to
+ * the `quorum-probe/injected` annotation.
  */
 function mayHaveExpandedEmptyList({ made, was }: UndoRecord): boolean {
   return [made, was].some((field) => field !== undefined && Object.keys(field).length === 0);

@@ -46,8 +46,8 @@ const undoRecordSchema = z.strictObject({
     )
     .optional(),
   /**
-   * The sidecar's environment variables that `inject` derived from the manifest. If a variable has
-   * a different value later, the user set it, and the next `inject` keeps it.
+   * The sidecar's environment variables as `inject` derived them from the manifest. The next run of
+   * `inject` compares these values with the current values to detect and keep the user's edits.
    */
   said: z.record(z.string(), z.string()).optional(),
 });

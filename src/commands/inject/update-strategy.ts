@@ -7,8 +7,9 @@ import type { FieldChange } from './sidecar.ts';
 const STRATEGY_PATH = ['spec', 'updateStrategy'];
 
 /**
- * The API server fills in `rollingUpdate` by default and rejects it together with OnDelete. The
- * explicit `null` makes client-side apply and merge patches delete it. Server-side apply ignores it.
+ * The OnDelete update strategy. `rollingUpdate: null` deletes the default `rollingUpdate` field,
+ * which the API server rejects together with OnDelete. The deletion works with client-side apply
+ * and merge patches, but not with server-side apply.
  */
 const ON_DELETE = { type: 'OnDelete', rollingUpdate: null };
 
@@ -33,10 +34,9 @@ export function requiresManualPodReplacement(set: StatefulSetObject): boolean {
 }
 
 /**
- * Returns true if `inject` should set `updateStrategy: OnDelete`. A StatefulSet with
- * `podManagementPolicy: Parallel` needs that strategy if its readiness depends on the quorum
- * (`--gate`), because from Kubernetes 1.37 the controller deletes all unavailable outdated pods at
- * once.
+ * Returns true if `inject` should set `updateStrategy: OnDelete`. `--gate` needs this strategy with
+ * `podManagementPolicy: Parallel`, because a quorum loss makes all pods unready. From Kubernetes
+ * 1.37, a rolling update would then delete all outdated pods at once.
  */
 export function shouldSwitchToOnDelete(
   set: StatefulSet,

@@ -124,8 +124,8 @@ function observe(
 }
 
 /**
- * Converts one host's sockets from netstat, ss or lsof output to the same structure that the
- * sidecar builds from /proc/net/tcp, with the same filtering and size limits.
+ * Converts one host's sockets from netstat, ss or lsof output to a `SocketTable`. The same filters
+ * and size limits apply as when the sidecar reads /proc/net/tcp.
  */
 export function buildHostSocketTable(
   host: HostSocketList,
@@ -163,9 +163,9 @@ export function buildHostSocketTable(
 }
 
 /**
- * Returns the loopback addresses on which the server listens for peers, or `null` unless it listens
- * only on loopback. If several members share a host, these addresses stand in for the pod IP, so
- * that binding to loopback is not reported as a fault.
+ * Returns the addresses on which the server listens for peers if they are all loopback addresses,
+ * or `null` otherwise. Members on a shared host can reach each other over loopback, so the caller
+ * uses these addresses in place of the pod IP.
  */
 function findLoopbackAddresses(
   { sockets }: HostSocketList,

@@ -185,8 +185,8 @@ async function queryPeerSidecars(
     {
       clock: () => performance.now(),
       members: () => members,
-      // Disable the fallback that connects to a peer's client port after a request to its sidecar
-      // has timed out. The fallback runs in the next polling round, and `scan` polls only once.
+      // Do not test the client port of a peer whose sidecar times out. That test would run in the
+      // next poll, but `scan` polls only once.
       clientPort: null,
       isPortReachable: () => Promise.resolve(false),
     },

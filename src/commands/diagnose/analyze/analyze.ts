@@ -57,8 +57,8 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleDiagnosis
   const ensemble = buildEnsembleDocument(members, evidence);
   const hasQuorum = ensemble?.verdict === 'healthy' || ensemble?.verdict === 'degraded';
   const context = { members, paths, surroundings, profile, hasQuorum };
-  // Causes from logs and Kubernetes events are left out when the health is determined. They only
-  // explain a failure that other data has shown.
+  // Determine the health without logs and Kubernetes events, because these sources can explain a
+  // failure but cannot prove one.
   const health = determineHealth(evidence, members, ensemble, findRankedFailureCauses(context, []));
   const causes = findRankedFailureCauses(context, findPodFailureCauses(context));
   const kinds = members.flatMap(({ report }) => report?.mesh.kind ?? []);
@@ -84,9 +84,9 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleDiagnosis
 }
 
 /**
- * Evaluates the quorum state of each member. A service mesh proxy hides the peers of a connection,
- * so if only some members have a proxy, those members are evaluated again with the reports of the
- * members without one.
+ * Evaluates the quorum state of each member. A service mesh proxy hides which peers a member is
+ * connected to. If only some members have a proxy, a second pass fills in their connections from
+ * the other members' reports.
  */
 function evaluateMembers(
   observed: readonly ParsedMemberData[],
@@ -110,8 +110,8 @@ function buildEnsembleDocument(
   members: readonly EvaluatedMember[],
   { settings: { profile }, at }: ParsedEnsembleData,
 ): EnsembleStatusDocument | null {
-  // The ensemble's state is built from one member's report, whose voter list determines the size of
-  // a majority. Prefer the leader, then a member in the quorum, then any member with a known state.
+  // Choose the member whose voter list defines the quorum size. Prefer the leader, then a member in
+  // the quorum, then any member with a known state.
   const own =
     members.find(isLeader) ??
     members.find(({ report }) => report?.inQuorum) ??

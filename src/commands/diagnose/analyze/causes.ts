@@ -98,10 +98,10 @@ export function findRankedFailureCauses(
 }
 
 /**
- * Reports members that DNS does not publish because the headless Service lacks
- * `publishNotReadyAddresses`. The missing field is normally only informational. It is reported as
- * critical if a member is unready and outside the quorum, and either the logs show DNS errors or
- * nothing else explains a lost quorum.
+ * Reports unready members that have no DNS record because the headless Service lacks
+ * `publishNotReadyAddresses`. A member outside the quorum is reported in either of two cases:
+ * - The member's log shows DNS errors.
+ * - The ensemble has no quorum, and no other cause was found.
  */
 function findMembersMissingFromDns(
   { members, hasQuorum }: AnalysisContext,

@@ -127,9 +127,8 @@ export function groupMemberProblemsByCode(
 }
 
 /**
- * Reports members that their quorum-probe sidecar considers broken although `diagnose` found no
- * cause. The sidecar watches continuously, so it can detect faults that the two socket snapshots of
- * `diagnose` miss.
+ * Reports failures that only a member's quorum-probe sidecar has detected. The sidecar watches
+ * continuously, whereas `diagnose` takes only two socket snapshots and can miss a fault.
  */
 export function findMembersReportedBroken(
   members: readonly EvaluatedMember[],

@@ -40,15 +40,14 @@ export function resolveMemberLists(
     return entries ? [{ pod, list: translateHostsToPodNames('server', entries, pod, pods) }] : [];
   });
   const byPod = new Map(fromServers.map(({ pod, list }) => [pod.facts.name, list]));
-  // If a server did not report its member list, infer the list from another pod or from the
-  // configuration. This applies only to the leader-follower topology (`hub`), in which each server
-  // counts votes against its own list. Other systems replicate their membership, so their
-  // configuration shows only the initial members.
+  // Infer the member list of each server that did not report one. This is needed only in
+  // leader-follower (`hub`) systems, where each server counts votes against its own list. In other
+  // systems, the configuration shows only the initial members.
   for (const pod of quorum.kind === 'hub' ? pods : []) {
     const { name } = pod.facts;
     if (byPod.has(name)) continue;
-    // Prefer the member list that a running server of the same StatefulSet revision reported,
-    // because the ConfigMap may have changed since this pod read it.
+    // Prefer the member list of another running pod with the same StatefulSet revision. The
+    // ConfigMap is less reliable, because it may have changed since this pod started.
     const sibling = fromServers.find(
       ({ pod: other, list }) => other.revision === pod.revision && includesMember(list, name),
     );
@@ -142,15 +141,15 @@ function matchEntriesToPods(
     entries.find(({ hosts }) => hosts.length === 0),
     owner.facts.name,
   );
-  // If the number of unmatched member list entries equals the number of unmatched pods, assume that
-  // the entries are aliases of those pods, such as the names of per-pod Services.
+  // The remaining entries may be aliases for the remaining pods, such as per-pod Service names.
+  // Pair the entries with the pods if their numbers are equal.
   const unmatched = entries.filter((entry) => !names.has(entry));
   const aliases = [unmatched, unmatched.filter(({ voter }) => voter)].find(
     ({ length }) => length === unlisted.size,
   );
   for (const [index, name] of [...unlisted].entries()) assign(aliases?.[index], name);
-  // Treat an unmatched host as a missing pod if it differs from a matched host only in its ordinal.
-  // For example, `db-3.db` is a missing pod if `db-0.db` belongs to an existing one.
+  // Recognize missing pods by their host names. For example, if `db-0.db` is an existing pod, the
+  // unmatched host `db-3.db` is a missing pod of the same StatefulSet.
   const patterns = new Set([...names.keys()].flatMap(({ hosts }) => hosts.map(removeOrdinal)));
   for (const entry of unmatched.filter((other) => !names.has(other))) {
     const label = getFirstDnsLabel(

@@ -59,8 +59,7 @@ export interface ParsedMemberData extends PodStatusSummary {
   /** The member's own view of the membership, if it is known. */
   readonly list: MemberList | null;
   /**
-   * The expected members of the ensemble, which determine the peers that this member should be
-   * connected to and the size of a majority.
+   * The expected members of the ensemble. They determine this member's peers and the quorum size.
    */
   readonly ensemble: Ensemble;
   /** The result of searching the server's log for known errors. Null if the log was not read. */

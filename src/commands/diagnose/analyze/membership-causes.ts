@@ -18,8 +18,8 @@ const RESIZE_GUIDE = 'deploy/ROLLOUT.md#resizing';
 type MemberWithList = EvaluatedMember & { readonly list: MemberList };
 
 /**
- * Reports a split brain. If there is none, the function reports the risk of one if the members'
- * voter lists allow two separate majorities.
+ * Reports a split brain or the risk of a split brain. The risk exists if the members' voter lists
+ * allow two separate majorities.
  */
 export function findSplitBrain(context: AnalysisContext): DiagnosedProblem[] {
   const byLeader = groupByLeader(context);
@@ -181,10 +181,9 @@ export function findDifferingVoterLists(context: AnalysisContext): DiagnosedProb
 }
 
 /**
- * Lists the running members together with the voter list that each one uses. The result is empty
- * unless the system has a leader-follower topology (`hub`), in which each server counts votes
- * against its own list. In other systems, a differing list is merely outdated and cannot cause a
- * split brain.
+ * Lists the running members with their voter lists. This applies only to leader-follower (`hub`)
+ * systems, where each server counts votes against its own list. For other systems the result is
+ * empty, because differing lists cannot cause a split brain there.
  */
 function listMembersWithOwnList({ members, profile }: AnalysisContext): MemberWithList[] {
   if (profile.quorum.kind !== 'hub') return [];
@@ -194,8 +193,8 @@ function listMembersWithOwnList({ members, profile }: AnalysisContext): MemberWi
     const { name, list, report, server } = member;
     if (isMemberDown(member) || server?.role === 'standalone') return [];
     if (list !== null) return [{ ...member, list }];
-    // A running member that appears in no other server's member list was probably added by a
-    // scale-up. Assume that its own voter list was generated from `replicas` and contains all pods.
+    // If no other server lists this running member, a scale-up probably just added it. Assume that
+    // the new member counts all pods of the StatefulSet as voters.
     const isAdded =
       report !== null &&
       serverLists.length > 0 &&

@@ -96,20 +96,18 @@ function describeLossyPath(path: NetworkPath): DiagnosedProblem {
 interface PartitionedGroup {
   readonly members: readonly string[];
   readonly others: readonly string[];
-  /**
-   * The pairs of members, one on each side of the network partition, between which packets are
-   * lost.
-   */
+  /** The network paths that cross the partition and lose packets. */
   readonly lost: readonly NetworkPath[];
 }
 
 const LOSSY_PATH_KINDS: ReadonlySet<NetworkPath['kind']> = new Set(['cut', 'one-way', 'half-open']);
 
 /**
- * Returns the groups of members that a network partition separates from the largest group. A group
- * is partitioned if it has no working or possibly working connection to the other members, and
- * loses packets to or from at least one of them. Loss that is known to affect only one direction
- * does not count, because the caller reports it separately.
+ * Returns the groups of members that a network partition separates from the largest group. Two
+ * members are in the same group if their connection works or its state is unknown.
+ *
+ * A group is returned only if there is packet loss between it and another group. The caller reports
+ * confirmed one-way packet loss separately.
  */
 export function findPartitionedGroups(
   names: readonly string[],

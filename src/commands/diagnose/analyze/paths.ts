@@ -113,8 +113,9 @@ function explainWhySocketsCannotBeMatched(
 }
 
 /**
- * The sockets at both ends of one connection. `row` and `other` are the local and the peer's socket
- * in the second snapshot. `before` and `otherBefore` are the same sockets in the first snapshot.
+ * Both ends of one TCP connection in two consecutive snapshots:
+ * - `before` and `row` are this member's socket in the first and second snapshot.
+ * - `otherBefore` and `other` are the peer's socket in the first and second snapshot.
  */
 interface MatchedConnection {
   readonly row: Socket;

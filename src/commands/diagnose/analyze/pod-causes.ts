@@ -79,8 +79,8 @@ const EVENT_RULES: readonly EventRule[] = [
   {
     code: 'node-not-ready',
     pattern: /^Node(?:NotReady|Lost):/,
-    // A pod on an unreachable node is unready while all its containers still appear ready, because
-    // the control plane updates the pod's condition but only the kubelet updates container states.
+    // If a node is unreachable, the control plane marks its pods as unready. The containers still
+    // appear ready, because only the kubelet updates container states.
     appliesTo: (member) =>
       member.ready === false && member.details.containers.every(({ isReady }) => isReady),
     title: "the pod's node is not ready",
@@ -146,9 +146,9 @@ function explainLog(
   if (!log?.match) return null;
   const explanation = explainLoggedError(name, log.match);
   if (isInQuorum(member) === false) return explanation;
-  // The member's quorum state is unknown at this point, so report the logged error only if the log
-  // or the pod's readiness suggests that the member is outside the quorum. A single server is
-  // skipped because it has no cluster to join.
+  // It is unknown whether this member is in the quorum. Report the logged error only if the log or
+  // an unready pod suggests an ongoing failure. Skip a single-member ensemble, because its server
+  // has no cluster to join.
   const seemsOut = log.state === 'out' || (member.ready === false && !explanation.follows);
   return seemsOut && ensembleSize > 1 ? { ...explanation, certainty: 'suspected' } : null;
 }

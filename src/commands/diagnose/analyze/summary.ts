@@ -55,8 +55,8 @@ export function summarizeDiagnosis(input: SummaryInput): string {
 }
 
 /**
- * Selects the problems to name in the first line of the `diagnose` output. The second most
- * important problem is included only if both it and the first are independent outages.
+ * Selects the problems for the first line of the `diagnose` output. The line normally names only
+ * the top problem. If the top two problems are independent outages, the line names both.
  */
 function selectHeadlines(causes: readonly DiagnosedProblem[]): string[] {
   const leading = causes.slice(0, 2);

@@ -124,9 +124,9 @@ const polledStatus = z.strictObject({
 });
 
 /**
- * The result of searching a server's log for known errors. Only the matching lines are kept. The
- * error's pattern and explanation (`signature`) are saved too, because a later release may change
- * them.
+ * The result of searching a server's log for known errors. `lines` holds the matching log lines.
+ * `signature` holds a copy of the error's definition, because a later release may change that
+ * definition.
  */
 const logResult = z.strictObject({
   state: z.enum(LOGGED_MEMBERSHIP_STATES),

@@ -107,9 +107,12 @@ function decodeMember(
 }
 
 /**
- * Clears the receive queue sizes in the second socket snapshot unless a queue is stuck, because a
- * snapshot often catches bytes that a healthy server is about to read. A queue is stuck if it was
- * not empty in the first snapshot, has not shrunk, and the server committed nothing in between.
+ * Resets receive queue sizes to zero in the second socket snapshot, because even a healthy server
+ * briefly has unread data. Only stuck queues keep their size. A queue is stuck if all of these
+ * conditions hold:
+ * - The queue had data in the first snapshot.
+ * - The queue has not shrunk.
+ * - The server was not seen to commit any writes.
  */
 function ignoreDrainingQueues(
   reads: readonly ParsedSocketSnapshot[],
@@ -176,16 +179,15 @@ function parseProcSnapshot(
 }
 
 function buildQueryResults({ srvr, server, envoy }: CollectedPod, atMs: number): QueryResults {
-  // Earlier releases of `diagnose --save` stored no `server` status, so derive the status from the
-  // saved response to the srvr status command.
+  // Data from older releases of `diagnose --save` has no `server` field. In that case, derive the
+  // server's status from the saved `srvr` response.
   const fromSrvr =
     srvr === null || srvr.kind === 'failed'
       ? null
       : recordServerStatus(null, convertSrvrToStatus(srvr), atMs);
   return {
-    // Failed status requests are ignored, because the fault may be in `kubectl port-forward` rather
-    // than in the server. The server's member list is cleared because `resolveMembership` has
-    // already translated it to pod names and applied it.
+    // Clear the server's member list, because `resolveMembership` has already applied it. Ignore a
+    // failed status request, because `kubectl port-forward` may have caused the failure.
     server:
       server === null ? fromSrvr : { ...server, status: { ...server.status, members: null }, atMs },
     srvr: srvr === null || srvr.kind === 'failed' ? null : { answer: srvr, atMs },
@@ -195,9 +197,8 @@ function buildQueryResults({ srvr, server, envoy }: CollectedPod, atMs: number):
 }
 
 /**
- * Returns an error message if the pods appear to run a different system than the selected one
- * (`--profile`), because they listen only on the other system's ports. Without this check, a
- * healthy ensemble would appear to be down.
+ * Returns an error message if `--profile` seems wrong because the pods listen only on the ports of
+ * another supported system. Without this check, a healthy ensemble would appear to be down.
  */
 function detectProfileMismatch(
   members: readonly ParsedMemberData[],

@@ -31,8 +31,8 @@ export function resolveMembership(
   const names = [
     ...new Set([...existing, ...[...lists.byPod.values()].flatMap(({ voters }) => voters)]),
   ];
-  // Add placeholders for voters that have no pod. If `replicas` is known, every pod within it
-  // already has an entry, so these voters must be beyond `replicas` (`isSurplus`).
+  // Add placeholders for voters that have no pod. If `replicas` is known, `collection.pods` already
+  // covers all expected ordinals, so the additional voters are marked as surplus.
   const missing = names
     .slice(existing.length)
     .map((name) => ({ ...createMissingPodPlaceholder(name), isSurplus: size.kind === 'known' }));
@@ -71,8 +71,8 @@ function buildEnsembleFromList(
 }
 
 /**
- * Builds the ensemble's membership from the discovered pods. The result names the members if the
- * number of pods equals the expected member count. Otherwise it has only that count, if known.
+ * Builds the ensemble's membership from the discovered pods. If the pod count matches the ensemble
+ * size, the result lists the pods by name. Otherwise the result contains at most the ensemble size.
  */
 function buildEnsembleFromPods(
   { pods, size }: CollectedEnsembleData,

@@ -24,8 +24,8 @@ import {
 } from './pods.ts';
 
 /**
- * How long the last termination of a running container is considered a possible cause of its
- * problems. The value is twice the kubelet's longest restart backoff of 5 minutes.
+ * `diagnose` ignores a running container's previous exit after this time. The value is twice the
+ * kubelet's maximum restart backoff of 5 minutes.
  */
 const RECENT_EXIT_MS = 600_000;
 

@@ -49,8 +49,8 @@ export async function diagnoseLogFile(
 }
 
 /**
- * Searches a log for known errors, separately for each pod. A message that a member joined the
- * cluster clears earlier errors, and it must not clear those of another member.
+ * Searches a log for known errors. Each pod gets its own scanner, so that one pod's recovery does
+ * not clear the errors of another pod.
  */
 async function scanLog(
   path: string,

@@ -7,8 +7,8 @@ export const LOGGED_MEMBERSHIP_STATES = ['joined', 'out', 'unknown'] as const;
 export interface LogErrorMatch {
   readonly signature: LogSignature;
   /**
-   * The log line that shows the error, preceded by the previous line if the error's pattern needs
-   * that line as context. The lines are sanitized and shortened.
+   * The log line that shows the error, sanitized and shortened. If the error spans two lines, both
+   * lines are included.
    */
   readonly lines: readonly string[];
 }
@@ -36,9 +36,8 @@ interface RankedMatch extends LogErrorMatch {
 }
 
 /**
- * The number of recent log errors to keep that show only a symptom rather than a root cause. Older
- * ones are dropped because symptoms change while peers start, for example from a DNS error to a
- * timeout.
+ * The maximum number of symptom errors, such as connection timeouts, that the scanner remembers.
+ * The scanner keeps only the latest symptoms, because symptoms change while peers start.
  */
 const MAX_RECENT_SYMPTOMS = 4;
 

@@ -39,9 +39,8 @@ interface CopyEdit {
 }
 
 /**
- * Finds the first node on `path` that other fields share through a YAML alias or merge key, and
- * returns the text edits that give the fields separate copies. Returns no edits if no node is
- * shared.
+ * Returns edits that replace YAML aliases or merged values with copies, so that a change at `path`
+ * cannot affect other fields. Each call handles only the first shared node on the path.
  */
 export function expandYamlAliasesOnPath(source: YamlSource, path: YamlPath): readonly CopyEdit[] {
   let node: unknown = source.document.contents;
@@ -86,8 +85,8 @@ function expandAliases({ document, aliasTargets }: YamlSource, node: unknown): C
 }
 
 /**
- * Returns the edits that turn a copied value back into the YAML alias or merged value that it
- * replaced. The copy stays if the original node is gone or no longer has the same value.
+ * Returns edits that restore a YAML alias or merged value after `inject` replaced it with a copy.
+ * The copy stays if the anchored node is gone or differs from the copy.
  */
 export function restoreYamlAlias(
   source: YamlSource,

@@ -8,10 +8,9 @@ import { applyEdits, type TextEdit } from './text-edits.ts';
 export type EditStep = (source: YamlSource) => readonly TextEdit[];
 
 /**
- * Applies lists of editing functions to a YAML text, usually one list per StatefulSet. Each
- * function sees the edits of the previous function in its list, which requires parsing the text
- * again. Each round runs the next edit of every list, so the number of parses does not grow with
- * the number of StatefulSets.
+ * Applies sequences of edits to a YAML text, usually one sequence per StatefulSet. The text must be
+ * parsed again between two steps of a sequence. To save time, all sequences advance together and
+ * share each parse.
  */
 export function runEditSteps(
   original: string,

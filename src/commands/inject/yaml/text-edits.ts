@@ -106,8 +106,8 @@ function formatLines(text: string, lines: readonly string[], indent: string): st
 }
 
 /**
- * Returns an edit that deletes whole lines, from the line that contains the offset `start` through
- * the last line of the YAML `entry`, including the preceding line break.
+ * Returns an edit that deletes all lines from the offset `start` to the end of the YAML `entry`.
+ * The edit also deletes the preceding line break.
  */
 function deleteLines(text: string, start: number, entry: unknown): TextEdit {
   const previousLineEnd = findLineEnd(text, findLineStart(text, start) - 1);
@@ -161,8 +161,8 @@ export function removeEntry(text: string, collection: YamlCollection, entry: unk
   }
   if (previous !== undefined) return deleteText(getEnd(previous), getEnd(entry));
   if (next !== undefined) return deleteText(start, getNodeStartOffset(next));
-  // The only entry of a `[…]` or `{…}` is being removed. If whitespace precedes it, a formatter
-  // added that whitespace after `inject` ran, so delete everything between the brackets.
+  // Remove the only entry of a `[…]` or `{…}`. Also remove any padding inside the brackets, because
+  // a formatter must have added the padding after `inject` ran.
   const contentStart = getNodeStartOffset(collection) + 1;
   return deleteText(contentStart, start > contentStart ? getEnd(collection) - 1 : getEnd(entry));
 }
@@ -181,8 +181,8 @@ export function replaceValue(
   if (isBlockCollection(pair.value)) {
     return [{ start: colonEnd, end: getEnd(pair), text: ` ${inline}` }];
   }
-  // Write a multi-line block only if the old value is empty or follows exactly one space after the
-  // colon. `inject --remove` could not restore any other spacing from a block.
+  // Use block style only if the old entry is written as `key:` or `key: value`. Block style
+  // discards the spaces after the colon, so `inject --remove` could not restore unusual spacing.
   const hasUsualSpacing = isEmpty || text.slice(colonEnd, getNodeStartOffset(pair.value)) === ' ';
   if (isCollectionValue && !map.flow && hasUsualSpacing) {
     const indent = ' '.repeat(getNodeColumn(text, map) + 2);

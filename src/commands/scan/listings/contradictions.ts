@@ -28,12 +28,13 @@ export type IncompleteOutputReason =
   | 'mixed-hosts';
 
 /**
- * Checks netstat, ss or lsof output for signs that sockets were left out. `completePorts` holds the ports
- * for which the output is believed to show every socket. This function removes the affected ports
- * from it, so that an omitted socket is not reported as a fault.
+ * Removes a port from `completePorts` if the netstat, ss or lsof output evidently omits sockets on
+ * that port. This keeps `scan` from reporting an omitted socket as a fault.
  *
- * Complete output has a listener for every inbound connection, a client listener if the member is
- * connected to peers, and both ends of every connection from the host to itself.
+ * These inconsistencies reveal an omission:
+ * - An inbound connection has no listener.
+ * - A member has peer connections but no client listener.
+ * - A connection from the host to itself has only one end.
  */
 export function excludePortsWithOmittedSockets(
   host: HostSocketList,
@@ -43,9 +44,8 @@ export function excludePortsWithOmittedSockets(
   incompleteReasons: Set<IncompleteOutputReason>,
 ): void {
   const { sockets } = host;
-  // A connection from a host to itself has two sockets, and netstat and ss print both. One may be
-  // missing from /proc/net/tcp, which is not read atomically, or from lsof, which may show only one
-  // process or user.
+  // Only netstat and ss reliably print both sockets of a connection from a host to itself.
+  // /proc/net/tcp is not read atomically, and lsof may show only one process or user.
   const printsBothEnds = !host.sections.some(({ tools }) => tools.has('proc') || tools.has('lsof'));
   const watched = new Set(ports.all);
   const listening = new Set(
@@ -102,9 +102,9 @@ export function excludePortsWithOmittedSockets(
 }
 
 /**
- * Yields the ports that must have a listener because they have an inbound connection. `printsBothEnds` is
- * true if the tool always prints both ends of a connection from the host to itself. The destination
- * ports of such connections are then yielded too.
+ * Yields the local ports that have accepted a connection and must therefore have a listener. If
+ * `printsBothEnds` is true, the client socket of a connection within the host also counts as
+ * evidence.
  */
 function* inferListeningPorts(
   established: readonly Socket[],
@@ -123,9 +123,9 @@ function* inferListeningPorts(
 }
 
 /**
- * Returns the ports on which the netstat or ss output shows too few connections to a peer. Some
- * systems always open several connections per peer. If a peer is connected in both directions with
- * fewer, lines are probably missing from the output.
+ * Returns the ports on which a peer has fewer connections than the monitored system always opens.
+ * Such a shortfall suggests that lines are missing from the input. Only peers with both inbound and
+ * outbound connections are checked.
  */
 function findUndercountedPorts(
   established: readonly Socket[],
@@ -143,9 +143,8 @@ function findUndercountedPorts(
 }
 
 /**
- * Returns the ports of the connections from the host to itself. Such a connection has two sockets.
- * Its ports are in `whole` if `established` contains both sockets, and in `half` if it contains
- * only one.
+ * Returns the ports of connections from the host to itself, in two sets. `whole` covers connections
+ * with both sockets listed. `half` covers connections with only one socket listed.
  */
 export function findLocalConnectionPorts(
   established: readonly Socket[],

@@ -23,8 +23,8 @@ import {
 } from './selection.ts';
 
 /**
- * The ports for which pasted netstat, ss or lsof output shows all of a host's sockets, and the
- * reasons why the output is incomplete for other ports.
+ * Describes how complete one host's netstat, ss or lsof output is. `coverage` names the ports whose
+ * sockets are all listed. `gaps` explains why other sockets may be missing.
  */
 export interface SocketListCompleteness {
   readonly coverage: SocketScanCompleteness;
@@ -119,9 +119,9 @@ function isCompleteProcTable(
 }
 
 /**
- * Returns true if a command's output can be expected to include the monitored server's sockets. If
- * the command selects only one address family or some processes, the host's sockets must include a
- * listener of that server. Otherwise this function adds the reason to `gaps`.
+ * Returns true if a command's output should include the monitored server's sockets. A restricted
+ * command, such as `ss -4`, qualifies only if the input shows one of the server's listeners. If the
+ * command does not qualify, the reason is added to `gaps`.
  */
 function includesServerSockets(
   selection: SocketCommandScope,
@@ -146,9 +146,9 @@ function deriveCompletePortsFromCommands(
       state === 'listen' && required.has(local.port) && owner.kind === 'process' ? [owner] : [],
     )
     .at(0);
-  // A filter such as `grep PID` keeps only the server's sockets. Assume that the server owns its
-  // required ports and peer ports, but not optional or mesh proxy ports, which may belong to other
-  // processes.
+  // Emulating a filter such as `grep PID` requires the owner of each port. Assume that the server
+  // owns its required ports and peer ports. Other ports may belong to another process, such as a
+  // mesh proxy.
   const getOwner = (port: number) => (required.has(port) || links.has(port) ? server : undefined);
   const shown = (listens: boolean): Set<number> => {
     const ports = new Set(
@@ -158,9 +158,9 @@ function deriveCompletePortsFromCommands(
         ),
       ),
     );
-    // Some ports are alternatives for one purpose, such as a plaintext and a TLS client port. Users
-    // filter by the port that they use, so complete output for one port counts for its alternatives
-    // too.
+    // A server can use either of two ports for one purpose, such as a plaintext or a TLS client
+    // port. Users grep only for the port that their server uses, so treat the unused port as fully
+    // listed too.
     const used = roles.filter((role) => role.some((port) => ports.has(port)));
     return new Set([...ports, ...used.flat()]);
   };
@@ -178,10 +178,11 @@ function deriveCompletePortsFromCommands(
 }
 
 /**
- * Estimates the ports for which pasted output is complete if the text does not show which command
- * printed it. Output that has connections and one of the server's required listeners is assumed to
- * be complete for all of the server's ports. If every socket uses the same port, the output was
- * probably filtered and counts only for that port.
+ * Guesses which ports are fully listed if the input has socket rows but no command line. The input
+ * must contain connections and a required listener of the server.
+ *
+ * If every socket uses the same port, the user probably filtered by that port, so only that port is
+ * returned. Otherwise all of the server's ports are returned.
  */
 function guessCompletePortsFromSockets(
   sockets: readonly Socket[],
@@ -194,9 +195,8 @@ function guessCompletePortsFromSockets(
   if (!connects) gaps.add('no-connections');
   if (!listens || !connects || !listensOnAnyRequiredPort(sockets, ports)) {
     gaps.add('fragment');
-    // The input is only an excerpt. If it shows a peer port that is bound only to loopback, assume
-    // that the user included every listening socket of that port, so that the wrong bind address
-    // can be reported.
+    // The input is only an excerpt, but it can still show that a peer port is bound to loopback.
+    // Treat that port's listeners as fully listed, so that `scan` reports the wrong bind address.
     const covered = connects ? [] : findLoopbackPeerPorts(sockets, ports);
     return { listeners: new Set(covered), connections: new Set() };
   }
@@ -213,9 +213,9 @@ function guessCompletePortsFromSockets(
 }
 
 /**
- * Marks ports as not fully shown by the netstat, ss or lsof output, so that a missing socket on
- * them is not reported as a fault. This applies if lines were omitted, could not be parsed, or may
- * belong to another host or member. Each reason is added to `gaps`.
+ * Removes ports from the set of fully listed ports if the input is unreliable, for example because
+ * some lines could not be parsed. `scan` does not report missing sockets on the removed ports. Each
+ * reason is added to `gaps`.
  */
 function excludeUncertainPorts(
   { sections, sockets, wasSplit }: HostSocketList,
@@ -231,7 +231,7 @@ function excludeUncertainPorts(
     readonly Set<number>[],
   ])[] = [
     ['omitted', sections.some(({ omits }) => omits), all],
-    // Any unresolved name could be a relevant port or peer.
+    // A row that has names instead of numbers could refer to any port or peer.
     ['names', sections.some(({ namedRows }) => namedRows > 0), all],
     ['unread', sections.some((one) => one.unread.some(({ reason }) => reason !== 'name')), all],
     ['mixed-hosts', wasSplit, [listeners]],

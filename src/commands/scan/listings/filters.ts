@@ -2,9 +2,8 @@ import type { Endpoint, TcpState } from '../../../model/socket.ts';
 import { compileGrepPatterns, type GrepPatternOptions } from './pattern.ts';
 
 /**
- * One socket as netstat, ss or lsof prints it. quorum-probe tests such sockets against the filters
- * in the user's command to learn which sockets the command would hide. `grep` tests the line of
- * text, and the filter arguments of `ss` and `lsof` test the endpoints.
+ * One line of netstat, ss or lsof output, as the input to an emulated filter. `grep` tests `text`.
+ * The filter arguments of `ss` and `lsof` test `local` and `remote`.
  */
 export interface SocketOutputLine {
   readonly text: string;
@@ -35,10 +34,7 @@ export interface SocketCommandScope {
   readonly onlyState?: TcpState;
 }
 
-/**
- * Matches shell commands, such as `sort`, through which netstat or ss output can be piped without
- * losing any socket.
- */
+/** Matches shell commands, such as `sort`, that do not remove sockets from piped output. */
 const NON_FILTERING_COMMAND =
   /^(?:sort|cat|more|less|most|tee|column|nl|tac|uniq|(?:un)?expand|dos2unix|fold)$/;
 

@@ -9,9 +9,9 @@ import { findLocalConnectionPorts } from './contradictions.ts';
 import type { ServerPortsByPurpose } from './port-groups.ts';
 
 /**
- * Detects a host that may be a non-voting member: it serves clients and connects to a port that
- * only voting members open, but does not listen on that port itself. Returns those ports, so that
- * they are not wrongly reported as closed.
+ * Returns the voter-only ports that this host connects to but does not listen on. If the host
+ * serves clients, it may be a non-voting member, so these closed ports do not prove a fault. The
+ * result is empty if the host has no client listener.
  */
 export function findPortsSuggestingNonVotingMember(
   sockets: readonly Socket[],
@@ -34,9 +34,9 @@ export function findPortsSuggestingNonVotingMember(
 }
 
 /**
- * Returns each expected client port N that has no listener while the monitored server listens on N
- * + 1. Operators often move the client port in this way if a proxy runs in front of each server, so
- * the closed port does not prove a fault.
+ * Returns the closed client ports for which the server listens on the next port number instead,
+ * such as 8081 instead of 8080. This setup is common behind a proxy, so the closed port does not
+ * prove a fault.
  */
 export function findClientPortsOffByOne(
   sockets: readonly Socket[],
@@ -74,8 +74,8 @@ const FORWARDERS = [
 ];
 
 /**
- * The minimum length at which a truncated program name in netstat or lsof output, such as
- * `docker-pr`, is matched to the full name.
+ * A truncated program name, such as `docker-pr`, needs at least this many characters to match the
+ * full name.
  */
 const MIN_TRUNCATED_NAME_CHARS = 8;
 
@@ -85,9 +85,9 @@ export function isOwnedByPortForwarder({ owner }: Socket): boolean {
 }
 
 /**
- * Returns the names of port-forwarding programs, such as docker-proxy, if they own every listening
- * socket on the monitored server's required ports. The server then runs in a container or on
- * another host, so this host's netstat or ss output does not show its sockets.
+ * Returns the port forwarders, such as docker-proxy, that listen on the monitored server's required
+ * ports. The result is empty if any other program listens on those ports. A server behind a
+ * forwarder runs elsewhere, so this host's socket list does not show the server.
  */
 export function findPortForwarders(
   sockets: readonly Socket[],
@@ -110,9 +110,11 @@ function isForwarder(program: string): boolean {
 }
 
 /**
- * Returns true if several members seem to run on this host, as in a local test setup, because the
- * host connects to one of its own peer ports. In some systems a single member connects to itself.
- * For those, the host must also connect to a local port that is not one of the configured ports.
+ * Returns true if several members seem to run on this host. The evidence is a connection from the
+ * host to its own peer port.
+ *
+ * In some systems a single member also connects to itself. Those systems need further evidence: a
+ * local connection to a port outside this member's configuration.
  */
 export function hasSeveralMembersOnHost(
   sockets: readonly Socket[],
@@ -146,8 +148,8 @@ export function findLoopbackPeerPorts(
 }
 
 /**
- * The largest difference between two port numbers for which they are assumed to belong to members
- * on the same host. Such members usually get consecutive ports, such as 3888, 3889 and 3890.
+ * Members on one host usually have consecutive ports, such as 3888, 3889 and 3890. A local port
+ * within this distance of the peer port is assumed to belong to another member.
  */
 const MAX_PORT_DISTANCE = 9;
 

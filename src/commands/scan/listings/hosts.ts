@@ -61,9 +61,8 @@ function findGroup(
     const named = groups.find((group) =>
       group.some((one) => one.host !== null && isSameHost(one.host, host)),
     );
-    // If the previous group has neither a host name nor sockets, add this output to it instead of
-    // starting a new host. Such a group holds only introductory text, such as the prompt from which
-    // the user opened a container's shell.
+    // Reuse the previous group if it has no host name and no sockets. Such a group contains only
+    // introductory text, such as a shell prompt, and does not represent a host.
     const empty =
       last !== undefined && !last.some(hasSocketRows) && last.every((one) => one.host === null);
     return named ?? (empty ? last : undefined);
@@ -78,9 +77,12 @@ function listSockets(group: readonly SocketCommandOutput[]): Socket[] {
 }
 
 /**
- * Returns true if a command output without a host name (`section`) comes from a different host than
- * the outputs in `group`. The two sides must share no local address. They must also show opposite
- * ends of a connection, listen on the same port, or repeat the same /proc table.
+ * Returns true if `section` and `group` list the sockets of different hosts. The two lists must
+ * have no local address in common. One of these conditions must also hold:
+ * - The local addresses are host names.
+ * - The lists show opposite ends of a connection, outside a service mesh.
+ * - Both lists have a listener on the same port.
+ * - Both lists come from the same /proc file.
  */
 function areTwoHosts(group: readonly SocketCommandOutput[], section: SocketCommandOutput): boolean {
   const [a, b] = [listSockets(group), section.sockets];
@@ -88,9 +90,8 @@ function areTwoHosts(group: readonly SocketCommandOutput[], section: SocketComma
   const [own, other] = [findLocalAddresses(a, meshed), findLocalAddresses(b, meshed)];
   if (own.size === 0 || other.size === 0) return false;
   if ([...own].some((address) => other.has(address))) return false;
-  // If the tool printed host names instead of IP addresses, differing names are enough to conclude
-  // that there are two hosts. Differing IP addresses are not enough, because one host can have
-  // several.
+  // Different host names prove that there are two hosts. Different IP addresses do not, because one
+  // host can have several addresses.
   const names = [...own, ...other].every((address) => isName(address));
   if (names) return true;
   const listens = new Set(a.filter(isListener).map(({ local }) => local.port));
@@ -110,9 +111,9 @@ function hasMeshProxyListener(rows: readonly Socket[]): boolean {
 }
 
 /**
- * Infers a host's own IP addresses from its sockets. A mesh proxy may bind connections to a remote
- * peer's address, so in a mesh only listening sockets are used. If those reveal no address, the
- * most frequent local address is returned.
+ * Infers a host's own IP addresses from its sockets. In a service mesh, only listening sockets are
+ * reliable, because the proxy may bind connections to a peer's address. If no listener has a
+ * specific address, the most frequent local address is used.
  */
 function findLocalAddresses(rows: readonly Socket[], meshed: boolean): Set<Address> {
   const addresses = rows
@@ -155,8 +156,8 @@ function mergeSections(group: readonly SocketCommandOutput[]): HostSocketList {
     if (known !== undefined) duplicates += 1;
     if (known === undefined || (known.owner.kind === 'unknown' && isNewest))
       sockets[index] = socket;
-    // The same socket appears in the output of two commands. Keep the existing entry, because the
-    // older output may show an outdated state, and only fill in the owning process or user.
+    // Two commands printed this socket. Copy only the socket's owner from the older output, because
+    // the TCP state in that output may be outdated.
     else if (known.owner.kind === 'unknown') sockets[index] = { ...known, owner: socket.owner };
     // Listeners on 0.0.0.0 and :: with the same port count as one socket. Keep the longer accept
     // queue, so that a backlog on either of them is noticed.
@@ -182,10 +183,11 @@ function mergeSections(group: readonly SocketCommandOutput[]): HostSocketList {
 }
 
 /**
- * Splits netstat or ss output that mixes the sockets of several hosts into one list per local
- * address. The output is mixed if it shows both ends of a connection between two different
- * addresses. Wildcard listeners are dropped because their host is unknown. Output from /proc or
- * from a pod with a mesh proxy is never split.
+ * Splits netstat or ss output from several hosts into one socket list per local address. The output
+ * covers several hosts if it shows both ends of a connection between different addresses.
+ *
+ * Wildcard listeners are dropped, because their host is unknown. Output from /proc or from a pod
+ * with a mesh proxy is never split.
  */
 function splitByAddress(host: HostSocketList): HostSocketList[] {
   const { sockets, sections } = host;
@@ -206,10 +208,11 @@ function splitByAddress(host: HostSocketList): HostSocketList[] {
 export const TRUNCATED_ADDRESS_SUFFIX = '…';
 
 /**
- * Replaces the truncated forms of the host's IPv6 address with the longest one. netstat cuts
- * `ADDRESS:PORT` to a fixed width, so one address appears in several lengths, depending on the
- * port. A remote address with the same prefix counts as a different host, unless the other end of
- * the connection is also listed.
+ * Gives the host's truncated IPv6 address the same spelling in all rows. netstat cuts
+ * `ADDRESS:PORT` to a fixed width, so the printed address varies with the length of the port.
+ *
+ * A peer's truncated address can look identical. A remote address therefore counts as this host's
+ * address only if both ends of the connection are listed.
  */
 function normalizeTruncatedAddresses(rows: readonly Socket[]): readonly Socket[] {
   const prefixes = rows

@@ -42,9 +42,9 @@ const NO_HEADER: SocketTableLayout = { datagrams: false, stateless: false, edge:
 const MAX_SECTIONS = 1000;
 
 /**
- * The maximum length of a line that is checked against the filters of the user's command, such as
- * `| grep 8080`. A longer line results from lost line breaks and holds many sockets, so checking it
- * once per socket would take quadratic time.
+ * Lines above this length are not tested against filters such as `| grep 8080`. If line breaks were
+ * lost in copying, one line holds many sockets. Testing that line once per socket would take
+ * quadratic time.
  */
 const MAX_FILTERED_LINE_CHARS = 1_000;
 
@@ -156,8 +156,8 @@ function applyCommandAndHost(parser: ParserState, text: string, beforeRow: boole
   const marker = parseHostFromPromptOrHeading(text);
   const prefix = beforeRow && command === null ? parseHostFromLogPrefix(text) : null;
   const host = prefix ?? (beforeRow && command === null ? null : (marker?.host ?? null));
-  // A following shell prompt or heading proves that the previous command ran, even if it printed
-  // nothing. Commands without prompts may be instructions that the user copied but never ran.
+  // A shell prompt or heading proves that the previous command finished. Without that proof, a
+  // command with no output may be an instruction that the user never ran.
   if (!beforeRow && marker !== null) section.ended = true;
   const isNewHost = host !== null && (section.host === null || !isSameHost(host, section.host));
   if (command === null && !isNewHost) return;
@@ -169,9 +169,9 @@ function applyCommandAndHost(parser: ParserState, text: string, beforeRow: boole
 }
 
 /**
- * Marks the current command output as incomplete if `line` says that sockets were left out. A
- * marker such as `...` counts if it is above, inside or directly below the table of sockets. A
- * sentence counts only if it directly follows the table or names its command.
+ * Marks the current command output as incomplete if `line` says that the user omitted sockets. A
+ * marker such as `...` must be above, inside or directly below the socket table. A note such as "20
+ * lines omitted" must directly follow the table or quote the command.
  */
 function applyOmission(parser: ParserState, line: string): void {
   const { section, previous } = parser;
@@ -204,9 +204,8 @@ function addRow(
   if (named) section.namedRows += 1;
   if (truncated)
     for (const end of [socket.local, socket.remote]) section.truncatedPorts.add(end.port);
-  // Check whether this line passes the preceding command's filters. If not, a different command
-  // printed it. Lines with service names are skipped, because a numeric filter such as `grep 8080`
-  // cannot be tested against `http-alt`.
+  // If the command's filters would reject this line, another command must have printed the line.
+  // Skip this check for lines with service names, because `grep 8080` does not match `http-alt`.
   if (!named && line.length <= MAX_FILTERED_LINE_CHARS) {
     const input = { text: line, local: socket.local, remote: socket.remote };
     section.contradicted ||=

@@ -54,8 +54,8 @@ export function buildInputCompletenessReport(
 }
 
 /**
- * Builds the message for pasted output in which no socket uses a port of the monitored system. The
- * message suggests a `--ports` value based on the most frequent port.
+ * Builds the warning that no socket in the input uses a port of the monitored system. The warning
+ * suggests passing the input's most frequent port to `--ports`.
  */
 function describeUnmatchedPorts(
   { sockets }: HostSocketList,
@@ -143,8 +143,8 @@ function describeIncompleteOutput(
 }
 
 /**
- * Builds the message that names the ports whose sockets a filter such as grep removed from the
- * input, for example "the client port (8080)".
+ * Builds a message that lists the ports that are missing from the input because of a filter such as
+ * grep.
  */
 function describeFilteredPorts(profile: Profile, filtered: readonly number[]): string {
   const missing = profile.ports

@@ -4,9 +4,8 @@ import type { Socket } from '../../../model/socket.ts';
 export type ServerPortsByPurpose = ReturnType<typeof groupServerPortsByPurpose>;
 
 /**
- * Groups the ports of the monitored system by the sockets that a healthy member has on them, such
- * as a listener or long-lived peer connections. The groups are used to check whether pasted output
- * is complete.
+ * Groups the monitored system's ports by purpose, such as client ports and peer ports. `scan
+ * --input` uses the groups to check whether its input lacks any expected sockets.
  */
 export function groupServerPortsByPurpose({ ports }: Profile) {
   const required = ports.filter(
@@ -39,16 +38,16 @@ export function groupServerPortsByPurpose({ ports }: Profile) {
       ),
     ),
     /**
-     * The ports that only have short-lived connections. Users tend to omit these sockets when they
-     * copy an excerpt of netstat output, so their presence suggests that the output is complete.
+     * The ports that have only short-lived connections. Users tend to delete these connections when
+     * they shorten netstat output, so output that includes them is probably complete.
      */
     shortLived: new Set(shortLived.flatMap((spec) => spec.ports)),
   };
 }
 
 /**
- * Returns true if the sockets include a listener on a port that every voting member must open,
- * which shows that the monitored server appears in the output.
+ * Returns true if any socket listens on a required port of the monitored server. Such a listener
+ * proves that the list includes the server's sockets.
  */
 export function listensOnAnyRequiredPort(
   sockets: readonly Socket[],

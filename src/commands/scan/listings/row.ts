@@ -100,9 +100,8 @@ export function parseSocketFromColumns(printed: PrintedRow): ParsedSocketRow {
 }
 
 /**
- * Determines a socket's TCP state, or returns `null` if the state is unknown. Only a listener has
- * no remote port (Windows prints 0), so a listener is recognized even if its state is printed in an
- * unknown language.
+ * Returns a socket's TCP state, or `null` if the state is unknown. A socket without a remote port
+ * counts as a listener, even if the state column is in an unsupported language.
  */
 function inferState({ state, impliedState }: PrintedRow, remote: Endpoint): TcpState | null {
   if (state === undefined) return remote.port === 0 ? 'listen' : impliedState;
@@ -196,10 +195,11 @@ function parseBackoff(text: string): TcpTimerState | null {
 export const UNKNOWN_SOCKET_OWNER: Owner = { kind: 'unknown' };
 
 /**
- * Parses the process or user that owns a socket from the last columns of netstat or ss output. The
- * process (option `-p`) is preferred, because it is needed to interpret filters such as `grep
- * java`. Option `-e` prints a uid and an inode instead; `ss` omits the uid for root. Inode 0 means
- * that no process owns the socket.
+ * Parses a socket's owner from the last columns of netstat or ss output. The owner is a process
+ * (option `-p`) or a uid (option `-e`). The process takes precedence, because filters such as `grep
+ * java` match its name.
+ *
+ * `ss` omits the uid for root. A socket with inode 0 has no owner.
  */
 export function parseSocketOwner(text: string): Owner {
   const inode = /\bino:(\d{1,12})/.exec(text)?.[1];

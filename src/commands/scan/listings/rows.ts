@@ -17,10 +17,7 @@ import {
   UNKNOWN_SOCKET_OWNER,
 } from './row.ts';
 
-/**
- * One socket entry that was found in a line of pasted text, and the tool whose output format it
- * matches.
- */
+/** A parsed socket row and the tool that printed it, such as netstat or ss. */
 export interface MatchedSocketRow {
   readonly tool: SocketToolName;
   readonly row: ParsedSocketRow;
@@ -168,8 +165,8 @@ function matchRows(
       row: parseSocketFromColumns({ ...ends, rxQueue, txQueue, timer, owner }),
     };
   });
-  // The caller searches `before` for a shell prompt or host name. It is empty for `lsof`, whose
-  // lines start with the COMMAND and PID columns.
+  // Return no line prefix (`before`) for `lsof`. Its lines start with the COMMAND and PID columns,
+  // which the caller could mistake for a shell prompt or host name.
   return { rows, before: tool === 'lsof' ? '' : line.slice(0, matches[0]?.index) };
 }
 

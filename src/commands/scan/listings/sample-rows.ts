@@ -14,9 +14,8 @@ export interface ExampleSocketOwner {
 type Endpoints = Pick<SocketOutputLine, 'local' | 'remote'>;
 
 /**
- * Creates example lines that netstat, ss or lsof could print for the listeners (or the connections)
- * on a port. The caller tests a pasted command's filters, such as grep, against them. If all
- * examples pass, the filters cannot have hidden a socket on that port.
+ * Creates example lines of netstat, ss or lsof output for a port. The caller runs the user's
+ * filters, such as grep, on these lines to find out whether the filters hide sockets on that port.
  */
 export function createExampleSocketRows(
   tool: SocketToolName,

@@ -11,8 +11,9 @@ interface UnreadRow {
 }
 
 /**
- * The output of one netstat, ss, lsof or `cat /proc/net/tcp` command within a pasted text. If the
- * text does not show the commands, a repeated table header starts the next section.
+ * The parsed output of one command that lists sockets, such as netstat or ss. The input of `scan
+ * --input` can contain several outputs. Each command line or repeated table header starts a new
+ * output.
  */
 export interface SocketCommandOutput {
   /**
@@ -22,9 +23,10 @@ export interface SocketCommandOutput {
   host: string | null;
   readonly command: SocketToolCommand | null;
   /**
-   * What the `netstat` header says about the output. `all` means that the output includes both
-   * listeners and connections. `as-shown` means that it includes only one of the two kinds, which
-   * must be inferred from the sockets. `null` means that no header was recognized.
+   * The kinds of sockets that the `netstat` header announces:
+   * - `all`: both listeners and connections.
+   * - `as-shown`: either listeners or connections, whichever the rows contain.
+   * - `null`: no header was recognized.
    */
   header: 'all' | 'as-shown' | null;
   readonly sockets: Socket[];
@@ -53,8 +55,8 @@ export interface SocketCommandOutput {
    */
   contiguous: boolean;
   /**
-   * True if the output has a line that the command's filters, such as `| grep 8080`, would have
-   * removed. A different command must then have printed the output.
+   * True if the output cannot come from the command line above it. For example, the command ends in
+   * `| grep 8080`, but an output line does not contain 8080.
    */
   contradicted: boolean;
   /**
@@ -63,8 +65,8 @@ export interface SocketCommandOutput {
    */
   omits: boolean;
   /**
-   * True if a shell prompt or heading follows the command. Empty output then means that the command
-   * found no sockets, rather than that its output was not copied.
+   * True if a shell prompt or heading follows the command, which proves that the command finished.
+   * In that case, empty output means that the command found no sockets.
    */
   ended: boolean;
 }
@@ -119,8 +121,8 @@ export type SocketTableHeader =
  */
 const INTERNET = /internet|интернет|インターネット|ინტერნეტ|인터넷/i;
 /**
- * Matches translations of the word "servers" at the end of netstat's header, which says whether
- * listening sockets are included: "(only servers)", "(w/o servers)" or "(servers and established)".
+ * Matches the word "servers" in several languages. The netstat header uses this word for listening
+ * sockets, as in "Active Internet connections (only servers)".
  */
 const SERVERS = /ser[vw]|сервер|サーバ|სერვერ|서버|服务器|伺服器/i;
 const CONJUNCTION = /including|\s(?:and|y|und|et|e|i|a|och|ja|и|da)\s|と|和|及|და|및/i;

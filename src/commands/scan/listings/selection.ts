@@ -3,17 +3,16 @@ import { createExampleSocketRows, type ExampleSocketOwner } from './sample-rows.
 import { hasSocketRows, type SocketCommandOutput } from './section.ts';
 
 /**
- * The pasted output of one command, together with the kinds of sockets that the command prints,
- * such as only listeners. `selection` is `null` if neither a command line nor a header reveals
- * them.
+ * The output of one netstat, ss or lsof command. `selection` says which sockets the command lists.
+ * For example, `ss -l` lists only listeners. `selection` is `null` if this is unknown.
  */
 export interface SocketOutputWithCommandScope extends SocketCommandOutput {
   readonly selection: SocketCommandScope | null;
 }
 
 /**
- * The output of a netstat, ss or lsof command for which it is known, from the command line or the
- * table header, which kinds of sockets were requested, such as only listening sockets.
+ * The output of a netstat, ss or lsof command whose options are known from the command line or the
+ * table header.
  */
 export interface SocketOutputWithKnownCommandScope extends SocketOutputWithCommandScope {
   readonly selection: SocketCommandScope;
@@ -38,15 +37,15 @@ function inferSelection(section: SocketCommandOutput): SocketCommandScope | null
 }
 
 /**
- * Limits the work for interpreting a filter such as `netstat -p | grep java`. The filter is tested
- * against example lines with at most this many of the program names in the output.
+ * The maximum number of program names to test against a filter such as `grep java`. The limit
+ * bounds the running time if the input lists many programs.
  */
 const MAX_PROGRAMS = 6;
 
 /**
- * Returns true if a pasted command, including its filters, would print every listener (or every
- * connection) on the port. `server` is the process that would own those sockets, if it is known,
- * and is needed for filters such as `grep PID`.
+ * Returns true if the user's command would print all sockets on `port`, even after filters such as
+ * grep. `listens` selects listeners (true) or connections (false). `server` is the process that
+ * owns the sockets, which matters for filters such as `grep PID`.
  */
 export function wouldCommandListAllSocketsOnPort(
   { selection, sockets, tools, command }: SocketOutputWithKnownCommandScope,
@@ -70,10 +69,9 @@ export function wouldCommandListAllSocketsOnPort(
 }
 
 /**
- * Splits the command outputs of one host into current ones (`newest`) and those that a later
- * command made obsolete (`repeated`), as with `netstat -c` or a loop. Connections in obsolete
- * output may no longer exist. Outputs that complement each other, such as those of `ss -4tan` and
- * `ss -6tan`, are all current.
+ * Splits one host's command outputs into current (`newest`) and obsolete (`repeated`) outputs. An
+ * output is obsolete if a later command lists the same kinds of sockets again, as `netstat -c`
+ * does. `ss -4tan` and `ss -6tan` list different sockets, so both outputs stay current.
  */
 export function splitCurrentAndObsoleteOutputs(
   sections: readonly SocketCommandOutput[],

@@ -53,9 +53,8 @@ function extractStates(text: string): { states: Set<TcpState> | null; expression
   for (const [clause, keyword, name = ''] of text.matchAll(/\b(state|exclude|excl) (\S+)/g)) {
     const single = parseTcpStateName(name);
     const named = single === null ? STATE_GROUPS.get(name) : [single];
-    // Leave an unknown state or `exclude syn-sent` in the expression, so that parsing fails and the
-    // output is treated as incomplete. SYN-SENT sockets matter because they reveal an unreachable
-    // peer.
+    // Do not accept an unknown state or `exclude syn-sent`, which hides connection attempts to
+    // unreachable peers. The clause stays unparsed, so the `ss` output counts as incomplete.
     if (named === undefined || (keyword !== 'state' && single === 'syn_sent')) continue;
     states ??= new Set(keyword === 'state' ? [] : TCP_STATES);
     for (const state of named) {
