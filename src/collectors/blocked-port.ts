@@ -3,16 +3,18 @@ import type { Address } from '../model/socket.ts';
 
 const TIMEOUT_MS = 800;
 /**
- * A single byte is sent because a proxy such as HAProxy closes an empty connection by itself,
- * without waiting for the destination. One byte is too short to be read as an election handshake.
+ * The byte that is sent to test whether a port is blocked. Without any data, a proxy such as
+ * HAProxy would close the connection before the destination responds. One byte is too short for the
+ * remote server to mistake it for an election handshake.
  */
 const PAYLOAD = '\n';
 
 /**
- * Returns true if a remote port does not respond at all, as happens if a firewall drops its packets.
- * The function closes its own side of the connection and waits for the remote
- * server to react, because a local mesh proxy accepts a connection even if the destination is
- * unreachable. A refusal does not count as blocked, because the server may use another port.
+ * Returns true if a remote port never responds, for example because a firewall drops the packets. A
+ * refused connection returns false, because the server may simply use another port.
+ *
+ * A successful connect is not enough, because the local mesh proxy accepts every connection. The
+ * function therefore half-closes the connection and waits for the remote server to react.
  */
 export function isPortBlocked(address: Address, port: number): Promise<boolean> {
   return new Promise((resolve) => {

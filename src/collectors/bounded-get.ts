@@ -60,8 +60,8 @@ export type HttpGetResult =
 const MAX_HEADER_BYTES = 8192;
 
 /**
- * If the request's timeout fires more than this long after it was due, this process was suspended
- * and may have missed the response. The timeout is then not blamed on the remote host.
+ * The tolerated delay of a request's timer. A longer delay means that this process was paused and
+ * may have missed the response, so the timeout does not count against the remote host.
  */
 const MAX_TIMER_DELAY_MS = 100;
 
@@ -135,8 +135,8 @@ export function createHttpGetRequest({
   if (tls === null) return http.request(options);
   const { serverName, isUnverified, ...texts } = tls;
   const expected = serverName ?? name.replace(/\.$/, '');
-  // SNI must not contain an IP address (RFC 6066, section 3). The certificate is still checked
-  // against it.
+  // Omit SNI if the expected server name is an IP address (RFC 6066, section 3). Node.js still
+  // verifies the certificate.
   const servername = isIP(expected) === 0 ? { servername: expected } : {};
   return loadHttps().request({
     ...options,

@@ -41,9 +41,9 @@ export function createDnsPoller({ lookup, isPodMissing, clock, onFailure }: DnsP
 
   async function resolveName(name: string, waiting: boolean): Promise<DnsAnswer> {
     const previous = received.get(name);
-    // If the name did not resolve last time, `isPodMissing` runs first because it is faster. The
-    // normal lookup (`getaddrinfo`) waits for both IPv4 and IPv6, and can take so long that the
-    // previous "pod does not exist" result becomes too old to be trusted.
+    // If the name did not resolve last time, check first whether the pod is missing. The normal
+    // lookup (`getaddrinfo`) waits for both IPv4 and IPv6, and the previous "pod is missing" result
+    // could expire during that wait.
     const checkFirst = waiting && previous !== undefined && previous.kind !== 'published';
     if (checkFirst && (await isPodMissing(name))) return markUnpublished(previous, clock(), true);
     const atMs = clock();
@@ -73,9 +73,10 @@ export function createDnsPoller({ lookup, isPodMissing, clock, onFailure }: DnsP
       return answers;
     },
     /**
-     * Resolves the members' host names if a lookup is due. Lookups are more frequent if `waiting`
-     * is true (the quorum or a voting member is missing), and most frequent if `urgent` is true (an
-     * unknown address has connected). A slow lookup does not delay the others. Never rejects.
+     * Resolves the members' host names in parallel if the polling interval has passed. Never
+     * rejects. Two flags shorten the interval:
+     * - `waiting`: the quorum or a voting member is missing.
+     * - `urgent`: an unknown address has connected.
      */
     async poll(names: readonly string[], waiting: boolean, urgent: boolean): Promise<void> {
       const intervalMs = urgent
@@ -140,11 +141,11 @@ interface FamilyResolver {
 }
 
 /**
- * Creates the check for whether a pod of this StatefulSet does not exist. The check queries DNS
- * directly, because `getaddrinfo` also reports ENOTFOUND for some server failures.
+ * Creates a function that uses DNS to check whether a pod of this StatefulSet is missing. The
+ * function avoids `getaddrinfo`, which also reports some DNS failures as "not found".
  *
- * An NXDOMAIN counts only in an address family in which this pod's own name resolves. Many IPv4
- * clusters give the same response to every AAAA query, whether or not the name exists.
+ * Many IPv4 clusters answer all IPv6 queries alike. NXDOMAIN is therefore trusted only if the same
+ * type of query succeeds for the local pod.
  */
 export function createMissingPodCheck(
   identity: PodIdentity,
@@ -176,10 +177,11 @@ async function queryBothFamilies(resolver: FamilyResolver, name: string): Promis
 }
 
 /**
- * Creates a DNS lookup that expands in-cluster names to fully qualified names, so that the search
- * path never sends a query to a resolver outside the cluster. If DNS fails, it falls back to
- * /etc/hosts. The pod's own name has no fallback, because /etc/hosts always contains it, which
- * would hide a missing DNS record.
+ * Creates a DNS lookup function for member names. The function fully qualifies in-cluster names, so
+ * that their queries never leave the cluster.
+ *
+ * If DNS fails, the function reads /etc/hosts. It skips this fallback for the local pod, because
+ * the pod's own entry would hide a missing DNS record.
  */
 export function createClusterDnsLookup(
   identity: PodIdentity,

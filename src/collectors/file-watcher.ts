@@ -7,9 +7,9 @@ import { readRegularFile } from '../util/regular-file.ts';
 export type TextFileReader = typeof readRegularFile;
 
 /**
- * Loads a value by calling `read` with a function that reads files. The watcher records the files
- * that were read, and its `poll` method loads the value again if any of them has changed. Rejects
- * if the first load fails.
+ * Loads a value from files and returns a watcher for those files. The `read` callback builds the
+ * value. The watcher's `poll` method calls `read` again if a file has changed. Rejects if the first
+ * load fails.
  */
 export async function watchFiles<Value>(
   read: (text: TextFileReader) => Promise<Value>,

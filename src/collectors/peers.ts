@@ -72,8 +72,8 @@ export function toPeerResponse(result: HttpGetResult): PeerResponse {
 }
 
 /**
- * Serializes the report fields that other members' sidecars read, without the timestamp. If two
- * reports give the same string, the second does not need to be sent to the peers in full.
+ * Returns a string for detecting whether a report has changed and must be sent to peers again. The
+ * string covers only the fields that peers read, and excludes the timestamp.
  */
 export function fingerprintReport(report: Report): string {
   return JSON.stringify(readMemberReport({ ...report, at: null }));
@@ -164,8 +164,8 @@ export function readMemberReport(value: unknown): ReadMemberReport {
 }
 
 /**
- * Reads from a peer's report why that peer's server does not work. Earlier quorum-probe releases
- * have no `quorum.fault`, so their readiness state `awaiting-server` is read as `not-serving`.
+ * Reads the server fault, such as `hung`, from a peer's report. Older quorum-probe releases do not
+ * report faults, so the fault is then inferred from the peer's readiness state.
  */
 function readFault(report: unknown): ServerFault | null {
   const awaitsServer = getField(report, 'readiness', 'state') === 'awaiting-server';
@@ -187,9 +187,8 @@ function hasKnownField({ role, inQuorum, ready, verdict, links, peers }: MemberR
 }
 
 /**
- * Parses an array in a peer's report and skips invalid entries. `isWhole` is false if an entry was
- * skipped or the peer uses another schema version, so that callers draw no conclusion from a
- * missing entry.
+ * Parses an array in a peer's report and skips invalid entries. The result is marked as incomplete
+ * if an entry was skipped or the peer uses another schema version.
  */
 function readList<Entry>(
   value: unknown,

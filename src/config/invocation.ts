@@ -47,10 +47,7 @@ export type Invocation =
   /** A usage error, with a one-line message that names the mistake and the fix. */
   | { readonly kind: 'refused'; readonly problem: string };
 
-/**
- * The command line, environment and file access from which the program determines the command to
- * run and its settings.
- */
+/** The inputs of the CLI: its arguments, its environment variables and a function to read files. */
 export interface InvocationInputs extends HostInfo {
   /** The arguments after the program's name. */
   readonly argv: readonly string[];

@@ -23,8 +23,8 @@ export function readProfileFile(file: string, text: string): Profile {
 }
 
 /**
- * Adds a `status` section, which says how to query the server, to a profile in an older format.
- * Such profiles name the status command only in the `ownWord` field.
+ * Upgrades an older profile that has no `status` section. That section defines how to query the
+ * server. Older profiles only name a status command, in the `ownWord` field.
  */
 function addImpliedStatus(profile: Profile): Profile {
   const client = profile.ports.find(({ links }) => links.kind === 'clients');
@@ -126,8 +126,8 @@ function listRulePorts(rule: QuorumRule) {
 }
 
 /**
- * Maps the legacy names for a topology in which all members connect to each other to the current
- * `bothWays` field, which says whether both members of a pair open a connection.
+ * Maps the legacy names of the all-to-all topologies to the `bothWays` field. `bothWays` is true if
+ * each member opens its own connection to every other member.
  */
 const BOTH_WAYS_BY_LEGACY_TOPOLOGY = new Map([
   ['mesh', false],
@@ -146,9 +146,8 @@ function upgradeLegacyProfile(profile: unknown): unknown {
     Array.isArray(ports) &&
     ports.some((port) => isRecord(port) && typeof port['links'] === 'string');
   return {
-    // The legacy format had no field for the server's status command (`ownWord`). A legacy profile
-    // with a leader-follower topology (`hub`) gets `srvr`, because the only such system at the time
-    // supported that command.
+    // Legacy profiles could not name the server's status command (`ownWord`). Default to `srvr` for
+    // leader-follower (`hub`) profiles, because the only such system at the time supported `srvr`.
     ...(isOld && isRecord(quorum) && quorum['kind'] === 'hub' ? { ownWord: 'srvr' } : {}),
     ...profile,
     ...(Array.isArray(ports) ? { ports: ports.map(upgradeLegacyPort) } : {}),

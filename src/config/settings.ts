@@ -268,9 +268,9 @@ function resolveListeners(settings: RawSettings): OptionValues<typeof SERVE_OPTI
 }
 
 /**
- * Parses the options for network queries. If `--ask` requests the status command `srvr` and the
- * monitored system lacks it, the result is a warning instead of an error, because released
- * Kustomize components set that value for every system.
+ * Parses `--ask` and the related query options. If the monitored system does not support `--ask
+ * srvr`, the value is ignored with a warning. An error would break released Kustomize components,
+ * which pass `--ask srvr` for every system.
  */
 function resolveQueries(settings: RawSettings, { name, ownWord }: Profile) {
   const values = parseOptions(settings, STATUS_QUERY_OPTIONS);
@@ -295,8 +295,8 @@ function resolveScanSettings(settings: RawSettings): ScanSettings {
   ]);
   checkAscending(settings, [SOCKET_SCAN_OPTIONS.idleShare, SOCKET_SCAN_OPTIONS.busyShare]);
   const values = parseOptions(settings, SOCKET_SCAN_OPTIONS);
-  // If the user sets --scan-min-interval below the default of --scan-hint-interval, the latter is
-  // lowered to match.
+  // The quick check for changes (`hintIntervalMs`) must run at least as often as full socket scans
+  // (`minIntervalMs`).
   return { ...values, hintIntervalMs: Math.min(values.hintIntervalMs, values.minIntervalMs) };
 }
 

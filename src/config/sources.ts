@@ -143,8 +143,9 @@ export function readEnvironment(environment: Environment): RawSettings {
 }
 
 /**
- * Whether Kubernetes injects the variable for a service named quorum-probe, or with a longer name such as
- * quorum-probe-metrics: https://kubernetes.io/docs/concepts/services-networking/service/#environment-variables
+ * Returns true for a variable that Kubernetes injects for a Service, such as
+ * `QUORUM_PROBE_SERVICE_HOST`. See
+ * https://kubernetes.io/docs/concepts/services-networking/service/#environment-variables
  */
 function isServiceLinkVariable(variable: string, text: string): boolean {
   const isAddress = variable.endsWith('_PORT') && /^(?:tcp|udp|sctp):\/\//.test(text);

@@ -26,8 +26,8 @@ const TLS_KEYS = [
   'max_version',
 ];
 /**
- * Maps the keys of Prometheus' web configuration format that quorum-probe rejects to the reason
- * shown in the error message.
+ * The Prometheus web configuration keys that quorum-probe does not support. Each value is the
+ * explanation for the error message.
  */
 const UNSUPPORTED = new Map([
   ['http_server_config', 'the sidecar serves only HTTP/1.1 and sets its own response headers'],

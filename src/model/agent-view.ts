@@ -3,10 +3,7 @@ import type { Address } from './socket.ts';
 
 export type ScanReason = ScanReport['reason'];
 
-/**
- * The reason why the sidecar read all TCP sockets, instead of refreshing only the listeners and the
- * connections that it already knew.
- */
+/** The trigger for a full scan of the pod's TCP sockets, such as startup or a counter change. */
 export type FullScanReason = Exclude<ScanReason, 'tick'>;
 
 /** The reasons why a scan, or one of its data sources, can fail. */

@@ -11,8 +11,8 @@ import type { Immutable } from './vocabulary.ts';
 export type EnsembleStatusDocument = Immutable<z.infer<typeof ensembleDocumentSchema>>;
 
 /**
- * The members of the cluster and the connections between them, merged from all members' reports so
- * that each member has one name. The cluster's quorum state is computed from this data.
+ * The cluster's members and the connections between them, merged from the reports of all sidecars.
+ * The cluster's quorum state is computed from this data.
  */
 export type EnsembleTopology = Omit<
   EnsembleStatusDocument,
@@ -22,8 +22,8 @@ export type EnsembleMember = EnsembleTopology['members'][number];
 /** The result of the latest request to a member's quorum-probe sidecar. */
 export type SidecarRequestResult = EnsembleMember['probe'];
 /**
- * The connection between two members for one purpose, such as leader election. It represents both
- * directions, so each pair of members appears once for each port role.
+ * The connection between two members on one kind of port, such as the election port. One entry
+ * covers both directions.
  */
 export type MemberPairConnection = EnsembleTopology['links'][number];
 /**
@@ -33,8 +33,8 @@ export type MemberPairConnection = EnsembleTopology['links'][number];
  */
 export type ReportedConnectionState = MemberPairConnection['sight'][number];
 /**
- * Whether a healthy cluster requires a connection between two members. The value is `unknown` if
- * that depends on which member is the leader, and the leader is not known.
+ * Whether a healthy cluster requires a connection between two members. The value can be `unknown`
+ * while the leader is unknown.
  */
 export type ConnectionRequirement = MemberPairConnection['need'];
 /** Whether one member reports that it can reach another. */
@@ -81,8 +81,9 @@ export function getCombinedLinkStatus(link: MemberPairConnection): LinkStatus {
 }
 
 /**
- * Derives a connection's status from the states that its two ends report. If `own` is unknown and
- * the cluster requires the connection, a failure that the other end reports is used instead.
+ * Returns the status of a connection from one member's point of view. `own` is the state that this
+ * member reports, and `other` is the state that its peer reports. The peer's state is used only as
+ * a fallback, to detect that a required connection has failed.
  */
 function deriveLinkStatus(
   { oneSided, need }: MemberPairConnection,

@@ -113,8 +113,8 @@ const envoyPort = z.strictObject({
    */
   triesAgain: z.boolean().nullable().default(null),
   /**
-   * How the proxy sends traffic to the same port of other members, and the DestinationRule that
-   * applies.
+   * Whether the proxy uses TLS for outbound connections to this port on other members. `rule` names
+   * the DestinationRule that applies.
    */
   sending: z
     .strictObject({
@@ -137,9 +137,9 @@ export const envoyResponseSchema = z.discriminatedUnion('kind', [
     version: printableTextSchema.nullable(),
     istioVersion: printableTextSchema.nullable(),
     /**
-     * `told` if Envoy's metadata includes the pod's annotations, which can exclude ports from the
-     * mesh. Istiod configures excluded ports too, so without the annotations quorum-probe cannot
-     * tell whether a port's traffic really passes through Envoy.
+     * Whether Envoy reports which ports are redirected to it. The value is `told` if Envoy's
+     * metadata includes the pod's annotations. With `not-told`, a port may bypass Envoy even though
+     * Envoy has a configuration for that port.
      */
     redirection: z.enum(['told', 'not-told']),
     /** Envoy's configuration for each port of the monitored server, by port number. */
@@ -167,8 +167,8 @@ export const envoyResponseSchema = z.discriminatedUnion('kind', [
 ]);
 
 /**
- * Builds the schema of a list from which invalid entries may have been dropped. `isWhole` is true
- * if the list is complete. Only then may a reader draw conclusions from a missing entry.
+ * Builds the schema of a list that may be incomplete because invalid entries were dropped.
+ * `isWhole` is true if the list is complete.
  */
 const definePartialList = <Entry extends z.ZodType>(entry: Entry) =>
   z.strictObject({ entries: z.array(entry).max(512), isWhole: z.boolean() });

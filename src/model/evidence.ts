@@ -63,8 +63,8 @@ type EnvoyStatus = Extract<EnvoyResponse, { kind: 'answered' }>;
 export type EnvoyPortConfig =
   EnvoyStatus['ports'] extends ReadonlyMap<number, infer Port> ? Port : never;
 /**
- * Names one of the Envoy admin API requests that are sent after `/server_info`. Each can fail
- * without affecting the others.
+ * The name of an optional request to Envoy's admin API. If one of these requests fails, the other
+ * responses are still used.
  */
 export type EnvoyAdminRequestName = EnvoyStatus['tooLong'][number];
 export type EnvoyConnectFailureCount = NonNullable<EnvoyStatus['connectFailures']>[number];
@@ -110,13 +110,11 @@ export interface PeerReportTiming {
   /** The start of the latest poll that returned this report. */
   readonly askedMs: number;
   /**
-   * The earliest time at which the peer can have created the report. It is negative infinity for
-   * the first report from a peer, whose age is unknown.
+   * A lower bound for the time at which the peer created the report. The value is negative infinity
+   * for a peer's first report, because the age of that report is unknown.
    */
   readonly madeAfterMs: number;
-  /**
-   * Since when all reports of the peer have shown it as the leader. Null if it is not the leader.
-   */
+  /** When the peer began to report itself as the leader. Null if the peer is not the leader. */
   readonly leadsSinceMs: number | null;
 }
 

@@ -63,8 +63,8 @@ export const FINDING_CODES = [
 export type FindingCode = (typeof FINDING_CODES)[number]['code'];
 
 /**
- * The lower severity that a finding has while its impact is limited: a partition that leaves the
- * quorum intact, or a state that is normal during a startup or an election.
+ * The reduced severities for problems that currently have little impact. For example, a missing
+ * quorum is only `info` during a normal startup or election.
  */
 export const LOW_IMPACT_SEVERITY_BY_CODE: Readonly<Partial<Record<FindingCode, Severity>>> = {
   'partial-partition': 'warning',
@@ -118,8 +118,8 @@ export function groupFindingsByCause<Finding extends ClassifiedFinding>(
 ) {
   const problems = findings.filter(({ severity }) => severity !== 'info');
   const critical = problems.find(({ severity }) => severity === 'critical');
-  // If the first critical problem is only a symptom, use the first problem of any severity. A
-  // warning precedes a critical symptom in the report only if it is the cause.
+  // Prefer the first critical problem, unless it is only a symptom. In that case, take the first
+  // problem in the list, because causes are sorted before their symptoms.
   const first =
     critical === undefined || SYMPTOM_FINDING_CODES.has(critical.code) ? problems[0] : critical;
   const isLost = critical?.code === 'no-quorum';

@@ -21,10 +21,7 @@ export type TcpStallReason = 'retransmission' | 'zero-window';
  * connection into several sockets, which together count as one link.
  */
 export interface Link {
-  /**
-   * Identifies the connection across scans by the local and remote address and port of the local
-   * server's socket.
-   */
+  /** The TCP four-tuple of the local server's socket. It identifies the connection across scans. */
   readonly key: string;
   readonly role: string;
   readonly port: number;
@@ -76,10 +73,7 @@ export type MeshInboundMode = (typeof MESH_INBOUND_MODES)[number];
 export interface Mesh {
   readonly kind: MeshKind;
   readonly inbound: MeshInboundMode;
-  /**
-   * The user or process that runs the mesh proxy, taken from the listening socket to which the mesh
-   * redirects traffic.
-   */
+  /** The user or process that runs the mesh proxy. It is read from the proxy's listening socket. */
   readonly proxyOwner: Owner;
 }
 
@@ -98,8 +92,8 @@ export interface Listener {
 }
 
 /**
- * A peer's connections to the port to which the mesh redirects all inbound traffic, such as 15006
- * in Istio. These sockets show the peer's address, but not which server port the peer dialed.
+ * A peer's connections to the mesh proxy's inbound port, such as 15006 in Istio. These sockets show
+ * the peer's address, but not the original destination port.
  */
 export interface MeshInterceptedPeer {
   readonly address: Address;
@@ -116,22 +110,24 @@ export type ServerSocketOwner =
       readonly kind: 'known';
       readonly names: ReadonlySet<string>;
       /**
-       * How the owner was determined. `option`: the user configured it. `link`: the owner of the
-       * listening sockets also owns a connection on a port that members use among themselves.
+       * How the server's user or process was identified:
+       * - `option`: it was set with `--server-uid`.
+       * - `link`: it owns both the listening sockets and a connection to a peer.
        */
       readonly by: 'option' | 'link';
     }
   /**
-   * The server's user or process is uncertain. Either the connections have different owners
-   * (`others`) than the listening sockets (`names`), or the listening sockets have several owners.
+   * The server's user or process is uncertain, because the sockets have several owners. `names`
+   * lists the owners of the listening sockets. `others` lists the other owners of connections.
    */
   | {
       readonly kind: 'unproven';
       readonly names: ReadonlySet<string>;
       readonly others: ReadonlySet<string>;
       /**
-       * True if the connections can still be attributed to the server, because there are none or because the
-       * server appears to bind as root and then run as a single other user.
+       * True if the connections can be treated as the server's despite the different owners. For
+       * example, a server may bind its ports as root and then switch to another user. The value is
+       * also true if there are no connections.
        */
       readonly trusted: boolean;
     }
@@ -147,8 +143,8 @@ export interface ServerSockets {
   readonly mesh: Mesh;
   readonly listeners: readonly Listener[];
   /**
-   * The roles of ports, such as `client`, that must be open because they have an inbound
-   * connection, although the scanned data does not include their listening sockets.
+   * The names of ports, such as `client`, whose listening sockets are missing from the scan. An
+   * inbound connection proves that each of these ports is open anyway.
    */
   readonly provenRoles: ReadonlySet<string>;
   readonly links: readonly Link[];

@@ -10,9 +10,9 @@ export type DnsAnswer =
       readonly atMs: number;
       readonly sinceMs: number;
       /**
-       * The time since which DNS has returned NXDOMAIN for the name, or `null`. The sidecar checks
-       * for NXDOMAIN only for pods of its own StatefulSet, and only while the quorum or a voting
-       * member is missing.
+       * When DNS began to return NXDOMAIN for the name, or `null`. The sidecar tracks this time
+       * only for pods of its own StatefulSet, and only while the quorum or a voting member is
+       * missing.
        */
       readonly deniedSinceMs: number | null;
     }
@@ -28,9 +28,8 @@ export type DnsAnswer =
 export type DnsAnswers = ReadonlyMap<string, DnsAnswer>;
 
 /**
- * The pod's DNS identity, from the line that the kubelet writes to /etc/hosts. A StatefulSet uses
- * its `serviceName` as the subdomain of its pods, so the line contains that name even if no such
- * Service exists.
+ * The parts of the pod's DNS name, as the kubelet writes it to /etc/hosts. `service` is the
+ * StatefulSet's `serviceName`. A Service with that name does not necessarily exist.
  */
 export type PodIdentity =
   | {
@@ -69,9 +68,9 @@ export function isLocalPodService(service: string, identity: PodIdentity): boole
 }
 
 /**
- * Converts a name inside the cluster to an absolute name with a trailing dot, and returns `null` for
- * other names. Cluster DNS resolves an absolute name by itself. It forwards a relative name that it
- * does not know to the upstream resolver, which may never respond.
+ * Converts an in-cluster DNS name to an FQDN with a trailing dot. Returns `null` for other names.
+ * The FQDN keeps cluster DNS from forwarding the query to an upstream resolver, which may never
+ * respond.
  */
 export function toAbsoluteDnsName(name: string, identity: PodIdentity): string | null {
   if (identity.kind === 'unknown' || name.endsWith('.')) return null;

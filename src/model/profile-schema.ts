@@ -84,9 +84,8 @@ const port = z.strictObject(
       .array(portNumber, 'must be a list of port numbers, such as [2181]')
       .min(1, 'must contain at least one port number')
       .describe('The port numbers. A listener on any one of them is enough.'),
-    // `leader` means that only the elected leader opens the port. A follower may then try to
-    // connect before the port is open, which causes another election if a mesh proxy is in the
-    // path.
+    // `leader` means that only the elected leader opens the port. A follower may connect before the
+    // port is open. In a service mesh, that early attempt causes another election.
     listens: defineEnum(['every-member', 'voters', 'leader', 'optional']).describe(
       'Which members listen on the port.',
     ),
@@ -142,9 +141,9 @@ const rule = z
             'The port number on which followers relay commits to observers. It must be one of the numbers of the role that `port` names. A member that listens on it is not necessarily the leader.',
           ),
       }),
-      // `star` is a leader-follower topology in which every voting member listens on the port, so
-      // only the direction of the connections identifies the leader. `dials` says which side opens
-      // them.
+      // In a `star` topology, each follower is connected to the leader, but all voting members
+      // listen on the port. The leader is therefore identified by the direction of the connections.
+      // `dials` says whether the leader or the followers open the connections.
       z.strictObject({
         kind: z.literal('star'),
         port: identifier,

@@ -104,8 +104,8 @@ export function getObserverRelayPort(rule: QuorumRule): number | null {
 }
 
 /**
- * Lists the ports that `--ports` can set, by role. The port on which followers relay commits to
- * observers gets its own entry, although the profile stores it among the quorum ports.
+ * Lists the ports that the user can override with `--ports`. The observer relay port is listed
+ * separately from the quorum ports, so that the user can override it on its own.
  */
 export function listConfigurablePorts({
   ports,

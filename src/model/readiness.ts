@@ -21,8 +21,8 @@ export type Readiness =
 export type ReadinessOverride =
   | { readonly by: 'bootstrap' }
   /**
-   * The StatefulSet controller creates the missing pod named in `pod` only while the local pod is
-   * ready.
+   * The local pod is reported as ready so that the StatefulSet controller creates a missing pod.
+   * `pod` is the name of the missing pod.
    */
   | { readonly by: 'missing-pod'; readonly pod: string };
 

@@ -1,11 +1,11 @@
 /**
- * The HTTP path and upgrade protocol of the persistent connection over which sidecars poll each
- * other's health reports. It avoids the cost of a new HTTP connection every second. The client
- * sends one newline per request and receives one line. That line is the report as JSON, or only the
- * report's timestamp if no field that peers read has changed since the previous response.
+ * The endpoint on which sidecars poll each other's health reports over a persistent connection.
+ * Reusing the connection avoids a new TCP handshake every second.
  *
- * It uses polling rather than server push, because only a response to a request proves that the
- * network works in both directions.
+ * The client sends a newline, and the server responds with the report as one line of JSON. If the
+ * report is unchanged, the server sends only the timestamp.
+ *
+ * Sidecars poll instead of pushing, because a response proves that the network works both ways.
  */
 export const PEER_REPORT_POLLING_ENDPOINT = {
   path: '/api/v1/report/channel',

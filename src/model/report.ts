@@ -26,10 +26,7 @@ export type HostReport = Immutable<z.infer<typeof multiHostReportSchema>>['hosts
 export type QueryResultsReport = Report['asked'];
 export type KernelTcpCounters = Report['counters'];
 
-/**
- * A health check that does not apply in the member's current state passes with a reason that starts
- * with this text.
- */
+/** The prefix of a health check's `reason` if the check passed only because it does not apply. */
 export const NOT_APPLICABLE_REASON_PREFIX = 'not applicable';
 
 /** Whether a check passes only because it does not apply. */

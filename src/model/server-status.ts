@@ -42,8 +42,8 @@ export interface CommitProgress {
   /** The number of responses that the server has sent since it started. */
   readonly responses?: number | undefined;
   /**
-   * True if quorum-probe sent a request that requires a commit, and that request timed out while
-   * the last committed transaction was still `position`.
+   * True if quorum-probe's own test request timed out while waiting for a commit, and the server
+   * has committed nothing since.
    */
   readonly isBlocked?: boolean | undefined;
 }
@@ -140,16 +140,16 @@ export function recordServerStatus(
 }
 
 /**
- * The response rate up to which a server counts as lightly loaded. A read takes well under a
- * millisecond, so at this rate, pending requests in consecutive polls indicate a stall and not read
- * traffic.
+ * A server counts as lightly loaded up to this response rate. Such a server answers reads in under
+ * a millisecond, so a lasting request queue indicates a stall.
  */
 const MAX_QUIET_RESPONSES_PER_SECOND = 50;
 
 /**
- * Returns true if requests were pending in two consecutive polls and the server committed nothing
- * in between. Heavy read-only load looks the same, because reads commit nothing. A busy server
- * therefore counts as stalled only if quorum-probe's own request for a commit has timed out too.
+ * Returns true if the server had pending requests but committed nothing between two polls.
+ *
+ * A healthy server under heavy read load also fits that description. A busy server therefore counts
+ * as stalled only if quorum-probe's own test request timed out too.
  */
 function isStalled(
   before: CommitProgress | null,

@@ -142,8 +142,8 @@ export type StatusQueryTarget = 'server' | 'srvr' | 'envoy' | 'peers';
 export interface EvaluationSettings {
   readonly profile: Profile;
   /**
-   * The evidence from which quorum-probe detected which system it monitors. Absent if the user
-   * named the system.
+   * How quorum-probe detected the monitored system, for example by its listening ports. Absent if
+   * the user chose the profile.
    */
   readonly profileBy?: string;
   readonly ensemble: Ensemble;

@@ -161,8 +161,8 @@ export interface PortSocketCounts {
 export interface SocketTable {
   readonly listeners: readonly Socket[];
   /**
-   * The connections on the ports that members use among themselves, and a few per remote address on
-   * the ports to which a mesh redirects traffic. Sockets in TIME_WAIT are excluded.
+   * The connections on member-to-member ports. The list also has a sample of the connections on the
+   * mesh proxy's ports, such as 15006 in Istio. TIME_WAIT sockets are excluded.
    */
   readonly connections: readonly Socket[];
   /** A sample of the TIME_WAIT sockets on peer ports, which show recently closed connections. */
@@ -176,20 +176,18 @@ export interface SocketTable {
   readonly duplicates: number;
   readonly coverage: SocketScanCompleteness;
   /**
-   * True if the ports to which a mesh redirects traffic, such as 15006 in Istio, had so many
-   * connections that some are omitted from `connections`.
+   * True if the scan dropped some connections on the mesh proxy's ports, such as 15006 in Istio,
+   * because there were too many.
    */
   readonly captureCrowd: boolean;
   /**
-   * A sample of the last minute's connections between members that opened and closed between two
-   * scans. Only netlink provides them.
+   * A sample of the member-to-member connections that were too short-lived for a scan to see. The
+   * sample covers the last minute and requires netlink.
    */
   readonly brief?: readonly ShortLivedConnection[];
 }
 
-/**
- * Selects the sockets that a scan keeps first if the pod has more sockets than the scan may store.
- */
+/** Defines which sockets have priority if a scan finds more sockets than it can store. */
 export interface SocketRetentionFilter {
   /** The UIDs of the monitored server and its mesh proxy. Empty if they are not known yet. */
   readonly uids: ReadonlySet<number>;
@@ -235,8 +233,9 @@ export type SocketScanCompleteness =
       readonly listeners: FullyScannedPorts;
       readonly connections: FullyScannedPorts;
       /**
-       * How the two sets of ports were determined. `stated`: the input includes the command that
-       * produced it. `assumed`: they were inferred from the sockets in the input.
+       * How quorum-probe determined which ports the tool's output covers:
+       * - `stated`: the output includes the command line.
+       * - `assumed`: the ports were inferred from the listed sockets.
        */
       readonly basis: 'stated' | 'assumed';
     };
@@ -255,10 +254,7 @@ export function includesAllListenersOnPort(
   return coverage.kind === 'whole' || !coverage.listenersMissing;
 }
 
-/**
- * Returns true if the scan includes all connections on `port`, so that a connection that it did not
- * find does not exist.
- */
+/** Returns true if the scan's list of connections on `port` is complete. */
 export function includesAllConnectionsOnPort(
   coverage: SocketScanCompleteness,
   port: number,

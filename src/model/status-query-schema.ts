@@ -2,8 +2,8 @@ import * as z from 'zod';
 import { SERVER_ROLES } from './server-status.ts';
 
 /**
- * The protocol for querying the server's status if a custom profile has no `status` section but
- * enables the `srvr` command through the older `ownWord` key.
+ * The status protocol that uses the `srvr` command. It is the default for older custom profiles,
+ * which set `ownWord: srvr` and have no `status` section.
  */
 export const SRVR_PROTOCOL = 'zookeeper';
 

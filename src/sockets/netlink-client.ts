@@ -36,8 +36,8 @@ const BUFFER_BYTES = 64 * 1024;
 const MAX_CHUNKS = 16 * 1024;
 
 /**
- * The maximum number of leftover responses to earlier requests that are skipped while reading the
- * response to a query for one socket.
+ * The maximum number of responses to read when querying one socket. Stale responses to earlier
+ * requests can arrive before the expected response.
  */
 const MAX_STALE_RESPONSES = 16;
 

@@ -113,9 +113,11 @@ function encodeStateMask(states: readonly TcpState[]): number {
 }
 
 /**
- * Encodes filter bytecode that accepts a socket whose local or remote port is in `ports`. Each
- * condition is two 4-byte operations: the first holds the jump offsets and the second the port. A
- * jump to the end of the program accepts the socket; a jump four bytes past the end rejects it.
+ * Builds the bytecode for a kernel socket filter. The filter accepts a socket if its local or
+ * remote port is in `ports`.
+ *
+ * Each comparison takes eight bytes: four for the opcode and jump offsets, and four for the port. A
+ * jump to the end of the program accepts the socket. A jump past the end rejects the socket.
  */
 function encodePortFilter(
   ports: readonly number[],

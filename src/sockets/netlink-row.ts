@@ -13,9 +13,9 @@ import type { SocketQueuesAndUid, SocketTableEntry } from './table.ts';
  */
 const SOCKET_ENTRY_BYTES = 72;
 /**
- * The number of bytes at the start of a netlink socket entry that are saved to query the same
- * socket again. They hold the address family, three bytes of state, and `struct inet_diag_sockid`
- * (the addresses, the ports and the kernel's unique socket ID).
+ * The length of the prefix that identifies a socket in a netlink entry. The reader saves this
+ * prefix to query the socket again. The prefix holds the address family, three bytes of state and
+ * `struct inet_diag_sockid`.
  */
 const ID_BYTES = 52;
 export const SOCKET_ID_OFFSET = 4;
@@ -84,9 +84,8 @@ export function createSocketEntryReader(integers: IntegerReader) {
 }
 
 /**
- * Returns whether a socket in this state must be queried individually to keep its data current.
- * Listeners need no such query because every poll fetches all of them, and closed sockets no longer
- * change.
+ * Returns true if a socket in this state needs its own netlink query on each poll. Listening
+ * sockets are fetched in bulk instead, and closed sockets no longer change.
  */
 function needsLookup(state: TcpState): boolean {
   return state !== 'listen' && state !== 'time_wait' && state !== 'close';
@@ -115,8 +114,8 @@ function readSocket(position: RowPosition, integers: IntegerReader): Socket {
     txQueueBytes: queues.tx,
     rxQueueBytes: queues.rx,
     timer,
-    // Without `tcp_info`, both counts come from one kernel field. That field counts retransmissions
-    // or unanswered TCP keepalive and zero-window probes, depending on which timer is running.
+    // If `tcp_info` is missing, fall back to the kernel's shared retry counter (`pending`). The
+    // active TCP timer shows whether it counts retransmissions or unanswered TCP probes.
     retransmits: info?.retransmits ?? (timer === 'retransmit' ? pending : 0),
     unansweredProbes: info?.unansweredProbes ?? (probing ? pending : 0),
     ...getSocketOwner(queues),

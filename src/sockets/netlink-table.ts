@@ -87,9 +87,9 @@ export function createNetlinkSocketTableReader(
 type ScanResult = Pick<SocketSourceResult, 'table' | 'moved'>;
 
 /**
- * Reads all listeners and all sockets on the monitored ports, and then fetches TCP statistics only
- * for the connections that are stored individually. Requesting statistics in the first step would
- * make the kernel compute them for every client connection.
+ * Reads all listening sockets and all sockets on the monitored ports. TCP statistics are fetched
+ * afterwards for selected connections, so that the kernel does not compute statistics for every
+ * client connection.
  */
 async function readFullTable(
   client: NetlinkClient,
@@ -212,8 +212,7 @@ export function createClosedSocketCollector({
     },
     refuse() {},
     /**
-     * Returns true if a destroyed socket used a port on which members connect to each other, or a
-     * port to which the mesh redirects traffic.
+     * Returns true if any closed socket used a member-to-member port or a port of the mesh proxy.
      */
     sawWatched: () => saw,
     /**

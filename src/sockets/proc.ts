@@ -51,9 +51,9 @@ const MAX_TABLE_BYTES = 256 * 1024 * 1024;
 const MAX_COUNTERS_BYTES = 4 * 1024 * 1024;
 
 /**
- * A read that returns fewer bytes than this has reached the end of the socket table, because the
- * kernel otherwise fills a page with whole lines (`seq_read` in `fs/seq_file.c`). Stopping there
- * avoids a final empty read, which would walk the host-wide socket hash table again.
+ * A read of `/proc/net/tcp` below this size marks the end of the file, because all earlier reads
+ * nearly fill a page (`seq_read` in `fs/seq_file.c`). Detecting the end this way saves one read,
+ * which would make the kernel iterate over all sockets on the node.
  */
 const LAST_READ_BYTES = 3500;
 

@@ -205,8 +205,9 @@ const MAX_ATTEMPTS = 3;
 const MAX_COMPARED_ROWS = 1_024;
 
 /**
- * Verifies that netlink returns the same sockets as /proc, which is read just before and just
- * after. Returns `null` if they agree, and otherwise the error. Rejects if /proc is unreadable.
+ * Verifies that netlink and /proc report the same sockets. The function reads /proc, then netlink,
+ * then /proc again. Returns `null` if the results agree, and otherwise the error. Rejects if /proc
+ * is unreadable.
  */
 async function compareSources(
   root: string,
@@ -231,9 +232,10 @@ async function compareSources(
 }
 
 /**
- * Describes the first mismatch between the sockets read through netlink (`between`) and those read
- * from /proc just `before` and `after`, or returns `null`. Netlink must show every socket that is
- * in both /proc reads, and no listener that is in neither.
+ * Compares a netlink read (`between`) with two /proc reads (`before` and `after`). Returns a
+ * description of the first mismatch, or `null`. There are two kinds of mismatch:
+ * - Both /proc reads have a socket, but the netlink read does not.
+ * - Only the netlink read has a listening socket.
  */
 function findDifference(
   before: SocketTable,

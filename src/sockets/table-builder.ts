@@ -257,8 +257,9 @@ function addAcceptQueue(listener: Socket, twin: Socket): Socket {
 }
 
 /**
- * The maximum number of stored sockets on peer ports whose uid is neither the monitored server's
- * nor its proxy's. A sample is enough to report such sockets.
+ * The maximum number of sockets that a scan stores for unrelated processes on member-to-member
+ * ports. A process is unrelated if its UID differs from those of the server and the mesh proxy. A
+ * sample is enough to report such processes.
  */
 const MAX_FOREIGN_ROWS = 128;
 /**
@@ -267,18 +268,21 @@ const MAX_FOREIGN_ROWS = 128;
  */
 const MAX_ROWS_PER_MEMBER = 1_024;
 /**
- * The maximum number of sockets per remote address that are stored for the ports to which the mesh
- * redirects traffic. Another member needs one for each of its peer connections, plus a few for
- * client connections.
+ * The maximum number of sockets that a scan stores per remote address on the mesh proxy's ports,
+ * such as 15006 in Istio. The limit leaves room for one member's peer connections and a few client
+ * connections.
  */
 const MAX_CAPTURE_ROWS_PER_ADDRESS = 16;
 
 type Kind = 'member' | 'unknown' | 'foreign' | 'captured';
 
 /**
- * Creates a store for connections with four separate limits, so that a flood of one kind cannot
- * displace the others. The kinds are connections with cluster members, connections with unknown
- * addresses, sockets of other uids, and sockets on the mesh proxy's redirection ports.
+ * Creates a store for connections. Each category has its own size limit, so that a flood in one
+ * category cannot displace the others:
+ * - `member`: connections with cluster members.
+ * - `unknown`: connections with other addresses.
+ * - `foreign`: sockets of unrelated processes.
+ * - `captured`: sockets on the mesh proxy's ports.
  */
 function createConnectionStore(maxRows: number, { uids, isMember }: SocketRetentionFilter) {
   const unknownQuota = isMember === null ? 0 : Math.floor(maxRows / 4);

@@ -54,10 +54,7 @@ export interface WatchedPorts {
    * A scan stores at most `rowCap / 2` of their sockets.
    */
   readonly capture: readonly number[];
-  /**
-   * Ports that reveal which service mesh runs in the pod, because that mesh's proxy listens on
-   * them.
-   */
+  /** The well-known listening ports of mesh proxies. They identify the pod's service mesh. */
   readonly markers: readonly number[];
 }
 
@@ -104,10 +101,7 @@ export interface SocketSource {
 
 export interface SocketTableBuilderOptions {
   readonly watched: WatchedPorts;
-  /**
-   * The maximum number of sockets that one scan stores for the ports on which members connect to
-   * each other.
-   */
+  /** The maximum number of member-to-member connections that one scan stores. */
   readonly rowCap: number;
   readonly rowFilter?: SocketRetentionFilter;
 }

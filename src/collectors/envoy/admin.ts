@@ -212,18 +212,19 @@ const CLUSTER_FIELDS = [
   'metadata',
 ];
 /**
- * Envoy listeners on these addresses accept connections from other pods, so they are requested
- * along with the listeners on the pod's own addresses.
+ * The addresses that mean "all interfaces". The admin API query includes Envoy listeners on these
+ * addresses, because other pods can connect to them.
  */
 const WILDCARD_ADDRESSES = ['0.0.0.0', '::'];
 
 /**
- * Builds the paths for reading listeners, clusters and statistics from Envoy's admin API. The paths
- * contain filters, so that the response size does not grow with the mesh.
+ * Builds the URL paths for reading listeners, clusters and statistics from Envoy's admin API. Each
+ * path has a filter that keeps the response small in a large mesh.
  *
- * `name_regex` is an RE2 expression that must match the whole name. The listener request has no
- * `mask` parameter, because Envoy cannot select fields inside a nested protobuf `Any`
- * (`config_dump_handler.cc`). Envoy ignores unknown parameters, such as `filter` before 1.38.
+ * Envoy restricts these filters:
+ * - `name_regex` is an RE2 expression and must match the whole name.
+ * - `mask` cannot select the nested fields of a listener (`config_dump_handler.cc`).
+ * - `filter` is ignored before Envoy 1.38.
  */
 export function buildEnvoyAdminUrlPaths(
   watchedPorts: readonly number[],
@@ -250,9 +251,8 @@ export function buildEnvoyAdminUrlPaths(
 }
 
 /**
- * Builds the `/clusters` request path. Its filter selects Envoy's outbound clusters for
- * `peerPorts`, and `PassthroughCluster`, which carries the traffic to ports that no Service
- * declares.
+ * Builds the admin API path for Envoy's outbound connection statistics on `peerPorts`. The filter
+ * includes `PassthroughCluster`, because Envoy uses that cluster if no Service declares a port.
  */
 function buildClustersPath(peerPorts: readonly number[]): string {
   const clusters = `^(outbound[|]${joinAlternatives(peerPorts)}[|]|PassthroughCluster$)`;

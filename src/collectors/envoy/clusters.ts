@@ -15,8 +15,8 @@ import {
 import { findOriginatingIstioResource } from './listeners.ts';
 
 /**
- * Maps each inbound port to the destination to which Envoy forwards its connections, as configured
- * in the Envoy cluster `inbound|PORT||`.
+ * Where Envoy forwards inbound connections, by port. Each entry comes from an Envoy cluster named
+ * `inbound|PORT||`.
  */
 export type InboundClusters = ReadonlyMap<number, InboundForwardingTarget>;
 
@@ -37,8 +37,8 @@ export function readInboundClusters(dump: unknown): InboundClusters | null {
 }
 
 /**
- * Extracts the port from an Envoy cluster name such as `inbound|8080||`. The last two parts may
- * contain text, because Istio filled them in before 1.8.
+ * Extracts the port from an Envoy cluster name such as `inbound|8080||`. Before Istio 1.8, the name
+ * also had text after the second and third `|`.
  */
 function parseInboundPort(name: string | null): number | null {
   const match = /^inbound\|(\d{1,5})\|[^|]*\|[^|]*$/.exec(name ?? '');
@@ -78,9 +78,11 @@ function listClusters(dump: unknown): readonly unknown[] | null {
 export type OutboundTlsModesByPort = ReadonlyMap<number, OutboundTransport>;
 
 /**
- * Reads from Envoy's `/config_dump` whether outbound connections to headless Services (clusters of
- * type ORIGINAL_DST) use TLS. Unrelated Services can use the same ports, so if the dump says which
- * Services select this pod, only those count. Returns null for any other JSON.
+ * Returns, for each port, whether Envoy uses TLS to connect to the pods of a headless Service.
+ * Returns null if `dump` is not an Envoy `/config_dump`.
+ *
+ * Unrelated Services can use the same port. A Service is therefore skipped if the dump shows that
+ * it does not select this pod.
  */
 export function readOutboundTlsModes(dump: unknown): OutboundTlsModesByPort | null {
   const clusters = listClusters(dump);
@@ -124,10 +126,10 @@ function readServiceHosts(cluster: unknown): ReadonlySet<string> {
 const MAX_FAILURES = 256;
 
 /**
- * Reads how often Envoy failed to connect to each destination on `ports`, from the response to
- * `/clusters?format=json`. Returns null for any other JSON. Envoy lists a pod of a headless Service
- * for only about 5 s after the last connection attempt. It counts ports that no Service declares
- * under `PassthroughCluster`.
+ * Returns Envoy's count of failed connections to each destination on `ports`. Returns null if
+ * `clusters` is not a response from `/clusters?format=json`.
+ *
+ * For a pod of a headless Service, Envoy discards the count about 5 s after the last attempt.
  */
 export function readConnectFailures(
   clusters: unknown,

@@ -59,8 +59,9 @@ function parseVersion(text: string | null): string | null {
 const MAX_ADDRESSES = 8;
 
 /**
- * Reads the pod's IP addresses from Envoy's node ID, `sidecar~ADDRESS~POD.NAMESPACE~DOMAIN`, and
- * from `INSTANCE_IPS`, which also has the second address of a dual-stack pod.
+ * Reads the pod's IP addresses from Envoy's `/server_info`. The node ID contains the first address
+ * (`sidecar~ADDRESS~POD.NAMESPACE~DOMAIN`). `INSTANCE_IPS` adds the second address of a dual-stack
+ * pod.
  */
 function readPodAddresses(info: unknown): readonly Address[] {
   const [, first = ''] = getString(info, 'node', 'id')?.split('~') ?? [];
@@ -89,8 +90,8 @@ function readMeshCertificateName(metadata: unknown): string {
 }
 
 /**
- * The inbound ports that iptables redirects to the proxy. Only the pod's annotations show this,
- * because istiod also generates listeners and clusters for excluded ports.
+ * The inbound ports that iptables redirects to Envoy, according to the pod's annotations. Envoy's
+ * listeners are no guide, because Istio also creates them for ports that bypass Envoy.
  */
 type Redirection =
   | { readonly kind: 'all-but'; readonly ports: ReadonlySet<number> }
@@ -147,8 +148,8 @@ export function isPortRedirectedToProxy(redirection: Redirection, port: number):
 const ANNOTATIONS_SINCE = 12;
 
 /**
- * Returns true if Envoy's metadata can be trusted to include the pod's annotations. Older proxies
- * omit them, so an annotation could exclude a port from redirection without showing here.
+ * Returns true if Envoy's metadata shows which ports are redirected to Envoy. Pod annotations
+ * control the redirection, and the metadata omits them before Istio 1.12.
  */
 function isRedirectionKnown(metadata: unknown, proxyMinor: number | null): boolean {
   const annotated = getField(metadata, 'ANNOTATIONS') !== undefined;

@@ -53,9 +53,9 @@ function listChains(listener: unknown): FilterChains {
 }
 
 /**
- * Returns true if an Envoy listener accepts connections from other pods on its own port, without
- * iptables redirection. Listeners on loopback (istio#40854) do not count. If `traffic_direction` is
- * unset, the listener counts if it forwards only to inbound clusters.
+ * Returns true if other pods connect to an Envoy listener directly, without iptables redirection.
+ * The listener must be inbound and must bind a non-loopback address (istio#40854). If
+ * `traffic_direction` is unset, the direction is inferred from the listener's target clusters.
  */
 function isBoundInbound(listener: unknown): boolean {
   const host = getString(listener, 'address', 'socket_address', 'address') ?? '';
@@ -73,8 +73,8 @@ function isLoopback(host: string): boolean {
 }
 
 /**
- * The port to which Istio's iptables rules redirect inbound traffic. The filter chain for this port
- * only rejects connections that address the port directly.
+ * Envoy's inbound port. Istio's iptables rules redirect inbound traffic to this port. Envoy rejects
+ * clients that connect to it directly.
  */
 const CAPTURE_PORT = 15_006;
 
@@ -83,8 +83,8 @@ export function readPortFilterChains(port: number, chains: FilterChains, meshCer
   const own = chains.filter((chain) => readChainPort(chain) === port);
   // If no chain matches the port, Envoy uses the chains that match any port.
   const serving = own.length > 0 ? own : chains.filter((chain) => readChainPort(chain) === null);
-  // The filter chain that forwards an application's own TLS unchanged is ignored, because
-  // connections between members do not use it.
+  // Ignore Envoy's filter chain for TLS passthrough, because connections between members do not use
+  // that chain.
   const peerChains = own.filter(
     (chain) =>
       getField(chain, 'transport_socket') !== undefined ||
@@ -99,10 +99,12 @@ export function readPortFilterChains(port: number, chains: FilterChains, meshCer
 }
 
 /**
- * Infers Istio's mTLS mode for a port from its Envoy filter chains: `strict` if there are only mTLS
- * chains, `disable` if there are only plaintext chains, and `permissive` if there are both (see
- * Istio's `filterchain_options.go`). A chain with a user-supplied certificate (`ingress.tls` in a
- * Sidecar resource) counts as plaintext, because istiod generates it only if mTLS is disabled.
+ * Infers a port's Istio mTLS mode from its Envoy filter chains (Istio's `filterchain_options.go`):
+ * - `strict`: all chains use mTLS.
+ * - `permissive`: some chains use mTLS.
+ * - `disable`: no chain uses mTLS.
+ *
+ * TLS with the user's own certificate (`ingress.tls` in a Sidecar resource) does not count as mTLS.
  */
 function detectMtlsMode(chains: FilterChains, meshCertificate: string): MtlsMode {
   const kinds = new Set(chains.map((chain) => detectTls(chain, meshCertificate)));
@@ -112,9 +114,8 @@ function detectMtlsMode(chains: FilterChains, meshCertificate: string): MtlsMode
 }
 
 /**
- * Returns `http` if all of a port's filter chains expect HTTP, in which case Envoy rejects any
- * other protocol. Istio generates such chains for a Service port named `http-…`. A port whose name
- * declares no protocol gets both HTTP and TCP chains, and counts as `tcp`.
+ * Returns `http` if Envoy accepts only HTTP on a port, as it does for a Service port named
+ * `http-…`. Returns `tcp` if at least one of the port's filter chains accepts other traffic.
  */
 function detectProtocol(chains: FilterChains): InboundProtocol {
   if (chains.length === 0) return 'unknown';
@@ -143,9 +144,9 @@ function hasConnectRetries(chains: FilterChains): boolean | null {
 
 function readChainPort(chain: unknown): number | null {
   const port = getNonNegativeInteger(chain, 'filter_chain_match', 'destination_port');
-  // Istio's "blackhole" filter chain drops connections to Envoy's own port 15006, and must not be
-  // mistaken for a chain that matches every port. Before Istio 1.5 it has the port but not the
-  // name.
+  // Istio's "blackhole" filter chain applies only to Envoy's own port 15006. Return that port,
+  // because null would mean "all ports". Before Istio 1.5, the chain has no name and declares the
+  // port itself.
   if (getString(chain, 'name') === 'virtualInbound-blackhole') return CAPTURE_PORT;
   return port;
 }

@@ -82,8 +82,8 @@ function describeInbound(
 }
 
 /**
- * Returns true if Envoy may listen on `port` itself although its listeners could not be read. With
- * `interceptionMode: NONE`, Envoy binds each port for which it has an inbound cluster.
+ * Guesses whether Envoy listens directly on `port` if the request for Envoy's listeners failed.
+ * With `interceptionMode: NONE`, Envoy listens on every port that has an inbound cluster.
  */
 function mayBeBound({ info, listeners, clusters }: ProxyConfiguration, port: number): boolean {
   return info.redirection.kind === 'none' && listeners === null && clusters?.has(port) !== false;
@@ -101,8 +101,8 @@ function findDelivery(
   if (named !== undefined) return named;
   const isBound = listeners?.byPort.has(port) === true;
   if (clusters === null || isBound) return { kind: 'unknown' };
-  // Only Istio adds a catch-all cluster for undeclared ports. Inbound clusters or a
-  // `virtualInbound` listener show that Istio configured this Envoy.
+  // Istio gives Envoy a default route for undeclared ports, but other control planes do not.
+  // Inbound clusters or a `virtualInbound` listener show that the control plane is Istio.
   const hasCatchAll =
     clusters.size > 0 || (listeners !== null && listeners.virtualInbound !== null);
   return { kind: hasCatchAll ? 'catch-all' : 'unknown' };
@@ -128,8 +128,8 @@ interface CauseHints {
 const MAX_VERSION_SKEW = 2;
 
 /**
- * For each mesh-wide reason why Envoy forwards inbound connections to localhost, the first and last
- * minor version of istiod that can have it. `[10, 20]` means 1.10 to 1.20.
+ * The istiod versions that each cause of localhost forwarding applies to. For example, `[10, 20]`
+ * means Istio 1.10 to 1.20.
  */
 const AFFECTED_MINOR_VERSIONS: Readonly<
   Record<Exclude<LoopbackForwardingCause, 'sidecar-default-endpoint'>, readonly [number, number]>
@@ -148,13 +148,11 @@ const AFFECTED_MINOR_VERSIONS: Readonly<
 const SOURCE_METADATA_SINCE = 24;
 
 /**
- * Lists the Istio settings that could explain why Envoy forwards inbound connections on `port` to
- * localhost. The candidates depend on istiod's version, which can be up to two minor versions ahead
- * of the proxy's.
+ * Lists the Istio settings that could make Envoy forward inbound connections on `port` to
+ * localhost.
  *
- * If Envoy's metadata names the originating Istio resources, there is exactly one candidate.
- * Otherwise, the `defaultEndpoint` of a Sidecar resource is identified as the cause if Envoy
- * changes the port number, or if it does not forward the other ports to localhost.
+ * The cause is either a Sidecar resource or a mesh-wide setting. The function returns several
+ * candidates if Envoy's configuration and the Istio version fit more than one cause.
  */
 export function findLoopbackForwardingCauses(
   port: number,

@@ -62,8 +62,8 @@ export function convertErrorToServerStatus(error: unknown): ServerStatus {
 }
 
 /**
- * If a request's timeout fires more than this long after it was due, this process was suspended and
- * may have missed the response. The timeout then restarts once.
+ * The tolerated delay of a request's timer. A longer delay means that this process was paused and
+ * may have missed the response, so the timer is restarted once.
  */
 const MAX_TIMER_DELAY_MS = 500;
 
@@ -154,9 +154,8 @@ export function openConnection(target: ServerTarget): Connection {
   async function request<Value>(data: string | Buffer, parse: ResponseParser<Value>) {
     if (!socket.writable) throw new RequestError('reset', 'the server closed the connection');
     const received = createBoundedBuffer(maxBytes);
-    // A timeout during the TLS handshake is reported as `unreachable`, which does not affect
-    // readiness. If TLS is configured by mistake, a healthy plaintext server may ignore the
-    // handshake.
+    // A TLS handshake timeout must not make the pod unready, because the server may be healthy and
+    // expect plaintext. The error is therefore `unreachable` instead of `timeout`.
     const deadline = startRequestTimeout(timeoutMs, (error) =>
       fail(isHandshaking ? new RequestError('unreachable', 'the TLS handshake timed out') : error),
     );

@@ -33,8 +33,9 @@ export interface LocalListeners {
 }
 
 /**
- * Chooses the endpoint for status requests, because some servers listen only on the pod's address or only on their
- * TLS port. `ports` is in order of preference, and `fallbackPort` applies if none of them is known to listen.
+ * Chooses an address and port on which the local server listens for status requests. Some servers
+ * listen only on the pod IP or only on a TLS port. The function picks the first open port in
+ * `ports`, or `fallbackPort` if it finds none.
  */
 export function chooseLocalServerEndpoint(
   ports: readonly number[],

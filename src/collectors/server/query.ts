@@ -14,8 +14,8 @@ export interface StatusAdapterOptions {
    */
   readonly srvrOnly: boolean;
   /**
-   * True if the server is queried only once instead of being polled. The query must then wait for
-   * the server's member list, which a poller would load in the background.
+   * True if the server is queried only once. The query then waits for the server's member list
+   * instead of loading the list in the background.
    */
   readonly isOneShot: boolean;
 }
@@ -46,8 +46,8 @@ export async function loadStatusAdapter(
 }
 
 /**
- * Chooses the address and port for status requests to the server in this pod. If the client uses
- * TLS, later ports are preferred, because profiles list the TLS port after the plaintext port.
+ * Chooses the address and port for status requests to the server in this pod. A TLS client searches
+ * the profile's ports in reverse order, because profiles list the TLS port last.
  */
 export function buildLocalServerTarget(
   profile: Profile,

@@ -6,10 +6,11 @@ import { readMembershipZnode, type ZooKeeperMembershipConfig } from './config-no
 import { convertSrvrToStatus, querySrvr } from './srvr.ts';
 
 /**
- * How often ZooKeeper's member list is read: with a static configuration, with dynamic
- * reconfiguration, and if the list may be outdated. Reads are infrequent because each one opens and
- * closes a session, which ZooKeeper must commit as two transactions. After a reconfiguration, added
- * members can be unready until the other sidecars have read the new list.
+ * The intervals between reads of ZooKeeper's member list. Reads are infrequent because each one
+ * costs ZooKeeper two transactions.
+ * - `static`: the list changes only with a restart.
+ * - `dynamic`: the list can change at any time. New members can be unready until it is read.
+ * - `outdated`: the cached list may already be out of date.
  */
 const CONFIG_INTERVAL_MS = { static: 600_000, dynamic: 10_000, outdated: 5_000 };
 /**
@@ -46,8 +47,8 @@ export function createZooKeeperAdapter({
   let isOutdated = true;
   let previous: ServingSrvrResponse | null = null;
   /**
-   * The server's last transaction ID (zxid) when reading the member list timed out, or null if the
-   * latest read did not time out.
+   * ZooKeeper's transaction ID (zxid) at the time of a suspected stall. It is set if the latest
+   * request for the member list timed out, and is null otherwise.
    */
   let blockedZxid: string | null = null;
 
@@ -76,10 +77,10 @@ export function createZooKeeperAdapter({
         previous = null;
         return { status, srvr };
       }
-      // The member list is read again in two cases. A server that has just started to serve may
-      // have a new list. And if requests are waiting while the transaction ID (zxid) stays the
-      // same, the read tests for a stall: opening a session needs a commit, which succeeds under
-      // read-only load but times out on a stalled server.
+      // Read the member list again in two cases:
+      // 1. The server has just started to serve, so the list may have changed.
+      // 2. Requests are waiting, but nothing was committed. The read then tests for a stall,
+      // because opening its session requires a commit.
       isOutdated ||=
         previous === null ||
         (previous.zxid === srvr.zxid && previous.outstanding > 0 && srvr.outstanding > 0);

@@ -42,10 +42,10 @@ export interface ConfigFilePorts {
 }
 
 /**
- * Parses the members, the quorum rule and the ports from a zoo.cfg or a dynamic configuration file.
- * An invalid server line makes the whole file invalid, because skipping it would change the
- * majority. If the text is a dynamic file, `staticProperties` are the settings of the zoo.cfg that
- * names it.
+ * Parses the members, the quorum rule and the ports from a ZooKeeper configuration file. An invalid
+ * server line fails the whole file, because skipping the line would change the majority.
+ *
+ * For a dynamic configuration file, pass the settings of the main zoo.cfg as `staticProperties`.
  */
 export function parseMembersFile(
   text: string,
@@ -104,9 +104,9 @@ function explainTrailingComment(
 }
 
 /**
- * Returns the ports from zoo.cfg that replace the default ports, by purpose (`quorum`, `election`,
- * `client` and so on). The purposes in `given` are skipped, because the user has set them with
- * `--ports`. Throws if one port would have two purposes.
+ * Converts the ports in zoo.cfg to overrides for the default ports. `given` names the ports that
+ * the user set with `--ports`, such as `client`. Those ports are not overridden. Throws if a port
+ * number is used twice.
  */
 export function resolveConfigFilePorts(
   profile: Profile,
@@ -164,9 +164,8 @@ function groupPortsByRole(ports: ConfigFilePorts): ReadonlyMap<string, readonly 
 }
 
 /**
- * Combines the client ports from zoo.cfg with the profile's client ports (`known`), with the
- * plaintext port first. The profile's additional ports are kept unless zoo.cfg sets
- * `secureClientPort`.
+ * Merges the client ports from zoo.cfg with the default client ports (`known`). The plaintext port
+ * comes first. The default TLS port is kept unless zoo.cfg sets `secureClientPort`.
  */
 function mergeClientPorts(
   { client, secureClient }: ConfigFilePorts,

@@ -2,10 +2,7 @@ import { quote, UsageError } from '../../config/usage-error.ts';
 import type { VoteWeights, WeightedVoterGroup } from '../../model/settings.ts';
 import type { Property } from './properties.ts';
 
-/**
- * A ZooKeeper server with the ID by which the `group.N` and `weight.N` lines of zoo.cfg refer to
- * it.
- */
+/** A ZooKeeper server. The `group.N` and `weight.N` lines of zoo.cfg refer to its `id`. */
 export interface VoteGroupMember {
   readonly id: string;
   readonly name: string;
