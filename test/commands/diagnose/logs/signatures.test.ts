@@ -116,18 +116,12 @@ test('connection errors are superseded once the member reaches the leader', asyn
   assert.deepEqual([state, match], ['out', null]);
 });
 
-/**
- * These signatures have no recorded log yet. The recorder has scenarios for the first three. The
- * lab's Elasticsearch launcher skips the bootstrap checks.
- */
-const UNRECORDED = ['cluster-name-mismatch', 'corrupt-commit-log', 'bootstrap-check-failed'];
-
-test('every signature matches a recorded log, except those that are listed as unrecorded', () => {
+test('every signature matches a recorded log', () => {
   const unmatched = SIGNATURES.filter(
     ({ pattern }) => !FIXTURES.some(({ log }) => new RegExp(pattern).test(log)),
   );
   assert.deepEqual(
     unmatched.map(({ code }) => code),
-    UNRECORDED,
+    [],
   );
 });
