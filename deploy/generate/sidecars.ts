@@ -9,12 +9,12 @@ import {
   CONTAINER_NAME,
   type Json,
   PRE_STOP_GRACE_PERIOD_SECONDS,
-  QUORUM_READINESS_SPEC_FIELDS,
   SERVICE_ACCOUNT_TOKEN_MASK_VOLUME,
   SIDECAR_HTTP_PORT,
   SIDECAR_POD_LABEL,
   SIDECAR_USER_ID,
   type SidecarPlan,
+  STATEFULSET_READINESS_SETTINGS,
 } from '../../src/commands/inject/sidecar.ts';
 import { readPackageVersion } from '../../src/util/version.ts';
 
@@ -118,7 +118,7 @@ function formatGatePatch(list: 'containers' | 'initContainers'): string {
     readinessProbe: buildReadinessProbe(CONTAINER_NAME),
   };
   return joinLines(
-    formatMergePatch({ [list]: [container] }, QUORUM_READINESS_SPEC_FIELDS).flatMap(addComment),
+    formatMergePatch({ [list]: [container] }, STATEFULSET_READINESS_SETTINGS).flatMap(addComment),
   );
 }
 

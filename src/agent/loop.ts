@@ -5,9 +5,9 @@ import type { Address } from '../model/socket.ts';
 import type { PostScanActions } from '../quorum/post-scan-actions.ts';
 import {
   buildSocketPriorityFilter,
-  type EvaluatorState,
-  INITIAL_EVALUATOR_STATE,
   retainSocketHistoryUntilRescan,
+  STATE_BEFORE_FIRST_SCAN,
+  type StateBetweenScans,
 } from '../quorum/state.ts';
 import { assessMemberHealth } from '../report/assess.ts';
 import { buildFailedScanReport, markReportStale } from '../report/failed-scan.ts';
@@ -122,7 +122,7 @@ export function createAgent(
     createEmptySocketObservation(deps, { ...podContext.now(), awakeSinceMs: null }),
     initialSettings,
   );
-  let evaluatorState: EvaluatorState = INITIAL_EVALUATOR_STATE;
+  let evaluatorState: StateBetweenScans = STATE_BEFORE_FIRST_SCAN;
   /** True while the latest health report waits for confirmation by a second socket scan. */
   let needsConfirmation = false;
   let rescan: PostScanActions['rescan'] = 'none';

@@ -6,7 +6,7 @@ import type { Observation } from '../model/observation.ts';
 import type { Profile } from '../model/profile.ts';
 import type { KernelTcpCounters, ScanReport } from '../model/report.ts';
 import type { ScanSettings } from '../model/settings.ts';
-import type { Kernel, SocketRetentionFilter, SocketTable } from '../model/socket.ts';
+import type { KernelKind, SocketRetentionFilter, SocketTable } from '../model/socket.ts';
 import {
   listNonEmptySocketTables,
   PROC_NET_TCP_FILES,
@@ -57,7 +57,7 @@ interface ObserveDependencies {
   readonly pause: () => Promise<void>;
   /** Creates a meter for the CPU time of one scan. */
   readonly meter: () => CpuMeter;
-  readonly kernel: Kernel;
+  readonly kernel: KernelKind;
 }
 
 interface ScanRequest {

@@ -1,7 +1,7 @@
 import type { QueryResults } from '../model/evidence.ts';
 import type { Profile } from '../model/profile.ts';
 import type { Report, ShutdownRequestStatus } from '../model/report.ts';
-import { buildQuorumModel } from '../quorum/ensemble/quorum-model.ts';
+import { computeClusterQuorumState } from '../quorum/ensemble/quorum-model.ts';
 import { buildEnsembleView } from '../quorum/ensemble/view.ts';
 import {
   decideIfServerMayStop,
@@ -256,7 +256,7 @@ function decide(
   const answers = asked.peers?.answer.answers ?? null;
   const stopping = updateStoppingPeers(stop?.alsoStopping ?? new Map(), asked);
   return decideIfServerMayStop({
-    model: buildQuorumModel(
+    model: computeClusterQuorumState(
       buildEnsembleView({ own, answers, profile, observers }),
       profile.quorum,
     ),

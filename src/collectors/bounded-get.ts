@@ -25,7 +25,7 @@ export interface HttpClientConfig {
 
 const PLAIN_HTTP_CLIENT: HttpClientConfig = { tls: null, authorization: null };
 
-export interface BoundedGetOptions {
+export interface HttpGetOptions {
   readonly host: string;
   /** The server's host name, if `host` is an IP address. */
   readonly name?: string;
@@ -68,7 +68,7 @@ const MAX_TIMER_DELAY_MS = 100;
 /**
  * Sends one GET request over a new connection, within the time and size limits. It never rejects.
  */
-export function sendBoundedGet(request: BoundedGetOptions): Promise<HttpGetResult> {
+export function sendHttpGetWithLimits(request: HttpGetOptions): Promise<HttpGetResult> {
   const { timeoutMs, maxBytes } = request;
   return new Promise((resolve) => {
     const startedMs = performance.now();
@@ -117,7 +117,7 @@ export function createHttpGetRequest({
   path,
   name = host,
   client = PLAIN_HTTP_CLIENT,
-}: BoundedGetOptions): ClientRequest {
+}: HttpGetOptions): ClientRequest {
   const { tls, authorization } = client;
   const options = {
     host,

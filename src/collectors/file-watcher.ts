@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { getErrorMessage } from '../model/errors.ts';
-import type { Pem } from '../model/web-config.ts';
+import type { InlineOrFileSecret } from '../model/web-config.ts';
 import { readRegularFile } from '../util/regular-file.ts';
 
 /** Reads a regular file up to a size limit. Rejects with a message that names the file. */
@@ -103,6 +103,6 @@ export async function readFileVersion(path: string): Promise<FileVersion> {
 const MAX_SECRET_BYTES = 256 * 1024;
 
 /** Returns an inline certificate, key or password, or reads it from its file. */
-export function readSecretText(pem: Pem, read: TextFileReader): Promise<string> {
+export function readSecretText(pem: InlineOrFileSecret, read: TextFileReader): Promise<string> {
   return pem.kind === 'inline' ? Promise.resolve(pem.text) : read(pem.path, MAX_SECRET_BYTES);
 }

@@ -13,7 +13,7 @@ import {
   SHUTDOWN_REQUEST_STATES,
 } from '../model/vocabulary.ts';
 import { parseBoundedJson } from './bounded.ts';
-import { type HttpClientConfig, type HttpGetResult, sendBoundedGet } from './bounded-get.ts';
+import { type HttpClientConfig, type HttpGetResult, sendHttpGetWithLimits } from './bounded-get.ts';
 import { getField, getList } from './json-fields.ts';
 
 /** The address of the quorum-probe sidecar in another member's pod. */
@@ -58,7 +58,7 @@ export async function queryPeer(
 ): Promise<PeerResponse> {
   const path = '/api/v1/report';
   return toPeerResponse(
-    await sendBoundedGet({ host, name, port, path, client, timeoutMs, maxBytes }),
+    await sendHttpGetWithLimits({ host, name, port, path, client, timeoutMs, maxBytes }),
   );
 }
 

@@ -2,9 +2,9 @@ import type { Socket } from 'node:net';
 import { PEER_REPORT_POLLING_ENDPOINT } from '../model/report-channel.ts';
 import { createBoundedBuffer } from './bounded.ts';
 import {
-  type BoundedGetOptions,
   classifyRequestTimeout,
   createHttpGetRequest,
+  type HttpGetOptions,
   type HttpGetResult,
 } from './bounded-get.ts';
 
@@ -21,7 +21,7 @@ export interface PeerReportConnection {
   close(): void;
 }
 
-type ChannelOptions = Omit<BoundedGetOptions, 'path'>;
+type ChannelOptions = Omit<HttpGetOptions, 'path'>;
 
 const NEWLINE = 0x0a;
 

@@ -1,9 +1,13 @@
 import type { SchemaName } from '../config/commands.ts';
-import { type Invocation, type InvocationInputs, resolveInvocation } from '../config/invocation.ts';
+import {
+  type CliArgsAndEnvironment,
+  type ParsedCliCommand,
+  parseCliCommand,
+} from '../config/invocation.ts';
 import { chooseLineWidth } from '../util/text-layout.ts';
 
 /** The output streams, signals and file access that commands use. Tests pass in fakes. */
-interface ProgramIo extends Omit<InvocationInputs, 'argv' | 'environment'> {
+interface ProgramIo extends Omit<CliArgsAndEnvironment, 'argv' | 'environment'> {
   readonly out: (text: string) => void;
   readonly error: (text: string) => void;
   /**
@@ -25,10 +29,10 @@ interface ProgramIo extends Omit<InvocationInputs, 'argv' | 'environment'> {
 /** Loads and runs the requested command. Resolves to the exit code. */
 export async function dispatchCommand(
   argv: readonly string[],
-  environment: InvocationInputs['environment'],
+  environment: CliArgsAndEnvironment['environment'],
   io: ProgramIo,
 ): Promise<number> {
-  const invocation = await resolveInvocation({ argv, environment, ...io });
+  const invocation = await parseCliCommand({ argv, environment, ...io });
   const width = () => chooseLineWidth(environment['COLUMNS'], io.columns?.());
   switch (invocation.kind) {
     case 'serve': {
@@ -67,7 +71,7 @@ export async function dispatchCommand(
 /** Returns the output of the commands that only print static information. */
 async function renderStaticOutput(
   invocation: Extract<
-    Invocation,
+    ParsedCliCommand,
     { kind: 'profiles' | 'schema' | 'help' | 'completion' | 'version' }
   >,
   width: number,

@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import { isTestedProfile, type Profile } from '../model/profile.ts';
+import { isTestedAgainstRealServers, type Profile } from '../model/profile.ts';
 import { formatPorts } from '../profiles/index.ts';
 import { COLUMN_GAP, formatTable } from '../util/terminal.ts';
 import { wrapWithIndent } from '../util/text-layout.ts';
@@ -15,7 +15,7 @@ export function formatProfilesTable(profiles: Iterable<Profile>, width: number):
   const rows = [...profiles].map((profile): readonly [string, string, string] => [
     profile.name,
     formatPorts(new Map(profile.ports.map(({ role, ports }) => [role, ports]))) ?? '',
-    isTestedProfile(profile)
+    isTestedAgainstRealServers(profile)
       ? profile.ready
       : `unproven (not tested with real servers), for monitoring only: ${profile.ready}`,
   ]);

@@ -1,7 +1,7 @@
 import { Lexer, LineCounter, parseDocument } from 'yaml';
 import { SERVE_AND_SCAN_OPTIONS } from './options.ts';
 import type { RawSetting, RawSettings } from './sources.ts';
-import { didYouMean, quote, UsageError } from './usage-error.ts';
+import { formatTypoSuggestion, quote, UsageError } from './usage-error.ts';
 
 /** Describes the YAML syntax that each type of option accepts. Error messages quote these texts. */
 const ACCEPTED_FORMS = {
@@ -46,7 +46,7 @@ export function readConfigFile(file: string, text: string): RawSettings {
         (name) => name !== 'config',
       );
       throw new UsageError(
-        `${file}: unknown key ${quote(key)}; ${didYouMean(key, names, 'the valid keys are the options in "quorum-probe --help" without the leading dashes')}`,
+        `${file}: unknown key ${quote(key)}; ${formatTypoSuggestion(key, names, 'the valid keys are the options in "quorum-probe --help" without the leading dashes')}`,
       );
     }
     if (value === null) continue;

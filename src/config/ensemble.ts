@@ -15,7 +15,7 @@ import {
   resolveExclusiveOptions,
   withErrorContext,
 } from './sources.ts';
-import { didYouMean, quote, UsageError } from './usage-error.ts';
+import { formatTypoSuggestion, quote, UsageError } from './usage-error.ts';
 
 const MEMBERSHIP_OPTIONS: readonly Option[] = [
   ENSEMBLE_OPTIONS.members,
@@ -164,7 +164,7 @@ function findMember(observer: HostName, hosts: readonly HostName[]): HostName {
   if (short === undefined) {
     const names = hosts.map(({ name }) => name);
     throw new UsageError(
-      `${quote(observer.name)} is not among the members; ${didYouMean(observer.name, names, 'use a name from the member list')}`,
+      `${quote(observer.name)} is not among the members; ${formatTypoSuggestion(observer.name, names, 'use a name from the member list')}`,
     );
   }
   if (another !== undefined) {

@@ -11,9 +11,9 @@ import {
   SHOW_PROFILE_OPTION,
 } from './options.ts';
 import {
-  type AutoProfileScanSettings,
   type HostInfo,
-  resolveAutoProfileScanSettings,
+  type ProfileDetectionSettings,
+  resolveProfileDetectionSettings,
   resolveScanCommandSettings,
   resolveServeCommandSettings,
   type ScanCommandSettings,
@@ -28,11 +28,11 @@ import {
   readEnvironment,
   resolveExclusiveOptions,
 } from './sources.ts';
-import { describeErrorCode, didYouMean, quote, UsageError } from './usage-error.ts';
+import { describeErrorCode, formatTypoSuggestion, quote, UsageError } from './usage-error.ts';
 import { AUTO_DETECT_PROFILE } from './values.ts';
 
 /** The command to run, with all its settings resolved. */
-export type Invocation =
+export type ParsedCliCommand =
   | { readonly kind: 'help'; readonly command: Command | null }
   | { readonly kind: 'version' }
   /** `show` is the profile to print, or `null` to list all profiles. */
@@ -43,12 +43,12 @@ export type Invocation =
   | { readonly kind: 'diagnose' | 'inject' | 'rollout'; readonly args: readonly string[] }
   | { readonly kind: 'serve'; readonly settings: ServeCommandSettings }
   | { readonly kind: 'scan'; readonly settings: ScanCommandSettings }
-  | { readonly kind: 'scan-auto'; readonly settings: AutoProfileScanSettings }
+  | { readonly kind: 'scan-auto'; readonly settings: ProfileDetectionSettings }
   /** A usage error, with a one-line message that names the mistake and the fix. */
   | { readonly kind: 'refused'; readonly problem: string };
 
 /** The inputs of the CLI: its arguments, its environment variables and a function to read files. */
-export interface InvocationInputs extends HostInfo {
+export interface CliArgsAndEnvironment extends HostInfo {
   /** The arguments after the program's name. */
   readonly argv: readonly string[];
   readonly environment: Environment;
@@ -60,7 +60,7 @@ export interface InvocationInputs extends HostInfo {
  * Resolves the command and its settings from the command line, the environment and the
  * configuration file. A usage error is returned as a `refused` invocation instead of being thrown.
  */
-export async function resolveInvocation(inputs: InvocationInputs): Promise<Invocation> {
+export async function parseCliCommand(inputs: CliArgsAndEnvironment): Promise<ParsedCliCommand> {
   try {
     return await parseInvocation(inputs);
   } catch (error) {
@@ -69,7 +69,7 @@ export async function resolveInvocation(inputs: InvocationInputs): Promise<Invoc
   }
 }
 
-async function parseInvocation(inputs: InvocationInputs): Promise<Invocation> {
+async function parseInvocation(inputs: CliArgsAndEnvironment): Promise<ParsedCliCommand> {
   const { argv } = inputs;
   const [first] = argv;
   if (first === 'help') return parseHelpCommand(argv.slice(1));
@@ -114,8 +114,8 @@ async function parseInvocation(inputs: InvocationInputs): Promise<Invocation> {
 async function resolveAgentCommand(
   command: ServeOrScanCommandName,
   flags: RawSettings,
-  inputs: InvocationInputs,
-): Promise<Invocation> {
+  inputs: CliArgsAndEnvironment,
+): Promise<ParsedCliCommand> {
   const environment = readEnvironment(inputs.environment);
   const outside = new Map([...environment, ...flags]);
   // The YAML parser is loaded on demand, because its memory is never released.
@@ -139,7 +139,7 @@ async function resolveAgentCommand(
   const system = parseOption(settings, ENSEMBLE_OPTIONS.profile);
   if (system === AUTO_DETECT_PROFILE) {
     if (command === 'scan')
-      return { kind: 'scan-auto', settings: resolveAutoProfileScanSettings(settings, inputs) };
+      return { kind: 'scan-auto', settings: resolveProfileDetectionSettings(settings, inputs) };
     throw new UsageError(
       `${describeOptionSource(settings, ENSEMBLE_OPTIONS.profile)}: serve does not support auto, because the sidecar must export metrics before the server opens the ports that would identify it; specify a profile, such as ${DEFAULT_PROFILE}`,
     );
@@ -159,7 +159,7 @@ async function resolveAgentCommand(
   return { kind: 'scan', settings: { ...scan, ignored: [...ignored, ...scan.ignored] } };
 }
 
-function parseHelpCommand([word, more]: readonly string[]): Invocation {
+function parseHelpCommand([word, more]: readonly string[]): ParsedCliCommand {
   if (more !== undefined)
     throw new UsageError(`unexpected argument ${quote(more)}; help accepts only one command name`);
   checkCommand(word);
@@ -169,7 +169,7 @@ function parseHelpCommand([word, more]: readonly string[]): Invocation {
 function checkCommand(command: string | undefined): void {
   const known: readonly string[] = [...COMMANDS, 'help', 'version'];
   if (command === undefined || known.includes(command)) return;
-  const hint = didYouMean(command, known, 'run "quorum-probe help" to list the commands');
+  const hint = formatTypoSuggestion(command, known, 'run "quorum-probe help" to list the commands');
   throw new UsageError(`unknown command ${quote(command)}; ${hint}`);
 }
 
@@ -193,7 +193,7 @@ function parseShellName(command: string | undefined): Shell {
 async function readOptionFile<Read>(
   settings: RawSettings,
   option: Option<string>,
-  { readText }: InvocationInputs,
+  { readText }: CliArgsAndEnvironment,
   read: (path: string, text: string) => Promise<Read>,
 ): Promise<Read | null> {
   const path = parseOption(settings, option);

@@ -454,7 +454,7 @@ export const INJECT_OPTIONS = {
     help: "The sidecar's user and group ID, or none to omit both, as OpenShift requires. The default is 65532 if the pod sets a user ID outside OpenShift's range, and with --policy. Otherwise it is none.",
   }),
   helm: defineFlag('helm', {
-    help: "Run as a Helm post-renderer: show warnings and errors on Helm's console, because Helm hides standard error, and never switch to OnDelete without --on-delete. The Helm 4 plugin sets this.",
+    help: "Run as a Helm post-renderer. Warnings and errors go directly to Helm's console. The updateStrategy changes to OnDelete only if --on-delete is also set. The Helm 4 plugin sets this option.",
   }),
   policy: defineFlag('policy', {
     help: 'Print a MutatingAdmissionPolicy that adds the sidecar to the pods that an operator creates for the custom resources in the input (Kubernetes 1.36 and newer).',

@@ -2,7 +2,7 @@ import { getClientPort, type Profile, type QuorumRule } from '../model/profile.t
 import { profileSchema } from '../model/profile-schema.ts';
 import { SRVR_PROTOCOL } from '../model/status-query-schema.ts';
 import { isRecord, parseYamlFile } from './config-file.ts';
-import { didYouMean, quote, UsageError } from './usage-error.ts';
+import { formatTypoSuggestion, quote, UsageError } from './usage-error.ts';
 import { validatePortOverrides } from './values.ts';
 
 /** Parses and validates a custom profile. Throws a UsageError that names the file and the field. */
@@ -101,7 +101,7 @@ function checkConsistency(profile: Profile): void {
     const spec = profile.ports.find((candidate) => candidate.role === role);
     if (spec === undefined) {
       throw new UsageError(
-        `quorum.${field}: no port has the role ${quote(role)}; ${didYouMean(role, roles, `the roles are ${roles.join(', ')}`)}`,
+        `quorum.${field}: no port has the role ${quote(role)}; ${formatTypoSuggestion(role, roles, `the roles are ${roles.join(', ')}`)}`,
       );
     }
     if (spec.links.kind !== shape) {

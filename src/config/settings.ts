@@ -172,7 +172,7 @@ function resolveOutput(given: RawSettings, live: boolean): OptionValues<typeof O
  * The partial settings of `scan --profile auto`, which are used to read the sockets and detect
  * which clustered system is running.
  */
-export interface AutoProfileScanSettings {
+export interface ProfileDetectionSettings {
   /**
    * The flag, environment variable or configuration key that requested automatic detection, such as
    * `--profile`. Error messages quote it.
@@ -192,10 +192,10 @@ export interface AutoProfileScanSettings {
  * Resolves the settings that `scan --profile auto` needs before it has detected the clustered
  * system. Throws a UsageError if they are invalid.
  */
-export function resolveAutoProfileScanSettings(
+export function resolveProfileDetectionSettings(
   settings: RawSettings,
   host: HostInfo,
-): AutoProfileScanSettings {
+): ProfileDetectionSettings {
   return {
     where: describeOptionSource(settings, ENSEMBLE_OPTIONS.profile),
     source: resolveScanSource(settings),

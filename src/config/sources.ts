@@ -9,7 +9,7 @@ import {
   SERVE_AND_SCAN_OPTIONS,
   toEnvVarName,
 } from './options.ts';
-import { didYouMean, findClosestMatch, quote, UsageError } from './usage-error.ts';
+import { findClosestMatch, formatTypoSuggestion, quote, UsageError } from './usage-error.ts';
 
 /** The sources of settings, highest precedence first. */
 const SOURCES = ['flag', 'environment', 'file'] as const;
@@ -235,7 +235,7 @@ function createUnknownOptionError(command: Command, word: string): UsageError {
   ];
   const all = command === 'serve' ? 'quorum-probe --help' : `quorum-probe ${command} --help`;
   return new UsageError(
-    `unknown option ${quote(written)}; ${didYouMean(written, flags, `run "${all}" to list the options`)}`,
+    `unknown option ${quote(written)}; ${formatTypoSuggestion(written, flags, `run "${all}" to list the options`)}`,
   );
 }
 

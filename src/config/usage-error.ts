@@ -35,7 +35,11 @@ export function describeErrorCode(code: string): string {
 }
 
 /** Returns a hint such as `did you mean --members?`, or `otherwise` if no candidate is similar. */
-export function didYouMean(word: string, candidates: readonly string[], otherwise: string): string {
+export function formatTypoSuggestion(
+  word: string,
+  candidates: readonly string[],
+  otherwise: string,
+): string {
   const closest = findClosestMatch(word, candidates);
   return closest === null ? otherwise : `did you mean ${closest}?`;
 }

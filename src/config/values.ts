@@ -1,6 +1,6 @@
 import { listConfigurablePorts, type Profile } from '../model/profile.ts';
 import { type PortOverride, PROFILES } from '../profiles/index.ts';
-import { didYouMean, quote, UsageError } from './usage-error.ts';
+import { formatTypoSuggestion, quote, UsageError } from './usage-error.ts';
 
 /**
  * Describes how an option's value is parsed and shown in the help. `parse` throws a UsageError for
@@ -205,7 +205,7 @@ export function getBuiltInProfile(name: string): Profile {
       ? `did you mean ${expansions.join(' or ')}?`
       : 'run "quorum-probe profiles" to list the profiles';
   throw new UsageError(
-    `${quote(name)} is not a built-in profile; ${didYouMean(name, names, fallback)}`,
+    `${quote(name)} is not a built-in profile; ${formatTypoSuggestion(name, names, fallback)}`,
   );
 }
 
@@ -254,7 +254,7 @@ export function validatePortOverrides(profile: Profile, override: PortOverride):
   for (const role of override.keys()) {
     if (!roles.includes(role)) {
       throw new UsageError(
-        `the profile ${profile.name} has no port role ${quote(role)}; ${didYouMean(role, roles, `its roles are ${roles.join(', ')}`)}`,
+        `the profile ${profile.name} has no port role ${quote(role)}; ${formatTypoSuggestion(role, roles, `its roles are ${roles.join(', ')}`)}`,
       );
     }
   }

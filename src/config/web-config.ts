@@ -1,12 +1,12 @@
 import { isAbsolute, join } from 'node:path';
 import {
   CLIENT_AUTH_TYPES,
-  type Pem,
+  type InlineOrFileSecret,
   type TlsServerConfig,
   type WebConfig,
 } from '../model/web-config.ts';
 import { isRecord, parseYamlFile } from './config-file.ts';
-import { didYouMean, quote, UsageError } from './usage-error.ts';
+import { formatTypoSuggestion, quote, UsageError } from './usage-error.ts';
 
 /** Maps Go's names of TLS versions to those of Node.js. RFC 8996 deprecates the older versions. */
 const VERSIONS = { TLS12: 'TLSv1.2', TLS13: 'TLSv1.3' } as const;
@@ -199,7 +199,7 @@ function createFieldReader(
     const why = UNSUPPORTED.get(name);
     if (why !== undefined) fail(name, `is not supported: ${why}; remove it`);
     if (!known.includes(name)) {
-      const remedy = didYouMean(name, known, `valid keys are ${known.join(', ')}`);
+      const remedy = formatTypoSuggestion(name, known, `valid keys are ${known.join(', ')}`);
       throw new UsageError(`${file}: unknown key ${quote(qualifyKey(name))}; ${remedy}`);
     }
   }
@@ -232,7 +232,7 @@ function createFieldReader(
      * Reads a value that is given either inline as `KEY` or as a path in `KEY_file`. A relative
      * path starts at the configuration file's folder.
      */
-    pem(inline: string): Pem | null {
+    pem(inline: string): InlineOrFileSecret | null {
       const [given, path] = [text(inline), text(`${inline}_file`)];
       if (given !== null && path !== null) {
         return fail(inline, `and ${qualifyKey(`${inline}_file`)} are both given; remove one`);

@@ -230,23 +230,23 @@ const createSelector =
  * Each of the following functions filters a list of Kubernetes objects, and returns the valid
  * objects of one kind.
  */
-export const selectPods = createSelector(pod);
-export const selectEvents = createSelector(event);
-export const selectStatefulSets = createSelector(statefulSet);
-export const selectStatefulSetManifests = createSelector(statefulSetManifest);
-export const selectServices = createSelector(service);
-export const selectDisruptionBudgets = createSelector(disruptionBudget);
-export const selectEndpointSlices = createSelector(endpointSlice);
-export const selectConfigMaps = createSelector(configMap);
-export const selectPeerAuthentications = createSelector(peerAuthentication);
-export const selectNamespaces = createSelector(
+export const parsePods = createSelector(pod);
+export const parseEvents = createSelector(event);
+export const parseStatefulSetObjects = createSelector(statefulSet);
+export const parseStatefulSetManifests = createSelector(statefulSetManifest);
+export const parseServices = createSelector(service);
+export const parseDisruptionBudgets = createSelector(disruptionBudget);
+export const parseEndpointSlices = createSelector(endpointSlice);
+export const parseConfigMaps = createSelector(configMap);
+export const parsePeerAuthentications = createSelector(peerAuthentication);
+export const parseNamespaces = createSelector(
   z.looseObject({ kind: z.literal('Namespace'), metadata }),
 );
-export const selectEnvoyFilters = createSelector(
+export const parseEnvoyFilters = createSelector(
   z.looseObject({ kind: z.literal('EnvoyFilter'), metadata }),
 );
 /** Returns the number of pods that each pod set, such as a StrimziPodSet, lists in its spec. */
-export const selectPodSetSizes = createSelector(
+export const parsePodSetSizes = createSelector(
   z
     .looseObject({ spec: z.looseObject({ pods: z.array(z.unknown()).min(1) }) })
     .transform(({ spec }) => spec.pods.length),

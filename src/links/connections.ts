@@ -1,5 +1,5 @@
 import { groupBy } from '../model/collections.ts';
-import type { Link, MeshInterceptedPeer } from '../model/link.ts';
+import type { Link, PeerConnectionsToProxy } from '../model/link.ts';
 import {
   type Address,
   type Endpoint,
@@ -119,7 +119,10 @@ export function findInboundPeerConnections(
  * Finds the connections from other pods that were redirected to the local mesh proxy, such as those
  * on Istio's port 15006, and groups them by source address.
  */
-export function findPeersConnectedToProxy({ rows, own }: ClassifiedSockets): MeshInterceptedPeer[] {
+export function findPeersConnectedToProxy({
+  rows,
+  own,
+}: ClassifiedSockets): PeerConnectionsToProxy[] {
   const captured = rows.filter(
     ({ local, remote }) =>
       MESH_INBOUND_REDIRECT_PORTS.has(local.port) &&

@@ -16,7 +16,7 @@ export type SrvrResponse = Immutable<z.infer<typeof srvrResponseSchema>>;
 export type ParsedSrvrResponse = Exclude<SrvrResponse, { kind: 'failed' }>;
 export type ServingSrvrResponse = Extract<SrvrResponse, { kind: 'serving' }>;
 export type ServerMode = ServingSrvrResponse['mode'];
-export type SrvrFailure = Extract<SrvrResponse, { kind: 'failed' }>['reason'];
+export type StatusRequestFailureReason = Extract<SrvrResponse, { kind: 'failed' }>['reason'];
 
 /** The fields that quorum-probe reads from the report of another member's sidecar. */
 export type MemberReport = Immutable<z.infer<typeof memberReportSchema>>;
@@ -71,7 +71,7 @@ export type EnvoyConnectFailureCount = NonNullable<EnvoyStatus['connectFailures'
 /** Where the mesh proxy forwards a port's inbound connections. */
 export type InboundForwardingTarget = EnvoyPortConfig['delivery'];
 export type InboundProtocol = EnvoyPortConfig['protocol'];
-export type OutboundTransport = EnvoyPortConfig['sending'];
+export type OutboundTlsConfig = EnvoyPortConfig['sending'];
 export type MtlsMode = EnvoyPortConfig['mtls'];
 export type LoopbackForwardingCause = EnvoyPortConfig['causes'][number];
 /** The namespace and name of an Istio resource, such as a Sidecar or a DestinationRule. */

@@ -66,7 +66,7 @@ export type FindingCode = (typeof FINDING_CODES)[number]['code'];
  * The reduced severities for problems that currently have little impact. For example, a missing
  * quorum is only `info` during a normal startup or election.
  */
-export const LOW_IMPACT_SEVERITY_BY_CODE: Readonly<Partial<Record<FindingCode, Severity>>> = {
+export const REDUCED_SEVERITY_BY_FINDING_CODE: Readonly<Partial<Record<FindingCode, Severity>>> = {
   'partial-partition': 'warning',
   'no-quorum': 'info',
   'leader-without-quorum': 'info',
@@ -77,7 +77,7 @@ export const LOW_IMPACT_SEVERITY_BY_CODE: Readonly<Partial<Record<FindingCode, S
 /** Every combination of code and severity that a report can contain. */
 export const FINDING_SEVERITIES = FINDING_CODES.flatMap(
   ({ code, severity }): readonly { readonly code: FindingCode; readonly severity: Severity }[] => {
-    const reduced = LOW_IMPACT_SEVERITY_BY_CODE[code];
+    const reduced = REDUCED_SEVERITY_BY_FINDING_CODE[code];
     return [{ code, severity }, ...(reduced === undefined ? [] : [{ code, severity: reduced }])];
   },
 );

@@ -95,7 +95,7 @@ export interface Listener {
  * A peer's connections to the mesh proxy's inbound port, such as 15006 in Istio. These sockets show
  * the peer's address, but not the original destination port.
  */
-export interface MeshInterceptedPeer {
+export interface PeerConnectionsToProxy {
   readonly address: Address;
   readonly rows: readonly Socket[];
 }
@@ -150,7 +150,7 @@ export interface ServerSockets {
   readonly links: readonly Link[];
   readonly coverage: SocketScanCompleteness;
   /** The peers that are connected to the mesh proxy's inbound port, such as 15006 in Istio. */
-  readonly capturedPeers: readonly MeshInterceptedPeer[];
+  readonly capturedPeers: readonly PeerConnectionsToProxy[];
   readonly owner: ServerSocketOwner;
   /**
    * Sockets on the monitored ports that belong to other processes. They do not affect the member's

@@ -7,7 +7,7 @@ import type {
   NodeLoad,
   ScanReport,
 } from './report.ts';
-import type { Address, Kernel, SocketTable } from './socket.ts';
+import type { Address, KernelKind, SocketTable } from './socket.ts';
 
 /**
  * The input for one health evaluation: the pod's sockets, kernel counters, DNS results and
@@ -40,7 +40,7 @@ export interface Observation {
    * The kind of kernel on which the pod runs. gVisor does not report socket queues and TCP timers,
    * so zero values from it prove nothing.
    */
-  readonly kernel: Kernel;
+  readonly kernel: KernelKind;
   /**
    * When the sidecar started or last resumed after being suspended, on the monotonic clock. Null
    * for commands that scan only once.

@@ -73,7 +73,7 @@ export function getClientPort({ ports }: Profile): number | null {
  * Returns true if the profile was tested against real servers. Only a tested profile may be used to
  * control a pod's readiness.
  */
-export function isTestedProfile({ checkedAgainst }: Profile): boolean {
+export function isTestedAgainstRealServers({ checkedAgainst }: Profile): boolean {
   return checkedAgainst !== null;
 }
 

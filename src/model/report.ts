@@ -8,7 +8,13 @@ export type Check = Report['checks'][number];
 export type CheckStatus = Check['status'];
 export type Finding = Report['findings'][number];
 export type ShutdownRequestStatus = Report['stopping'];
-export type { MemberRole, Reach, Severity, StopState, Verdict } from './vocabulary.ts';
+export type {
+  MemberRole,
+  PeerReachabilityState,
+  Severity,
+  ShutdownRequestState,
+  Verdict,
+} from './vocabulary.ts';
 export type PortReport = Report['ports'][number];
 export type PeerReport = Report['peers'][number];
 export type InterfaceReport = Report['interfaces'][number];
@@ -20,7 +26,7 @@ export type ScanReport = Report['scan'];
  * Describes netstat, ss or similar output that the user supplied: how many lines were parsed, and
  * for which ports the output is complete.
  */
-export type SocketToolOutputReport = NonNullable<ScanReport['listing']>;
+export type SocketListingSummary = NonNullable<ScanReport['listing']>;
 /** The report for one host, if the user supplied the netstat or ss output of several hosts. */
 export type HostReport = Immutable<z.infer<typeof multiHostReportSchema>>['hosts'][number];
 export type QueryResultsReport = Report['asked'];

@@ -291,10 +291,10 @@ export function isMeshProxySourceAddress(address: Address): boolean {
  * timers and retransmissions as zero (`pkg/sentry/fsimpl/proc/task_net.go`). It is `unknown` for
  * saved `ss` or `netstat` output.
  */
-export type Kernel = 'linux' | 'gvisor' | 'unknown';
+export type KernelKind = 'linux' | 'gvisor' | 'unknown';
 
 /** Identifies the kernel from `/proc/version`. gVisor prints either its name or a fixed build date. */
-export function detectKernel(version: string): Kernel {
+export function detectKernel(version: string): KernelKind {
   if (/gvisor|#1 SMP Sun Jan 10 15:06:54 PST 2016/i.test(version)) return 'gvisor';
   return version.startsWith('Linux version') ? 'linux' : 'unknown';
 }

@@ -30,7 +30,7 @@ export type Severity = (typeof SEVERITIES)[number];
  * delaying the shutdown. `going`: the sidecar has responded, and the server is about to stop.
  */
 export const SHUTDOWN_REQUEST_STATES = ['held', 'going'] as const;
-export type StopState = (typeof SHUTDOWN_REQUEST_STATES)[number];
+export type ShutdownRequestState = (typeof SHUTDOWN_REQUEST_STATES)[number];
 /**
  * Whether a peer is reachable over the network. `answered` means that its sidecar responded or that
  * its data arrived recently. The `unanswered` values say what got no response: a connection
@@ -43,7 +43,7 @@ export const PEER_REACHABILITY_STATES = [
   'probe-unanswered',
   'unknown',
 ] as const;
-export type Reach = (typeof PEER_REACHABILITY_STATES)[number];
+export type PeerReachabilityState = (typeof PEER_REACHABILITY_STATES)[number];
 
 export const PEER_STATUSES = [
   'linked',

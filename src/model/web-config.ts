@@ -12,17 +12,17 @@ export type ClientAuthType = (typeof CLIENT_AUTH_TYPES)[number];
 type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
 
 /** A certificate, key or other secret, given either inline or as the path of a file. */
-export type Pem =
+export type InlineOrFileSecret =
   | { readonly kind: 'file'; readonly path: string }
   | { readonly kind: 'inline'; readonly text: string };
 
 /** The TLS settings of a listener. */
 export interface TlsServerConfig {
-  readonly cert: Pem;
-  readonly key: Pem;
+  readonly cert: InlineOrFileSecret;
+  readonly key: InlineOrFileSecret;
   readonly clientAuth: ClientAuthType;
   /** The CA that verifies client certificates, or `null` if they are not verified. */
-  readonly clientCa: Pem | null;
+  readonly clientCa: InlineOrFileSecret | null;
   readonly minVersion: TlsVersion;
   readonly maxVersion: TlsVersion;
 }

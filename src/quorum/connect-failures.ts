@@ -11,7 +11,7 @@ import {
   type QuorumStatus,
 } from './quorum-status.ts';
 import { evaluateReachability } from './reachability.ts';
-import type { LastStableConnectionTimes } from './traffic.ts';
+import type { LastConnectedTimeByMember } from './traffic.ts';
 
 /** A recent failure to connect to a peer. */
 export interface ConnectFailure {
@@ -26,7 +26,7 @@ type FailureInput = QuorumRuleInput & {
   readonly table: SocketTable;
   readonly quorumStatus: QuorumStatus;
   readonly peers: readonly ConfiguredPeer[];
-  readonly lastStableLinks: LastStableConnectionTimes;
+  readonly lastStableLinks: LastConnectedTimeByMember;
 };
 
 /**

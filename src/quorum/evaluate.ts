@@ -12,7 +12,7 @@ import {
   type PeerHeartbeatOutage,
   updateHeartbeats,
 } from './heartbeat.ts';
-import type { EvaluationInput, PeerConnectionHistory } from './input.ts';
+import type { PeerConnectionHistory, QuorumEvaluationInput } from './input.ts';
 import {
   countVoters,
   getMajoritySize,
@@ -27,9 +27,9 @@ import { evaluateConfiguredPeers, evaluateQuorumStatus } from './quorum-status.t
 import { evaluateReadiness } from './readiness.ts';
 import { compareVoterLists, preferServerReportedMembers } from './server-voters.ts';
 import { areMembersListedByServiceIp, replaceServiceIpsWithPodIps } from './service-addresses.ts';
-import type { EvaluatorState } from './state.ts';
+import type { StateBetweenScans } from './state.ts';
 import { findSnapshotTransferConnections } from './syncing.ts';
-import { updateLastStableConnectionTimes, updatePeerTrafficTotals } from './traffic.ts';
+import { recordWhenPeersWereLastConnected, updatePeerTrafficTotals } from './traffic.ts';
 
 /**
  * Decides whether the local member is in a quorum and whether its pod is ready, from the pod's
@@ -38,7 +38,7 @@ import { updateLastStableConnectionTimes, updatePeerTrafficTotals } from './traf
 export function evaluateQuorumAndReadiness(
   table: SocketTable,
   observation: Observation,
-  previous: EvaluatorState,
+  previous: StateBetweenScans,
   configured: EvaluationSettings,
 ): Evaluation {
   const { podName, serverUids } = configured;
@@ -58,7 +58,7 @@ export function evaluateQuorumAndReadiness(
   const scan = { settings, observation, sockets, members };
   const heartbeats = updateHeartbeats(previous.heartbeats, scan);
   const silences = findPeersMissingHeartbeats(heartbeats, scan);
-  const input: EvaluationInput = {
+  const input: QuorumEvaluationInput = {
     ...scan,
     voterSource: ensemble === configured.ensemble ? 'configuration' : 'server',
     size: countVoters(ensemble),
@@ -84,7 +84,7 @@ export function evaluateQuorumAndReadiness(
     voterListDifference: compareVoterLists(configured, ensemble),
     addressHistory: updateAddressHistory(previous.addressHistory, members),
     traffic: updatePeerTrafficTotals(previous.traffic, input),
-    lastStableLinks: updateLastStableConnectionTimes(previous.lastStableLinks, input),
+    lastStableLinks: recordWhenPeersWereLastConnected(previous.lastStableLinks, input),
   };
   return {
     ...result,
@@ -94,8 +94,8 @@ export function evaluateQuorumAndReadiness(
 }
 
 function buildLinkHistory(
-  scan: Pick<EvaluationInput, 'settings' | 'observation' | 'sockets' | 'members'>,
-  previous: EvaluatorState,
+  scan: Pick<QuorumEvaluationInput, 'settings' | 'observation' | 'sockets' | 'members'>,
+  previous: StateBetweenScans,
   silences: readonly PeerHeartbeatOutage[],
 ): PeerConnectionHistory {
   const { sockets } = scan;

@@ -10,7 +10,7 @@ import type { MissingPodState } from './missing-pod.ts';
 import type { QuorumRuleInput } from './peers.ts';
 import type { ConfiguredPeer, QuorumStatus } from './quorum-status.ts';
 import type { VoterListDifference } from './server-voters.ts';
-import type { LastStableConnectionTimes, TrafficByPeer } from './traffic.ts';
+import type { LastConnectedTimeByMember, TrafficByPeer } from './traffic.ts';
 
 /**
  * The values of the kernel's network counters, such as failed TCP connection attempts, at one point
@@ -32,7 +32,7 @@ export interface PeerNetworkHistory {
   /** Samples of the kernel's network counters from the last two minutes, oldest first. */
   readonly counterSamples: readonly KernelCounterSample[];
   readonly traffic: TrafficByPeer;
-  readonly lastStableLinks: LastStableConnectionTimes;
+  readonly lastStableLinks: LastConnectedTimeByMember;
 }
 
 /**

@@ -1,11 +1,14 @@
 import { getQuorumPort, type Heartbeat } from '../model/profile.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import type { Address, Socket } from '../model/socket.ts';
-import type { EvaluationInput } from './input.ts';
+import type { QuorumEvaluationInput } from './input.ts';
 import { groupPortSocketsByPeer, groupSocketsByPeer } from './links.ts';
 import { findMemberByAddress } from './members.ts';
 
-type HeartbeatInput = Pick<EvaluationInput, 'settings' | 'observation' | 'sockets' | 'members'>;
+type HeartbeatInput = Pick<
+  QuorumEvaluationInput,
+  'settings' | 'observation' | 'sockets' | 'members'
+>;
 
 /** Tracks one peer's heartbeats. Times come from the monotonic clock. */
 export interface HeartbeatState {

@@ -39,7 +39,7 @@ export interface PeerConnectionHistory extends ConditionTracker {
  * The settings, sockets, member list and history from which the local member's quorum status and
  * readiness are computed.
  */
-export interface EvaluationInput {
+export interface QuorumEvaluationInput {
   /**
    * The sidecar's settings. If `voterSource` is `server`, the configured member list in
    * `settings.ensemble` has been replaced with the list that the local server reports.

@@ -1,7 +1,7 @@
 import type { Link, ServerSockets } from '../model/link.ts';
 import { getElectionPort, getQuorumPort, needsMajority, type PortSpec } from '../model/profile.ts';
 import { includesAllConnectionsOnPort, includesAllListenersOnPort } from '../model/socket.ts';
-import type { EvaluationInput } from './input.ts';
+import type { QuorumEvaluationInput } from './input.ts';
 import { listRequiredPorts } from './members.ts';
 
 /** The reasons why quorum membership can be unknown, with the message for each. */
@@ -130,7 +130,7 @@ export function getIncompleteScanReason({ coverage }: ServerSockets): UnknownRea
  * socket data was filtered or truncated and could have omitted that socket.
  */
 export function markUnknownIfScanIncomplete(
-  { sockets, settings: { profile }, members }: EvaluationInput,
+  { sockets, settings: { profile }, members }: QuorumEvaluationInput,
   result: RoleAndQuorumMembership,
 ): RoleAndQuorumMembership {
   if (sockets.coverage.kind === 'whole') return result;

@@ -8,7 +8,7 @@ import {
   hasConditionLasted,
   type TrackedConditionKey,
 } from './conditions.ts';
-import type { EvaluationInput, PeerConnectionHistory } from './input.ts';
+import type { PeerConnectionHistory, QuorumEvaluationInput } from './input.ts';
 import { groupPortSocketsByPeer } from './links.ts';
 import { getFreshServerStatus } from './server-status.ts';
 
@@ -44,7 +44,7 @@ export function findFaultyPeers(
     observation,
     sockets,
     members,
-  }: Pick<EvaluationInput, 'settings' | 'observation' | 'sockets' | 'members'>,
+  }: Pick<QuorumEvaluationInput, 'settings' | 'observation' | 'sockets' | 'members'>,
   tracker: ConditionTracker,
 ): PeerConnectionHistory['faultyPeers'] {
   const { quorum } = settings.profile;

@@ -5,7 +5,7 @@ import {
   MAX_RECENT_DATA_AGE_MS,
 } from '../links/stall.ts';
 import { groupBy, memoizeByObject } from '../model/collections.ts';
-import type { Link, MeshInterceptedPeer, ServerSockets } from '../model/link.ts';
+import type { Link, PeerConnectionsToProxy, ServerSockets } from '../model/link.ts';
 import {
   getConnectionsPerMemberPair,
   type PortSpec,
@@ -14,7 +14,7 @@ import {
 import type { PeerReport } from '../model/report.ts';
 import type { Socket } from '../model/socket.ts';
 import { isOneShotScan } from './conditions.ts';
-import type { EvaluationInput, PeerConnectionHistory } from './input.ts';
+import type { PeerConnectionHistory, QuorumEvaluationInput } from './input.ts';
 import {
   hasHeartbeatTimedOut,
   hasStuckReceiveQueue,
@@ -33,7 +33,7 @@ export type PeerStatus = PeerReport['status'];
  * status unless another one proves that the peer is reachable.
  */
 export function getPeerStatusFromConnections(
-  input: EvaluationInput,
+  input: QuorumEvaluationInput,
   links: readonly Link[],
   spec: PortSpec,
 ): PeerStatus {
@@ -86,7 +86,7 @@ export function getPeerStatusFromConnections(
  * sockets show the peer's real address, which the server's own sockets may not.
  */
 export function getPeerStatusFromMeshProxySockets(
-  peer: MeshInterceptedPeer,
+  peer: PeerConnectionsToProxy,
   history: PeerConnectionHistory,
 ): PeerStatus {
   const established = peer.rows.filter(
@@ -124,7 +124,7 @@ const EARLY_STALL_RETRANSMITS = 2;
  * and does not need this check.
  */
 function isAboutToStall(
-  { sockets }: EvaluationInput,
+  { sockets }: QuorumEvaluationInput,
   { peer, rows }: Link,
   spec: PortSpec,
 ): boolean {
@@ -188,7 +188,11 @@ function hasReceivedDataSinceFailure(
  * Returns true if a peer has the minimum number of working connections that the system needs. If
  * both members of a pair open connections, the minimum applies to each direction.
  */
-function hasEnoughLinks(input: EvaluationInput, usable: readonly Link[], spec: PortSpec): boolean {
+function hasEnoughLinks(
+  input: QuorumEvaluationInput,
+  usable: readonly Link[],
+  spec: PortSpec,
+): boolean {
   const minimum = getConnectionsPerMemberPair(spec)?.least ?? 1;
   if (!requiresConnectionInEachDirection(spec)) return usable.length >= minimum;
   const inbound = usable.filter(({ direction }) => direction === 'inbound').length;
@@ -202,7 +206,7 @@ function hasEnoughLinks(input: EvaluationInput, usable: readonly Link[], spec: P
  * that a peer is connected.
  */
 const listRolesWithUnmatchedSources = memoizeByObject(
-  ({ sockets, members, hasServiceAddresses }: EvaluationInput): ReadonlySet<string> => {
+  ({ sockets, members, hasServiceAddresses }: QuorumEvaluationInput): ReadonlySet<string> => {
     const inbound = sockets.links.filter(({ direction }) => direction === 'inbound');
     const sources = new Set(inbound.map(({ peer }) => peer));
     const dialsServices =

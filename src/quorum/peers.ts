@@ -1,12 +1,12 @@
 import { groupBy } from '../model/collections.ts';
-import type { Link, MeshInterceptedPeer, ServerSockets } from '../model/link.ts';
+import type { Link, PeerConnectionsToProxy, ServerSockets } from '../model/link.ts';
 import {
   getQuorumPort,
   type PortSpec,
   requiresConnectionInEachDirection,
 } from '../model/profile.ts';
 import type { Address } from '../model/socket.ts';
-import type { EvaluationInput } from './input.ts';
+import type { QuorumEvaluationInput } from './input.ts';
 import {
   getConnectionsByPortName,
   getSocketsFirstSeenMs,
@@ -51,14 +51,14 @@ export interface QuorumPeers {
    * The remote pods that are connected to the local mesh proxy. All of their connections are
    * redirected to one proxy port, so the sockets do not show which server port they are meant for.
    */
-  readonly captured: readonly (MeshInterceptedPeer & { readonly status: PeerStatus })[];
+  readonly captured: readonly (PeerConnectionsToProxy & { readonly status: PeerStatus })[];
 }
 
 /**
  * The data from which the local member's role and quorum membership are inferred, including its
  * connections grouped by peer.
  */
-export interface QuorumRuleInput extends EvaluationInput {
+export interface QuorumRuleInput extends QuorumEvaluationInput {
   readonly quorumPeers: QuorumPeers;
 }
 
@@ -66,7 +66,7 @@ export interface QuorumRuleInput extends EvaluationInput {
  * Finds the peers that are connected on the port that determines the quorum, and computes whether
  * each peer's connections work.
  */
-export function findQuorumPeers(input: EvaluationInput): QuorumPeers {
+export function findQuorumPeers(input: QuorumEvaluationInput): QuorumPeers {
   const { sockets, history, settings } = input;
   const captured = sockets.capturedPeers.map((peer) => {
     return { ...peer, status: getPeerStatusFromMeshProxySockets(peer, history) };
@@ -107,7 +107,7 @@ export function countConnectedPeers(peers: readonly Peer[]): number {
  * connections also count as members.
  */
 function separateMemberLinks(
-  { sockets, settings, members, history, hasServiceAddresses }: EvaluationInput,
+  { sockets, settings, members, history, hasServiceAddresses }: QuorumEvaluationInput,
   spec: PortSpec,
 ): Pick<QuorumPeers, 'clientLinks' | 'ambiguousCount'> & { readonly links: readonly Link[] } {
   const links = getConnectionsByPortName(sockets, spec.role);

@@ -11,7 +11,7 @@ import {
 import type { PeerReport } from '../model/report.ts';
 import { includesAllListenersOnPort } from '../model/socket.ts';
 import type { ServerFault } from '../model/vocabulary.ts';
-import type { EvaluationInput } from './input.ts';
+import type { QuorumEvaluationInput } from './input.ts';
 import {
   getConnectionsByPortName,
   isConnectionSeenInTwoScans,
@@ -168,7 +168,12 @@ function markUnknownIfPeersAmbiguous(
  * Checks that the local server listens on all ports that it needs in order to work. A port for
  * other members counts as closed if they cannot reach it because it is bound to loopback.
  */
-function checkServingPorts({ sockets, settings, members, size }: EvaluationInput): ListenerState {
+function checkServingPorts({
+  sockets,
+  settings,
+  members,
+  size,
+}: QuorumEvaluationInput): ListenerState {
   const isAlone = size === 1 || size === null;
   const { listeners, provenRoles, mesh } = sockets;
   // Other pods can reach a port that is bound to loopback only if a service mesh proxy forwards

@@ -3,9 +3,9 @@ import type { PeerQueryHistory, PeerResponse } from '../model/evidence.ts';
 import { getQuorumPort, needsMajority, type QuorumRule } from '../model/profile.ts';
 import { hasWeightedQuorum, listWeightedVoters, type QuorumVerifier } from '../model/settings.ts';
 import type { Address, Socket } from '../model/socket.ts';
-import type { Reach } from '../model/vocabulary.ts';
+import type { PeerReachabilityState } from '../model/vocabulary.ts';
 import { getHeartbeatSettings, HEARTBEAT_INTERVALS_UNTIL_LATE } from './heartbeat.ts';
-import type { EvaluationInput } from './input.ts';
+import type { QuorumEvaluationInput } from './input.ts';
 import { getConnectionsByPortName, groupSocketsByPeer } from './links.ts';
 import { findMemberByAddress, getCustomQuorumDefinition } from './members.ts';
 import type { RoleAndQuorumMembership } from './membership.ts';
@@ -112,7 +112,7 @@ export function detectIsolationFromPeerTimeouts(
  * isolates this pod. A follower that still reaches its leader is never considered isolated.
  */
 export function evaluateNetworkIsolation(
-  input: EvaluationInput,
+  input: QuorumEvaluationInput,
   result: RoleAndQuorumMembership,
 ): NetworkIsolationStatus {
   const { observation, settings, members } = input;
@@ -141,7 +141,7 @@ export function evaluateNetworkIsolation(
  * or the failure of one of several networks.
  */
 function receivesDespiteTimeouts(
-  { sockets, settings, members, observation }: EvaluationInput,
+  { sockets, settings, members, observation }: QuorumEvaluationInput,
   { silent, sinceMs }: Extract<NetworkIsolationStatus, { kind: 'isolated' }>,
 ): boolean {
   const spec = getQuorumPort(settings.profile);
@@ -210,9 +210,9 @@ const RESPONSE_VALID_MS = 3_000;
  * the peer.
  */
 export function evaluateReachability(
-  { sockets, observation }: Pick<EvaluationInput, 'sockets' | 'observation'>,
+  { sockets, observation }: Pick<QuorumEvaluationInput, 'sockets' | 'observation'>,
   { name, addresses }: { readonly name: string; readonly addresses: readonly Address[] },
-): Reach {
+): PeerReachabilityState {
   const rows = addresses.flatMap((address) => groupSocketsByPeer(sockets).get(address) ?? []);
   if (rows.some((row) => hasReceivedDataRecently(row))) return 'answered';
   const isAttemptUnanswered = ({ state, retransmits }: Socket): boolean =>

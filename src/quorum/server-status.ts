@@ -2,7 +2,7 @@ import type { Observation } from '../model/observation.ts';
 import type { TrackedServerStatus } from '../model/server-status.ts';
 import type { Address } from '../model/socket.ts';
 import type { ServerFault } from '../model/vocabulary.ts';
-import type { EvaluationInput } from './input.ts';
+import type { QuorumEvaluationInput } from './input.ts';
 import { doesLeaderServeClients, findMemberByAddress } from './members.ts';
 import type { ListenerState, RoleAndQuorumMembership } from './membership.ts';
 
@@ -39,7 +39,7 @@ export function isLeaderByServerStatus({
   observation,
   sockets,
   members,
-}: EvaluationInput): boolean | null {
+}: QuorumEvaluationInput): boolean | null {
   const status = getFreshServerStatus(observation)?.status;
   if (status?.state !== 'serving') return status?.state === 'not-serving' ? false : null;
   if (status.role !== null) return status.role === 'leader' || status.role === 'standalone';
@@ -56,7 +56,7 @@ export function isLeaderByServerStatus({
  * parsed is not a fault by itself.
  */
 export function detectServerFault(
-  { observation, settings, history }: EvaluationInput,
+  { observation, settings, history }: QuorumEvaluationInput,
   result: RoleAndQuorumMembership,
   servingPorts: ListenerState,
 ): ServerFault | null {

@@ -27,7 +27,7 @@ import { isServerFaultTheOnlyProblem } from './quorum-status.ts';
 import type { ReadinessState } from './readiness.ts';
 
 /** Everything that the sidecar remembers from one scan of the pod's sockets to the next. */
-export interface EvaluatorState extends ReadinessState, PeerNetworkHistory {
+export interface StateBetweenScans extends ReadinessState, PeerNetworkHistory {
   readonly conditions: ConditionAges;
   readonly queues: SocketQueueStates;
   readonly connectFailures: readonly ConnectFailure[];
@@ -65,7 +65,7 @@ export interface EvaluatorState extends ReadinessState, PeerNetworkHistory {
   readonly passthrough: boolean;
 }
 
-export const INITIAL_EVALUATOR_STATE: EvaluatorState = {
+export const STATE_BEFORE_FIRST_SCAN: StateBetweenScans = {
   conditions: new Map(),
   queues: new Map(),
   heartbeats: new Map(),
@@ -92,10 +92,10 @@ export const INITIAL_EVALUATOR_STATE: EvaluatorState = {
  * tracked condition, such as a stalled socket, has lasted.
  */
 export function buildStateForNextScan(
-  before: EvaluatorState,
+  before: StateBetweenScans,
   evaluation: Evaluation,
   findingConditions: readonly TrackedConditionKey[],
-): EvaluatorState {
+): StateBetweenScans {
   const { observation, sockets, quorumStatus, history, members, readiness } = evaluation;
   const isIn = quorumStatus.inQuorum.kind === 'in';
   const { owner } = sockets;
@@ -136,9 +136,9 @@ export function buildStateForNextScan(
  * and the heartbeat tracking.
  */
 export function retainSocketHistoryUntilRescan(
-  before: EvaluatorState,
-  after: EvaluatorState,
-): EvaluatorState {
+  before: StateBetweenScans,
+  after: StateBetweenScans,
+): StateBetweenScans {
   const { readiness, bootstrap } = before;
   function merge<Key extends string, Value>(
     previous: ReadonlyMap<Key, Value>,
@@ -223,7 +223,7 @@ function updateCounterSamples(
 export function buildSocketPriorityFilter(
   { ensemble, serverUids }: Pick<EvaluationSettings, 'ensemble' | 'serverUids'>,
   names: DnsAnswers,
-  { serverOwners, proxyOwner }: Pick<EvaluatorState, 'serverOwners' | 'proxyOwner'>,
+  { serverOwners, proxyOwner }: Pick<StateBetweenScans, 'serverOwners' | 'proxyOwner'>,
 ): SocketRetentionFilter {
   const server = serverUids.length > 0 ? serverUids : serverOwners.flatMap(parseUid);
   const uids = new Set(server.length === 0 ? [] : [...server, ...parseUid(proxyOwner ?? '')]);

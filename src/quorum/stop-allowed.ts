@@ -1,11 +1,11 @@
 import { formatNameList } from '../model/lists.ts';
 import { compareNames } from '../model/member-names.ts';
-import type { StopState } from '../model/vocabulary.ts';
-import { checkQuorumIfMembersStop, type QuorumModel } from './ensemble/quorum-model.ts';
+import type { ShutdownRequestState } from '../model/vocabulary.ts';
+import { type ClusterQuorumState, checkQuorumIfMembersStop } from './ensemble/quorum-model.ts';
 import { computeMajorityThreshold } from './members.ts';
 
 export interface StopDecisionInput {
-  readonly model: QuorumModel;
+  readonly model: ClusterQuorumState;
   /** The name of the member whose pod is terminating, as it appears in `model.members`. */
   readonly name: string;
   /**
@@ -27,7 +27,7 @@ export interface StopDecisionInput {
   readonly stopping: readonly {
     readonly name: string;
     readonly pod: string;
-    readonly state: StopState;
+    readonly state: ShutdownRequestState;
   }[];
   /**
    * The voters whose sidecars responded earlier but now time out. They are treated as lost,

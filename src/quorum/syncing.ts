@@ -1,6 +1,6 @@
 import type { Link } from '../model/link.ts';
 import { getHeartbeatSettings } from './heartbeat.ts';
-import type { EvaluationInput } from './input.ts';
+import type { QuorumEvaluationInput } from './input.ts';
 import { getConnectionsByPortName } from './links.ts';
 
 /**
@@ -25,7 +25,7 @@ const MIN_MISSED_HEARTBEATS = 2;
 export function findSnapshotTransferConnections({
   settings,
   sockets,
-}: Pick<EvaluationInput, 'settings' | 'sockets'>): ReadonlySet<Link> {
+}: Pick<QuorumEvaluationInput, 'settings' | 'sockets'>): ReadonlySet<Link> {
   const port = getHeartbeatSettings(settings);
   if (port === null || settings.profile.quorum.kind !== 'hub') return new Set();
   const minSilenceMs = MIN_MISSED_HEARTBEATS * port.heartbeat.everyMs;

@@ -1,5 +1,5 @@
 import { type Address, formatFourTuple, type Socket } from '../model/socket.ts';
-import type { EvaluationInput } from './input.ts';
+import type { QuorumEvaluationInput } from './input.ts';
 import { getSocketAge, groupSocketsByPeer } from './links.ts';
 import { findMemberByAddress, type Member } from './members.ts';
 
@@ -72,7 +72,7 @@ export function getPeerNameOrAddress(members: readonly Member[], peer: Address):
  */
 export function updatePeerTrafficTotals(
   before: TrafficByPeer,
-  input: Pick<EvaluationInput, 'sockets' | 'members' | 'observation'>,
+  input: Pick<QuorumEvaluationInput, 'sockets' | 'members' | 'observation'>,
 ): TrafficByPeer {
   const present = readCountersByPeer(input);
   const gone = input.members.filter(({ name }) => before.has(name) && !present.has(name));
@@ -99,7 +99,7 @@ export function updatePeerTrafficTotals(
 function readCountersByPeer({
   sockets,
   members,
-}: Pick<EvaluationInput, 'sockets' | 'members' | 'observation'>): Map<
+}: Pick<QuorumEvaluationInput, 'sockets' | 'members' | 'observation'>): Map<
   string,
   Map<string, TrafficCounters>
 > {
@@ -184,12 +184,12 @@ const MIN_STABLE_LINK_MS = 1_000;
  * Records when each member last had a stable connection, keyed by member name. A connection is
  * stable if it outlasts the application's handshake.
  */
-export type LastStableConnectionTimes = ReadonlyMap<string, number>;
+export type LastConnectedTimeByMember = ReadonlyMap<string, number>;
 
-export function updateLastStableConnectionTimes(
-  before: LastStableConnectionTimes,
-  { sockets, members, history }: EvaluationInput,
-): LastStableConnectionTimes {
+export function recordWhenPeersWereLastConnected(
+  before: LastConnectedTimeByMember,
+  { sockets, members, history }: QuorumEvaluationInput,
+): LastConnectedTimeByMember {
   const { nowMs } = history;
   const names = new Set(members.map(({ name }) => name));
   const lastStable = new Map([...before].filter(([name]) => names.has(name)));

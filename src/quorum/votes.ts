@@ -5,7 +5,7 @@ import {
 } from '../model/profile.ts';
 import type { Ensemble } from '../model/settings.ts';
 import type { Address, Socket } from '../model/socket.ts';
-import type { EvaluationInput } from './input.ts';
+import type { QuorumEvaluationInput } from './input.ts';
 import { getSocketsFirstSeenMs, isConnectionSeenInTwoScans, isPendingConnect } from './links.ts';
 import { countObservers, findMemberByAddress, type Member } from './members.ts';
 import {
@@ -133,7 +133,7 @@ function limitToEnsembleSize(
 }
 
 /** Counts the peers that have only pending connection attempts. */
-function countUnansweredPeers({ history }: EvaluationInput, peers: readonly Peer[]): number {
+function countUnansweredPeers({ history }: QuorumEvaluationInput, peers: readonly Peer[]): number {
   return peers.filter(
     ({ address, links }) =>
       address !== null &&
@@ -168,7 +168,7 @@ function listLinkedPeers(peers: readonly Peer[], spec: PortSpec): LinkedPeer[] {
  * peer is no longer ignored after `persistMs`, because it may be a real voter.
  */
 function dropTransientPeers(
-  { settings, history }: EvaluationInput,
+  { settings, history }: QuorumEvaluationInput,
   linked: LinkedPeer[],
 ): LinkedPeer[] {
   const { ensemble } = settings;
@@ -200,7 +200,7 @@ interface VoterMatch {
 
 /** Counts the distinct voters among the connected peers. */
 function matchVoters(
-  { settings: { ensemble }, members, history, hasServiceAddresses }: EvaluationInput,
+  { settings: { ensemble }, members, history, hasServiceAddresses }: QuorumEvaluationInput,
   seen: readonly SeenPeer[],
 ): VoterMatch {
   const linked = new Set<Member>();
@@ -312,7 +312,7 @@ export function countVotesAndCheckQuorum(
  * - At least `needed` missing voters resolve to this pod's address or to another IP family.
  */
 function areAddressesTranslated(
-  { sockets, members, hadUnmatchedVotes }: EvaluationInput,
+  { sockets, members, hadUnmatchedVotes }: QuorumEvaluationInput,
   { unknownAddresses, missing }: LinkedVoters,
   needed: number,
 ): boolean {

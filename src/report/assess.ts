@@ -7,14 +7,14 @@ import {
   type PostScanActions,
   planPostScanActions,
 } from '../quorum/post-scan-actions.ts';
-import { buildStateForNextScan, type EvaluatorState } from '../quorum/state.ts';
+import { buildStateForNextScan, type StateBetweenScans } from '../quorum/state.ts';
 import { buildReport } from './build-report.ts';
 import { buildFailedScanReport } from './failed-scan.ts';
 import { listSymptomsToTrack } from './findings/index.ts';
 
 export interface MemberHealthAssessment extends PostScanActions {
   readonly report: Report;
-  readonly state: EvaluatorState;
+  readonly state: StateBetweenScans;
 }
 
 /**
@@ -24,7 +24,7 @@ export interface MemberHealthAssessment extends PostScanActions {
  */
 export function assessMemberHealth(
   observation: Observation,
-  state: EvaluatorState,
+  state: StateBetweenScans,
   settings: EvaluationSettings,
 ): MemberHealthAssessment {
   const { table } = observation;

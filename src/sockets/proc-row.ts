@@ -45,7 +45,7 @@ export const TCP_TIMER_BY_NUMBER: readonly SocketTimer[] = [
  * The leading fields of a line of `/proc/net/tcp`. The scanner uses the ports and state to skip
  * irrelevant sockets without parsing the rest of the line.
  */
-export interface SocketLinePrefix {
+export interface SocketPortsAndState {
   /** The number of hex digits in an address: 8 for IPv4 and 32 for IPv6. */
   digits: number;
   /** The byte offset of the local address in the buffer. */
@@ -56,7 +56,7 @@ export interface SocketLinePrefix {
 }
 
 /** Returns the offset of the `tx_queue` column. */
-function getQueuesOffset(head: SocketLinePrefix): number {
+function getQueuesOffset(head: SocketPortsAndState): number {
   return head.at + 2 * (head.digits + 6) + 3;
 }
 
@@ -65,11 +65,11 @@ function getQueuesOffset(head: SocketLinePrefix): number {
  * them to `head`. Returns an error code if the line is malformed. Columns are located relative to
  * the first colon, because the line number before it gets wider above 9999.
  */
-export function parseSocketLinePrefix(
+export function parseSocketPortsAndState(
   bytes: Uint8Array,
   from: number,
   end: number,
-  head: SocketLinePrefix,
+  head: SocketPortsAndState,
 ): SocketLineParseError | null {
   let colon = from;
   while (colon < end && bytes[colon] !== COLON) colon += 1;
@@ -100,7 +100,7 @@ export function parseSocketLinePrefix(
 export function parseSocketQueuesAndUid(
   bytes: Uint8Array,
   end: number,
-  head: SocketLinePrefix,
+  head: SocketPortsAndState,
 ): (SocketQueuesAndUid & { readonly probes: number }) | SocketLineParseError {
   const queues = getQueuesOffset(head);
   const uidEnd = findColumnEnd(bytes, queues + 38, end);
@@ -121,7 +121,7 @@ export function parseSocketQueuesAndUid(
 }
 
 /** Hashes the remote address without allocating a string. */
-export function hashRemoteAddress(bytes: Uint8Array, head: SocketLinePrefix): number {
+export function hashRemoteAddress(bytes: Uint8Array, head: SocketPortsAndState): number {
   const end = head.at + 2 * head.digits + 6;
   const last = parseHex(bytes, end - 8, 8);
   return head.digits === 8 ? last : (parseHex(bytes, end - 16, 8) % 2 ** 21) * 2 ** 32 + last;
@@ -136,7 +136,7 @@ const MESH_PROXY_SOURCE_ADDRESS = { little: 0x0600_007f, big: 0x7f00_0006 } as c
 /** Whether the local address is 127.0.0.6, from which Istio and Kuma dial the application. */
 export function hasMeshProxySourceAddress(
   bytes: Uint8Array,
-  head: SocketLinePrefix,
+  head: SocketPortsAndState,
   littleEndian: boolean,
 ): boolean {
   if (head.digits !== 8) return false;
@@ -149,7 +149,7 @@ export function hasMeshProxySourceAddress(
 export function parseProcSocketLine(
   bytes: Uint8Array,
   end: number,
-  head: SocketLinePrefix,
+  head: SocketPortsAndState,
   littleEndian: boolean,
 ): Socket | SocketLineParseError {
   const { digits, localPort, remotePort, state } = head;

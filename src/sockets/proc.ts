@@ -2,7 +2,7 @@ import { closeSync, readSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { join } from 'node:path';
 import type { KernelTcpCounters } from '../model/report.ts';
-import { detectKernel, type Kernel } from '../model/socket.ts';
+import { detectKernel, type KernelKind } from '../model/socket.ts';
 import {
   createTooLargeError,
   type OpenFile,
@@ -19,9 +19,9 @@ import {
   hashRemoteAddress,
   hasMeshProxySourceAddress,
   parseProcSocketLine,
-  parseSocketLinePrefix,
+  parseSocketPortsAndState,
   parseSocketQueuesAndUid,
-  type SocketLinePrefix,
+  type SocketPortsAndState,
 } from './proc-row.ts';
 import type {
   ProcNetTcpFile,
@@ -181,7 +181,7 @@ const MAX_VERSION_BYTES = 4_096;
  * Identifies the kind of kernel from `/proc/version`. Returns `unknown` if the file is unreadable,
  * for example because a saved copy of /proc does not include it.
  */
-export async function readKernelKind(root: string): Promise<Kernel> {
+export async function readKernelKind(root: string): Promise<KernelKind> {
   try {
     return detectKernel(await readRegularFile(`${root}/version`, MAX_VERSION_BYTES));
   } catch {
@@ -211,7 +211,13 @@ const MAX_ROW_BYTES = 512;
 export function createProcNetTcpParser(options: ProcNetTcpParserOptions) {
   const { littleEndian = endianness() === 'LE' } = options;
   const builder = createSocketTableBuilder(options);
-  const head: SocketLinePrefix = { digits: 8, at: 0, localPort: 0, remotePort: 0, state: 'close' };
+  const head: SocketPortsAndState = {
+    digits: 8,
+    at: 0,
+    localPort: 0,
+    remotePort: 0,
+    state: 'close',
+  };
   let rowBytes: Uint8Array = Buffer.alloc(0);
   let rowEnd = 0;
   const row: SocketTableEntry = {
@@ -232,7 +238,7 @@ export function createProcNetTcpParser(options: ProcNetTcpParserOptions) {
   function readRow(bytes: Uint8Array, from: number, end: number): void {
     if (isBlankOrHeader(bytes, from, end)) return;
     const error =
-      end - from > MAX_ROW_BYTES ? 'long' : parseSocketLinePrefix(bytes, from, end, head);
+      end - from > MAX_ROW_BYTES ? 'long' : parseSocketPortsAndState(bytes, from, end, head);
     rowBytes = bytes;
     rowEnd = end;
     if (error === null) builder.keep(row);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { before } from 'node:test';
 import { parseAllDocuments, stringify } from 'yaml';
 import * as z from 'zod';
-import { isTestedProfile } from '../../src/model/profile.ts';
+import { isTestedAgainstRealServers } from '../../src/model/profile.ts';
 import type { Report } from '../../src/model/report.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { FIXTURES, OPTION_SETS, runInject } from '../commands/inject/fixtures.ts';
@@ -102,7 +102,7 @@ clusterCase(
       }
       const profile = PROFILES.get(name);
       const ways =
-        profile === undefined || isTestedProfile(profile)
+        profile === undefined || isTestedAgainstRealServers(profile)
           ? OPTION_SETS
           : OPTION_SETS.filter((way) => !way.includes('--gate'));
       const texts = ways.map((way) => runInject(text, ...way, ...more).text);

@@ -1,12 +1,12 @@
 import {
-  type Invocation,
-  type InvocationInputs,
-  resolveInvocation,
+  type CliArgsAndEnvironment,
+  type ParsedCliCommand,
+  parseCliCommand,
 } from '../../src/config/invocation.ts';
 
 export interface TestInputs {
   readonly argv?: readonly string[];
-  readonly environment?: InvocationInputs['environment'];
+  readonly environment?: CliArgsAndEnvironment['environment'];
   /** The text of the configuration file, whatever its name. */
   readonly file?: string;
   readonly hostname?: string;
@@ -21,8 +21,8 @@ export function invoke({
   file,
   hostname = 'zk-0',
   hosts,
-}: TestInputs): Promise<Invocation> {
-  return resolveInvocation({
+}: TestInputs): Promise<ParsedCliCommand> {
+  return parseCliCommand({
     argv,
     environment,
     hostname,

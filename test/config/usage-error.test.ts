@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { computeEditDistance, didYouMean, findClosestMatch } from '../../src/config/usage-error.ts';
+import {
+  computeEditDistance,
+  findClosestMatch,
+  formatTypoSuggestion,
+} from '../../src/config/usage-error.ts';
 
 test('insertions, deletions, replacements and swaps each count as one edit', () => {
   assert.equal(computeEditDistance('members', 'members'), 0);
@@ -40,6 +44,6 @@ test('suggests nothing if no candidate is similar', () => {
   assert.equal(findClosestMatch('zk', profiles), null);
   assert.equal(findClosestMatch('consul', profiles), null);
   assert.equal(findClosestMatch('-x', ['--ask', '--json', '--proc']), null);
-  assert.equal(didYouMean('zk', profiles, 'see the list'), 'see the list');
-  assert.equal(didYouMean('etdc', profiles, 'see the list'), 'did you mean etcd?');
+  assert.equal(formatTypoSuggestion('zk', profiles, 'see the list'), 'see the list');
+  assert.equal(formatTypoSuggestion('etdc', profiles, 'see the list'), 'did you mean etcd?');
 });

@@ -2,7 +2,7 @@ import { type DnsAnswer, UNKNOWN_POD } from '../../src/model/names.ts';
 import type { Profile } from '../../src/model/profile.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { Ensemble, EvaluationSettings } from '../../src/model/settings.ts';
-import { type EvaluatorState, INITIAL_EVALUATOR_STATE } from '../../src/quorum/state.ts';
+import { STATE_BEFORE_FIRST_SCAN, type StateBetweenScans } from '../../src/quorum/state.ts';
 import { assessMemberHealth } from '../../src/report/assess.ts';
 import { PEERS, POD } from '../links/rows.ts';
 import { observe, published } from '../quorum/observation.ts';
@@ -48,7 +48,7 @@ export function createEvaluator(
   );
   const seen = observe(flood.rows(profile, count), { names }, profile);
   const observation = { ...seen, podAddresses: knowsPod ? seen.podAddresses : null };
-  let memory: EvaluatorState = INITIAL_EVALUATOR_STATE;
+  let memory: StateBetweenScans = STATE_BEFORE_FIRST_SCAN;
   let nowMs = 0;
   return {
     once() {

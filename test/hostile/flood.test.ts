@@ -7,8 +7,8 @@ import type { Socket, SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import {
   buildSocketPriorityFilter,
-  type EvaluatorState,
-  INITIAL_EVALUATOR_STATE,
+  STATE_BEFORE_FIRST_SCAN,
+  type StateBetweenScans,
 } from '../../src/quorum/state.ts';
 import { assessMemberHealth } from '../../src/report/assess.ts';
 import { createProcNetTcpParser } from '../../src/sockets/proc.ts';
@@ -27,7 +27,7 @@ const FLOOD_SIZE = 4_500;
  * previous one.
  */
 function watch(rows: readonly Socket[], before: readonly Socket[], ensemble: Ensemble): Report {
-  let memory: EvaluatorState = INITIAL_EVALUATOR_STATE;
+  let memory: StateBetweenScans = STATE_BEFORE_FIRST_SCAN;
   const settings = { ...AGENT, ensemble };
   let report: Report | null = null;
   for (let nowMs = 0; nowMs < 11_000; nowMs += 1_000) {

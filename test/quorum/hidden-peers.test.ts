@@ -5,7 +5,7 @@ import type { Report } from '../../src/model/report.ts';
 import type { EvaluationSettings } from '../../src/model/settings.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { kafkaKraft } from '../../src/profiles/kafka-kraft.ts';
-import { INITIAL_EVALUATOR_STATE } from '../../src/quorum/state.ts';
+import { STATE_BEFORE_FIRST_SCAN } from '../../src/quorum/state.ts';
 import { assessMemberHealth } from '../../src/report/assess.ts';
 import {
   buildTable,
@@ -109,7 +109,7 @@ function scanSockets(
   settings: EvaluationSettings,
 ): Report {
   const observation = observe(buildTable(rows, 4096, profile));
-  return assessMemberHealth(observation, INITIAL_EVALUATOR_STATE, { ...settings, profile }).report;
+  return assessMemberHealth(observation, STATE_BEFORE_FIRST_SCAN, { ...settings, profile }).report;
 }
 
 test('the delivery mode is remembered without peers and forgotten when the mesh disappears', () => {

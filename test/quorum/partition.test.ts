@@ -3,7 +3,10 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import type { EnsembleTopology } from '../../src/model/ensemble.ts';
 import type { PeerResponse } from '../../src/model/evidence.ts';
-import { PEER_REACHABILITY_STATES, type Reach } from '../../src/model/vocabulary.ts';
+import {
+  PEER_REACHABILITY_STATES,
+  type PeerReachabilityState,
+} from '../../src/model/vocabulary.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { type ConditionAges, updateConditionAges } from '../../src/quorum/conditions.ts';
 import {
@@ -25,7 +28,7 @@ import { answered } from '../report/captured-ensemble.ts';
 const ALL = [1, 2, 3, 4, 5].map((n) => `zk-${n}`);
 
 /** The reachability that each member reports. It is `answered` unless the pair is partitioned. */
-type ReachReporter = (from: string, to: string) => Reach;
+type ReachReporter = (from: string, to: string) => PeerReachabilityState;
 
 const partitionPairs =
   (...pairs: readonly (readonly [number, number])[]): ReachReporter =>
@@ -259,7 +262,10 @@ test('a partition always requires positive evidence', () => {
 });
 
 test('combining reachability is symmetric and requires that both ends agree', () => {
-  const anyReach = fc.constantFrom<Reach | 'unasked'>(...PEER_REACHABILITY_STATES, 'unasked');
+  const anyReach = fc.constantFrom<PeerReachabilityState | 'unasked'>(
+    ...PEER_REACHABILITY_STATES,
+    'unasked',
+  );
   fc.assert(
     fc.property(anyReach, anyReach, (a, b) => {
       const pairState = getMutualReachability(a, b);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PeerQueryHistory, PeerResponse } from '../../src/model/evidence.ts';
 import type { Socket } from '../../src/model/socket.ts';
-import type { Reach } from '../../src/model/vocabulary.ts';
+import type { PeerReachabilityState } from '../../src/model/vocabulary.ts';
 import { APP, buildTable, member, PEERS, POD, row, unanswered } from '../links/rows.ts';
 import { withVitals } from '../links/vitals.ts';
 import { peers, silent } from './asked-evidence.ts';
@@ -14,7 +14,10 @@ const ALONE = member(POD, 'other');
 const TIMEOUT: PeerResponse = { kind: 'timeout', reason: 'no answer' };
 const NO_REPORT: PeerResponse = { kind: 'not-understood', rttMs: 1, reason: 'of another release' };
 
-function reach(rows: readonly Socket[], seen: ObservationOverrides = {}): Reach | undefined {
+function reach(
+  rows: readonly Socket[],
+  seen: ObservationOverrides = {},
+): PeerReachabilityState | undefined {
   const report = scanOnce([...ALONE, ...rows], {}, seen);
   return report.peers.find(({ name }) => name === PEER)?.reach;
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { buildSocketPriorityFilter, INITIAL_EVALUATOR_STATE } from '../../src/quorum/state.ts';
+import { buildSocketPriorityFilter, STATE_BEFORE_FIRST_SCAN } from '../../src/quorum/state.ts';
 import { published } from './observation.ts';
 import { listByName } from './scans.ts';
 
@@ -10,13 +10,13 @@ test('connections with members are prioritized only after every member has an ad
   const some = buildSocketPriorityFilter(
     settings,
     new Map([['zk-0', first]]),
-    INITIAL_EVALUATOR_STATE,
+    STATE_BEFORE_FIRST_SCAN,
   );
   assert.equal(some.isMember, null);
   const all = new Map([
     ['zk-0', first],
     ['zk-1', published(0, '10.0.0.2')],
   ]);
-  const { isMember } = buildSocketPriorityFilter(settings, all, INITIAL_EVALUATOR_STATE);
+  const { isMember } = buildSocketPriorityFilter(settings, all, STATE_BEFORE_FIRST_SCAN);
   assert.deepEqual([isMember?.('10.0.0.2'), isMember?.('10.0.0.3')], [true, false]);
 });

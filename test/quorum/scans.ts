@@ -5,7 +5,7 @@ import type { Finding, Report } from '../../src/model/report.ts';
 import type { Ensemble, EvaluationSettings } from '../../src/model/settings.ts';
 import type { Socket, SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { type EvaluatorState, INITIAL_EVALUATOR_STATE } from '../../src/quorum/state.ts';
+import { STATE_BEFORE_FIRST_SCAN, type StateBetweenScans } from '../../src/quorum/state.ts';
 import { assessMemberHealth, type MemberHealthAssessment } from '../../src/report/assess.ts';
 import { readKernelTcpCounters, readProcSocketTables } from '../../src/sockets/proc.ts';
 import { groupPortsByPurpose } from '../../src/sockets/table.ts';
@@ -65,7 +65,7 @@ export function scanOnce(
   const settings = { ...ONE_SHOT, ...changes };
   return assessMemberHealth(
     observe(rows, overrides, settings.profile),
-    INITIAL_EVALUATOR_STATE,
+    STATE_BEFORE_FIRST_SCAN,
     settings,
   ).report;
 }
@@ -114,7 +114,7 @@ export interface ScanSequence {
 
 export function startScans(changes: Partial<EvaluationSettings> = {}): ScanSequence {
   const settings = { ...AGENT, ...changes };
-  let state: EvaluatorState = INITIAL_EVALUATOR_STATE;
+  let state: StateBetweenScans = STATE_BEFORE_FIRST_SCAN;
   let newest: MemberHealthAssessment | null = null;
   return {
     scan(nowMs, rows, overrides = {}) {

@@ -6,7 +6,10 @@ import type { Report } from '../../src/model/report.ts';
 import { createServerStatus, recordServerStatus } from '../../src/model/server-status.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { buildQuorumModel, type QuorumModel } from '../../src/quorum/ensemble/quorum-model.ts';
+import {
+  type ClusterQuorumState,
+  computeClusterQuorumState,
+} from '../../src/quorum/ensemble/quorum-model.ts';
 import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
 import { listens, member, row, unanswered } from '../links/rows.ts';
 import { peers } from './asked-evidence.ts';
@@ -65,7 +68,7 @@ function listSockets(
 /** Evaluates every member twice: first alone, and then with the first reports of its peers. */
 export function simulate(
   scenario: Scenario,
-): (index: number) => { report: Report; model: QuorumModel } {
+): (index: number) => { report: Report; model: ClusterQuorumState } {
   const { profile = zookeeper, conditions, withoutProbe = [], listSizes = [] } = scenario;
   const addresses = conditions.map((_, index) => toAddress(index));
   const scan = (self: number, answers: ReadonlyMap<string, PeerResponse>): Report => {
@@ -102,6 +105,6 @@ export function simulate(
     );
     const report = scan(self, answers);
     const view = buildEnsembleView({ own: report, answers, profile, observers: new Set() });
-    return { report, model: buildQuorumModel(view, profile.quorum) };
+    return { report, model: computeClusterQuorumState(view, profile.quorum) };
   };
 }

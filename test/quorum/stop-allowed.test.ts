@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import type { StopState } from '../../src/model/vocabulary.ts';
+import type { ShutdownRequestState } from '../../src/model/vocabulary.ts';
 import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
 import { decideIfServerMayStop, type StopDecisionInput } from '../../src/quorum/stop-allowed.ts';
 import { MEMBER_CONDITIONS, type Scenario, simulate, toAddress } from './simulated-ensemble.ts';
@@ -30,7 +30,7 @@ function decide(
   }).kind;
 }
 
-function requestStop(index: number, state: StopState = 'held') {
+function requestStop(index: number, state: ShutdownRequestState = 'held') {
   return { name: toAddress(index), pod: toAddress(index), state };
 }
 
@@ -131,7 +131,7 @@ test('a majority remains in any interleaving of stop requests', () => {
   const { model } = simulate(FIVE)(0);
   fc.assert(
     fc.property(fc.array(fc.nat(4), { minLength: 40, maxLength: 60 }), (steps) => {
-      const requests = new Map<number, StopState>();
+      const requests = new Map<number, ShutdownRequestState>();
       const stopped = new Set<number>();
       for (const self of steps) {
         const state = requests.get(self);

@@ -6,7 +6,7 @@ import { FINDING_CODES, type FindingCode } from '../../src/model/findings.ts';
 import type { Report } from '../../src/model/report.ts';
 import { createServerStatus, type ServerStatus } from '../../src/model/server-status.ts';
 import type { Socket, TcpInfo } from '../../src/model/socket.ts';
-import type { Reach } from '../../src/model/vocabulary.ts';
+import type { PeerReachabilityState } from '../../src/model/vocabulary.ts';
 import { elasticsearch } from '../../src/profiles/elasticsearch.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
 import { redisCluster } from '../../src/profiles/redis-cluster.ts';
@@ -85,7 +85,7 @@ function createSecondLeaderStep(): Step {
 function partitionPeers(): Step {
   const answers = new Map(
     PEERS.map((name, at) => {
-      const reach = (other: string): Reach =>
+      const reach = (other: string): PeerReachabilityState =>
         PEERS[1 - at] === other ? 'probe-unanswered' : 'answered';
       const other = {
         ...scanSockets(LOOKING),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { INITIAL_EVALUATOR_STATE } from '../../src/quorum/state.ts';
+import { STATE_BEFORE_FIRST_SCAN } from '../../src/quorum/state.ts';
 import { assessMemberHealth } from '../../src/report/assess.ts';
 import { markReportStale } from '../../src/report/failed-scan.ts';
 import {
@@ -144,7 +144,7 @@ test('the list of links is capped and has unhealthy links first', () => {
 test('a listener on an address of another host is ignored', () => {
   assert.equal(scanOnce([listens('10.1.2.3:2181')]).role, 'absent');
   assert.equal(
-    assessMemberHealth(observe([]), INITIAL_EVALUATOR_STATE, AGENT).report.role,
+    assessMemberHealth(observe([]), STATE_BEFORE_FIRST_SCAN, AGENT).report.role,
     'absent',
   );
 });

@@ -5,7 +5,7 @@ import type {
 } from '../../model/evidence.ts';
 import type { Address } from '../../model/socket.ts';
 import { parseBoundedJson } from '../bounded.ts';
-import { type BoundedGetOptions, type HttpGetResult, sendBoundedGet } from '../bounded-get.ts';
+import { type HttpGetOptions, type HttpGetResult, sendHttpGetWithLimits } from '../bounded-get.ts';
 import { readConnectFailures, readInboundClusters, readOutboundTlsModes } from './clusters.ts';
 import { parseEnvoyServerInfo } from './info.ts';
 import { readInboundListeners } from './listeners.ts';
@@ -18,7 +18,7 @@ import { describeEnvoyPort } from './ports.ts';
 const LOOPBACK_HOSTS = ['127.0.0.1', '::1'] as const;
 export const ENVOY_ADMIN_PORT = 15_000;
 
-type GetLimits = Pick<BoundedGetOptions, 'timeoutMs' | 'maxBytes'>;
+type GetLimits = Pick<HttpGetOptions, 'timeoutMs' | 'maxBytes'>;
 
 export interface EnvoyAdminQueryOptions {
   readonly watchedPorts: readonly number[];
@@ -183,7 +183,7 @@ async function getJson(
       reason: 'the timeout for querying Envoy expired before this request was sent',
     };
   const { port = ENVOY_ADMIN_PORT, maxBytes } = query;
-  const { get = (_, limits) => sendBoundedGet({ host, port, path, ...limits }) } = query;
+  const { get = (_, limits) => sendHttpGetWithLimits({ host, port, path, ...limits }) } = query;
   const result = await get(path, { timeoutMs, maxBytes });
   switch (result.kind) {
     case 'body': {

@@ -1,7 +1,7 @@
 import type {
   EnvoyConnectFailureCount,
   InboundForwardingTarget,
-  OutboundTransport,
+  OutboundTlsConfig,
 } from '../../model/evidence.ts';
 import type { Address } from '../../model/socket.ts';
 import { parseAddress } from '../../sockets/printed-address.ts';
@@ -75,7 +75,7 @@ function listClusters(dump: unknown): readonly unknown[] | null {
 }
 
 /** Maps each port to whether Envoy uses TLS or plaintext for connections to other members. */
-export type OutboundTlsModesByPort = ReadonlyMap<number, OutboundTransport>;
+export type OutboundTlsModesByPort = ReadonlyMap<number, OutboundTlsConfig>;
 
 /**
  * Returns, for each port, whether Envoy uses TLS to connect to the pods of a headless Service.
@@ -88,7 +88,7 @@ export function readOutboundTlsModes(dump: unknown): OutboundTlsModesByPort | nu
   const clusters = listClusters(dump);
   if (clusters === null) return null;
   const hosts = new Map<number, ReadonlySet<string>>();
-  const sending = new Map<number, OutboundTransport>();
+  const sending = new Map<number, OutboundTlsConfig>();
   for (const cluster of clusters) {
     const port = parseInboundPort(getString(cluster, 'name'));
     if (port !== null) hosts.set(port, readServiceHosts(cluster));

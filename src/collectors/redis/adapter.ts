@@ -9,7 +9,7 @@ import {
 } from '../server/connection.ts';
 import {
   encodeCommand,
-  getErrorCode,
+  getRedisErrorCode,
   parseReplies,
   type RedisCommand,
   type RedisReply,
@@ -78,7 +78,7 @@ export function convertUnexpectedReplyToStatus(
   command: string,
   reply: RedisReply | undefined,
 ): ServerStatus {
-  const code = getErrorCode(reply);
+  const code = getRedisErrorCode(reply);
   if (code === 'LOADING')
     return createServerStatus('not-serving', { reason: 'the server is loading its data set' });
   if (code === null)

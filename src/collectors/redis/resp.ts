@@ -17,7 +17,7 @@ export function encodeCommand(command: RedisCommand): string {
 }
 
 /** Returns the code of an error reply, or null for any other reply. */
-export function getErrorCode(reply: RedisReply | undefined): string | null {
+export function getRedisErrorCode(reply: RedisReply | undefined): string | null {
   return typeof reply === 'object' && reply !== null && 'error' in reply ? reply.error : null;
 }
 

@@ -5,7 +5,7 @@ import {
   createRedisAdapter,
   type RedisCommandSender,
 } from './adapter.ts';
-import { getErrorCode, type RedisReply } from './resp.ts';
+import { getRedisErrorCode, type RedisReply } from './resp.ts';
 
 interface MonitoredMaster {
   readonly name: string;
@@ -33,7 +33,7 @@ async function querySentinel(send: RedisCommandSender): Promise<ServerStatus> {
     return createServerStatus('unknown', { reason: 'the sentinel does not monitor a master' });
   const replies = await send(masters.map(({ name }) => ['SENTINEL', 'CKQUORUM', name]));
   const unexpected = replies.find(
-    (reply) => parseUsableCount(reply) === null && getErrorCode(reply) !== 'NOQUORUM',
+    (reply) => parseUsableCount(reply) === null && getRedisErrorCode(reply) !== 'NOQUORUM',
   );
   if (unexpected !== undefined)
     return convertUnexpectedReplyToStatus('SENTINEL CKQUORUM', unexpected);

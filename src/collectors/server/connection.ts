@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module';
 import { connect, isIP, type Socket } from 'node:net';
 import type * as Tls from 'node:tls';
-import type { SrvrFailure } from '../../model/evidence.ts';
+import type { StatusRequestFailureReason } from '../../model/evidence.ts';
 import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
 import { createBoundedBuffer } from '../bounded.ts';
 import type { HttpClientConfig } from '../bounded-get.ts';
@@ -22,9 +22,9 @@ export interface ServerTarget {
  * response, which could contain the credentials that were sent.
  */
 export class RequestError extends Error {
-  readonly reason: SrvrFailure;
+  readonly reason: StatusRequestFailureReason;
 
-  constructor(reason: SrvrFailure, message: string) {
+  constructor(reason: StatusRequestFailureReason, message: string) {
     super(message);
     this.reason = reason;
   }

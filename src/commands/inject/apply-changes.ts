@@ -12,7 +12,7 @@ import { formatObjectName } from './manifest.ts';
 import { type FieldChange, type FieldPath, type Json, SIDECAR_FIELD_PATHS } from './sidecar.ts';
 import { formatFieldName, INJECTED_ANNOTATION_PATH, type UndoRecord } from './undo-record.ts';
 import { expandYamlAliasesOnPath } from './yaml/aliases.ts';
-import { type EditStep, runEditSteps } from './yaml/editor.ts';
+import { applyYamlEditSteps, type YamlEditStep } from './yaml/editor.ts';
 import {
   findYamlChildEntry,
   findYamlNodeAtPath,
@@ -61,7 +61,7 @@ const UNRECORDED_FIELDS = [...SIDECAR_FIELD_PATHS, INJECTED_ANNOTATION_PATH].map
  */
 export function applyStatefulSetChanges(text: string, sets: readonly StatefulSetChanges[]): string {
   const targets = sets.map((set): Target => ({ ...set, record: { ...set.annotation } }));
-  const edited = runEditSteps(copySharedNodes(text, targets), targets.map(listEditSteps));
+  const edited = applyYamlEditSteps(copySharedNodes(text, targets), targets.map(listEditSteps));
   let expected = parseEditedDocument(text, sets);
   for (const target of targets) {
     for (const { path, value } of listAllChanges(target)) {
@@ -88,7 +88,7 @@ function listAllChanges(target: Target): readonly FieldChange[] {
 function copySharedNodes(text: string, targets: readonly Target[]): string {
   const sequences = targets.map((target) =>
     listAllChanges(target).map(
-      (change): EditStep =>
+      (change): YamlEditStep =>
         (source) =>
           expandYamlAliasesOnPath(source, [...target.path, ...change.path]).map(
             ({ copy, edit }) => {
@@ -98,17 +98,17 @@ function copySharedNodes(text: string, targets: readonly Target[]): string {
           ),
     ),
   );
-  const copied = runEditSteps(text, sequences);
+  const copied = applyYamlEditSteps(text, sequences);
   return copied === text ? text : copySharedNodes(copied, targets);
 }
 
-function listEditSteps(target: Target): readonly EditStep[] {
+function listEditSteps(target: Target): readonly YamlEditStep[] {
   const steps = target.changes.map(
-    (change): EditStep =>
+    (change): YamlEditStep =>
       (source) =>
         setField(source, target, change),
   );
-  const annotate: EditStep = (source) => {
+  const annotate: YamlEditStep = (source) => {
     // The annotation lists every key that `inject` creates, which may include
     // `metadata.annotations` itself. The first `setField` call is therefore a dry run that records
     // the new keys. The second call writes the complete annotation.

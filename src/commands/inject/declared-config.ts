@@ -1,9 +1,9 @@
 import {
   type ConfigMapObject,
   type ContainerObject,
+  parseConfigMaps,
+  parseServices,
   type ServiceObject,
-  selectConfigMaps,
-  selectServices,
 } from '../../kubernetes/objects.ts';
 import { readServerSettings } from '../../kubernetes/server-settings.ts';
 import { type ContainerSummary, isContainerRunningSystem } from '../../profiles/detect.ts';
@@ -26,7 +26,7 @@ import {
   listAppContainers,
   type StatefulSet,
 } from './manifest.ts';
-import { type NetworkPolicy, selectNetworkPolicies } from './network-policy.ts';
+import { type NetworkPolicy, parseNetworkPolicies } from './network-policy.ts';
 import type { EnvOverrides } from './sidecar.ts';
 
 /**
@@ -34,8 +34,8 @@ import type { EnvOverrides } from './sidecar.ts';
  * ConfigMaps.
  */
 export interface ServerConfigFromManifests {
-  readonly ports: DerivedSidecarEnv;
-  readonly members: DerivedSidecarEnv;
+  readonly ports: EnvOverridesWithWarnings;
+  readonly members: EnvOverridesWithWarnings;
   /**
    * Whether the manifest specifies any port of the monitored server. If it does not, `inject` tells
    * the user that the default ports are assumed.
@@ -43,7 +43,7 @@ export interface ServerConfigFromManifests {
   readonly namesPorts: boolean;
 }
 
-export interface DerivedSidecarEnv {
+export interface EnvOverridesWithWarnings {
   readonly overrides: EnvOverrides;
   /**
    * Warnings about ports or members that `inject` could not determine from the manifest. Any
@@ -53,7 +53,7 @@ export interface DerivedSidecarEnv {
   readonly unclear: readonly string[];
 }
 
-export const EMPTY_DERIVED_SIDECAR_ENV: DerivedSidecarEnv = { overrides: {}, unclear: [] };
+export const NO_ENV_OVERRIDES: EnvOverridesWithWarnings = { overrides: {}, unclear: [] };
 
 /** The Kubernetes objects in the manifests that were passed to `inject`, grouped by kind. */
 export interface Manifests {
@@ -64,16 +64,16 @@ export interface Manifests {
   readonly networkPolicies: readonly NetworkPolicy[];
 }
 
-export function indexManifests(
+export function groupManifestsByKind(
   sets: readonly StatefulSet[],
   objects: readonly unknown[],
 ): Manifests {
   return {
     sets,
     objects,
-    services: selectServices(objects),
-    configMaps: selectConfigMaps(objects),
-    networkPolicies: selectNetworkPolicies(objects),
+    services: parseServices(objects),
+    configMaps: parseConfigMaps(objects),
+    networkPolicies: parseNetworkPolicies(objects),
   };
 }
 
@@ -86,8 +86,8 @@ export function readServerConfigFromManifests(
   const server = findServerContainer(set, profileName);
   if (profile === undefined || server === null) {
     return {
-      ports: EMPTY_DERIVED_SIDECAR_ENV,
-      members: EMPTY_DERIVED_SIDECAR_ENV,
+      ports: NO_ENV_OVERRIDES,
+      members: NO_ENV_OVERRIDES,
       namesPorts: false,
     };
   }
@@ -209,7 +209,7 @@ function deriveMembers(
   profile: string,
   settings: readonly ServerConfigSetting[],
   manifests: Manifests,
-): DerivedSidecarEnv {
+): EnvOverridesWithWarnings {
   const own = listPods(set);
   const isVoting = findNonVotingRoleSetting(set, profile, manifests) === null;
   const unclear = (why: string) => ({
@@ -240,15 +240,14 @@ function deriveMembers(
   if (isVoting && isListed && !voters.some(({ name }) => isAmong(name, own))) {
     // The configured member list names none of this StatefulSet's pods. If it has one entry per
     // pod, assume that the entries are aliases for those pods and keep the defaults.
-    if (voters.length === own.length) return EMPTY_DERIVED_SIDECAR_ENV;
+    if (voters.length === own.length) return NO_ENV_OVERRIDES;
     const some = voters.slice(0, 3).map(({ name }) => name);
     return unclear(
       `the server configuration lists ${voters.length} members (${some.join(', ')}${voters.length > 3 ? ' …' : ''}), but none of them is a pod of this StatefulSet`,
     );
   }
   if (isVoting && !isListed) {
-    if (expected === own.length || (expected === null && !isShared))
-      return EMPTY_DERIVED_SIDECAR_ENV;
+    if (expected === own.length || (expected === null && !isShared)) return NO_ENV_OVERRIDES;
     if (expected !== null && expected !== voters.length) {
       return unclear(
         `the server configuration expects ${expected} voting members, but the StatefulSet has ${own.length} pods and the input manifests do not list the members`,
@@ -265,10 +264,10 @@ function deriveMembers(
   const observers = members.filter(({ isObserver }) => isObserver);
   const hasOnlyOwnPods =
     members.length === own.length && members.every(({ name }) => isAmong(name, own));
-  if (hasOnlyOwnPods && observers.length === 0) return EMPTY_DERIVED_SIDECAR_ENV;
+  if (hasOnlyOwnPods && observers.length === 0) return NO_ENV_OVERRIDES;
   const absent = isListed ? describeMissingPod(listed, set, manifests) : null;
   return {
-    ...(absent === null ? EMPTY_DERIVED_SIDECAR_ENV : unclear(absent)),
+    ...(absent === null ? NO_ENV_OVERRIDES : unclear(absent)),
     overrides: {
       QUORUM_PROBE_MEMBERS: members.map(({ name }) => name).join(','),
       ...(observers.length === 0

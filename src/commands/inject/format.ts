@@ -1,8 +1,8 @@
 import { Document, visit } from 'yaml';
 import {
+  EMPTY_TOKEN_MOUNT_COMMENT,
   type Json,
   SERVICE_ACCOUNT_TOKEN_MASK_VOLUME_NAME,
-  SERVICE_ACCOUNT_TOKEN_MASK_YAML_COMMENT,
 } from './sidecar.ts';
 import type { YamlFragment } from './yaml/text-edits.ts';
 
@@ -16,9 +16,7 @@ export function formatBlockYaml(value: Json): readonly string[] {
     Map: (_, map) => {
       if (map.get('name') !== SERVICE_ACCOUNT_TOKEN_MASK_VOLUME_NAME || !map.has('mountPath'))
         return;
-      map.commentBefore = SERVICE_ACCOUNT_TOKEN_MASK_YAML_COMMENT.map((line) => ` ${line}`).join(
-        '\n',
-      );
+      map.commentBefore = EMPTY_TOKEN_MOUNT_COMMENT.map((line) => ` ${line}`).join('\n');
     },
   });
   return document.toString({ lineWidth: 0 }).trimEnd().split('\n');

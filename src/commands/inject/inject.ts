@@ -6,7 +6,7 @@ import { decodeText, detectEncoding, readInput } from '../../util/regular-file.t
 import { sanitizeLine } from '../../util/terminal.ts';
 import { readPackageVersion } from '../../util/version.ts';
 import { type InjectSettings, readInjectArguments } from './arguments.ts';
-import { indexManifests } from './declared-config.ts';
+import { groupManifestsByKind } from './declared-config.ts';
 import { parseManifests } from './documents.ts';
 import { writeToHelmConsole } from './helm.ts';
 import { findStatefulSetsWithInvalidReplicas, type StatefulSet } from './manifest.ts';
@@ -121,7 +121,7 @@ export function injectIntoManifests(
   }
   if (action.kind === 'add' && action.policy)
     return generateAdmissionPolicies(objects, source, action);
-  const manifests = indexManifests(sets, objects);
+  const manifests = groupManifestsByKind(sets, objects);
   const results = documents.map((document) => {
     const selected = document.sets.filter(
       ({ set }) => !isNamed || names.includes(set.metadata.name),

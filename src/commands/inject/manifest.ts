@@ -1,9 +1,9 @@
 import * as z from 'zod';
 import {
   type ContainerObject,
+  parseStatefulSetManifests,
   type ServiceObject,
   type StatefulSetManifest,
-  selectStatefulSetManifests,
 } from '../../kubernetes/objects.ts';
 import { isContainerRunningSystem } from '../../profiles/detect.ts';
 import { isQuorumProbeContainer, summarizeContainer } from '../diagnose/collect/pods.ts';
@@ -16,7 +16,7 @@ export type StatefulSet = StatefulSetManifest;
  * patch for a StatefulSet.
  */
 export function parseStatefulSet(value: unknown): StatefulSet | null {
-  return selectStatefulSetManifests([value])[0] ?? null;
+  return parseStatefulSetManifests([value])[0] ?? null;
 }
 
 const invalidReplicasSchema = z.object({

@@ -1,6 +1,6 @@
 import { UsageError } from '../../config/usage-error.ts';
 import { portOverrideOptionType } from '../../config/values.ts';
-import { selectEnvoyFilters, selectNamespaces } from '../../kubernetes/objects.ts';
+import { parseEnvoyFilters, parseNamespaces } from '../../kubernetes/objects.ts';
 import { overridePorts, PROFILES } from '../../profiles/index.ts';
 import { buildConnectRetryEnvoyFilter } from '../../report/findings/mesh-remedies.ts';
 import { formatObjectName, isSameNamespace, type StatefulSet } from './manifest.ts';
@@ -9,7 +9,7 @@ import type { SidecarPlan } from './sidecar.ts';
 const PROXY = 'istio-proxy';
 
 /** Whether the input shows that Istio injects its proxy into the StatefulSet's pods. */
-export function isInMesh(set: StatefulSet, objects: readonly unknown[]): boolean {
+export function isInServiceMesh(set: StatefulSet, objects: readonly unknown[]): boolean {
   const { metadata, spec } = set.spec.template;
   const { labels, annotations } = metadata ?? {};
   const inject = labels?.['sidecar.istio.io/inject'] ?? annotations?.['sidecar.istio.io/inject'];
@@ -27,7 +27,7 @@ export function isInMesh(set: StatefulSet, objects: readonly unknown[]): boolean
 }
 
 function hasNamespaceInjection({ metadata }: StatefulSet, objects: readonly unknown[]): boolean {
-  return selectNamespaces(objects).some(
+  return parseNamespaces(objects).some(
     ({ metadata: { name, labels } }) =>
       name === (metadata.namespace ?? name) &&
       (labels?.['istio-injection'] === 'enabled' || labels?.['istio.io/rev'] !== undefined),
@@ -51,7 +51,7 @@ export function assertMeshProxyOutlivesPreStop(
   const isRegular =
     hasProxy(spec.containers) || (native !== undefined && String(native) !== 'true');
   const isNative = !isRegular && (hasProxy(spec.initContainers) || native !== undefined);
-  if (isNative || !isInMesh(set, objects)) return;
+  if (isNative || !isInServiceMesh(set, objects)) return;
   throw new UsageError(
     `${formatObjectName(set)}: --hold: the mesh proxy ${isRegular ? 'is' : 'may be'} a regular sidecar container, which exits 5 s after termination begins and aborts the preStop hook that --hold adds; annotate the pod template with sidecar.istio.io/nativeSidecar: "true" (Istio 1.24 and Kubernetes 1.29 or later), or omit --hold`,
   );
@@ -68,7 +68,7 @@ export function suggestConnectRetryEnvoyFilter(
   objects: readonly unknown[],
 ): string | null {
   const profile = PROFILES.get(name);
-  if (profile === undefined || !isInMesh(set, objects)) return null;
+  if (profile === undefined || !isInServiceMesh(set, objects)) return null;
   const text = overrides.QUORUM_PROBE_PORTS;
   const ports = overridePorts(
     profile,
@@ -76,7 +76,7 @@ export function suggestConnectRetryEnvoyFilter(
   )
     .ports.filter(({ listens }) => listens === 'leader')
     .flatMap((spec) => spec.ports);
-  const hasFilter = selectEnvoyFilters(objects).some(
+  const hasFilter = parseEnvoyFilters(objects).some(
     (one) => isSameNamespace(one, set) && JSON.stringify(one).includes('"backoff_options"'),
   );
   if (ports.length === 0 || hasFilter) return null;

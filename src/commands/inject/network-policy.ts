@@ -46,7 +46,7 @@ export type NetworkPolicy = z.infer<typeof policySchema>;
 type Rule = z.infer<typeof ruleSchema>;
 type Direction = 'Ingress' | 'Egress';
 
-export function selectNetworkPolicies(objects: readonly unknown[]): readonly NetworkPolicy[] {
+export function parseNetworkPolicies(objects: readonly unknown[]): readonly NetworkPolicy[] {
   return objects.flatMap((object) => policySchema.safeParse(object).data ?? []);
 }
 

@@ -5,16 +5,16 @@ import {
   portOverrideOptionType,
   validatePortOverrides,
 } from '../../config/values.ts';
-import { isTestedProfile } from '../../model/profile.ts';
+import { isTestedAgainstRealServers } from '../../model/profile.ts';
 import type { StatusQueryTarget } from '../../model/settings.ts';
 import { detectSystemFromContainers } from '../../profiles/detect.ts';
 import { PROFILES } from '../../profiles/index.ts';
 import { summarizeContainer } from '../diagnose/collect/pods.ts';
 import type { AddSidecarOptions } from './arguments.ts';
 import {
-  EMPTY_DERIVED_SIDECAR_ENV,
   findNonVotingRoleSetting,
   type Manifests,
+  NO_ENV_OVERRIDES,
   readServerConfigFromManifests,
   summarizeContainersWithConfigMaps,
 } from './declared-config.ts';
@@ -25,7 +25,7 @@ import {
   listQuorumProbeContainers,
   type StatefulSet,
 } from './manifest.ts';
-import { assertMeshProxyOutlivesPreStop, isInMesh } from './mesh.ts';
+import { assertMeshProxyOutlivesPreStop, isInServiceMesh } from './mesh.ts';
 import {
   buildPreStopHook,
   buildReadinessProbe,
@@ -39,11 +39,11 @@ import {
   POD_SPEC_PATH,
   PORT_AND_MEMBER_ENV_NAMES,
   PRE_STOP_GRACE_PERIOD_SECONDS,
-  QUORUM_READINESS_SPEC_FIELDS,
   SIDECAR_POD_LABEL,
   SIDECAR_POD_LABEL_PATH,
   SIDECAR_USER_ID,
   type SidecarPlan,
+  STATEFULSET_READINESS_SETTINGS,
 } from './sidecar.ts';
 import { readUndoRecord } from './undo-record.ts';
 
@@ -174,9 +174,8 @@ export function planInjection(
     ...options.overrides,
   };
   const found = readServerConfigFromManifests(set, profile, manifests);
-  const ports = manual.QUORUM_PROBE_PORTS === undefined ? found.ports : EMPTY_DERIVED_SIDECAR_ENV;
-  const members =
-    manual.QUORUM_PROBE_MEMBERS === undefined ? found.members : EMPTY_DERIVED_SIDECAR_ENV;
+  const ports = manual.QUORUM_PROBE_PORTS === undefined ? found.ports : NO_ENV_OVERRIDES;
+  const members = manual.QUORUM_PROBE_MEMBERS === undefined ? found.members : NO_ENV_OVERRIDES;
   const derived = { ...ports.overrides, ...members.overrides };
   const { serviceName, replicas, ordinals } = set.spec;
   const membership = {
@@ -197,7 +196,7 @@ export function planInjection(
   }
   // In a service mesh, the sidecar queries the Envoy proxy by default, because only the proxy
   // reveals a misconfiguration that will break the next leader election.
-  const queriesProxy = options.ask === null && isInMesh(set, manifests.objects);
+  const queriesProxy = options.ask === null && isInServiceMesh(set, manifests.objects);
   return {
     derived,
     unclear,
@@ -236,7 +235,7 @@ export function resolveSidecarSettings(
   const { ask, gate, hold, webConfigSecret, serverClientSecret, runAsUser } = options;
   // `--gate` makes pod readiness depend on quorum-probe. Reject it for a system that was never
   // tested with real servers, because a wrong result would remove healthy pods from their Services.
-  if (gate && !isTestedProfile(profile)) {
+  if (gate && !isTestedAgainstRealServers(profile)) {
     throw new UsageError(
       `${title}: --gate: the profile ${profileName} has never been tested with real servers, so it must not control pod readiness; omit --gate`,
     );
@@ -274,7 +273,7 @@ export function listSidecarFieldChanges(
   const list = plan.placement === 'container' ? 'containers' : 'initContainers';
   const port = getHealthCheckPort(plan);
   const server = findServerContainer(set, plan.profile);
-  const { minReadySeconds } = QUORUM_READINESS_SPEC_FIELDS;
+  const { minReadySeconds } = STATEFULSET_READINESS_SETTINGS;
   const grace = set.spec.template.spec.terminationGracePeriodSeconds ?? 0;
   const changes: readonly (FieldChange | false)[] = [
     { path: SIDECAR_POD_LABEL_PATH, value: SIDECAR_POD_LABEL.value },

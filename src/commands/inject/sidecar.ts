@@ -155,7 +155,7 @@ export const SIDECAR_RESOURCES = {
  * quorum. `minReadySeconds` makes a rollout wait until a replaced member has stayed ready for that
  * time.
  */
-export const QUORUM_READINESS_SPEC_FIELDS = { minReadySeconds: 20 };
+export const STATEFULSET_READINESS_SETTINGS = { minReadySeconds: 20 };
 
 /** Returns the port to which the kubelet sends its probes and preStop requests. */
 export function getHealthCheckPort({ healthPort }: Pick<SidecarPlan, 'healthPort'>): number {
@@ -180,7 +180,7 @@ export const PRE_STOP_GRACE_PERIOD_SECONDS = 90;
  * A YAML comment for generated manifests. It explains why the sidecar mounts an empty volume over
  * the service account token.
  */
-export const SERVICE_ACCOUNT_TOKEN_MASK_YAML_COMMENT = [
+export const EMPTY_TOKEN_MOUNT_COMMENT = [
   'This empty mount keeps the service account token out of the probe container.',
   "The pod's other containers still get the token.",
 ];

@@ -22,9 +22,9 @@ import {
 import type { SidecarPlan } from './sidecar.ts';
 import { revertSidecarInjection } from './undo-changes.ts';
 import {
-  adviseOnUpdateStrategy,
   hasParallelPodManagement,
   listChangesForOnDeleteStrategy,
+  listUpdateStrategyInstructions,
   shouldSwitchToOnDelete,
   usesOnDeleteStrategy,
 } from './update-strategy.ts';
@@ -133,7 +133,7 @@ function adviseOnApplying(input: StatefulSet, output: StatefulSet): readonly (st
     hasParallelPodManagement(input) && !hasParallelPodManagement(output)
       ? 'an earlier release of inject --gate set podManagementPolicy: Parallel, and the new manifest no longer sets it. That field is immutable, so Kubernetes will reject the update. Follow "Parallel sets" in deploy/READINESS.md'
       : null,
-    ...adviseOnUpdateStrategy(input, output),
+    ...listUpdateStrategyInstructions(input, output),
   ];
 }
 

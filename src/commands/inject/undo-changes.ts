@@ -16,7 +16,7 @@ import {
   type UndoRecord,
 } from './undo-record.ts';
 import { restoreYamlAlias } from './yaml/aliases.ts';
-import { type EditStep, runEditSteps } from './yaml/editor.ts';
+import { applyYamlEditSteps, type YamlEditStep } from './yaml/editor.ts';
 import { findYamlChildEntry, findYamlNodeAtPath, type YamlSource } from './yaml/source.ts';
 import {
   addEntry,
@@ -62,15 +62,15 @@ export function revertSidecarInjection(
     const record = readUndoRecord(located.set);
     return record === null ? [] : [{ ...located, record }];
   });
-  const withoutSidecars = runEditSteps(text, targets.map(listUndoSteps));
+  const withoutSidecars = applyYamlEditSteps(text, targets.map(listUndoSteps));
   const copies = targets.flatMap(({ record }) => record.copies ?? []);
-  return runEditSteps(
+  return applyYamlEditSteps(
     withoutSidecars,
     copies.map((copy) => [(source) => restoreYamlAlias(source, copy)]),
   );
 }
 
-function listUndoSteps(target: Target): readonly EditStep[] {
+function listUndoSteps(target: Target): readonly YamlEditStep[] {
   const containerFields = listAppContainers(target.set).flatMap(({ name }) =>
     SHARED_CONTAINER_FIELDS.map((field) => [...POD_SPEC_PATH, 'containers', name, ...field]),
   );

@@ -77,7 +77,10 @@ function formatPatchCommand(set: StatefulSetObject, updateStrategy: object): str
  * Returns the commands that the user must run if the edited StatefulSet uses `updateStrategy:
  * OnDelete` or switches back to RollingUpdate.
  */
-export function adviseOnUpdateStrategy(before: StatefulSet, after: StatefulSet): readonly string[] {
+export function listUpdateStrategyInstructions(
+  before: StatefulSet,
+  after: StatefulSet,
+): readonly string[] {
   return [
     usesOnDeleteStrategy(after) &&
       `updateStrategy is OnDelete, so Kubernetes does not replace pods automatically. After you apply this or any later change to the pod template, run: ${formatRolloutCommand(after)}`,

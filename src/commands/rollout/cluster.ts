@@ -4,7 +4,7 @@
  */
 import { UsageError } from '../../config/usage-error.ts';
 import { DEFAULT_KUBECTL_LIMITS, getObjects } from '../../kubernetes/kubectl.ts';
-import { selectPods } from '../../kubernetes/objects.ts';
+import { parsePods } from '../../kubernetes/objects.ts';
 import { resolveProfile } from '../diagnose/collect/detect-profile.ts';
 import { fetchEnsembleKubernetesObjects } from '../diagnose/collect/locate.ts';
 import type { DataCollectionDependencies } from '../diagnose/collect/read-pod.ts';
@@ -56,7 +56,7 @@ export function createRolloutClusterClient(
     },
 
     async isReplaced(pod) {
-      const { objects } = await getObjects(kubectl, ['pods', pod.name], selectPods);
+      const { objects } = await getObjects(kubectl, ['pods', pod.name], parsePods);
       return objects.some(
         ({ metadata, status }) => metadata.uid !== pod.uid && status.phase === 'Running',
       );

@@ -7,11 +7,11 @@ import type { PodObject, StatefulSetObject } from '../../kubernetes/objects.ts';
 import type { QuorumRule } from '../../model/profile.ts';
 import type { ServerStatus } from '../../model/server-status.ts';
 import {
-  buildQuorumModel,
+  type ClusterQuorumState,
   checkQuorumIfMembersStop,
+  computeClusterQuorumState,
   type MemberState,
   type QuorumAfterStopResult,
-  type QuorumModel,
 } from '../../quorum/ensemble/quorum-model.ts';
 import type { DiagnosedMember, EnsembleDiagnosis } from '../diagnose/analyze/schema.ts';
 import type { EnsembleKubernetesObjects } from '../diagnose/collect/locate.ts';
@@ -101,7 +101,8 @@ export function buildRolloutState(
     );
   }
   const { spec, status, metadata } = set;
-  const model = diagnosis.ensemble === null ? null : buildQuorumModel(diagnosis.ensemble, rule);
+  const model =
+    diagnosis.ensemble === null ? null : computeClusterQuorumState(diagnosis.ensemble, rule);
   const withoutStatus = collection.pods
     .filter(({ server }) => server === null)
     .map(({ facts }) => facts.name);
@@ -205,7 +206,7 @@ function listUnreliableMembers({ causes, members }: EnsembleDiagnosis): string[]
 function readMemberStatus(
   name: string,
   diagnosis: EnsembleDiagnosis,
-  model: QuorumModel | null,
+  model: ClusterQuorumState | null,
   suspects: readonly string[],
 ): MemberStatus {
   const member = diagnosis.members.find((each) => each.name === name);

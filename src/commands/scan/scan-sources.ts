@@ -19,7 +19,7 @@ import { listPeerPorts, type Profile } from '../../model/profile.ts';
 import { listServerHostNames, recordServerStatus } from '../../model/server-status.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
 import { listNamesToResolve } from '../../quorum/members.ts';
-import { buildSocketPriorityFilter, INITIAL_EVALUATOR_STATE } from '../../quorum/state.ts';
+import { buildSocketPriorityFilter, STATE_BEFORE_FIRST_SCAN } from '../../quorum/state.ts';
 import {
   assertSocketTableReadable,
   PROC_NET_TCP_FILES,
@@ -74,7 +74,7 @@ export async function scanProcFilesystem(
       reason: 'start',
       counters: readKernelTcpCounters(source.root),
       files: PROC_NET_TCP_FILES,
-      rowFilter: buildSocketPriorityFilter(evaluation, names, INITIAL_EVALUATOR_STATE),
+      rowFilter: buildSocketPriorityFilter(evaluation, names, STATE_BEFORE_FIRST_SCAN),
       context: {
         ...EMPTY_NON_SOCKET_HEALTH_INPUTS,
         names,

@@ -1,4 +1,4 @@
-import type { AutoProfileScanSettings, ScanCommandSettings } from '../../config/settings.ts';
+import type { ProfileDetectionSettings, ScanCommandSettings } from '../../config/settings.ts';
 import { describeFileError, UsageError } from '../../config/usage-error.ts';
 import { getBuiltInProfile } from '../../config/values.ts';
 import { buildEnsembleStatusDocument } from '../../model/ensemble.ts';
@@ -13,7 +13,7 @@ import {
 } from '../../profiles/detect.ts';
 import { overridePorts } from '../../profiles/index.ts';
 import { buildEnsembleView } from '../../quorum/ensemble/view.ts';
-import { INITIAL_EVALUATOR_STATE } from '../../quorum/state.ts';
+import { STATE_BEFORE_FIRST_SCAN } from '../../quorum/state.ts';
 import { assessMemberHealth } from '../../report/assess.ts';
 import {
   assertSocketTableReadable,
@@ -52,7 +52,7 @@ export async function scan(
   const { evaluation } = command;
   const reports = hosts.map(({ name, observation }) => ({
     name,
-    report: assessMemberHealth(observation, INITIAL_EVALUATOR_STATE, evaluation).report,
+    report: assessMemberHealth(observation, STATE_BEFORE_FIRST_SCAN, evaluation).report,
   }));
   const [first] = reports;
   const [own] = hosts;
@@ -181,7 +181,7 @@ export function getEnsembleExitCode(
  * the ports do not identify exactly one system, it prints an error and returns exit code 2.
  */
 export async function scanWithDetectedProfile(
-  auto: AutoProfileScanSettings,
+  auto: ProfileDetectionSettings,
   io: TerminalOutput,
 ): Promise<number> {
   let command: ScanCommandSettings;
@@ -241,7 +241,7 @@ interface ReadListeners {
   readonly bytes: Uint8Array | null;
 }
 
-async function readListeners({ source, ports }: AutoProfileScanSettings): Promise<ReadListeners> {
+async function readListeners({ source, ports }: ProfileDetectionSettings): Promise<ReadListeners> {
   if (source.kind === 'input') {
     const bytes = await readInput(source.path);
     const { parseListeners } = await import('./observe-listing.ts');

@@ -1,5 +1,5 @@
 import type { LinkStatus } from '../../model/ensemble.ts';
-import { groupFindingsByCause, LOW_IMPACT_SEVERITY_BY_CODE } from '../../model/findings.ts';
+import { groupFindingsByCause, REDUCED_SEVERITY_BY_FINDING_CODE } from '../../model/findings.ts';
 
 import type { Profile } from '../../model/profile.ts';
 import { describeReadiness } from '../../model/readiness.ts';
@@ -120,7 +120,7 @@ export function formatHealthHeadline(report: Report): string {
 export function findMainProblem({ findings, verdict }: Report): Finding | null {
   const { first, notes } = groupFindingsByCause(findings);
   if (first !== null || verdict === 'healthy') return first;
-  return notes.find(({ code }) => code in LOW_IMPACT_SEVERITY_BY_CODE) ?? null;
+  return notes.find(({ code }) => code in REDUCED_SEVERITY_BY_FINDING_CODE) ?? null;
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { EnsembleTopology } from '../../model/ensemble.ts';
 import type { MemberReport } from '../../model/evidence.ts';
 import { getConditionAge, type TrackedConditionKey } from '../conditions.ts';
-import type { EvaluationInput } from '../input.ts';
+import type { QuorumEvaluationInput } from '../input.ts';
 import { listObserverNames } from '../members.ts';
 import { getConnectedVoterCount, toInQuorumFlag } from '../membership.ts';
 import type { ConfiguredPeer, QuorumStatus } from '../quorum-status.ts';
@@ -30,7 +30,7 @@ export interface EnsembleEvaluation extends EnsembleSummary {
  * reports of the other members' sidecars.
  */
 export function evaluateEnsemble(
-  input: EvaluationInput,
+  input: QuorumEvaluationInput,
   status: QuorumStatus,
   peers: readonly ConfiguredPeer[],
 ): EnsembleEvaluation {
@@ -94,7 +94,7 @@ function toMemberListCondition({ members }: EnsembleTopology): TrackedConditionK
  * members can be compared. `ready` is null because readiness is computed later.
  */
 function describeLocalMember(
-  input: EvaluationInput,
+  input: QuorumEvaluationInput,
   status: QuorumStatus,
   peers: readonly ConfiguredPeer[],
 ): MemberReport {

@@ -1,7 +1,7 @@
 import type { EnsembleTopology, MemberReachability } from '../../model/ensemble.ts';
 import { formatNameList } from '../../model/lists.ts';
 import type { NameShortener } from '../../model/member-names.ts';
-import type { Reach } from '../../model/vocabulary.ts';
+import type { PeerReachabilityState } from '../../model/vocabulary.ts';
 import {
   type ConditionTracker,
   hasConditionLasted,
@@ -45,7 +45,7 @@ export interface PartialPartition {
  */
 export const MAX_MEMBERS_FOR_PAIR_CHECKS = 64;
 
-export function isPeerUnreachable(reach: Reach): boolean {
+export function isPeerUnreachable(reach: PeerReachabilityState): boolean {
   return reach !== 'answered' && reach !== 'unknown';
 }
 
@@ -65,7 +65,7 @@ export function listMemberPairs({
   const reported = new Map(reaches.map((one) => [toPairKey(one), one.reach]));
   const asked = new Set(reaches.map(({ from }) => from));
   const names = members.map(({ name }) => name);
-  const getReach = (from: string, to: string): Reach | 'unasked' =>
+  const getReach = (from: string, to: string): PeerReachabilityState | 'unasked' =>
     reported.get(toPairKey({ from, to })) ?? (asked.has(from) ? 'unknown' : 'unasked');
   return names.flatMap((a, at) =>
     names.slice(at + 1).map((b): MemberPair => {
@@ -86,8 +86,8 @@ function toPairKey({ from, to }: Pick<MemberReachability, 'from' | 'to'>): strin
  * other. The argument `unasked` means that the member's report is unavailable.
  */
 export function getMutualReachability(
-  a: Reach | 'unasked',
-  b: Reach | 'unasked',
+  a: PeerReachabilityState | 'unasked',
+  b: PeerReachabilityState | 'unasked',
 ): PairReachability {
   const ends = [a, b];
   const unanswered = ends.filter(

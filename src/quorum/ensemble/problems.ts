@@ -11,13 +11,17 @@ import { formatNameList } from '../../model/lists.ts';
 import { compareNames, createNameShortener } from '../../model/member-names.ts';
 import { needsMajority, type QuorumRule } from '../../model/profile.ts';
 import { describePartition, type PartialPartition } from './partition.ts';
-import { isRequiredConnectionFailing, type MemberState, type QuorumModel } from './quorum-model.ts';
+import {
+  type ClusterQuorumState,
+  isRequiredConnectionFailing,
+  type MemberState,
+} from './quorum-model.ts';
 
 /**
  * A cluster-wide problem, such as two leaders. The start time (`since`) is added when the report is
  * built.
  */
-export type Problem = Omit<EnsembleProblem, 'since'>;
+export type ClusterHealthProblem = Omit<EnsembleProblem, 'since'>;
 
 /**
  * Lists the problems of the whole cluster, such as two leaders, a network partition or a member
@@ -25,16 +29,20 @@ export type Problem = Omit<EnsembleProblem, 'since'>;
  */
 export function listEnsembleProblems(
   view: EnsembleTopology,
-  model: QuorumModel,
+  model: ClusterQuorumState,
   rule: QuorumRule,
   partition: PartialPartition | null,
-): Problem[] {
+): ClusterHealthProblem[] {
   const shorten = createNameShortener(view.members);
   const details = new Map(view.members.map((member) => [member.name, member]));
   const label = ({ name, isVoter }: MemberState): string =>
     isVoter ? shorten(name) : `${shorten(name)} (observer)`;
-  const problems: Problem[] = [];
-  const add = (kind: Problem['kind'], members: readonly string[], text: string): void => {
+  const problems: ClusterHealthProblem[] = [];
+  const add = (
+    kind: ClusterHealthProblem['kind'],
+    members: readonly string[],
+    text: string,
+  ): void => {
     problems.push({ kind, members, text });
   };
   if (view.leaders.length > 1)
@@ -111,7 +119,7 @@ function explainUnknown(
  */
 function listFailedLinks(
   { links }: EnsembleTopology,
-  { members }: QuorumModel,
+  { members }: ClusterQuorumState,
 ): MemberPairConnection[] {
   const joined = new Set(
     members
@@ -133,7 +141,7 @@ function countUnidentifiedFailures({
   members,
   workingVoters,
   unknownVoters,
-}: QuorumModel): number {
+}: ClusterQuorumState): number {
   const identified = members.filter(
     ({ isVoter, state }) => isVoter && (state === 'out' || state === 'syncing'),
   );

@@ -30,7 +30,7 @@ export interface MemberState {
  * Describes which members of the cluster work and how many more may fail. Reports and the decision
  * whether a server may stop both use this model, so that they agree.
  */
-export interface QuorumModel {
+export interface ClusterQuorumState {
   readonly size: number | null;
   readonly majority: number | null;
   /** The members that are known by name, including observers. */
@@ -58,7 +58,10 @@ export interface QuorumModel {
  * Computes the state of each member and the number of failures that the quorum can still tolerate.
  * The majority is based on the local member's list of voters.
  */
-export function buildQuorumModel(view: EnsembleTopology, rule: QuorumRule): QuorumModel {
+export function computeClusterQuorumState(
+  view: EnsembleTopology,
+  rule: QuorumRule,
+): ClusterQuorumState {
   const { size, majority } = view.quorum;
   const links = view.links.filter(({ role }) => 'port' in rule && role === rule.port);
   const counter = findVoteCounter(view);
@@ -104,7 +107,7 @@ export interface QuorumAfterStopResult {
 
 /** Checks whether a majority of working voters that can reach each other remains if the named members stop. */
 export function checkQuorumIfMembersStop(
-  model: QuorumModel,
+  model: ClusterQuorumState,
   names: readonly string[],
 ): QuorumAfterStopResult {
   const removed = new Set(names);
@@ -226,7 +229,7 @@ export function isRequiredConnectionFailing(link: MemberPairConnection): boolean
 function listUnreachablePairs(
   view: EnsembleTopology,
   links: readonly MemberPairConnection[],
-): QuorumModel['unreachablePairs'] {
+): ClusterQuorumState['unreachablePairs'] {
   const pairs = [
     ...listMemberPairs(view).filter(isMemberPairPartitioned),
     ...links.filter(isRequiredConnectionFailing),
@@ -256,7 +259,7 @@ function countRemainingVoters(
     members,
     workingVoters,
     unreachablePairs,
-  }: Pick<QuorumModel, 'members' | 'workingVoters' | 'unreachablePairs'>,
+  }: Pick<ClusterQuorumState, 'members' | 'workingVoters' | 'unreachablePairs'>,
   removed: ReadonlySet<string>,
 ): number {
   const working = listWorkingVoters(members);

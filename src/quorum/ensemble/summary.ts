@@ -6,8 +6,12 @@ import {
   type TrackedConditionKey,
 } from '../conditions.ts';
 import { findPersistentNetworkPartition, type PartialPartition } from './partition.ts';
-import { listEnsembleProblems, type Problem } from './problems.ts';
-import { buildQuorumModel, isMemberReportingQuorum, type QuorumModel } from './quorum-model.ts';
+import { type ClusterHealthProblem, listEnsembleProblems } from './problems.ts';
+import {
+  type ClusterQuorumState,
+  computeClusterQuorumState,
+  isMemberReportingQuorum,
+} from './quorum-model.ts';
 
 const MAX_PROBLEMS = 32;
 
@@ -15,7 +19,7 @@ const MAX_PROBLEMS = 32;
  * The kinds of problem that are still reported after the quorum is lost. Other kinds, such as a
  * failed connection between two members, are then only consequences of the outage.
  */
-const PROBLEMS_WITHOUT_QUORUM: ReadonlySet<Problem['kind']> = new Set([
+const PROBLEMS_WITHOUT_QUORUM: ReadonlySet<ClusterHealthProblem['kind']> = new Set([
   'cut',
   'absent',
   'out',
@@ -23,7 +27,7 @@ const PROBLEMS_WITHOUT_QUORUM: ReadonlySet<Problem['kind']> = new Set([
 ]);
 
 export interface EnsembleSummary {
-  readonly model: QuorumModel;
+  readonly model: ClusterQuorumState;
   /**
    * The cluster-wide health summary, as published in the `ensemble` field of the sidecar's JSON
    * report.
@@ -42,7 +46,7 @@ export function summarizeEnsembleHealth(
   { at }: { readonly at: string },
   tracker = SINGLE_SCAN_CONDITION_TRACKER,
 ): EnsembleSummary {
-  const model = buildQuorumModel(view, rule);
+  const model = computeClusterQuorumState(view, rule);
   const partition = findPersistentNetworkPartition(view, tracker);
   const problems = listEnsembleProblems(view, model, rule, partition);
   const verdict = decideVerdict(view, model, problems);
@@ -69,7 +73,7 @@ export function summarizeEnsembleHealth(
   return { model, ensemble, partition };
 }
 
-export function toProblemTrackingKey({ text }: Problem): TrackedConditionKey {
+export function toProblemTrackingKey({ text }: ClusterHealthProblem): TrackedConditionKey {
   return `ensemble-problem ${text}`;
 }
 
@@ -93,8 +97,8 @@ export function createUnknownHealthSummary(size: number | null): EnsembleReport 
 
 function decideVerdict(
   view: EnsembleTopology,
-  { size, majority, workingVoters, unknownVoters }: QuorumModel,
-  problems: readonly Problem[],
+  { size, majority, workingVoters, unknownVoters }: ClusterQuorumState,
+  problems: readonly ClusterHealthProblem[],
 ): EnsembleReport['verdict'] {
   if (workingVoters + unknownVoters < (majority ?? 1)) return 'broken';
   if (!view.members.some(isMemberReportingQuorum)) return 'unknown';
@@ -105,7 +109,7 @@ function decideVerdict(
 function describeQuorum(
   verdict: EnsembleReport['verdict'],
   { members, asked }: EnsembleTopology,
-  { size, majority, workingVoters, unknownVoters, margin }: QuorumModel,
+  { size, majority, workingVoters, unknownVoters, margin }: ClusterQuorumState,
   rule: QuorumRule,
 ): string {
   if (verdict === 'broken') {

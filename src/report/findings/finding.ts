@@ -1,7 +1,7 @@
 import {
   FINDING_CODES,
   type FindingCode,
-  LOW_IMPACT_SEVERITY_BY_CODE,
+  REDUCED_SEVERITY_BY_FINDING_CODE,
 } from '../../model/findings.ts';
 import type { Finding } from '../../model/report.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
@@ -66,7 +66,9 @@ export function assignSeveritiesAndSort(drafts: readonly FindingWithoutSeverity[
         code,
         certainty,
         summary,
-        severity: hasReducedSeverity ? (LOW_IMPACT_SEVERITY_BY_CODE[code] ?? severity) : severity,
+        severity: hasReducedSeverity
+          ? (REDUCED_SEVERITY_BY_FINDING_CODE[code] ?? severity)
+          : severity,
         evidence: [...evidence],
         cause,
         remedy,

@@ -1,4 +1,4 @@
-import { type FindingCode, LOW_IMPACT_SEVERITY_BY_CODE } from '../../model/findings.ts';
+import { type FindingCode, REDUCED_SEVERITY_BY_FINDING_CODE } from '../../model/findings.ts';
 import type { Finding } from '../../model/report.ts';
 import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
@@ -60,7 +60,7 @@ export function detectFindings(evaluation: Evaluation): Finding[] {
   const drafts = DETECTORS.flatMap((detect) => detect(evaluation) ?? [])
     .map((draft) => appendNotServingReason(draft, evaluation.observation))
     .map((draft) =>
-      isTransient && LOW_IMPACT_SEVERITY_BY_CODE[draft.code] === 'info'
+      isTransient && REDUCED_SEVERITY_BY_FINDING_CODE[draft.code] === 'info'
         ? { ...draft, hasReducedSeverity: true }
         : appendNodePressureNote(draft, evaluation.observation.node),
     );

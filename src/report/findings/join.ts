@@ -104,7 +104,7 @@ export function explainDroppedPackets(
   return areSidecarsReachable
     ? {
         cause:
-          "The peers' quorum-probe sidecars respond, so a network policy or firewall drops packets to these ports only, or the peer's accept queue is full.",
+          "The peer pods are reachable, because their quorum-probe sidecars respond. Either a network policy or firewall drops packets to these ports only, or the servers' accept queues are full.",
         remedy,
       }
     : {
@@ -162,9 +162,7 @@ function findRejoinLoop(evaluation: Evaluation): Endpoint | undefined {
  * Builds the finding for a member that stays out of the quorum although a leader exists. Returns
  * `null` if no leader is known.
  */
-export function buildCannotJoinLeaderFinding(
-  evaluation: Evaluation,
-): FindingWithoutSeverity | null {
+export function diagnoseFailureToJoinLeader(evaluation: Evaluation): FindingWithoutSeverity | null {
   const leader = findWorkingLeader(evaluation);
   const loop = findRejoinLoop(evaluation);
   const name = leader?.name ?? (loop && formatPeer(evaluation, loop.address));

@@ -24,7 +24,7 @@ import {
   SILENT_PEER_REMEDY,
 } from './finding.ts';
 import {
-  buildCannotJoinLeaderFinding,
+  diagnoseFailureToJoinLeader,
   explainDroppedPackets,
   formatPeerEndpoints,
   HANDSHAKE_FAILURE_EXPLANATION,
@@ -195,7 +195,7 @@ function explainHandshakes(evaluation: Evaluation): CauseAndRemedy | null {
 }
 
 function explainJoinFailure(evaluation: Evaluation): CauseAndRemedy | null {
-  const failure = buildCannotJoinLeaderFinding(evaluation);
+  const failure = diagnoseFailureToJoinLeader(evaluation);
   if (failure === null) return null;
   const stalled = listPeerEndpoints(
     evaluation.sockets.links.filter(({ state }) => state === 'stalled'),
@@ -239,7 +239,7 @@ function explainElection(evaluation: Evaluation): CauseAndRemedy | null {
  * Some servers discover their peers through a client port.
  */
 function explainDiscoveryTimeouts(evaluation: Evaluation): CauseAndRemedy | null {
-  const attempts = listPendingPeerDiscoveryConnections(evaluation);
+  const attempts = listUnansweredDiscoveryAttempts(evaluation);
   if (attempts.length === 0) return null;
   const targets = formatNameList(attempts.map(({ remote }) => formatEndpoint(remote)));
   return {
@@ -252,10 +252,7 @@ function explainDiscoveryTimeouts(evaluation: Evaluation): CauseAndRemedy | null
  * Lists the unanswered connection attempts to client ports, through which some servers discover
  * their peers. The list is empty if the member has any connection with a peer.
  */
-export function listPendingPeerDiscoveryConnections({
-  sockets,
-  table,
-}: Evaluation): readonly Socket[] {
+export function listUnansweredDiscoveryAttempts({ sockets, table }: Evaluation): readonly Socket[] {
   return sockets.links.length === 0 ? table.attempts : [];
 }
 

@@ -17,7 +17,7 @@ import {
   type ProblemDetector,
 } from './finding.ts';
 import { hasOutageExceededGracePeriod } from './grace-period.ts';
-import { buildCannotJoinLeaderFinding } from './join.ts';
+import { diagnoseFailureToJoinLeader } from './join.ts';
 import {
   countPeersConnectedOnElectionPort,
   describeMissingPeers,
@@ -29,7 +29,7 @@ import {
   explainMissingQuorum,
   HUNG_SERVER_EXPLANATION,
   listConnectionsToProxy,
-  listPendingPeerDiscoveryConnections,
+  listUnansweredDiscoveryAttempts,
   NETWORK_FAULT_FINDING_CODES,
 } from './quorum-causes.ts';
 
@@ -49,7 +49,7 @@ function detectNoQuorum(evaluation: Evaluation): FindingWithoutSeverity[] {
   const listeners = quorumStatus.role === 'looking' ? formatSocketEvidence(sockets.listeners) : [];
   const otherSockets = [
     ...listConnectionsToProxy(evaluation),
-    ...listPendingPeerDiscoveryConnections(evaluation),
+    ...listUnansweredDiscoveryAttempts(evaluation),
   ];
   const finding: FindingWithoutSeverity = {
     code: 'no-quorum',
@@ -64,7 +64,7 @@ function detectNoQuorum(evaluation: Evaluation): FindingWithoutSeverity[] {
   };
   const isJoinFailing =
     finding.explainedBy?.includes('cannot-join-leader') && hasOutageExceededGracePeriod(evaluation);
-  const joinFailure = isJoinFailing ? buildCannotJoinLeaderFinding(evaluation) : null;
+  const joinFailure = isJoinFailing ? diagnoseFailureToJoinLeader(evaluation) : null;
   return joinFailure === null ? [finding] : [finding, joinFailure];
 }
 

@@ -2,8 +2,8 @@ import { SYMPTOM_FINDING_CODES } from '../../../model/findings.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import {
   findDownMembers,
+  findFailuresReportedBySidecars,
   findHungMembers,
-  findMembersReportedBroken,
   groupMemberProblemsByCode,
 } from './member-causes.ts';
 import { type AnalysisContext, createDiagnosedProblem, isInQuorum } from './members.ts';
@@ -91,7 +91,7 @@ export function findRankedFailureCauses(
   );
   return [
     ...ranked,
-    ...findMembersReportedBroken(context.members, collectMembers(ranked)),
+    ...findFailuresReportedBySidecars(context.members, collectMembers(ranked)),
     ...rest.filter(isWarningOrCritical),
     ...rest.filter((cause) => !isWarningOrCritical(cause)),
   ];

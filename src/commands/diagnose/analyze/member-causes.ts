@@ -130,7 +130,7 @@ export function groupMemberProblemsByCode(
  * Reports failures that only a member's quorum-probe sidecar has detected. The sidecar watches
  * continuously, whereas `diagnose` takes only two socket snapshots and can miss a fault.
  */
-export function findMembersReportedBroken(
+export function findFailuresReportedBySidecars(
   members: readonly EvaluatedMember[],
   explained: ReadonlySet<string>,
 ): DiagnosedProblem[] {

@@ -6,7 +6,7 @@ import type { Report } from '../../../model/report.ts';
 import type { ServerStatus } from '../../../model/server-status.ts';
 import type { Ensemble, EvaluationSettings } from '../../../model/settings.ts';
 import { formatFourTuple, type Socket } from '../../../model/socket.ts';
-import { INITIAL_EVALUATOR_STATE } from '../../../quorum/state.ts';
+import { STATE_BEFORE_FIRST_SCAN } from '../../../quorum/state.ts';
 import { assessMemberHealth } from '../../../report/assess.ts';
 import type {
   ContainerState,
@@ -17,14 +17,14 @@ import type {
 } from '../collect/collection.ts';
 import type { LogScanResult } from '../logs/scanner.ts';
 import type { MemberList } from './member-lists.ts';
-import type { TimedSocketTable } from './paths.ts';
+import type { TimestampedSocketTable } from './paths.ts';
 import type { DiagnosedProblem, NetworkPath } from './schema.ts';
 
 /**
  * One parsed snapshot of a member's TCP sockets. `diagnose` takes two snapshots a few seconds
  * apart.
  */
-export interface ParsedSocketSnapshot extends TimedSocketTable {
+export interface ParsedSocketSnapshot extends TimestampedSocketTable {
   readonly observation: Observation;
 }
 
@@ -82,7 +82,7 @@ export function evaluateMemberQuorumState(
   asked: Partial<QueryResults> = {},
 ): EvaluatedMember {
   const own = { ...settings, podName: member.name, ensemble: member.ensemble };
-  let state = INITIAL_EVALUATOR_STATE;
+  let state = STATE_BEFORE_FIRST_SCAN;
   let report: Report | null = null;
   for (const read of member.reads) {
     const observation = { ...read.observation, asked: { ...read.observation.asked, ...asked } };
@@ -93,7 +93,7 @@ export function evaluateMemberQuorumState(
       state.counterSamples.length === 0 ? [] : [...state.counterSamples, sample];
     ({ state, report } = assessMemberHealth(
       observation,
-      { ...INITIAL_EVALUATOR_STATE, counterSamples: counterSamples },
+      { ...STATE_BEFORE_FIRST_SCAN, counterSamples: counterSamples },
       own,
     ));
   }

@@ -63,7 +63,7 @@ function describeLossyPath(path: NetworkPath): DiagnosedProblem {
       code: 'half-open',
       severity: 'warning',
       members: [a, b],
-      headline: `a connection of ${a} and ${b} is half-open`,
+      headline: `a connection between ${a} and ${b} is half-open`,
       summary:
         'In two consecutive socket snapshots, one member has an ESTABLISHED connection that does not exist on the other member.',
       evidence,

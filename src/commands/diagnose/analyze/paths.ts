@@ -11,7 +11,7 @@ import { formatSocket } from '../../../report/format.ts';
 import type { NetworkPath } from './schema.ts';
 
 /** One member's socket table and the time at which it was read. */
-export interface TimedSocketTable {
+export interface TimestampedSocketTable {
   readonly startMs: number;
   readonly endMs: number;
   readonly table: SocketTable;
@@ -30,7 +30,7 @@ export interface NetworkPathEndpoint {
   readonly addresses: readonly Address[];
   readonly mesh: MeshKind;
   readonly hostNetwork: boolean;
-  readonly reads: readonly [TimedSocketTable, TimedSocketTable];
+  readonly reads: readonly [TimestampedSocketTable, TimestampedSocketTable];
 }
 
 /**

@@ -3,11 +3,11 @@ import { getObjects, type Kubectl, type KubectlGetFailure } from '../../../kuber
 import {
   type ConfigMapObject,
   type PodObject,
+  parseConfigMaps,
+  parsePodSetSizes,
+  parsePods,
+  parseStatefulSetObjects,
   type StatefulSetObject,
-  selectConfigMaps,
-  selectPodSetSizes,
-  selectPods,
-  selectStatefulSets,
 } from '../../../kubernetes/objects.ts';
 import { type DiagnoseTarget, formatTarget } from '../arguments.ts';
 import type { EnsembleSize } from './collection.ts';
@@ -61,7 +61,7 @@ export async function fetchEnsembleKubernetesObjects(
   }
   const maps = [...new Set(pods.flatMap(listConfigMapNames))];
   if (maps.length === 0) return { ...found, configMaps: [] };
-  const { objects, failure } = await getObjects(kubectl, ['configmaps', ...maps], selectConfigMaps);
+  const { objects, failure } = await getObjects(kubectl, ['configmaps', ...maps], parseConfigMaps);
   const gaps = failure === null ? [] : [`configmaps cannot be read: ${failure.reason}`];
   return { ...found, configMaps: objects, gaps: [...found.gaps, ...gaps] };
 }
@@ -83,7 +83,7 @@ async function findMembers(kubectl: Kubectl, target: DiagnoseTarget): Promise<Fo
   const { objects, failure } = await getObjects(
     kubectl,
     ['statefulset', owner],
-    selectStatefulSets,
+    parseStatefulSetObjects,
   );
   const [set] = objects;
   if (named === null && failure !== null && failure.why !== 'forbidden') {
@@ -170,7 +170,7 @@ async function getSizeFromOwner(
   const [owner = ''] = owners;
   const isListed = owner.includes('podset/') && owners.every((one) => one === owner);
   const { objects } = isListed
-    ? await getObjects(kubectl, owner.split('/'), selectPodSetSizes)
+    ? await getObjects(kubectl, owner.split('/'), parsePodSetSizes)
     : { objects: [] };
   const [members] = objects;
   return members === undefined
@@ -183,7 +183,7 @@ async function getPods(
   target: DiagnoseTarget,
   which: readonly string[],
 ): Promise<PodObject[]> {
-  const { objects, failure } = await getObjects(kubectl, ['pods', ...which], selectPods);
+  const { objects, failure } = await getObjects(kubectl, ['pods', ...which], parsePods);
   if (failure !== null) throw createLookupError(target, failure);
   return objects;
 }

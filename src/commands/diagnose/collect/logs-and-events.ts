@@ -1,5 +1,5 @@
 import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../../kubernetes/kubectl.ts';
-import { type PodObject, selectEvents } from '../../../kubernetes/objects.ts';
+import { type PodObject, parseEvents } from '../../../kubernetes/objects.ts';
 import type { LogRules } from '../../../model/log-schema.ts';
 import type { Profile } from '../../../model/profile.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
@@ -57,7 +57,7 @@ async function readEvents(
   podName: string,
 ): Promise<PodFailureDetails['events']> {
   const selector = `--field-selector=involvedObject.name=${name}`;
-  const { objects, failure } = await getObjects(kubectl, ['events', selector], selectEvents);
+  const { objects, failure } = await getObjects(kubectl, ['events', selector], parseEvents);
   if (failure !== null) gaps.add(`events cannot be read: ${failure.reason}`);
   return (
     objects

@@ -6,7 +6,7 @@ import {
   type KubectlFailure,
   type KubectlResult,
 } from '../../../kubernetes/kubectl.ts';
-import { type PodObject, selectPods } from '../../../kubernetes/objects.ts';
+import { type PodObject, parsePods } from '../../../kubernetes/objects.ts';
 import type { SocketTable } from '../../../model/socket.ts';
 import { createProcNetTcpParser } from '../../../sockets/proc.ts';
 import type { WatchedPorts } from '../../../sockets/table.ts';
@@ -35,7 +35,7 @@ export interface DataCollectionDependencies {
  * A container in which `kubectl exec` can read the pod's /proc files, and the program that prints
  * them there.
  */
-export interface ProcReader {
+export interface ProcFileExecTarget {
   readonly container: string;
   readonly program: 'cat' | 'node';
 }
@@ -62,7 +62,7 @@ process.exit(code);`;
  */
 const SMALL_HEAP_FLAGS = ['--max-old-space-size=16', '--max-semi-space-size=1'];
 
-const CAT_COMMANDS: Readonly<Record<ProcReader['program'], readonly string[]>> = {
+const CAT_COMMANDS: Readonly<Record<ProcFileExecTarget['program'], readonly string[]>> = {
   cat: ['cat'],
   node: [NODE, ...SMALL_HEAP_FLAGS, '-e', CAT_IN_NODE],
 };
@@ -104,9 +104,9 @@ export async function createPodSocketReader(
  * Lists the containers in which to try reading /proc. The quorum-probe container comes last,
  * because it has no `cat` and starting Node.js uses more resources.
  */
-function listReaders(pod: PodObject): ProcReader[] {
+function listReaders(pod: PodObject): ProcFileExecTarget[] {
   const readers = listLongRunningContainers(pod).map(
-    (one): ProcReader => ({
+    (one): ProcFileExecTarget => ({
       container: one.name,
       program: isQuorumProbeContainer(one) ? 'node' : 'cat',
     }),
@@ -121,7 +121,7 @@ function listReaders(pod: PodObject): ProcReader[] {
 async function readPod(
   { kubectl, clock, wallClock }: DataCollectionDependencies,
   pod: string,
-  readers: readonly ProcReader[],
+  readers: readonly ProcFileExecTarget[],
 ): Promise<PodProcSnapshot> {
   const reasons: string[] = [];
   const failures: (KubectlFailure | null)[] = [];
@@ -157,7 +157,10 @@ function isCompleteRead(result: KubectlResult, files: ReadonlyMap<ProcFile, Buff
   return result.kind === 'ok' || (result.why === 'failed' && files.has('net/snmp'));
 }
 
-function describeReadFailure(result: KubectlResult, program: ProcReader['program']): string {
+function describeReadFailure(
+  result: KubectlResult,
+  program: ProcFileExecTarget['program'],
+): string {
   if (result.kind === 'ok') return 'kubectl exec did not return the contents of /proc/net/tcp';
   return result.why === 'no-such-program' ? `executable ${program} not found` : result.reason;
 }
@@ -177,7 +180,7 @@ export async function startDebugContainer(
   dependencies: DataCollectionDependencies,
   { metadata: { name: pod }, status }: PodObject,
   image: string,
-): Promise<ProcReader | string> {
+): Promise<ProcFileExecTarget | string> {
   const before = (status.ephemeralContainerStatuses ?? []).find(
     ({ name, state }) => name.startsWith(DEBUG_CONTAINER_PREFIX) && state?.running,
   );
@@ -223,7 +226,7 @@ async function waitForContainer(
 ): Promise<string | null> {
   const endMs = clock() + DEBUG_CONTAINER_START_TIMEOUT_MS;
   for (;;) {
-    const { objects } = await getObjects(kubectl, ['pod', pod], selectPods);
+    const { objects } = await getObjects(kubectl, ['pod', pod], parsePods);
     const all = objects[0]?.status.ephemeralContainerStatuses ?? [];
     const state = all.find(({ name }) => name === container)?.state;
     if (state?.running) return null;

@@ -6,11 +6,11 @@ import {
   type EndpointSliceObject,
   type PeerAuthenticationObject,
   type PodObject,
+  parseDisruptionBudgets,
+  parseEndpointSlices,
+  parsePeerAuthentications,
+  parseServices,
   type ServiceObject,
-  selectDisruptionBudgets,
-  selectEndpointSlices,
-  selectPeerAuthentications,
-  selectServices,
 } from '../../../kubernetes/objects.ts';
 import { listPeerPorts, type Profile } from '../../../model/profile.ts';
 import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../../profiles/detect.ts';
@@ -73,12 +73,10 @@ export async function findKubernetesMisconfigurations(
     return null;
   };
   const [services, slices, budgets, policies, minor] = await Promise.all([
-    get('services', selectServices),
-    get('endpointslices', selectEndpointSlices),
-    get('poddisruptionbudgets', selectDisruptionBudgets),
-    located.pods.some(hasMeshSidecar)
-      ? get('peerauthentications', selectPeerAuthentications)
-      : null,
+    get('services', parseServices),
+    get('endpointslices', parseEndpointSlices),
+    get('poddisruptionbudgets', parseDisruptionBudgets),
+    located.pods.some(hasMeshSidecar) ? get('peerauthentications', parsePeerAuthentications) : null,
     getKubernetesMinorVersion(kubectl),
   ]);
   const resources = { ...located, profile, services, slices, budgets, policies, minor };

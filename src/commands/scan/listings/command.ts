@@ -1,4 +1,4 @@
-import { parsePipelineFilters, type SocketCommandScope } from './filters.ts';
+import { parsePipelineFilters, type SocketCommandFilters } from './filters.ts';
 import { parseLsofArguments } from './lsof-arguments.ts';
 import { collectShortFlagLetters, splitPipeline } from './shell.ts';
 import { parseSsArguments } from './ss-arguments.ts';
@@ -7,7 +7,7 @@ import { parseSsArguments } from './ss-arguments.ts';
  * A shell command that lists sockets, such as `netstat -tan | grep 8080`, found in the terminal
  * output that the user passed to `scan --input`.
  */
-export interface SocketToolCommand extends SocketCommandScope {
+export interface SocketToolCommand extends SocketCommandFilters {
   readonly tool: 'netstat' | 'ss' | 'lsof' | 'proc';
   readonly text: string;
 }
@@ -73,7 +73,7 @@ function parseProcCommand(text: string): SocketToolCommand {
  * Parses the arguments of net-tools, BusyBox, BSD or Windows `netstat`. Listeners require `-a` or
  * `-l`, and `-l` alone omits connections.
  */
-function parseNetstatArguments(args: readonly string[]): SocketCommandScope {
+function parseNetstatArguments(args: readonly string[]): SocketCommandFilters {
   const letters = collectShortFlagLetters(args);
   const listens = letters.includes('l');
   const isAll = letters.includes('a');

@@ -1,9 +1,9 @@
 import type { Profile } from '../../../model/profile.ts';
 import type { FullyScannedPorts, Socket, SocketScanCompleteness } from '../../../model/socket.ts';
 import { excludePortsWithOmittedSockets, type IncompleteOutputReason } from './contradictions.ts';
-import type { SocketCommandScope } from './filters.ts';
+import type { SocketCommandFilters } from './filters.ts';
 import {
-  findClientPortsOffByOne,
+  findClientPortsMovedToNextPort,
   findLoopbackPeerPorts,
   findPortForwarders,
   findPortsSuggestingNonVotingMember,
@@ -18,7 +18,7 @@ import {
 } from './port-groups.ts';
 import { hasSocketRows } from './section.ts';
 import {
-  type SocketOutputWithKnownCommandScope,
+  type CommandOutputWithKnownFilters,
   wouldCommandListAllSocketsOnPort,
 } from './selection.ts';
 
@@ -56,7 +56,7 @@ export function assessSocketListCompleteness(
 ): SocketListCompleteness {
   const ports = groupServerPortsByPurpose(profile);
   const gaps = new Set<IncompleteOutputReason>();
-  const selection = host.sections.flatMap((section): SocketOutputWithKnownCommandScope[] =>
+  const selection = host.sections.flatMap((section): CommandOutputWithKnownFilters[] =>
     section.selection === null ? [] : [{ ...section, selection: section.selection }],
   );
   const usable = selection.filter((one) => includesServerSockets(one.selection, host, ports, gaps));
@@ -78,7 +78,7 @@ export function assessSocketListCompleteness(
     ? []
     : findPortsSuggestingNonVotingMember(host.sockets, profile);
   if (nonVoterPorts.length > 0) gaps.add('possibly-non-voting');
-  const moved = findClientPortsOffByOne(host.sockets, ports);
+  const moved = findClientPortsMovedToNextPort(host.sockets, ports);
   if (moved.length > 0) gaps.add('shifted-client-port');
   for (const port of [...nonVoterPorts, ...moved]) completePorts.listeners.delete(port);
   excludePortsWithOmittedSockets(host, ports, { stated, unfiltered }, completePorts, gaps);
@@ -102,7 +102,7 @@ export function assessSocketListCompleteness(
  */
 function isCompleteProcTable(
   host: HostSocketList,
-  usable: readonly SocketOutputWithKnownCommandScope[],
+  usable: readonly CommandOutputWithKnownFilters[],
 ): boolean {
   return (
     usable.length > 0 &&
@@ -124,7 +124,7 @@ function isCompleteProcTable(
  * command does not qualify, the reason is added to `gaps`.
  */
 function includesServerSockets(
-  selection: SocketCommandScope,
+  selection: SocketCommandFilters,
   host: HostSocketList,
   ports: ServerPortsByPurpose,
   gaps: Set<IncompleteOutputReason>,
@@ -135,7 +135,7 @@ function includesServerSockets(
 }
 
 function deriveCompletePortsFromCommands(
-  sections: readonly SocketOutputWithKnownCommandScope[],
+  sections: readonly CommandOutputWithKnownFilters[],
   { all: own, roles, required, links }: ServerPortsByPurpose,
   capture: readonly number[],
   gaps: Set<IncompleteOutputReason>,

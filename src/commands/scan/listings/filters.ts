@@ -21,7 +21,7 @@ export type SocketLineFilter = ((row: SocketOutputLine) => boolean) | null;
  * Describes which sockets a netstat, ss or lsof command line prints. For example, `ss -ltn` prints
  * listeners but no connections.
  */
-export interface SocketCommandScope {
+export interface SocketCommandFilters {
   readonly listeners: boolean;
   readonly connections: boolean;
   /**

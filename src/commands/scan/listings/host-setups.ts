@@ -38,7 +38,7 @@ export function findPortsSuggestingNonVotingMember(
  * such as 8081 instead of 8080. This setup is common behind a proxy, so the closed port does not
  * prove a fault.
  */
-export function findClientPortsOffByOne(
+export function findClientPortsMovedToNextPort(
   sockets: readonly Socket[],
   { all, requiredClient }: ServerPortsByPurpose,
 ): number[] {

@@ -8,7 +8,7 @@ import {
 } from '../../../model/socket.ts';
 import { isSameHost } from './host-names.ts';
 import { hasSocketRows, type SocketCommandOutput } from './section.ts';
-import { type SocketOutputWithCommandScope, splitCurrentAndObsoleteOutputs } from './selection.ts';
+import { type CommandOutputWithFilters, splitCurrentAndObsoleteOutputs } from './selection.ts';
 
 /**
  * All sockets of one host in pasted terminal output, merged from one or several netstat, ss or lsof
@@ -21,7 +21,7 @@ export interface HostSocketList {
    * The output of each netstat, ss or lsof command that ran on this host. If a command was
    * repeated, only its latest output is included.
    */
-  readonly sections: readonly SocketOutputWithCommandScope[];
+  readonly sections: readonly CommandOutputWithFilters[];
   /**
    * The number of command outputs that are ignored because a later command printed the same sockets
    * again.

@@ -1,5 +1,5 @@
 import { parsePort } from './endpoint.ts';
-import type { SocketCommandScope, SocketLineFilter } from './filters.ts';
+import type { SocketCommandFilters, SocketLineFilter } from './filters.ts';
 
 /** Matches `-i` and its address, as in `-iTCP`, `-nPiTCP` and `-i TCP`. */
 const INTERNET_OPTION = /(?<=^| )-([A-Za-z]*?)i(?: (?!-))?(\S*)/g;
@@ -9,7 +9,7 @@ const INTERNET_OPTION = /(?<=^| )-([A-Za-z]*?)i(?: (?!-))?(\S*)/g;
  * sockets that match any of its selection options. It prints other users' sockets only if it runs
  * as root.
  */
-export function parseLsofArguments(args: readonly string[], isRoot: boolean): SocketCommandScope {
+export function parseLsofArguments(args: readonly string[], isRoot: boolean): SocketCommandFilters {
   const line = args.join(' ');
   const addresses = [...line.matchAll(INTERNET_OPTION)].map(([, , address = '']) => address);
   const options = line.replace(INTERNET_OPTION, '-$1');

@@ -1,13 +1,13 @@
 import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../../links/mesh.ts';
 import { findMostFrequent } from '../../../model/collections.ts';
 import { isPeerPort, type Profile } from '../../../model/profile.ts';
-import type { SocketToolOutputReport } from '../../../model/report.ts';
+import type { SocketListingSummary } from '../../../model/report.ts';
 import type { SocketScanCompleteness } from '../../../model/socket.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import type { IncompleteOutputReason } from './contradictions.ts';
 import type { SocketListCompleteness } from './coverage.ts';
 import { type SocketToolName, SUPPORTED_FORMATS } from './formats.ts';
-import { findClientPortsOffByOne, findPortForwarders } from './host-setups.ts';
+import { findClientPortsMovedToNextPort, findPortForwarders } from './host-setups.ts';
 import type { HostSocketList } from './hosts.ts';
 import { groupServerPortsByPurpose } from './port-groups.ts';
 import { hasSocketRows } from './section.ts';
@@ -23,7 +23,7 @@ export function buildInputCompletenessReport(
   { coverage, gaps, filtered }: SocketListCompleteness,
   profile: Profile,
   probePort: number,
-): SocketToolOutputReport {
+): SocketListingSummary {
   const unread = host.sections.flatMap((section) => section.unread);
   const tools = [...new Set(host.sections.flatMap((section) => [...section.tools]))];
   const ports = groupServerPortsByPurpose(profile).all;
@@ -79,12 +79,12 @@ function describeUnmatchedPorts(
 
 function serializeCoverage(
   coverage: SocketScanCompleteness,
-): Pick<SocketToolOutputReport, 'listeners' | 'connections' | 'basis'> {
+): Pick<SocketListingSummary, 'listeners' | 'connections' | 'basis'> {
   if (coverage.kind !== 'listing') {
     return { listeners: 'every-port', connections: 'every-port', basis: 'stated' };
   }
   const { listeners, connections, basis } = coverage;
-  const plain = (extent: typeof listeners): SocketToolOutputReport['listeners'] =>
+  const plain = (extent: typeof listeners): SocketListingSummary['listeners'] =>
     extent === 'every-port' ? extent : [...extent].sort((a, b) => a - b);
   return { listeners: plain(listeners), connections: plain(connections), basis };
 }
@@ -132,7 +132,7 @@ function describeIncompleteOutput(
     forwarded: `The ports of ${profile.name} are owned by ${formatList(findPortForwarders(host.sockets, groupServerPortsByPurpose(profile)))}, which only forwards connections. List the sockets in the container or on the host where the server runs.`,
     'possibly-non-voting':
       'This host may be a non-voting member, because it connects to the port of the voting members but does not listen on that port itself. List all members with --members and the non-voting members with --observers.',
-    'shifted-client-port': `The expected client port is closed, but the server listens on the next port after ${formatList(findClientPortsOffByOne(host.sockets, groupServerPortsByPurpose(profile)))}. If clients use that port, specify it with --ports.`,
+    'shifted-client-port': `The expected client port is closed, but the server listens on the next port after ${formatList(findClientPortsMovedToNextPort(host.sockets, groupServerPortsByPurpose(profile)))}. If clients use that port, specify it with --ports.`,
     'several-members':
       'This host connects to its own peer ports, so several members may run on it. The sockets cannot be attributed to one member.',
     fragment:

@@ -1,8 +1,8 @@
 import type { TcpState } from '../../../model/socket.ts';
 import {
   parseProcSocketLine,
-  parseSocketLinePrefix,
-  type SocketLinePrefix,
+  parseSocketPortsAndState,
+  type SocketPortsAndState,
 } from '../../../sockets/proc-row.ts';
 import { hasDottedPort } from './endpoint.ts';
 import type { SocketToolName } from './formats.ts';
@@ -177,8 +177,14 @@ function parseProcLine(line: string): SocketsParsedFromLine | null {
   // Normalize the whitespace, because text that was copied from a web page may have tabs or
   // non-breaking spaces.
   const row = Buffer.from(match[0].trimStart().replace(/\s/g, ' '), 'latin1');
-  const head: SocketLinePrefix = { digits: 8, at: 0, localPort: 0, remotePort: 0, state: 'close' };
-  const parseError = parseSocketLinePrefix(row, 0, row.length, head);
+  const head: SocketPortsAndState = {
+    digits: 8,
+    at: 0,
+    localPort: 0,
+    remotePort: 0,
+    state: 'close',
+  };
+  const parseError = parseSocketPortsAndState(row, 0, row.length, head);
   const before = line.slice(0, match.index);
   const slot = Number(match[1]);
   if (parseError !== null)

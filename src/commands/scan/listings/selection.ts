@@ -1,4 +1,4 @@
-import type { SocketCommandScope } from './filters.ts';
+import type { SocketCommandFilters } from './filters.ts';
 import { createExampleSocketRows, type ExampleSocketOwner } from './sample-rows.ts';
 import { hasSocketRows, type SocketCommandOutput } from './section.ts';
 
@@ -6,19 +6,19 @@ import { hasSocketRows, type SocketCommandOutput } from './section.ts';
  * The output of one netstat, ss or lsof command. `selection` says which sockets the command lists.
  * For example, `ss -l` lists only listeners. `selection` is `null` if this is unknown.
  */
-export interface SocketOutputWithCommandScope extends SocketCommandOutput {
-  readonly selection: SocketCommandScope | null;
+export interface CommandOutputWithFilters extends SocketCommandOutput {
+  readonly selection: SocketCommandFilters | null;
 }
 
 /**
  * The output of a netstat, ss or lsof command whose options are known from the command line or the
  * table header.
  */
-export interface SocketOutputWithKnownCommandScope extends SocketOutputWithCommandScope {
-  readonly selection: SocketCommandScope;
+export interface CommandOutputWithKnownFilters extends CommandOutputWithFilters {
+  readonly selection: SocketCommandFilters;
 }
 
-function inferSelection(section: SocketCommandOutput): SocketCommandScope | null {
+function inferSelection(section: SocketCommandOutput): SocketCommandFilters | null {
   const { command, header, sockets, tables } = section;
   const listens = sockets.some(({ state }) => state === 'listen');
   const connects = sockets.some(({ state }) => state !== 'listen');
@@ -29,7 +29,7 @@ function inferSelection(section: SocketCommandOutput): SocketCommandScope | null
     (command?.listeners !== false || !listens) &&
     (command?.connections !== false || !connects);
   if (command !== null && isPrinted && (hasSocketRows(section) || section.ended)) return command;
-  const all: SocketCommandScope = { listeners: true, connections: true, part: null, filters: [] };
+  const all: SocketCommandFilters = { listeners: true, connections: true, part: null, filters: [] };
   if (header === 'all') return all;
   if (header === 'as-shown') return { ...all, listeners: listens, connections: connects };
   if (tables.size === 0 || !section.contiguous) return null;
@@ -48,7 +48,7 @@ const MAX_PROGRAMS = 6;
  * owns the sockets, which matters for filters such as `grep PID`.
  */
 export function wouldCommandListAllSocketsOnPort(
-  { selection, sockets, tools, command }: SocketOutputWithKnownCommandScope,
+  { selection, sockets, tools, command }: CommandOutputWithKnownFilters,
   port: number,
   listens: boolean,
   server: ExampleSocketOwner | undefined,
@@ -75,7 +75,7 @@ export function wouldCommandListAllSocketsOnPort(
  */
 export function splitCurrentAndObsoleteOutputs(
   sections: readonly SocketCommandOutput[],
-): Readonly<Record<'newest' | 'repeated', readonly SocketOutputWithCommandScope[]>> {
+): Readonly<Record<'newest' | 'repeated', readonly CommandOutputWithFilters[]>> {
   const all = sections.map((section) => ({ ...section, selection: inferSelection(section) }));
   const repeated = all.filter(
     (one, at) =>
@@ -88,10 +88,7 @@ export function splitCurrentAndObsoleteOutputs(
  * Returns true if the later command prints every socket that the earlier command would print, which
  * makes the earlier output obsolete.
  */
-function supersedes(
-  later: SocketOutputWithCommandScope,
-  earlier: SocketOutputWithCommandScope,
-): boolean {
+function supersedes(later: CommandOutputWithFilters, earlier: CommandOutputWithFilters): boolean {
   // Piping netstat through `sort` can move the header into the middle of the output. The lines
   // below the header then look like a second run, but must not replace the lines above it.
   const isSorted = later.command === null && earlier.header === null && earlier.tables.size === 0;

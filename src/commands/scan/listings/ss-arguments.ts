@@ -1,13 +1,13 @@
 import { TCP_STATES, type TcpState } from '../../../model/socket.ts';
 import { parsePort } from './endpoint.ts';
-import type { SocketCommandScope, SocketLineFilter } from './filters.ts';
+import type { SocketCommandFilters, SocketLineFilter } from './filters.ts';
 import { parseTcpStateName } from './row.ts';
 import { collectShortFlagLetters } from './shell.ts';
 
 const OPTION_WITH_VALUE = /^(?:-\w*[fADN]|--family|--query|--socket|--net)$/;
 
 /** Parses `ss [OPTIONS] [state NAME | exclude NAME]... [EXPRESSION]`, as described in ss(8). */
-export function parseSsArguments(args: readonly string[]): SocketCommandScope {
+export function parseSsArguments(args: readonly string[]): SocketCommandFilters {
   const letters = collectShortFlagLetters(args);
   const isOneFamily = /[46f]/.test(letters) || args.some((arg) => arg.startsWith('--family'));
   const part = isOneFamily ? 'one-family' : null;

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  type ProcReader,
+  type ProcFileExecTarget,
   startDebugContainer,
 } from '../../../../src/commands/diagnose/collect/read-pod.ts';
 import { type Kubectl, parseKubectlError } from '../../../../src/kubernetes/kubectl.ts';
-import { selectPods } from '../../../../src/kubernetes/objects.ts';
+import { parsePods } from '../../../../src/kubernetes/objects.ts';
 import { pod } from '../fake-cluster.ts';
 
 interface AddedContainer {
@@ -62,8 +62,8 @@ function createFakePod(getState: GetContainerState) {
       nowMs += ms;
     },
   };
-  const add = async (image: string): Promise<ProcReader | string> => {
-    const [known] = selectPods([getPod()]);
+  const add = async (image: string): Promise<ProcFileExecTarget | string> => {
+    const [known] = parsePods([getPod()]);
     return await startDebugContainer(dependencies, known ?? assert.fail(), image);
   };
   return { added, add };

@@ -4,11 +4,7 @@ import {
   detectProfileFromPods,
   findQuorumProbeSidecarPort,
 } from '../../../../src/commands/diagnose/collect/detect-profile.ts';
-import {
-  parseObjectList,
-  selectConfigMaps,
-  selectPods,
-} from '../../../../src/kubernetes/objects.ts';
+import { parseConfigMaps, parseObjectList, parsePods } from '../../../../src/kubernetes/objects.ts';
 import type { Profile } from '../../../../src/model/profile.ts';
 import { PROFILES } from '../../../../src/profiles/index.ts';
 import { pod } from '../fake-cluster.ts';
@@ -24,7 +20,7 @@ function findPort(containers: readonly object[], profile: string): number | null
   const text = JSON.stringify(
     pod('any-0', '10.0.0.1', { spec: { containers: [server, ...containers] } }),
   );
-  const [read] = selectPods(parseObjectList(Buffer.from(text)) ?? []);
+  const [read] = parsePods(parseObjectList(Buffer.from(text)) ?? []);
   return findQuorumProbeSidecarPort(read ?? assert.fail(text), getProfile(profile));
 }
 
@@ -53,11 +49,9 @@ test('a sidecar without a profile matches any system, and a pod without a sideca
 test('configured ports take precedence over declared container ports', () => {
   const container = { name: 'zk', image: 'zookeeper:3.9', ports: [{ containerPort: 2181 }] };
   const volumes = [{ name: 'conf', configMap: { name: 'zk' } }];
-  const pods = selectPods([
-    pod('zk-0', '10.0.0.1', { spec: { containers: [container], volumes } }),
-  ]);
+  const pods = parsePods([pod('zk-0', '10.0.0.1', { spec: { containers: [container], volumes } })]);
   const data = { 'zoo.cfg': 'clientPort=12181\nserver.1=zk-0.zk:12888:13888\n' };
-  const configMaps = selectConfigMaps([{ kind: 'ConfigMap', metadata: { name: 'zk' }, data }]);
+  const configMaps = parseConfigMaps([{ kind: 'ConfigMap', metadata: { name: 'zk' }, data }]);
   const known = detectProfileFromPods({
     pods,
     configMaps,

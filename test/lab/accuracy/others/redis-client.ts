@@ -1,6 +1,6 @@
 import {
   encodeCommand,
-  getErrorCode,
+  getRedisErrorCode,
   parseReplies,
 } from '../../../../src/collectors/redis/resp.ts';
 import type { MemberLocation } from '../types.ts';
@@ -14,6 +14,6 @@ export function createRedisClient(port: number) {
       const last = (
         await connection.request(pipeline, (received) => parseReplies(received, commands.length))
       ).at(-1);
-      return getErrorCode(last) ?? String(last);
+      return getRedisErrorCode(last) ?? String(last);
     });
 }
