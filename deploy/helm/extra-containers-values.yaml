@@ -45,7 +45,7 @@ extraContainers:
       failureThreshold: 6
     resources:
       requests:
-        cpu: 10m
+        cpu: 20m
         memory: 64Mi
       limits:
         memory: 128Mi

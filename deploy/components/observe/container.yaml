@@ -46,7 +46,7 @@
       failureThreshold: 6
     resources:
       requests:
-        cpu: 10m
+        cpu: 20m
         memory: 64Mi
       limits:
         memory: 128Mi

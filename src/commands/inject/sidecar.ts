@@ -146,7 +146,7 @@ export const SIDECAR_FIELD_PATHS: readonly FieldPath[] = [
  * would respond late to health checks.
  */
 export const SIDECAR_RESOURCES = {
-  requests: { cpu: '10m', memory: '64Mi' },
+  requests: { cpu: '20m', memory: '64Mi' },
   limits: { memory: '128Mi' },
 };
 
