@@ -1,4 +1,4 @@
-import type { MemberReport, PartialList, PeerResponse } from '../model/evidence.ts';
+import type { MemberReport, PeerResponse, PossiblyIncompleteList } from '../model/evidence.ts';
 import { LINK_STATES, MESH_KINDS } from '../model/link.ts';
 import type { Report } from '../model/report.ts';
 import type { Address } from '../model/socket.ts';
@@ -194,7 +194,7 @@ function readList<Entry>(
   value: unknown,
   schema: MemberReport['schema'],
   read: (value: unknown) => Entry | null,
-): PartialList<Entry> {
+): PossiblyIncompleteList<Entry> {
   const given: readonly unknown[] = Array.isArray(value) ? value : [];
   const entries = given
     .slice(0, MAX_REPORT_ENTRIES)

@@ -23,7 +23,7 @@ export type MemberReport = Immutable<z.infer<typeof memberReportSchema>>;
 export type PeerInMemberReport = MemberReport['peers']['entries'][number];
 
 /** A list from another member's report, without the entries that could not be parsed. */
-export interface PartialList<Entry> {
+export interface PossiblyIncompleteList<Entry> {
   readonly entries: readonly Entry[];
   /**
    * True if the list is complete. If false, the peer may have reported an entry that is missing

@@ -13,7 +13,7 @@ import {
  * usually the one for large messages (`OutboundConnections`). The native transport starts after the
  * node has joined. Each second, a node gossips with a random peer (`Gossiper`), and the failure
  * detector marks a peer as down after about 18 s of silence (`phi_convict_threshold` 8). The
- * shipped cassandra.yaml binds localhost. The nodes have no common majority, because consistency is
+ * shipped cassandra.yaml binds localhost. The nodes have no cluster-wide quorum, because consistency is
  * per replica set.
  */
 export const cassandra: Profile = {

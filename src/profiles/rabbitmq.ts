@@ -7,11 +7,11 @@ import {
 } from './system.ts';
 
 /**
- * Every two RabbitMQ nodes share one Erlang distribution connection, on the AMQP port plus 20000.
+ * Each pair of RabbitMQ nodes shares one Erlang distribution connection, on the AMQP port plus 20000.
  * Each sends a tick every quarter of `net_ticktime`, which defaults to 60 s
  * (https://www.rabbitmq.com/docs/networking, https://www.rabbitmq.com/docs/nettick). Connections to
  * epmd last for one lookup. Quorum queues and the Khepri metadata store need a majority of the
- * nodes. So did `pause_minority`, which 4.3 removed.
+ * nodes. Before 4.3, the `pause_minority` mode also needed a majority.
  */
 export const rabbitmq: Profile = {
   name: 'rabbitmq',

@@ -181,7 +181,7 @@ const MAX_VERSION_BYTES = 4_096;
  * Identifies the kind of kernel from `/proc/version`. Returns `unknown` if the file is unreadable,
  * for example because a saved copy of /proc does not include it.
  */
-export async function readKernelKind(root: string): Promise<KernelKind> {
+export async function detectLinuxOrGvisor(root: string): Promise<KernelKind> {
   try {
     return detectKernel(await readRegularFile(`${root}/version`, MAX_VERSION_BYTES));
   } catch {

@@ -22,8 +22,8 @@ import { listNamesToResolve } from '../../quorum/members.ts';
 import { buildSocketPriorityFilter, STATE_BEFORE_FIRST_SCAN } from '../../quorum/state.ts';
 import {
   assertSocketTableReadable,
+  detectLinuxOrGvisor,
   PROC_NET_TCP_FILES,
-  readKernelKind,
   readKernelTcpCounters,
 } from '../../sockets/proc.ts';
 import { openSocketSource } from '../../sockets/source.ts';
@@ -66,7 +66,7 @@ export async function scanProcFilesystem(
       meter: createCpuMeter,
       wallClock: () => new Date(),
       pause: () => new Promise((resolve) => setImmediate(resolve)),
-      kernel: await readKernelKind(source.root),
+      kernel: await detectLinuxOrGvisor(source.root),
     },
     {
       profile: evaluation.profile,

@@ -31,7 +31,11 @@ import {
 } from '../../quorum/members.ts';
 import { preferServerReportedMembers } from '../../quorum/server-voters.ts';
 import { readConfigFileOrPipe } from '../../util/regular-file.ts';
-import { loadEnvoyAdminClient, loadPeerSidecarClient, loadServerStatusClient } from './queries.ts';
+import {
+  createPeerSidecarClient,
+  loadEnvoyAdminClient,
+  loadServerStatusClient,
+} from './queries.ts';
 
 interface CollectorDependencies {
   /** A monotonic clock in milliseconds. */
@@ -127,7 +131,7 @@ export async function createCollectors(
           localAddresses: interfaces.addresses() ?? [],
         })),
     envoy: await loadEnvoyAdminClient(command),
-    peers: await loadPeerSidecarClient(command, reportReloadError('peer client configuration')),
+    peers: await createPeerSidecarClient(command, reportReloadError('peer client configuration')),
     clock,
     onFault,
     onFailedConnects,

@@ -52,7 +52,7 @@ export async function loadServerStatusClient(
   };
 }
 
-export async function loadPeerSidecarClient(
+export async function createPeerSidecarClient(
   { ask, peerClientConfig }: ServeCommandSettings,
   onError: ReloadErrorHandler,
 ): Promise<typeof Peers.queryPeers | null> {

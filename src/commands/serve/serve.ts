@@ -8,7 +8,7 @@ import { isLocalProcfsPath, type ServeCommandSettings } from '../../config/setti
 import type { ScanError } from '../../model/agent-view.ts';
 import { getErrorMessage } from '../../model/errors.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
-import { assertSocketTableReadable, readKernelKind } from '../../sockets/proc.ts';
+import { assertSocketTableReadable, detectLinuxOrGvisor } from '../../sockets/proc.ts';
 import { openSocketSource } from '../../sockets/source.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
 import { applyMembersFile, createCollectors } from './collectors.ts';
@@ -108,7 +108,7 @@ async function start(
     totals,
     onFault,
     isLiveProc: isLocalProcfsPath(procRoot),
-    kernel: await readKernelKind(procRoot),
+    kernel: await detectLinuxOrGvisor(procRoot),
     wallClock: () => new Date(),
     meter: createCpuMeter,
     pause: () => new Promise((resolve) => setImmediate(resolve)),

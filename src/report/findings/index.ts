@@ -10,7 +10,7 @@ import {
   listStartupAndOutageConditions,
 } from './grace-period.ts';
 import { CONNECT_FAILURE_DETECTORS } from './join.ts';
-import { listMissingPeerSymptoms, PEER_CONNECTION_DETECTORS } from './links.ts';
+import { CONNECTION_PROBLEM_DETECTORS, listMissingPeerSymptoms } from './links.ts';
 import { listMemberListSymptoms, MEMBER_DETECTORS } from './members.ts';
 import { listMeshFaultSymptoms, MESH_DETECTORS } from './mesh.ts';
 import { listMtuBlackHoleSymptoms, NETWORK_DETECTORS } from './network.ts';
@@ -31,7 +31,7 @@ const DETECTORS: readonly ProblemDetector[] = [
   ...SERVER_STATUS_DETECTORS,
   ...REPLICATION_DETECTORS,
   ...CAPACITY_DETECTORS,
-  ...PEER_CONNECTION_DETECTORS,
+  ...CONNECTION_PROBLEM_DETECTORS,
   ...NETWORK_DETECTORS,
   ...MEMBER_DETECTORS,
   ...MESH_DETECTORS,

@@ -42,7 +42,7 @@ import { findConfirmedMtuBlackHoleEvidence } from './network.ts';
 import { areAllPeersUnreachable, describeMissingPeers, isMeshConfigUnknown } from './peer-facts.ts';
 
 /** Detects peer connections that are stalled, silent, missing or closed while idle. */
-export const PEER_CONNECTION_DETECTORS: readonly ProblemDetector[] = [
+export const CONNECTION_PROBLEM_DETECTORS: readonly ProblemDetector[] = [
   detectStalledLink,
   detectSilentPeer,
 
