@@ -322,3 +322,19 @@ test('a follower stops without connecting to any election port', async () => {
   assert.equal((await requests.decide()).kind, 'allowed');
   assert.equal(isBlocked.mock.callCount(), 0);
 });
+
+test('a rejoined voter is not relied on until its sidecar has reported for five seconds', async () => {
+  const { requests, updateReport, report, pass, completePeerPoll } = createMember();
+  const setState = (state: 'out' | 'working') =>
+    updateReport({ ensemble: { ...report().ensemble, voters: [{ name: 'zk-0', state }] } });
+  setState('out');
+  for (let second = 0; second < 8; second += 1) {
+    completePeerPoll({ 'zk-2': {} });
+    setState('working');
+  }
+  completePeerPoll({ 'zk-0': {}, 'zk-2': {} });
+  setState('working');
+  assert.equal((await requests.decide()).kind, 'held');
+  pass(5_000);
+  assert.equal((await requests.decide()).kind, 'allowed');
+});
