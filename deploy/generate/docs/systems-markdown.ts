@@ -59,11 +59,11 @@ export function renderOperators(): string {
 /** Describes the effect of a lost quorum on each system. */
 export function renderSystemsWithoutQuorum(): string {
   return renderTable(
-    ['System', 'Without a quorum', 'A server without a majority gives up'],
+    ['System', 'Without a quorum', 'When a server detects that it has lost its peers'],
     [...PROFILES.values()].map(({ name, title, advice }) => [
       `[${title}](#${name})`,
       advice.withoutQuorum,
-      advice.givesUp ?? 'not by itself, as far as is known',
+      advice.givesUp ?? 'no known timeout',
     ]),
   );
 }
