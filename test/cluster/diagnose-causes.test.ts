@@ -1,6 +1,7 @@
 // Breaks a ZooKeeper without a probe in everyday ways, and checks that the first screen names the cause and the fix.
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
+import { SYMPTOMS_HEADING } from '../../src/model/findings.ts';
 import { eventually } from '../support/eventually.ts';
 import { clusterCase, formatSeconds } from './case.ts';
 import { diagnose, HEALTHY, START_MS, waitForFirstLine, ZOOKEEPER } from './diagnosing.ts';
@@ -137,7 +138,8 @@ clusterCase(
       await waitForFirstLine(namespace, { line: HEALTHY, code: 0, withinMs: START_MS });
       for (const args of [[], VIEWER, [], VIEWER, []]) {
         const { out, code } = await diagnose(namespace, args);
-        assert.doesNotMatch(out, /\((?:critical|warning)|Also seen/);
+        assert.doesNotMatch(out, /\((?:critical|warning)/);
+        assert.ok(!out.includes(SYMPTOMS_HEADING), out);
         assert.equal(code, args === VIEWER ? 2 : 0, out);
       }
     }

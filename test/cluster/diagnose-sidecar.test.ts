@@ -92,10 +92,10 @@ clusterCase('whole', 'a probe that uses TLS is queried', async () => {
 
 clusterCase(
   'whole',
-  'the probe container reads the sockets if the server image has no cat',
+  'the probe container reads the sockets if the server container has no cat',
   async () => {
     const own = await makeNamespace('diagnose-etcd');
-    const { component, objects } = defineEtcd(IMAGES.etcd);
+    const { component, objects } = defineEtcd(IMAGES.etcd, { hideCat: true });
     await apply(own, JSON.stringify(objects.service));
     await apply(own, await renderWith(objects.statefulSet, component));
     const target = 'statefulset/etcd';

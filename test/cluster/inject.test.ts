@@ -96,7 +96,7 @@ clusterCase(
         continue;
       }
       // The API server rejects a port conflict on the host network, which inject warns about.
-      if (/also (declares|has a) port/.test(runInject(text, ...more).report.join())) {
+      if (/also declares port/.test(runInject(text, ...more).report.join())) {
         leftOut.push(name);
         continue;
       }

@@ -59,6 +59,7 @@ for (const tool of ['client-side', 'server-side', 'helm'] as const) {
         'downwardAPI: {}',
         'emptyDir: {medium: Memory}',
       );
+      assert.match(earlier, /emptyDir/);
       writeFileSync(join(shell.folder, FILE), earlier);
       await shell.run(formatApply(tool, name));
 

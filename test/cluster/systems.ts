@@ -10,8 +10,19 @@ export interface System {
   readonly form?: (namespace: string, pods: readonly string[]) => Promise<unknown>;
 }
 
+interface ContainerOptions {
+  /** Mounts a non-executable file over `cat`, to imitate a distroless image. */
+  readonly hideCat?: boolean;
+}
+
+const HIDE_CAT_VOLUME = {
+  name: 'hide-cat',
+  downwardAPI: { items: [{ path: 'cat', fieldRef: { fieldPath: 'metadata.name' } }] },
+};
+const HIDE_CAT_MOUNT = { name: HIDE_CAT_VOLUME.name, mountPath: '/bin/cat', subPath: 'cat' };
+
 /** Three members of etcd, which know each other by name. */
-export function defineEtcd(image: string): System {
+export function defineEtcd(image: string, options: ContainerOptions = {}): System {
   const name = 'etcd';
   const members = [0, 1, 2].map((n) => `${name}-${n}=http://${name}-${n}.${name}:2380`).join();
   const args = [
@@ -26,7 +37,7 @@ export function defineEtcd(image: string): System {
   return {
     name,
     component: 'examples/etcd',
-    objects: buildObjects(name, image, ['etcd', ...args], [2379, 2380]),
+    objects: buildObjects(name, image, ['etcd', ...args], [2379, 2380], options),
   };
 }
 
@@ -58,6 +69,7 @@ function buildObjects(
   image: string,
   command: readonly string[],
   ports: readonly number[],
+  { hideCat = false }: ContainerOptions = {},
 ): System['objects'] {
   const labels = { app: name };
   const container = {
@@ -67,7 +79,7 @@ function buildObjects(
     env: [{ name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }],
     ports: ports.map((containerPort) => ({ name: `tcp-${containerPort}`, containerPort })),
     securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
-    volumeMounts: [{ name: 'data', mountPath: '/data' }],
+    volumeMounts: [{ name: 'data', mountPath: '/data' }, ...(hideCat ? [HIDE_CAT_MOUNT] : [])],
   };
   const spec = {
     securityContext: {
@@ -77,6 +89,7 @@ function buildObjects(
       seccompProfile: { type: 'RuntimeDefault' },
     },
     containers: [container],
+    ...(hideCat ? { volumes: [HIDE_CAT_VOLUME] } : {}),
   };
   const metadata = { name };
   return {
