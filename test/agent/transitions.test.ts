@@ -35,7 +35,7 @@ test('losing the quorum changes role, readiness and verdict and brings findings'
     'finding none > peer-connecting after null',
     'finding none > no-quorum after null',
   ]);
-  assert.equal(lost[1]?.detail, 'quorum-link: no link to a leader on port 2888');
+  assert.equal(lost[1]?.detail, 'quorum-link: no connection to a leader (role: looking)');
 });
 
 test('a transition has a duration if the start of the previous state was observed', () => {

@@ -70,8 +70,8 @@ describe('the status page in a real browser', () => {
     ['unknown', '? unknown · zk-0', ['cannot read the sockets', 'permission denied']],
     ['asked', '✓ healthy · zk-0', ['Ensemble degraded', 'this member', 'zk-1 – zk-2']],
     ['settling', '◔ settling · zk-0', ['Settling, ready in']],
-    ['starting', '◔ starting · zk-0', ['The first scan is under way']],
-    ['electing', '✗ broken · zk-0', ['looking for a leader', 'A remedy']],
+    ['starting', '◔ starting · zk-0', ['The first socket scan has not finished yet']],
+    ['electing', '✗ broken · zk-0', ['looking for a leader', 'An election normally takes']],
   ];
   const SCHEMES = [
     { colorScheme: 'light', viewport: { width: 1100, height: 900 } },
@@ -148,7 +148,7 @@ describe('the status page in a real browser', () => {
     await page.evaluate('window.sameDocument = true');
     await page.locator('#notes summary').click();
     server.show(degraded);
-    await page.getByText('has not answered for 12 s').waitFor();
+    await page.locator('#verdict').getByText('468 bytes of data are being retransmitted').waitFor();
     assert.equal(await page.title(), '⚠ degraded · zk-0');
     await page.locator('#spoken', { hasText: /^degraded, ready/ }).waitFor({ state: 'attached' });
     assert.equal(await page.evaluate('window.sameDocument'), true);
@@ -209,7 +209,7 @@ describe('the status page in a real browser', () => {
     server.show(STATES.broken);
     const { page } = await openPage(browser, server.url, { javaScriptEnabled: false });
     await page.getByRole('heading', { name: 'looking for a leader' }).waitFor();
-    await page.getByText('quorumListenOnAllIPs=true').waitFor();
+    await page.getByText('Upgrade Istiod to Istio 1.10').waitFor();
     await page.locator('#stream', { hasText: /As of \d\d:\d\d:\d\d UTC · reload/ }).waitFor();
     await page.getByText('missing', { exact: true }).first().waitFor();
     await page.close();

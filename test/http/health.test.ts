@@ -31,11 +31,14 @@ test('a member without a quorum responds with 503 and starts with the cause and 
   const { status, body } = await get('/readyz');
   assert.equal(status, 503);
   const lines = body.split('\n');
-  assert.ok(lines.includes('[-]quorum-link failed: no link to a leader on port 2888'), body);
+  assert.ok(
+    lines.includes('[-]quorum-link failed: no connection to a leader (role: looking)'),
+    body,
+  );
   assert.ok(lines.includes('[+]client-port ok'), body);
   assert.equal(
     lines[0],
-    'peer-connecting: The peer-connecting of 10.96.6.11. Remedy: Undo the peer-connecting.',
+    'peer-connecting: The summary of peer-connecting. Remedy: The remedy for peer-connecting.',
   );
   assert.equal(lines.at(-2), 'readyz check failed');
   assert.equal(lines.at(-1), '');
@@ -47,7 +50,10 @@ test('without a critical finding the first warning explains the failure', async 
     createFinding('stalled-link', 'warning'),
   ];
   const { get } = await serve(t, createFakeView(createLookingReport({ findings })));
-  assert.match((await get('/readyz')).body, /^stalled-link: .* Remedy: Undo the stalled-link\.$/m);
+  assert.match(
+    (await get('/readyz')).body,
+    /^stalled-link: .* Remedy: The remedy for stalled-link\.$/m,
+  );
 });
 
 test('a member that passes every check reports that it is still settling', async (t) => {
@@ -221,7 +227,10 @@ test('the JSON response has the same content as the text', async (t) => {
   );
   assert.deepEqual(
     answer.checks.find(({ name }: { name: string }) => name === 'quorum-link'),
-    { ...createCheck('quorum-link', 'fail', 'no link to a leader on port 2888'), excluded: false },
+    {
+      ...createCheck('quorum-link', 'fail', 'no connection to a leader (role: looking)'),
+      excluded: false,
+    },
   );
 });
 

@@ -34,6 +34,18 @@ export const WATCHED: MonitoredTargets = {
 
 export const BUILD = { version: '1.2.3', node: 'v20.20.2' };
 
+/** The reason that a healthy leader of five members reports for each check. */
+const PASSING_REASONS: Readonly<Record<string, string>> = {
+  'client-port': 'port 2181 listens (wildcard)',
+  'quorum-port': 'port 2888 listens (wildcard)',
+  'election-port': 'port 3888 listens (wildcard)',
+  'quorum-link': 'other members connected: 4',
+  majority: '5 of 5 voters, 3 needed',
+  peers: '4 of 4 peers are connected',
+  queues: 'no backlog',
+  scan: '31 sockets read',
+};
+
 /** Creates the report of a healthy leader of five members. */
 export function createLeaderReport(changes: Partial<Report> = {}): Report {
   return withReadiness({
@@ -136,7 +148,7 @@ export function createLookingReport(changes: Partial<Report> = {}): Report {
     quorum: { size: 5, majority: 3, votes: null, margin: null },
     checks: WATCHED.checks.map((name) =>
       name === 'quorum-link'
-        ? createCheck(name, 'fail', 'no link to a leader on port 2888')
+        ? createCheck(name, 'fail', 'no connection to a leader (role: looking)')
         : createCheck(name),
     ),
     findings: [createFinding('peer-connecting', 'warning'), createFinding('no-quorum', 'critical')],
@@ -186,20 +198,21 @@ export function createBlankReport(): Report {
 export function createCheck(
   name: string,
   status: Check['status'] = 'pass',
-  reason = 'as it should',
+  reason = (status === 'pass' ? PASSING_REASONS[name] : undefined) ?? `the reason for ${name}`,
 ): Check {
   return { name, status, reason };
 }
 
+/** Creates a finding whose texts are placeholders that name its code. */
 export function createFinding(code: FindingCode, severity: Finding['severity']): Finding {
   return {
     code,
     severity,
     certainty: 'confirmed',
-    summary: `The ${code} of 10.96.6.11.`,
-    evidence: ['LISTEN 0 50 10.96.6.11:3888 *:*'],
-    cause: 'It happens.',
-    remedy: `Undo the ${code}.`,
+    summary: `The summary of ${code}.`,
+    evidence: ['LISTEN 10.96.6.11:3888 uid=101 waiting=0'],
+    cause: `The cause of ${code}.`,
+    remedy: `The remedy for ${code}.`,
   };
 }
 

@@ -98,7 +98,7 @@ test('the title shows the verdict and the member', () => {
 
 test('a finding shows evidence, cause, remedy and its section of the runbook', () => {
   const findings = renderSection(STATES.broken, 'findings');
-  for (const text of ['STATIC 127.0.0.1', 'quorumListenOnAllIPs=true', 'AttemptFails +14']) {
+  for (const text of ['Istiod is older', 'Upgrade Istiod', 'AttemptFails rose by 14']) {
     assert.ok(findings.includes(text), text);
   }
   assert.ok(
@@ -167,7 +167,7 @@ test("the ensemble's verdict is shown if it is known", () => {
 test('the page shows no failure before the first scan', () => {
   const page = renderPage(STATES.starting);
   assert.match(page, /<title>◔ starting · zk-0</);
-  assert.match(page, /The first scan is under way/);
+  assert.match(page, /The first socket scan has not finished yet/);
   assert.doesNotMatch(page, /not listening|unknown proxy|class="(?:port|finding|peer)/);
 });
 

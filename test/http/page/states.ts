@@ -16,6 +16,11 @@ import type { Check, Finding, PeerReport, PortReport, Report } from '../../../sr
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
 import { summarizeEnsembleHealth } from '../../../src/quorum/ensemble/summary.ts';
 import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
+import {
+  HUNG_SERVER_REMEDY,
+  ISOLATED_POD_REMEDY,
+  SILENT_PEER_REMEDY,
+} from '../../../src/report/findings/finding.ts';
 import { type ReportWithoutReadiness, withReadiness } from '../derived-fields.ts';
 
 /** A fixed time, so that screenshots and texts are reproducible. */
@@ -80,6 +85,7 @@ export function createCheck(name: string, status: Check['status'], reason: strin
   return { name, status, reason };
 }
 
+/** Creates a finding that has placeholders for the texts that `more` does not set. */
 export function createFinding(
   code: FindingCode,
   severity: Finding['severity'],
@@ -90,7 +96,7 @@ export function createFinding(
     severity,
     certainty: 'confirmed',
     summary: `The summary of ${code}.`,
-    evidence: ['ESTAB 0 0 10.96.8.10:48836 10.96.8.11:3888 uid:101'],
+    evidence: ['ESTABLISHED 10.96.8.10:48836 10.96.8.11:3888 uid=101 recv-q=0 send-q=0'],
     cause: 'A cause.',
     remedy: 'A remedy.',
     ...more,
@@ -144,14 +150,14 @@ const leader: ReportWithoutReadiness = {
   stopping: null,
   quorum: { size: 3, majority: 2, votes: 3, margin: 1 },
   checks: [
-    createCheck('client-port', 'pass', '2181 is open on all addresses'),
-    createCheck('quorum-port', 'pass', '2888 is open on the pod address, as a leader needs'),
-    createCheck('election-port', 'pass', '3888 is open on the pod address'),
-    createCheck('quorum-link', 'pass', '2 learners are linked on 2888'),
-    createCheck('majority', 'pass', '3 of 3 voters, majority 2'),
-    createCheck('peers', 'pass', 'every peer is linked'),
-    createCheck('queues', 'pass', 'no queue waits'),
-    createCheck('scan', 'pass', 'scanned 0.4 s ago'),
+    createCheck('client-port', 'pass', 'port 2181 listens (wildcard)'),
+    createCheck('quorum-port', 'pass', 'port 2888 listens (pod)'),
+    createCheck('election-port', 'pass', 'port 3888 listens (pod)'),
+    createCheck('quorum-link', 'pass', 'other members connected: 2'),
+    createCheck('majority', 'pass', '3 of 3 voters, 2 needed'),
+    createCheck('peers', 'pass', '2 of 2 peers are connected'),
+    createCheck('queues', 'pass', 'no backlog'),
+    createCheck('scan', 'pass', '214 sockets read'),
   ],
   findings: [],
   ports: [
@@ -238,15 +244,36 @@ export function createPageState(report: Partial<Report>, more: Partial<PageState
   };
 }
 
+/** Returns the checks of the healthy leader, with the given checks replaced by name. */
+function replaceChecks(...replacements: readonly Check[]): Check[] {
+  return leader.checks.map(
+    (check) => replacements.find(({ name }) => name === check.name) ?? check,
+  );
+}
+
+const NO_LEADER_REASON = 'no connection to a leader (role: looking)';
+
+const closedQuorumPort = createCheck(
+  'quorum-port',
+  'pass',
+  'port 2888 is closed; only the leader listens',
+);
+
+const lookingChecks = replaceChecks(
+  closedQuorumPort,
+  createCheck('quorum-link', 'fail', NO_LEADER_REASON),
+  createCheck('majority', 'fail', '1 of 3 voters, 2 needed'),
+  createCheck('peers', 'warn', '0 of 2 peers are connected'),
+);
+
 const learnerReport: Partial<Report> = {
   role: 'learner',
   quorum: { size: 3, majority: 2, votes: null, margin: null },
-  checks: leader.checks.map((c) =>
-    c.name === 'quorum-link'
-      ? createCheck('quorum-link', 'pass', 'the link with the leader zk-2 on 2888 is up')
-      : c.name === 'quorum-port'
-        ? createCheck('quorum-port', 'pass', '2888 is closed, as on every learner')
-        : c,
+  checks: replaceChecks(
+    closedQuorumPort,
+    createCheck('quorum-link', 'pass', 'connection to 10.96.8.12:2888 is up'),
+    createCheck('majority', 'pass', 'connected to a majority of the voters (role: follower)'),
+    createCheck('peers', 'pass', 'the leader is connected'),
   ),
   ports: [
     createPort('client', { links: links(7, 0) }),
@@ -277,18 +304,84 @@ function at(beforeMs: number): string {
   return new Date(NOW_MS - beforeMs).toISOString();
 }
 
+function formatPeer(ordinal: number): string {
+  const { name, addresses } = createPeer(ordinal);
+  return `${name} (${addresses.join(', ')})`;
+}
+
+function summarizeElection(connectedPeers: number): string {
+  return `This member is looking for a leader and has no connection to one on port 2888. Peers connected for the election: ${connectedPeers} of 2.`;
+}
+
+const SCAN_ERROR = "EACCES: permission denied, open '/proc/net/tcp'";
+const ELECTION_LISTENER = 'LISTEN 10.96.8.10:3888 uid=101 waiting=0';
+
 const loopbackDelivery = createFinding('mesh-loopback-delivery', 'critical', {
-  certainty: 'confirmed',
   summary:
-    'The istio-sidecar hands peer connections to 127.0.0.1, but ZooKeeper listens on 10.96.8.10:3888 only.',
+    'The mesh proxy delivers peer traffic to 127.0.0.1, where nothing listens: the server listens only on 10.96.8.10:3888, so no peer can reach it through the proxy.',
   evidence: [
-    'LISTEN    0   50     10.96.8.10:3888    0.0.0.0:*    uid:101',
-    'LISTEN    0   4096   0.0.0.0:15006      0.0.0.0:*    uid:1337',
-    'AttemptFails +14 and OutRsts +14 in 10 s',
+    ELECTION_LISTENER,
+    'no connection comes from 127.0.0.6, which the mesh proxy would use as its source address if it forwarded traffic to the pod IP',
+    "the kernel's TCP counter AttemptFails rose by 14 and OutRsts by 14 in the last 10 s",
+    "the proxy's admin interface: the inbound Envoy clusters of these ports have the static endpoint 127.0.0.1",
   ],
-  cause: 'The inbound cluster for 3888 is STATIC 127.0.0.1, the way of Istio before 1.10.',
+  cause: 'Istiod is older than Istio 1.10.',
+  remedy: 'Upgrade Istiod to Istio 1.10 or later.',
+});
+
+const peersUnreachable = createFinding('no-quorum', 'critical', {
+  summary: summarizeElection(0),
+  evidence: [
+    ELECTION_LISTENER,
+    'SYN_SENT 10.96.8.10:41822 10.96.8.11:3888 uid=101 recv-q=0 send-q=1',
+  ],
+  cause:
+    'None of the other members responds. A network partition that isolates this pod is more likely than a failure of all of them at once.',
+  remedy: ISOLATED_POD_REMEDY,
+});
+
+const electionInProgress = createFinding('no-quorum', 'info', {
+  summary: summarizeElection(2),
+  cause:
+    'Enough members are connected for a majority. Either an election is in progress, or this member cannot complete it, for example because a disk is full or stalled.',
   remedy:
-    'Upgrade to Istio 1.10 or newer, or set inboundTrafficPolicy to PASSTHROUGH; until then start ZooKeeper with quorumListenOnAllIPs=true.',
+    "An election normally takes a few seconds. If this lasts longer, read the servers' logs, check their disks, and check that the members reach each other on the quorum port 2888 and election port 3888.",
+});
+
+const idleElectionLinks = createFinding('idle-election-links', 'info', {
+  summary:
+    '0 of 2 connections on the election port 3888 are open. The other peers have stopped, or their idle connections were closed.',
+  evidence: ['no connection on port 3888'],
+  cause:
+    'A member has left since the last election, or a proxy closed idle connections (Envoy does after one hour).',
+  remedy:
+    'No action is needed if all members are running. The servers reopen these connections for each election.',
+});
+
+const stalledLink = createFinding('stalled-link', 'warning', {
+  summary: `Established connections get no response from ${formatPeer(1)}. 468 bytes of data are being retransmitted.`,
+  evidence: [
+    'ESTABLISHED 10.96.8.10:2888 10.96.8.11:51334 uid=101 recv-q=0 send-q=468 retransmits=5',
+  ],
+  cause:
+    'Packets between the pods are dropped without a reset, because of a network partition or because the peer or its node has failed. A server without its own timeout waits about 15 minutes for the kernel to give up (net.ipv4.tcp_retries2).',
+  remedy: SILENT_PEER_REMEDY,
+});
+
+const acceptQueueBacklog = createFinding('accept-queue-backlog', 'critical', {
+  summary: 'Connections are waiting to be accepted: 51 on the client port 2181.',
+  evidence: ['LISTEN *:2181 uid=101 waiting=51'],
+  cause:
+    'The server does not accept connections because it is hung, starved of CPU, in a long garbage collection pause, or out of file descriptors. Once the queue is full, the kernel drops new connections.',
+  remedy: HUNG_SERVER_REMEDY,
+});
+
+const unreadBytes = createFinding('unread-bytes', 'warning', {
+  summary: `The server has not read 8600 bytes that ${formatPeer(1)} sent.`,
+  evidence: ['ESTABLISHED 10.96.8.10:2888 10.96.8.11:51334 uid=101 recv-q=8600 send-q=0'],
+  cause:
+    'The server is hung, starved of CPU, in a long garbage collection pause, or blocked on its disk.',
+  remedy: HUNG_SERVER_REMEDY,
 });
 
 /** Creates an entry of the ensemble view. */
@@ -432,9 +525,9 @@ export const STATES = {
           at: at(359_000),
           kind: 'ready',
           from: 'ready',
-          to: 'not ready',
+          to: 'not-ready',
           lastedMs: 86_300_000,
-          detail: 'quorum-link failed',
+          detail: `quorum-link: ${NO_LEADER_REASON}`,
         },
         {
           at: at(320_000),
@@ -447,7 +540,7 @@ export const STATES = {
         {
           at: at(312_000),
           kind: 'ready',
-          from: 'not ready',
+          from: 'not-ready',
           to: 'ready',
           lastedMs: 47_000,
           detail: '',
@@ -462,26 +555,8 @@ export const STATES = {
       ready: false,
       verdict: 'broken',
       quorum: { size: 3, majority: 2, votes: 1, margin: -1 },
-      checks: [
-        createCheck('client-port', 'pass', '2181 is open on all addresses'),
-        createCheck('quorum-port', 'unknown', 'nobody leads'),
-        createCheck('election-port', 'pass', '3888 is open on the pod address'),
-        createCheck('quorum-link', 'fail', 'no link on 2888'),
-        createCheck('majority', 'fail', '1 of 3 voters, majority 2'),
-        createCheck('peers', 'fail', 'zk-1 and zk-2 are not linked'),
-        createCheck('queues', 'pass', 'no queue waits'),
-        createCheck('scan', 'pass', 'scanned 0.4 s ago'),
-      ],
-      findings: [
-        createFinding('no-quorum', 'critical', {
-          summary: 'zk-0 finds no leader: neither 10.96.8.11 nor 10.96.8.12 answers on 3888.',
-          evidence: ['SYN-SENT  0   1     10.96.8.10:41822     10.96.8.11:3888   uid:101'],
-          cause: 'Both peers are down, or the network between the pods is cut.',
-          remedy:
-            'See whether zk-1 and zk-2 run, and whether a network policy allows 2888 and 3888.',
-        }),
-        createFinding('idle-election-links', 'info'),
-      ],
+      checks: lookingChecks,
+      findings: [peersUnreachable, idleElectionLinks],
       ports: [
         createPort('client', { links: links(0, 0) }),
         createPort('quorum', { listener: null }),
@@ -505,9 +580,9 @@ export const STATES = {
           at: at(72_000),
           kind: 'ready',
           from: 'ready',
-          to: 'not ready',
+          to: 'not-ready',
           lastedMs: 4_000_000,
-          detail: 'quorum-link failed',
+          detail: `quorum-link: ${NO_LEADER_REASON}`,
         },
         {
           at: at(71_000),
@@ -524,20 +599,8 @@ export const STATES = {
     {
       verdict: 'degraded',
       quorum: { size: 3, majority: 2, votes: 2, margin: 0 },
-      checks: leader.checks.map((c) =>
-        c.name === 'peers' ? createCheck('peers', 'warn', 'the link with zk-1 is stalled') : c,
-      ),
-      findings: [
-        createFinding('stalled-link', 'warning', {
-          summary: 'The quorum link with zk-1 (10.96.8.11) has not answered for 12 s.',
-          evidence: [
-            'ESTAB     0   468   10.96.8.10:2888      10.96.8.11:51334  uid:101 timer:(on,3.1s,5)',
-          ],
-          cause: 'The peer or the network to it is gone without closing the connection.',
-          remedy:
-            'Look at the node of zk-1; ZooKeeper itself drops the link after tickTime × syncLimit.',
-        }),
-      ],
+      checks: replaceChecks(createCheck('peers', 'warn', stalledLink.summary)),
+      findings: [stalledLink],
       links: [
         createLink('quorum', 'inbound', 1, {
           state: 'stalled',
@@ -580,20 +643,13 @@ export const STATES = {
       quorum: { size: 3, majority: 2, votes: 1, margin: -1 },
       mesh: { kind: 'istio-sidecar', inbound: 'loopback' },
       asked: createQueryResults(null, [2888, 3888]),
-      checks: [
-        createCheck('client-port', 'pass', '2181 is open on all addresses'),
-        createCheck('quorum-port', 'unknown', 'nobody leads'),
-        createCheck('election-port', 'pass', '3888 is open on the pod address'),
-        createCheck('quorum-link', 'fail', 'no link on 2888'),
-        createCheck('majority', 'fail', '1 of 3 voters, majority 2'),
-        createCheck('peers', 'fail', 'zk-1 and zk-2 are not linked'),
-        createCheck('queues', 'pass', 'no queue waits'),
-        createCheck('scan', 'pass', 'scanned 0.4 s ago'),
-      ],
+      checks: lookingChecks,
       findings: [
         loopbackDelivery,
-        createFinding('no-quorum', 'critical', { summary: 'This member is looking for a leader.' }),
-        createFinding('peer-missing', 'warning', { summary: 'zk-1 and zk-2 are not linked.' }),
+        createFinding('no-quorum', 'critical', { summary: summarizeElection(0) }),
+        createFinding('peer-missing', 'warning', {
+          summary: `These peers are missing from the quorum: ${formatPeer(1)}, ${formatPeer(2)}.`,
+        }),
       ],
       ports: [
         createPort('client'),
@@ -635,21 +691,8 @@ export const STATES = {
   ),
   hung: createPageState({
     verdict: 'degraded',
-    checks: leader.checks.map((c) =>
-      c.name === 'queues'
-        ? createCheck('queues', 'warn', '51 connections wait on 2181 since 34 s')
-        : c,
-    ),
-    findings: [
-      createFinding('accept-queue-backlog', 'critical', {
-        summary: 'ZooKeeper accepts nothing: 51 connections wait on *:2181 since 34 s.',
-        cause: 'The process hangs: a long garbage collection, a stopped process, or a full disk.',
-        remedy: 'Take a thread dump of the server, then restart it.',
-      }),
-      createFinding('unread-bytes', 'warning', {
-        summary: '8.4 KiB from 10.96.8.11 lie unread on 10.96.8.10:2888 since 34 s.',
-      }),
-    ],
+    checks: replaceChecks(createCheck('queues', 'warn', acceptQueueBacklog.summary)),
+    findings: [acceptQueueBacklog, unreadBytes],
     ports: [
       createPort('client', {
         listener: { reach: 'wildcard', addresses: ['*'], acceptQueue: 51, acceptQueueLimit: null },
@@ -666,14 +709,14 @@ export const STATES = {
       ready: false,
       verdict: 'unknown',
       quorum: { size: 3, majority: 2, votes: null, margin: null },
-      checks: [createCheck('scan', 'fail', 'the last good scan is 41 s old')],
+      checks: [createCheck('scan', 'fail', SCAN_ERROR)],
       findings: [],
       ports: [],
       links: [],
       peers: [createPeer(1, 'unknown'), createPeer(2, 'unknown')],
       scan: {
         ...leader.scan,
-        error: '/proc/net/tcp: permission denied; mount /proc readable for the probe’s user',
+        error: SCAN_ERROR,
       },
     },
     { timeline: lost },
@@ -688,7 +731,7 @@ export const STATES = {
       verdict: 'unknown',
       quorum: { size: 3, majority: 2, votes: null, margin: null },
       checks: leader.checks.map(({ name }) =>
-        createCheck(name, 'unknown', 'the first scan is under way'),
+        createCheck(name, 'unknown', 'the first socket scan has not finished yet'),
       ),
       ports: leader.ports.map((one) => ({ ...one, listener: null, links: links(0, 0) })),
       links: [],
@@ -709,13 +752,19 @@ export const STATES = {
         by: null,
         since: at(3_000),
         until: null,
-        reason: 'This member is looking for a leader; 2 of 2 peers are linked for the election.',
+        reason: electionInProgress.summary,
       },
       quorum: { size: 3, majority: 2, votes: null, margin: null },
-      checks: leader.checks.map((c) =>
-        c.name === 'quorum-link' ? createCheck(c.name, 'fail', 'no link to a leader (looking)') : c,
+      checks: replaceChecks(
+        closedQuorumPort,
+        createCheck('quorum-link', 'fail', NO_LEADER_REASON),
+        createCheck(
+          'majority',
+          'fail',
+          'not connected to a majority of the voters (role: looking)',
+        ),
       ),
-      findings: [createFinding('no-quorum', 'info')],
+      findings: [electionInProgress],
       ports: [
         createPort('client'),
         createPort('quorum', { listener: null }),

@@ -68,38 +68,42 @@ test('every state has a headline and a reason', () => {
     explainMemberHealth(report, profile, Date.parse(report.at)),
   ]);
   assert.deepEqual(text, [
-    ['leader', 'Leading the quorum', '2 learners are linked on 2888.'],
-    ['learner', 'Following in the quorum', 'The link with the leader zk-2 on 2888 is up.'],
+    ['leader', 'Leading the quorum', 'Other members connected: 2.'],
+    ['learner', 'Following in the quorum', 'Connection to 10.96.8.12:2888 is up.'],
     [
       'looking',
       'Not in the quorum: looking for a leader',
-      'zk-0 finds no leader: neither 10.96.8.11 nor 10.96.8.12 answers on 3888.',
+      'This member is looking for a leader and has no connection to one on port 2888. Peers connected for the election: 0 of 2.',
     ],
     [
       'stalled',
       'Leading the quorum',
-      'The quorum link with zk-1 (10.96.8.11) has not answered for 12 s.',
+      'Established connections get no response from zk-1.zk-headless.prod.svc.cluster.local (10.96.8.11). 468 bytes of data are being retransmitted.',
     ],
-    ['mesh', 'Leading the quorum', '2 learners are linked on 2888.'],
+    ['mesh', 'Leading the quorum', 'Other members connected: 2.'],
     [
       'broken',
       'Not in the quorum: looking for a leader',
-      'The istio-sidecar hands peer connections to 127.0.0.1, but ZooKeeper listens on 10.96.8.10:3888 only.',
+      'The mesh proxy delivers peer traffic to 127.0.0.1, where nothing listens: the server listens only on 10.96.8.10:3888, so no peer can reach it through the proxy.',
     ],
     [
       'hung',
       'Leading the quorum',
-      'ZooKeeper accepts nothing: 51 connections wait on *:2181 since 34 s.',
+      'Connections are waiting to be accepted: 51 on the client port 2181.',
     ],
     [
       'unknown',
       'Unknown: quorum-probe cannot read the sockets',
-      '/proc/net/tcp: permission denied; mount /proc readable for the probe’s user.',
+      "EACCES: permission denied, open '/proc/net/tcp'.",
     ],
-    ['asked', 'Following in the quorum', 'The link with the leader zk-2 on 2888 is up.'],
+    ['asked', 'Following in the quorum', 'Connection to 10.96.8.12:2888 is up.'],
     ['settling', 'Following in the quorum', 'Settling, ready in 3 s.'],
-    ['starting', 'Starting', 'The first scan is under way.'],
-    ['electing', 'Not in the quorum: looking for a leader', 'The summary of no-quorum.'],
+    ['starting', 'Starting', 'The first socket scan has not finished yet.'],
+    [
+      'electing',
+      'Not in the quorum: looking for a leader',
+      'This member is looking for a leader and has no connection to one on port 2888. Peers connected for the election: 2 of 2.',
+    ],
   ]);
 });
 
@@ -115,5 +119,5 @@ test('an informational finding does not explain a healthy verdict', () => {
   const { report, profile } = createPageState({
     findings: STATES.looking.report.findings.slice(1),
   });
-  assert.match(explainMemberHealth(report, profile, Date.parse(report.at)), /2 learners/);
+  assert.match(explainMemberHealth(report, profile, Date.parse(report.at)), /members connected: 2/);
 });
