@@ -69,9 +69,9 @@ clusterCase('whole', 'the probes are queried without the pods/exec permission', 
   return summaries.join('; ');
 });
 
-for (const [title, play] of FAULTS) {
+for (const [title, testFault] of FAULTS) {
   clusterCase('whole', `diagnose with the sidecar names ${title}`, () =>
-    play({ namespace, injector }),
+    testFault({ namespace, injector }),
   );
 }
 
@@ -108,10 +108,10 @@ clusterCase(
     });
     const heal = await injector.isolate(own, 'etcd-1');
     const line = /etcd-1 is partitioned from both/;
-    const cut = await waitForFirstLine(own, { line, code: 1, target });
+    const partitioned = await waitForFirstLine(own, { line, code: 1, target });
     await heal();
     await dropNamespace(own);
-    return `${shown}; ${cut}`;
+    return `${shown}; ${partitioned}`;
   },
 );
 
@@ -165,7 +165,8 @@ const WITH_TLS: readonly Operation[] = [
 /** Creates a web configuration with a self-signed certificate. */
 function webConfig(): string {
   const [cert, key] = ['probe.crt', 'probe.key'].map((name) => join(folder, name));
-  if (cert === undefined || key === undefined) throw new Error('there are two');
+  if (cert === undefined || key === undefined)
+    throw new Error('the certificate path or the key path is missing');
   const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
   const files = ['-keyout', key, '-out', cert, '-subj', '/CN=probe'];
   execFileSync(toolPath('openssl'), ['req', '-x509', ...curve, '-days', '2', ...files], {

@@ -35,7 +35,7 @@ before(async () => {
   await apply(namespace, await renderExample(NOTHING_INSTALLED));
 });
 
-clusterCase('whole', 'diagnose says that an ensemble without a probe is healthy', () =>
+clusterCase('whole', 'diagnose reports that an ensemble without a probe is healthy', () =>
   waitUntilHealthy({ namespace, injector }),
 );
 
@@ -50,7 +50,7 @@ clusterCase('whole', 'a saved folder gives the same diagnosis without the cluste
 
 clusterCase('whole', 'kubectl quorum runs diagnose, with and without --watch', async () => {
   const env = installPlugin(folder);
-  const words = [ZOOKEEPER, '-n', namespace];
+  const args = [ZOOKEEPER, '-n', namespace];
   // On a busy machine, a read can time out.
   const isHealthy = ({ code, lines }: PluginRun): boolean =>
     code === 0 && HEALTHY.test(lines[0] ?? '');
@@ -59,7 +59,7 @@ clusterCase('whole', 'kubectl quorum runs diagnose, with and without --watch', a
       what: `kubectl quorum ${more.join(' ')} is healthy`,
       withinMs: START_MS,
       async check() {
-        const ran = await runPlugin(env, [...words, ...more], maxLines);
+        const ran = await runPlugin(env, [...args, ...more], maxLines);
         return isHealthy(ran) ? ran : null;
       },
     });
@@ -71,10 +71,10 @@ clusterCase('whole', 'kubectl quorum runs diagnose, with and without --watch', a
 
 clusterCase('whole', 'the health is unknown without the pods/exec permission', async () => {
   const config = await createKubeconfig(namespace, 'reader', [PODS]);
-  const words = ['--kubeconfig', config];
+  const args = ['--kubeconfig', config];
   const line = /^UNKNOWN .*kubectl exec is forbidden/;
-  const shown = await waitForFirstLine(namespace, { line, code: 2, args: words });
-  const { out } = await diagnose(namespace, words);
+  const shown = await waitForFirstLine(namespace, { line, code: 2, args });
+  const { out } = await diagnose(namespace, args);
   assert.match(out, /pods\/exec/);
   assert.match(out, /- the StatefulSet cannot be read/);
   return shown;
@@ -82,10 +82,10 @@ clusterCase('whole', 'the health is unknown without the pods/exec permission', a
 
 clusterCase('whole', 'diagnose works with only the pods and pods/exec permissions', async () => {
   const config = await createKubeconfig(namespace, 'exec-only', [PODS, EXEC]);
-  const words = ['--kubeconfig', config];
+  const args = ['--kubeconfig', config];
   const unsized = /^UNKNOWN .*the number of members is unknown/;
-  const alone = await waitForFirstLine(namespace, { line: unsized, code: 2, args: words });
-  const sized = [...words, '--ensemble-size=3'];
+  const alone = await waitForFirstLine(namespace, { line: unsized, code: 2, args });
+  const sized = [...args, '--ensemble-size=3'];
   const told = await waitForFirstLine(namespace, { line: HEALTHY, code: 0, args: sized });
   const { gaps } = await waitForHealthyDiagnosis(namespace, sized);
   for (const kind of ['services', 'endpointslices', 'poddisruptionbudgets', 'configmaps']) {
@@ -103,26 +103,26 @@ clusterCase('whole', 'diagnose works with only the pods and pods/exec permission
 });
 
 clusterCase('whole', '--debug-image reads the sockets through an ephemeral container', async () => {
-  const words = ['--debug-image', IMAGES.probe];
+  const args = ['--debug-image', IMAGES.probe];
   const config = await createKubeconfig(namespace, 'no-debug', [PODS, EXEC, STATEFUL_SETS]);
   const refused = await waitForFirstLine(namespace, {
     line: /^UNKNOWN .*pods\/ephemeralcontainers/,
     code: 2,
-    args: [...words, '--kubeconfig', config],
+    args: [...args, '--kubeconfig', config],
   });
-  const added = await waitForFirstLine(namespace, { line: HEALTHY, code: 0, args: words });
+  const added = await waitForFirstLine(namespace, { line: HEALTHY, code: 0, args });
   const read = async () =>
-    (await waitForHealthyDiagnosis(namespace, words)).members.map(
+    (await waitForHealthyDiagnosis(namespace, args)).members.map(
       ({ container }) => container ?? '',
     );
   const containers = await read();
   for (const one of containers) assert.match(one, /^quorum-probe-reader-node-/);
   assert.deepEqual(await read(), containers);
-  return `refused: ${refused}; else ${added}`;
+  return `without the RBAC permission: ${refused}; with it: ${added}`;
 });
 
-for (const [title, play] of FAULTS) {
-  clusterCase('whole', `diagnose names ${title}`, () => play({ namespace, injector }));
+for (const [title, testFault] of FAULTS) {
+  clusterCase('whole', `diagnose names ${title}`, () => testFault({ namespace, injector }));
 }
 
 clusterCase(

@@ -72,7 +72,7 @@ async function killTwoServers(target: FaultTarget): Promise<string> {
   // The restart backoff grows with each kill, until both servers stay down for a whole diagnosis.
   const first = () =>
     eventually({
-      what: 'both wait to be started again',
+      what: 'both servers are in CrashLoopBackOff',
       withinMs: KILLED_MS,
       async check() {
         const states = await Promise.all(victims.map(getServerState));

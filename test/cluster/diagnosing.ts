@@ -56,7 +56,7 @@ export function waitForHealthyDiagnosis(
   isWanted: (diagnosed: EnsembleDiagnosis) => boolean = () => true,
 ): Promise<EnsembleDiagnosis> {
   return eventually({
-    what: 'the diagnosis is the wanted one',
+    what: 'the diagnosis is healthy and meets the condition',
     withinMs: DETECTION_TIMEOUT_MS,
     async check() {
       const { out, error, ms } = await diagnose(namespace, [...args, '--json']);

@@ -140,7 +140,7 @@ clusterCase(
 
 clusterCase(
   'whole',
-  "the bootstrap rule holds where the cluster's DNS has no upstream",
+  "the bootstrap rule applies if the cluster's DNS has no upstream",
   async () => {
     const namespace = await makeNamespace('no-upstream');
     const { address } = await startNameServer(await makeNamespace('name-server'));

@@ -39,7 +39,7 @@ clusterCase(
       if (output !== '') complaints.push(`${title}: ${output}`);
     }
     if (complaints.length > 0) throw new Error(complaints.join('\n'));
-    return `${overlays.length + files.length} sets of objects: no refusal, no warning`;
+    return `${overlays.length + files.length} sets of objects were accepted without a warning`;
   },
 );
 
@@ -60,6 +60,6 @@ clusterCase(
       const text = run(toolPath('helm'), ['template', 'quorum-probe', chart, ...set]);
       assert.equal(await dryRun(namespace, parseManifestText(text)), '', settings.join(' '));
     }
-    return `${CHARTED.length} sets of values: no refusal, no warning`;
+    return `${CHARTED.length} sets of values were accepted without a warning`;
   },
 );

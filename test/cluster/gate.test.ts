@@ -49,8 +49,8 @@ clusterCase(
   'a rolling update right after the first start replaces one pod at a time',
   async () => {
     const { gap, away } = await measure(rollOut);
-    assert.equal(away, 1, 'servers that were away at once');
-    return `one member away at a time, ${gap}`;
+    assert.equal(away, 1, 'only one server may be down at a time');
+    return `one member down at a time, ${gap}`;
   },
 );
 
@@ -69,32 +69,37 @@ clusterCase('quick', 'a rolling update waits while a member is partitioned', asy
     await heal();
     await runKubectl(namespace, ['rollout', 'status', 'statefulset/zookeeper', '--timeout=300s']);
   });
-  assert.equal(away, 1, 'servers that were away at once');
-  return `it waited until the repair, ${gap}`;
+  assert.equal(away, 1, 'only one server may be down at a time');
+  return `the rollout waited until the repair, ${gap}`;
 });
 
-clusterCase('whole', 'a rollout after a minute of health', async () => {
-  await eventually({
-    what: 'all pods have been ready for a minute',
-    withinMs: TIMEOUT_MS,
-    check: async () => {
-      const since = (await listPods()).map(
-        ({ status }) => status.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime,
-      );
-      return since.every((time) => Date.now() - Date.parse(time ?? '') > 60_000) ? true : null;
-    },
-  });
-  const { gap, away } = await measure(rollOut);
-  assert.equal(away, 1, 'servers that were away at once');
-  return `one member away at a time, ${gap}`;
-});
+clusterCase(
+  'whole',
+  'a rollout replaces one pod at a time if all pods have been ready for a minute',
+  async () => {
+    await eventually({
+      what: 'all pods have been ready for a minute',
+      withinMs: TIMEOUT_MS,
+      check: async () => {
+        const since = (await listPods()).map(
+          ({ status }) =>
+            status.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime,
+        );
+        return since.every((time) => Date.now() - Date.parse(time ?? '') > 60_000) ? true : null;
+      },
+    });
+    const { gap, away } = await measure(rollOut);
+    assert.equal(away, 1, 'only one server may be down at a time');
+    return `one member down at a time, ${gap}`;
+  },
+);
 
-clusterCase('whole', 'five rollouts in a row', async () => {
+clusterCase('whole', 'five consecutive rollouts replace one pod at a time', async () => {
   const { gap, away } = await measure(async () => {
     for (let count = 0; count < 5; count += 1) await rollOut();
   });
-  assert.equal(away, 1, 'servers that were away at once');
-  return `one member away at a time, ${gap}`;
+  assert.equal(away, 1, 'only one server may be down at a time');
+  return `one member down at a time, ${gap}`;
 });
 
 clusterCase(
@@ -115,8 +120,8 @@ clusterCase(
       });
       await rollOut();
     });
-    assert.equal(away, 1, 'servers that were away at once');
-    return `one member away at a time, ${gap}`;
+    assert.equal(away, 1, 'only one server may be down at a time');
+    return `one member down at a time, ${gap}`;
   },
 );
 
@@ -180,17 +185,21 @@ clusterCase('whole', 'a rolling update recovers after a broken template is rever
     await remove('zookeeper-2');
     await runKubectl(namespace, ['rollout', 'status', 'statefulset/zookeeper', '--timeout=300s']);
   });
-  assert.equal(away, 1, 'servers that were away at once');
+  assert.equal(away, 1, 'only one server may be down at a time');
   return `the rollout continued, ${gap}`;
 });
 
-clusterCase('whole', 'all pods are deleted', async () => {
+clusterCase('whole', 'the ensemble recovers after all pods are deleted', async () => {
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
   return `healthy again without intervention, ${(await measure(() => remove(...PODS))).gap}`;
 });
 
-clusterCase('whole', 'two of three pods are deleted at once', async () => {
-  await waitUntilHealthy(ensemble, TIMEOUT_MS);
-  const two = () => remove('zookeeper-0', 'zookeeper-1');
-  return `healthy again without intervention, ${(await measure(two)).gap}`;
-});
+clusterCase(
+  'whole',
+  'the ensemble recovers after two of three pods are deleted at once',
+  async () => {
+    await waitUntilHealthy(ensemble, TIMEOUT_MS);
+    const two = () => remove('zookeeper-0', 'zookeeper-1');
+    return `healthy again without intervention, ${(await measure(two)).gap}`;
+  },
+);

@@ -13,7 +13,7 @@ import { startWriter } from './writer.ts';
 
 const PODS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
 const TIMEOUT_MS = 150_000;
-/** Well below the minute for which a hook waits. */
+/** This limit is well below the 60 s for which the preStop hook can delay a stop. */
 const AT_ONCE_S = 30;
 
 let ensemble: Ensemble;

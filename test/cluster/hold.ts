@@ -35,7 +35,7 @@ export async function assertStopWaitsForRepair(fixture: HoldFixture): Promise<st
   await runKubectl(namespace, ['delete', 'pod', 'zookeeper-2', '--wait=false']);
   const deleted = timeline.now();
   await eventually({
-    what: 'the probe of zookeeper-2 says that it is asked to stop',
+    what: 'the probe of zookeeper-2 reports a pending stop request',
     withinMs: DETECTION_TIMEOUT_MS,
     check: async () =>
       (await fetchReport(ensemble, 'zookeeper-2')).stopping === null ? null : true,

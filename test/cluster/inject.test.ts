@@ -31,7 +31,7 @@ let shell: Shell;
 
 before(async () => {
   api = await startApi();
-  // Not every fixture obeys Pod Security, which would be a warning of its own.
+  // The namespace is privileged, because some fixtures would cause Pod Security warnings.
   namespace = await makeNamespace('inject', 'privileged');
   shell = await openShell(namespace);
 });
@@ -128,7 +128,7 @@ clusterCase(
     }
     assert.deepEqual(complaints, []);
     assert.ok(sets > 100, `${sets} sets`);
-    return `${sets} StatefulSets in ${OPTION_SETS.length} ways, twice and back: no refusal, no warning; not tried, as refused by themselves or for a port: ${leftOut.join(', ') || 'none'}`;
+    return `${sets} StatefulSets from ${OPTION_SETS.length} option sets were accepted without a warning, and inject was idempotent and reversible; skipped because of an invalid fixture or a port conflict: ${leftOut.join(', ') || 'none'}`;
   },
 );
 
@@ -210,11 +210,15 @@ clusterCase(
     const generation = 'kubectl get statefulset zookeeper --output=jsonpath={.metadata.generation}';
     const before = await shell.run(generation);
     await shell.run(pipe);
-    assert.equal(await shell.run(generation), before, 'the second time changes nothing');
+    assert.equal(
+      await shell.run(generation),
+      before,
+      'reapplying the manifest must not change the StatefulSet',
+    );
     await shell.run(
       `kubectl kustomize . | ${INJECT} | quorum-probe inject --remove | kubectl apply -f -`,
     );
-    await waitUntilAllReady('the probe has been taken out of all pods', false);
-    return `ready after ${ready}, nothing changed by a second time, taken out after ${after()}`;
+    await waitUntilAllReady('the probe has been removed from all pods', false);
+    return `ready after ${ready}, unchanged after reapplying, removed after ${after()}`;
   },
 );

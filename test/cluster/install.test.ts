@@ -118,7 +118,7 @@ clusterCase(
       `the chart installed after ${formatSeconds(charted)}`,
       `the page of a healthy ensemble after ${formatSeconds(shown)}, all pods replaced`,
       `scraped after ${formatSeconds(scraped)}`,
-      `QuorumLost fires ${formatSeconds(fired - broken)} after two of three were taken away, ${formatSeconds(fired)} in all`,
+      `QuorumLost fires ${formatSeconds(fired - broken)} after two of three members were removed, ${formatSeconds(fired)} in all`,
     ].join('; ');
   },
 );
@@ -133,10 +133,13 @@ async function startProxy(line: string): Promise<string> {
   return `http://${address}`;
 }
 
-clusterCase('whole', 'the lost members come back and the alert ends', async () => {
+clusterCase('whole', 'the alert resolves after the removed members return', async () => {
   const { namespace } = ensemble;
   const alert = `ALERTS{alertname="QuorumLost",namespace="${namespace}"}`;
-  assert.ok((await prometheus.query(alert)).length > 0, 'it fires, from the case before');
+  assert.ok(
+    (await prometheus.query(alert)).length > 0,
+    'the alert from the previous test must still be firing',
+  );
   const from = performance.now();
   await runKubectl(namespace, ['scale', 'statefulset/zookeeper', '--replicas=3']);
   await prometheus.until(alert, TIMEOUT_MS, (found) => found.length === 0);

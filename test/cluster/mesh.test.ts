@@ -39,7 +39,7 @@ before(async () => {
 });
 
 /** Under STRICT a client must be in the mesh too. */
-const startMember = (): Promise<() => Promise<Written>> =>
+const startMeshWriter = (): Promise<() => Promise<Written>> =>
   startWriter(ensemble.namespace, { 'sidecar.istio.io/inject': 'true' });
 
 clusterCase('whole', 'the Istio example becomes healthy under STRICT', async () => {
@@ -50,21 +50,25 @@ clusterCase('whole', 'the Istio example becomes healthy under STRICT', async () 
   return `healthy after ${formatSeconds(timeline.now() - from)}`;
 });
 
-clusterCase('whole', 'a leader whose server is killed, in the mesh', async () => {
-  const { leader } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
-  const stopWriter = await startMember();
-  await faults.kill(ensemble.namespace, leader, 'zookeeper');
-  await timeline.waitFor(timeline.now(), leader, 'endpoints', false, DETECTION_TIMEOUT_MS);
-  await waitUntilHealthy(ensemble, TIMEOUT_MS);
-  const { longestGapMs } = await stopWriter();
-  assert.ok(longestGapMs < 15_000, `no write for ${longestGapMs} ms`);
-  return `longest gap ${formatSeconds(longestGapMs / 1000)}`;
-});
+clusterCase(
+  'whole',
+  'in the mesh, writes resume within 15 s after the leader is killed',
+  async () => {
+    const { leader } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
+    const stopWriter = await startMeshWriter();
+    await faults.kill(ensemble.namespace, leader, 'zookeeper');
+    await timeline.waitFor(timeline.now(), leader, 'endpoints', false, DETECTION_TIMEOUT_MS);
+    await waitUntilHealthy(ensemble, TIMEOUT_MS);
+    const { longestGapMs } = await stopWriter();
+    assert.ok(longestGapMs < 15_000, `no write for ${longestGapMs} ms`);
+    return `longest gap ${formatSeconds(longestGapMs / 1000)}`;
+  },
+);
 
-clusterCase('whole', 'a rollout in the mesh', async () => {
+clusterCase('whole', 'in the mesh, a rollout replaces one pod at a time', async () => {
   const { namespace } = ensemble;
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
-  const stopWriter = await startMember();
+  const stopWriter = await startMeshWriter();
   const from = timeline.now();
   await runKubectl(namespace, ['rollout', 'restart', 'statefulset/zookeeper']);
   await runKubectl(namespace, ['rollout', 'status', 'statefulset/zookeeper', '--timeout=400s']);
@@ -72,35 +76,39 @@ clusterCase('whole', 'a rollout in the mesh', async () => {
   assert.equal(
     countMaxUnready(timeline, from, PODS, 'server'),
     1,
-    'servers that were away at once',
+    'only one server may be down at a time',
   );
   const { longestGapMs } = await stopWriter();
-  return `one member away at a time, longest gap ${formatSeconds(longestGapMs / 1000)}`;
+  return `one member down at a time, longest gap ${formatSeconds(longestGapMs / 1000)}`;
 });
 
-clusterCase('whole', 'a follower that is partitioned in the mesh', async () => {
-  const { followers } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
-  const [victim = ''] = followers;
-  const from = timeline.now();
-  const heal = await faults.isolate(ensemble.namespace, victim);
-  const out = await timeline.waitFor(from, victim, 'endpoints', false, DETECTION_TIMEOUT_MS);
-  await heal();
-  const codes = new Set<string>();
-  const healed = timeline.now();
-  await eventually({
-    what: 'the ensemble has been whole for a while',
-    withinMs: TIMEOUT_MS,
-    async check() {
-      const reports = await Promise.all(PODS.map((pod) => fetchReport(ensemble, pod)));
-      for (const { findings } of reports) for (const { code } of findings) codes.add(code);
-      const isWhole = reports.every(({ verdict }) => verdict === 'healthy');
-      return isWhole && timeline.now() - healed > REPAIRED_S ? true : null;
-    },
-  });
-  // Retransmissions after a partition can look like an MTU black hole.
-  assert.ok(!codes.has('mtu-black-hole') && !codes.has('quorum-at-risk'), [...codes].join(', '));
-  return `out of the client service after ${formatSeconds(out)}, and back`;
-});
+clusterCase(
+  'whole',
+  'in the mesh, a partitioned follower leaves the client Service and returns without false findings',
+  async () => {
+    const { followers } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
+    const [victim = ''] = followers;
+    const from = timeline.now();
+    const heal = await faults.isolate(ensemble.namespace, victim);
+    const out = await timeline.waitFor(from, victim, 'endpoints', false, DETECTION_TIMEOUT_MS);
+    await heal();
+    const codes = new Set<string>();
+    const healed = timeline.now();
+    await eventually({
+      what: 'the ensemble is healthy after the observation period',
+      withinMs: TIMEOUT_MS,
+      async check() {
+        const reports = await Promise.all(PODS.map((pod) => fetchReport(ensemble, pod)));
+        for (const { findings } of reports) for (const { code } of findings) codes.add(code);
+        const isHealthy = reports.every(({ verdict }) => verdict === 'healthy');
+        return isHealthy && timeline.now() - healed > REPAIRED_S ? true : null;
+      },
+    });
+    // Retransmissions after a partition can look like an MTU black hole.
+    assert.ok(!codes.has('mtu-black-hole') && !codes.has('quorum-at-risk'), [...codes].join(', '));
+    return `out of the client service after ${formatSeconds(out)}, and back`;
+  },
+);
 
 clusterCase('whole', 'a scraper inside the mesh and one outside reach every probe', async () => {
   const { namespace } = ensemble;
@@ -133,11 +141,15 @@ clusterCase('whole', 'a scraper inside the mesh and one outside reach every prob
     });
     await runKubectl(namespace, ['delete', 'pod', name, '--wait=false']);
   }
-  return 'three answers for each';
+  return 'both scrapers reached all three probes';
 });
 
 for (const mistake of MISTAKES) {
-  clusterCase('whole', `in the mesh: ${mistake.title}`, () => assertMistakeIsReported(mistake));
+  clusterCase(
+    'whole',
+    `a mesh misconfiguration is reported and its remedy works: ${mistake.title}`,
+    () => assertMistakeIsReported(mistake),
+  );
 }
 
 clusterCase(
@@ -160,30 +172,34 @@ clusterCase(
       },
     });
     await waitUntilHealthy(ensemble, TIMEOUT_MS);
-    return `named after ${elapsed}; gone with the filter that the finding prints`;
+    return `reported after ${elapsed}; the suggested EnvoyFilter cleared the finding`;
   },
 );
 
-clusterCase('whole', 'from STRICT to PERMISSIVE', async () => {
-  const { namespace } = ensemble;
-  await waitUntilHealthy(ensemble, TIMEOUT_MS);
-  const stopWriter = await startMember();
-  const mode = JSON.stringify({ spec: { mtls: { mode: 'PERMISSIVE' } } });
-  const target = ['peerauthentication', 'zookeeper'];
-  await runKubectl(namespace, ['patch', ...target, '--type=merge', `--patch=${mode}`]);
-  const from = timeline.now();
-  await eventually({
-    what: 'the proxies have closed the old connections',
-    withinMs: ENDED_MS,
-    check: () => (timeline.now() - from > DRAINED_S ? true : null),
-  });
-  await waitUntilHealthy(ensemble, TIMEOUT_MS);
-  const { longestGapMs } = await stopWriter();
-  assert.ok(longestGapMs < 15_000, `no write for ${longestGapMs} ms`);
-  const strict = JSON.stringify({ spec: { mtls: { mode: 'STRICT' } } });
-  await runKubectl(namespace, ['patch', ...target, '--type=merge', `--patch=${strict}`]);
-  return `longest gap ${formatSeconds(longestGapMs / 1000)}`;
-});
+clusterCase(
+  'whole',
+  'writes resume within 15 s after mutual TLS changes from STRICT to PERMISSIVE',
+  async () => {
+    const { namespace } = ensemble;
+    await waitUntilHealthy(ensemble, TIMEOUT_MS);
+    const stopWriter = await startMeshWriter();
+    const mode = JSON.stringify({ spec: { mtls: { mode: 'PERMISSIVE' } } });
+    const target = ['peerauthentication', 'zookeeper'];
+    await runKubectl(namespace, ['patch', ...target, '--type=merge', `--patch=${mode}`]);
+    const from = timeline.now();
+    await eventually({
+      what: 'the proxies have closed the old connections',
+      withinMs: ENDED_MS,
+      check: () => (timeline.now() - from > DRAINED_S ? true : null),
+    });
+    await waitUntilHealthy(ensemble, TIMEOUT_MS);
+    const { longestGapMs } = await stopWriter();
+    assert.ok(longestGapMs < 15_000, `no write for ${longestGapMs} ms`);
+    const strict = JSON.stringify({ spec: { mtls: { mode: 'STRICT' } } });
+    await runKubectl(namespace, ['patch', ...target, '--type=merge', `--patch=${strict}`]);
+    return `longest gap ${formatSeconds(longestGapMs / 1000)}`;
+  },
+);
 
 /**
  * Asserts that `diagnose` and a probe report the risk before the outage, that the cause is reported
@@ -212,7 +228,7 @@ async function assertMistakeIsReported({
   const followed = timeline.now();
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const back = formatSeconds(timeline.now() - followed);
-  return `named after ${byDiagnose} by diagnose, ${byProbe} by the probe; without a quorum ${code} was named after ${ended}; healthy ${back} after the remedy`;
+  return `reported after ${byDiagnose} by diagnose, ${byProbe} by the probe; without a quorum ${code} was reported after ${ended}; healthy ${back} after the remedy`;
 }
 
 async function waitForDiagnosis(code: string, remedy: RegExp, withinMs: number): Promise<void> {

@@ -37,28 +37,32 @@ before(async () => {
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
 });
 
-clusterCase('whole', 'a rolling restart under a writing client goes one by one', async () => {
-  const { namespace } = ensemble;
-  await waitUntilHealthy(ensemble, TIMEOUT_MS);
-  const stopWriter = await startWriter(namespace);
-  const from = timeline.now();
-  await runKubectl(namespace, ['rollout', 'restart', 'statefulset/zookeeper']);
-  await runKubectl(namespace, ['rollout', 'status', 'statefulset/zookeeper', '--timeout=300s']);
-  const took = timeline.now() - from;
-  const { writes, longestGapMs } = await stopWriter();
-  assert.equal(
-    countMaxUnready(timeline, from, PODS, 'server'),
-    1,
-    'servers that were away at once',
-  );
-  const unready = countMaxUnready(timeline, from, PODS, 'endpoints');
-  assert.ok(longestGapMs < 15_000, `no write for ${longestGapMs} ms`);
-  return `${formatSeconds(took)}, ${writes} writes, longest gap ${formatSeconds(longestGapMs / 1000)}; at most ${unready} out of the client service at once`;
-});
+clusterCase(
+  'whole',
+  'a rolling restart replaces one pod at a time while a client writes',
+  async () => {
+    const { namespace } = ensemble;
+    await waitUntilHealthy(ensemble, TIMEOUT_MS);
+    const stopWriter = await startWriter(namespace);
+    const from = timeline.now();
+    await runKubectl(namespace, ['rollout', 'restart', 'statefulset/zookeeper']);
+    await runKubectl(namespace, ['rollout', 'status', 'statefulset/zookeeper', '--timeout=300s']);
+    const took = timeline.now() - from;
+    const { writes, longestGapMs } = await stopWriter();
+    assert.equal(
+      countMaxUnready(timeline, from, PODS, 'server'),
+      1,
+      'only one server may be down at a time',
+    );
+    const unready = countMaxUnready(timeline, from, PODS, 'endpoints');
+    assert.ok(longestGapMs < 15_000, `no write for ${longestGapMs} ms`);
+    return `${formatSeconds(took)}, ${writes} writes, longest gap ${formatSeconds(longestGapMs / 1000)}; at most ${unready} out of the client service at once`;
+  },
+);
 
 clusterCase(
   'whole',
-  'a drain of two followers evicts one, and the budget holds the other',
+  'a drain of two followers evicts one, and the PodDisruptionBudget protects the other',
   async () => {
     const { namespace } = ensemble;
     // The leader is left out, because followers are unready during an election and the
@@ -83,7 +87,7 @@ clusterCase(
 
 clusterCase(
   'whole',
-  'pods added beyond a static member list are not ready, and the members stay',
+  'pods added beyond a static member list are not ready, and the members stay ready',
   async () => {
     const { namespace } = ensemble;
     await waitUntilHealthy(ensemble, TIMEOUT_MS);

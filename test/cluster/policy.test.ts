@@ -179,7 +179,7 @@ clusterCase(
 
 clusterCase(
   'whole',
-  "a policy with --gate makes an operator's pods ready by their quorum, and unready without it",
+  "a policy with --gate makes an operator's pods ready only while they have a quorum",
   async () => {
     const name = 'gated';
     // Replicas hold a connection to their master, as followers of Kafka's controllers do.
@@ -204,7 +204,7 @@ clusterCase(
     for (const ordinal of [0, 1, 2]) await waitForReadiness(name, ordinal, 'True');
     await runKubectl(namespace, ['delete', 'pod', `${name}-dual-1`, `${name}-dual-2`]);
     await waitForReadiness(name, 0, 'False');
-    return 'three ready; the last one unready when the others had gone';
+    return 'all three pods were ready, and the last one became unready after the others were deleted';
   },
 );
 
@@ -213,7 +213,7 @@ clusterCase('whole', 'a policy whose image cannot be pulled leaves the pod unrea
   await waitForPolicy('bad');
   await create(buildPod('bad'));
   const reason = await eventually({
-    what: 'the reason of the waiting probe',
+    what: 'the probe container reports why it is waiting',
     withinMs: TIMEOUT_MS,
     check: async () => {
       const { status } = await read('bad');

@@ -55,39 +55,43 @@ interface Summary {
   }[];
 }
 
-clusterCase('whole', 'the probe stays far below its limit for ten minutes of scrapes', async () => {
-  const until = performance.now() + WATCHED_MS;
-  const samples = new Map<string, Container[]>(ensembles.map(({ namespace }) => [namespace, []]));
-  while (performance.now() < until) {
-    await Promise.allSettled(
-      ensembles.flatMap((one) => one.pods.map((pod) => queryProbe(one, pod, '/metrics'))),
-    );
-    for (const { namespace, container } of await readProbeUsage(ensembles)) {
-      samples.get(namespace)?.push(container);
+clusterCase(
+  'whole',
+  'the probe stays below its memory limit during ten minutes of scrapes',
+  async () => {
+    const until = performance.now() + WATCHED_MS;
+    const samples = new Map<string, Container[]>(ensembles.map(({ namespace }) => [namespace, []]));
+    while (performance.now() < until) {
+      await Promise.allSettled(
+        ensembles.flatMap((one) => one.pods.map((pod) => queryProbe(one, pod, '/metrics'))),
+      );
+      for (const { namespace, container } of await readProbeUsage(ensembles)) {
+        samples.get(namespace)?.push(container);
+      }
+      await sleep(SCRAPE_MS);
     }
-    await sleep(SCRAPE_MS);
-  }
-  const lines = ensembles.map(({ namespace }, index) => {
-    const last = samples.get(namespace)?.slice(-PODS.length) ?? [];
-    const all = samples.get(namespace) ?? [];
-    const most = Math.max(...all.map(({ memory }) => memory.usageBytes / 2 ** 20));
-    if (!(most < LIMIT_MIB)) throw new Error(`${namespace} used ${most} MiB`);
-    const range = (read: (container: Container) => number) => formatRange(last.map(read));
-    const mib = (read: (container: Container) => number) => range((one) => read(one) / 2 ** 20);
-    const cpu = formatRange(halves(all).map(({ cpu }) => cpu.usageNanoCores / 1e6));
-    return [
-      VARIANTS[index]?.name,
-      `working set ${mib(({ memory }) => memory.workingSetBytes)} MiB`,
-      `usage ${mib(({ memory }) => memory.usageBytes)} MiB (at most ${most.toFixed(1)})`,
-      `resident ${mib(({ memory }) => memory.rssBytes)} MiB`,
-      `CPU ${cpu} m`,
-    ].join(', ');
-  });
-  return lines.join('; ');
-});
+    const lines = ensembles.map(({ namespace }, index) => {
+      const last = samples.get(namespace)?.slice(-PODS.length) ?? [];
+      const all = samples.get(namespace) ?? [];
+      const most = Math.max(...all.map(({ memory }) => memory.usageBytes / 2 ** 20));
+      if (!(most < LIMIT_MIB)) throw new Error(`${namespace} used ${most} MiB`);
+      const range = (read: (container: Container) => number) => formatRange(last.map(read));
+      const mib = (read: (container: Container) => number) => range((one) => read(one) / 2 ** 20);
+      const cpu = formatRange(takeSecondHalf(all).map(({ cpu }) => cpu.usageNanoCores / 1e6));
+      return [
+        VARIANTS[index]?.name,
+        `working set ${mib(({ memory }) => memory.workingSetBytes)} MiB`,
+        `usage ${mib(({ memory }) => memory.usageBytes)} MiB (at most ${most.toFixed(1)})`,
+        `resident ${mib(({ memory }) => memory.rssBytes)} MiB`,
+        `CPU ${cpu} m`,
+      ].join(', ');
+    });
+    return lines.join('; ');
+  },
+);
 
 /** Returns the second half of the samples, which excludes the startup cost. */
-function halves<T>(all: readonly T[]): readonly T[] {
+function takeSecondHalf<T>(all: readonly T[]): readonly T[] {
   return all.slice(Math.floor(all.length / 2));
 }
 

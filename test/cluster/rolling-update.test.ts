@@ -52,75 +52,87 @@ const podsOf = (set: string, count: number): readonly string[] =>
 const serverLines = (names: readonly string[]): string =>
   names.map((name, index) => `server.${index + 4}=${name}:2888:3888\n`).join('');
 
-clusterCase('whole', 'inject --gate on a running set that had no gate', async () => {
-  const { ensemble, timeline } = await makeEnsemble('ungated', podsOf('zookeeper', 3));
-  const { namespace, pods } = ensemble;
-  const text = await renderExample({ components: [] });
-  await apply(namespace, text);
-  await eventually({
-    what: 'all pods run',
-    withinMs: TIMEOUT_MS,
-    check: async () => {
-      const all = await Promise.all(pods.map((pod) => getPod(namespace, pod)));
-      return all.every(isReady) ? true : null;
-    },
-  });
-  const { gap, away } = await measureImpact(ensemble, timeline, () =>
-    apply(namespace, runInject(text, '--gate', `--image=${IMAGES.probe}`).text),
-  );
-  assert.equal(away, 1, 'servers that were away at once');
-  await dropNamespace(namespace);
-  return `one member away at a time, ${gap}`;
-});
+clusterCase(
+  'whole',
+  'inject --gate on a running StatefulSet replaces one pod at a time',
+  async () => {
+    const { ensemble, timeline } = await makeEnsemble('ungated', podsOf('zookeeper', 3));
+    const { namespace, pods } = ensemble;
+    const text = await renderExample({ components: [] });
+    await apply(namespace, text);
+    await eventually({
+      what: 'all pods run',
+      withinMs: TIMEOUT_MS,
+      check: async () => {
+        const all = await Promise.all(pods.map((pod) => getPod(namespace, pod)));
+        return all.every(isReady) ? true : null;
+      },
+    });
+    const { gap, away } = await measureImpact(ensemble, timeline, () =>
+      apply(namespace, runInject(text, '--gate', `--image=${IMAGES.probe}`).text),
+    );
+    assert.equal(away, 1, 'only one server may be down at a time');
+    await dropNamespace(namespace);
+    return `one member down at a time, ${gap}`;
+  },
+);
 
-clusterCase('whole', 'five members: first start, and a rollout', async () => {
-  const { ensemble, timeline } = await makeEnsemble('five', podsOf('zookeeper', 5));
-  const { namespace, pods } = ensemble;
-  const more = pods.slice(3).map((pod) => `${pod}.zookeeper-headless`);
-  const from = timeline.now();
-  await apply(
-    namespace,
-    await renderExample({
+clusterCase(
+  'whole',
+  'five gated members start, and a rollout replaces one pod at a time',
+  async () => {
+    const { ensemble, timeline } = await makeEnsemble('five', podsOf('zookeeper', 5));
+    const { namespace, pods } = ensemble;
+    const more = pods.slice(3).map((pod) => `${pod}.zookeeper-headless`);
+    const from = timeline.now();
+    await apply(
+      namespace,
+      await renderExample({
+        components: GATED,
+        statefulSet: [{ op: 'replace', path: '/spec/replicas', value: pods.length }],
+        probe: { QUORUM_PROBE_REPLICAS: String(pods.length) },
+        zooCfg: (lines) => `${lines}${serverLines(more)}`,
+      }),
+    );
+    await waitUntilHealthy(ensemble, TIMEOUT_MS);
+    const started = formatSeconds(timeline.now() - from);
+    const { gap, away } = await measureImpact(ensemble, timeline, () =>
+      restartStatefulSet(namespace, 'zookeeper'),
+    );
+    assert.equal(away, 1, 'only one server may be down at a time');
+    await dropNamespace(namespace);
+    return `healthy after ${started}; one member down at a time, ${gap}`;
+  },
+);
+
+clusterCase(
+  'whole',
+  'an ensemble of two StatefulSets starts, and each rollout replaces one pod at a time',
+  async () => {
+    const sets = { zookeeper: podsOf('zookeeper', 3), other: podsOf('other', 2) };
+    const { ensemble, timeline } = await makeEnsemble('two-sets', Object.values(sets).flat());
+    const { namespace } = ensemble;
+    const others = sets.other.map((pod) => `${pod}.other-headless`);
+    const members = [...sets.zookeeper.map((pod) => `${pod}.zookeeper-headless`), ...others];
+    const text = await renderExample({
       components: GATED,
-      statefulSet: [{ op: 'replace', path: '/spec/replicas', value: pods.length }],
-      probe: { QUORUM_PROBE_REPLICAS: String(pods.length) },
-      zooCfg: (lines) => `${lines}${serverLines(more)}`,
-    }),
-  );
-  await waitUntilHealthy(ensemble, TIMEOUT_MS);
-  const started = formatSeconds(timeline.now() - from);
-  const { gap, away } = await measureImpact(ensemble, timeline, () =>
-    restartStatefulSet(namespace, 'zookeeper'),
-  );
-  assert.equal(away, 1, 'servers that were away at once');
-  await dropNamespace(namespace);
-  return `healthy after ${started}; one member away at a time, ${gap}`;
-});
-
-clusterCase('whole', 'one ensemble in two sets: first start, and a rollout of each', async () => {
-  const sets = { zookeeper: podsOf('zookeeper', 3), other: podsOf('other', 2) };
-  const { ensemble, timeline } = await makeEnsemble('two-sets', Object.values(sets).flat());
-  const { namespace } = ensemble;
-  const others = sets.other.map((pod) => `${pod}.other-headless`);
-  const members = [...sets.zookeeper.map((pod) => `${pod}.zookeeper-headless`), ...others];
-  const text = await renderExample({
-    components: GATED,
-    zooCfg: (lines) => `${lines}${serverLines(others)}`,
-  });
-  const objects = parseAllDocuments(text).map((document) => document.toJS());
-  for (const { kind, spec } of objects) if (kind === 'StatefulSet') listMembers(spec, members);
-  const from = timeline.now();
-  const all = [...objects, ...secondSet(objects, sets.other.length)];
-  await apply(namespace, all.map((object) => stringify(object)).join('---\n'));
-  await waitUntilHealthy(ensemble, TIMEOUT_MS);
-  const started = formatSeconds(timeline.now() - from);
-  const { gap, away } = await measureImpact(ensemble, timeline, async () => {
-    for (const set of Object.keys(sets)) await restartStatefulSet(namespace, set);
-  });
-  assert.equal(away, 1, 'servers that were away at once');
-  await dropNamespace(namespace);
-  return `healthy after ${started}; one member away at a time, ${gap}`;
-});
+      zooCfg: (lines) => `${lines}${serverLines(others)}`,
+    });
+    const objects = parseAllDocuments(text).map((document) => document.toJS());
+    for (const { kind, spec } of objects) if (kind === 'StatefulSet') listMembers(spec, members);
+    const from = timeline.now();
+    const all = [...objects, ...secondSet(objects, sets.other.length)];
+    await apply(namespace, all.map((object) => stringify(object)).join('---\n'));
+    await waitUntilHealthy(ensemble, TIMEOUT_MS);
+    const started = formatSeconds(timeline.now() - from);
+    const { gap, away } = await measureImpact(ensemble, timeline, async () => {
+      for (const set of Object.keys(sets)) await restartStatefulSet(namespace, set);
+    });
+    assert.equal(away, 1, 'only one server may be down at a time');
+    await dropNamespace(namespace);
+    return `healthy after ${started}; one member down at a time, ${gap}`;
+  },
+);
 
 /**
  * Lists the members explicitly, because they cannot be derived from one Service and a replica

@@ -40,7 +40,7 @@ async function assertSafeRollout(
   assert.equal(countMaxUnready(timeline, from, PODS, 'server'), 1);
   // The loss of a second member would end the quorum and cause another election.
   assert.equal(elections, 1);
-  return `one member away at a time, ${summary}`;
+  return `one member down at a time, ${summary}`;
 }
 
 async function assertRolloutWaits(namespace: string, reason: RegExp): Promise<void> {
@@ -207,5 +207,5 @@ clusterCase('whole', 'rollout restarts etcd', async () => {
   }
   await dropNamespace(namespace);
   const gap = Math.max(...writes.map(({ at }, index) => at - (writes[index - 1]?.at ?? at)));
-  return `one member away at a time, 0 of ${writes.length} writes lost, longest write gap ${formatSeconds(gap)}`;
+  return `one member down at a time, 0 of ${writes.length} writes lost, longest write gap ${formatSeconds(gap)}`;
 });

@@ -29,7 +29,7 @@ for (const release of RELEASES) {
   for (const size of [3, 5]) {
     clusterCase(
       'quick',
-      `the controller of ${release} with a gated set of ${size}, simulated`,
+      `the Kubernetes ${release} controller causes no avoidable quorum loss in a simulation of ${size} gated members`,
       () =>
         withController(release, (controller) =>
           assertGateIsSafe(readShippedGate(), size, controller),
@@ -47,9 +47,9 @@ async function assertGateIsSafe(gate: Gate, size: number, controller: Controller
     }),
   );
   const wrong = results
-    .filter(({ avoidableLosses: taken, deadlocked: dead }) => taken + dead > 0)
+    .filter(({ avoidableLosses, deadlocked }) => avoidableLosses + deadlocked > 0)
     .map((outcomes) => `${outcomes.name}: ${formatOutcomes(outcomes)}`);
-  const unseen = results.reduce((sum, { undetectableLosses: takenUnseen }) => sum + takenUnseen, 0);
+  const unseen = results.reduce((sum, { undetectableLosses }) => sum + undetectableLosses, 0);
   assert.deepEqual(wrong, []);
   return `no avoidable quorum loss in ${RUNS * SCENARIOS.length} runs; in ${unseen} a pod was deleted before a fault could be detected`;
 }

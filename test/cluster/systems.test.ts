@@ -22,31 +22,35 @@ before(async () => {
   faults = await startFaultInjector();
 });
 
-clusterCase('whole', 'the etcd example on a StatefulSet of etcd', () =>
+clusterCase('whole', 'the etcd example reports a network partition and the recovery', () =>
   testSystem(defineEtcd(IMAGES.etcd)),
 );
-clusterCase('whole', 'the Redis Cluster example on a StatefulSet of Redis', () =>
+clusterCase('whole', 'the Redis Cluster example reports a network partition and the recovery', () =>
   testSystem(defineRedisCluster(IMAGES.redis)),
 );
 
-clusterCase('whole', 'a gated etcd: first start, and a rollout', async () => {
+clusterCase('whole', 'a gated etcd starts, and a rollout replaces one pod at a time', async () => {
   const { name, component, objects } = defineEtcd(IMAGES.etcd);
   const namespace = await makeNamespace('gated-etcd');
   const pods = [0, 1, 2].map((ordinal) => `${name}-${ordinal}`);
   const ensemble: Ensemble = { namespace, api, pods };
   const timeline = startTimeline(ensemble);
-  const isWell = async (pod: string) =>
+  const isReadyAndHealthy = async (pod: string) =>
     isReady(await getPod(namespace, pod)) &&
     (await fetchReport(ensemble, pod)).verdict === 'healthy';
   await runKubectl(namespace, ['apply', '--filename=-'], JSON.stringify(objects.service));
   await apply(namespace, await renderWith(objects.statefulSet, component, 'components/gate'));
-  await waitForReports(ensemble, 'healthy', isWell);
+  await waitForReports(ensemble, 'healthy', isReadyAndHealthy);
   const started = timeline.now();
   await restartStatefulSet(namespace, name);
-  await waitForReports(ensemble, 'healthy again', isWell);
-  assert.equal(countMaxUnready(timeline, started, pods, 'server'), 1, 'servers away at once');
+  await waitForReports(ensemble, 'healthy again', isReadyAndHealthy);
+  assert.equal(
+    countMaxUnready(timeline, started, pods, 'server'),
+    1,
+    'only one server may be down at a time',
+  );
   await dropNamespace(namespace);
-  return `one member away at a time, for ${formatSeconds(timeline.now() - started)}`;
+  return `one member down at a time, for ${formatSeconds(timeline.now() - started)}`;
 });
 
 /**
@@ -69,7 +73,7 @@ async function testSystem(system: System): Promise<string> {
   const started = (performance.now() - from) / 1000;
 
   const [victim = ''] = pods;
-  const cut = performance.now();
+  const partitionedAtMs = performance.now();
   const heal = await faults.isolate(namespace, victim);
   const report = await eventually({
     what: `${victim} is out of its quorum`,
@@ -79,7 +83,7 @@ async function testSystem(system: System): Promise<string> {
       return answer.inQuorum === false ? answer : null;
     },
   });
-  const noticed = (performance.now() - cut) / 1000;
+  const noticed = (performance.now() - partitionedAtMs) / 1000;
   await heal();
   await waitForReports(ensemble, 'healthy again', (pod) => verdictIs(pod, true));
   await dropNamespace(namespace);

@@ -31,7 +31,7 @@ before(async () => {
 
 clusterCase(
   'quick',
-  'the example, gated, becomes healthy where Pod Security is restricted',
+  'the gated example becomes healthy under the restricted Pod Security level',
   async () => {
     const from = timeline.now();
     await apply(ensemble.namespace, await renderExample());
@@ -85,7 +85,7 @@ clusterCase(
   },
 );
 
-clusterCase('whole', 'a member whose pod is deleted is back in the quorum', async () => {
+clusterCase('whole', 'a member whose pod is deleted rejoins the quorum', async () => {
   const { followers } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const victim = followers[0] ?? '';
   const { metadata } = await getPod(ensemble.namespace, victim);
@@ -99,8 +99,8 @@ clusterCase('whole', 'a member whose pod is deleted is back in the quorum', asyn
 async function isolateMember(victim: string): Promise<string> {
   const heal = await faults.isolate(ensemble.namespace, victim);
   const from = timeline.now();
-  const until = (witness: 'probe' | 'kubelet' | 'endpoints') =>
-    timeline.waitFor(from, victim, witness, false, DETECTION_TIMEOUT_MS);
+  const until = (source: 'probe' | 'kubelet' | 'endpoints') =>
+    timeline.waitFor(from, victim, source, false, DETECTION_TIMEOUT_MS);
   const [probe, kubelet, endpoints] = await Promise.all([
     until('probe'),
     until('kubelet'),

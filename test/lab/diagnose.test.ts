@@ -13,13 +13,13 @@ import { getWorkspace } from './workspace.ts';
 const LABEL = 'diagnose';
 const START_MS = 60_000;
 /** ZooKeeper drops a silent peer only after syncLimit, and an election may follow. */
-const PATIENCE_MS = 45_000;
+const DETECTION_TIMEOUT_MS = 45_000;
 /** The time limit for one diagnosis of three pods on a busy machine. */
 const MAX_MS = 15_000;
 
 const skip = await checkRequirements(NEEDS.ensemble);
 
-describe('diagnose from outside, with nothing installed', { skip }, () => {
+describe('diagnose on an ensemble without sidecars', { skip }, () => {
   let ensemble: Ensemble;
   const configFiles = new Map<number, string>();
 
@@ -72,7 +72,7 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
         assert.ok(ms < MAX_MS, `it took ${ms} ms`);
         return out;
       }
-      assert.ok(afterMs < PATIENCE_MS, out);
+      assert.ok(afterMs < DETECTION_TIMEOUT_MS, out);
     }
   };
 
@@ -90,19 +90,19 @@ describe('diagnose from outside, with nothing installed', { skip }, () => {
 
   it('names the direction that loses packets', async (t) => {
     const { leader, followers } = groupByRole(ensemble);
-    const cut = await ensemble.fabric.dropRandomly(leader.pod, followers[1].pod, 1);
+    const partition = await ensemble.fabric.dropRandomly(leader.pod, followers[1].pod, 1);
     const line = `packets from ${nameOf(leader)} do not reach ${nameOf(followers[1])}$`;
     await expect(t, new RegExp(line), 1);
-    await cut.heal();
+    await partition.heal();
     await serving();
   });
 
   it('names a partitioned member', async (t) => {
     const { followers } = groupByRole(ensemble);
-    const cut = await ensemble.fabric.isolate(followers[0].pod);
+    const partition = await ensemble.fabric.isolate(followers[0].pod);
     const line = `2 of 3 voters in quorum; .*${nameOf(followers[0])} is partitioned from both`;
     await expect(t, new RegExp(line), 1);
-    await cut.heal();
+    await partition.heal();
     await serving();
   });
 

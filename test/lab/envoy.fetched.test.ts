@@ -54,13 +54,13 @@ describe('a real Envoy whose admin API is queried', { skip }, () => {
   });
   after(() => ensemble.stop());
 
-  it('confirms delivery to loopback and names the setting of that Istio', async () => {
+  it('confirms delivery to loopback and names the setting that causes it in this Istio version', async () => {
     const began = Date.now();
     await waitForReports('the finding is confirmed', ({ findings }) =>
       findings.some(({ code, certainty }) => code === FINDING && certainty === 'confirmed'),
     );
     record({
-      ...createEmptyOutcome('mesh, Envoy', 'start, old loopback delivery, the admin asked'),
+      ...createEmptyOutcome('mesh, Envoy', 'start, old loopback delivery, with --ask envoy'),
       notReady: 0,
       finding: { name: FINDING, seconds: (Date.now() - began) / 1000 },
     });
@@ -80,7 +80,7 @@ describe('a real Envoy whose admin API is queried', { skip }, () => {
       await Promise.all([proxy?.start(), server.start()]);
     }
     await waitUntilSettled(ensemble);
-    await waitForReports('the admin says so', (report) => {
+    await waitForReports('every probe reports the new mesh settings', (report) => {
       const [version, way, mode] = pickMeshSettings(report);
       return version === ISTIO_VERSION && way === 'original-destination' && mode === 'strict';
     });
@@ -104,7 +104,7 @@ describe('a real Envoy whose admin API is queried', { skip }, () => {
     }
   });
 
-  it('keeps the failed connects that Envoy forgets', async () => {
+  it('still reports failed connection attempts after Envoy has removed the hosts', async () => {
     const [survivor, ...others] = ensemble.members;
     assert.ok(survivor);
     // The proxies stop too, so that the survivor's proxy sees refused connections.
@@ -124,7 +124,7 @@ describe('a real Envoy whose admin API is queried', { skip }, () => {
     const url = buildEnvoyAdminUrlPaths([], [PORTS.quorum, PORTS.election], []).peers;
     const untilMs = performance.now() + FORGOTTEN_WITHIN_MS;
     while (/cx_connect_fail/.test(await queryAdmin(survivor.pod, url))) {
-      assert.ok(performance.now() < untilMs, 'Envoy forgets no host');
+      assert.ok(performance.now() < untilMs, 'Envoy did not remove the unused hosts');
       await delay(500);
     }
     assert.ok(failed(reportOf(ensemble.watch.states)));

@@ -126,7 +126,7 @@ describe('three etcd members with mutual TLS', { skip }, () => {
   let ensemble: SystemEnsemble;
 
   before(async () => {
-    await Promise.all(['lab', 'strange'].map(makeAuthority));
+    await Promise.all(['lab', 'untrusted'].map(makeAuthority));
     ensemble = await startSystem(secured);
   });
   after(() => ensemble.stop());
@@ -153,7 +153,7 @@ describe('three etcd members with mutual TLS', { skip }, () => {
     const found = fabric.pods.map(({ index }) =>
       watch.when(index, FOUND_MS, (state) => hasFinding(state, ['handshake-fails'])),
     );
-    await certify(subject, 'strange');
+    await certify(subject, 'untrusted');
     await subject.server.stop();
     await subject.server.start();
     const times = await Promise.all(found);
@@ -169,7 +169,7 @@ describe('three etcd members with mutual TLS', { skip }, () => {
     });
     assert.ok(
       times.slice(0, 2).some((ms) => ms !== null),
-      'no survivor names it',
+      'neither of the other members reported handshake-fails',
     );
   });
 });

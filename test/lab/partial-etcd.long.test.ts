@@ -18,7 +18,7 @@ const skip = await checkRequirements(NEEDS.etcd);
 
 const WATCHED_MS = 25_000;
 
-const TOOL_PATIENCE_S = 5;
+const TOOL_TIMEOUT_SECONDS = 5;
 const LEADER_TRIES = 10;
 
 /** Returns the index of the member that reports itself as the leader, or -1. */
@@ -27,10 +27,10 @@ async function findLeader({ members }: SystemEnsemble): Promise<number> {
   for (let tries = 0; tries < LEADER_TRIES; tries += 1) {
     const leads = await Promise.all(
       members.map((member) =>
-        runInPod(member, ['env', 'ETCDCTL_API=3', ...command], TOOL_PATIENCE_S),
+        runInPod(member, ['env', 'ETCDCTL_API=3', ...command], TOOL_TIMEOUT_SECONDS),
       ),
     );
-    const leader = leads.findIndex((said) => said?.split(', ')[4] === 'true');
+    const leader = leads.findIndex((output) => output?.split(', ')[4] === 'true');
     if (leader >= 0) return leader;
   }
   return -1;
@@ -50,7 +50,11 @@ function describeRoles(size: number, leader: number): Roles {
 }
 
 /** Chooses the partition, given the current leader. */
-type Scenario = readonly [name: string, finds: boolean, severed: (roles: Roles) => Partition];
+type Scenario = readonly [
+  name: string,
+  expectsFinding: boolean,
+  choosePartition: (roles: Roles) => Partition,
+];
 
 const CHAINED: Scenario = [
   'chained',
@@ -101,24 +105,24 @@ const OF_FIVE: readonly Scenario[] = [
 
 async function runPartition(
   ensemble: SystemEnsemble,
-  [name, finds, severed]: Scenario,
+  [name, expectsFinding, choosePartition]: Scenario,
 ): Promise<void> {
   await waitUntilHealthy(ensemble);
-  const { watch, serverStatus: word, fabric, members, system } = ensemble;
+  const { watch, serverStatus, fabric, members, system } = ensemble;
   const roles = describeRoles(members.length, await findLeader(ensemble));
-  assert.ok(roles.leader >= 0, 'nobody leads');
+  assert.ok(roles.leader >= 0, 'the cluster has no leader');
   const follow = trackPartitionFindings(watch);
-  const lost = members.map(({ pod }) => word.when(pod.index, WATCHED_MS, false));
-  const cut = await applyPartition(fabric, severed(roles));
+  const lost = members.map(({ pod }) => serverStatus.when(pod.index, WATCHED_MS, false));
+  const partition = await applyPartition(fabric, choosePartition(roles));
   await sleep(WATCHED_MS);
   const refused = (await Promise.all(lost)).map((ms, at) =>
     ms === null ? '' : ` zk-${at} after ${(ms / 1000).toFixed(1)} s`,
   );
   const now = await findLeader(ensemble);
   console.log(
-    `${system.label}, ${name}: leader zk-${roles.leader}, hub zk-${roles.hub}\n${formatRaised(follow.raised)}\n  no word of health:${refused.join('') || ' none'}; leader at the end: ${now < 0 ? 'none' : `zk-${now}`}`,
+    `${system.label}, ${name}: leader zk-${roles.leader}, hub zk-${roles.hub}\n${formatRaised(follow.raised)}\n  failed the etcd health check:${refused.join('') || ' none'}; leader at the end: ${now < 0 ? 'none' : `zk-${now}`}`,
   );
-  await cut.heal();
+  await partition.heal();
   await waitUntilHealthy(ensemble);
   follow.stop();
   const [first] = follow.raised;
@@ -129,12 +133,12 @@ async function runPartition(
   const isSure = follow.raised.some(
     ({ pod, certainty }) => pod === roles.hub && certainty === 'confirmed',
   );
-  if (finds) assert.ok(isSure, formatRaised(follow.raised));
+  if (expectsFinding) assert.ok(isSure, formatRaised(follow.raised));
   else assert.deepEqual(follow.raised, []);
 }
 
 describe('etcd members in a partial network partition', { skip }, () => {
-  it('three in a chain, as in the outage of 2020-11-02', async () => {
+  it('reports a partition between two of three members, as in the outage of 2020-11-02', async () => {
     const ensemble = await startSystem({ ...etcd, label: 'etcd3' }, ['--ask=peers']);
     try {
       await runPartition(ensemble, CHAINED);
@@ -143,7 +147,7 @@ describe('etcd members in a partial network partition', { skip }, () => {
     }
   });
 
-  it('five members', async () => {
+  it('reports partial partitions of five members, but not complete ones', async () => {
     const ensemble = await startSystem({ ...etcd, label: 'etcd5', size: 5 }, ['--ask=peers']);
     try {
       for (const scenario of OF_FIVE) await runPartition(ensemble, scenario);

@@ -48,7 +48,7 @@ describe('five ZooKeeper members in a partial network partition', { skip }, () =
 
   const leader = (): number => {
     const found = ensemble.watch.states.findIndex(({ mode }) => mode === 'leader');
-    assert.ok(found >= 0, 'nobody leads');
+    assert.ok(found >= 0, 'the ensemble has no leader');
     return found;
   };
   const followers = (): number[] => ALL.filter((index) => index !== leader());
@@ -158,7 +158,7 @@ describe('five ZooKeeper members in a partial network partition', { skip }, () =
     const hub = 2;
     const pairsToDrop = { pairs: listPairs(ALL.filter((index) => index !== hub)), both: true };
     assertAllPairsReported(
-      await runPartition('quorum-loss, the hub is the third', pairsToDrop, hub),
+      await runPartition('quorum-loss, the hub has the middle server ID', pairsToDrop, hub),
       pairsToDrop,
     );
   });

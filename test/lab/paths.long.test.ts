@@ -19,7 +19,7 @@ const LOSSY_MS = 75_000;
 const TUNNEL_BYTES = 1_300;
 const BLACK_HOLE_MS = 12_000;
 const SLOW_MS = 60_000;
-/** Loss is remembered for a minute. */
+/** This timeout is long because the probe keeps reporting packet loss for a minute. */
 const QUIET_MS = 120_000;
 /** A slow reader alternates between being paused and running for these times. */
 const PAUSED_MS = 450;
@@ -118,10 +118,13 @@ async function shrinkBuffers({ pods }: Fabric): Promise<void> {
 /** Waits until all members are ready and earlier findings have cleared. */
 async function waitForNoFindings(ensemble: Ensemble): Promise<void> {
   await waitUntilSettled(ensemble);
-  await ensemble.watch.until('nothing is found any more', QUIET_MS, (states) =>
-    states.every(({ report }) =>
-      (report?.findings ?? []).every(({ severity }) => severity === 'info'),
-    ),
+  await ensemble.watch.until(
+    'all warnings and critical findings have cleared',
+    QUIET_MS,
+    (states) =>
+      states.every(({ report }) =>
+        (report?.findings ?? []).every(({ severity }) => severity === 'info'),
+      ),
   );
 }
 

@@ -32,14 +32,21 @@ describe('a member comes back under another address', { skip }, () => {
         assert.ok(finding.summary.includes(address), finding.summary);
       assert.equal(finding.certainty, 'confirmed');
       assert.match(finding.remedy, /networkaddress\.cache\.ttl/);
-      assert.notEqual(watch.states[STAYED]?.readyz, 200, 'it cannot follow');
+      assert.notEqual(
+        watch.states[STAYED]?.readyz,
+        200,
+        'the member must be unready because it cannot reach the leader',
+      );
       const repaired = Date.now();
       const server = ensemble.members[STAYED]?.server;
       await server?.stop();
       await server?.start();
       await waitUntilHealthy(watch);
       record({
-        ...createEmptyOutcome('plain, by names', 'renumbered and elected, addresses kept for ever'),
+        ...createEmptyOutcome(
+          'plain, by names',
+          'leader has a new address, DNS cache never expires',
+        ),
         finding: { name: FINDING, seconds: foundMs / 1000 },
         readyAgain: (Date.now() - repaired) / 1000,
       });
@@ -53,12 +60,12 @@ describe('a member comes back under another address', { skip }, () => {
       const lost = watch.when(STAYED, FOUND_MS, ({ readyz }) => readyz === 503);
       const started = Date.now();
       await fault();
-      assert.notEqual(await lost, null, 'it loses its leader');
+      assert.notEqual(await lost, null, 'the member must become unready when it loses its leader');
       await waitUntilHealthy(watch);
       const readyAgain = (Date.now() - started) / 1000;
       const foundMs = await found;
       record({
-        ...createEmptyOutcome('plain, by names', 'renumbered and elected, addresses asked again'),
+        ...createEmptyOutcome('plain, by names', 'leader has a new address, default DNS cache'),
         finding: foundMs === null ? null : { name: FINDING, seconds: foundMs / 1000 },
         readyAgain,
       });

@@ -26,7 +26,7 @@ describe('a rolling restart under a client that keeps writing', { skip }, () => 
   });
   after(() => ensemble.stop());
 
-  it('interrupts the client no longer when gated on readiness than with generous waits', async () => {
+  it('does not interrupt writes much longer with readiness checks than with long fixed delays', async () => {
     const waiting = await measureInterruption(ensemble, () => sleep(GENEROUS_MS));
     const gated = await measureInterruption(ensemble, (member) =>
       ensemble.watch.until(`${member.pod.name} is ready`, 60_000, (states) => {
@@ -36,7 +36,10 @@ describe('a rolling restart under a client that keeps writing', { skip }, () => 
     );
     const text = `${(gated.interruptedMs / 1000).toFixed(1)} s of ${(gated.durationMs / 1000).toFixed(0)} s; with waits ${(waiting.interruptedMs / 1000).toFixed(1)} s of ${(waiting.durationMs / 1000).toFixed(0)} s`;
     record(
-      createEmptyOutcome('plain', `rolling restart gated on readiness: writes stood still ${text}`),
+      createEmptyOutcome(
+        'plain',
+        `rolling restart gated on readiness: writes were interrupted for ${text}`,
+      ),
     );
     assert.ok(gated.interruptedMs <= WORST_RATIO * waiting.interruptedMs + ELECTION_MS, text);
   });

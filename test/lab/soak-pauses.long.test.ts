@@ -28,7 +28,7 @@ const NETWORKS: readonly { readonly network: string; readonly mesh?: MeshOptions
 ];
 
 for (const { network, mesh } of NETWORKS) {
-  describe(`members that stand still for some seconds: ${network}`, { skip }, () => {
+  describe(`members that are paused for a few seconds: ${network}`, { skip }, () => {
     it('keeps the other members ready, and does not mistake the end of a load for a silent peer', async () => {
       const ensemble = await createEnsemble({
         label: `pauses-${network}`,
@@ -106,11 +106,15 @@ async function pause(
   unsubscribe();
   const who = isLeader ? 'leader' : 'follower';
   console.log(
-    `${network}, ${who} stopped for ${seconds} s: the others say ${[...codes].join(', ') || 'nothing'}`,
+    `${network}, ${who} stopped for ${seconds} s: the other members report ${[...codes].join(', ') || 'nothing'}`,
   );
   record({
     ...createEmptyOutcome(network, `${who} stopped for ${seconds} s`),
     finding: codes.size === 0 ? null : { name: [...codes].join(', '), seconds: null },
   });
-  assert.deepEqual([...flips], [], `${seconds} s of the ${who}`);
+  assert.deepEqual(
+    [...flips],
+    [],
+    `the other members must stay ready while the ${who} is paused for ${seconds} s`,
+  );
 }

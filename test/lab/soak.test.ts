@@ -37,7 +37,10 @@ describe('a healthy meshed ensemble under client load', { skip }, () => {
       assert.deepEqual(alarms(), []);
       assert.deepEqual(await readWarnings(ensemble.members, logged), []);
       assert.deepEqual(await agreement.takeDisagreements(), []);
-      assert.ok(written.length > SECONDS * WRITERS, `${written.length} writes are no load`);
+      assert.ok(
+        written.length > SECONDS * WRITERS,
+        `${written.length} writes are too few for a load test`,
+      );
     } finally {
       await ensemble.stop();
     }

@@ -62,7 +62,7 @@ describe('a probe whose peers run an older and a newer release', { skip }, () =>
     const unsubscribe = watch.subscribe(() => {
       for (const { code } of watch.states[0]?.report?.findings ?? []) found.add(code);
     });
-    await watch.until('both probes are understood to be ready', SEEN_WITHIN_MS, ([state]) => {
+    await watch.until('the probe reports both peers as ready', SEEN_WITHIN_MS, ([state]) => {
       const peers = state?.report?.asked.peers ?? [];
       return peers.length === 2 && peers.every((peer) => peer.ready === true);
     });
@@ -76,7 +76,7 @@ describe('a probe whose peers run an older and a newer release', { skip }, () =>
 
     const { leader } = groupByRole(ensemble);
     await leader.server.stop('SIGKILL');
-    await watch.until('the others have elected', SEEN_WITHIN_MS, (states) =>
+    await watch.until('the other members have elected a leader', SEEN_WITHIN_MS, (states) =>
       states.some(({ report }, pod) => pod !== leader.pod.index && report?.role === 'leader'),
     );
     await leader.server.start();

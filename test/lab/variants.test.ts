@@ -75,7 +75,7 @@ async function startAndLoseLeader(ensemble: Ensemble, name: string): Promise<voi
   agreement.markDisruption();
   const lost = watch.when(head.pod.index, DETECTION_MS, ({ readyz }) => readyz === 503);
   await head.server.stop('SIGKILL');
-  assert.notEqual(await lost, null, 'the killed member is not ready in time');
+  assert.notEqual(await lost, null, 'the killed member did not become unready in time');
   await head.server.start();
   await waitUntilSettled(ensemble);
   assert.deepEqual(await agreement.takeDisagreements(), []);
@@ -89,7 +89,7 @@ async function startInOrder(ensemble: Ensemble): Promise<void> {
   const [first, ...others] = members;
   assert.ok(first !== undefined);
   await first.server.start();
-  await watch.until('the first looks for others', 30_000, (states) => {
+  await watch.until('the first member is looking for a leader', 30_000, (states) => {
     const state = states[first.pod.index];
     return state?.report?.role === 'looking' && state.mode === 'not-serving';
   });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type ClientCounts, listSoakFailures, type SoakSample, soakMarkdown } from './record.ts';
 
-const WELL: ClientCounts = {
+const HEALTHY_COUNTS: ClientCounts = {
   probes: 100,
   probesUnanswered: 0,
   slowestProbeMs: 4,
@@ -26,22 +26,25 @@ function samples(change: (number: number) => Partial<SoakSample> = () => ({})): 
 
 test('a soak test passes if usage is stable after the first quarter', () => {
   const warming = samples((number) => ({ liveHeapMiB: number < 10 ? 10 + number / 2 : 15 }));
-  assert.deepEqual(listSoakFailures(warming, WELL), []);
+  assert.deepEqual(listSoakFailures(warming, HEALTHY_COUNTS), []);
 });
 
 test('a soak test fails on a growing heap, leaked descriptors or unanswered requests', () => {
   const leaking = samples((number) => ({ liveHeapMiB: 15 + number / 10, files: 24 + number }));
-  assert.deepEqual(listSoakFailures(leaking, { ...WELL, probesUnanswered: 2, scrapesFailed: 1 }), [
-    'the live heap grew by 2.00 MiB',
-    '20 more files are open',
-    '2 probes had no answer',
-    '1 scrapes failed',
-  ]);
+  assert.deepEqual(
+    listSoakFailures(leaking, { ...HEALTHY_COUNTS, probesUnanswered: 2, scrapesFailed: 1 }),
+    [
+      'the live heap grew by 2.00 MiB',
+      '20 more files are open',
+      '2 probes got no response',
+      '1 scrapes failed',
+    ],
+  );
 });
 
 test('a soak test without samples fails', () => {
-  assert.ok(listSoakFailures([], WELL).length > 0);
-  assert.ok(listSoakFailures(samples(), { ...WELL, probes: 0 }).length > 0);
+  assert.ok(listSoakFailures([], HEALTHY_COUNTS).length > 0);
+  assert.ok(listSoakFailures(samples(), { ...HEALTHY_COUNTS, probes: 0 }).length > 0);
 });
 
 test('the table shows the first sample, the last and ten between them', () => {

@@ -50,10 +50,12 @@ export function listSoakFailures(samples: readonly SoakSample[], counts: ClientC
     // The comparisons use `<=`, so that a missing value (NaN) counts as a failure.
     ...(heap <= MAX_GROWTH_MIB ? [] : [`the live heap grew by ${heap.toFixed(2)} MiB`]),
     ...(files <= MAX_GROWTH_FILES ? [] : [`${files} more files are open`]),
-    ...(counts.probesUnanswered === 0 ? [] : [`${counts.probesUnanswered} probes had no answer`]),
+    ...(counts.probesUnanswered === 0 ? [] : [`${counts.probesUnanswered} probes got no response`]),
     ...(counts.scrapesFailed === 0 ? [] : [`${counts.scrapesFailed} scrapes failed`]),
-    ...(counts.answersFailed === 0 ? [] : [`${counts.answersFailed} requests had no answer`]),
-    ...(counts.probes > 0 && counts.scrapes > 0 ? [] : ['nobody asked']),
+    ...(counts.answersFailed === 0 ? [] : [`${counts.answersFailed} requests got no response`]),
+    ...(counts.probes > 0 && counts.scrapes > 0
+      ? []
+      : ['the load generator sent no probes or no scrapes']),
   ];
 }
 

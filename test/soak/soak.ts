@@ -82,7 +82,9 @@ async function soak(forMs: number, json: string | undefined): Promise<number> {
       `${counts.probes} probes, the slowest answered in ${counts.slowestProbeMs.toFixed(0)} ms; ${counts.scrapes} scrapes; ${counts.answers} requests of other paths; ${counts.streams} streams; peers killed and restarted ${restarts} times.`,
     );
     printLine(soakMarkdown(samples));
-    printLine(faults.length === 0 ? 'No fault.' : `Faults: ${faults.join('; ')}.`);
+    printLine(
+      faults.length === 0 ? 'The soak test passed.' : `The soak test failed: ${faults.join('; ')}.`,
+    );
     return faults.length === 0 ? 0 : 1;
   } finally {
     await ensemble.stop();
