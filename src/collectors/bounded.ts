@@ -1,4 +1,4 @@
-const INITIAL_BYTES = 4096;
+const INITIAL_BYTES = 64;
 
 /**
  * Creates a buffer that collects at most `maxBytes` of a network response. Chunks are copied into

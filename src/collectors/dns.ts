@@ -88,6 +88,7 @@ export function createDnsPoller({ lookup, isPodMissing, clock, onFailure }: DnsP
       polledAtMs = clock();
       const wanted = new Set(names);
       for (const name of received.keys()) if (!wanted.has(name)) received.delete(name);
+      answers = null;
       await Promise.all(names.map((name) => refreshName(name, waiting)));
     },
   };

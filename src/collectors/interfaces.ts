@@ -3,6 +3,7 @@ import { createRequire } from 'node:module';
 import { cpus, loadavg, networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import type * as SystemInformation from 'systeminformation';
+import { memoizeLast } from '../model/collections.ts';
 import type { InterfaceReport, NodeLoad } from '../model/report.ts';
 import type { Address } from '../model/socket.ts';
 import { readInterfaceCounters } from '../sockets/proc.ts';
@@ -12,6 +13,13 @@ type InterfaceInfo = Pick<InterfaceReport, 'name' | 'addresses' | 'mtu' | 'state
 
 const NONE = { bytes: 0, errors: 0, drops: 0 };
 const NO_TRAFFIC = { receive: NONE, transmit: NONE };
+
+const listAddresses = memoizeLast(
+  (entries: readonly InterfaceInfo[]): readonly Address[] | null => {
+    const addresses = entries.flatMap((entry) => entry.addresses);
+    return addresses.length === 0 ? null : addresses;
+  },
+);
 
 export function watchNetworkInterfaces(
   procRoot: string,
@@ -48,10 +56,7 @@ export function watchNetworkInterfaces(
     /** Lists the interfaces again. Throws if they cannot be listed. */
     refresh,
     /** Returns the pod's addresses without loopback, or null if none are known. */
-    addresses(): readonly Address[] | null {
-      const addresses = listOrEmpty().flatMap((entry) => entry.addresses);
-      return addresses.length === 0 ? null : addresses;
-    },
+    addresses: () => listAddresses(listOrEmpty()),
     /**
      * Returns the pod's network interfaces except loopback, with their byte, error and drop
      * counters.
@@ -86,20 +91,20 @@ function readDeviceInfo(sysRoot: string, name: string): Pick<InterfaceInfo, 'mtu
 }
 
 /**
- * Reads the load average and memory of the Kubernetes node. The load average comes from `node:os`,
- * because the `systeminformation` package would start a shell, which the container image lacks.
+ * Creates a function that reads the load average and memory of the Kubernetes node. The load average
+ * comes from `node:os`, because the `systeminformation` package would start a shell, which the
+ * container image lacks.
  */
-export async function readNodeLoad(): Promise<NodeLoad> {
+export function createNodeLoadReader(): () => Promise<NodeLoad> {
   // Importing only this file of the `systeminformation` package saves 1.6 MiB of memory.
   const { mem }: Pick<typeof SystemInformation, 'mem'> = createRequire(import.meta.url)(
     'systeminformation/lib/memory.js',
   );
-  const { available, total } = await mem();
-  const [lastMinute = 0] = loadavg();
-  return {
-    load: lastMinute,
-    cpus: cpus().length,
-    availableBytes: available,
-    memoryBytes: total,
+  // The CPUs are counted once, because `cpus()` opens a file for each CPU of the node.
+  const cpuCount = cpus().length;
+  return async () => {
+    const { available, total } = await mem();
+    const [lastMinute = 0] = loadavg();
+    return { load: lastMinute, cpus: cpuCount, availableBytes: available, memoryBytes: total };
   };
 }

@@ -11,9 +11,10 @@ import { openPeerReportConnection, type PeerReportConnection } from './report-ch
 
 /**
  * The number of polls to wait before retrying a failed HTTP upgrade to a persistent connection.
- * Older quorum-probe releases and some mesh proxies always reject the upgrade.
+ * Older quorum-probe releases and some mesh proxies always reject the upgrade. A timeout is retried
+ * sooner, because it usually means that the peer is short of CPU, and plain requests cost it more.
  */
-const UPGRADE_RETRY_POLLS = 60;
+const UPGRADE_RETRY_POLLS = { rejected: 60, timeout: 5 };
 
 const TIMESTAMP = /^[\dT:.-]{19,32}Z$/;
 
@@ -56,6 +57,7 @@ function createPeerConnection(target: PeerTarget): PeerConnection {
    */
   let report: MemberReport | null = null;
   let pollsUntilUpgrade = 0;
+  const reuseIfUnchanged = createReportDeduplicator();
 
   function close(): void {
     channel?.close();
@@ -68,7 +70,7 @@ function createPeerConnection(target: PeerTarget): PeerConnection {
     if (result?.kind === 'body' && report !== null && TIMESTAMP.test(result.text)) {
       return { kind: 'answered', rttMs: result.elapsedMs, report: { ...report, at: result.text } };
     }
-    const response = result === null ? null : toPeerResponse(result);
+    const response = result === null ? null : reuseIfUnchanged(toPeerResponse(result));
     if (response?.kind === 'answered') {
       report = response.report;
       pollsUntilUpgrade = 0;
@@ -81,18 +83,36 @@ function createPeerConnection(target: PeerTarget): PeerConnection {
     async query(limits, client) {
       const polled = await pollChannel();
       if (polled !== null) return polled;
-      const response = await queryPeer(target, limits, client);
+      const response = reuseIfUnchanged(await queryPeer(target, limits, client));
       pollsUntilUpgrade -= 1;
       if (response.kind === 'answered' && pollsUntilUpgrade <= 0) {
-        pollsUntilUpgrade = UPGRADE_RETRY_POLLS;
-        channel = await openPeerReportConnection({
+        const opened = await openPeerReportConnection({
           ...target,
           ...limits,
           host: target.address,
           client,
         });
+        channel = typeof opened === 'string' ? null : opened;
+        // A new connection counts as rejected until it has delivered a report.
+        pollsUntilUpgrade = UPGRADE_RETRY_POLLS[opened === 'timeout' ? 'timeout' : 'rejected'];
       }
       return response;
     },
+  };
+}
+
+/**
+ * Returns a function that gives a response the objects of the peer's previous report if only the
+ * timestamp differs. The agent compares those objects by identity to skip evaluations.
+ */
+function createReportDeduplicator(): (response: PeerResponse) => PeerResponse {
+  let previous: MemberReport | null = null;
+  return (response) => {
+    if (response.kind !== 'answered') return response;
+    const reused = previous && { ...previous, at: response.report.at };
+    const isUnchanged =
+      reused !== null && JSON.stringify(reused) === JSON.stringify(response.report);
+    previous = isUnchanged ? reused : response.report;
+    return { ...response, report: previous };
   };
 }

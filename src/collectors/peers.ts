@@ -34,7 +34,8 @@ export const PEER_REQUEST_LIMITS = {
 
 /**
  * Fetches the health reports of the other members' sidecars, and returns the results by member
- * name. Never rejects.
+ * name. The results are in the order of `targets`, because a changing order would look like a change
+ * of the ensemble and trigger an evaluation. Never rejects.
  */
 export async function queryPeers(
   targets: readonly PeerTarget[],
@@ -42,13 +43,14 @@ export async function queryPeers(
   client?: HttpClientConfig,
   query = queryPeer,
 ): Promise<ReadonlyMap<string, PeerResponse>> {
-  const answers = new Map<string, PeerResponse>();
-  const waiting = targets.values();
+  const answers: [string, PeerResponse][] = [];
+  const waiting = targets.entries();
   const runWorker = async (): Promise<void> => {
-    for (const target of waiting) answers.set(target.name, await query(target, limits, client));
+    for (const [index, target] of waiting)
+      answers[index] = [target.name, await query(target, limits, client)];
   };
   await Promise.all(Array.from({ length: Math.min(limits.atOnce, targets.length) }, runWorker));
-  return answers;
+  return new Map(answers);
 }
 
 export async function queryPeer(
@@ -72,11 +74,31 @@ export function toPeerResponse(result: HttpGetResult): PeerResponse {
 }
 
 /**
- * Returns a string for detecting whether a report has changed and must be sent to peers again. The
- * string covers only the fields that peers read, and excludes the timestamp.
+ * Reduces a report to the fields that `readMemberReport` reads, except for the timestamp. The result
+ * has no counters or durations, so it changes only if the member's state changes.
  */
-export function fingerprintReport(report: Report): string {
-  return JSON.stringify(readMemberReport({ ...report, at: null }));
+export function selectFieldsForPeers(report: Report): object {
+  const { schemaVersion, member, role, inQuorum, ready, verdict, quorum, stopping } = report;
+  return {
+    schemaVersion,
+    member,
+    role,
+    inQuorum,
+    ready,
+    verdict,
+    readiness: { state: report.readiness.state },
+    stopping: stopping && { state: stopping.state },
+    quorum: { size: quorum.size, votes: quorum.votes, fault: quorum.fault },
+    ensemble: { voters: report.ensemble.voters.map(({ name }) => ({ name })) },
+    mesh: { kind: report.mesh.kind },
+    links: report.links.map((link) => ({ role: link.role, peer: link.peer, state: link.state })),
+    peers: report.peers.map(({ name, addresses, reach, status }) => ({
+      name,
+      addresses,
+      reach,
+      status,
+    })),
+  };
 }
 
 /**

@@ -23,25 +23,28 @@ export interface PeerReportConnection {
 
 type ChannelOptions = Omit<HttpGetOptions, 'path'>;
 
+type UpgradeFailure = 'rejected' | 'timeout';
+
 const NEWLINE = 0x0a;
 
 /**
  * Opens a persistent connection to another member's sidecar with an HTTP upgrade. Resolves to
- * `null` if that sidecar, or a proxy in between, does not accept the upgrade.
+ * `rejected` if that sidecar, or a proxy in between, does not accept the upgrade.
  */
 export function openPeerReportConnection(
   options: ChannelOptions,
-): Promise<PeerReportConnection | null> {
+): Promise<PeerReportConnection | UpgradeFailure> {
   return new Promise((resolve) => {
     const { path, protocol } = PEER_REPORT_POLLING_ENDPOINT;
     const request = createHttpGetRequest({ ...options, path });
-    const fail = (): void => {
+    const fail = (reason: UpgradeFailure): void => {
       clearTimeout(timer);
       request.destroy();
-      resolve(null);
+      resolve(reason);
     };
-    const timer = setTimeout(fail, options.timeoutMs);
-    request.on('error', fail).on('response', fail).on('information', fail);
+    const timer = setTimeout(() => fail('timeout'), options.timeoutMs);
+    for (const event of ['error', 'response', 'information'])
+      request.on(event, () => fail('rejected'));
     request.on('upgrade', (_response, socket) => {
       clearTimeout(timer);
       resolve(createChannel(socket, options));

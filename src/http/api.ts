@@ -1,11 +1,11 @@
 import { readFile } from 'node:fs/promises';
 import { Router } from 'express';
 import type { SidecarStateReader } from '../model/agent-view.ts';
+import { memoizeLast } from '../model/collections.ts';
 import type { EnsembleStatusDocument } from '../model/ensemble.ts';
 import type { Report } from '../model/report.ts';
 import type { Transition } from '../model/transition.ts';
 import { createEventStreams } from './event-streams.ts';
-import { memoizeLast } from './memoize.ts';
 
 /** Serves this member's latest health report as JSON, and the JSON Schema of that report. */
 export function createReportRouter(view: SidecarStateReader): Router {

@@ -1,9 +1,9 @@
 import { Router } from 'express';
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { SidecarStateReader } from '../model/agent-view.ts';
+import { memoizeLast } from '../model/collections.ts';
 import type { Report } from '../model/report.ts';
 import { isReady, type MonitoredTargets } from './health.ts';
-import { memoizeLast } from './memoize.ts';
 import { serverProxyAndPeerQueryMetrics } from './metrics/collectors.ts';
 import type { BuildInfo, MetricDefinition, MetricsInput, Sample } from './metrics/definition.ts';
 import { memberMetrics, peerMetrics } from './metrics/member.ts';
@@ -49,16 +49,14 @@ export function createMetricsRouter(
 
   // The rendered metrics are cached for up to a second, or until the health report changes, so that
   // many scrapers cost no more CPU than one.
-  const renderCached = memoizeLast((_second: number) =>
-    memoizeLast((report: Report) =>
-      memoizeLast((ready: boolean) => renderMetricsBody(report, ready)),
-    ),
+  const renderCached = memoizeLast((_second: number, report: Report, ready: boolean) =>
+    renderMetricsBody(report, ready),
   );
   const router = Router();
   router.get('/metrics', async (_request, response) => {
     const report = view.report();
     const second = Math.floor(performance.now() / 1_000);
-    const text = await renderCached(second)(report)(isReady(view, report));
+    const text = await renderCached(second, report, isReady(view, report));
     response.set('Content-Type', contentType).send(text);
   });
   return router;
@@ -110,17 +108,18 @@ function collectSamples(
   source: MetricsInput,
   onFailure: () => void,
 ): readonly Sample[] {
-  // An unreadable counter keeps its last value, because a drop to 0 would look like a restart.
-  const kept = type === 'counter' ? before : before.map(({ labels }) => ({ labels, value: null }));
-  const last = new Map(kept.map(({ labels, value }) => [JSON.stringify(labels), value]));
   try {
-    return samples(source).map(({ labels, value }) => ({
+    const current = samples(source);
+    if (type === 'gauge' || current.every(({ value }) => value !== null)) return current;
+    // An unreadable counter keeps its last value, because a drop to 0 would look like a restart.
+    const last = new Map(before.map(({ labels, value }) => [JSON.stringify(labels), value]));
+    return current.map(({ labels, value }) => ({
       labels,
       value: value ?? last.get(JSON.stringify(labels)) ?? null,
     }));
   } catch {
     onFailure();
-    return kept;
+    return type === 'counter' ? before : before.map(({ labels }) => ({ labels, value: null }));
   }
 }
 

@@ -1,16 +1,16 @@
 import type { Socket } from 'node:net';
 import { Router } from 'express';
+import { memoizeLast } from '../model/collections.ts';
 import type { Report } from '../model/report.ts';
 import { PEER_REPORT_POLLING_ENDPOINT } from '../model/report-channel.ts';
-import { memoizeLast } from './memoize.ts';
 
 interface ReportChannelOptions {
   readonly getReport: () => Report;
   /**
-   * Returns a string that summarizes the report fields that other members' sidecars use. The full
-   * report is sent to a sidecar again only if this string has changed.
+   * Selects the report fields that other members' sidecars use. They are sent to a sidecar again
+   * only if one of them has changed.
    */
-  readonly fingerprint: (report: Report) => string;
+  readonly selectFields: (report: Report) => object;
   readonly stopSignal: AbortSignal;
 }
 
@@ -31,8 +31,12 @@ const SWITCHING_PROTOCOLS = `HTTP/1.1 101 Switching Protocols\r\nConnection: Upg
  * timeout also apply to these connections.
  */
 export function createPeerReportPollingRouter(options: ReportChannelOptions): Router {
-  const getFingerprint = memoizeLast(options.fingerprint);
-  const serialize = memoizeLast((report: Report) => Buffer.from(`${JSON.stringify(report)}\n`));
+  const getFingerprint = memoizeLast((report: Report) =>
+    JSON.stringify(options.selectFields(report)),
+  );
+  const serialize = memoizeLast((report: Report) =>
+    Buffer.from(`${JSON.stringify({ ...options.selectFields(report), at: report.at })}\n`),
+  );
   const sockets = new Set<Socket>();
   options.stopSignal.addEventListener('abort', () => {
     for (const socket of sockets) socket.destroy();

@@ -12,6 +12,18 @@ export function memoizeByObject<Key extends object, Value extends NonNullable<un
   };
 }
 
+/** Wraps `compute` so that it runs only if an argument differs from that of the previous call. */
+export function memoizeLast<Keys extends readonly unknown[], Value>(
+  compute: (...keys: Keys) => Value,
+): (...keys: Keys) => Value {
+  let cached: { readonly keys: Keys; readonly value: Value } | null = null;
+  return (...keys) => {
+    if (cached === null || cached.keys.some((key, at) => !Object.is(key, keys[at])))
+      cached = { keys, value: compute(...keys) };
+    return cached.value;
+  };
+}
+
 /** Groups items by a key. The items in each group keep their original order. */
 export function groupBy<Item, Key>(
   items: Iterable<Item>,

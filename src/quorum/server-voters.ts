@@ -1,7 +1,8 @@
-import { groupBy } from '../model/collections.ts';
+import { groupBy, memoizeLast } from '../model/collections.ts';
 import { getFirstDnsLabel } from '../model/member-names.ts';
 import type { DnsAnswers } from '../model/names.ts';
 import type { Observation } from '../model/observation.ts';
+import type { ServerStatus } from '../model/server-status.ts';
 import type {
   ConfiguredEnsembleMember,
   Ensemble,
@@ -39,8 +40,25 @@ export function preferServerReportedMembers(
   // Keep the configured members if they have a custom quorum definition such as vote weights,
   // because the server's member list does not include it.
   if (entries === null || getCustomQuorumDefinition(configured) !== null) return configured;
-  const { names } = observation;
-  const podAddresses = observation.podAddresses ?? [];
+  return mergeMemberListsCached(
+    configured,
+    entries,
+    podName,
+    observation.names,
+    observation.podAddresses,
+  );
+}
+
+const mergeMemberListsCached = memoizeLast(mergeMemberLists);
+
+function mergeMemberLists(
+  configured: Ensemble,
+  entries: NonNullable<ServerStatus['members']>,
+  podName: string,
+  names: DnsAnswers,
+  knownPodAddresses: Observation['podAddresses'],
+): Ensemble {
+  const podAddresses = knownPodAddresses ?? [];
   const known = configured.kind === 'members' ? configured.members : [];
   const resolved = resolveMembers(configured, names, podName, podAddresses);
   const self = known[resolved.findIndex((member) => member.self)];

@@ -1,8 +1,9 @@
+import { memoizeLast } from '../model/collections.ts';
 import type { ServerSocketOwner, ServerSockets } from '../model/link.ts';
 import type { DnsAnswers } from '../model/names.ts';
 import type { Observation } from '../model/observation.ts';
 import type { Readiness } from '../model/readiness.ts';
-import type { EvaluationSettings } from '../model/settings.ts';
+import type { Ensemble, EvaluationSettings } from '../model/settings.ts';
 import {
   type Address,
   formatOwner,
@@ -227,16 +228,21 @@ export function buildSocketPriorityFilter(
 ): SocketRetentionFilter {
   const server = serverUids.length > 0 ? serverUids : serverOwners.flatMap(parseUid);
   const uids = new Set(server.length === 0 ? [] : [...server, ...parseUid(proxyOwner ?? '')]);
-  // Prioritize sockets by address only after every member's name has resolved. Otherwise, the
-  // sockets of an unresolved member could be dropped as unrelated.
-  const isLocated = resolveMembers(ensemble, names, '', []).every(
-    ({ addresses }) => addresses.length > 0,
-  );
-  const addresses = isLocated ? listMemberAddresses(ensemble, names) : null;
+  const addresses = listAddressesIfAllResolved(ensemble, names);
   const isMember = (address: Address): boolean =>
     addresses?.has(address) === true || isMeshProxySourceAddress(address);
   return { uids, isMember: addresses === null ? null : isMember };
 }
+
+/**
+ * Returns the members' addresses, or null until every member's name has resolved. A filter with an
+ * incomplete list could drop the sockets of an unresolved member as unrelated.
+ */
+const listAddressesIfAllResolved = memoizeLast((ensemble: Ensemble, names: DnsAnswers) =>
+  resolveMembers(ensemble, names, '', []).every(({ addresses }) => addresses.length > 0)
+    ? listMemberAddresses(ensemble, names)
+    : null,
+);
 
 function parseUid(owner: string): number[] {
   const digits = /^uid (\d{1,10})$/.exec(owner)?.[1];

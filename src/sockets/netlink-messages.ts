@@ -1,3 +1,4 @@
+import { memoizeByObject } from '../model/collections.ts';
 import { TCP_STATES, type TcpState } from '../model/socket.ts';
 import {
   alignToFourBytes,
@@ -108,9 +109,9 @@ function encodeRequest(
  * Encodes TCP states as a bit mask for a netlink request. The kernel numbers the states from 1, so
  * bit 0 is unused.
  */
-function encodeStateMask(states: readonly TcpState[]): number {
-  return states.reduce((mask, state) => mask | (1 << (TCP_STATES.indexOf(state) + 1)), 0);
-}
+const encodeStateMask = memoizeByObject((states: readonly TcpState[]): number =>
+  states.reduce((mask, state) => mask | (1 << (TCP_STATES.indexOf(state) + 1)), 0),
+);
 
 /**
  * Builds the bytecode for a kernel socket filter. The filter accepts a socket if its local or

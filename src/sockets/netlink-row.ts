@@ -255,7 +255,12 @@ export interface IntegerReader {
 
 const LITTLE: IntegerReader = {
   u16: (bytes, at) => u8(bytes, at) + u8(bytes, at + 1) * 0x100,
-  u32: (bytes, at) => LITTLE.u16(bytes, at) + LITTLE.u16(bytes, at + 2) * 0x1_0000,
+  // This function calls no helpers, because it runs about 30 times per connection in every poll.
+  u32: (bytes, at) =>
+    (bytes[at] ?? 0) +
+    (bytes[at + 1] ?? 0) * 0x100 +
+    (bytes[at + 2] ?? 0) * 0x1_0000 +
+    (bytes[at + 3] ?? 0) * 0x100_0000,
   u64: (bytes, at) => LITTLE.u32(bytes, at) + LITTLE.u32(bytes, at + 4) * 0x1_0000_0000,
 };
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { readNodeLoad } from '../../src/collectors/interfaces.ts';
+import { createNodeLoadReader } from '../../src/collectors/interfaces.ts';
 
 test("the node's load and memory match the kernel's figures", async () => {
-  const { load, cpus, availableBytes, memoryBytes } = await readNodeLoad();
+  const { load, cpus, availableBytes, memoryBytes } = await createNodeLoadReader()();
   const [total = ''] = /(?<=^MemTotal: +)\d+/m.exec(readFileSync('/proc/meminfo', 'utf8')) ?? [];
   assert.equal(memoryBytes, Number(total) * 1024);
   assert.ok(availableBytes > 0 && availableBytes < memoryBytes, String(availableBytes));

@@ -4,7 +4,11 @@ import { connect, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import express, { type RequestHandler } from 'express';
 import { createPeerConnectionPool } from '../../src/collectors/peer-pool.ts';
-import { fingerprintReport, PEER_REQUEST_LIMITS, queryPeers } from '../../src/collectors/peers.ts';
+import {
+  PEER_REQUEST_LIMITS,
+  queryPeers,
+  selectFieldsForPeers,
+} from '../../src/collectors/peers.ts';
 import { createPeerReportPollingRouter } from '../../src/http/report-channel.ts';
 import { startHttpServer } from '../../src/http/server.ts';
 import { PEER_REPORT_POLLING_ENDPOINT } from '../../src/model/report-channel.ts';
@@ -23,7 +27,7 @@ async function startPeer(t: TestContext, handleUpgrade?: RequestHandler) {
     handleUpgrade ??
       createPeerReportPollingRouter({
         getReport: () => state.report,
-        fingerprint: fingerprintReport,
+        selectFields: selectFieldsForPeers,
         stopSignal: stop.signal,
       }),
   );
@@ -78,6 +82,30 @@ for (const status of [403, 404]) {
     assert.equal(server.connections().accepted, 6);
   });
 }
+
+test('an unchanged report keeps its objects over plain HTTP, and a changed one does not', async (t) => {
+  const { state, read } = await startPeer(t, (_request, response) => response.sendStatus(404));
+  const first = await read();
+  state.report = { ...state.report, at: '2030-01-01T00:00:00.000Z' };
+  const unchanged = await read();
+  assert.equal(unchanged.links, first.links);
+  assert.equal(unchanged.at, state.report.at);
+  state.report = { ...state.report, ready: false };
+  const changed = await read();
+  assert.notEqual(changed.links, first.links);
+  assert.equal(changed.ready, false);
+});
+
+test('an upgrade that timed out is retried after five polls', async (t) => {
+  let upgrades = 0;
+  const { poll, read } = await startPeer(t, (_request, response) => {
+    upgrades += 1;
+    if (upgrades > 1) response.sendStatus(404);
+  });
+  await poll({ ...LIMITS, timeoutMs: 1_500 });
+  for (let count = 0; count < 5; count += 1) await read();
+  assert.equal(upgrades, 2);
+});
 
 test('a silent channel never returns a cached report, and the next poll reconnects', async (t) => {
   const { poll, read } = await startPeer(

@@ -2,9 +2,19 @@ import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { type TestContext, test } from 'node:test';
-import { PEER_REQUEST_LIMITS, queryPeers } from '../../src/collectors/peers.ts';
+import {
+  PEER_REQUEST_LIMITS,
+  queryPeers,
+  readMemberReport,
+  selectFieldsForPeers,
+} from '../../src/collectors/peers.ts';
 import type { PeerResponse } from '../../src/model/evidence.ts';
-import { createLeaderReport } from '../http/sample-report.ts';
+import type { Report } from '../../src/model/report.ts';
+import {
+  createBlankReport,
+  createLeaderReport,
+  createLookingReport,
+} from '../http/sample-report.ts';
 import {
   drip,
   flood,
@@ -47,6 +57,31 @@ test("a peer's report is returned with the round-trip time", async (t) => {
   assert.ok(answer.rttMs > 0 && answer.rttMs < 2000);
   assert.deepEqual(requests, ['GET /api/v1/report HTTP/1.1']);
   await waitUntilClosed(server);
+});
+
+test('results are in the order of the targets, regardless of which peer responds first', async () => {
+  const targets = ['slow', 'fast'].map((name) => ({ name, address: '127.0.0.1', port: 0 }));
+  const answers = await queryPeers(targets, PEER_REQUEST_LIMITS, undefined, async ({ name }) => {
+    if (name === 'slow') await new Promise(setImmediate);
+    return { kind: 'invalid', reason: name };
+  });
+  assert.deepEqual([...answers.keys()], ['slow', 'fast']);
+});
+
+test('the fields selected for peers give the same result as the full report', () => {
+  const leader = createLeaderReport();
+  const reports: Report[] = [
+    leader,
+    createLookingReport(),
+    createBlankReport(),
+    { ...leader, quorum: { ...leader.quorum, fault: 'hung' } },
+    { ...leader, readiness: { ...leader.readiness, state: 'awaiting-server' } },
+    { ...leader, stopping: { state: 'held', since: leader.at, reason: 'a voter is down' } },
+  ];
+  for (const report of reports) {
+    const selected = { ...selectFieldsForPeers(report), at: report.at };
+    assert.deepEqual(readMemberReport(selected), readMemberReport(report));
+  }
 });
 
 const hostile: readonly {

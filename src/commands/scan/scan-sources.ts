@@ -4,7 +4,7 @@ import { PROXY_REQUEST_LIMITS } from '../../collectors/bounded.ts';
 import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
 import { createClusterDnsLookup, createDnsPoller } from '../../collectors/dns.ts';
 import type { EnvoyAdminQueryOptions } from '../../collectors/envoy/admin.ts';
-import { readNodeLoad, watchNetworkInterfaces } from '../../collectors/interfaces.ts';
+import { createNodeLoadReader, watchNetworkInterfaces } from '../../collectors/interfaces.ts';
 import type { LocalListeners } from '../../collectors/server/hosts.ts';
 import type { ScanCommandSettings, ScanInputSource } from '../../config/settings.ts';
 import {
@@ -28,7 +28,7 @@ import {
 } from '../../sockets/proc.ts';
 import { openSocketSource } from '../../sockets/source.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
-import { listOtherMembers } from '../serve/collectors.ts';
+import { listOtherMembers } from '../serve/members.ts';
 import { isServerStatusQueryEnabled } from '../serve/queries.ts';
 
 /** Timeout for resolving the members' DNS names. */
@@ -80,7 +80,7 @@ export async function scanProcFilesystem(
         names,
         podAddresses,
         interfaces: source.live ? interfaces.interfaces() : [],
-        node: source.live ? await readNodeLoad() : null,
+        node: source.live ? await createNodeLoadReader()() : null,
       },
     },
   );

@@ -1,8 +1,4 @@
-import type {
-  PodEnvironmentProvider,
-  PodEnvironmentSnapshot,
-  SocketScanOutcome,
-} from '../../agent/loop.ts';
+import type { PodEnvironmentProvider, SocketScanOutcome } from '../../agent/loop.ts';
 import { createStatusPollers } from '../../agent/pollers.ts';
 import { isHostReachable } from '../../collectors/bounded-get.ts';
 import type { CertificateWatcherDependencies } from '../../collectors/certificate.ts';
@@ -11,7 +7,7 @@ import {
   createDnsPoller,
   createMissingPodCheck,
 } from '../../collectors/dns.ts';
-import { readNodeLoad, watchNetworkInterfaces } from '../../collectors/interfaces.ts';
+import { createNodeLoadReader, watchNetworkInterfaces } from '../../collectors/interfaces.ts';
 import { readMembersFile, watchMembersFile } from '../../collectors/zookeeper/members-file.ts';
 import { resolveConfigFilePorts } from '../../collectors/zookeeper/parse-members-file.ts';
 import type { ServeCommandSettings, Settings } from '../../config/settings.ts';
@@ -23,14 +19,9 @@ import type { NodeLoad } from '../../model/report.ts';
 import { listServerHostNames } from '../../model/server-status.ts';
 import type { Address } from '../../model/socket.ts';
 import { overridePorts } from '../../profiles/index.ts';
-import {
-  listNamesToResolve,
-  listObserverNames,
-  type Member,
-  resolveMembers,
-} from '../../quorum/members.ts';
-import { preferServerReportedMembers } from '../../quorum/server-voters.ts';
+import { listNamesToResolve } from '../../quorum/members.ts';
 import { readConfigFileOrPipe } from '../../util/regular-file.ts';
+import { listObservers, listOtherMembers, type MemberContext } from './members.ts';
 import {
   createPeerSidecarClient,
   loadEnvoyAdminClient,
@@ -103,6 +94,7 @@ export async function createCollectors(
   });
   const interfaces = watchNetworkInterfaces(command.procRoot);
   let interfaceReports = interfaces.interfaces();
+  const readNodeLoad = createNodeLoadReader();
   let node: NodeLoad | null = null;
   let last: SocketScanOutcome | null = null;
   let topology = '';
@@ -313,26 +305,4 @@ export async function applyMembersFile<Command extends Settings>(
     const reason = getErrorMessage(error);
     throw new Error(`members file ${membersFile}: ${reason}`);
   }
-}
-
-type MemberContext = Pick<PodEnvironmentSnapshot, 'ensemble' | 'names' | 'podAddresses' | 'asked'>;
-
-function listMembers(podName: string, context: MemberContext): Member[] {
-  const ensemble = preferServerReportedMembers(context.ensemble, podName, context);
-  return resolveMembers(ensemble, context.names, podName, context.podAddresses ?? []);
-}
-
-/** Lists the non-voting members, with the same names as in the sidecar's JSON report. */
-export function listObservers(podName: string, context: MemberContext): ReadonlySet<string> {
-  return listObserverNames(listMembers(podName, context), podName);
-}
-
-/**
- * Lists the other members of the ensemble, whose sidecars may be queried. An address that appears
- * only in the socket table is not included, so the sidecar never sends requests to an unknown host.
- */
-export function listOtherMembers(podName: string, context: MemberContext): QueryableMember[] {
-  return listMembers(podName, context)
-    .filter(({ self }) => !self)
-    .map(({ name, addresses, observer }) => ({ name, addresses, voter: !observer }));
 }

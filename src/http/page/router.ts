@@ -1,6 +1,6 @@
 import { type Response, Router } from 'express';
+import { memoizeLast } from '../../model/collections.ts';
 import type { Report } from '../../model/report.ts';
-import { memoizeLast } from '../memoize.ts';
 import { CONTENT_SECURITY_POLICY } from './document.ts';
 import { renderPage, renderPageUpdate } from './render.ts';
 import { readRunbookSection } from './runbook.ts';
@@ -21,10 +21,10 @@ export function createPageRouter(
    * many clients cost no more CPU than one.
    */
   function cacheRendering<Output>(render: (state: PageState) => Output): () => Output {
-    const cached = memoizeLast((_second: number) =>
-      memoizeLast((_report: Report) => render(view.state(getNowMs()))),
+    const cached = memoizeLast((_second: number, _report: Report) =>
+      render(view.state(getNowMs())),
     );
-    return () => cached(Math.floor(getNowMs() / 1_000))(view.report());
+    return () => cached(Math.floor(getNowMs() / 1_000), view.report());
   }
   const getPage = cacheRendering((state) => Buffer.from(renderPage(state)));
 
