@@ -26,6 +26,17 @@ export function getFreshServerStatus({
   return server !== null && nowMs - server.atMs <= STATUS_VALID_MS ? server : null;
 }
 
+/** Returns true if the server may be hung or stalled, and only further responses can tell. */
+export function isServerFaultUnconfirmed({
+  status,
+  consecutive,
+  stalledMs,
+}: TrackedServerStatus): boolean {
+  if (status.state === 'unresponsive') return consecutive < MIN_TIMEOUTS;
+  if (consecutive === 1) return (status.commits?.pending ?? 0) > 0;
+  return stalledMs > 0 && stalledMs < COMMIT_STALL_MS;
+}
+
 /**
  * Returns the IP addresses of the current leader according to the local server's status response.
  */

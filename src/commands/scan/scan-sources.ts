@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { pollPeers } from '../../agent/peer-poller.ts';
 import { EMPTY_NON_SOCKET_HEALTH_INPUTS, scanPodSockets } from '../../agent/socket-poller.ts';
 import { PROXY_REQUEST_LIMITS } from '../../collectors/bounded.ts';
@@ -16,9 +17,10 @@ import {
 import type { DnsAnswers } from '../../model/names.ts';
 import type { Observation } from '../../model/observation.ts';
 import { listPeerPorts, type Profile } from '../../model/profile.ts';
-import { listServerHostNames, recordServerStatus } from '../../model/server-status.ts';
+import { listServerHostNames } from '../../model/server-status.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
 import { listNamesToResolve } from '../../quorum/members.ts';
+import { isServerFaultUnconfirmed } from '../../quorum/server-status.ts';
 import { buildSocketPriorityFilter, STATE_BEFORE_FIRST_SCAN } from '../../quorum/state.ts';
 import {
   assertSocketTableReadable,
@@ -107,16 +109,19 @@ async function queryServer(
 ): Promise<Pick<QueryResults, 'server' | 'srvr'>> {
   if (!isServerStatusQueryEnabled(command)) return { server: null, srvr: null };
   const { ask, serverClientConfig, serverStatusPort } = command;
-  const { buildLocalServerTarget: buildLocalTarget, queryServerOnce } = await import(
-    '../../collectors/server/query.ts'
-  );
+  const { buildLocalServerTarget } = await import('../../collectors/server/query.ts');
+  const { sampleServerStatus } = await import('../../collectors/server/sample.ts');
   const client = serverClientConfig === null ? undefined : await loadClient(serverClientConfig);
-  const target = buildLocalTarget(profile, serverStatusPort, client, local);
-  const { status, srvr } = await queryServerOnce(profile, target, {
-    srvrOnly: !ask.includes('server'),
+  const target = buildLocalServerTarget(profile, serverStatusPort, client, local);
+  const srvrOnly = !ask.includes('server');
+  const { first, history } = await sampleServerStatus(profile, target, {
+    clock: () => performance.now(),
+    delay,
+    srvrOnly,
+    // `--ask srvr` sends a single request, because scripts may depend on its short run time.
+    needsAnother: (latest) => !srvrOnly && isServerFaultUnconfirmed(latest),
   });
-  const atMs = performance.now();
-  return { server: recordServerStatus(null, status, atMs), srvr: srvr && { answer: srvr, atMs } };
+  return { server: history, srvr: first.srvr && { answer: first.srvr, atMs: history.atMs } };
 }
 
 async function lookUpOnce(

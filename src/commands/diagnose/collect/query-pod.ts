@@ -1,9 +1,8 @@
 import type { HttpClientConfig } from '../../../collectors/bounded-get.ts';
-import { queryServerOnce } from '../../../collectors/server/query.ts';
+import { sampleServerStatus } from '../../../collectors/server/sample.ts';
 import type { PodObject } from '../../../kubernetes/objects.ts';
 import type { EnvoyResponse, MemberReport } from '../../../model/evidence.ts';
 import { listStatusPorts, type Profile } from '../../../model/profile.ts';
-import { recordServerStatus } from '../../../model/server-status.ts';
 import { queryMeshProxy } from '../../scan/scan-sources.ts';
 import type { CollectedPod } from './collection.ts';
 import { findMeshProxy, findQuorumProbeSidecarPort } from './detect-profile.ts';
@@ -38,13 +37,6 @@ interface PodQuery extends DataCollectionDependencies {
 
 const PORT_FORWARD_TIMEOUT_MS = 12_000;
 const SERVER_TIMEOUT_MS = 3_000;
-const STATUS_POLL_INTERVAL_MS = 1_000;
-
-/**
- * The maximum number of status requests to a server whose commits appear to be stalled. The
- * requests span five seconds, which is long enough to report the stall.
- */
-const MAX_STATUS_POLLS = 6;
 
 /**
  * The total timeout for all `kubectl exec` requests to one mesh proxy. The timeout is long because
@@ -166,25 +158,19 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
 
 /**
  * Requests the status and member list of the server in a pod. If the server appears to have stopped
- * committing writes, the function keeps polling, up to `MAX_STATUS_POLLS` times, to confirm the
- * stall.
+ * committing writes, the function keeps polling to confirm the stall.
  */
 async function pollServer({ profile, serverClient, clock, delay }: PodQuery, port: number) {
   const target = { host: '127.0.0.1', port, client: serverClient, timeoutMs: SERVER_TIMEOUT_MS };
-  const { srvr, status: first } = await queryServerOnce(profile, target);
-  let history = recordServerStatus(null, first, clock());
-  while (first.commits !== null && history.consecutive < MAX_STATUS_POLLS) {
-    await delay(STATUS_POLL_INTERVAL_MS);
-    const { status } = await queryServerOnce(profile, target, { srvrOnly: true });
-    if (status.state !== first.state || status.commits === null) break;
-    history = recordServerStatus(
-      history,
-      { ...first, commits: { ...first.commits, ...status.commits } },
-      clock(),
-    );
-    if (history.stalledMs === 0) break;
-  }
+  const { first, history } = await sampleServerStatus(profile, target, {
+    clock,
+    delay,
+    // A second response also shows whether a healthy server is committing writes.
+    needsAnother: (latest) =>
+      latest.status.commits !== null && (latest.consecutive === 1 || latest.stalledMs > 0),
+  });
   const { status, consecutive, stalledMs } = history;
-  const isCommitting = status.commits?.position !== first.commits?.position;
-  return { srvr, server: { status, consecutive, stalledMs, isCommitting } };
+  const isCommitting =
+    status.commits !== null && status.commits.position !== first.status.commits?.position;
+  return { srvr: first.srvr, server: { status, consecutive, stalledMs, isCommitting } };
 }

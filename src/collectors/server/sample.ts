@@ -1,0 +1,40 @@
+import type { Profile } from '../../model/profile.ts';
+import { recordServerStatus, type TrackedServerStatus } from '../../model/server-status.ts';
+import type { ServerResponse } from './adapter.ts';
+import type { ServerTarget } from './connection.ts';
+import type { Endpoint } from './hosts.ts';
+import { queryServerOnce } from './query.ts';
+
+const INTERVAL_MS = 1_000;
+/** The requests span five seconds, which is long enough to report stalled commits. */
+const MAX_REQUESTS = 6;
+
+interface SampleOptions {
+  readonly clock: () => number;
+  readonly delay: (ms: number) => Promise<unknown>;
+  /** Returns true if the responses so far are inconclusive. */
+  readonly needsAnother: (history: TrackedServerStatus) => boolean;
+  /** If true, the first request does not read the member list either. */
+  readonly srvrOnly?: boolean;
+}
+
+/**
+ * Queries a server a few times for a command that runs only once, because a single response cannot
+ * prove stalled commits or a hang. The requests end early if the server's state changes.
+ */
+export async function sampleServerStatus(
+  profile: Profile,
+  target: Endpoint & Partial<ServerTarget>,
+  { clock, delay, needsAnother, srvrOnly = false }: SampleOptions,
+): Promise<{ readonly first: ServerResponse; readonly history: TrackedServerStatus }> {
+  const first = await queryServerOnce(profile, target, { srvrOnly });
+  let history = recordServerStatus(null, first.status, clock());
+  while (history.consecutive < MAX_REQUESTS && needsAnother(history)) {
+    await delay(INTERVAL_MS);
+    const { status } = await queryServerOnce(profile, target, { srvrOnly: true });
+    if (status.state !== first.status.state) break;
+    const commits = status.commits && { ...first.status.commits, ...status.commits };
+    history = recordServerStatus(history, { ...first.status, commits }, clock());
+  }
+  return { first, history };
+}
