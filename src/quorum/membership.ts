@@ -73,7 +73,13 @@ type RoleDetails =
    * monitor.
    */
   | { readonly role: 'learner'; readonly leader: Link | null }
-  | { readonly role: 'member'; readonly votes: number | null; readonly unmatched: number }
+  | {
+      readonly role: 'member';
+      readonly votes: number | null;
+      readonly unmatched: number;
+      /** The stalled connection to the leader, if that is why the member is out of the quorum. */
+      readonly lostLeader?: Link;
+    }
   | { readonly role: 'looking' | 'standalone' | 'absent' | 'unknown' };
 
 /**

@@ -224,6 +224,8 @@ function checkMembership({ inQuorumByLinks }: QuorumStatus, reason: string): Res
  */
 function checkQuorumLink(evaluation: Evaluation): Result {
   const { quorumStatus, peers } = evaluation;
+  if (quorumStatus.role === 'member' && quorumStatus.lostLeader !== undefined)
+    return checkLeaderLink(evaluation, quorumStatus.lostLeader);
   switch (quorumStatus.role) {
     case 'leader':
     case 'member': {

@@ -166,7 +166,13 @@ test('an Elasticsearch node that reaches a majority is unready if it cannot reac
   );
   const rows = [listens('*:9200'), listens('*:9300'), ...connections];
   for (const leader of [POD, ...PEERS]) {
-    const { ready } = scanOnce(rows, { profile: elasticsearch }, withStatus('serving', { leader }));
+    const { ready, role, checks } = scanOnce(
+      rows,
+      { profile: elasticsearch },
+      withStatus('serving', { leader }),
+    );
+    assert.equal(role, 'member');
+    assert.equal(checks.find(({ name }) => name === 'quorum')?.status, ready ? 'pass' : 'fail');
     assert.equal(ready, leader !== PEER, `the master is ${leader}`);
   }
 });

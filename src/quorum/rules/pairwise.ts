@@ -31,7 +31,14 @@ export function evaluateAllToAllQuorum(
   const leader = result.inQuorum.kind === 'in' ? findStalledLeaderConnection(input) : undefined;
   return leader === undefined
     ? { role: 'member', basis: 'member', ...result }
-    : { role: 'learner', basis: 'member', inQuorum: OUT_OF_QUORUM, leader };
+    : {
+        role: 'member',
+        basis: 'member',
+        inQuorum: OUT_OF_QUORUM,
+        votes: null,
+        unmatched: 0,
+        lostLeader: leader,
+      };
 }
 
 /**

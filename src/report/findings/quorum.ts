@@ -45,6 +45,8 @@ function detectNoQuorum(evaluation: Evaluation): FindingWithoutSeverity[] {
   if (quorumStatus.inQuorumByLinks.kind !== 'out' || rule.kind === 'none') return [];
   if (quorumStatus.role === 'learner' && quorumStatus.leader !== null)
     return [describeLostLeader(evaluation, quorumStatus.leader)];
+  if (quorumStatus.role === 'member' && quorumStatus.lostLeader !== undefined)
+    return [describeLostLeader(evaluation, quorumStatus.lostLeader)];
   if (quorumStatus.role !== 'looking' && quorumStatus.role !== 'member') return [];
   const listeners = quorumStatus.role === 'looking' ? formatSocketEvidence(sockets.listeners) : [];
   const otherSockets = [
