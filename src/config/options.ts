@@ -235,7 +235,7 @@ export const STATUS_QUERY_OPTIONS = {
     help: `The status sources to query over the network in addition to reading the socket table: ${QUERY_SOURCES.join(', ')}. By default none is queried.`,
   }),
   serverClientConfig: defineOption('server-client-config', createStringOptionType('FILE'), {
-    help: 'TLS settings and credentials for --ask server, in the format of --peer-client-config. The file is reloaded when it changes.',
+    help: 'TLS settings and credentials for status requests to the server: a YAML file with tls_config and either basic_auth or authorization. The sidecar reloads the file when it changes.',
   }),
   serverStatusPort: defineOption('server-status-port', createScalarOptionType(parsePort, 'PORT'), {
     help: 'The port on which --ask server queries the status of the local server, if it is not the default port for that system.',
@@ -424,7 +424,7 @@ export const INJECT_OPTIONS = {
     help: 'Add quorum-probe as a native sidecar container (Kubernetes 1.29 and newer).',
   }),
   ask: defineOption('ask', STATUS_QUERY_OPTIONS.ask.type, {
-    help: `The status sources that the sidecar queries over the network: ${QUERY_SOURCES.join(', ')}. By default it queries none. With --gate it queries the local server and the other members' sidecars.`,
+    help: `The status sources that the sidecar queries over the network: ${QUERY_SOURCES.join(', ')}. The default is server with --gate or --server-client-secret, peers with --hold or --gate (unless --web-config-secret is set), and envoy in an Istio mesh.`,
   }),
   listenHealth: defineOption('listen-health', createScalarOptionType(parsePort, 'PORT'), {
     help: "A separate port for the kubelet's probes and the preStop hook of --hold. It serves only health endpoints and never requires TLS or a password.",

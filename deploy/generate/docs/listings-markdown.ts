@@ -4,7 +4,7 @@ import { renderTable } from './markdown-table.ts';
 /** Lists the formats that `scan --input` accepts. */
 export function renderListingFormats(): string {
   return renderTable(
-    ['Read', 'Commands', 'Does not say'],
+    ['Format', 'Commands', 'Missing data'],
     Object.values(SUPPORTED_FORMATS).map(({ name, commands, lacks }) => [name, commands, lacks]),
   );
 }

@@ -49,6 +49,10 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalForm
   const serious = causes.filter(({ severity }) => severity !== 'info');
   const main = serious.filter(({ follows }) => !follows).slice(0, MAX_DETAILED_CAUSES);
   const rest = serious.filter((cause) => !main.includes(cause));
+  const summarize = (areSymptoms: boolean): string[] =>
+    rest
+      .filter(({ follows }) => Boolean(follows) === areSymptoms)
+      .map(({ code, summary }) => `${code}: ${summary}`);
   const notes = causes.filter(({ severity }) => severity === 'info');
   const list = (title: string, items: readonly string[]): string[][] => {
     const bullets = items.flatMap((item) => wrapWithIndent('- ', '  ', sanitize(item), width));
@@ -58,10 +62,8 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalForm
     // The first line is never wrapped, because scripts read it on its own.
     [formatHealthSummaryLine(diagnosis, form).trimEnd()],
     ...main.map((cause) => formatCause(cause, form)),
-    ...list(
-      `${SYMPTOMS_HEADING}:`,
-      rest.map(({ code, summary }) => `${code}: ${summary}`),
-    ),
+    ...list('Further causes (-o json shows their remedies):', summarize(false)),
+    ...list(`${SYMPTOMS_HEADING}:`, summarize(true)),
     ...(members.length === 0
       ? []
       : [formatHeader(diagnosis, width), formatMemberTable(members, form)]),

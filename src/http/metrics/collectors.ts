@@ -25,12 +25,12 @@ const connectFailures = defineSeriesPerPeer((name, { report, totals }) => {
 export const serverProxyAndPeerQueryMetrics: readonly MetricDefinition[] = [
   defineGauge(
     'quorum_probe_server_info',
-    'Version that the server reports (--ask srvr), or an empty label if unknown. The value is always 1.',
+    'Version that the server reports (--ask server or srvr), or an empty label if unknown. The value is always 1.',
     defineInfoSeries(['version'], ({ report }) => ({ version: report.asked.srvr?.version ?? '' })),
   ),
   defineGauge(
     'quorum_probe_server_mode',
-    'Mode that the server reports (--ask srvr): 1 for the current mode. All series are 0 if the mode is unknown.',
+    'Mode that the server reports (--ask server or srvr): 1 for the current mode. All series are 0 if the mode is unknown.',
     defineEnumSeries('mode', SERVER_MODES, ({ report }) => report.asked.srvr?.mode ?? null),
   ),
   defineGauge(

@@ -121,7 +121,7 @@ export const memberMetrics: readonly MetricDefinition[] = [
   ),
   defineGauge(
     'quorum_probe_quorum_margin',
-    'Number of voters that can fail without losing the quorum; negative without a quorum. NaN on members other than the leader.',
+    'Number of voters that can fail without losing the quorum; negative without a quorum. NaN if this member cannot count the voters, such as a follower that connects only to its leader.',
     ({ report }) => report.quorum.margin,
   ),
   defineGauge(

@@ -197,6 +197,6 @@ function detectSplitBrainRisk({
     cause:
       'More than one voter was added, removed or replaced in a single step, and only some members have the new list. The next election can produce two leaders and lose acknowledged writes.',
     remedy:
-      'Do not restart the leader. Apply the previous manifest, which restores the old list and removes any added pods. Then resize by one voter at a time (deploy/ROLLOUT.md).',
+      'Do not restart the leader. Apply the previous manifest, which restores the old list and removes any added pods. Delete the pods that still have the new list one at a time. Then resize by one voter at a time (deploy/ROLLOUT.md).',
   };
 }

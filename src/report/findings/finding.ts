@@ -77,7 +77,7 @@ export function assignSeveritiesAndSort(drafts: readonly FindingWithoutSeverity[
 }
 
 export const HUNG_SERVER_REMEDY =
-  'Check this process for CPU throttling, garbage collection pauses and disk latency, and take a thread dump (kill -QUIT for a JVM). Restart it if it does not recover.';
+  'Check this process for CPU throttling, garbage collection pauses and disk latency, and take a thread dump (kill -QUIT for a JVM). If it does not recover, check that the other members have a quorum without it, or that the quorum is already lost, and then restart it.';
 
 /**
  * The advice for a peer that does not respond, if either the peer or the network could be at fault.

@@ -270,13 +270,13 @@ function detectConnectionChurn({
   return {
     code: 'connection-churn',
     certainty: 'confirmed',
-    summary: `Connections on the peer ports keep opening and closing: ${closed} closed in the last minute, and ${failed} recently failed or ended with a reset.`,
+    summary: `Connections keep opening and closing: ${closed} on the peer ports closed in the last minute, and ${failed} on any port of this pod recently failed or ended with a reset.`,
     evidence: [
       `${closed} TIME_WAIT sockets on peer ports`,
       `AttemptFails ${counters.attemptFails ?? 'unknown'}, EstabResets ${counters.estabResets ?? 'unknown'} since the pod started`,
     ],
     cause:
-      'Members are retrying an election, a health check connects to the peer ports, or a proxy accepts connections that it cannot forward.',
+      'Members are retrying an election, a health check connects to the peer ports, clients reset their connections, or a proxy accepts connections that it cannot forward.',
     remedy:
       'No action is needed while there is a quorum. Otherwise, fix the other reported problems first. Do not point tcpSocket probes at peer ports.',
   };

@@ -257,7 +257,7 @@ function detectStaleAddresses(evaluation: Evaluation): FindingWithoutSeverity | 
     summary: `This member is connected, or connecting, to addresses that no member has: ${formatNameList(stale.map(({ text }) => text))}.`,
     evidence: [...formatSocketEvidence(stale), ...formatDnsResults(members)],
     cause: `The peer's pod was replaced and got another address, and this server still uses the one it resolved before${stale.every(({ former }) => former !== null) ? '' : "; or quorum-probe's list of members is out of date"}.`,
-    remedy: `Compare these addresses with the output of kubectl get pod -o wide. Restart this member's server if it keeps using an old address${resolvesNames === null ? '' : ` (${resolvesNames})`}, or correct --members.${staleAddress === null ? '' : ` ${staleAddress}`}`,
+    remedy: `Compare these addresses with the output of kubectl get pod -o wide. Restart this member's server if it keeps using an old address${resolvesNames === null ? '' : ` (${resolvesNames})`}, or correct --members. Before a restart, check that the quorum can tolerate a failure.${staleAddress === null ? '' : ` ${staleAddress}`}`,
   };
 }
 
