@@ -9,6 +9,7 @@ import {
   type StopDecisionInput,
 } from '../quorum/stop-allowed.ts';
 import type { ElectionPortCheck } from './election-check.ts';
+import { trackRejoinedVoters } from './rejoined-voters.ts';
 
 /**
  * How often the sidecar checks again whether the local server may shut down, while a
@@ -20,8 +21,6 @@ const POLL_INTERVAL_MS = 200;
  * that the shutdown was cancelled and stops announcing it.
  */
 const STOP_EXPIRY_MS = 120_000;
-/** How long a recovered voter must stay healthy before the preStop check counts its vote. */
-const MIN_STABLE_MS = 5_000;
 
 /**
  * The response to the preStop hook's `/stop-allowed` request. `allowed` means that the server may
@@ -128,6 +127,7 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
       return { ...decision, usesElectionCheck: false };
     void electionCheck.refresh();
     const blocked = electionCheck.listBlockedVoters();
+    if (blocked?.length === 0) return { ...decision, usesElectionCheck: true };
     const checked: StopDecision =
       blocked === null
         ? {
@@ -208,8 +208,9 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
 
   return {
     async decide() {
-      if (decideWithElectionCheck().usesElectionCheck) await electionCheck?.refresh();
-      const { kind, reason } = decideWithElectionCheck();
+      const first = decideWithElectionCheck();
+      if (first.usesElectionCheck) await electionCheck?.refresh();
+      const { kind, reason } = first.usesElectionCheck ? decideWithElectionCheck() : first;
       return { kind, reason };
     },
     hold(waitMs, answer) {
@@ -308,44 +309,4 @@ function listUnresponsivePeers({ peers }: QueryResults): string[] {
   return [...(peers?.answer.history ?? [])]
     .filter(([, { timeouts, lastAnswerMs }]) => timeouts > 0 && lastAnswerMs !== null)
     .map(([name]) => name);
-}
-
-/**
- * Returns a function that lists the voting members that are out of the quorum or still syncing, or
- * that recovered less than `MIN_STABLE_MS` ago. A shutdown must not rely on their votes.
- */
-function trackRejoinedVoters({ onReport, clock, asked }: StopDependencies): () => string[] {
-  let stableAtMs = new Map<string, number>();
-  onReport(({ ensemble: { voters } }) => {
-    stableAtMs = new Map(
-      voters.map(({ name, state }) => {
-        const previousMs = stableAtMs.get(name) ?? 0;
-        // Behind an MTU black hole, a voter rejoins and fails again. The leader keeps counting it
-        // for several seconds, and its sidecar's report of the failure is too large to arrive.
-        const isRecoveryUnconfirmed =
-          previousMs > clock() && hasStoppedReporting(asked(), name, clock());
-        if (state === 'out' || state === 'syncing' || isRecoveryUnconfirmed)
-          return [name, Number.POSITIVE_INFINITY];
-        return [name, Math.min(previousMs, clock() + MIN_STABLE_MS)];
-      }),
-    );
-  });
-  return () => [...stableAtMs].filter(([, atMs]) => atMs > clock()).map(([name]) => name);
-}
-
-/**
- * How long a peer's missing reports count against its recovery. After this time, the peer's sidecar
- * has probably been removed or blocked by a NetworkPolicy.
- */
-const MAX_REPORT_GAP_MS = 30_000;
-
-/** Returns true if a peer's sidecar sent a report recently, but not in response to the latest request. */
-function hasStoppedReporting({ peers }: QueryResults, name: string, nowMs: number): boolean {
-  const lastAnswerMs = peers?.answer.history.get(name)?.lastAnswerMs ?? null;
-  const kind = peers?.answer.answers.get(name)?.kind;
-  return (
-    (kind === 'timeout' || kind === 'invalid') &&
-    lastAnswerMs !== null &&
-    nowMs - lastAnswerMs <= MAX_REPORT_GAP_MS
-  );
 }

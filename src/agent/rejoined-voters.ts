@@ -1,0 +1,56 @@
+import type { QueryResults } from '../model/evidence.ts';
+import type { Report } from '../model/report.ts';
+
+/** How long a recovered voter must stay healthy before the preStop check counts its vote. */
+const MIN_STABLE_MS = 5_000;
+
+interface TrackerDependencies {
+  readonly onReport: (listener: (report: Report) => void) => unknown;
+  readonly asked: () => QueryResults;
+  /** A monotonic clock in milliseconds. */
+  readonly clock: () => number;
+}
+
+/**
+ * Returns a function that lists the voting members that are out of the quorum or still syncing, or
+ * that recovered less than `MIN_STABLE_MS` ago. A shutdown must not rely on their votes.
+ */
+export function trackRejoinedVoters({
+  onReport,
+  clock,
+  asked,
+}: TrackerDependencies): () => string[] {
+  let stableAtMs = new Map<string, number>();
+  onReport(({ ensemble: { voters } }) => {
+    stableAtMs = new Map(
+      voters.map(({ name, state }) => {
+        const previousMs = stableAtMs.get(name) ?? 0;
+        // Behind an MTU black hole, a voter rejoins and fails again. The leader keeps counting it
+        // for several seconds, and its sidecar's report of the failure is too large to arrive.
+        const isRecoveryUnconfirmed =
+          previousMs > clock() && hasStoppedReporting(asked(), name, clock());
+        if (state === 'out' || state === 'syncing' || isRecoveryUnconfirmed)
+          return [name, Number.POSITIVE_INFINITY];
+        return [name, Math.min(previousMs, clock() + MIN_STABLE_MS)];
+      }),
+    );
+  });
+  return () => [...stableAtMs].filter(([, atMs]) => atMs > clock()).map(([name]) => name);
+}
+
+/**
+ * How long a peer's missing reports count against its recovery. After this time, the peer's sidecar
+ * has probably been removed or blocked by a NetworkPolicy.
+ */
+const MAX_REPORT_GAP_MS = 30_000;
+
+/** Returns true if a peer's sidecar sent a report recently, but not in response to the latest request. */
+function hasStoppedReporting({ peers }: QueryResults, name: string, nowMs: number): boolean {
+  const lastAnswerMs = peers?.answer.history.get(name)?.lastAnswerMs ?? null;
+  const kind = peers?.answer.answers.get(name)?.kind;
+  return (
+    (kind === 'timeout' || kind === 'invalid') &&
+    lastAnswerMs !== null &&
+    nowMs - lastAnswerMs <= MAX_REPORT_GAP_MS
+  );
+}
