@@ -31,7 +31,7 @@ before(async () => {
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
 });
 
-clusterCase('quick', 'a deleted pod waits to stop until a partitioned member is back', () =>
+clusterCase('whole', 'a deleted pod waits to stop until a partitioned member is back', () =>
   assertStopWaitsForRepair({ ensemble, faults, timeline }),
 );
 

@@ -43,8 +43,11 @@ async function main(): Promise<number> {
     return 2;
   }
   const provider = createProvider(name);
-  // Only the node provider compiles the controllers that the simulation runs.
-  const files = selectFiles().filter((file) => name === 'node' || file !== 'simulation.test.ts');
+  const files = selectFiles().filter((file) => canRunOn(name, file));
+  if (files.length === 0) {
+    console.error(`no test file for --provider=${name} matches: ${wanted.join(' ')}`);
+    return 2;
+  }
   const extras = [...new Set(files.flatMap((file) => EXTRAS.get(file) ?? []))];
   const missing = provider.findMissing(extras);
   if (missing !== null && options['if-built']) {
@@ -54,6 +57,12 @@ async function main(): Promise<number> {
   if (missing !== null) console.log(`preparing the cluster tests: ${missing}`);
   await provider.prepare(extras);
   return await withCluster(provider, extras, files);
+}
+
+/** Only the node provider compiles the simulation's controllers, and kind installs no Istio. */
+function canRunOn(provider: (typeof PROVIDERS)[number], file: string): boolean {
+  if (file === 'simulation.test.ts') return provider === 'node';
+  return provider !== 'kind' || !EXTRAS.get(file)?.includes('istio');
 }
 
 let running: ChildProcess | null = null;

@@ -40,7 +40,7 @@ function countProbeRestarts(pod: Pod): number {
 }
 
 clusterCase(
-  'quick',
+  'whole',
   'a pod outside the member list gets a running probe with a finding',
   async () => {
     await apply(namespace, addProbe(buildPlaceholderSet('scaled', 1)));
@@ -99,7 +99,7 @@ for (const [name, args] of [
 }
 
 clusterCase(
-  'quick',
+  'whole',
   'kubectl drain accepts a pod with the probe, which gets no token',
   async () => {
     await apply(namespace, addProbe(buildPlaceholderSet('drained', 1)));

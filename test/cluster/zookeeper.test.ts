@@ -30,7 +30,7 @@ before(async () => {
 });
 
 clusterCase(
-  'quick',
+  'whole',
   'the gated example becomes healthy under the restricted Pod Security level',
   async () => {
     const from = timeline.now();
@@ -45,7 +45,7 @@ clusterCase(
 );
 
 clusterCase(
-  'quick',
+  'whole',
   'a leader whose server is killed leaves the client service until it serves again',
   async () => {
     const { leader } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
@@ -57,7 +57,7 @@ clusterCase(
   },
 );
 
-clusterCase('quick', 'a follower that is partitioned leaves the client service', async () => {
+clusterCase('whole', 'a follower that is partitioned leaves the client service', async () => {
   const { followers } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
   return await isolateMember(followers[0] ?? '');
 });
