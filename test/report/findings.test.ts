@@ -359,7 +359,7 @@ test('connection-churn is informational', () => {
   );
   const report = scanOnce([...LEARNER, ...past]);
   assert.deepEqual([listCodes(report), report.verdict], [['connection-churn'], 'healthy']);
-  assert.match(getFinding(report, 'connection-churn').summary, /12 closed/);
+  assert.match(getFinding(report, 'connection-churn').summary, /12 on the peer ports closed/);
 });
 
 test('idle-election-links is informational and leaves the member healthy', () => {

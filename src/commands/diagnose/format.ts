@@ -51,7 +51,7 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalForm
   const rest = serious.filter((cause) => !main.includes(cause));
   const summarize = (areSymptoms: boolean): string[] =>
     rest
-      .filter(({ follows }) => Boolean(follows) === areSymptoms)
+      .filter(({ follows }) => follows === areSymptoms)
       .map(({ code, summary }) => `${code}: ${summary}`);
   const notes = causes.filter(({ severity }) => severity === 'info');
   const list = (title: string, items: readonly string[]): string[][] => {
