@@ -36,4 +36,6 @@ ENV NODE_ENV=production
 USER 65532:65532
 EXPOSE 4888
 # The V8 flags are arguments because NODE_OPTIONS does not accept all of them.
-ENTRYPOINT ["/nodejs/bin/node", "--max-old-space-size=48", "--max-semi-space-size=1", "--v8-pool-size=1", "--no-maglev", "--no-sparkplug", "/app/dist/main.js"]
+# --optimize-for-size saves about 7 MiB of uncollected garbage. It also halves the young generation,
+# which costs CPU, so --min-semi-space-size restores that size.
+ENTRYPOINT ["/nodejs/bin/node", "--max-old-space-size=48", "--optimize-for-size", "--min-semi-space-size=1", "--max-semi-space-size=1", "--v8-pool-size=1", "--no-maglev", "--no-sparkplug", "/app/dist/main.js"]
