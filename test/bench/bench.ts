@@ -44,9 +44,9 @@ const FULL = {
   ],
   tickRounds: 21,
   judge: { rounds: 9, every: 1 },
-  // The warm-up is long because the sidecars evaluate every second until about 90 s after the first
-  // election.
-  installed: { warmUpMs: 120_000, durationMs: 60_000 },
+  // The warm-up is long because V8 keeps compiling and the heap keeps growing for several minutes.
+  // The measurement includes the renewal of the peer connections, which happens every five minutes.
+  installed: { warmUpMs: 240_000, durationMs: 120_000 },
   idleMs: 60_000,
   pageMs: 30_000,
   memory: { scrapes: 6_000, readersSeconds: 60 },
@@ -139,10 +139,10 @@ async function bench(parts: ReadonlySet<string>, plan: typeof FULL): Promise<voi
     }
     if (parts.has('tick')) {
       ticks.push(await measureTicks(NEIGHBOUR, plan.tickRounds));
-      printLine(`### A tick\n\n${tickTable(ticks)}`);
+      printLine(`### A poll between full scans\n\n${tickTable(ticks)}`);
     }
     await idle?.measure(NEIGHBOUR, WARM_UP_MS, plan.idleMs);
-    if (idle !== null) printLine(`### Idle, probed each 5 s\n\n${idle.result()}`);
+    if (idle !== null) printLine(`### Idle, probed every 5 s\n\n${idle.result()}`);
   } finally {
     for (const step of undo.reverse()) await step();
   }
@@ -157,7 +157,7 @@ async function bench(parts: ReadonlySet<string>, plan: typeof FULL): Promise<voi
   }
   if (parts.has('judge')) {
     const { rounds, every } = plan.judge;
-    printLine(`### Judging a full table\n\n${await benchEvaluation(rounds, every)}`);
+    printLine(`### Evaluating a full table\n\n${await benchEvaluation(rounds, every)}`);
   }
   if (parts.has('page')) {
     printLine(`### Status page\n\n${await benchPage(WARM_UP_MS, plan.pageMs)}`);

@@ -33,6 +33,8 @@ interface Group {
 }
 
 const BARE_SERVER = `require('http').createServer((_, response) => response.end('ok')).listen(${PORT})`;
+/** Thirty members that start at once overload a small machine until their quorum times out. */
+const START_INTERVAL_MS = 1_500;
 const NODE_EXPORTER = 'prometheus-node-exporter';
 /** Debian enables these collectors, which need services that a pod does not have. */
 const HOST_COLLECTORS = ['systemd', 'textfile'];
@@ -93,6 +95,7 @@ async function startZooKeeper(fabric: Fabric): Promise<void> {
     mkdirSync(directory);
     await prepareServer(directory, pod, fabric, DEFAULT_SERVER_OPTIONS);
     startServer(directory, pod, DEFAULT_SERVER_OPTIONS);
+    await sleep(START_INTERVAL_MS);
   }
 }
 
@@ -116,7 +119,11 @@ async function startGroup(
   checkPath: string,
   getCommand: (pod: Pod) => string[],
 ): Promise<Group> {
-  const pids = fabric.pods.map((pod) => startIn(pod.namespace, getCommand(pod)));
+  const pids: number[] = [];
+  for (const pod of fabric.pods) {
+    pids.push(startIn(pod.namespace, getCommand(pod)));
+    await sleep(START_INTERVAL_MS);
+  }
   const group = { label, fabric, pids, checkPath };
   await eventually({
     what: `${label} is ready`,
