@@ -75,15 +75,16 @@ export function sendHttpGetWithLimits(request: HttpGetOptions): Promise<HttpGetR
     const body = createBoundedBuffer(maxBytes);
     const outgoing = createHttpGetRequest(request);
     const settle = (result: HttpGetResult): void => {
-      clearTimeout(deadline);
+      cancelTimeout();
       outgoing.destroy();
       resolve(result);
     };
     const elapsedMs = (): number => performance.now() - startedMs;
 
-    const deadline = setTimeout(
-      () => settle(classifyRequestTimeout(elapsedMs(), timeoutMs, outgoing.socket?.bytesRead ?? 0)),
+    const cancelTimeout = startHttpTimeout(
       timeoutMs,
+      () => outgoing.socket?.bytesRead ?? 0,
+      settle,
     );
 
     outgoing.on('error', (error: NodeJS.ErrnoException) => settle(classifyError(error)));
@@ -146,7 +147,29 @@ export function createHttpGetRequest({
   });
 }
 
-export function classifyRequestTimeout(
+/** Calls `onTimeout` with the failure after `timeoutMs`. Returns a function that cancels the call. */
+export function startHttpTimeout(
+  timeoutMs: number,
+  countBytesRead: () => number,
+  onTimeout: (result: HttpGetResult) => void,
+): () => void {
+  const startedMs = performance.now();
+  let afterReads: NodeJS.Immediate | undefined;
+  const timer = setTimeout(() => {
+    const elapsedMs = performance.now() - startedMs;
+    // Node.js runs timers before it reads sockets. If this process was short of CPU, the response
+    // may already be waiting, and discarding it would cost both sidecars a new connection.
+    afterReads = setImmediate(() =>
+      onTimeout(classifyRequestTimeout(elapsedMs, timeoutMs, countBytesRead())),
+    );
+  }, timeoutMs);
+  return () => {
+    clearTimeout(timer);
+    clearImmediate(afterReads);
+  };
+}
+
+function classifyRequestTimeout(
   elapsedMs: number,
   timeoutMs: number,
   bytesRead: number,

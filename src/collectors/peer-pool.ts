@@ -11,10 +11,9 @@ import { openPeerReportConnection, type PeerReportConnection } from './report-ch
 
 /**
  * The number of polls to wait before retrying a failed HTTP upgrade to a persistent connection.
- * Older quorum-probe releases and some mesh proxies always reject the upgrade. A timeout is retried
- * sooner, because it usually means that the peer is short of CPU, and plain requests cost it more.
+ * Older quorum-probe releases and some mesh proxies always reject the upgrade.
  */
-const UPGRADE_RETRY_POLLS = { rejected: 60, timeout: 5 };
+const UPGRADE_RETRY_POLLS = 60;
 
 const TIMESTAMP = /^[\dT:.-]{19,32}Z$/;
 
@@ -57,6 +56,8 @@ function createPeerConnection(target: PeerTarget): PeerConnection {
    */
   let report: MemberReport | null = null;
   let pollsUntilUpgrade = 0;
+  /** True if a persistent connection has delivered a report, and no upgrade was rejected since. */
+  let supportsUpgrade = false;
   const reuseIfUnchanged = createReportDeduplicator();
 
   function close(): void {
@@ -74,6 +75,7 @@ function createPeerConnection(target: PeerTarget): PeerConnection {
     if (response?.kind === 'answered') {
       report = response.report;
       pollsUntilUpgrade = 0;
+      supportsUpgrade = true;
     } else close();
     return response;
   }
@@ -81,20 +83,30 @@ function createPeerConnection(target: PeerTarget): PeerConnection {
   return {
     close,
     async query(limits, client) {
-      const polled = await pollChannel();
-      if (polled !== null) return polled;
-      const response = reuseIfUnchanged(await queryPeer(target, limits, client));
-      pollsUntilUpgrade -= 1;
-      if (response.kind === 'answered' && pollsUntilUpgrade <= 0) {
+      const upgrade = async () => {
         const opened = await openPeerReportConnection({
           ...target,
           ...limits,
           host: target.address,
           client,
         });
-        channel = typeof opened === 'string' ? null : opened;
-        // A new connection counts as rejected until it has delivered a report.
-        pollsUntilUpgrade = UPGRADE_RETRY_POLLS[opened === 'timeout' ? 'timeout' : 'rejected'];
+        channel = opened.kind === 'open' ? opened.connection : null;
+        return opened;
+      };
+      let polled = await pollChannel();
+      // Reconnect without a plain request first. A timeout often means that the peer is short of
+      // CPU, and additional requests would prolong its overload.
+      if (polled === null && supportsUpgrade) {
+        const opened = await upgrade();
+        polled = opened.kind === 'timeout' ? toPeerResponse(opened.result) : await pollChannel();
+      }
+      if (polled !== null) return polled;
+      supportsUpgrade = false;
+      const response = reuseIfUnchanged(await queryPeer(target, limits, client));
+      pollsUntilUpgrade -= 1;
+      if (response.kind === 'answered' && pollsUntilUpgrade <= 0) {
+        pollsUntilUpgrade = UPGRADE_RETRY_POLLS;
+        await upgrade();
       }
       return response;
     },

@@ -1,6 +1,5 @@
 import type { MemberReport, PeerResponse, PossiblyIncompleteList } from '../model/evidence.ts';
 import { LINK_STATES, MESH_KINDS } from '../model/link.ts';
-import type { Report } from '../model/report.ts';
 import type { Address } from '../model/socket.ts';
 import {
   HEALTH_VERDICTS,
@@ -58,7 +57,8 @@ export async function queryPeer(
   { timeoutMs, maxBytes }: typeof PEER_REQUEST_LIMITS,
   client: HttpClientConfig | undefined,
 ): Promise<PeerResponse> {
-  const path = '/api/v1/report';
+  // Older releases ignore the parameter and send the full report.
+  const path = '/api/v1/report?view=peer';
   return toPeerResponse(
     await sendHttpGetWithLimits({ host, name, port, path, client, timeoutMs, maxBytes }),
   );
@@ -71,34 +71,6 @@ export async function queryPeer(
 export function toPeerResponse(result: HttpGetResult): PeerResponse {
   if (result.kind === 'body') return parsePeerReportResponse(result.text, result.elapsedMs);
   return result.kind === 'too-long' ? { kind: 'invalid', reason: result.reason } : result;
-}
-
-/**
- * Reduces a report to the fields that `readMemberReport` reads, except for the timestamp. The result
- * has no counters or durations, so it changes only if the member's state changes.
- */
-export function selectFieldsForPeers(report: Report): object {
-  const { schemaVersion, member, role, inQuorum, ready, verdict, quorum, stopping } = report;
-  return {
-    schemaVersion,
-    member,
-    role,
-    inQuorum,
-    ready,
-    verdict,
-    readiness: { state: report.readiness.state },
-    stopping: stopping && { state: stopping.state },
-    quorum: { size: quorum.size, votes: quorum.votes, fault: quorum.fault },
-    ensemble: { voters: report.ensemble.voters.map(({ name }) => ({ name })) },
-    mesh: { kind: report.mesh.kind },
-    links: report.links.map((link) => ({ role: link.role, peer: link.peer, state: link.state })),
-    peers: report.peers.map(({ name, addresses, reach, status }) => ({
-      name,
-      addresses,
-      reach,
-      status,
-    })),
-  };
 }
 
 /**

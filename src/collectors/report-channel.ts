@@ -2,10 +2,10 @@ import type { Socket } from 'node:net';
 import { PEER_REPORT_POLLING_ENDPOINT } from '../model/report-channel.ts';
 import { createBoundedBuffer } from './bounded.ts';
 import {
-  classifyRequestTimeout,
   createHttpGetRequest,
   type HttpGetOptions,
   type HttpGetResult,
+  startHttpTimeout,
 } from './bounded-get.ts';
 
 /**
@@ -23,31 +23,34 @@ export interface PeerReportConnection {
 
 type ChannelOptions = Omit<HttpGetOptions, 'path'>;
 
-type UpgradeFailure = 'rejected' | 'timeout';
+type UpgradeResult =
+  | { readonly kind: 'open'; readonly connection: PeerReportConnection }
+  /** The connection failed, or the sidecar or a proxy in between did not accept the upgrade. */
+  | { readonly kind: 'rejected' }
+  | { readonly kind: 'timeout'; readonly result: HttpGetResult };
 
 const NEWLINE = 0x0a;
 
-/**
- * Opens a persistent connection to another member's sidecar with an HTTP upgrade. Resolves to
- * `rejected` if that sidecar, or a proxy in between, does not accept the upgrade.
- */
-export function openPeerReportConnection(
-  options: ChannelOptions,
-): Promise<PeerReportConnection | UpgradeFailure> {
+/** Opens a persistent connection to another member's sidecar with an HTTP upgrade. */
+export function openPeerReportConnection(options: ChannelOptions): Promise<UpgradeResult> {
   return new Promise((resolve) => {
     const { path, protocol } = PEER_REPORT_POLLING_ENDPOINT;
     const request = createHttpGetRequest({ ...options, path });
-    const fail = (reason: UpgradeFailure): void => {
-      clearTimeout(timer);
+    const fail = (result: UpgradeResult): void => {
+      cancelTimeout();
       request.destroy();
-      resolve(reason);
+      resolve(result);
     };
-    const timer = setTimeout(() => fail('timeout'), options.timeoutMs);
+    const cancelTimeout = startHttpTimeout(
+      options.timeoutMs,
+      () => request.socket?.bytesRead ?? 0,
+      (result) => fail({ kind: 'timeout', result }),
+    );
     for (const event of ['error', 'response', 'information'])
-      request.on(event, () => fail('rejected'));
+      request.on(event, () => fail({ kind: 'rejected' }));
     request.on('upgrade', (_response, socket) => {
-      clearTimeout(timer);
-      resolve(createChannel(socket, options));
+      cancelTimeout();
+      resolve({ kind: 'open', connection: createChannel(socket, options) });
     });
     request.setHeader('Connection', 'Upgrade').setHeader('Upgrade', protocol).end();
   });
@@ -73,15 +76,12 @@ function createChannel(
       const startedMs = performance.now();
       const line = createBoundedBuffer(maxBytes);
       const settle = (result: HttpGetResult | null): void => {
-        clearTimeout(timer);
+        cancelTimeout();
         receive = null;
         if (result?.kind !== 'body') close();
         resolve(result);
       };
-      const timer = setTimeout(
-        () => settle(classifyRequestTimeout(performance.now() - startedMs, timeoutMs, line.size())),
-        timeoutMs,
-      );
+      const cancelTimeout = startHttpTimeout(timeoutMs, line.size, settle);
       receive = (chunk) => {
         if (chunk === null || !line.add(chunk)) return settle(null);
         if (chunk.at(-1) !== NEWLINE) return;

@@ -6,14 +6,16 @@ import type { EnsembleStatusDocument } from '../model/ensemble.ts';
 import type { Report } from '../model/report.ts';
 import type { Transition } from '../model/transition.ts';
 import { createEventStreams } from './event-streams.ts';
+import { serializePeerView } from './peer-view.ts';
 
 /** Serves this member's latest health report as JSON, and the JSON Schema of that report. */
 export function createReportRouter(view: SidecarStateReader): Router {
   const serializeReport = memoizeLast((report: Report) => Buffer.from(JSON.stringify(report)));
   let schema: Promise<Buffer> | null = null;
   const router = Router({ caseSensitive: true });
-  router.get('/api/v1/report', (_request, response) => {
-    response.type('json').send(serializeReport(view.report()));
+  router.get('/api/v1/report', (request, response) => {
+    const serialize = request.query['view'] === 'peer' ? serializePeerView : serializeReport;
+    response.type('json').send(serialize(view.report()));
   });
   router.get('/api/v1/report/schema', async (_request, response) => {
     schema ??= loadReportSchema();

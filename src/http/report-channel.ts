@@ -1,16 +1,11 @@
 import type { Socket } from 'node:net';
 import { Router } from 'express';
-import { memoizeLast } from '../model/collections.ts';
 import type { Report } from '../model/report.ts';
 import { PEER_REPORT_POLLING_ENDPOINT } from '../model/report-channel.ts';
+import { fingerprintPeerView, serializePeerView } from './peer-view.ts';
 
 interface ReportChannelOptions {
   readonly getReport: () => Report;
-  /**
-   * Selects the report fields that other members' sidecars use. They are sent to a sidecar again
-   * only if one of them has changed.
-   */
-  readonly selectFields: (report: Report) => object;
   readonly stopSignal: AbortSignal;
 }
 
@@ -31,12 +26,6 @@ const SWITCHING_PROTOCOLS = `HTTP/1.1 101 Switching Protocols\r\nConnection: Upg
  * timeout also apply to these connections.
  */
 export function createPeerReportPollingRouter(options: ReportChannelOptions): Router {
-  const getFingerprint = memoizeLast((report: Report) =>
-    JSON.stringify(options.selectFields(report)),
-  );
-  const serialize = memoizeLast((report: Report) =>
-    Buffer.from(`${JSON.stringify({ ...options.selectFields(report), at: report.at })}\n`),
-  );
   const sockets = new Set<Socket>();
   options.stopSignal.addEventListener('abort', () => {
     for (const socket of sockets) socket.destroy();
@@ -58,8 +47,8 @@ export function createPeerReportPollingRouter(options: ReportChannelOptions): Ro
         return;
       }
       const report = options.getReport();
-      const fingerprint = getFingerprint(report);
-      socket.write(fingerprint === sentFingerprint ? `${report.at}\n` : serialize(report));
+      const fingerprint = fingerprintPeerView(report);
+      socket.write(fingerprint === sentFingerprint ? `${report.at}\n` : serializePeerView(report));
       sentFingerprint = fingerprint;
     });
     socket.write(SWITCHING_PROTOCOLS);

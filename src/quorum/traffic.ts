@@ -157,7 +157,18 @@ export function measureRecentTraffic(
   nowMs: number,
 ): RecentTraffic {
   const since = samples.filter(({ atMs }) => nowMs - atMs <= withinMs);
-  const totals = [...since.map((sample) => sample.total), total];
+  const recent = subtractCounters(total, since[0]?.total ?? total);
+  return {
+    ...recent,
+    elapsedMs: nowMs - (since[0]?.atMs ?? nowMs),
+    lossyIntervals:
+      recent.retransmittedSegments === 0
+        ? 0
+        : countLossyIntervals([...since.map((sample) => sample.total), total]),
+  };
+}
+
+function countLossyIntervals(totals: readonly TrafficCounters[]): number {
   const intervals = totals.slice(1).map((end, at) => subtractCounters(end, totals[at] ?? end));
   const isOutage = (interval: TrafficCounters | undefined): boolean =>
     interval !== undefined &&
@@ -167,11 +178,7 @@ export function measureRecentTraffic(
     ({ retransmittedSegments }, at) =>
       retransmittedSegments > 0 && !intervals.slice(Math.max(0, at - 1), at + 2).some(isOutage),
   );
-  return {
-    ...subtractCounters(total, since[0]?.total ?? total),
-    elapsedMs: nowMs - (since[0]?.atMs ?? nowMs),
-    lossyIntervals: lossy.length,
-  };
+  return lossy.length;
 }
 
 /**

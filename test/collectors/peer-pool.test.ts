@@ -4,11 +4,7 @@ import { connect, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import express, { type RequestHandler } from 'express';
 import { createPeerConnectionPool } from '../../src/collectors/peer-pool.ts';
-import {
-  PEER_REQUEST_LIMITS,
-  queryPeers,
-  selectFieldsForPeers,
-} from '../../src/collectors/peers.ts';
+import { PEER_REQUEST_LIMITS, queryPeers } from '../../src/collectors/peers.ts';
 import { createPeerReportPollingRouter } from '../../src/http/report-channel.ts';
 import { startHttpServer } from '../../src/http/server.ts';
 import { PEER_REPORT_POLLING_ENDPOINT } from '../../src/model/report-channel.ts';
@@ -27,7 +23,6 @@ async function startPeer(t: TestContext, handleUpgrade?: RequestHandler) {
     handleUpgrade ??
       createPeerReportPollingRouter({
         getReport: () => state.report,
-        selectFields: selectFieldsForPeers,
         stopSignal: stop.signal,
       }),
   );
@@ -70,7 +65,7 @@ test('polls share one connection and return what a plain request returns', async
 test('an expired channel is reopened without a failed poll', async (t) => {
   const { server, read } = await startPeer(t);
   for (let count = 0; count < 320; count += 1) await read();
-  assert.equal(server.connections().accepted, 4);
+  assert.equal(server.connections().accepted, 3);
 });
 
 for (const status of [403, 404]) {
@@ -96,15 +91,33 @@ test('an unchanged report keeps its objects over plain HTTP, and a changed one d
   assert.equal(changed.ready, false);
 });
 
-test('an upgrade that timed out is retried after five polls', async (t) => {
-  let upgrades = 0;
-  const { poll, read } = await startPeer(t, (_request, response) => {
-    upgrades += 1;
-    if (upgrades > 1) response.sendStatus(404);
-  });
+test('a peer that timed out once is reconnected without a plain request', async (t) => {
+  let requests = 0;
+  const { server, poll, read } = await startPeer(
+    t,
+    upgradeThen((socket) => {
+      requests += 1;
+      if (requests !== 2) socket.write(`${JSON.stringify(createLeaderReport())}\n`);
+    }),
+  );
   await poll({ ...LIMITS, timeoutMs: 1_500 });
-  for (let count = 0; count < 5; count += 1) await read();
-  assert.equal(upgrades, 2);
+  await read();
+  assert.match((await poll())?.kind ?? '', /^(timeout|not-asked)$/);
+  await read();
+  assert.deepEqual([requests, server.connections().accepted], [3, 3]);
+});
+
+test('a response that arrived while this process was paused is used', async (t) => {
+  const timeoutMs = 1_000;
+  const { poll, read } = await startPeer(
+    t,
+    upgradeThen((socket) => {
+      socket.write(`${JSON.stringify(createLookingReport())}\n`);
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, timeoutMs + 50);
+    }),
+  );
+  await poll({ ...LIMITS, timeoutMs });
+  assert.equal((await read()).role, 'looking');
 });
 
 test('a silent channel never returns a cached report, and the next poll reconnects', async (t) => {

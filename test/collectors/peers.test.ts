@@ -2,12 +2,8 @@ import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { type TestContext, test } from 'node:test';
-import {
-  PEER_REQUEST_LIMITS,
-  queryPeers,
-  readMemberReport,
-  selectFieldsForPeers,
-} from '../../src/collectors/peers.ts';
+import { PEER_REQUEST_LIMITS, queryPeers, readMemberReport } from '../../src/collectors/peers.ts';
+import { serializePeerView } from '../../src/http/peer-view.ts';
 import type { PeerResponse } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import {
@@ -55,7 +51,7 @@ test("a peer's report is returned with the round-trip time", async (t) => {
   assert.equal(answer.report.role, 'leader');
   assert.deepEqual(answer.report.quorum, { size: 5, votes: 5 });
   assert.ok(answer.rttMs > 0 && answer.rttMs < 2000);
-  assert.deepEqual(requests, ['GET /api/v1/report HTTP/1.1']);
+  assert.deepEqual(requests, ['GET /api/v1/report?view=peer HTTP/1.1']);
   await waitUntilClosed(server);
 });
 
@@ -79,7 +75,7 @@ test('the fields selected for peers give the same result as the full report', ()
     { ...leader, stopping: { state: 'held', since: leader.at, reason: 'a voter is down' } },
   ];
   for (const report of reports) {
-    const selected = { ...selectFieldsForPeers(report), at: report.at };
+    const selected = JSON.parse(String(serializePeerView(report)));
     assert.deepEqual(readMemberReport(selected), readMemberReport(report));
   }
 });

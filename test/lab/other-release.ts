@@ -35,13 +35,15 @@ function toNewerReport(report: Report): unknown {
 
 createServer((request, response) => {
   const from = request.socket.remoteAddress?.replace('::ffff:', '') ?? '';
-  fetch(`http://127.0.0.1:${probePort}${request.url}`)
+  // The imitated releases ignore `?view=peer`.
+  const path = request.url?.replace('?view=peer', '');
+  fetch(`http://127.0.0.1:${probePort}${path}`)
     .then(async (answer) => {
       const text = await answer.text();
       response.writeHead(answer.status, {
         'Content-Type': answer.headers.get('content-type') ?? 'text/plain',
       });
-      const isReport = request.url === '/api/v1/report' && others.includes(from);
+      const isReport = path === '/api/v1/report' && others.includes(from);
       if (!isReport) return response.end(text);
       const report: Report = JSON.parse(text);
       return response.end(

@@ -172,7 +172,10 @@ test('an Elasticsearch node that reaches a majority is unready if it cannot reac
       withStatus('serving', { leader }),
     );
     assert.equal(role, 'member');
-    assert.equal(checks.find(({ name }) => name === 'quorum-link')?.status, ready ? 'pass' : 'fail');
+    assert.equal(
+      checks.find(({ name }) => name === 'quorum-link')?.status,
+      ready ? 'pass' : 'fail',
+    );
     assert.equal(ready, leader !== PEER, `the master is ${leader}`);
   }
 });

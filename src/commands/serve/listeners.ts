@@ -2,7 +2,6 @@ import type { RequestListener } from 'node:http';
 import { Router } from 'express';
 import type { Agent } from '../../agent/loop.ts';
 import type { HealthTransitionHistory } from '../../agent/transitions.ts';
-import { selectFieldsForPeers } from '../../collectors/peers.ts';
 import type { ServeCommandSettings } from '../../config/settings.ts';
 import { createEnsembleApiRouter } from '../../http/api.ts';
 import {
@@ -114,7 +113,6 @@ export function createHttpHandlers(sources: AppDependencies): Apps {
         createEnsembleApiRouter({ transitions, onTransition, stopSignal, ensemble }),
         createPeerReportPollingRouter({
           getReport: agent.report,
-          selectFields: selectFieldsForPeers,
           stopSignal,
         }),
       ),

@@ -29,6 +29,7 @@ export function createMemberAliasResolver(
     addAliases([member.name ?? name, ...member.addresses], name);
   for (const { peers } of reports.values()) {
     for (const { name, addresses } of peers.entries) {
+      if (names.has(name)) continue;
       const [known] = addresses.flatMap((address) => names.get(address) ?? []);
       if (known !== undefined) addAliases([name], known);
     }

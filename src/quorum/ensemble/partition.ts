@@ -1,3 +1,4 @@
+import { memoizeByObject } from '../../model/collections.ts';
 import type { EnsembleTopology, MemberReachability } from '../../model/ensemble.ts';
 import { formatNameList } from '../../model/lists.ts';
 import type { NameShortener } from '../../model/member-names.ts';
@@ -57,10 +58,12 @@ export function isMemberPairPartitioned({ reachability }: MemberPair): boolean {
  * Lists every pair of members and whether the two can reach each other. The list is empty if no
  * member is unreachable, or if the cluster is larger than `MAX_MEMBERS_FOR_PAIR_CHECKS`.
  */
-export function listMemberPairs({
+export const listMemberPairs = memoizeByObject(compareAllPairs);
+
+function compareAllPairs({
   members,
   reaches,
-}: Pick<EnsembleTopology, 'members' | 'reaches'>): MemberPair[] {
+}: Pick<EnsembleTopology, 'members' | 'reaches'>): readonly MemberPair[] {
   if (reaches.length === 0 || members.length > MAX_MEMBERS_FOR_PAIR_CHECKS) return [];
   const reported = new Map(reaches.map((one) => [toPairKey(one), one.reach]));
   const asked = new Set(reaches.map(({ from }) => from));
@@ -104,6 +107,7 @@ export function getMutualReachability(
  * separately.
  */
 export function findPartialPartition(pairs: readonly MemberPair[]): PartialPartition | null {
+  if (!pairs.some(isMemberPairPartitioned)) return null;
   const names = [...new Set(pairs.flatMap(({ between }) => between))];
   const meeting = pairs.filter(({ reachability }) => reachability === 'meet');
   const met = new Set(

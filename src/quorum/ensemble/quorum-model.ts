@@ -161,12 +161,17 @@ function evaluateMembers(
 ): MemberState[] {
   const witnesses = new Set(view.members.filter(isMemberReportingQuorum).map(({ name }) => name));
   const observations = groupBy(
-    links.flatMap(({ between: [a, b], sight: [fromA, fromB], need }) =>
-      [
-        { from: a, to: b, state: fromA },
-        { from: b, to: a, state: fromB },
-      ].filter(({ from, state }) => witnesses.has(from) && (state !== 'none' || need === 'needed')),
-    ),
+    // Almost all pairs in a large ensemble are followers that have no connection and need none.
+    links
+      .filter(({ sight, need }) => need === 'needed' || sight[0] !== 'none' || sight[1] !== 'none')
+      .flatMap(({ between: [a, b], sight: [fromA, fromB], need }) =>
+        [
+          { from: a, to: b, state: fromA },
+          { from: b, to: a, state: fromB },
+        ].filter(
+          ({ from, state }) => witnesses.has(from) && (state !== 'none' || need === 'needed'),
+        ),
+      ),
     ({ to }) => to,
   );
   const countsAll = view.quorum.size !== null && (counter?.report?.votes ?? 0) >= view.quorum.size;
