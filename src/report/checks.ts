@@ -276,7 +276,7 @@ function checkMajority(
   return checkMembership(
     quorumStatus,
     votes === null || majority === null
-      ? `${inQuorumByLinks.kind === 'in' ? '' : 'not '}connected to a majority of the voters (role: ${formatRole(role)})`
+      ? `${inQuorumByLinks.kind === 'in' ? '' : 'not '}part of a majority of the voters (role: ${formatRole(role)})`
       : `${votes} of ${size ?? votes} voters, ${majority} needed`,
   );
 }

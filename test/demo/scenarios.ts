@@ -80,7 +80,10 @@ export const SCENARIOS: readonly Scenario[] = [
       const lost = await standIn.loseLeader();
       await show(
         `The leader ${lost.name} has crashed. The demo delays the election so that you can see it.`,
-        isUnreadyWith('no-quorum'),
+        // The other probes' reports need a second to reflect the crash.
+        (report) =>
+          isUnreadyWith('no-quorum')(report) &&
+          report.ensemble.voters.every(({ state }) => state === 'out'),
       );
       await pause();
       const leader = await standIn.elect();

@@ -188,6 +188,13 @@ test('a member that reaches a working leader is told to check its own disk', () 
   assert.match(getFinding(report, 'no-quorum').summary, /cannot join the leader/);
 });
 
+test("a leader's report from before its crash does not put the blame on this member", () => {
+  const report = getLastReport(repeatScan(ELECTING, 2, queryPeers(LEADER, LEARNER)));
+  const { summary, cause } = getFinding(report, 'no-quorum');
+  assert.match(summary, /looking for a leader/);
+  assert.match(cause, /election/);
+});
+
 test('a dead follower does not explain why this member cannot join the leader', () => {
   const rows = [...LOOKING, SYN, row(`${POD}:3888`, `${OTHER}:2`)];
   assert.equal(

@@ -37,10 +37,11 @@ export function isInStartupOrElectionGracePeriod(evaluation: Evaluation): boolea
  * takes.
  */
 export function hasOutageExceededGracePeriod(evaluation: Evaluation): boolean {
-  return (
-    !isServerStartingUp(evaluation) &&
-    hasConditionLasted(evaluation.history, OUTAGE, ELECTION_GRACE_MS)
-  );
+  return !isServerStartingUp(evaluation) && hasOutageLasted(evaluation, ELECTION_GRACE_MS);
+}
+
+export function hasOutageLasted({ history }: Evaluation, durationMs: number): boolean {
+  return hasConditionLasted(history, OUTAGE, durationMs);
 }
 
 /**

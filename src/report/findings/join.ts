@@ -11,6 +11,7 @@ import {
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { isConnectionSeenInTwoScans, isPendingConnect } from '../../quorum/links.ts';
 import { findMemberByAddress } from '../../quorum/members.ts';
+import type { ConfiguredPeer } from '../../quorum/quorum-status.ts';
 import {
   formatEndpoint,
   formatPeer,
@@ -19,7 +20,8 @@ import {
   formatSockets,
 } from '../format.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity, ProblemDetector } from './finding.ts';
-import { findWorkingLeader, isMeshConfigUnknown } from './peer-facts.ts';
+import { hasOutageLasted } from './grace-period.ts';
+import { isMeshConfigUnknown } from './peer-facts.ts';
 
 /** Detects failed attempts to connect to peers. */
 export const CONNECT_FAILURE_DETECTORS: readonly ProblemDetector[] = [
@@ -156,6 +158,21 @@ function findRejoinLoop(evaluation: Evaluation): Endpoint | undefined {
   return latest !== undefined && countClosedConnections(evaluation, latest) >= MIN_REJOIN_ATTEMPTS
     ? latest
     : undefined;
+}
+
+/** How long a crashed leader's sidecar may need to notice the crash and be polled by this sidecar. */
+const LEADER_REPORT_DELAY_MS = 3_000;
+
+/**
+ * Returns the peer whose own sidecar reports that it is the leader and has a quorum. Such a report
+ * is ignored at the start of an outage, because it may predate the leader's crash.
+ */
+export function findWorkingLeader(evaluation: Evaluation): ConfiguredPeer | undefined {
+  if (!hasOutageLasted(evaluation, LEADER_REPORT_DELAY_MS)) return undefined;
+  return evaluation.peers.find(({ name }) => {
+    const report = getPeerReport(evaluation.observation, name);
+    return report?.role === 'leader' && report.inQuorum === true;
+  });
 }
 
 /**

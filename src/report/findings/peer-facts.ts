@@ -52,14 +52,6 @@ export function countPeersConnectedOnElectionPort(evaluation: Evaluation): numbe
   return countPeersWithOpenConnections(evaluation, listElectionLinks(evaluation));
 }
 
-/** Returns the peer whose own sidecar reports that it is the leader and has a quorum. */
-export function findWorkingLeader({ peers, observation }: Evaluation): ConfiguredPeer | undefined {
-  return peers.find(({ name }) => {
-    const report = getPeerReport(observation, name);
-    return report?.role === 'leader' && report.inQuorum === true;
-  });
-}
-
 /**
  * Returns true if the pod is in a service mesh whose configuration quorum-probe has not read. A
  * peer that is down then looks the same as one that the mesh rejects, because the proxy accepts

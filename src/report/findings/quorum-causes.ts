@@ -26,6 +26,7 @@ import {
 import {
   diagnoseFailureToJoinLeader,
   explainDroppedPackets,
+  findWorkingLeader,
   formatPeerEndpoints,
   HANDSHAKE_FAILURE_EXPLANATION,
   listConnectFailures,
@@ -36,7 +37,6 @@ import {
   areAllPeersUnreachable,
   countPeersConnectedOnElectionPort,
   describeMissingPeers,
-  findWorkingLeader,
   hasElectionMajority,
   isMeshConfigUnknown,
   listPeersWithoutWorkingConnection,

@@ -17,11 +17,10 @@ import {
   type ProblemDetector,
 } from './finding.ts';
 import { hasOutageExceededGracePeriod } from './grace-period.ts';
-import { diagnoseFailureToJoinLeader } from './join.ts';
+import { diagnoseFailureToJoinLeader, findWorkingLeader } from './join.ts';
 import {
   countPeersConnectedOnElectionPort,
   describeMissingPeers,
-  findWorkingLeader,
   listPeersWithoutWorkingConnection,
 } from './peer-facts.ts';
 import {

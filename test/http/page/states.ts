@@ -272,7 +272,7 @@ const learnerReport: Partial<Report> = {
   checks: replaceChecks(
     closedQuorumPort,
     createCheck('quorum-link', 'pass', 'connection to 10.96.8.12:2888 is up'),
-    createCheck('majority', 'pass', 'connected to a majority of the voters (role: follower)'),
+    createCheck('majority', 'pass', 'part of a majority of the voters (role: follower)'),
     createCheck('peers', 'pass', 'the leader is connected'),
   ),
   ports: [
@@ -758,11 +758,7 @@ export const STATES = {
       checks: replaceChecks(
         closedQuorumPort,
         createCheck('quorum-link', 'fail', NO_LEADER_REASON),
-        createCheck(
-          'majority',
-          'fail',
-          'not connected to a majority of the voters (role: looking)',
-        ),
+        createCheck('majority', 'fail', 'not part of a majority of the voters (role: looking)'),
       ),
       findings: [electionInProgress],
       ports: [
