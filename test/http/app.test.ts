@@ -84,6 +84,13 @@ test('the served report matches the served schema', async (t) => {
   assert.ok(validate(JSON.parse(served.body)), JSON.stringify(validate.errors));
 });
 
+test('?view=peer omits the fields that other probes do not read', async (t) => {
+  const report = createLeaderReport();
+  const { get } = await serve(t, createFakeView(report));
+  const { role, at, ports } = JSON.parse((await get('/api/v1/report?view=peer')).body);
+  assert.deepEqual([role, at, ports], ['leader', report.at, undefined]);
+});
+
 test('an internal error is logged once, hidden from the client, and does not stop the server', async (t) => {
   const errors: unknown[] = [];
   const fault = new Error('secret detail');
