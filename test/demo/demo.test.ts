@@ -31,7 +31,10 @@ interface RunOptions {
   /** Runs the demo in its own network namespace, so that other tests' probes do not see its proxy. */
   readonly isIsolated?: boolean;
   /** Each action runs once, in order, when the output matches its pattern. */
-  readonly actions?: readonly (readonly [RegExp, (child: ChildProcess) => unknown])[];
+  readonly actions?: readonly (readonly [
+    RegExp,
+    (child: ChildProcess, output: string) => unknown,
+  ])[];
 }
 
 /** Runs the demo on random ports. */
@@ -58,7 +61,7 @@ async function runDemo(
   let output = '';
   child.stdout.setEncoding('utf8').on('data', (part: string) => {
     output += part;
-    if (pending[0]?.[0].test(output)) pending.shift()?.[1](child);
+    if (pending[0]?.[0].test(output)) pending.shift()?.[1](child, output);
   });
   const stderr = await text(child.stderr);
   const [code] = await exited;
@@ -101,6 +104,27 @@ test('keys select a scenario and quit', async () => {
   });
   assert.equal(code, 0, output);
   assert.deepEqual(output.match(/(?<=── \[)\d/g), ['1', '3', '4']);
+});
+
+test('the URL works as soon as it is printed', async () => {
+  let status: unknown;
+  const { code, output } = await runDemo(
+    ['--scenario=healthy', `--program=${buildProgram().path}`],
+    {
+      actions: [
+        [
+          /Open http\S+ /,
+          async ({ stdin }, printed) => {
+            const [url = ''] = /http:\/\/\S+/.exec(printed) ?? [];
+            status = await fetch(url).then((response) => response.status, String);
+            stdin?.write('q');
+          },
+        ],
+      ],
+    },
+  );
+  assert.equal(code, 0, output);
+  assert.equal(status, 200);
 });
 
 for (const [event, stop] of [

@@ -54,7 +54,7 @@ async function runDemo(options: DemoOptions): Promise<void> {
       agents,
       options,
     );
-    printIntroduction(standIn, agent.url);
+    printIntroduction(standIn);
     await playing;
   } finally {
     await Promise.all(agents.map(({ stop }) => stop()));

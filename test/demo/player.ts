@@ -4,7 +4,7 @@ import type { Report } from '../../src/model/report.ts';
 import type { Agent } from './agent.ts';
 import type { DemoOptions } from './options.ts';
 import { isHealthy, SCENARIOS, type Scenario, type ScenarioContext } from './scenarios.ts';
-import { printHeading, printReport, printText } from './terminal.ts';
+import { printHeading, printInstructions, printReport, printText } from './terminal.ts';
 
 const POLL_MS = 250;
 const READING_MS = 15_000;
@@ -28,6 +28,7 @@ export function createPlayer(
   let selected = options.scenario;
   let interruption = new AbortController();
   let isStopped = false;
+  let hasPrintedUrl = false;
 
   async function waitForReport(condition: (report: Report) => boolean): Promise<Report> {
     const deadlineMs = performance.now() + options.timeoutMs;
@@ -57,7 +58,16 @@ export function createPlayer(
     },
   };
 
+  /** Prints the URL only after the probe has responded, so that it works as soon as it is shown. */
+  async function printUrlOnce(): Promise<void> {
+    if (hasPrintedUrl) return;
+    await waitForReport(() => true);
+    printInstructions(agent.url, ensemble.watched.name);
+    hasPrintedUrl = true;
+  }
+
   async function playSelected(): Promise<void> {
+    await printUrlOnce();
     await ensemble.standIn.repair();
     await waitForReport(isHealthy);
     for (const scenario of selected === null ? SCENARIOS : [selected]) {

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { formatFinding } from '../../src/commands/scan/scan-table.ts';
+import { fillInPodName } from '../../src/http/page/pod-commands.ts';
 import { findMainProblem } from '../../src/http/page/text.ts';
 import { formatEnsembleHealthLine } from '../../src/model/ensemble.ts';
 import type { Report } from '../../src/model/report.ts';
@@ -22,13 +23,16 @@ export function printText(text: string): void {
   printLines(wrapTextToWidth(text, FORMAT.width));
 }
 
-export function printIntroduction({ members, watched }: StandIn, url: string): void {
+export function printIntroduction({ members }: StandIn): void {
   const names = members.map(({ name, address }) => `${name} (${address})`).join(', ');
   printText(
     `Three real probes watch ${names}. The servers and the mesh proxy are stand-ins: they open real sockets like ZooKeeper and Istio do, but they store and forward nothing. No result is recorded or scripted.`,
   );
+}
+
+export function printInstructions(url: string, memberName: string): void {
   printLines([
-    `Open ${applyStyle(url, FORMAT, 'bold')} to see the status page of ${watched.name}.`,
+    `Open ${applyStyle(url, FORMAT, 'bold')} to see the status page of ${memberName}.`,
     `Keys: ${SCENARIOS.map(({ name }, i) => `[${i + 1}] ${name}`).join('  ')}  [a] play all  [q] quit`,
   ]);
 }
@@ -54,7 +58,9 @@ export function printReport(report: Report): void {
       `Ensemble ${ensemble.verdict}: ${formatEnsembleHealthLine(ensemble, Date.now())}`,
       FORMAT.width,
     ),
-    ...(finding === null ? [] : formatFinding(finding, FORMAT)),
+    ...(finding === null
+      ? []
+      : formatFinding({ ...finding, remedy: fillInPodName(finding.remedy, report) }, FORMAT)),
   ]);
 }
 
