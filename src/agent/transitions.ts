@@ -122,16 +122,15 @@ function createTransition(
   nowMs: number,
 ): Transition {
   const sinceMs = before?.sinceMs ?? null;
+  const severity = before?.value === after.value ? after.severity : undefined;
   return {
     at,
     kind: after.kind,
     from: before?.value ?? ABSENT_FINDING_CODE,
     to: after.value,
     lastedMs: sinceMs === null ? null : Math.round(nowMs - sinceMs),
-    detail:
-      before?.value === after.value
-        ? `Severity changed to ${after.severity}: ${after.detail}`
-        : after.detail,
+    detail: after.detail,
+    ...(severity && { severity, detail: `Severity changed to ${severity}: ${after.detail}` }),
   };
 }
 

@@ -1,4 +1,4 @@
-import { formatRole } from './vocabulary.ts';
+import { formatRole, type Severity } from './vocabulary.ts';
 
 /**
  * A change in the member's state, such as its role or readiness. Changes appear in the log, the
@@ -13,6 +13,8 @@ export interface Transition {
   /** How long the previous value lasted, or null if quorum-probe did not see it begin. */
   readonly lastedMs: number | null;
   readonly detail: string;
+  /** The new severity of a finding. It is set only if the finding stays and its severity changes. */
+  readonly severity?: Severity;
 }
 
 /**

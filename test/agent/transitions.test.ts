@@ -68,6 +68,18 @@ test('a changed summary or a second finding with the same code is not a transiti
   assert.deepEqual(changes, [[], [], []]);
 });
 
+test('a finding that changes its severity is a transition with the new severity', () => {
+  const critical = createLookingReport();
+  const findings = critical.findings.map((finding) =>
+    finding.code === 'no-quorum' ? { ...finding, severity: 'info' as const } : finding,
+  );
+  const [, changes] = recordReports({ ...critical, findings }, critical);
+  assert.deepEqual(
+    changes?.map(({ from, to, severity }) => ({ from, to, severity })),
+    [{ from: 'no-quorum', to: 'no-quorum', severity: 'critical' }],
+  );
+});
+
 test('the mesh type and its inbound forwarding mode are tracked as one value', () => {
   const loopback = createLeaderReport({ mesh: { kind: 'istio-sidecar', inbound: 'loopback' } });
   assert.deepEqual(recordReports(createLeaderReport(), loopback)[1]?.map(formatTransition), [

@@ -26,12 +26,14 @@ test('each notable change takes one line, newest first', () => {
     { kind: 'mesh', from: 'unknown/unknown', to: 'none/none' },
     { kind: 'ready', from: 'ready', to: 'not-ready', lastedMs: 50_000 },
     FINDING,
+    { from: 'no-quorum', severity: 'critical', lastedMs: 10_000 },
     { from: 'no-quorum', to: 'none', lastedMs: 19_000 },
     { kind: 'role', from: 'looking', to: 'learner', lastedMs: 39_800 },
   ]);
   assert.deepEqual(listLines(html), [
     'role: looking → follower after 39 s',
     'no-quorum resolved after 19 s',
+    'no-quorum is now critical after 10 s',
     'no-quorum found',
     'became not ready after 50 s',
   ]);

@@ -32,13 +32,13 @@ export function renderRecentStateChanges({ transitions }: PageState): Markup {
 ${older.length === 0 ? EMPTY_MARKUP : markup`<details id="older-changes"><summary>${formatCount(older.length, 'older change')}</summary><ol class="changes">${older}</ol></details>`}`;
 }
 
-function describeChange({ kind, from, to, lastedMs }: Transition): Markup {
+function describeChange({ kind, from, to, lastedMs, severity }: Transition): Markup {
   const after =
     lastedMs === null
       ? EMPTY_MARKUP
       : markup` <span class="muted">after ${formatDuration(lastedMs)}</span>`;
   if (kind === 'finding') {
-    if (from === to) return markup`<strong>${to}</strong> changed its severity${after}`;
+    if (severity) return markup`<strong>${to}</strong> is now ${severity}${after}`;
     return to === 'none'
       ? markup`<strong>${from}</strong> resolved${after}`
       : markup`<strong>${to}</strong> found`;
