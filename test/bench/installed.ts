@@ -2,6 +2,7 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createFabric, type Fabric, type Pod } from '../lab/fabric.ts';
+import { getPodDnsName, HEADLESS_SERVICE, startResolver } from '../lab/resolver.ts';
 import { deleteNamespace, getWorkspace } from '../lab/workspace.ts';
 import { DEFAULT_SERVER_OPTIONS, prepareServer, startServer } from '../lab/zookeeper.ts';
 import { eventually } from '../support/eventually.ts';
@@ -89,12 +90,16 @@ export async function benchInstalled(plan: InstalledPlan): Promise<string> {
   }
 }
 
+/** Starts servers that find each other through DNS, as the pods of a headless Service do. */
 async function startZooKeeper(fabric: Fabric): Promise<void> {
+  const resolver = await startResolver(fabric);
+  await resolver.publish(fabric.pods);
+  const options = { ...DEFAULT_SERVER_OPTIONS, getHost: getPodDnsName };
   for (const pod of fabric.pods) {
     const directory = join(getWorkspace().directory, pod.namespace);
     mkdirSync(directory);
-    await prepareServer(directory, pod, fabric, DEFAULT_SERVER_OPTIONS);
-    startServer(directory, pod, DEFAULT_SERVER_OPTIONS);
+    await prepareServer(directory, pod, fabric, options);
+    startServer(directory, pod, options);
     await sleep(START_INTERVAL_MS);
   }
 }
@@ -107,8 +112,11 @@ function buildProbeCommand(node: string, program: string, fabric: Fabric, pod: P
     node,
     ...readStartFlags(join(checkout, 'package.json')),
     program,
-    `--members=${fabric.pods.map(({ address }) => address).join()}`,
+    `--service=${HEADLESS_SERVICE}`,
+    `--replicas=${fabric.pods.length}`,
     `--pod-name=${pod.name}`,
+    `--pod-ip=${pod.address}`,
+    '--bootstrap=false',
     `--ask=${/QUORUM_PROBE_ASK\s+value: "?([a-z,]+)/.exec(gate)?.[1]}`,
   ];
 }

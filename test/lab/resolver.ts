@@ -8,11 +8,12 @@ import { getWorkspace } from './workspace.ts';
 
 const START_TIMEOUT_MS = 10_000;
 
-const DOMAIN = 'zk.lab.svc.cluster.local';
+/** The fully qualified name of the pods' headless Service. */
+export const HEADLESS_SERVICE = 'zk.lab.svc.cluster.local';
 
 /** The name that a headless service gives a pod. */
 export function getPodDnsName(pod: Pod): string {
-  return `${pod.name}.${DOMAIN}`;
+  return `${pod.name}.${HEADLESS_SERVICE}`;
 }
 
 /** A real DNS server in the fabric that resolves only the published pods. */
@@ -44,7 +45,7 @@ export async function startResolver(fabric: Fabric): Promise<Resolver> {
     command: [
       'dnsmasq',
       ...['--keep-in-foreground', '--log-facility=-', '--conf-file=/dev/null', '--pid-file'],
-      ...['--no-resolv', '--no-hosts', `--addn-hosts=${zone}`, `--local=/${DOMAIN}/`],
+      ...['--no-resolv', '--no-hosts', `--addn-hosts=${zone}`, `--local=/${HEADLESS_SERVICE}/`],
       ...[`--listen-address=${fabric.nodeAddress}`, '--bind-interfaces'],
     ],
   });
