@@ -129,8 +129,8 @@ function createTransition(
     from: before?.value ?? ABSENT_FINDING_CODE,
     to: after.value,
     lastedMs: sinceMs === null ? null : Math.round(nowMs - sinceMs),
-    detail: after.detail,
-    ...(severity && { severity, detail: `Severity changed to ${severity}: ${after.detail}` }),
+    detail: severity ? `Severity changed to ${severity}: ${after.detail}` : after.detail,
+    ...(severity && { severity }),
   };
 }
 

@@ -13,7 +13,7 @@ export interface Transition {
   /** How long the previous value lasted, or null if quorum-probe did not see it begin. */
   readonly lastedMs: number | null;
   readonly detail: string;
-  /** The new severity of a finding. It is set only if the finding stays and its severity changes. */
+  /** The new severity of a finding. It is set only if an active finding changes its severity. */
   readonly severity?: Severity;
 }
 
