@@ -6,8 +6,8 @@ import { isInstalled } from '../support/tools.ts';
 import { cacheFolder } from './cache.ts';
 import { IMAGES } from './images.ts';
 
-/** An add-on that some tests need in the cluster. */
-export type Extra = 'istio' | 'prometheus';
+/** An add-on that only some tests need. */
+export type Extra = 'controllers' | 'istio' | 'prometheus';
 
 /**
  * Creates and removes a cluster. The tests do not depend on the provider; they only use the
@@ -46,7 +46,7 @@ export function createProvider(name: ProviderName): Provider {
 
 const RELEASE = process.env['QUORUM_CLUSTER_KUBERNETES'] ?? '1.34';
 
-/** The programs that the node and the simulation run, as paths in the cache. */
+/** The programs that the node runs, as paths in the cache. */
 const PROGRAMS = [
   `kubernetes-${RELEASE}/kube-apiserver`,
   `kubernetes-${RELEASE}/kube-controller-manager`,
@@ -54,12 +54,11 @@ const PROGRAMS = [
   'kubernetes-1.34/kubelet',
   'kubernetes-1.34/kube-scheduler',
   'kubernetes-1.34/kube-proxy',
-  'kubernetes-1.34/statefulset-controller',
-  'kubernetes-1.37/statefulset-controller',
   'bin/coredns',
   'bin/pause',
 ];
 const EXTRA_PROGRAMS: Readonly<Record<Extra, readonly string[]>> = {
+  controllers: ['1.34', '1.37'].map((release) => `kubernetes-${release}/statefulset-controller`),
   istio: ['pilot-discovery', 'pilot-agent', 'istioctl', 'envoy'].map(
     (name) => `istio-1.31.0/${name}`,
   ),

@@ -34,6 +34,7 @@ const EXTRAS: ReadonlyMap<string, readonly Extra[]> = new Map([
   ['mesh.test.ts', ['istio']],
   ['mesh-hold.test.ts', ['istio']],
   ['prometheus.test.ts', ['prometheus']],
+  ['simulation.test.ts', ['controllers']],
 ]);
 
 async function main(): Promise<number> {

@@ -46,7 +46,7 @@ interface ReconcileResult {
   readonly deleted: readonly string[] | null;
 }
 
-/** The releases whose controller `node/prepare` builds. */
+/** The releases whose controller `node/prepare controllers` builds. */
 export const RELEASES = ['1.37', '1.34'] as const;
 export type Release = (typeof RELEASES)[number];
 
