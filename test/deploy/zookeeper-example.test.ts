@@ -28,11 +28,11 @@ for (const folder of ['examples/zookeeper', 'examples/zookeeper-istio']) {
     assert.deepEqual(ports.map(({ port }) => port).sort(), [2181, 2888, 3888]);
   });
 
-  test(`${folder} lets members without a quorum be evicted`, { skip }, () => {
+  test(`${folder} does not let a drain evict members during an election`, { skip }, () => {
     const budget = z.looseObject({
       spec: z.looseObject({
         maxUnavailable: z.literal(1),
-        unhealthyPodEvictionPolicy: z.literal('AlwaysAllow'),
+        unhealthyPodEvictionPolicy: z.literal('IfHealthyBudget').optional(),
       }),
     });
     budget.parse(only(renderFolder(folder), 'PodDisruptionBudget', 'zookeeper'));

@@ -107,11 +107,14 @@ function selectPods(
       `${quote(unknown)} is not a pod of statefulset/${name}; choose from ${names.join(', ')}`,
     );
   }
-  const outdated: RolloutPodSelection = { only, departing, restartUids: new Set() };
+  const isRepair =
+    pods.every(({ state }) => state === 'out') &&
+    new Set(pods.map(({ isOutdated }) => isOutdated)).size === 1;
+  const outdated: RolloutPodSelection = { only, departing, restartUids: new Set(), isRepair };
   const selected = pods.filter((pod) => isPodSelected(pod, outdated));
   const isResuming = only === null && selected.some(({ awaitsRestart }) => awaitsRestart);
   if (!restart || isResuming) return outdated;
-  return { only, departing, restartUids: new Set(selected.map(({ uid }) => uid)) };
+  return { ...outdated, restartUids: new Set(selected.map(({ uid }) => uid)) };
 }
 
 async function replacePods(

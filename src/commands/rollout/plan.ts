@@ -15,6 +15,8 @@ export interface RolloutPodSelection {
   readonly departing: string | null;
   /** The UIDs of the pods that are replaced even if they are up to date. */
   readonly restartUids: ReadonlySet<string>;
+  /** True if the ensemble had no quorum before the first pod was replaced. */
+  readonly isRepair: boolean;
 }
 
 export type RolloutStep =
@@ -76,7 +78,11 @@ export function chooseNextStep(state: RolloutState, selection: RolloutPodSelecti
   // If the next pod is outside the quorum, the rollout does not wait for the other pods to be
   // healthy, because replacing this pod may be what repairs the ensemble.
   const [next] = pending;
-  if (next !== undefined && isOutsideQuorum(next)) return replaceFailedMember(state, next);
+  const isSuspect = (pod: RolloutPod): boolean =>
+    pod.lifecycle === 'present' && !pending.includes(pod) && isOutsideQuorum(pod);
+  const mayReplaceFailed = selection.isRepair || !state.pods.some(isSuspect);
+  if (next !== undefined && isOutsideQuorum(next) && mayReplaceFailed)
+    return replaceFailedMember(state, next);
 
   const unfinished = state.pods
     .filter((pod) => !pending.includes(pod) && pod.name !== selection.departing)

@@ -225,8 +225,10 @@ function readMemberStatus(
   // member is suspected of a fault. It is also the case if the quorum may depend on a non-working
   // member whose own data does not confirm the failure, because the rollout may evict a failed
   // member even if no quorum remains.
+  // A server that runs on other ports than expected may still vote.
+  const mayVote = ownState !== 'out' || member?.report?.quorum.fault === 'port-closed';
   const hasConflictingEvidence =
-    state === 'working' ? suspects.includes(name) : ownState !== 'out' && quorumWithout !== 'kept';
+    state === 'working' ? suspects.includes(name) : mayVote && quorumWithout !== 'kept';
   return {
     state: hasConflictingEvidence ? 'unknown' : state,
     isLeader: modeled?.isLeader ?? false,

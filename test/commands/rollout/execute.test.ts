@@ -192,6 +192,12 @@ const CASES: readonly (readonly [
     1,
     [0],
   ],
+  [
+    'a template that cannot join does not spread while a second member is out',
+    { pods: HEALTHY, replacement: OUT, disturb: (nowMs) => (nowMs > 20_000 ? [{}, OUT, OUT] : []) },
+    1,
+    [0],
+  ],
   ['neither of two voters is evicted', { pods: [{}, LEADER] }, 1, []],
   [
     'an election does not make the leader a failed member',
