@@ -1,3 +1,4 @@
+import type { PortState } from '../collectors/port-test.ts';
 import type { QueryableMember } from '../model/evidence.ts';
 import type { Address } from '../model/socket.ts';
 
@@ -6,47 +7,47 @@ import type { Address } from '../model/socket.ts';
  * that port, so frequent `/stop-allowed` requests must not cause frequent connections.
  */
 const MIN_INTERVAL_MS = 3_000;
-/** How long the result of a check may be used to decide whether the leader can shut down. */
+/** How long the result of a check may be used to decide whether the server can shut down. */
 const MAX_RESULT_AGE_MS = 5_000;
 
 interface ElectionCheckDependencies {
   /** A monotonic clock in milliseconds. */
   readonly clock: () => number;
   readonly listOtherMembers: () => readonly QueryableMember[];
-  /** Returns true if a connection to the election port at this address gets no response. */
-  readonly isBlocked: (address: Address) => Promise<boolean>;
+  /** Tests the election port at this address. */
+  readonly probePort: (address: Address) => Promise<PortState>;
 }
 
 /**
- * Finds the voters that could not take part in a leader election because their election port does
- * not respond. The socket table cannot show this fault, because the servers send nothing on that
+ * Finds the voters that could not take part in a leader election because their election port rejects
+ * or ignores connections. The socket table cannot show this fault, because the servers send nothing on that
  * port while they have a leader.
  */
 export interface ElectionPortCheck {
   /** Connects to the other voters' election ports, unless that was done moments ago. */
   refresh(): Promise<void>;
-  /** Returns the names of the voters whose port is blocked, or null if there is no recent result. */
-  listBlockedVoters(): readonly string[] | null;
+  /** Returns the names of the voters whose port is closed, or null if there is no recent result. */
+  listClosedVoters(): readonly string[] | null;
 }
 
 export function createElectionPortCheck({
   clock,
   listOtherMembers,
-  isBlocked,
+  probePort,
 }: ElectionCheckDependencies): ElectionPortCheck {
   let latestRun: { readonly startedMs: number; readonly finished: Promise<void> } | null = null;
-  let result: { readonly atMs: number; readonly blocked: readonly string[] } | null = null;
+  let result: { readonly atMs: number; readonly closed: readonly string[] } | null = null;
 
   async function checkVoters(): Promise<void> {
     const voters = listOtherMembers().filter(
       ({ voter, addresses }) => voter && addresses.length > 0,
     );
-    const blocked = await Promise.all(
+    const closed = await Promise.all(
       voters.map(async ({ name, addresses }) =>
-        (await Promise.all(addresses.map(isBlocked))).every(Boolean) ? [name] : [],
+        (await Promise.all(addresses.map(probePort))).includes('open') ? [] : [name],
       ),
     );
-    result = { atMs: clock(), blocked: blocked.flat() };
+    result = { atMs: clock(), closed: closed.flat() };
   }
 
   return {
@@ -55,7 +56,7 @@ export function createElectionPortCheck({
         latestRun = { startedMs: clock(), finished: checkVoters() };
       return latestRun.finished;
     },
-    listBlockedVoters: () =>
-      result !== null && clock() - result.atMs <= MAX_RESULT_AGE_MS ? result.blocked : null,
+    listClosedVoters: () =>
+      result !== null && clock() - result.atMs <= MAX_RESULT_AGE_MS ? result.closed : null,
   };
 }

@@ -1,6 +1,6 @@
-import type { isHostReachable } from '../collectors/bounded-get.ts';
 import type { queryPeers } from '../collectors/peers.ts';
 import type { PeerQueryHistory, PeerQueryResults, QueryableMember } from '../model/evidence.ts';
+import type { Address } from '../model/socket.ts';
 import { updatePeerReportTimestamps } from '../quorum/ensemble/report-timing.ts';
 import {
   EMPTY_PEER_HISTORY,
@@ -15,7 +15,6 @@ const INTERVAL_MS = 1_000;
  * first time. The delay is short, so that a network partition is confirmed quickly.
  */
 const RETRY_INTERVAL_MS = 100;
-const CONNECT_TIMEOUT_MS = 800;
 
 export interface PeerPollerDependencies {
   readonly clock: () => number;
@@ -23,7 +22,7 @@ export interface PeerPollerDependencies {
    * Resolves to true if the host accepts or refuses a TCP connection. Either proves that the host
    * is reachable.
    */
-  readonly isPortReachable: typeof isHostReachable;
+  readonly isPortReachable: (address: Address, port: number) => Promise<boolean>;
   /** The port on which the members serve clients, or null if the monitored system has none. */
   readonly clientPort: number | null;
   /** Lists the other members with their known addresses. */
@@ -86,9 +85,7 @@ async function findReachableMembers(
   if (clientPort === null) return new Set();
   const answers = await Promise.all(
     silent.map(async ({ name, addresses: [address] }) =>
-      address !== undefined && (await isAnswered(address, clientPort, CONNECT_TIMEOUT_MS))
-        ? [name]
-        : [],
+      address !== undefined && (await isAnswered(address, clientPort)) ? [name] : [],
     ),
   );
   return new Set(answers.flat());

@@ -2,7 +2,7 @@ import type { QueryResults } from '../model/evidence.ts';
 import type { Report } from '../model/report.ts';
 
 /** How long a recovered voter must stay healthy before the preStop check counts its vote. */
-const MIN_STABLE_MS = 5_000;
+export const MIN_STABLE_MS = 5_000;
 
 interface TrackerDependencies {
   readonly onReport: (listener: (report: Report) => void) => unknown;

@@ -1,15 +1,5 @@
-import type { QueryResults } from '../model/evidence.ts';
-import type { Profile } from '../model/profile.ts';
-import type { Report, ShutdownRequestStatus } from '../model/report.ts';
-import { computeClusterQuorumState } from '../quorum/ensemble/quorum-model.ts';
-import { buildEnsembleView } from '../quorum/ensemble/view.ts';
-import {
-  decideIfServerMayStop,
-  type StopDecision,
-  type StopDecisionInput,
-} from '../quorum/stop-allowed.ts';
-import type { ElectionPortCheck } from './election-check.ts';
-import { trackRejoinedVoters } from './rejoined-voters.ts';
+import type { ShutdownRequestStatus } from '../model/report.ts';
+import { createStopDecider, type StopDeciderDependencies } from './stop-decider.ts';
 
 /**
  * How often the sidecar checks again whether the local server may shut down, while a
@@ -17,10 +7,16 @@ import { trackRejoinedVoters } from './rejoined-voters.ts';
  */
 const POLL_INTERVAL_MS = 200;
 /**
- * If the pod is still running this long after `/stop-allowed` has responded, the sidecar assumes
- * that the shutdown was cancelled and stops announcing it.
+ * The sidecar stops announcing a shutdown this long after `/stop-allowed` has responded. If the server
+ * still runs then, the request did not come from a hook. The time is half of a hook's wait, so that
+ * such a request cannot make the hooks of other members time out together.
  */
-const STOP_EXPIRY_MS = 120_000;
+const STOP_EXPIRY_MS = 30_000;
+/**
+ * The hooks of a pod's containers arrive within this time of each other. A request that waits any
+ * later after a response belongs to a new shutdown, which must take its turn again.
+ */
+const SAME_SHUTDOWN_MS = 5_000;
 
 /**
  * The response to the preStop hook's `/stop-allowed` request. `allowed` means that the server may
@@ -32,23 +28,12 @@ export interface PreStopResponse {
   readonly reason: string;
 }
 
-interface StopDependencies {
-  readonly report: () => Report;
-  readonly onReport: (listener: (report: Report) => void) => unknown;
-  readonly asked: () => QueryResults;
-  readonly profile: Profile;
-  /** Null if the system has no separate election port, or if `--ask peers` is not set. */
-  readonly electionCheck: ElectionPortCheck | null;
-  /** The names of the members without a vote. */
-  readonly observers: () => ReadonlySet<string>;
+interface StopDependencies extends StopDeciderDependencies {
   /**
    * Records the pending shutdown in this member's report, where the other members' sidecars can see
    * it. `null` clears the record.
    */
   readonly publish: (stopping: ShutdownRequestStatus) => void;
-  /** A monotonic clock in milliseconds. */
-  readonly clock: () => number;
-  readonly wallClock: () => Date;
   /** Calls `work` periodically, and returns a function that cancels the timer. */
   readonly every: (ms: number, work: () => void) => () => void;
 }
@@ -79,8 +64,6 @@ interface PendingRequest {
   readonly answer: (answer: PreStopResponse) => void;
 }
 
-type StoppingPeer = StopDecisionInput['stopping'][number];
-
 interface ShutdownTracker {
   readonly since: string;
   /**
@@ -95,10 +78,6 @@ interface ShutdownTracker {
   answeredMs: number | null;
   /** True if the local server has left the quorum since `/stop-allowed` responded. */
   hasLeft: boolean;
-  /**
-   * The other members whose latest report announced that they are about to shut down too, by name.
-   */
-  readonly alsoStopping: Map<string, StoppingPeer>;
 }
 
 /**
@@ -107,38 +86,14 @@ interface ShutdownTracker {
  * through this member's report.
  */
 export function createPreStopCoordinator(dependencies: StopDependencies): PreStopCoordinator {
-  const { clock, wallClock, asked, electionCheck } = dependencies;
-  const listRejoined = trackRejoinedVoters(dependencies);
+  const { clock, wallClock, asked } = dependencies;
+  const decide = createStopDecider(dependencies);
   const waiting = new Set<PendingRequest>();
   let stop: ShutdownTracker | null = null;
   let stopPolling: () => void = () => {};
 
-  /**
-   * Decides whether the local server may shut down. Stopping the leader causes an election, so the
-   * other voters' election ports are checked if nothing else prevents the leader's shutdown.
-   */
-  function decideWithElectionCheck(): StopDecision & { readonly usesElectionCheck: boolean } {
-    const decision = decide(dependencies, stop, listRejoined(), []);
-    if (
-      decision.kind === 'held' ||
-      electionCheck === null ||
-      dependencies.report().role !== 'leader'
-    )
-      return { ...decision, usesElectionCheck: false };
-    void electionCheck.refresh();
-    const blocked = electionCheck.listBlockedVoters();
-    if (blocked?.length === 0) return { ...decision, usesElectionCheck: true };
-    const checked: StopDecision =
-      blocked === null
-        ? {
-            kind: 'held',
-            reason: "quorum-probe is still checking the other voters' election ports",
-          }
-        : decide(dependencies, stop, listRejoined(), blocked);
-    return { ...checked, usesElectionCheck: true };
-  }
-
   function beginShutdown(): ShutdownTracker {
+    stopPolling();
     stopPolling = dependencies.every(POLL_INTERVAL_MS, pollShutdown);
     return {
       since: wallClock().toISOString(),
@@ -146,7 +101,6 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
       lastRoundMs: asked().peers?.atMs ?? null,
       answeredMs: null,
       hasLeft: false,
-      alsoStopping: new Map(),
     };
   }
 
@@ -161,17 +115,24 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
     const atMs = asked().peers?.atMs ?? null;
     if (atMs !== stop.lastRoundMs) stop.roundEnds += 1;
     stop.lastRoundMs = atMs;
-    if (waiting.size > 0) respondToWaitingRequests(stop);
-    else if (stop.answeredMs !== null && clock() - stop.answeredMs >= STOP_EXPIRY_MS)
-      clearShutdown();
+    if (waiting.size > 0) respondToWaitingRequests();
+    else if (wasAnsweredBefore(stop, STOP_EXPIRY_MS)) clearShutdown();
+  }
+
+  function wasAnsweredBefore({ answeredMs }: ShutdownTracker, ageMs: number): boolean {
+    return answeredMs !== null && clock() - answeredMs >= ageMs;
   }
 
   /**
    * Responds to all waiting `/stop-allowed` requests if the shutdown is now safe, and otherwise
    * only to those that have timed out.
    */
-  function respondToWaitingRequests(now: ShutdownTracker): void {
-    const { kind, reason } = decideWithElectionCheck();
+  function respondToWaitingRequests(): void {
+    if (stop === null || wasAnsweredBefore(stop, SAME_SHUTDOWN_MS)) stop = beginShutdown();
+    const now = stop;
+    // The first poll of the other members does not count, because it may have begun before this
+    // member announced its shutdown.
+    const { kind, reason } = decide(Math.max(0, now.roundEnds - 1));
     for (const request of [...waiting]) {
       const hasTimedOut = clock() >= request.untilMs;
       if (kind === 'held' && !hasTimedOut) continue;
@@ -200,7 +161,7 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
   }
 
   dependencies.onReport(({ inQuorum }) => {
-    if (stop === null || stop.answeredMs === null) return;
+    if (stop === null || stop.answeredMs === null || waiting.size > 0) return;
     if (inQuorum === false) stop.hasLeft = true;
     // The server has restarted in the same pod and rejoined the quorum, so the shutdown is over.
     else if (inQuorum === true && stop.hasLeft) clearShutdown();
@@ -208,16 +169,15 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
 
   return {
     async decide() {
-      const first = decideWithElectionCheck();
-      if (first.usesElectionCheck) await electionCheck?.refresh();
-      const { kind, reason } = first.usesElectionCheck ? decideWithElectionCheck() : first;
+      const first = decide(null);
+      await first.portTest;
+      const { kind, reason } = first.portTest === undefined ? first : decide(null);
       return { kind, reason };
     },
     hold(waitMs, answer) {
-      stop ??= beginShutdown();
       const request: PendingRequest = { untilMs: clock() + waitMs, waitMs, answer };
       waiting.add(request);
-      respondToWaitingRequests(stop);
+      respondToWaitingRequests();
       return () => {
         if (!waiting.delete(request) || waiting.size > 0) return;
         // Every `/stop-allowed` client disconnected before it got a response, so the shutdown
@@ -238,75 +198,4 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
       }
     },
   };
-}
-
-/**
- * Decides whether the local server may shut down, based on the latest reports of all members.
- * `stop` is the pending shutdown, or null if none has been requested.
- */
-function decide(
-  dependencies: StopDependencies,
-  stop: ShutdownTracker | null,
-  rejoined: readonly string[],
-  electionPortBlocked: readonly string[],
-): StopDecision {
-  const asked = dependencies.asked();
-  const own = dependencies.report();
-  const { profile } = dependencies;
-  const observers = dependencies.observers();
-  const answers = asked.peers?.answer.answers ?? null;
-  const stopping = updateStoppingPeers(stop?.alsoStopping ?? new Map(), asked);
-  return decideIfServerMayStop({
-    model: computeClusterQuorumState(
-      buildEnsembleView({ own, answers, profile, observers }),
-      profile.quorum,
-    ),
-    name: own.member.name,
-    configuredSize: own.quorum.configuredSize ?? null,
-    stopRisk: asked.server?.status.stopRisk ?? null,
-    outForMs: measureTimeOutOfQuorum(own, dependencies.wallClock()),
-    stopping: stopping.filter(({ name }) => !observers.has(name)),
-    unresponsive: listUnresponsivePeers(asked),
-    rejoined,
-    electionPortBlocked,
-    // The first poll of the other members does not count, because it may have begun before this
-    // member announced its shutdown.
-    rounds: asked.peers === null || stop === null ? null : Math.max(0, stop.roundEnds - 1),
-  });
-}
-
-/**
- * Returns how many milliseconds this member has been out of the quorum, or null if it is not known
- * to be out.
- */
-function measureTimeOutOfQuorum(
-  { inQuorum, readiness: { state, since } }: Report,
-  now: Date,
-): number | null {
-  if (inQuorum !== false || state !== 'out' || since === null) return null;
-  return Math.max(0, now.getTime() - Date.parse(since));
-}
-
-/**
- * Updates and returns the list of peers that have announced a shutdown. A peer stays on the list if
- * its sidecar stops responding, because stale reports may still show that peer as working.
- */
-function updateStoppingPeers(
-  known: Map<string, StoppingPeer>,
-  { peers }: QueryResults,
-): StoppingPeer[] {
-  for (const [name, peer] of known) known.set(name, { ...peer, state: 'going' });
-  for (const [name, response] of peers?.answer.answers ?? []) {
-    if (response.kind !== 'answered') continue;
-    const { member, stopping } = response.report;
-    if (stopping === null) known.delete(name);
-    else known.set(name, { name, pod: member.name ?? name, state: stopping });
-  }
-  return [...known.values()];
-}
-
-function listUnresponsivePeers({ peers }: QueryResults): string[] {
-  return [...(peers?.answer.history ?? [])]
-    .filter(([, { timeouts, lastAnswerMs }]) => timeouts > 0 && lastAnswerMs !== null)
-    .map(([name]) => name);
 }

@@ -1,6 +1,5 @@
 import type { ClientRequest, IncomingMessage } from 'node:http';
-import { connect, isIP } from 'node:net';
-import type { Address } from '../model/socket.ts';
+import { isIP } from 'node:net';
 import { http, loadHttps } from '../util/node-http.ts';
 import { createBoundedBuffer } from './bounded.ts';
 
@@ -217,28 +216,4 @@ function classifyError(error: NodeJS.ErrnoException): HttpGetResult {
   // The kernel gave up connecting before the request's own timeout expired.
   if (code === 'ETIMEDOUT') return { kind: 'timeout', reason: code };
   return { kind: 'not-asked', reason: code };
-}
-
-/**
- * Checks whether a host responds on a port, without sending data. A refusal or a reset also counts,
- * because it proves that packets travel in both directions.
- */
-export function isHostReachable(
-  address: Address,
-  port: number,
-  timeoutMs: number,
-): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = connect({ host: address, port });
-    const end = (answered: boolean): void => {
-      socket.destroy();
-      resolve(answered);
-    };
-    socket.setTimeout(timeoutMs, () => end(false));
-    socket.once('connect', () => end(true));
-    socket.once('error', (error) => {
-      const code = 'code' in error ? error.code : '';
-      end(code === 'ECONNREFUSED' || code === 'ECONNRESET');
-    });
-  });
 }

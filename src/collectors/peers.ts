@@ -11,6 +11,7 @@ import {
   type ServerFault,
   SHUTDOWN_REQUEST_STATES,
 } from '../model/vocabulary.ts';
+import type { NamedVoterWeight } from '../model/vote-weights.ts';
 import { parseBoundedJson } from './bounded.ts';
 import { type HttpClientConfig, type HttpGetResult, sendHttpGetWithLimits } from './bounded-get.ts';
 import { getField, getList } from './json-fields.ts';
@@ -129,9 +130,8 @@ export function readMemberReport(value: unknown): ReadMemberReport {
   if (version === null) return { kind: 'none' };
   const schema = version === SCHEMA_VERSION ? 'same' : 'other';
   const fault = readFault(value);
-  const voters = readList(getField(value, 'ensemble', 'voters'), schema, (voter) =>
-    readText(getField(voter, 'name'), MAX_NAME_LENGTH),
-  );
+  const voters = readList(getField(value, 'ensemble', 'voters'), schema, readVoter);
+  const weights = readList(getField(value, 'quorum', 'weights'), schema, readVoterWeight);
   const report: MemberReport = {
     schema,
     at: readText(getField(value, 'at'), MAX_TIME_LENGTH),
@@ -149,7 +149,13 @@ export function readMemberReport(value: unknown): ReadMemberReport {
       votes: readCount(getField(value, 'quorum', 'votes')),
     },
     ...(fault && { fault }),
-    ...(voters.isWhole && { voters: voters.entries }),
+    ...(getField(value, 'quorum', 'atRisk') === true && { atRisk: true }),
+    ...(getField(value, 'quorum', 'leads') === true && { leads: true }),
+    ...(weights.isWhole && { weights: weights.entries }),
+    ...(voters.isWhole && {
+      voters: voters.entries.map(({ name }) => name),
+      availableVoters: voters.entries.flatMap(({ name, isAvailable }) => (isAvailable ? name : [])),
+    }),
     mesh: readEnum(getField(value, 'mesh', 'kind'), MESH_KINDS),
     links: readList(getField(value, 'links'), schema, readLink),
     peers: readList(getField(value, 'peers'), schema, readPeer),
@@ -196,6 +202,23 @@ function readList<Entry>(
     .filter((entry) => entry !== null);
   const isWhole = schema === 'same' && Array.isArray(value) && entries.length === given.length;
   return { entries, isWhole };
+}
+
+function readVoter(value: unknown): { name: string; isAvailable: boolean } | null {
+  const name = readText(getField(value, 'name'), MAX_NAME_LENGTH);
+  const isAvailable =
+    getField(value, 'state') === 'working' && getField(value, 'stopping') !== true;
+  return name === null ? null : { name, isAvailable };
+}
+
+function readVoterWeight(value: unknown): NamedVoterWeight | null {
+  const name = readText(getField(value, 'name'), MAX_NAME_LENGTH);
+  const group = readCount(getField(value, 'group'));
+  const weight = readCount(getField(value, 'weight'));
+  const groupWeight = readCount(getField(value, 'groupWeight'));
+  return name === null || group === null || weight === null || groupWeight === null
+    ? null
+    : { name, group, weight, groupWeight };
 }
 
 function readLink(value: unknown): MemberReport['links']['entries'][number] | null {

@@ -1,4 +1,5 @@
 import { MESH_KINDS, type MeshKind } from '../model/link.ts';
+import { ROLLOUT_RISKS } from '../model/rollout-risks.ts';
 import type { SocketSourceName, StatusQueryTarget } from '../model/settings.ts';
 import { DEFAULT_PROFILE } from '../profiles/index.ts';
 import {
@@ -391,6 +392,16 @@ export const ROLLOUT_OPTIONS = {
   departing: defineOption('departing', createStringOptionType('POD'), {
     help: 'The pod of a voting member that you are removing from the ensemble. This pod keeps running while the other members restart with the new member list.',
   }),
+  skip: defineOption('skip', createListOptionType(String, String, 'POD[,POD]'), {
+    help: 'Neither replace these pods nor wait for them, for example because their node is gone. The other members must keep the quorum without them.',
+  }),
+  acceptRisk: defineOption(
+    'accept-risk',
+    createListOptionType(createEnumOptionType(ROLLOUT_RISKS).parse, String, 'CODE[,CODE]'),
+    {
+      help: 'Continue despite the refusal with this code, for example because the new template is the remedy. All other checks still apply.',
+    },
+  ),
   dryRun: defineFlag('dry-run', { help: 'Print the plan and change nothing.' }),
   yes: defineFlag('yes', { short: 'y', help: 'Do not ask for confirmation.' }),
   timeoutMs: defineOption('timeout', createDurationOptionType('1s', '1440m'), {

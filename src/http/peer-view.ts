@@ -18,6 +18,7 @@ export const fingerprintPeerView = memoizeLast((report: Report): string =>
  */
 function selectFieldsForPeers(report: Report): object {
   const { schemaVersion, member, role, inQuorum, ready, verdict, quorum, stopping } = report;
+  const { size, votes, fault, atRisk, leads, weights } = quorum;
   return {
     schemaVersion,
     member,
@@ -27,8 +28,8 @@ function selectFieldsForPeers(report: Report): object {
     verdict,
     readiness: { state: report.readiness.state },
     stopping: stopping && { state: stopping.state },
-    quorum: { size: quorum.size, votes: quorum.votes, fault: quorum.fault },
-    ensemble: { voters: report.ensemble.voters.map(({ name }) => ({ name })) },
+    quorum: { size, votes, fault, atRisk, leads, weights },
+    ensemble: { voters: report.ensemble.voters },
     mesh: { kind: report.mesh.kind },
     links: report.links.map((link) => ({ role: link.role, peer: link.peer, state: link.state })),
     peers: report.peers.map(({ name, addresses, reach, status }) => ({

@@ -10,6 +10,8 @@ export type KubectlFailure =
   | 'unauthenticated'
   | 'forbidden'
   | 'not-found'
+  | 'conflict'
+  | 'disruption-budget'
   | 'no-such-kind'
   | 'no-such-program'
   | 'no-container'
@@ -203,6 +205,8 @@ export function parseKubectlError(stderr: string, code: number | null, out: Buff
 const ERROR_PATTERNS: readonly (readonly [KubectlFailure, RegExp])[] = [
   ['unauthenticated', LOGIN_ERROR],
   ['forbidden', /\(Forbidden\)|is forbidden/i],
+  ['conflict', /\(Conflict\)|the object has been modified/],
+  ['disruption-budget', /violate the pod's disruption budget/],
   ['no-such-kind', /doesn't have a resource type|could not find the requested resource/i],
   ['no-container', /container not found|container .* is not running|current phase is/i],
   [

@@ -19,6 +19,7 @@ const metadata = z.looseObject({
   namespace: text,
   uid: text,
   generation: number,
+  resourceVersion: text,
   creationTimestamp: text,
   deletionTimestamp: text,
   labels,

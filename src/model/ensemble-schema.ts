@@ -62,6 +62,10 @@ export const ensembleReportSchema = z
         state: oneOf(VOTER_STATES).describe(
           "The voter's state. Only `working` voters count toward the quorum.",
         ),
+        stopping: z
+          .literal(true)
+          .optional()
+          .describe("Present if another member's sidecar has announced that this voter will stop."),
       }),
     ).describe('The state of each voter that is known by name.'),
     troubles: list(problem).describe(

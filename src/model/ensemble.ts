@@ -1,6 +1,7 @@
 import type * as z from 'zod';
 import { formatDuration } from './duration.ts';
 import type { ensembleDocumentSchema } from './ensemble-schema.ts';
+import type { MemberReport } from './evidence.ts';
 import type { Report } from './report.ts';
 import type { Immutable } from './vocabulary.ts';
 
@@ -18,6 +19,15 @@ export type EnsembleTopology = Omit<
   EnsembleStatusDocument,
   'schemaVersion' | 'verdict' | 'summary' | 'size' | 'inQuorum' | 'spare' | 'voters' | 'troubles'
 >;
+
+/** The topology together with the reports from which it was merged. */
+export interface EnsembleView extends EnsembleTopology {
+  /** The available reports, by the member names that the local sidecar uses. */
+  readonly reports: ReadonlyMap<string, MemberReport>;
+  /** Translates a name or address in any report to the name that the local sidecar uses. */
+  readonly resolveName: (nameOrAddress: string) => string;
+}
+
 export type EnsembleMember = EnsembleTopology['members'][number];
 /** The result of the latest request to a member's quorum-probe sidecar. */
 export type SidecarRequestResult = EnsembleMember['probe'];
@@ -144,8 +154,8 @@ function formatProblem({ kind, text, since }: EnsembleProblem, nowMs: number): s
  * members and connections.
  */
 export function buildEnsembleStatusDocument(
-  { ensemble }: Report,
-  view: EnsembleTopology,
+  { ensemble }: Pick<Report, 'ensemble'>,
+  { reports, resolveName, ...topology }: EnsembleView,
 ): EnsembleStatusDocument {
-  return { schemaVersion: 1, ...ensemble, ...view };
+  return { schemaVersion: 1, ...ensemble, ...topology };
 }

@@ -173,6 +173,13 @@ export const envoyResponseSchema = z.discriminatedUnion('kind', [
 const definePartialList = <Entry extends z.ZodType>(entry: Entry) =>
   z.strictObject({ entries: z.array(entry).max(512), isWhole: z.boolean() });
 
+/** Validates a `VoterWeight`. `vote-weights.ts` documents the fields. */
+export const voterWeightSchema = z.strictObject({
+  group: countSchema,
+  weight: countSchema,
+  groupWeight: countSchema,
+});
+
 /**
  * The fields that quorum-probe reads from the report of a peer's sidecar. That sidecar may run a
  * different release, so an unrecognized value becomes null or `unknown`, or is dropped from its
@@ -207,6 +214,14 @@ export const memberReportSchema = z.strictObject({
    * report them.
    */
   voters: z.array(printableTextSchema).optional(),
+  /** Those of `voters` that work and have not announced a stop. */
+  availableVoters: z.array(printableTextSchema).optional(),
+  /** Absent if every voter has one vote. */
+  weights: z.array(voterWeightSchema.extend({ name: printableTextSchema })).optional(),
+  /** Present if the peer could not take part in the next election. */
+  atRisk: z.literal(true).optional(),
+  /** Present if the peer's server says that it is the leader. */
+  leads: z.literal(true).optional(),
   mesh: z.enum(MESH_KINDS).nullable().default(null),
   links: definePartialList(
     z.strictObject({

@@ -183,6 +183,11 @@ const advice = z
       givesUp: optional.describe(
         'A phrase that says when a server without a majority stops serving, such as "after its election timeout". It must start with "after" or "when".',
       ),
+      discardData: sentence
+        .optional()
+        .describe(
+          "How to move a member's data aside so that it copies the data from the others, as a phrase that starts with a verb.",
+        ),
       withoutQuorum: sentence
         .default('Writes and consistent reads fail.')
         .describe('What the loss of the quorum means for clients, in a sentence.'),

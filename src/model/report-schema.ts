@@ -463,6 +463,28 @@ export const reportSchema = z
       fault: oneOf(SERVER_FAULTS)
         .optional()
         .describe('Why the local server does not work. Absent if no fault is observed.'),
+      atRisk: z
+        .literal(true)
+        .optional()
+        .describe(
+          'Present if this member is in a quorum but could not take part in the next election. The finding `quorum-at-risk` says why.',
+        ),
+      leads: z
+        .literal(true)
+        .optional()
+        .describe('Present if the monitored server says that it is the leader.'),
+      weights: list(
+        z.strictObject({
+          name: text.describe("The voter's name."),
+          group: count.describe('A number that the voters of one group share.'),
+          weight: count.describe("The weight of the voter's vote within its group."),
+          groupWeight: count.describe('The total weight of the group.'),
+        }),
+      )
+        .optional()
+        .describe(
+          'Present if the votes are weighted. A quorum then needs more than half of the weight in more than half of the groups.',
+        ),
       source: oneOf(['server'])
         .optional()
         .describe(

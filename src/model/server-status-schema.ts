@@ -1,11 +1,12 @@
 import * as z from 'zod';
-import { countSchema, printableTextSchema } from './evidence-schema.ts';
+import { countSchema, printableTextSchema, voterWeightSchema } from './evidence-schema.ts';
 import { MAX_SERVER_MEMBERS, SERVER_ROLES, SERVER_STATES } from './server-status.ts';
 
 const memberSchema = z.strictObject({
   hosts: z.array(printableTextSchema).max(8),
   voter: z.boolean(),
   self: z.boolean(),
+  weight: voterWeightSchema.optional(),
 });
 
 /** Validates a `ServerStatus` that was saved to a file. `server-status.ts` documents the fields. */

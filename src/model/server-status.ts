@@ -1,3 +1,5 @@
+import type { VoterWeight } from './vote-weights.ts';
+
 export const SERVER_STATES = [
   /** The server reports that it is part of a working cluster. This can be stale after a network partition. */
   'serving',
@@ -31,6 +33,8 @@ export interface ServerMember {
    * is found by comparing `hosts` with the pod's addresses.
    */
   readonly self: boolean;
+  /** Absent if every voter has one vote. */
+  readonly weight?: VoterWeight | undefined;
 }
 
 /** The counters that show whether the monitored server is still committing transactions. */

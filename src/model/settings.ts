@@ -1,6 +1,7 @@
 import type { MeshKind } from './link.ts';
 import type { PodIdentity } from './names.ts';
 import type { Heartbeat, Profile } from './profile.ts';
+import type { WeightedVoterGroup } from './vote-weights.ts';
 
 export interface HostName {
   /** The name as configured, or the address in its shortest form. */
@@ -15,22 +16,6 @@ export interface ConfiguredEnsembleMember extends HostName {
   readonly also?: readonly HostName[];
 }
 
-/**
- * A group of members in a cluster with weighted votes. The group counts toward the quorum if
- * members with more than half of its total weight are present.
- */
-export interface WeightedVoterGroup {
-  /** The weight of all servers in the group, including those that do not vote. */
-  readonly totalWeight: number;
-  /** The weight of each voter, by configured name. */
-  readonly weights: ReadonlyMap<string, number>;
-}
-
-/** The configuration of a cluster with weighted votes. Each voting member belongs to one group. */
-export interface VoteWeights {
-  readonly groups: readonly WeightedVoterGroup[];
-}
-
 /** Defines a quorum other than a simple majority. */
 export type QuorumVerifier =
   | { readonly kind: 'weights'; readonly groups: readonly WeightedVoterGroup[] }
@@ -39,24 +24,6 @@ export type QuorumVerifier =
    * alone (the server's `QuorumOracleMaj` class).
    */
   | { readonly kind: 'oracle' };
-
-/**
- * Returns true if the named voters hold more than half of the weight in more than half of the groups. Groups
- * without weight are ignored, as in the server's `QuorumHierarchical`.
- */
-export function hasWeightedQuorum({ groups }: VoteWeights, voters: ReadonlySet<string>): boolean {
-  const counting = groups.filter(({ totalWeight }) => totalWeight > 0);
-  const won = counting.filter(({ totalWeight, weights }) => {
-    let weight = 0;
-    for (const [name, own] of weights) if (voters.has(name)) weight += own;
-    return 2 * weight > totalWeight;
-  });
-  return 2 * won.length > counting.length;
-}
-
-export function listWeightedVoters({ groups }: VoteWeights): string[] {
-  return groups.flatMap(({ weights }) => [...weights.keys()]);
-}
 
 /**
  * What the configuration says about the cluster's members: their names, only their number, or

@@ -37,6 +37,7 @@ export const zookeeper: Profile = {
     resolvesNames: 'it resolves names again when it redials',
     staleAddress: 'Java caches the old address for networkaddress.cache.ttl (30 s by default).',
     givesUp: 'after syncLimit ticks',
+    discardData: 'move version-2 in its dataDir and dataLogDir to a backup folder, and keep myid',
     withoutQuorum: 'ZooKeeper serves no clients until a majority is back.',
   },
   ownWord: 'srvr',

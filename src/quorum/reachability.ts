@@ -1,9 +1,10 @@
 import { detectTcpStall, hasReceivedDataRecently, MAX_RECENT_DATA_AGE_MS } from '../links/stall.ts';
 import type { PeerQueryHistory, PeerResponse } from '../model/evidence.ts';
 import { getQuorumPort, needsMajority, type QuorumRule } from '../model/profile.ts';
-import { hasWeightedQuorum, listWeightedVoters, type QuorumVerifier } from '../model/settings.ts';
+import type { QuorumVerifier } from '../model/settings.ts';
 import type { Address, Socket } from '../model/socket.ts';
 import type { PeerReachabilityState } from '../model/vocabulary.ts';
+import { hasWeightedQuorum, listWeightedVoters } from '../model/vote-weights.ts';
 import { getHeartbeatSettings, HEARTBEAT_INTERVALS_UNTIL_LATE } from './heartbeat.ts';
 import type { QuorumEvaluationInput } from './input.ts';
 import { getConnectionsByPortName, groupSocketsByPeer } from './links.ts';

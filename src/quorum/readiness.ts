@@ -2,6 +2,7 @@ import { isLocalPodDnsName, type PodIdentity } from '../model/names.ts';
 import { isPeerPort } from '../model/profile.ts';
 import { getReadinessOverride, type Readiness } from '../model/readiness.ts';
 import { getConditionAge } from './conditions.ts';
+import { listOwnVoterLists } from './ensemble/quorum-model.ts';
 import { isNewVoterRiskingSplitBrain } from './ensemble/split-brain.ts';
 import type { BootstrapReadinessState, Evaluation } from './evaluation.ts';
 import { getMajoritySize, listRequiredPorts, type Member, resolveMembers } from './members.ts';
@@ -60,7 +61,7 @@ export function evaluateReadiness(
   else if (pod !== null) result = { kind: 'ready', by: 'missing-pod', pod };
   // Keep a newly added pod unready if its voter list risks a split brain. This stops the rollout
   // before the StatefulSet controller replaces any original member.
-  if (isNewVoterRiskingSplitBrain(input.model.voterLists, settings.podName))
+  if (isNewVoterRiskingSplitBrain(listOwnVoterLists(input.model.members), settings.podName))
     result = { kind: 'out' };
   const isSame = result.kind === before.readiness.kind;
   const sinceMs = isSame ? before.readiness.sinceMs : nowMs;

@@ -9,6 +9,7 @@ import type {
   EvaluationSettings,
   HostName,
 } from '../model/settings.ts';
+import { groupVoterWeights } from '../model/vote-weights.ts';
 import {
   findMemberByAddress,
   getCustomQuorumDefinition,
@@ -37,9 +38,12 @@ export function preferServerReportedMembers(
   observation: Pick<Observation, 'asked' | 'names' | 'podAddresses'>,
 ): Ensemble {
   const entries = observation.asked.server?.status.members ?? null;
-  // Keep the configured members if they have a custom quorum definition such as vote weights,
-  // because the server's member list does not include it.
-  if (entries === null || getCustomQuorumDefinition(configured) !== null) return configured;
+  // Keep the configured members if they have a custom quorum definition that the server's member
+  // list does not include, such as an external tiebreaker.
+  const isWeighted = entries?.some(({ weight }) => weight !== undefined) === true;
+  const definition = getCustomQuorumDefinition(configured);
+  if (entries === null || definition?.kind === 'oracle' || (definition !== null && !isWeighted))
+    return configured;
   return mergeMemberListsCached(
     configured,
     entries,
@@ -92,8 +96,18 @@ function mergeMemberLists(
       added.some(({ name, literal }) => !literal && !names.has(name)));
   if (mayBeAliases || listedNames.size < listed.length) return configured;
   if (self !== undefined && !listedNames.has(self.name)) listed.push({ ...self, observer: true });
-  if (configured.kind === 'members') return { ...configured, members: listed };
-  const ensemble: Ensemble = { kind: 'members', members: listed };
+  const weights = groupVoterWeights(
+    listed.flatMap(({ name }, index) => {
+      const weight = entries[index]?.weight;
+      return weight === undefined ? [] : [{ name, ...weight }];
+    }),
+  );
+  const ensemble: Ensemble = {
+    kind: 'members',
+    members: listed,
+    ...(weights && { verifier: { kind: 'weights', ...weights } }),
+  };
+  if (configured.kind === 'members') return { ...configured, ...ensemble };
   return resolveMembers(ensemble, names, podName, podAddresses).some((member) => member.self)
     ? ensemble
     : configured;

@@ -24,6 +24,7 @@ import type {
   Verdict,
 } from '../model/report.ts';
 import { createTcpStateCounts } from '../model/socket.ts';
+import { describeLocalVote } from '../quorum/ensemble/evaluate-ensemble.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import {
   getConnectionsByPortName,
@@ -55,7 +56,7 @@ export function buildReport(evaluation: Evaluation): Report {
     readiness: reportReadiness(readiness, observation, checks, findings),
     bootstrap: getReadinessOverride(readiness) !== null,
     verdict: decideVerdict(quorumStatus, readiness, checks, findings),
-    quorum: reportQuorum(evaluation),
+    quorum: reportQuorum(evaluation, findings),
     checks,
     findings,
     ports: reportPorts(evaluation),
@@ -81,7 +82,7 @@ function decideVerdict(
   return hasProblem ? 'degraded' : 'healthy';
 }
 
-function reportQuorum(evaluation: Evaluation): Report['quorum'] {
+function reportQuorum(evaluation: Evaluation, findings: readonly Finding[]): Report['quorum'] {
   const { size, majority, votes, margin, voterSource, configuredEnsemble } = evaluation;
   const { fault } = evaluation.quorumStatus;
   return {
@@ -90,6 +91,8 @@ function reportQuorum(evaluation: Evaluation): Report['quorum'] {
     votes,
     margin,
     ...(fault && { fault }),
+    ...(findings.some(({ code }) => code === 'quorum-at-risk') && { atRisk: true }),
+    ...describeLocalVote(evaluation, evaluation.quorumStatus),
     ...(voterSource === 'server' && {
       source: voterSource,
       configuredSize: countVoters(configuredEnsemble),

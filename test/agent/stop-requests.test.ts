@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { createElectionPortCheck } from '../../src/agent/election-check.ts';
 import { createPreStopCoordinator, type PreStopResponse } from '../../src/agent/stop-requests.ts';
+import type { PortState } from '../../src/collectors/port-test.ts';
 import {
   NO_QUERY_RESULTS,
   type PeerResponse,
@@ -43,7 +44,8 @@ function describeMember(self: string): Partial<Report> {
 /** Creates one of three members. The test controls its clock and the responses of its peers. */
 function createMember(
   own: Partial<Report> = {},
-  isBlocked?: (address: string) => Promise<boolean>,
+  probePort?: (address: string) => Promise<PortState>,
+  { isStarting = false } = {},
 ) {
   let nowMs = 0;
   let report: Report = createLeaderReport({
@@ -59,10 +61,16 @@ function createMember(
     onReport: (listener) => listeners.add(listener),
     asked: () => asked,
     profile: zookeeper,
-    electionCheck: isBlocked
+    queries: {
+      server: true,
+      get peers() {
+        return asked.peers !== null;
+      },
+    },
+    electionCheck: probePort
       ? createElectionPortCheck({
           clock: () => nowMs,
-          isBlocked,
+          probePort,
           listOtherMembers: () =>
             OTHERS.map((name) => ({ name, voter: true, addresses: [`address of ${name}`] })),
         })
@@ -81,6 +89,10 @@ function createMember(
       };
     },
   });
+  if (!isStarting) {
+    for (const listener of listeners) listener(report);
+    nowMs += 5_000;
+  }
   return {
     requests,
     states,
@@ -169,7 +181,7 @@ test('a waiting request times out and reports why the shutdown was unsafe', () =
     {
       kind: 'timed-out',
       reason:
-        'the server could not be stopped safely within 5 s: 1 working voter would remain, and a majority needs 2',
+        'the server could not be stopped safely within 5 s: 1 working voter would remain, and a majority needs 2; not confirmed: zk-0',
     },
   ]);
   // The kubelet stops the server anyway, so the peers must be told.
@@ -213,7 +225,7 @@ test('the shutdown announcement is cleared if the server rejoins in the same pod
 test('the shutdown announcement expires if the server keeps running', () => {
   const { requests, pass, report } = createMember();
   requests.hold(60_000, () => {});
-  pass(119_000);
+  pass(29_000);
   assert.equal(report().stopping?.state, 'going');
   pass(1_000);
   assert.equal(report().stopping, null);
@@ -223,7 +235,12 @@ test('a repeated request is decided again', () => {
   const { requests, updateReport, pass, report } = createMember();
   const { answers, recordResponse } = createResponseRecorder();
   requests.hold(60_000, recordResponse);
-  updateReport({ quorum: { size: 3, majority: 2, votes: 2, margin: 0 } });
+  const { peers, links } = report();
+  updateReport({
+    quorum: { size: 3, majority: 2, votes: 2, margin: 0 },
+    peers: peers.map((peer, at) => (at === 0 ? { ...peer, status: 'missing' } : peer)),
+    links: links.slice(1),
+  });
   requests.hold(60_000, recordResponse);
   pass(1_000);
   assert.equal(answers.length, 1);
@@ -273,7 +290,8 @@ test('all members may stop together even if the first is already gone', () => {
   const { answers, recordResponse } = createResponseRecorder();
   completePeerPoll({ 'zk-0': { ...LEARNER, ...STOPPING }, 'zk-2': {} });
   requests.hold(60_000, recordResponse);
-  for (let count = 0; count < 3; count += 1) completePeerPoll({ 'zk-2': STOPPING }, 'refused');
+  for (let count = 0; count < 3; count += 1)
+    completePeerPoll({ 'zk-2': { stopping: { ...STOPPING.stopping, state: 'held' } } }, 'refused');
   assert.match(answers[0]?.reason ?? '', /3 of the 3 voters are stopping/);
 });
 
@@ -289,22 +307,31 @@ test('a shutdown is delayed until a voter that rejoined has been healthy for fiv
   assert.equal((await requests.decide()).kind, 'allowed');
 });
 
-test("the leader may not stop while a needed voter's election port is blocked", async () => {
-  const isBlocked = mock.fn(async (address: string) => address === 'address of zk-2');
-  const { requests, completePeerPoll, pass } = createMember({}, isBlocked);
-  completePeerPoll({ 'zk-0': {}, 'zk-2': {} });
-  const { kind, reason } = await requests.decide();
-  assert.equal(kind, 'held');
-  assert.match(reason, /election port of zk-2/);
-  await requests.decide();
-  assert.equal(isBlocked.mock.callCount(), 2, 'a repeated request opens no new connection');
-  isBlocked.mock.mockImplementation(async () => false);
-  pass(3_000);
-  assert.equal((await requests.decide()).kind, 'allowed');
-});
+for (const [member, state] of [
+  [{}, 'silent'],
+  [{}, 'refused'],
+  [LEARNER, 'refused'],
+] as const) {
+  test(`a ${'role' in member ? 'follower' : 'leader'} is held while a needed voter's election port is ${state}`, async () => {
+    const probePort = mock.fn(
+      async (address: string): Promise<PortState> =>
+        address === 'address of zk-2' ? state : 'open',
+    );
+    const { requests, completePeerPoll, pass } = createMember(member, probePort);
+    completePeerPoll({ 'zk-0': {}, 'zk-2': {} });
+    const { kind, reason } = await requests.decide();
+    assert.equal(kind, 'held');
+    assert.match(reason, /election port of zk-2/);
+    await requests.decide();
+    assert.equal(probePort.mock.callCount(), 2, 'a repeated request opens no new connection');
+    probePort.mock.mockImplementation(async () => 'open');
+    pass(3_000);
+    assert.equal((await requests.decide()).kind, 'allowed');
+  });
+}
 
 test('a waiting leader stops only after the election ports have been checked', async () => {
-  const { requests, completePeerPoll, pass } = createMember({}, async () => false);
+  const { requests, completePeerPoll, pass } = createMember({}, async () => 'open');
   const responses: string[] = [];
   completePeerPoll({ 'zk-0': {}, 'zk-2': {} });
   requests.hold(60_000, ({ kind }) => responses.push(kind));
@@ -315,12 +342,41 @@ test('a waiting leader stops only after the election ports have been checked', a
   assert.deepEqual(responses, ['allowed']);
 });
 
-test('a follower stops without connecting to any election port', async () => {
-  const isBlocked = mock.fn(async () => true);
-  const { requests, completePeerPoll } = createMember({ role: 'learner' }, isBlocked);
-  completePeerPoll({ 'zk-0': {}, 'zk-2': { role: 'learner' } });
+test('a sidecar that has just started holds every stop', async () => {
+  const { requests, updateReport, report, pass } = createMember({}, undefined, {
+    isStarting: true,
+  });
+  const { scan } = report();
+  updateReport({ scan: { ...scan, at: null } });
+  pass(10_000);
+  assert.equal((await requests.decide()).kind, 'held');
+  updateReport({ scan });
+  assert.equal((await requests.decide()).kind, 'held');
+  pass(5_000);
   assert.equal((await requests.decide()).kind, 'allowed');
-  assert.equal(isBlocked.mock.callCount(), 0);
+});
+
+test('outdated results of the peer requests approve no stop', async () => {
+  const { requests, completePeerPoll, pass } = createMember(LEARNER);
+  completePeerPoll({ 'zk-0': LEARNER, 'zk-2': {} });
+  assert.equal((await requests.decide()).kind, 'allowed');
+  pass(11_000);
+  assert.equal((await requests.decide()).kind, 'held');
+});
+
+test('a real stop takes its turn again after an earlier request', () => {
+  const { requests, completePeerPoll, report } = createMember(LEARNER);
+  const { answers, recordResponse } = createResponseRecorder();
+  const pollRepeatedly = (first: Partial<Report>) => {
+    for (let count = 0; count < 6; count += 1) completePeerPoll({ 'zk-0': first, 'zk-2': {} });
+  };
+  pollRepeatedly(LEARNER);
+  requests.hold(1, () => {});
+  pollRepeatedly(LEARNER);
+  assert.equal(report().stopping?.state, 'going');
+  requests.hold(60_000, recordResponse);
+  pollRepeatedly({ ...LEARNER, ...STOPPING });
+  assert.deepEqual([answers, report().stopping?.state], [[], 'held']);
 });
 
 test('a rejoined voter is not relied on until its sidecar has reported for five seconds', async () => {

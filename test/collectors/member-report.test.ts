@@ -90,7 +90,10 @@ test('a missing or malformed field becomes unknown without affecting the others'
   for (const key of Object.keys(createLeaderReport())) {
     if (key === 'schemaVersion') continue;
     const expected = { ...parseValidReport(REPORT), ...UNKNOWN[key] };
-    if (key === 'ensemble') delete expected.voters;
+    if (key === 'ensemble') {
+      delete expected.voters;
+      delete expected.availableVoters;
+    }
     assert.deepEqual(
       parseValidReport({ ...createLeaderReport(), [key]: undefined }),
       expected,

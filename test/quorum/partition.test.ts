@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import type { EnsembleTopology } from '../../src/model/ensemble.ts';
+import type { EnsembleView } from '../../src/model/ensemble.ts';
 import type { PeerResponse } from '../../src/model/evidence.ts';
 import {
   PEER_REACHABILITY_STATES,
@@ -46,7 +46,7 @@ interface Members {
   readonly addressOf?: (from: string, to: string) => string;
 }
 
-function buildView(reportReach: ReachReporter, members: Members = {}): EnsembleTopology {
+function buildView(reportReach: ReachReporter, members: Members = {}): EnsembleView {
   const { names = ALL, inQuorum = () => true, unasked = [] } = members;
   const self = members.self ?? names[0] ?? '';
   const addressOf = members.addressOf ?? ((_from, to) => `10.0.0.${to.slice(3)}`);
@@ -80,7 +80,7 @@ function buildView(reportReach: ReachReporter, members: Members = {}): EnsembleT
   });
 }
 
-const once = (view: EnsembleTopology) =>
+const once = (view: EnsembleView) =>
   findPersistentNetworkPartition(view, {
     conditions: new Map(),
 
@@ -89,7 +89,7 @@ const once = (view: EnsembleTopology) =>
   });
 
 /** Returns a function that evaluates consecutive scans. */
-function startEvaluations(): (nowMs: number, view: EnsembleTopology) => PartialPartition | null {
+function startEvaluations(): (nowMs: number, view: EnsembleView) => PartialPartition | null {
   let held: ConditionAges = new Map();
   return (nowMs, view) => {
     const lasting = { conditions: held, nowMs, persistMs: 10_000 };
@@ -313,7 +313,7 @@ test('pairs are not enumerated for thousands of members', () => {
 });
 
 test('the summary names the partitioned pairs in a one-shot scan too', () => {
-  const troublesOf = (view: EnsembleTopology) =>
+  const troublesOf = (view: EnsembleView) =>
     summarizeEnsembleHealth(view, zookeeper.quorum, view).ensemble.troubles;
   const [pair] = troublesOf(buildView(partitionPairs([2, 3]), { names: ALL.slice(0, 3) }));
   assert.equal(pair?.kind, 'cut');

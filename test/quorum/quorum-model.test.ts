@@ -3,9 +3,10 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { checkQuorumIfMembersStop } from '../../src/quorum/ensemble/quorum-model.ts';
+import { getVoterState } from '../../src/quorum/ensemble/member-facts.ts';
 import { findSplitBrainRisk } from '../../src/quorum/ensemble/split-brain.ts';
 import { computeMajorityThreshold } from '../../src/quorum/members.ts';
+import { assessStop } from '../../src/quorum/stop/assess-stop.ts';
 import { listCodes } from './scans.ts';
 import { MEMBER_CONDITIONS, simulate, toAddress } from './simulated-ensemble.ts';
 
@@ -37,14 +38,13 @@ test('a report never contradicts itself', () => {
       assert.equal(ensemble.voters[self]?.state === 'working', ready);
       assert.deepEqual(
         ensemble.voters,
-        model.members.map(({ name, state }) => ({ name, state })),
+        model.members.map((one) => ({ name: one.name, state: getVoterState(one) })),
       );
       assert.ok((ensemble.inQuorum ?? 0) + failed.length <= scenario.conditions.length);
       assert.ok((ensemble.spare ?? 0) >= 0);
       if (ensemble.verdict === 'healthy') assert.ok(ready && failed.length === 0);
       if (ensemble.verdict === 'broken') assert.ok(!ready && (quorum.margin ?? -1) < 0);
-      if ((ensemble.spare ?? 0) > 0)
-        assert.equal(checkQuorumIfMembersStop(model, [toAddress(self)]).outcome, 'kept');
+      if ((ensemble.spare ?? 0) > 0) assert.equal(assessStop(model, toAddress(self)).kind, 'safe');
       if (!ready) return;
       assert.ok((quorum.margin ?? 0) >= 0);
       assert.ok(
@@ -62,7 +62,7 @@ test('a stop keeps the quorum only if a healthy majority that can reach each oth
   fc.assert(
     fc.property(scenarios, ({ conditions, stalls, self }) => {
       const { model } = simulate({ profile: redisSentinel, conditions, stalls })(self);
-      if (checkQuorumIfMembersStop(model, [toAddress(self)]).outcome !== 'kept') return;
+      if (assessStop(model, toAddress(self)).kind !== 'safe') return;
       const healthy = conditions.flatMap((condition, index) =>
         condition === 'healthy' && index !== self ? [index] : [],
       );
@@ -131,5 +131,5 @@ test('a pod that is added in a step from three to five voters stays unready, and
     listSizes: [3, 3, 3, 4],
   })(3);
   assert.deepEqual([report.ready, model.splitBrainRisk], [true, null]);
-  assert.equal(checkQuorumIfMembersStop(model, [toAddress(1)]).outcome, 'kept');
+  assert.equal(assessStop(model, toAddress(1)).kind, 'safe');
 });

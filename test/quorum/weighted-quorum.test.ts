@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Ensemble, VoteWeights } from '../../src/model/settings.ts';
+import type { Ensemble } from '../../src/model/settings.ts';
+import type { VoteWeights } from '../../src/model/vote-weights.ts';
 import { listens, POD, PROXY, row } from '../links/rows.ts';
 import { peers, silent } from './asked-evidence.ts';
 import { getCheckStatus, getFinding, listByAddress, listCodes, scanOnce } from './scans.ts';

@@ -1,4 +1,8 @@
-import type { EnsembleStatusDocument, EnsembleTopology } from '../../src/model/ensemble.ts';
+import {
+  buildEnsembleStatusDocument,
+  type EnsembleStatusDocument,
+  type EnsembleTopology,
+} from '../../src/model/ensemble.ts';
 import type { PeerResponse } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
@@ -40,7 +44,7 @@ export function buildEvidence([own, ...peers]: readonly Report[]): EnsembleViewI
 export function buildDocument(evidence: EnsembleViewInput): EnsembleStatusDocument {
   const view = buildEnsembleView(evidence);
   const { ensemble } = summarizeEnsembleHealth(view, zookeeper.quorum, evidence.own);
-  return { schemaVersion: 1, ...ensemble, ...view };
+  return buildEnsembleStatusDocument({ ensemble }, view);
 }
 
 export async function capturedDocument(moment: string): Promise<EnsembleStatusDocument> {

@@ -18,6 +18,8 @@ interface ClusterNode {
   readonly id: string;
   readonly masterId: string;
   readonly isFailing: boolean;
+  /** True for a master without slots that has failed, which is how a failover leaves the old master. */
+  readonly wasFailedOver: boolean;
   readonly member: ServerMember;
 }
 
@@ -37,18 +39,20 @@ async function queryCluster(send: RedisCommandSender): Promise<ServerStatus> {
   const nodes = typeof nodeList === 'string' ? nodeList.split('\n').flatMap(parseNode) : [];
   const members = validateReportedMemberList(nodes.map(({ member }) => member));
   const slotProblem = describeSlotProblem(info);
+  const stopRisk = describeStopRisk(nodes, typeof replication === 'string' ? replication : '');
   if (/^cluster_state:ok$/m.test(info)) {
     // If `cluster-require-full-coverage` is off, Redis reports `ok` even though some hash slots are
     // unavailable, so those slots are reported as a warning.
     return createServerStatus('serving', {
       members,
       warning: slotProblem,
-      stopRisk: describeStopRisk(nodes, typeof replication === 'string' ? replication : ''),
+      stopRisk,
     });
   }
   const cause = slotProblem ?? 'the node has not rejoined a majority of the masters';
   return createServerStatus('not-serving', {
     members,
+    stopRisk,
     reason: `Redis reports cluster_state:fail because ${cause}`,
   });
 }
@@ -62,7 +66,7 @@ function describeSlotProblem(info: string): string | null {
 
 /**
  * Returns a warning if stopping this Redis node would leave its hash slots without a working copy,
- * and null otherwise. A master without any replica gets no warning, because delaying its shutdown
+ * and null otherwise. A master that never had a replica gets no warning, because delaying its shutdown
  * would not make the shutdown safer.
  */
 function describeStopRisk(nodes: readonly ClusterNode[], replication: string): string | null {
@@ -77,10 +81,13 @@ function describeStopRisk(nodes: readonly ClusterNode[], replication: string): s
   // long before the replica has copied the master's data.
   const lacksSyncedReplica =
     replication.includes('role:master') && !replication.includes('state=online');
-  return shardPeers.length > 0 &&
-    (lacksSyncedReplica || shardPeers.every(({ isFailing }) => isFailing))
-    ? 'this node is the last working copy of its hash slots'
-    : null;
+  // After a failover, the old master belongs to no shard until it returns as a replica. A master
+  // without a replica may then be the node that took over from it.
+  const isLastCopy =
+    shardPeers.length === 0
+      ? self.member.voter && nodes.some(({ wasFailedOver }) => wasFailedOver)
+      : lacksSyncedReplica || shardPeers.every(({ isFailing }) => isFailing);
+  return isLastCopy ? 'this node is the last working copy of its hash slots' : null;
 }
 
 /** Parses `ID IP:PORT@BUS[,HOSTNAME] FLAGS MASTER PING PONG EPOCH LINK SLOT...`. */
@@ -100,5 +107,6 @@ function parseNode(line: string): ClusterNode[] {
   );
   if (hosts.length === 0 && !voter && !self) return [];
   const isFailing = link !== 'connected' || flags.some((flag) => flag.startsWith('fail'));
-  return [{ id, masterId, isFailing, member: { hosts, voter, self } }];
+  const wasFailedOver = isFailing && !voter && flags.includes('master');
+  return [{ id, masterId, isFailing, wasFailedOver, member: { hosts, voter, self } }];
 }

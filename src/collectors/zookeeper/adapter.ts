@@ -75,7 +75,10 @@ export function createZooKeeperAdapter({
       const { status, srvr } = await queryStatus(target);
       if (srvr?.kind !== 'serving' || status.commits === null) {
         previous = null;
-        return { status, srvr };
+        // During an election, the sidecar falls back to its configured members. Those have no
+        // weights, so a weighted list stays in use.
+        const isWeighted = config.members?.some(({ weight }) => weight !== undefined);
+        return { status: isWeighted ? { ...status, members: config.members } : status, srvr };
       }
       // Read the member list again in two cases:
       // 1. The server has just started to serve, so the list may have changed.

@@ -1,4 +1,5 @@
 import type { ServerMember } from '../../model/server-status.ts';
+import { listVoterWeights } from '../../model/vote-weights.ts';
 import { validateReportedMemberList } from '../server/adapter.ts';
 import { openConnection, RequestError, type ServerTarget } from '../server/connection.ts';
 import { parseMembersFile } from './parse-members-file.ts';
@@ -21,10 +22,7 @@ const REPLY_HEADER_BYTES = 16;
 const SELF = 'self.invalid';
 
 export interface ZooKeeperMembershipConfig {
-  /**
-   * The members that ZooKeeper reports. Null if its member list is empty or unreadable, or if it
-   * uses weighted votes, which this type cannot represent.
-   */
+  /** The members that ZooKeeper reports. Null if its member list is empty or unreadable. */
   readonly members: readonly ServerMember[] | null;
   /** True if ZooKeeper's dynamic reconfiguration can change the member list without a restart. */
   readonly isDynamic: boolean;
@@ -71,14 +69,21 @@ export async function readMembershipZnode(
 export function parseMembershipZnode(text: string): ZooKeeperMembershipConfig {
   const isDynamic = /^version=0*[1-9a-f]/m.test(text);
   const file = parseMembersFile(text, SELF);
-  if (file.kind === 'invalid' || file.ensemble.verifier !== undefined)
-    return { members: null, isDynamic };
+  if (file.kind === 'invalid') return { members: null, isDynamic };
+  const { verifier } = file.ensemble;
+  const weights = new Map(
+    (verifier?.kind === 'weights' ? listVoterWeights(verifier) : []).map(({ name, ...weight }) => [
+      name,
+      weight,
+    ]),
+  );
   const members = file.ensemble.members.map(({ name, also = [], observer }) => {
     const hosts = [name, ...also.map((host) => host.name)];
     return {
       hosts: hosts.filter((host) => host !== SELF),
       voter: !observer,
       self: hosts.includes(SELF),
+      ...(weights.has(name) && { weight: weights.get(name) }),
     };
   });
   return { members: validateReportedMemberList(members), isDynamic };

@@ -53,7 +53,7 @@ export async function diagnose(args: readonly string[], io: DiagnoseIo): Promise
       return printDiagnosis(diagnosis, settings, io);
     }
     const collection = applyDetectionOverrides(await loadCollectedData(source.path), overrides);
-    return printDiagnosis(analyzeCollectedData(collection, overrides), settings, io);
+    return printDiagnosis(analyzeCollectedData(collection, overrides).diagnosis, settings, io);
   } catch (error) {
     return reportUsageError(error, io);
   }

@@ -1,7 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { createKubectl } from '../../kubernetes/kubectl.ts';
-import { analyzeEnsemble } from './analyze/analyze.ts';
-import type { EnsembleDiagnosis } from './analyze/schema.ts';
+import {
+  analyzeEnsemble,
+  type EnsembleAnalysis,
+  type ParsedEnsembleData,
+} from './analyze/analyze.ts';
 import { type DetectionOverrides, formatTarget } from './arguments.ts';
 import {
   applyDetectionOverrides,
@@ -19,10 +22,10 @@ import { addLogsAndEvents } from './collect/logs-and-events.ts';
 import type { DataCollectionDependencies } from './collect/read-pod.ts';
 
 /** The current state of an ensemble: its Kubernetes objects, the collected data and their analysis. */
-export interface EnsembleInspectionResult {
+export interface EnsembleInspectionResult extends EnsembleAnalysis {
   readonly located: EnsembleKubernetesObjects;
   readonly collection: CollectedEnsembleData;
-  readonly diagnosis: EnsembleDiagnosis;
+  readonly parsed: ParsedEnsembleData;
 }
 
 /**
@@ -46,8 +49,8 @@ export async function inspectEnsemble(
     await collectEnsembleData(located, request, dependencies),
     overrides,
   );
-  const diagnosis = analyzeCollectedData(collection, overrides);
-  const inspection = { located, collection, diagnosis };
+  const inspection = { located, collection, ...analyzeCollectedData(collection, overrides) };
+  const { diagnosis } = inspection;
   if (!request.explain || diagnosis.health === 'healthy') return inspection;
   dependencies.onProgress('reading logs and events');
   const suspects = diagnosis.members
@@ -60,14 +63,15 @@ export async function inspectEnsemble(
     profile,
     new Set(suspects),
   );
-  return { located, collection: explained, diagnosis: analyzeCollectedData(explained, overrides) };
+  return { located, collection: explained, ...analyzeCollectedData(explained, overrides) };
 }
 
 export function analyzeCollectedData(
   collection: CollectedEnsembleData,
   overrides: DetectionOverrides,
-): EnsembleDiagnosis {
-  return analyzeEnsemble(parseCollectedData(collection, overrides));
+): EnsembleAnalysis & { readonly parsed: ParsedEnsembleData } {
+  const parsed = parseCollectedData(collection, overrides);
+  return { ...analyzeEnsemble(parsed), parsed };
 }
 
 /**

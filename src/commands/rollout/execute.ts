@@ -1,16 +1,14 @@
 /** Runs a rollout: prints the plan, asks for confirmation, and replaces one pod at a time. */
-import { quote, UsageError } from '../../config/usage-error.ts';
+import { UsageError } from '../../config/usage-error.ts';
 import { formatDuration } from '../../model/duration.ts';
+import { mayHaveQuorum } from '../../quorum/ensemble/quorum-model.ts';
 import type { RolloutSettings } from './arguments.ts';
 import { type RolloutClusterClient, returnUsageErrorOrRethrow } from './cluster.ts';
 import { describeMemberRoleOrState, formatElapsed, formatPlan } from './format.ts';
-import {
-  chooseNextStep,
-  isPodSelected,
-  listPodsToReplace,
-  type RolloutPodSelection,
-  type RolloutStep,
-} from './plan.ts';
+import { chooseNextStep, type RolloutStep } from './plan.ts';
+import { explainBlockedRepair, formatRefusal, type Refusal } from './refusals.ts';
+import { isRepairing } from './revision-guard.ts';
+import { listPodsToReplace, type RolloutPodSelection, selectPods } from './selection.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 
 export interface RolloutDependencies {
@@ -39,8 +37,13 @@ const MAX_REPLACEMENT_WAIT_MS = 60_000;
  * election does not trigger an eviction.
  */
 const PRECONDITION_DURATION_MS = 30_000;
+/** The same duration if there is no quorum behind a service mesh, where an election can take longer. */
+const MESH_ELECTION_DURATION_MS = 60_000;
 
 const NO_STATUS_WARNING = `Warning: no server responded to a status request, so the rollout cannot detect members that are still syncing data. The members must stay connected for ${formatDuration(PRECONDITION_DURATION_MS)} before each eviction. Set minReadySeconds if they need longer to sync.`;
+
+const NO_BUDGET_WARNING =
+  'Warning: no PodDisruptionBudget covers these pods, so a node drain can evict a second member during the rollout. Create one with maxUnavailable: 1.';
 
 const ON_DELETE_PATCH = '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}';
 
@@ -53,18 +56,20 @@ export async function executeRollout(
   requireOnDelete(state, options);
   const selection = selectPods(state, options);
   const step = chooseNextStep(state, selection);
-  if (step.kind === 'refuse') throw createRefusal(step.reason);
+  if (step.kind === 'refuse') throw createRefusal(step);
   const pending = listPodsToReplace(state, selection);
   print(`statefulset/${options.name} in namespace ${state.namespace}: ${state.summary}`);
-  if (options.restart && selection.restartUids.size === 0)
-    print('Continuing the restart that is in progress.');
+  if (selection.isResuming) print('Continuing the restart that is in progress.');
   for (const line of formatPlan(pending, step)) print(line);
   if (!state.hasServerStatus && pending.length > 0) print(NO_STATUS_WARNING);
+  if (state.budgets?.length === 0 && pending.length > 0) print(NO_BUDGET_WARNING);
   if (options.dryRun) print('This was a dry run. Nothing was changed.');
-  if (options.dryRun || step.kind === 'done') return;
+  if (options.dryRun) return;
+  if (step.kind === 'done') return await removeRecord(state, cluster);
   if (!options.yes && !(await confirm()))
     throw new RolloutStoppedError('the rollout was cancelled; nothing was changed');
-  if (selection.restartUids.size > 0 && options.only === null) await cluster.markRestart();
+  if (options.restart && !selection.isResuming && options.only === null)
+    await cluster.markRestart();
   // Reuse the cluster state from above only if there was no confirmation prompt and no `--restart`,
   // because either can make that state stale.
   const freshState = options.yes && !options.restart ? state : null;
@@ -96,25 +101,11 @@ function requireOnDelete({ isOnDelete, namespace }: RolloutState, { name }: Roll
   );
 }
 
-function selectPods(
-  { pods }: RolloutState,
-  { name, only, departing, restart }: RolloutOptions,
-): RolloutPodSelection {
-  const names = pods.map((pod) => pod.name);
-  const unknown = [...(only ?? []), departing].find((pod) => pod !== null && !names.includes(pod));
-  if (typeof unknown === 'string') {
-    throw new UsageError(
-      `${quote(unknown)} is not a pod of statefulset/${name}; choose from ${names.join(', ')}`,
-    );
-  }
-  const isRepair =
-    pods.every(({ state }) => state === 'out') &&
-    new Set(pods.map(({ isOutdated }) => isOutdated)).size === 1;
-  const outdated: RolloutPodSelection = { only, departing, restartUids: new Set(), isRepair };
-  const selected = pods.filter((pod) => isPodSelected(pod, outdated));
-  const isResuming = only === null && selected.some(({ awaitsRestart }) => awaitsRestart);
-  if (!restart || isResuming) return outdated;
-  return { ...outdated, restartUids: new Set(selected.map(({ uid }) => uid)) };
+async function removeRecord(
+  { record }: RolloutState,
+  cluster: RolloutClusterClient,
+): Promise<void> {
+  if (record !== null) await cluster.saveRecord(null);
 }
 
 async function replacePods(
@@ -127,6 +118,7 @@ async function replacePods(
   const report = (message: string): void =>
     print(`[${formatElapsed(clock() - startMs)}] ${message}`);
   const debounce = createDebouncer(clock);
+  const hasRejectionLasted = createConditionTimer(clock);
   let deadlineMs = startMs + options.timeoutMs;
   let evicted = 0;
   let lastReason = '';
@@ -149,23 +141,42 @@ async function replacePods(
     while (clock() < untilMs && !(await cluster.isReplaced(pod))) await delay(POLL_INTERVAL_MS);
   }
 
+  /** Evicts the pod. Resolves to the reason if the rollout must wait instead. */
+  async function evict(pod: RolloutPod, state: RolloutState): Promise<string | null> {
+    const rejection = await cluster.evict(pod, state);
+    // By default, Kubernetes evicts no unready pod while its budget is exceeded. The budget then
+    // stays exceeded, because the broken pods cannot be replaced.
+    const blocksRepair = rejection?.isByBudget === true && pod.vote === 'none' && !pod.isReady;
+    if (!hasRejectionLasted(blocksRepair ? pod.uid : null, PRECONDITION_DURATION_MS))
+      return rejection?.reason ?? null;
+    if (!options.acceptedRisks.includes('budget-blocks-repair'))
+      throw createRefusal(explainBlockedRepair(pod));
+    return (await cluster.evict(pod, state, true))?.reason ?? null;
+  }
+
   for (let state = initialState ?? (await readNextState()); ; state = await readNextState()) {
     if (state instanceof UsageError) {
       reportWait(state.message);
       continue;
     }
     requireOnDelete(state, options);
-    const step = debounce(chooseNextStep(state, selection));
+    if (state.record?.isRepair && !isRepairing(state)) {
+      // A later outage must not count as part of the repair.
+      await cluster.saveRecord({ ...state.record, isRepair: false });
+      continue;
+    }
+    const step = debounce(chooseNextStep(state, selection), state);
     if (step.kind === 'done') {
+      await removeRecord(state, cluster);
       report(`The rollout is complete: ${state.summary}`);
       return;
     }
-    if (step.kind === 'refuse') throw createRefusal(step.reason);
+    if (step.kind === 'refuse') throw createRefusal(step);
     if (step.kind === 'wait') {
       reportWait(step.reason);
       continue;
     }
-    const rejection = await cluster.evict(step.pod, state);
+    const rejection = await evict(step.pod, state);
     if (rejection !== null) {
       reportWait(rejection);
       continue;
@@ -182,26 +193,43 @@ async function replacePods(
 }
 
 /**
+ * Returns a function that tells whether it has been called with the same condition for `durationMs`.
+ * A null condition resets it.
+ */
+function createConditionTimer(
+  clock: () => number,
+): (condition: string | null, durationMs: number) => boolean {
+  let latest: { readonly condition: string | null; readonly sinceMs: number } | undefined;
+  return (condition, durationMs) => {
+    if (latest?.condition !== condition) latest = { condition, sinceMs: clock() };
+    return condition !== null && clock() - latest.sinceMs >= durationMs;
+  };
+}
+
+/**
  * Returns a function that delays evictions that depend on a possibly transient condition, such as a
  * member being out of the quorum. The function returns a `wait` step until the same pod has been
- * proposed for `PRECONDITION_DURATION_MS`.
+ * proposed for the same reason for long enough.
  */
-function createDebouncer(clock: () => number): (step: RolloutStep) => RolloutStep {
-  let candidate: { readonly uid: string; readonly sinceMs: number } | null = null;
-  return (step) => {
+function createDebouncer(
+  clock: () => number,
+): (step: RolloutStep, state: RolloutState) => RolloutStep {
+  const hasLasted = createConditionTimer(clock);
+  return (step, { hasMesh, facts }) => {
+    const durationMs =
+      hasMesh && !mayHaveQuorum(facts) ? MESH_ELECTION_DURATION_MS : PRECONDITION_DURATION_MS;
     if (step.kind !== 'evict' || step.precondition === null) {
-      candidate = null;
+      hasLasted(null, durationMs);
       return step;
     }
-    if (candidate?.uid !== step.pod.uid) candidate = { uid: step.pod.uid, sinceMs: clock() };
-    if (clock() - candidate.sinceMs >= PRECONDITION_DURATION_MS) return step;
-    const reason = `${step.precondition}; ${step.pod.name} will be evicted if this condition lasts for ${formatDuration(PRECONDITION_DURATION_MS)}`;
+    if (hasLasted(`${step.pod.uid} ${step.precondition}`, durationMs)) return step;
+    const reason = `${step.precondition}; ${step.pod.name} will be evicted if this condition lasts for ${formatDuration(durationMs)}`;
     return { kind: 'wait', reason };
   };
 }
 
-function createRefusal(reason: string): RolloutStoppedError {
-  return new RolloutStoppedError(`refusing to replace pods: ${reason}`);
+function createRefusal(refusal: Refusal): RolloutStoppedError {
+  return new RolloutStoppedError(formatRefusal(refusal));
 }
 
 function createTimeout(timeoutMs: number, reason: string): RolloutStoppedError {

@@ -1,9 +1,12 @@
+import { getVoterState } from '../../quorum/ensemble/member-facts.ts';
 import type { RolloutStep } from './plan.ts';
 import type { RolloutPod } from './state.ts';
 
 /** Describes a member's role or state in a few words. */
-export function describeMemberRoleOrState({ state, isLeader, isVoter }: RolloutPod): string {
-  if (state === 'out') return 'not in the quorum';
+export function describeMemberRoleOrState(pod: RolloutPod): string {
+  const { isLeader, isVoter, vote } = pod;
+  const state = getVoterState(pod);
+  if (state === 'out') return vote === 'none' ? 'not in the quorum' : 'not serving';
   if (state === 'syncing') return 'syncing';
   if (state === 'unknown') return 'state unknown';
   if (isLeader) return 'leader';

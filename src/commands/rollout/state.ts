@@ -3,19 +3,24 @@
  * command chooses the next pod to evict from the result.
  */
 import { UsageError } from '../../config/usage-error.ts';
-import type { PodObject, StatefulSetObject } from '../../kubernetes/objects.ts';
-import type { QuorumRule } from '../../model/profile.ts';
-import type { ServerStatus } from '../../model/server-status.ts';
 import {
-  type ClusterQuorumState,
-  checkQuorumIfMembersStop,
-  computeClusterQuorumState,
-  type MemberState,
-  type QuorumAfterStopResult,
-} from '../../quorum/ensemble/quorum-model.ts';
-import type { DiagnosedMember, EnsembleDiagnosis } from '../diagnose/analyze/schema.ts';
+  countEvictablePods,
+  findBudgetsOfPod,
+  formatBudgetLimit,
+} from '../../kubernetes/disruption-budget.ts';
+import type {
+  DisruptionBudgetObject,
+  PodObject,
+  StatefulSetObject,
+} from '../../kubernetes/objects.ts';
+import type { RolloutRisk } from '../../model/rollout-risks.ts';
+import type { EnsembleFacts } from '../../quorum/ensemble/quorum-model.ts';
+import { sanitizeLine } from '../../util/terminal.ts';
+import type { DiagnosedProblem } from '../diagnose/analyze/schema.ts';
 import type { EnsembleKubernetesObjects } from '../diagnose/collect/locate.ts';
 import type { EnsembleInspectionResult } from '../diagnose/inspect.ts';
+import { describeRolloutMembers, type RolloutMember } from './member-status.ts';
+import { type RolloutRecord, readRolloutRecord } from './record.ts';
 
 interface PodStatus {
   readonly uid: string;
@@ -26,33 +31,33 @@ interface PodStatus {
   /** True if the pod was created before the template's restart annotation last changed. */
   readonly awaitsRestart: boolean;
   readonly isReady: boolean;
+  /** When the API server created the pod, or 0 if that is unknown. */
+  readonly createdMs: number;
+  /** Why the kubelet has failed repeatedly to pull one of the pod's images, or null. */
+  readonly imageError: string | null;
 }
 
-interface MemberStatus extends Pick<MemberState, 'state' | 'isLeader' | 'isVoter'> {
-  readonly isRunning: boolean;
-  /**
-   * The pod names of the voting members according to this member, or `null` if they are unknown.
-   */
-  readonly voters: readonly string[] | null;
-  /** What happens to the quorum if this member stops. */
-  readonly quorumWithout: QuorumAfterStopResult['outcome'];
-  /** A short description of what is wrong with the member. */
-  readonly problem: string | null;
-}
+export type RolloutPod = PodStatus & RolloutMember;
 
-export interface RolloutPod extends PodStatus, MemberStatus {
+/** A PodDisruptionBudget that selects the pods. */
+interface Budget {
   readonly name: string;
-  /**
-   * The reason, reported by the server in this pod, why stopping it is unsafe even if a majority
-   * remains. `null` means that the server reported no such risk.
-   */
-  readonly stopRisk: string | null;
+  /** The budget's setting, such as `maxUnavailable: 1`. */
+  readonly limit: string;
+  /** How many pods it allows to be evicted if all are ready. */
+  readonly evictable: number;
 }
 
 export interface RolloutState {
   readonly namespace: string;
   /** The pods in ordinal order, including those that the controller has yet to create. */
   readonly pods: readonly RolloutPod[];
+  readonly facts: EnsembleFacts;
+  /** The revision of the current pod template. */
+  readonly revision: string;
+  readonly record: RolloutRecord | null;
+  /** Null if the budgets cannot be read. */
+  readonly budgets: readonly Budget[] | null;
   readonly isOnDelete: boolean;
   readonly isOrdered: boolean;
   /** False until the StatefulSet's status reflects its latest spec. */
@@ -65,8 +70,13 @@ export interface RolloutState {
    * one.
    */
   readonly hasServerStatus: boolean;
-  /** Describes a split brain or the risk of one, with its remedy. */
-  readonly splitBrain: string | null;
+  readonly hasMesh: boolean;
+  /** A split brain or the risk of one. */
+  readonly splitBrain: DiagnosedProblem | null;
+  /** The problems that `diagnose` would print. They only explain a refusal. */
+  readonly causes: readonly DiagnosedProblem[];
+  /** How to move a member's data aside, as a phrase that starts with a verb. */
+  readonly discardData: string;
   readonly summary: string;
   /**
    * A snapshot of the StatefulSet's generation and the pods' UIDs, readiness and restart counts.
@@ -78,22 +88,22 @@ export interface RolloutState {
 export const RESTARTED_AT_ANNOTATION = 'kubectl.kubernetes.io/restartedAt';
 const REVISION_LABEL = 'controller-revision-hash';
 
-const SPLIT_BRAIN_CODES = ['split-brain', 'split-brain-risk'];
-/**
- * The codes of the faults that `diagnose` detects by comparing socket snapshots, while the servers
- * may still count the affected member in the quorum.
- */
-const EARLY_FAULT_CODES = ['hung', 'partition', 'partial-partition', 'one-way-loss'];
+/** The first failed pull gives `ErrImagePull`, which is not listed because a retry may succeed. */
+const LASTING_IMAGE_ERRORS = ['ImagePullBackOff', 'InvalidImageName', 'ErrImageNeverPull'];
 
-/**
- * Builds the state from which the rollout chooses the next pod to evict. If `requiresStatus` is
- * true, a member counts as working only if its server has responded to a status request.
- */
+interface RolloutContext {
+  /** If true, a member counts as working only if its server has responded to a status request. */
+  readonly requiresStatus: boolean;
+  readonly acceptedRisks: readonly RolloutRisk[];
+  readonly budgets: readonly DisruptionBudgetObject[] | null;
+}
+
+/** Builds the state from which the rollout chooses the next pod to evict. */
 export function buildRolloutState(
-  { located, collection, diagnosis }: EnsembleInspectionResult,
-  rule: QuorumRule,
-  requiresStatus: boolean,
+  inspection: EnsembleInspectionResult,
+  { requiresStatus, acceptedRisks, budgets }: RolloutContext,
 ): RolloutState {
+  const { located, collection, diagnosis, parsed, splitBrain } = inspection;
   const { set, namespace } = located;
   if (set === null || namespace === null) {
     throw new UsageError(
@@ -101,28 +111,28 @@ export function buildRolloutState(
     );
   }
   const { spec, status, metadata } = set;
-  const model =
-    diagnosis.ensemble === null ? null : computeClusterQuorumState(diagnosis.ensemble, rule);
-  const withoutStatus = collection.pods
-    .filter(({ server }) => server === null)
-    .map(({ facts }) => facts.name);
-  const hasServerStatus = requiresStatus || withoutStatus.length < collection.pods.length;
-  const suspects = [...listUnreliableMembers(diagnosis), ...(hasServerStatus ? withoutStatus : [])];
-  const splitBrain = diagnosis.causes.find(({ code }) => SPLIT_BRAIN_CODES.includes(code));
-  const pods = collection.pods.map(({ facts: { name, addresses }, server }) => ({
-    name,
-    stopRisk: server?.status.stopRisk ?? null,
-    ...readPodStatus(
-      name,
-      located.pods.find((pod) => pod.metadata.name === name),
-      set,
-    ),
-    ...readMemberStatus(name, diagnosis, model, suspects),
-    ...(server !== null && reportsItselfAsLeader(server.status, addresses) && { isLeader: true }),
-  }));
+  const hasServerStatus = requiresStatus || collection.pods.some(({ server }) => server !== null);
+  const { facts, members } = describeRolloutMembers(inspection, {
+    hasServerStatus,
+    trustsKnownPorts: acceptedRisks.includes('unknown-ports'),
+  });
+  const pods = members.map((member) => {
+    const pod = located.pods.find((each) => each.metadata.name === member.name);
+    return { ...member, ...readPodStatus(member.name, pod, set) };
+  });
   return {
     namespace,
     pods,
+    facts,
+    revision: status?.updateRevision ?? '',
+    record: readRolloutRecord(set),
+    budgets:
+      budgets &&
+      findBudgetsOfPod(budgets, located.pods[0]).map((budget) => ({
+        name: budget.metadata.name,
+        limit: formatBudgetLimit(budget),
+        evictable: countEvictablePods(budget, spec.replicas ?? 1),
+      })),
     isOnDelete: spec.updateStrategy?.type === 'OnDelete',
     isOrdered: spec.podManagementPolicy !== 'Parallel',
     isObserved: (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0),
@@ -132,34 +142,36 @@ export function buildRolloutState(
       (spec.minReadySeconds ?? 0) === 0 ||
       (status?.availableReplicas ?? 0) >= pods.filter(({ isReady }) => isReady).length,
     hasServerStatus,
-    splitBrain:
-      splitBrain === undefined
-        ? null
-        : `${splitBrain.code}: ${splitBrain.summary} ${splitBrain.remedy}`,
+    hasMesh: diagnosis.mesh !== 'none' && diagnosis.mesh !== 'unknown',
+    splitBrain,
+    causes: diagnosis.causes,
+    discardData: parsed.settings.profile.advice.discardData ?? 'move its data to a backup folder',
     summary: diagnosis.summary,
     fingerprint: fingerprintStatefulSetAndPods(located),
   };
 }
 
-/** Returns a value that changes if the StatefulSet's spec changes, or if a pod is replaced, restarts or changes readiness. */
+/**
+ * Returns a value that changes if the StatefulSet's spec changes, if another rollout announces an
+ * eviction, or if a pod is replaced, restarts or changes readiness.
+ */
 export function fingerprintStatefulSetAndPods({ set, pods }: EnsembleKubernetesObjects): string {
   const states = pods.map(({ metadata, status }) => [
     metadata.uid,
     metadata.deletionTimestamp,
     status.containerStatuses?.map(({ ready, restartCount }) => [ready, restartCount]),
   ]);
-  return JSON.stringify([set?.metadata.generation, states]);
+  return JSON.stringify([set?.metadata.generation, readRolloutRecord(set), states]);
 }
 
-/**
- * Returns true if a server's status names that server as the leader. The sockets do not identify
- * the leader in a system where every member connects to every other member.
- */
-function reportsItselfAsLeader(
-  { role, leader }: Pick<ServerStatus, 'role' | 'leader'>,
-  addresses: readonly string[],
-): boolean {
-  return role === 'leader' || (leader !== null && addresses.includes(leader));
+/** Returns the reason and message of a container whose image cannot be pulled, or null. */
+export function findImageError({ status }: PodObject): string | null {
+  const waiting = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]
+    .map(({ state }) => state?.waiting)
+    .find((state) => LASTING_IMAGE_ERRORS.includes(state?.reason ?? ''));
+  return waiting
+    ? sanitizeLine([waiting.reason, waiting.message].filter(Boolean).join(': '))
+    : null;
 }
 
 function readPodStatus(
@@ -175,9 +187,11 @@ function readPodStatus(
       isOutdated: false,
       awaitsRestart: false,
       isReady: false,
+      createdMs: 0,
+      imageError: null,
     };
   }
-  const { uid, deletionTimestamp, labels, annotations } = pod.metadata;
+  const { uid, creationTimestamp, deletionTimestamp, labels, annotations } = pod.metadata;
   const index = Number(name.split('-').at(-1)) - (spec.ordinals?.start ?? 0);
   const restartedAt = spec.template?.metadata?.annotations?.[RESTARTED_AT_ANNOTATION];
   return {
@@ -188,78 +202,7 @@ function readPodStatus(
     awaitsRestart:
       restartedAt !== undefined && annotations?.[RESTARTED_AT_ANNOTATION] !== restartedAt,
     isReady: pod.status.conditions?.find(({ type }) => type === 'Ready')?.status === 'True',
+    createdMs: Date.parse(creationTimestamp ?? '') || 0,
+    imageError: findImageError(pod),
   };
-}
-
-/**
- * Lists the members that are hung, affected by a network fault, or could not be inspected. A
- * rollout must not rely on their votes, even if the other members still count them in the quorum.
- */
-function listUnreliableMembers({ causes, members }: EnsembleDiagnosis): string[] {
-  const faulty = causes
-    .filter(({ code }) => EARLY_FAULT_CODES.includes(code))
-    .flatMap((cause) => cause.members);
-  const unread = members.filter(({ seenBy }) => seenBy === 'nothing');
-  return [...faulty, ...unread.map(({ name }) => name)];
-}
-
-function readMemberStatus(
-  name: string,
-  diagnosis: EnsembleDiagnosis,
-  model: ClusterQuorumState | null,
-  suspects: readonly string[],
-): MemberStatus {
-  const member = diagnosis.members.find((each) => each.name === name);
-  const modeled = model?.members.find((each) => each.name === name);
-  const report = member?.report ?? member?.probe;
-  const isRunning = report
-    ? report.role !== 'absent'
-    : member?.phase === 'Running' && member.troubles.length === 0;
-  // Fall back to the pod's own quorum state if the pod is missing from the ensemble-wide `model`.
-  // That happens after a scale-up, until the leader has the new voter list.
-  const ownState = toMemberState(isRunning ? report?.inQuorum : false);
-  const state = modeled?.state ?? ownState;
-  const quorumWithout =
-    model === null ? 'unknown' : checkQuorumIfMembersStop(model, [name, ...suspects]).outcome;
-  // Treat the member's state as unknown if the evidence conflicts. That is the case if a working
-  // member is suspected of a fault. It is also the case if the quorum may depend on a non-working
-  // member whose own data does not confirm the failure, because the rollout may evict a failed
-  // member even if no quorum remains.
-  // A server that runs on other ports than expected may still vote.
-  const mayVote = ownState !== 'out' || member?.report?.quorum.fault === 'port-closed';
-  const hasConflictingEvidence =
-    state === 'working' ? suspects.includes(name) : mayVote && quorumWithout !== 'kept';
-  return {
-    state: hasConflictingEvidence ? 'unknown' : state,
-    isLeader: modeled?.isLeader ?? false,
-    isVoter: modeled?.isVoter ?? false,
-    isRunning,
-    voters: member?.voters ?? null,
-    quorumWithout,
-    problem: member === undefined ? null : describeProblem(member, diagnosis),
-  };
-}
-
-function toMemberState(inQuorum: boolean | null | undefined): MemberState['state'] {
-  if (inQuorum === true) return 'working';
-  return inQuorum === false ? 'out' : 'unknown';
-}
-
-function describeProblem(
-  { name, troubles, unread }: DiagnosedMember,
-  { causes, gaps }: EnsembleDiagnosis,
-): string | null {
-  const cause = causes.find(
-    // Skip `voter-lists-differ`, because that problem is expected while voters are being added or
-    // removed, and does not explain why this member is unhealthy.
-    ({ code, members, severity }) =>
-      severity !== 'info' && code !== 'voter-lists-differ' && members.includes(name),
-  );
-  return (
-    troubles[0] ??
-    cause?.headline ??
-    unread ??
-    gaps.find((gap) => gap.startsWith(`${name}:`)) ??
-    null
-  );
 }

@@ -1,6 +1,5 @@
 import type { PodEnvironmentProvider, SocketScanOutcome } from '../../agent/loop.ts';
 import { createStatusPollers } from '../../agent/pollers.ts';
-import { isHostReachable } from '../../collectors/bounded-get.ts';
 import type { CertificateWatcherDependencies } from '../../collectors/certificate.ts';
 import {
   createClusterDnsLookup,
@@ -8,6 +7,7 @@ import {
   createMissingPodCheck,
 } from '../../collectors/dns.ts';
 import { createNodeLoadReader, watchNetworkInterfaces } from '../../collectors/interfaces.ts';
+import { probePort } from '../../collectors/port-test.ts';
 import { readMembersFile, watchMembersFile } from '../../collectors/zookeeper/members-file.ts';
 import { resolveConfigFilePorts } from '../../collectors/zookeeper/parse-members-file.ts';
 import type { ServeCommandSettings, Settings } from '../../config/settings.ts';
@@ -132,8 +132,9 @@ export async function createCollectors(
     // A service mesh proxy in this pod would accept a connection even if the destination is down. A
     // successful TCP connect therefore shows that a peer is reachable only if the last socket scan
     // found no mesh.
-    isPortReachable: async (...endpoint) =>
-      last?.report.mesh.kind === 'none' && (await isHostReachable(...endpoint)),
+    isPortReachable: async (address, port) =>
+      last?.report.mesh.kind === 'none' &&
+      (await probePort(address, port, { awaitsServer: false })) !== 'silent',
     clientPort: getClientPort(profile),
     watchedPorts: profile.ports.flatMap((spec) => spec.ports),
     peerPorts: listPeerPorts(profile),

@@ -70,11 +70,11 @@ export async function loadElectionPortCheck(
   const port = profile.quorum.kind === 'hub' ? getElectionPort(profile)?.ports[0] : undefined;
   if (port === undefined || !ask.includes('peers')) return null;
   const { createElectionPortCheck } = await import('../../agent/election-check.ts');
-  const { isPortBlocked } = await import('../../collectors/blocked-port.ts');
+  const { probePort } = await import('../../collectors/port-test.ts');
   return createElectionPortCheck({
     clock,
     listOtherMembers,
-    isBlocked: (address) => isPortBlocked(address, port),
+    probePort: (address) => probePort(address, port, { awaitsServer: true }),
   });
 }
 

@@ -20,7 +20,7 @@ import {
   logStateTransitions,
   type SidecarLogger,
 } from './log.ts';
-import { loadElectionPortCheck } from './queries.ts';
+import { isServerStatusQueryEnabled, loadElectionPortCheck } from './queries.ts';
 import { loadListenerSecurity } from './web-access.ts';
 
 /** On shutdown, `/readyz` returns 503 for this long before the listener closes. */
@@ -129,6 +129,7 @@ async function start(
   const { getQueryResults, listObservers } = podContext;
   const stops = createPreStopCoordinator({
     asked: getQueryResults,
+    queries: { server: isServerStatusQueryEnabled(command), peers: command.ask.includes('peers') },
     observers: listObservers,
     electionCheck: await loadElectionPortCheck(command, clock, podContext.listOtherMembers),
     clock,

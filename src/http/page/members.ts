@@ -2,6 +2,7 @@ import type { EnsembleMember } from '../../model/ensemble.ts';
 import { compareNames, createNameShortener, type NameShortener } from '../../model/member-names.ts';
 import type { PeerReport, Report } from '../../model/report.ts';
 import { formatRole } from '../../model/vocabulary.ts';
+import { findLeaders } from '../../quorum/ensemble/leaders.ts';
 import { type DisplayedVoterState, getVoterState } from './timeline.ts';
 import type { PageState } from './view.ts';
 
@@ -28,7 +29,7 @@ export function listDisplayedMembers(
   limit = Number.POSITIVE_INFINITY,
 ): readonly DisplayedMember[] {
   const formatName = createMemberNameFormatter(state);
-  const leaders = findLeaders(state);
+  const leaders = findLeaders(state.ensemble, state.profile.quorum);
   const members = state.ensemble.members.map((member): DisplayedMember => {
     const isLeader = leaders.includes(member.name);
     const memberState =
@@ -60,22 +61,6 @@ function describeRole({ voter, report }: EnsembleMember): string {
   return report === null || report.role === 'unknown' || report.role === 'absent'
     ? ''
     : formatRole(report.role);
-}
-
-/**
- * Returns the names of the members that report being the leader. If there is none and the local
- * member is a follower, the leader is inferred from the follower's outbound connection.
- */
-function findLeaders({ report, profile: { quorum }, ensemble }: PageState): readonly string[] {
-  if (ensemble.leaders.length > 0 || quorum.kind !== 'hub' || report.role !== 'learner')
-    return ensemble.leaders;
-  const link = report.links.find(
-    ({ role, port, direction }) =>
-      role === quorum.port && port !== quorum.relayPort && direction === 'outbound',
-  );
-  return report.peers
-    .filter((peer) => link && isConnectionToPeer(peer, link))
-    .map(({ name }) => name);
 }
 
 export function isConnectionToPeer(peer: PeerReport, link: Report['links'][number]): boolean {

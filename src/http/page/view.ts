@@ -1,5 +1,5 @@
 import type { SidecarStateReader } from '../../model/agent-view.ts';
-import type { EnsembleTopology } from '../../model/ensemble.ts';
+import type { EnsembleView } from '../../model/ensemble.ts';
 import type { QueryResults } from '../../model/evidence.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { Report } from '../../model/report.ts';
@@ -25,7 +25,7 @@ export interface PageState {
    * The combined health reports of all members. It contains only the local member's report unless
    * this sidecar queries the other sidecars (`--ask peers`).
    */
-  readonly ensemble: EnsembleTopology;
+  readonly ensemble: EnsembleView;
   /**
    * The value of `--runbook-url`. If it is `null`, findings link to the runbook that this sidecar
    * serves.
@@ -101,7 +101,7 @@ export function combineLatestMemberReports({
   asked,
   profile,
   observers,
-}: Pick<StatusPageDependencies, 'view' | 'asked' | 'profile' | 'observers'>): EnsembleTopology {
+}: Pick<StatusPageDependencies, 'view' | 'asked' | 'profile' | 'observers'>): EnsembleView {
   const { peers } = asked();
   const answers = peers?.answer.answers ?? null;
   return buildEnsembleView({ own: view.report(), answers, profile, observers: observers() });

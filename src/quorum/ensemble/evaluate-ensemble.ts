@@ -1,11 +1,15 @@
-import type { EnsembleTopology } from '../../model/ensemble.ts';
+import type { EnsembleView } from '../../model/ensemble.ts';
 import type { MemberReport } from '../../model/evidence.ts';
+import { getElectionPort } from '../../model/profile.ts';
+import { listVoterWeights } from '../../model/vote-weights.ts';
 import { getConditionAge, type TrackedConditionKey } from '../conditions.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
-import { listObserverNames } from '../members.ts';
-import { getConnectedVoterCount, toInQuorumFlag } from '../membership.ts';
+import { getCustomQuorumDefinition, listObserverNames, mustListenOnPort } from '../members.ts';
+import { getConnectedVoterCount, getListenerState, toInQuorumFlag } from '../membership.ts';
 import type { ConfiguredPeer, QuorumStatus } from '../quorum-status.ts';
+import { isLeaderByServerStatus } from '../server-status.ts';
 import { listPartitionConditionKeys } from './partition.ts';
+import type { ClusterQuorumState } from './quorum-model.ts';
 import type { PeerReportFreshness } from './report-timing.ts';
 import { type EnsembleSummary, summarizeEnsembleHealth, toProblemTrackingKey } from './summary.ts';
 import { mergeMemberReports } from './view.ts';
@@ -15,7 +19,7 @@ import { mergeMemberReports } from './view.ts';
  * the other members' sidecars.
  */
 export interface EnsembleEvaluation extends EnsembleSummary {
-  readonly view: EnsembleTopology;
+  readonly view: EnsembleView;
   readonly timeline: PeerReportFreshness;
   /**
    * The number of working voters that are connected to the local member, including itself. Null if
@@ -54,10 +58,7 @@ export function evaluateEnsemble(
   let { votes } = report.quorum;
   if (votes !== null && size !== null && !isDisputed)
     votes = Math.min(votes, model.workingVoters + model.unknownVoters);
-  const margin =
-    votes === null || majority === null
-      ? null
-      : Math.min(votes - majority, isDisputed ? 0 : (model.margin ?? votes));
+  const margin = computeLocalMargin(model, votes, isDisputed);
   const summary = 'This member is connected to a quorum, but too few voters confirm it';
   return {
     view,
@@ -74,6 +75,17 @@ export function evaluateEnsemble(
   };
 }
 
+/** Returns the margin that the local member reports. Only a member that counts votes has one. */
+function computeLocalMargin(
+  { majority, minMargin }: ClusterQuorumState,
+  votes: number | null,
+  isDisputed: boolean,
+): number | null {
+  if (votes === null) return null;
+  if (majority === null) return isDisputed && minMargin !== null ? 0 : minMargin;
+  return Math.min(votes - majority, isDisputed ? 0 : Math.max(0, minMargin ?? votes));
+}
+
 export function listEnsembleConditionKeys({
   view,
   ensemble,
@@ -85,7 +97,7 @@ export function listEnsembleConditionKeys({
   ];
 }
 
-function toMemberListCondition({ members }: EnsembleTopology): TrackedConditionKey {
+function toMemberListCondition({ members }: EnsembleView): TrackedConditionKey {
   return `member-list ${members.map(({ name }) => name).join(' ')}`;
 }
 
@@ -119,11 +131,40 @@ function describeLocalMember(
     stopping: null,
     quorum: { size, votes: role === 'standalone' ? 1 : getConnectedVoterCount(status) },
     ...(fault && { fault }),
+    ...describeLocalVote(input, status),
     voters: members
       .filter(({ observer }) => !observer)
       .map(({ name, self }) => (self ? settings.podName : name)),
     mesh: sockets.mesh.kind,
     links: { entries: links, isWhole: true },
     peers: { entries: peers, isWhole: true },
+  };
+}
+
+function isElectionPortClosed({ settings, sockets, members }: QuorumEvaluationInput): boolean {
+  const spec = getElectionPort(settings.profile);
+  return (
+    spec !== null && mustListenOnPort(spec, members) && getListenerState(sockets, spec) === 'closed'
+  );
+}
+
+/** Returns the optional fields with which a report describes the local member's part in the quorum. */
+export function describeLocalVote(
+  input: QuorumEvaluationInput,
+  { role }: Pick<QuorumStatus, 'role'>,
+): Pick<MemberReport, 'atRisk' | 'leads' | 'weights'> {
+  const { settings, members } = input;
+  const definition = getCustomQuorumDefinition(settings.ensemble);
+  const ownName = members.find(({ self }) => self)?.name;
+  const hasJoined = role === 'leader' || role === 'learner';
+  return {
+    ...(hasJoined && isElectionPortClosed(input) && { atRisk: true }),
+    ...(isLeaderByServerStatus(input) === true && { leads: true }),
+    ...(definition?.kind === 'weights' && {
+      // Reports list the local member under its pod name.
+      weights: listVoterWeights(definition).map((voter) =>
+        voter.name === ownName ? { ...voter, name: settings.podName } : voter,
+      ),
+    }),
   };
 }

@@ -10,12 +10,9 @@ import {
 import { formatNameList } from '../../model/lists.ts';
 import { compareNames, createNameShortener } from '../../model/member-names.ts';
 import { needsMajority, type QuorumRule } from '../../model/profile.ts';
+import type { MemberFacts } from './member-facts.ts';
 import { describePartition, type PartialPartition } from './partition.ts';
-import {
-  type ClusterQuorumState,
-  isRequiredConnectionFailing,
-  type MemberState,
-} from './quorum-model.ts';
+import { type ClusterQuorumState, isRequiredConnectionFailing } from './quorum-model.ts';
 
 /**
  * A cluster-wide problem, such as two leaders. The start time (`since`) is added when the report is
@@ -35,7 +32,7 @@ export function listEnsembleProblems(
 ): ClusterHealthProblem[] {
   const shorten = createNameShortener(view.members);
   const details = new Map(view.members.map((member) => [member.name, member]));
-  const label = ({ name, isVoter }: MemberState): string =>
+  const label = ({ name, isVoter }: MemberFacts): string =>
     isVoter ? shorten(name) : `${shorten(name)} (observer)`;
   const problems: ClusterHealthProblem[] = [];
   const add = (
@@ -59,7 +56,7 @@ export function listEnsembleProblems(
     if (member.reason === 'absent') add('absent', [member.name], `${label(member)} absent`);
   }
   for (const member of model.members) {
-    if (member.state !== 'syncing' && member.reason !== 'not-joined') continue;
+    if (member.reason !== 'syncing' && member.reason !== 'not-joined') continue;
     add(
       'out',
       [member.name],
@@ -85,7 +82,7 @@ export function listEnsembleProblems(
   }
   for (const { name } of view.mismatches)
     add('members', [name], `${shorten(name)} has a different member list`);
-  const unknown = model.members.filter(({ state }) => state === 'unknown');
+  const unknown = model.members.filter(({ serving }) => serving === null);
   for (const [probe, members] of groupBy(unknown, ({ name }) => details.get(name)?.probe)) {
     add(
       'unseen',
@@ -123,7 +120,7 @@ function listFailedLinks(
 ): MemberPairConnection[] {
   const joined = new Set(
     members
-      .filter(({ state, reason }) => state === 'working' || reason === 'disconnected')
+      .filter(({ serving, reason }) => serving || reason === 'disconnected')
       .map(({ name }) => name),
   );
   return links.filter(
@@ -142,8 +139,6 @@ function countUnidentifiedFailures({
   workingVoters,
   unknownVoters,
 }: ClusterQuorumState): number {
-  const identified = members.filter(
-    ({ isVoter, state }) => isVoter && (state === 'out' || state === 'syncing'),
-  );
+  const identified = members.filter(({ isVoter, serving }) => isVoter && serving === false);
   return size === null ? 0 : size - workingVoters - unknownVoters - identified.length;
 }

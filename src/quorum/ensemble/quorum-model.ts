@@ -1,40 +1,51 @@
-import { findMostFrequent, groupBy } from '../../model/collections.ts';
 import {
   type EnsembleMember,
-  type EnsembleTopology,
+  type EnsembleView,
   getCombinedLinkStatus,
   type MemberPairConnection,
-  type ReportedConnectionState,
 } from '../../model/ensemble.ts';
-import type { QuorumRule } from '../../model/profile.ts';
-import type { VoterState } from '../../model/vocabulary.ts';
+import { needsMajority, type QuorumRule } from '../../model/profile.ts';
+import {
+  describeMembers,
+  isMemberReportingQuorum,
+  type MemberFacts,
+  readVoteWeights,
+} from './member-facts.ts';
 import { isMemberPairPartitioned, listMemberPairs } from './partition.ts';
-import { findSplitBrainRisk, type SplitBrainRisk, type VoterList } from './split-brain.ts';
+import { findSplitBrainRisk, type SplitBrainRisk } from './split-brain.ts';
+import {
+  countSpareVotes,
+  type MemberNamePair,
+  selectConnectedMembers,
+  type VoterList,
+} from './voter-list.ts';
 
-export interface MemberState {
-  readonly name: string;
-  readonly isVoter: boolean;
-  readonly isLeader: boolean;
-  readonly state: VoterState;
+/** The facts from which the effect of a member's failure or stop is computed. */
+export interface EnsembleFacts {
+  readonly rule: QuorumRule;
+  /** The local member's voter list. Null if the number of voters is unknown. */
+  readonly voterList: VoterList | null;
+  /** The members that are known by name, including observers. */
+  readonly members: readonly MemberFacts[];
+  /** How many of the voters without a known name are confirmed to work. */
+  readonly unnamedVotes: number;
   /**
-   * Why the member is out of the quorum, or null if the member is not out.
-   * - `absent`: the member is not running or has no connection.
-   * - `not-joined`: the member is running but has not joined a quorum.
-   * - `disconnected`: the member reports a quorum, but the leader or the local member has lost its
-   * connection to the member.
+   * The number of voters that the leader or the local member is connected with, including itself.
+   * The count may include guesses, so it is only an upper bound. Null if nobody can count them.
    */
-  readonly reason: 'absent' | 'not-joined' | 'disconnected' | null;
+  readonly countedVotes: number | null;
+  /**
+   * The working voters that only other members list, such as a voter that a resize is adding. Their
+   * state comes from the members that list them.
+   */
+  readonly unlistedVoters: readonly string[];
+  readonly unreachablePairs: readonly MemberNamePair[];
 }
 
-/**
- * Describes which members of the cluster work and how many more may fail. Reports and the decision
- * whether a server may stop both use this model, so that they agree.
- */
-export interface ClusterQuorumState {
+/** Describes which members of the cluster work and how many more may fail. */
+export interface ClusterQuorumState extends EnsembleFacts {
   readonly size: number | null;
   readonly majority: number | null;
-  /** The members that are known by name, including observers. */
-  readonly members: readonly MemberState[];
   /**
    * The number of voting members that work. It includes followers that are connected to the leader
    * but cannot be identified, for example because a mesh proxy hides their addresses.
@@ -44,89 +55,91 @@ export interface ClusterQuorumState {
   readonly unknownVoters: number;
   /** How many more voters may fail. Negative if the quorum is lost, and null if it is unknown. */
   readonly margin: number | null;
-  /** Pairs of working voters that cannot reach each other. */
-  readonly unreachablePairs: readonly (readonly [string, string])[];
-  /**
-   * The list of voters that each member is configured with, used to detect a split-brain risk.
-   * Empty for systems that replicate their membership through consensus.
-   */
-  readonly voterLists: readonly VoterList[];
+  /** Like `margin`, but without the voters whose state is unknown. */
+  readonly minMargin: number | null;
   readonly splitBrainRisk: SplitBrainRisk | null;
 }
 
-/**
- * Computes the state of each member and the number of failures that the quorum can still tolerate.
- * The majority is based on the local member's list of voters.
- */
+/** Computes the state of each member and the number of failures that the quorum can still tolerate. */
 export function computeClusterQuorumState(
-  view: EnsembleTopology,
+  view: EnsembleView,
   rule: QuorumRule,
 ): ClusterQuorumState {
   const { size, majority } = view.quorum;
   const links = view.links.filter(({ role }) => 'port' in rule && role === rule.port);
   const counter = findVoteCounter(view);
-  const members = evaluateMembers(view, links, counter);
-  const voters = members.filter(({ isVoter }) => isVoter);
-  const working = listWorkingVoters(members);
-  const failed = voters.filter(({ state }) => state === 'out' || state === 'syncing').length;
-  const possible = Math.max(0, (size ?? voters.length) - failed);
-  const counted = counter?.report?.votes ?? null;
-  const workingVoters =
-    size === null && counted !== null ? counted : Math.min(counted ?? working.size, possible);
-  const unknownVoters = counted === null ? possible - workingVoters : 0;
-  const unreachablePairs = listUnreachablePairs(view, links).filter((pair) =>
-    pair.every((name) => working.has(name)),
-  );
-  const counts = { size, members, workingVoters, unreachablePairs };
-  const voterLists = listVoterLists(view, rule);
-  // Reduce the failure tolerance if some voters cannot reach each other. The tolerance never drops
-  // below zero while a majority still works.
-  const effectiveVoters = Math.max(
-    countRemainingVoters(counts, new Set()),
-    Math.min(workingVoters, majority ?? 0),
-  );
+  const members = describeMembers(view, rule, links, counter);
+  const countedVotes = counter?.report?.votes ?? null;
+  const voterList = buildLocalVoterList(view);
+  const facts: EnsembleFacts = {
+    rule,
+    voterList,
+    members,
+    countedVotes,
+    unnamedVotes: Math.min(voterList?.unnamed ?? 0, countUnnamedVotes(view, members, countedVotes)),
+    unlistedVoters: rule.kind === 'hub' ? listUnlistedVoters(view, members) : [],
+    unreachablePairs: listUnreachablePairs(view, links, members),
+  };
+  const { workingVoters, unknownVoters } = countVotersByState(facts, size);
+  const hasQuorumRule = majority !== null || Boolean(voterList?.weights);
+  const minMargin = hasQuorumRule ? computeMargin(facts, workingVoters) : null;
   return {
-    ...counts,
+    ...facts,
+    size,
     majority,
+    workingVoters,
     unknownVoters,
-    margin: majority === null || unknownVoters > 0 ? null : effectiveVoters - majority,
-    voterLists,
-    splitBrainRisk: findSplitBrainRisk(voterLists),
+    margin: unknownVoters > 0 ? null : minMargin,
+    minMargin,
+    splitBrainRisk: findSplitBrainRisk(listOwnVoterLists(members)),
   };
 }
 
-export interface QuorumAfterStopResult {
-  /**
-   * Whether the quorum survives if the given members stop. The outcome is `unknown` if it depends
-   * on voters whose state is unknown.
-   */
-  readonly outcome: 'kept' | 'unknown' | 'lost';
-  /** The number of remaining working voters that can reach each other. */
-  readonly remaining: number;
+/** Returns a copy of the facts in which evidence from another source has changed some members. */
+export function reviseMembers(
+  facts: EnsembleFacts,
+  revise: (member: MemberFacts) => MemberFacts,
+): EnsembleFacts {
+  return { ...facts, members: facts.members.map(revise) };
 }
 
-/** Checks whether a majority of working voters that can reach each other remains if the named members stop. */
-export function checkQuorumIfMembersStop(
-  model: ClusterQuorumState,
-  names: readonly string[],
-): QuorumAfterStopResult {
-  const removed = new Set(names);
-  const remaining = countRemainingVoters(model, removed);
-  if (model.majority === null) return { outcome: 'unknown', remaining };
-  if (remaining >= model.majority) return { outcome: 'kept', remaining };
-  const unknown = Math.max(
-    0,
-    model.unknownVoters - countRemovedVoters(model.members, removed, 'unknown'),
-  );
-  return { outcome: remaining + unknown >= model.majority ? 'unknown' : 'lost', remaining };
+/** Returns false if no member is known or suspected to take part in a quorum. */
+export function mayHaveQuorum({ members }: EnsembleFacts): boolean {
+  return members.some(({ vote }) => vote === 'confirmed' || vote === 'guessed');
+}
+
+export function listOwnVoterLists(members: readonly MemberFacts[]): VoterList[] {
+  return members.flatMap(({ voterList }) => voterList ?? []);
 }
 
 /**
- * Returns true if the member's sidecar reports that the member is in a quorum and that its server
- * has no fault.
+ * Lists the voter lists by which `members` must be a quorum. A member whose own list is unknown is
+ * assumed to have the `local` one.
  */
-export function isMemberReportingQuorum({ report }: EnsembleMember): boolean {
-  return report?.inQuorum === true && report.verdict !== 'unknown' && report.fault === null;
+export function listApplicableVoterLists(
+  members: readonly MemberFacts[],
+  local: VoterList,
+): VoterList[] {
+  const own = listOwnVoterLists(members);
+  return own.length > 0 && own.length === members.length ? own : [local, ...own];
+}
+
+/** Returns the names of as many of `members` as possible that can all reach each other. */
+export function selectConnectedVoters(
+  { unlistedVoters, unreachablePairs }: EnsembleFacts,
+  members: readonly MemberFacts[],
+): ReadonlySet<string> {
+  const names = members.map(({ name }) => name);
+  return selectConnectedMembers([...names, ...unlistedVoters], unreachablePairs);
+}
+
+function buildLocalVoterList(view: EnsembleView): VoterList | null {
+  const { size } = view.quorum;
+  const self = view.members.find((member) => member.self);
+  if (size === null || self === undefined) return null;
+  const voters = view.members.filter(({ voter }) => voter).map(({ name }) => name);
+  const unnamed = Math.max(0, size - voters.length);
+  return { member: self.name, voters, unnamed, weights: readVoteWeights(view, self.name) };
 }
 
 /**
@@ -137,7 +150,7 @@ function findVoteCounter({
   members,
   leaders,
   quorum: { size },
-}: EnsembleTopology): EnsembleMember | undefined {
+}: EnsembleView): EnsembleMember | undefined {
   // Ignore members that report a different cluster size, as happens during a resize, because they
   // count a different set of voters.
   const counting = members.filter(
@@ -150,75 +163,73 @@ function findVoteCounter({
   return counting.find(({ self }) => self) ?? (leading.length === 1 ? leading[0] : undefined);
 }
 
-type StateAndReason = Pick<MemberState, 'state' | 'reason'>;
-const WORKING: StateAndReason = { state: 'working', reason: null };
-const UNKNOWN: StateAndReason = { state: 'unknown', reason: null };
-
-function evaluateMembers(
-  view: EnsembleTopology,
-  links: readonly MemberPairConnection[],
-  counter: EnsembleMember | undefined,
-): MemberState[] {
-  const witnesses = new Set(view.members.filter(isMemberReportingQuorum).map(({ name }) => name));
-  const observations = groupBy(
-    // Almost all pairs in a large ensemble are followers that have no connection and need none.
-    links
-      .filter(({ sight, need }) => need === 'needed' || sight[0] !== 'none' || sight[1] !== 'none')
-      .flatMap(({ between: [a, b], sight: [fromA, fromB], need }) =>
-        [
-          { from: a, to: b, state: fromA },
-          { from: b, to: a, state: fromB },
-        ].filter(
-          ({ from, state }) => witnesses.has(from) && (state !== 'none' || need === 'needed'),
-        ),
-      ),
-    ({ to }) => to,
-  );
-  const countsAll = view.quorum.size !== null && (counter?.report?.votes ?? 0) >= view.quorum.size;
-
-  function evaluateMember(member: EnsembleMember): StateAndReason {
-    const reported = readReportedState(member);
-    if (member.self || reported.state === 'out' || reported.state === 'syncing') return reported;
-    if (countsAll && member.voter) return WORKING;
-    const observed = observations.get(member.name) ?? [];
-    const byCounter = inferStateFromLinks(observed.filter(({ from }) => from === counter?.name));
-    if (reported.state === 'working')
-      return byCounter.state === 'out' ? { state: 'out', reason: 'disconnected' } : WORKING;
-    return byCounter.state === 'unknown' ? inferStateFromLinks(observed) : byCounter;
-  }
-
-  return view.members.map((member) => ({
-    name: member.name,
-    isVoter: member.voter,
-    isLeader: view.leaders.includes(member.name),
-    ...evaluateMember(member),
-  }));
+/** Returns a lower bound for the number of working voters that are not known by name. */
+function countUnnamedVotes(
+  { reports }: EnsembleView,
+  members: readonly MemberFacts[],
+  countedVotes: number | null,
+): number {
+  const mayVote = members.filter(({ vote }) => vote !== 'none');
+  if (countedVotes !== null)
+    return Math.max(0, countedVotes - mayVote.filter(({ isVoter }) => isVoter).length);
+  // If all named members are followers, their leader is one of the unnamed voters.
+  const areFollowers = mayVote.every(({ name }) => reports.get(name)?.role === 'learner');
+  return Number(areFollowers && mayVote.some(({ isVoter, serving }) => isVoter && serving));
 }
 
-function readReportedState(member: EnsembleMember): StateAndReason {
-  const { report, syncing } = member;
-  if (syncing) return { state: 'syncing', reason: null };
-  if (report === null || report.verdict === 'unknown') return UNKNOWN;
-  if (report.role === 'absent') return { state: 'out', reason: 'absent' };
-  if (report.inQuorum === null) return UNKNOWN;
-  return isMemberReportingQuorum(member) ? WORKING : { state: 'out', reason: 'not-joined' };
+function listUnlistedVoters(view: EnsembleView, members: readonly MemberFacts[]): string[] {
+  const listed = new Set(members.map(({ name }) => name));
+  const isUnlisted = (name: string): boolean => !listed.has(name);
+  const listers = members.filter(({ serving }) => serving);
+  const names = listOwnVoterLists(listers).flatMap(({ voters }) => voters.filter(isUnlisted));
+  // Every member that lists such a voter must confirm it, because one report may be stale.
+  return [...new Set(names)].filter((voter) =>
+    listers
+      .filter(({ voterList }) => voterList?.voters.includes(voter))
+      .every(({ name }) =>
+        view.reports.get(name)?.availableVoters?.some((one) => view.resolveName(one) === voter),
+      ),
+  );
+}
+
+function countVotersByState(
+  { members, countedVotes }: EnsembleFacts,
+  size: number | null,
+): Pick<ClusterQuorumState, 'workingVoters' | 'unknownVoters'> {
+  const voters = members.filter(({ isVoter }) => isVoter);
+  const failed = voters.filter(({ serving }) => serving === false).length;
+  const possible = Math.max(0, (size ?? voters.length) - failed);
+  if (countedVotes === null) {
+    const workingVoters = Math.min(voters.filter(({ serving }) => serving).length, possible);
+    return { workingVoters, unknownVoters: possible - workingVoters };
+  }
+  if (size === null) return { workingVoters: countedVotes, unknownVoters: 0 };
+  const guessed = voters.filter(({ vote, serving }) => vote === 'guessed' && serving === null);
+  return {
+    workingVoters: Math.min(countedVotes, possible) - guessed.length,
+    unknownVoters: guessed.length,
+  };
 }
 
 /**
- * Infers whether a member works from the state of the connections that healthy members have with
- * it.
+ * Computes how many voters may fail. Voters that cannot reach each other or cannot elect reduce the
+ * margin, and so does a member with a stricter voter list, but never below zero while a quorum works.
  */
-function inferStateFromLinks(
-  observed: readonly { readonly state: ReportedConnectionState }[],
-): StateAndReason {
-  const states = observed.map(({ state }) => state);
-  // Check for failing connections first, because an idle connection can still look healthy long
-  // after a network partition began.
-  if (states.includes('troubled')) return { state: 'out', reason: 'not-joined' };
-  if (states.includes('up')) return WORKING;
-  return states.length === 0 || states.includes('unknown')
-    ? UNKNOWN
-    : { state: 'out', reason: 'absent' };
+function computeMargin(facts: EnsembleFacts, workingVoters: number): number | null {
+  const { rule, voterList, members } = facts;
+  if (voterList === null || !needsMajority(rule)) return null;
+  const working = members.filter(({ serving }) => serving);
+  // This number is negative if the leader is connected with fewer voters than claim to work.
+  const unnamed = workingVoters - working.filter(({ isVoter }) => isVoter).length;
+  const current = countSpareVotes(voterList, {
+    names: new Set(working.map(({ name }) => name)),
+    unnamed,
+  });
+  const electing = working.filter(({ canElect }) => canElect);
+  const votes = { names: selectConnectedVoters(facts, electing), unnamed: Math.max(0, unnamed) };
+  const lists = listApplicableVoterLists(working, voterList);
+  const spare = Math.min(...lists.map((list) => countSpareVotes(list, votes)));
+  return Math.min(current, Math.max(0, spare));
 }
 
 /**
@@ -231,71 +242,18 @@ export function isRequiredConnectionFailing(link: MemberPairConnection): boolean
   return status !== 'linked' && status !== 'unknown';
 }
 
+/** Lists the pairs of running members that cannot reach each other. */
 function listUnreachablePairs(
-  view: EnsembleTopology,
+  view: EnsembleView,
   links: readonly MemberPairConnection[],
-): ClusterQuorumState['unreachablePairs'] {
+  members: readonly MemberFacts[],
+): MemberNamePair[] {
+  const running = new Set(
+    members.filter((member) => member.serving || member.running).map(({ name }) => name),
+  );
   const pairs = [
     ...listMemberPairs(view).filter(isMemberPairPartitioned),
     ...links.filter(isRequiredConnectionFailing),
-  ];
+  ].filter(({ between }) => between.every((name) => running.has(name)));
   return [...new Map(pairs.map(({ between }) => [between.join(' '), between])).values()];
-}
-
-function listWorkingVoters(members: readonly MemberState[]): Set<string> {
-  return new Set(
-    members.filter(({ isVoter, state }) => isVoter && state === 'working').map(({ name }) => name),
-  );
-}
-
-function countRemovedVoters(
-  members: readonly MemberState[],
-  removed: ReadonlySet<string>,
-  wanted: VoterState,
-): number {
-  return members.filter(
-    ({ name, isVoter, state }) => isVoter && state === wanted && removed.has(name),
-  ).length;
-}
-
-/** Returns a lower bound for the number of working voters that remain and that can all reach each other. */
-function countRemainingVoters(
-  {
-    members,
-    workingVoters,
-    unreachablePairs,
-  }: Pick<ClusterQuorumState, 'members' | 'workingVoters' | 'unreachablePairs'>,
-  removed: ReadonlySet<string>,
-): number {
-  const working = listWorkingVoters(members);
-  // The leader's count can include unidentified voters, for example behind a mesh proxy. To be
-  // safe, subtract one unidentified voter for each stopping voter whose state is unknown.
-  const unidentified = Math.max(
-    0,
-    workingVoters - working.size - countRemovedVoters(members, removed, 'unknown'),
-  );
-  const removedWorking = countRemovedVoters(members, removed, 'working');
-  let connected = working.size - removedWorking + unidentified;
-  let pairs = unreachablePairs.filter((pair) => !pair.some((name) => removed.has(name)));
-  // Finding the largest group of voters that all reach each other is NP-hard. As an approximation,
-  // drop the voter with the most unreachable peers until no unreachable pair remains. The result
-  // can be too low but never too high.
-  while (pairs.length > 0) {
-    const [worst] = findMostFrequent(pairs.flat());
-    pairs = pairs.filter(([a, b]) => a !== worst && b !== worst);
-    connected -= 1;
-  }
-  return Math.max(0, Math.min(connected, workingVoters - removedWorking));
-}
-
-/**
- * Returns each member's list of voters, so that the lists can be checked for a split-brain risk.
- * The risk exists only in systems where each server counts votes against its own configuration file
- * (quorum rule `hub`). Other systems replicate their membership, so the result is empty for them.
- */
-function listVoterLists({ members }: EnsembleTopology, rule: QuorumRule): VoterList[] {
-  if (rule.kind !== 'hub') return [];
-  return members.flatMap(({ name, report }) =>
-    report?.voters ? { member: name, voters: report.voters } : [],
-  );
 }

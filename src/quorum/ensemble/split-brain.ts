@@ -1,18 +1,15 @@
 import { groupBy } from '../../model/collections.ts';
 import { computeMajorityThreshold } from '../members.ts';
+import type { VoterList } from './voter-list.ts';
 
-/** The voters according to one member. All lists that are compared must use the same name for the same voter. */
-export interface VoterList {
-  readonly member: string;
-  readonly voters: readonly string[];
-}
+type NamedVoters = Pick<VoterList, 'member' | 'voters'>;
 
 /**
  * Evidence that a split brain is possible: two members' differing voter lists, and a majority of
  * each list such that the two majorities share no voter.
  */
 export interface SplitBrainRisk {
-  readonly lists: readonly [VoterList, VoterList];
+  readonly lists: readonly [NamedVoters, NamedVoters];
   readonly majorities: readonly [readonly string[], readonly string[]];
 }
 
@@ -20,7 +17,7 @@ export interface SplitBrainRisk {
  * Finds two voter lists that allow disjoint majorities. Each majority could elect its own leader and acknowledge
  * writes. Adding or removing a single voter is always safe, whereas going from three voters to five is not.
  */
-export function findSplitBrainRisk(lists: readonly VoterList[]): SplitBrainRisk | null {
+export function findSplitBrainRisk(lists: readonly NamedVoters[]): SplitBrainRisk | null {
   const groups = groupBy(lists, ({ voters }) => voters.toSorted().join(' '));
   const distinct = [...groups.values()].flatMap((group) => group.slice(0, 1));
   for (const [index, first] of distinct.entries()) {
@@ -38,7 +35,10 @@ export function findSplitBrainRisk(lists: readonly VoterList[]): SplitBrainRisk 
  * e are a majority of the new one. The result is then true for d and e as long as any member still
  * has the old list. It is never true for the original members.
  */
-export function isNewVoterRiskingSplitBrain(lists: readonly VoterList[], member: string): boolean {
+export function isNewVoterRiskingSplitBrain(
+  lists: readonly NamedVoters[],
+  member: string,
+): boolean {
   const own = lists.find((list) => list.member === member)?.voters ?? [];
   return (
     own.includes(member) &&

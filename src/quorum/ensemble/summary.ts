@@ -1,17 +1,15 @@
-import type { EnsembleReport, EnsembleTopology } from '../../model/ensemble.ts';
+import type { EnsembleReport, EnsembleView } from '../../model/ensemble.ts';
 import { needsMajority, type QuorumRule } from '../../model/profile.ts';
 import {
   getConditionAge,
   SINGLE_SCAN_CONDITION_TRACKER,
   type TrackedConditionKey,
 } from '../conditions.ts';
+import { getVoterState, isMemberReportingQuorum } from './member-facts.ts';
 import { findPersistentNetworkPartition, type PartialPartition } from './partition.ts';
 import { type ClusterHealthProblem, listEnsembleProblems } from './problems.ts';
-import {
-  type ClusterQuorumState,
-  computeClusterQuorumState,
-  isMemberReportingQuorum,
-} from './quorum-model.ts';
+import { type ClusterQuorumState, computeClusterQuorumState } from './quorum-model.ts';
+import { isQuorum } from './voter-list.ts';
 
 const MAX_PROBLEMS = 32;
 
@@ -41,7 +39,7 @@ export interface EnsembleSummary {
  * which problems exist. `at` is the time of the scan in ISO 8601 format.
  */
 export function summarizeEnsembleHealth(
-  view: EnsembleTopology,
+  view: EnsembleView,
   rule: QuorumRule,
   { at }: { readonly at: string },
   tracker = SINGLE_SCAN_CONDITION_TRACKER,
@@ -63,7 +61,11 @@ export function summarizeEnsembleHealth(
     spare: verdict === 'healthy' || verdict === 'degraded' ? model.margin : null,
     voters: model.members
       .filter(({ isVoter }) => isVoter)
-      .map(({ name, state }) => ({ name, state })),
+      .map((member) => ({
+        name: member.name,
+        state: getVoterState(member),
+        ...(view.reports.get(member.name)?.stopping && { stopping: true }),
+      })),
     troubles: relevant.slice(0, MAX_PROBLEMS).map((problem) => {
       const durationMs =
         tracker.nowMs - getConditionAge(tracker, toProblemTrackingKey(problem)).sinceMs;
@@ -96,19 +98,28 @@ export function createUnknownHealthSummary(size: number | null): EnsembleReport 
 }
 
 function decideVerdict(
-  view: EnsembleTopology,
-  { size, majority, workingVoters, unknownVoters }: ClusterQuorumState,
+  view: EnsembleView,
+  model: ClusterQuorumState,
   problems: readonly ClusterHealthProblem[],
 ): EnsembleReport['verdict'] {
-  if (workingVoters + unknownVoters < (majority ?? 1)) return 'broken';
+  const { size, workingVoters } = model;
+  if (isQuorumLost(model)) return 'broken';
   if (!view.members.some(isMemberReportingQuorum)) return 'unknown';
   if (problems.some(({ kind }) => kind !== 'unseen')) return 'degraded';
   return problems.length === 0 && size !== null && workingVoters >= size ? 'healthy' : 'unknown';
 }
 
+/** Returns true if too few voters work, even if all voters in an unknown state do. */
+function isQuorumLost(model: ClusterQuorumState): boolean {
+  const { voterList, members, majority, workingVoters, unknownVoters } = model;
+  if (!voterList?.weights) return workingVoters + unknownVoters < (majority ?? 1);
+  const names = new Set(members.filter(({ serving }) => serving !== false).map(({ name }) => name));
+  return !isQuorum(voterList, { names, unnamed: 0 });
+}
+
 function describeQuorum(
   verdict: EnsembleReport['verdict'],
-  { members, asked }: EnsembleTopology,
+  { members, asked }: EnsembleView,
   { size, majority, workingVoters, unknownVoters, margin }: ClusterQuorumState,
   rule: QuorumRule,
 ): string {

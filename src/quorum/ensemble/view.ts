@@ -2,7 +2,7 @@ import { groupBy } from '../../model/collections.ts';
 import type {
   ConnectionRequirement,
   EnsembleMember,
-  EnsembleTopology,
+  EnsembleView,
   MemberListMismatch,
   MemberPairConnection,
   MemberReachability,
@@ -13,6 +13,7 @@ import { compareNames } from '../../model/member-names.ts';
 import { isPeerPort, type PortSpec, type Profile, type QuorumRule } from '../../model/profile.ts';
 import type { PeerReport, Report } from '../../model/report.ts';
 import type { Address } from '../../model/socket.ts';
+import { listActingLeaders } from './leaders.ts';
 import { createMemberAliasResolver, type MemberAliasResolver } from './name-resolver.ts';
 import { isPeerUnreachable, MAX_MEMBERS_FOR_PAIR_CHECKS } from './partition.ts';
 
@@ -47,7 +48,7 @@ type Reports = ReadonlyMap<string, MemberReport>;
 /** Reduces a sidecar's full report to the fields that the other members' sidecars read. */
 export function toMemberReport(report: LocalReport): MemberReport {
   const { at, member, role, inQuorum, ready, verdict, links, peers, ensemble } = report;
-  const { size, votes, fault } = report.quorum;
+  const { size, votes, fault, atRisk, leads, weights } = report.quorum;
   return {
     schema: 'same',
     at,
@@ -59,7 +60,15 @@ export function toMemberReport(report: LocalReport): MemberReport {
     stopping: report.stopping?.state ?? null,
     quorum: { size, votes },
     ...(fault && { fault }),
-    ...(ensemble && { voters: ensemble.voters.map(({ name }) => name) }),
+    ...(atRisk && { atRisk }),
+    ...(leads && { leads }),
+    ...(weights && { weights }),
+    ...(ensemble && {
+      voters: ensemble.voters.map(({ name }) => name),
+      availableVoters: ensemble.voters.flatMap(({ name, state, stopping }) =>
+        state === 'working' && !stopping ? name : [],
+      ),
+    }),
     mesh: report.mesh.kind,
     links: { entries: links, isWhole: true },
     peers: { entries: peers, isWhole: true },
@@ -70,7 +79,7 @@ export function toMemberReport(report: LocalReport): MemberReport {
  * Builds a view of the whole cluster by merging one member's report with the reports of the other
  * members' sidecars.
  */
-export function buildEnsembleView({ own, ...evidence }: EnsembleViewInput): EnsembleTopology {
+export function buildEnsembleView({ own, ...evidence }: EnsembleViewInput): EnsembleView {
   return mergeMemberReports(
     {
       name: own.member.name,
@@ -89,7 +98,7 @@ export function buildEnsembleView({ own, ...evidence }: EnsembleViewInput): Ense
 export function mergeMemberReports(
   local: LocalMember,
   { answers, profile, observers }: Omit<EnsembleViewInput, 'own'>,
-): EnsembleTopology {
+): EnsembleView {
   const reports = new Map([[local.name, local.report]]);
   for (const [name, answer] of answers ?? []) {
     if (answer.kind === 'answered' && name !== local.name) reports.set(name, answer.report);
@@ -121,7 +130,7 @@ export function mergeMemberReports(
       };
     })
     .sort((a, b) => compareNames(a.name, b.name));
-  const leaders = listLeaders(members);
+  const leaders = listActingLeaders(members);
   const specs = profile.ports.filter(isPeerPort);
   const observeLink = createLinkObserver(reports, resolveName, profile.quorum);
   const pairs = listComparedPairs(members, local.name, answers !== null);
@@ -163,19 +172,9 @@ export function mergeMemberReports(
     leaders,
     reaches: listReachability(reports, resolveName),
     mismatches: findListMismatches(local, reports, resolveName),
+    reports,
+    resolveName,
   };
-}
-
-/**
- * Lists the members that report themselves as the leader. A hung leader, or one whose report has
- * another schema version, is listed only if there is no other leader.
- */
-function listLeaders(members: readonly EnsembleMember[]): string[] {
-  const leading = members.filter(({ report }) => report?.role === 'leader');
-  const certain = leading.filter(
-    ({ report }) => report?.schema === 'same' && report.fault !== 'hung',
-  );
-  return (certain.length > 0 ? certain : leading).map(({ name }) => name);
 }
 
 function summarizeReport(

@@ -1,10 +1,10 @@
 import { getPortSpec, type QuorumRule } from '../../model/profile.ts';
+import type { QuorumVerifier } from '../../model/settings.ts';
 import {
   hasWeightedQuorum,
   listWeightedVoters,
-  type QuorumVerifier,
   type VoteWeights,
-} from '../../model/settings.ts';
+} from '../../model/vote-weights.ts';
 import { isConnectionSeenInTwoScans, isPeerConnectionUsable } from '../links.ts';
 import { findMemberByAddress, getCustomQuorumDefinition } from '../members.ts';
 import {

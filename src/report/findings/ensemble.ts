@@ -2,8 +2,9 @@ import type { EnsembleTopology } from '../../model/ensemble.ts';
 import { formatNameList, truncateList } from '../../model/lists.ts';
 import { createNameShortener } from '../../model/member-names.ts';
 import type { Profile, TroubleshootingAdvice } from '../../model/profile.ts';
+import { actsAsLeader, leadsQuorum } from '../../quorum/ensemble/leaders.ts';
+import { isMemberReportingQuorum } from '../../quorum/ensemble/member-facts.ts';
 import { describePartition, type PartialPartition } from '../../quorum/ensemble/partition.ts';
-import { isMemberReportingQuorum } from '../../quorum/ensemble/quorum-model.ts';
 import {
   findConcurrentLeaders,
   isReportNewerThan,
@@ -51,11 +52,11 @@ function detectDuplicateLeader(
   advice: TroubleshootingAdvice,
 ): FindingWithoutSeverity | null {
   const claiming = members.filter(
-    ({ report }) => report?.role === 'leader' && report.schema === 'same',
+    ({ report }) => actsAsLeader(report) && report?.schema === 'same',
   );
   const leading = findConcurrentLeaders(claiming, timeline);
   if (leading.length === 0) return null;
-  const withMajority = leading.filter(({ report }) => report?.inQuorum === true);
+  const withMajority = leading.filter(({ report }) => leadsQuorum(report));
   return {
     code: 'duplicate-leader',
     certainty: withMajority.length > 1 ? 'confirmed' : 'suspected',

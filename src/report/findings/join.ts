@@ -8,6 +8,7 @@ import {
   countClosedConnections,
   getPeerReport,
 } from '../../quorum/connect-failures.ts';
+import { leadsQuorum } from '../../quorum/ensemble/leaders.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { isConnectionSeenInTwoScans, isPendingConnect } from '../../quorum/links.ts';
 import { findMemberByAddress } from '../../quorum/members.ts';
@@ -169,10 +170,9 @@ const LEADER_REPORT_DELAY_MS = 3_000;
  */
 export function findWorkingLeader(evaluation: Evaluation): ConfiguredPeer | undefined {
   if (!hasOutageLasted(evaluation, LEADER_REPORT_DELAY_MS)) return undefined;
-  return evaluation.peers.find(({ name }) => {
-    const report = getPeerReport(evaluation.observation, name);
-    return report?.role === 'leader' && report.inQuorum === true;
-  });
+  return evaluation.peers.find(({ name }) =>
+    leadsQuorum(getPeerReport(evaluation.observation, name)),
+  );
 }
 
 /**

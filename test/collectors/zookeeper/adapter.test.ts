@@ -65,9 +65,16 @@ test('a server that rejects the session is still serving', async (t) => {
   assert.deepEqual([state, role, members], ['serving', 'leader', null]);
 });
 
-test('an empty or weighted configuration yields no member list', () => {
-  for (const text of ['', `${SERVERS}group.1=1\nweight.1=2`])
-    assert.equal(parseMembershipZnode(text).members, null);
+test('an empty configuration yields no member list', () => {
+  assert.equal(parseMembershipZnode('').members, null);
+});
+
+test('the member list includes the vote weights', () => {
+  const { members } = parseMembershipZnode(`${SERVERS}group.1=1\nweight.1=2`);
+  assert.deepEqual(
+    members?.map(({ weight }) => weight),
+    [{ group: 0, weight: 2, groupWeight: 2 }, undefined],
+  );
 });
 
 test("ClickHouse Keeper's variant of srvr is understood", async (t) => {

@@ -7,7 +7,7 @@ import {
   parseMembersFile,
   resolveConfigFilePorts,
 } from '../../../src/collectors/zookeeper/parse-members-file.ts';
-import { hasWeightedQuorum } from '../../../src/model/settings.ts';
+import { hasWeightedQuorum } from '../../../src/model/vote-weights.ts';
 import { etcd } from '../../../src/profiles/etcd.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
 

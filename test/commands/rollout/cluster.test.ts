@@ -4,6 +4,7 @@ import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts
 import { createRolloutClusterClient } from '../../../src/commands/rollout/cluster.ts';
 import { UsageError } from '../../../src/config/usage-error.ts';
 import { type Kubectl, parseKubectlError } from '../../../src/kubernetes/kubectl.ts';
+import { assessStop } from '../../../src/quorum/stop/assess-stop.ts';
 import {
   createFakeDependencies,
   type FakeCluster,
@@ -38,11 +39,11 @@ async function connect(fake: FakeCluster, evictionError = '') {
 
 test('any member of a healthy ensemble can stop', async () => {
   const {
-    state: { pods },
+    state: { pods, facts },
   } = await connect(loadHealthyCluster());
   assert.deepEqual(
-    pods.map((pod) => [pod.state, pod.quorumWithout]),
-    Array(3).fill(['working', 'kept']),
+    pods.map((pod) => [pod.vote, assessStop(facts, pod.name).kind]),
+    Array(3).fill(['confirmed', 'safe']),
   );
   assert.equal(pods.filter(({ isLeader }) => isLeader).length, 1);
 });
@@ -60,10 +61,10 @@ const FAULTS: Readonly<Record<string, () => FakeCluster>> = {
 for (const [fault, load] of Object.entries(FAULTS)) {
   test(`no other member can stop while zookeeper-0 ${fault}`, async () => {
     const { state, first } = await connect(load());
-    assert.notEqual(first.state, 'working');
+    assert.notEqual(first.vote, 'confirmed');
     for (const pod of state.pods.slice(1)) {
-      assert.notEqual(pod.quorumWithout, 'kept');
-      assert.notEqual(pod.state, 'out');
+      assert.notEqual(assessStop(state.facts, pod.name).kind, 'safe');
+      assert.notEqual(pod.vote, 'none');
     }
   });
 }

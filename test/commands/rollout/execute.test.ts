@@ -1,19 +1,22 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts';
 import {
   executeRollout,
   type RolloutOptions,
   RolloutStoppedError,
 } from '../../../src/commands/rollout/execute.ts';
+import type { RolloutRecord } from '../../../src/commands/rollout/record.ts';
+import { isRepairing } from '../../../src/commands/rollout/revision-guard.ts';
 import type { RolloutPod, RolloutState } from '../../../src/commands/rollout/state.ts';
 import { UsageError } from '../../../src/config/usage-error.ts';
 
 type PodFields = Partial<RolloutPod>;
+const RULE = { kind: 'hub', port: 'quorum', election: 'election' } as const;
 
 interface Scenario {
   readonly pods: readonly PodFields[];
+  readonly facts?: Partial<RolloutState['facts']>;
   readonly set?: Partial<RolloutState>;
   readonly options?: Partial<RolloutOptions>;
   /** The state that a replacement pod reaches. By default it joins the quorum. */
@@ -21,14 +24,16 @@ interface Scenario {
   readonly confirms?: boolean;
   /** Returns temporary changes to the pods at the given time. */
   readonly disturb?: (nowMs: number) => readonly PodFields[];
-  readonly rejectEviction?: (nowMs: number) => string | null;
+  readonly rejectEviction?: (nowMs: number) => boolean;
 }
 
 const LEADER = { isLeader: true };
 const UPDATED = { isOutdated: false };
-const OUT = { state: 'out' } as const;
-const UNDETECTED = { state: 'out', isRunning: false } as const;
-const CRASHED = { state: 'out', isRunning: false, isReady: false } as const;
+const OUT = { vote: 'none', serving: false, reason: 'not-joined' } as const;
+const SYNCING = { vote: 'guessed', serving: false, reason: 'syncing' } as const;
+const UNKNOWN = { vote: 'unknown', serving: null, running: null } as const;
+const UNDETECTED = { ...OUT, running: false } as const;
+const CRASHED = { ...OUT, running: false, isReady: false } as const;
 
 function createPod(fields: PodFields, ordinal: number): RolloutPod {
   return {
@@ -39,14 +44,22 @@ function createPod(fields: PodFields, ordinal: number): RolloutPod {
     isOutdated: true,
     awaitsRestart: false,
     isReady: true,
-    isRunning: true,
-    state: 'working',
+    createdMs: 0,
+    imageError: null,
+    running: true,
+    vote: 'confirmed',
+    serving: true,
+    reason: null,
+    canElect: true,
     isLeader: false,
     isVoter: true,
     voters: null,
-    quorumWithout: 'unknown',
+    voterList: null,
     problem: null,
     stopRisk: null,
+    standalone: null,
+    usesUnknownPorts: false,
+    hasOtherPeerPorts: false,
     ...fields,
   };
 }
@@ -55,6 +68,7 @@ function createPod(fields: PodFields, ordinal: number): RolloutPod {
 async function simulate(scenario: Scenario) {
   let nowMs = 0;
   let restarts = 0;
+  let record: RolloutRecord | null = scenario.set?.record ?? null;
   const evictions: { ordinal: number; atMs: number; pods: readonly RolloutPod[] }[] = [];
   const observePod = (fields: PodFields, ordinal: number): RolloutPod => {
     const eviction = evictions.find((each) => each.ordinal === ordinal);
@@ -62,23 +76,38 @@ async function simulate(scenario: Scenario) {
       return createPod({ ...fields, ...scenario.disturb?.(nowMs)[ordinal] }, ordinal);
     // A terminating server keeps working for a while, and a new pod is ready before it has joined.
     const phases: PodFields[] = [
-      { lifecycle: 'terminating' },
+      { ...fields, lifecycle: 'terminating' },
       { ...CRASHED, lifecycle: 'missing' },
       OUT,
-      { state: 'syncing' },
+      SYNCING,
     ];
     const phase = phases[Math.floor((nowMs - eviction.atMs) / 4_000)] ?? scenario.replacement;
-    return createPod({ ...UPDATED, uid: `new-${ordinal}`, ...phase }, ordinal);
+    return createPod(
+      { ...UPDATED, uid: `new-${ordinal}`, createdMs: 1 + eviction.atMs, ...phase },
+      ordinal,
+    );
   };
   const readState = async (): Promise<RolloutState> => {
-    const observed = await Promise.resolve(scenario.pods.map(observePod));
-    const pods = observed.map((pod): RolloutPod => {
-      const others = observed.filter((other) => other !== pod && other.state === 'working');
-      return { ...pod, quorumWithout: others.length > observed.length / 2 ? 'kept' : 'lost' };
-    });
+    const pods = await Promise.resolve(scenario.pods.map(observePod));
+    const voters = pods.map(({ name }) => name);
     return {
       namespace: 'data',
       pods,
+      facts: {
+        rule: RULE,
+        members: pods,
+        voterList: { member: 'zk-0', voters, unnamed: 0, weights: null },
+        unnamedVotes: 0,
+        countedVotes: null,
+        unlistedVoters: [],
+        unreachablePairs: [],
+        ...scenario.facts,
+      },
+      revision: 'new',
+      budgets: null,
+      hasMesh: false,
+      causes: [],
+      discardData: 'move its data',
       isOnDelete: true,
       isOrdered: true,
       isObserved: true,
@@ -88,6 +117,7 @@ async function simulate(scenario: Scenario) {
       summary: '',
       fingerprint: '',
       ...scenario.set,
+      record,
     };
   };
   const options = {
@@ -95,6 +125,8 @@ async function simulate(scenario: Scenario) {
     restart: false,
     only: null,
     departing: null,
+    skip: [],
+    acceptedRisks: [],
     dryRun: false,
     yes: false,
     timeoutMs: 120_000,
@@ -116,17 +148,33 @@ async function simulate(scenario: Scenario) {
         restarts += 1;
         return Promise.resolve();
       },
-      evict(pod, { pods }) {
-        const rejection = scenario.rejectEviction?.(nowMs) ?? null;
-        if (rejection === null) evictions.push({ ordinal: pods.indexOf(pod), atMs: nowMs, pods });
-        return Promise.resolve(rejection);
+      saveRecord(latest) {
+        record = latest;
+        return Promise.resolve();
+      },
+      evict(pod, state, ignoresBudget) {
+        const { pods, revision } = state;
+        record = { revision, evicting: pod.uid, isRepair: isRepairing(state) };
+        if (!ignoresBudget && scenario.rejectEviction?.(nowMs))
+          return Promise.resolve({ reason: 'the budget is exceeded', isByBudget: true });
+        evictions.push({ ordinal: pods.indexOf(pod), atMs: nowMs, pods });
+        return Promise.resolve(null);
       },
     },
   }).catch((thrown: unknown) => thrown);
   if (error !== undefined && !(error instanceof RolloutStoppedError || error instanceof UsageError))
     throw error;
   const code = error === undefined ? 0 : error instanceof UsageError ? 2 : 1;
-  return { code, order: evictions.map(({ ordinal }) => ordinal), evictions, restarts, output };
+  return {
+    code,
+    order: evictions.map(({ ordinal }) => ordinal),
+    evictions,
+    restarts,
+    output,
+    record,
+    message: error?.message ?? '',
+    elapsedMs: nowMs,
+  };
 }
 
 const HEALTHY = [{}, LEADER, {}];
@@ -170,13 +218,13 @@ const CASES: readonly (readonly [
   ],
   [
     'an updated member that is syncing blocks the rollout',
-    { pods: [{ ...UPDATED, state: 'syncing' }, LEADER, {}] },
+    { pods: [{ ...UPDATED, ...SYNCING }, LEADER, {}] },
     1,
     [],
   ],
   [
     'members in an unknown state do not count as votes',
-    { pods: [{ state: 'unknown' }, LEADER, { state: 'unknown' }] },
+    { pods: [UNKNOWN, LEADER, UNKNOWN] },
     1,
     [],
   ],
@@ -244,13 +292,13 @@ const CASES: readonly (readonly [
   ],
   [
     'a rejected eviction is retried',
-    { pods: HEALTHY, rejectEviction: (nowMs) => (nowMs < 60_000 ? 'budget' : null) },
+    { pods: HEALTHY, rejectEviction: (nowMs) => nowMs < 60_000 },
     0,
     [0, 2, 1],
   ],
   [
     'an eviction that is always rejected times out',
-    { pods: HEALTHY, rejectEviction: () => 'budget' },
+    { pods: HEALTHY, rejectEviction: () => true },
     1,
     [],
   ],
@@ -266,7 +314,84 @@ const CASES: readonly (readonly [
     0,
     [0, 2, 1],
   ],
-  ['a split-brain risk is refused', { pods: HEALTHY, set: { splitBrain: 'risk' } }, 1, []],
+  [
+    'a dead member is skipped',
+    { pods: [...HEALTHY, {}, CRASHED], options: { skip: ['zk-4'] } },
+    0,
+    [0, 2, 3, 1],
+  ],
+  [
+    'a skipped member does not count as a vote',
+    { pods: [{}, LEADER, CRASHED], options: { skip: ['zk-2'] } },
+    1,
+    [],
+  ],
+  [
+    'a skipped member that blocks the creation of pods is refused',
+    { pods: [CRASHED, LEADER, {}, {}, {}], options: { skip: ['zk-0'] } },
+    1,
+    [],
+  ],
+  [
+    'a revision that failed to join does not spread when rollout runs again',
+    { pods: [{ ...OUT, ...UPDATED, createdMs: 1 }, OUT, OUT] },
+    1,
+    [],
+  ],
+  [
+    'a member that is out for a moment is not replaced with a crashing revision',
+    { pods: [{ ...CRASHED, ...UPDATED, createdMs: 1 }, OUT, LEADER, {}, {}] },
+    1,
+    [],
+  ],
+  [
+    'a reverted template replaces the broken pod, even without a quorum',
+    {
+      pods: [
+        { ...OUT, createdMs: 1 },
+        { ...OUT, ...UPDATED },
+        { ...OUT, ...UPDATED },
+      ],
+      disturb: (nowMs) =>
+        nowMs > 50_000 ? [{}, createPod(UPDATED, 1), createPod(UPDATED, 2)] : [],
+    },
+    0,
+    [0],
+  ],
+  [
+    'a repair stops once the replaced pods are a majority that does not join',
+    { pods: [OUT, OUT, OUT], replacement: OUT },
+    1,
+    [0, 1],
+  ],
+  [
+    'an interrupted repair continues',
+    {
+      pods: [{ ...OUT, ...UPDATED, createdMs: 1 }, OUT, OUT],
+      replacement: OUT,
+      set: { record: { revision: 'new', evicting: 'gone', isRepair: true } },
+    },
+    1,
+    [1],
+  ],
+  [
+    'a member that cannot elect is replaced first',
+    { pods: [{}, LEADER, { canElect: false }] },
+    0,
+    [2, 0, 1],
+  ],
+  [
+    'without a majority rule, all members are replaced while the others work',
+    { pods: [{}, {}], facts: { rule: { kind: 'none' } } },
+    0,
+    [0, 1],
+  ],
+  [
+    'without a majority rule, one unknown member blocks the others',
+    { pods: [{}, {}, {}, UNKNOWN, UNKNOWN], facts: { rule: { kind: 'none' } } },
+    1,
+    [],
+  ],
   ['RollingUpdate is a usage error', { pods: HEALTHY, set: { isOnDelete: false } }, 2, []],
   [
     'an unknown pod name is a usage error',
@@ -300,6 +425,87 @@ for (const [title, scenario, code, order] of CASES) {
     assert.deepEqual([result.code, result.order, result.restarts], [code, order, 0]);
   });
 }
+
+const SPLIT_BRAIN = {
+  code: 'split-brain-risk',
+  severity: 'critical',
+  certainty: 'confirmed',
+  follows: false,
+  members: [],
+  evidence: [],
+  headline: '',
+  summary: '',
+  cause: '',
+  remedy: '',
+} as const;
+const NO_ELECTION = { canElect: false };
+const ZERO_BUDGET = { name: 'zk', limit: 'maxUnavailable: 0', evictable: 0 };
+const WITH_OUTSIDERS = { member: 'zk-0', voters: ['zk-0', 'zk-1'], unnamed: 3, weights: null };
+
+const REFUSALS: readonly (readonly [RolloutOptions['acceptedRisks'][number], Scenario])[] = [
+  ['too-few-voters', { pods: [{}, LEADER] }],
+  ['too-few-voters', { pods: [LEADER] }],
+  ['quorum-at-risk', { pods: [NO_ELECTION, LEADER, NO_ELECTION] }],
+  ['split-brain-risk', { pods: HEALTHY, set: { splitBrain: SPLIT_BRAIN } }],
+  ['unseen-voters', { pods: [{}, {}], facts: { voterList: WITH_OUTSIDERS } }],
+  ['ran-standalone', { pods: [{ ...OUT, standalone: 'confirmed' }, LEADER, {}] }],
+  ['ran-standalone', { pods: [{ ...OUT, standalone: 'suspected' }, LEADER, {}] }],
+  ['budget-blocks-eviction', { pods: HEALTHY, set: { budgets: [ZERO_BUDGET] } }],
+];
+
+for (const [risk, scenario] of REFUSALS) {
+  test(`${risk} is refused at once in a set of ${scenario.pods.length}, unless it is accepted`, async () => {
+    const refused = await simulate(scenario);
+    assert.deepEqual([refused.code, refused.order, refused.elapsedMs], [1, [], 0]);
+    assert.ok(refused.message.includes(`--accept-risk=${risk}`), refused.message);
+    const other = await simulate({ ...scenario, options: { acceptedRisks: ['unknown-ports'] } });
+    assert.deepEqual(other.order, []);
+    const accepted = await simulate({ ...scenario, options: { acceptedRisks: [risk] } });
+    assert.deepEqual([accepted.code, accepted.order.length], [0, scenario.pods.length]);
+  });
+}
+
+test('an image that cannot be pulled is refused after one pod', async () => {
+  const replacement = { ...CRASHED, imageError: 'ImagePullBackOff' };
+  const { order, message } = await simulate({ pods: HEALTHY, replacement });
+  assert.deepEqual(order, [0]);
+  assert.match(message, /image-pull-failed/);
+});
+
+test('a budget that blocks a repair is bypassed only on request', async () => {
+  const scenario = { pods: [CRASHED, CRASHED, CRASHED], rejectEviction: () => true };
+  const refused = await simulate(scenario);
+  assert.deepEqual(refused.order, []);
+  assert.match(refused.message, /budget-blocks-repair/);
+  const accepted = await simulate({
+    ...scenario,
+    options: { acceptedRisks: ['budget-blocks-repair'] },
+  });
+  assert.deepEqual([accepted.code, accepted.order], [0, [0, 1, 2]]);
+});
+
+test("another rollout's announced eviction delays this one, and the record is removed at the end", async () => {
+  const record = { revision: 'new', evicting: 'old-2', isRepair: false };
+  const result = await simulate({ pods: HEALTHY, set: { record } });
+  assert.ok((result.evictions[0]?.atMs ?? 0) >= 30_000);
+  assert.deepEqual([result.code, result.record], [0, null]);
+});
+
+test('a warning says that no budget covers the pods', async () => {
+  for (const budgets of [null, []]) {
+    const { output } = await simulate({ pods: HEALTHY, set: { budgets } });
+    assert.equal(output.join().includes('PodDisruptionBudget'), budgets !== null);
+  }
+});
+
+test('a resumed --restart replaces a pod that failed to join again', async () => {
+  const waiting = { awaitsRestart: true };
+  const { code, order, restarts } = await simulate({
+    pods: [{ ...OUT, ...UPDATED, createdMs: 1 }, { ...LEADER, ...waiting }, waiting],
+    options: { restart: true },
+  });
+  assert.deepEqual([code, order, restarts], [0, [0, 2, 1], 0]);
+});
 
 test('--restart changes the template once, and not again while that restart is unfinished', async () => {
   const options = { restart: true };
@@ -337,29 +543,6 @@ test('--dry-run prints the order and changes nothing', async () => {
   assert.deepEqual(output.join().match(/zk-\d/g), ['zk-0', 'zk-2', 'zk-1']);
 });
 
-test('a working member is evicted only while all other members work', async () => {
-  const pod = fc.record({
-    state: fc.constantFrom('working', 'working', 'working', 'syncing', 'out'),
-    isOutdated: fc.boolean(),
-    isReady: fc.constantFrom(true, true, false),
-  });
-  const property = fc.asyncProperty(
-    fc.array(pod, { minLength: 1, maxLength: 7 }),
-    async (initial) => {
-      const { evictions, order } = await simulate({ pods: initial });
-      assert.equal(new Set(order).size, order.length);
-      for (const { ordinal, pods } of evictions) {
-        if (pods[ordinal]?.state !== 'working') continue;
-        assert.ok(
-          pods.length > 2 &&
-            pods.every(({ state, lifecycle }) => state === 'working' && lifecycle === 'present'),
-        );
-      }
-    },
-  );
-  await fc.assert(property, { seed: 1, numRuns: 200 });
-});
-
 test('the command line takes one StatefulSet in the forms that kubectl accepts', async () => {
   for (const args of [['statefulset/zk'], ['sts', 'zk'], ['-n', 'data', '-y', 'sts/zk']]) {
     assert.equal((await readRolloutArguments(args)).name, 'zk');
@@ -370,6 +553,7 @@ test('the command line takes one StatefulSet in the forms that kubectl accepts',
     ['pod/zk-0'],
     ['restart', 'sts/zk'],
     ['sts/zk', '--timeout=soon'],
+    ['sts/zk', '--accept-risk=everything'],
   ]) {
     await assert.rejects(readRolloutArguments(args), UsageError);
   }

@@ -82,7 +82,12 @@ group.1=1:2:3
 `;
   const light = await scanWith(t, LEADER, `${servers}weight.3=3\n`);
   assert.equal(parseReport(light).inQuorum, false);
-  assert.deepEqual(parseReport(light).quorum, { size: 3, majority: null, votes: 2, margin: null });
+  const { weights, ...quorum } = parseReport(light).quorum;
+  assert.deepEqual(quorum, { size: 3, majority: null, votes: 2, margin: -1 });
+  assert.deepEqual(
+    weights?.map(({ weight }) => weight),
+    [1, 1, 3],
+  );
   const heavy = await scanWith(t, LEADER, `${servers}weight.1=3\n`);
   assert.deepEqual([parseReport(heavy).inQuorum, heavy.code], [true, 0]);
 });

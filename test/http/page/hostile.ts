@@ -50,6 +50,8 @@ export const hostileState: PageState = createPageState(
       { at: HOSTILE, kind: 'role', from: HOSTILE, to: HOSTILE, lastedMs: 5, detail: HOSTILE },
     ],
     ensemble: {
+      reports: new Map(),
+      resolveName: (name) => name,
       at: NOW,
       asked: true,
       quorum: { size: 3, majority: 2 },

@@ -8,7 +8,7 @@ import {
 import type { PageState } from '../../../src/http/page/view.ts';
 import type {
   EnsembleMember,
-  EnsembleTopology,
+  EnsembleView,
   MemberPairConnection,
 } from '../../../src/model/ensemble.ts';
 import type { FindingCode } from '../../../src/model/findings.ts';
@@ -421,7 +421,9 @@ function ensembleLink(
   return { role, between: [createPeer(a).name, createPeer(b).name], sight, oneSided, need };
 }
 
-const ensemble: EnsembleTopology = {
+const ensemble: EnsembleView = {
+  reports: new Map(),
+  resolveName: (name) => name,
   at: at(900),
   asked: true,
   quorum: { size: 3, majority: 2 },

@@ -1,11 +1,18 @@
-import type { EnsembleStatusDocument } from '../../../model/ensemble.ts';
+import {
+  buildEnsembleStatusDocument,
+  type EnsembleStatusDocument,
+} from '../../../model/ensemble.ts';
 import type { MemberReport, PeerResponse } from '../../../model/evidence.ts';
 import type { Report } from '../../../model/report.ts';
 import type { EvaluationSettings } from '../../../model/settings.ts';
+import { listVoterWeights } from '../../../model/vote-weights.ts';
+import type { EnsembleFacts } from '../../../quorum/ensemble/quorum-model.ts';
 import { summarizeEnsembleHealth } from '../../../quorum/ensemble/summary.ts';
 import { buildEnsembleView, toMemberReport } from '../../../quorum/ensemble/view.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
+import type { PortDifference } from '../collect/ports-in-use.ts';
 import { findRankedFailureCauses } from './causes.ts';
+import { completeEnsembleFacts } from './ensemble-facts.ts';
 import {
   type EvaluatedMember,
   evaluateMemberQuorumState,
@@ -13,6 +20,7 @@ import {
   isMemberDown,
   type ParsedMemberData,
 } from './members.ts';
+import { findSplitBrain } from './membership-causes.ts';
 import { analyzeNetworkPaths } from './paths.ts';
 import { findPodFailureCauses } from './pod-causes.ts';
 import type { DiagnosedMember, DiagnosedProblem, EnsembleDiagnosis, Health } from './schema.ts';
@@ -36,6 +44,17 @@ export interface ParsedEnsembleData
    * `--profile`.
    */
   readonly profileBy: string;
+  /** The pods without a vote. */
+  readonly observers: readonly string[];
+  readonly portDifferences: readonly PortDifference[];
+}
+
+/** The diagnosis, and the facts behind it on which `rollout` acts. */
+export interface EnsembleAnalysis {
+  readonly diagnosis: EnsembleDiagnosis;
+  readonly facts: EnsembleFacts;
+  /** A split brain or the risk of one. It is also among the causes of the diagnosis. */
+  readonly splitBrain: DiagnosedProblem | null;
 }
 
 /**
@@ -43,7 +62,7 @@ export interface ParsedEnsembleData
  * The function is pure, so data saved with `diagnose --save` gives the same result when it is
  * analyzed later.
  */
-export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleDiagnosis {
+export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis {
   const { at, target, namespace, size, surroundings, settings } = evidence;
   const { profile } = settings;
   const members = evaluateMembers(evidence.members, settings);
@@ -54,7 +73,7 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleDiagnosis
         : [],
     ),
   );
-  const ensemble = buildEnsembleDocument(members, evidence);
+  const { ensemble = null, facts = null } = mergeReports(members, evidence) ?? {};
   const hasQuorum = ensemble?.verdict === 'healthy' || ensemble?.verdict === 'degraded';
   const context = { members, paths, surroundings, profile, hasQuorum };
   // Determine the health without logs and Kubernetes events, because these sources can explain a
@@ -62,7 +81,7 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleDiagnosis
   const health = determineHealth(evidence, members, ensemble, findRankedFailureCauses(context, []));
   const causes = findRankedFailureCauses(context, findPodFailureCauses(context));
   const kinds = members.flatMap(({ report }) => report?.mesh.kind ?? []);
-  return {
+  const diagnosis: EnsembleDiagnosis = {
     schemaVersion: 1,
     at,
     target,
@@ -80,6 +99,11 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleDiagnosis
     paths,
     ensemble,
     gaps: [...evidence.damage, ...listMissingData(evidence, members)],
+  };
+  return {
+    diagnosis,
+    facts: completeEnsembleFacts(facts, context),
+    splitBrain: findSplitBrain(context)[0] ?? null,
   };
 }
 
@@ -106,10 +130,10 @@ function evaluateMembers(
  * Merges the members' reports into the state of the whole ensemble, in the same way as the
  * quorum-probe sidecars and the status page do. Returns null if no member has a usable report.
  */
-function buildEnsembleDocument(
+function mergeReports(
   members: readonly EvaluatedMember[],
-  { settings: { profile }, at }: ParsedEnsembleData,
-): EnsembleStatusDocument | null {
+  { settings: { profile }, at, observers }: ParsedEnsembleData,
+): { readonly ensemble: EnsembleStatusDocument; readonly facts: EnsembleFacts } | null {
   // Choose the member whose voter list defines the quorum size. Prefer the leader, then a member in
   // the quorum, then any member with a known state.
   const own =
@@ -121,15 +145,24 @@ function buildEnsembleDocument(
   const answers = new Map(
     others.map((member): [string, PeerResponse] => [member.name, toPeerResponse(member)]),
   );
-  const configured = own.ensemble.kind === 'members' ? own.ensemble.members : [];
+  const nonVoters =
+    own.ensemble.kind === 'members'
+      ? own.ensemble.members.filter(({ observer }) => observer).map(({ name }) => name)
+      : observers;
   const view = buildEnsembleView({
-    own: addDiscoveredPeers(own.report, others),
+    own: addDiscoveredPeers(addWeights(own.report, own), others),
     answers,
     profile,
-    observers: new Set(configured.filter(({ observer }) => observer).map(({ name }) => name)),
+    observers: new Set(nonVoters),
   });
-  const { ensemble: state } = summarizeEnsembleHealth(view, profile.quorum, { at });
-  return { schemaVersion: 1, ...state, ...view };
+  const summary = summarizeEnsembleHealth(view, profile.quorum, { at });
+  return { ensemble: buildEnsembleStatusDocument(summary, view), facts: summary.model };
+}
+
+/** Restores the vote weights, which a member's report lacks if some voters match no pod. */
+function addWeights(report: Report, { list }: EvaluatedMember): Report {
+  if (!list?.weights) return report;
+  return { ...report, quorum: { ...report.quorum, weights: listVoterWeights(list.weights) } };
 }
 
 /**

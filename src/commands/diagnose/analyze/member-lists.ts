@@ -2,6 +2,7 @@ import { findMostFrequent } from '../../../model/collections.ts';
 import { getFirstDnsLabel } from '../../../model/member-names.ts';
 import type { Profile } from '../../../model/profile.ts';
 import type { ServerMember } from '../../../model/server-status.ts';
+import { groupVoterWeights, type VoteWeights } from '../../../model/vote-weights.ts';
 import type { CollectedPod } from '../collect/collection.ts';
 
 /** One member's view of the membership, with host names translated to pod names. */
@@ -16,6 +17,9 @@ export interface MemberList {
   readonly observers: readonly string[];
   /** The number of further voters that match no pod, such as members in another cluster. */
   readonly externalVoters: number;
+  readonly externalObservers: number;
+  /** Null if every voter has one vote. Voters that match no pod keep their share of a group's weight. */
+  readonly weights: VoteWeights | null;
 }
 
 export interface MemberLists {
@@ -110,6 +114,12 @@ function translateHostsToPodNames(
     voters: listNames(true),
     observers: listNames(false),
     externalVoters: entries.filter((entry) => entry.voter && !names.has(entry)).length,
+    externalObservers: entries.filter((entry) => !entry.voter && !names.has(entry)).length,
+    weights: groupVoterWeights(
+      entries.flatMap((entry, index) =>
+        entry.weight ? [{ name: names.get(entry) ?? `unnamed-${index}`, ...entry.weight }] : [],
+      ),
+    ),
   };
 }
 

@@ -6,6 +6,7 @@ import type { Report } from '../../../model/report.ts';
 import type { ServerStatus } from '../../../model/server-status.ts';
 import type { Ensemble, EvaluationSettings } from '../../../model/settings.ts';
 import { formatFourTuple, type Socket } from '../../../model/socket.ts';
+import { leadsQuorum } from '../../../quorum/ensemble/leaders.ts';
 import { STATE_BEFORE_FIRST_SCAN } from '../../../quorum/state.ts';
 import { assessMemberHealth } from '../../../report/assess.ts';
 import type {
@@ -113,7 +114,7 @@ export function isMemberDown(member: EvaluatedMember): boolean {
 
 /** Returns true if the member is a leader and has a quorum among the voters that it knows. */
 export function isLeader({ report }: EvaluatedMember): boolean {
-  return report?.role === 'leader' && report.inQuorum === true;
+  return leadsQuorum(report);
 }
 
 export function findServerContainerState({

@@ -203,7 +203,14 @@ function listMembersWithOwnList({ members, profile }: AnalysisContext): MemberWi
       ? [
           {
             ...member,
-            list: { source: 'assumed', voters: allPods, observers: [], externalVoters: 0 },
+            list: {
+              source: 'assumed',
+              voters: allPods,
+              observers: [],
+              externalVoters: 0,
+              externalObservers: 0,
+              weights: null,
+            },
           },
         ]
       : [];

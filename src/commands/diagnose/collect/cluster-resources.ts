@@ -11,6 +11,8 @@ import type { EnsembleKubernetesObjects } from './locate.ts';
 /** The ensemble and its related objects. A field is null if the objects could not be read. */
 export interface ClusterResources extends EnsembleKubernetesObjects {
   readonly profile: Profile;
+  /** The number of voting members, which is lower than `size` if some pods are observers. */
+  readonly voters: number | null;
   readonly services: readonly ServiceObject[] | null;
   readonly slices: readonly EndpointSliceObject[] | null;
   readonly budgets: readonly DisruptionBudgetObject[] | null;

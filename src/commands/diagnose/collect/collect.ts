@@ -1,4 +1,5 @@
 import { quote, UsageError } from '../../../config/usage-error.ts';
+import { resolveMemberLists } from '../analyze/member-lists.ts';
 import { MIN_SOCKET_SNAPSHOT_INTERVAL_MS } from '../analyze/paths.ts';
 import { type DetectionOverrides, type DiagnoseTarget, formatTarget } from '../arguments.ts';
 import type { CollectedEnsembleData } from './collection.ts';
@@ -9,7 +10,7 @@ import {
 } from './detect-profile.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
 import { createMissingPodPlaceholder, extractPodStatusAndConfig } from './pod-details.ts';
-
+import { findPortDifferences, replacePorts } from './ports-in-use.ts';
 import { EMPTY_POD_STATUS_RESPONSES, queryPodStatusEndpoints } from './query-pod.ts';
 import {
   createPodSocketReader,
@@ -67,33 +68,45 @@ export async function collectEnsembleData(
   const interval = delay(
     Math.max(0, lastMs + MIN_SOCKET_SNAPSHOT_INTERVAL_MS + TIMER_MARGIN_MS - clock()),
   );
-  const [pods, resources] = await Promise.all([
-    Promise.all(
-      members.map(async ({ name, pod, read, first }) => {
-        // The status requests are sent between the two socket snapshots, so that the responses and
-        // the sockets describe the same period.
-        const [{ gaps, ...responses }, second] = await Promise.all([
-          isPodRunning(pod)
-            ? queryPodStatusEndpoints({
-                ...dependencies,
-                pod,
+  const collecting = Promise.all(
+    members.map(async ({ name, pod, read, first }) => {
+      // The status requests are sent between the two socket snapshots, so that the responses and
+      // the sockets describe the same period.
+      const [{ gaps, ...responses }, second] = await Promise.all([
+        isPodRunning(pod)
+          ? queryPodStatusEndpoints({
+              ...dependencies,
+              pod,
+              profile: replacePorts(
                 profile,
-                serverClient: overrides.serverClient,
-              })
-            : EMPTY_POD_STATUS_RESPONSES,
-          // Skip the second socket snapshot if the first one failed, because another attempt would
-          // probably wait for the same timeout.
-          interval.then(() => (first.kind === 'failed' ? first : read())),
-        ]);
-        const described =
-          pod === undefined
-            ? createMissingPodPlaceholder(name)
-            : extractPodStatusAndConfig(pod, located, profile, at);
-        return { gaps, collected: { ...described, ...responses, reads: [first, second] as const } };
-      }),
-    ),
+                findPortDifferences(name, first, profile, detected, overrides),
+              ),
+              serverClient: overrides.serverClient,
+            })
+          : EMPTY_POD_STATUS_RESPONSES,
+        // Skip the second socket snapshot if the first one failed, because another attempt would
+        // probably wait for the same timeout.
+        interval.then(() => (first.kind === 'failed' ? first : read())),
+      ]);
+      const described =
+        pod === undefined
+          ? createMissingPodPlaceholder(name)
+          : extractPodStatusAndConfig(pod, located, profile, at);
+      return { gaps, collected: { ...described, ...responses, reads: [first, second] as const } };
+    }),
+  );
+  const countVoters = async (): Promise<number | null> => {
+    const declared = overrides.size ?? overrides.members?.length;
+    if (declared !== undefined) return declared - overrides.observers.length;
+    const collected = (await collecting).map((pod) => pod.collected);
+    const list = resolveMemberLists(collected, profile)?.reference;
+    if (list !== undefined) return list.voters.length + list.externalVoters;
+    return located.size.kind === 'known' ? located.size.members - overrides.observers.length : null;
+  };
+  const [pods, resources] = await Promise.all([
+    collecting,
     explain
-      ? findKubernetesMisconfigurations(kubectl, located, profile)
+      ? findKubernetesMisconfigurations(kubectl, located, profile, countVoters())
       : { surroundings: [], gaps: [] },
   ]);
   return {

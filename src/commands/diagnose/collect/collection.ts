@@ -188,6 +188,11 @@ const system = z.discriminatedUnion('kind', [
     by: printableTextSchema,
     /** The ports that differ from the detected system's defaults, in the syntax of `--ports`. */
     ports: printableTextSchema.optional(),
+    /**
+     * Other ports that the pod specs name, in the same syntax. Unlike a ConfigMap, a pod's spec cannot
+     * change after its server has started.
+     */
+    portsInPodSpecs: z.array(printableTextSchema).max(8).optional(),
   }),
   unknown,
 ]);

@@ -20,6 +20,7 @@ import type { CollectedEnsembleData, CollectedPod, PodProcSnapshot } from './col
 import { resolveProfile } from './detect-profile.ts';
 import { type Membership, resolveMembership } from './membership.ts';
 import { convertLegacyPodStatus } from './pod-details.ts';
+import { addPorts, describePortChange, findPortDifferences } from './ports-in-use.ts';
 import { parseSocketTable } from './read-pod.ts';
 
 /**
@@ -31,10 +32,18 @@ export function parseCollectedData(
   overrides: DetectionOverrides,
 ): ParsedEnsembleData {
   const detected = collection.profile;
-  const profile = resolveProfile(detected, overrides);
+  const configured = resolveProfile(detected, overrides);
+  const portDifferences = collection.pods.flatMap(({ facts, reads }) =>
+    findPortDifferences(facts.name, reads[0], configured, detected, overrides),
+  );
+  const portChange = describePortChange(portDifferences);
+  const profile = addPorts(configured, portDifferences);
   const membership = resolveMembership(collection, profile, overrides);
   const { pods, size, ensemble } = membership;
-  const settings = buildEvaluationSettings(profile, ensemble, overrides);
+  const settings = {
+    ...buildEvaluationSettings(profile, ensemble, overrides),
+    leaderServes: inferWhetherLeaderServes(pods),
+  };
   const names: DnsAnswers = new Map(
     pods.map(({ facts: { name, addresses } }) => [
       name,
@@ -48,6 +57,9 @@ export function parseCollectedData(
   return {
     ...collection,
     size,
+    portDifferences,
+    surroundings: [...collection.surroundings, ...(portChange === null ? [] : [portChange])],
+    observers: membership.observers,
     profileBy: detected.kind === 'known' ? detected.by : detected.reason,
     damage: mismatch === null ? collection.damage : [...collection.damage, mismatch],
     settings,
@@ -63,18 +75,26 @@ function buildEvaluationSettings(
   profile: Profile,
   ensemble: Ensemble,
   overrides: DetectionOverrides,
-): EvaluationSettings {
+): Omit<EvaluationSettings, 'leaderServes'> {
   return {
     profile,
     ensemble,
     podName: '',
     identity: UNKNOWN_POD,
     service: { from: 'none' },
-    leaderServes: null,
     mesh: overrides.mesh,
     serverUids: [],
     ...ONE_SHOT_SETTINGS,
   };
+}
+
+/**
+ * Returns false if the leader is configured not to serve clients, and null if that is unknown. A
+ * follower serves only under a working leader, so such a leader refuses clients on purpose.
+ */
+function inferWhetherLeaderServes(pods: readonly CollectedPod[]): false | null {
+  const roles = pods.map(({ server }) => server?.status.role);
+  return roles.includes('follower') && !roles.includes('leader') ? false : null;
 }
 
 function decodeMember(

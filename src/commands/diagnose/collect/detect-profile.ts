@@ -41,7 +41,12 @@ export function detectProfileFromPods({
   const found = detectSystemFromContainers(containers);
   if (found.kind === 'known') {
     const { profile: name, by } = found;
-    return createDetectedProfile(name, by, detectPorts(pods, configMaps, name));
+    const ports = detectPorts(pods, configMaps, name);
+    const others = listPortsInPodSpecs(pods, name).filter((text) => text !== formatPorts(ports));
+    return {
+      ...createDetectedProfile(name, by, ports),
+      ...(others.length > 0 && { portsInPodSpecs: others }),
+    };
   }
   const reason =
     found.kind === 'several'
@@ -70,6 +75,28 @@ function detectPorts(
     .filter((one) => isContainerRunningSystem(name, summarizeContainer(one)));
   const [own, files] = readServerSettings(servers, configMaps, configMaps);
   return readDeclaredPorts(profile, [own, files], servers.flatMap(listDeclaredPorts)).ports;
+}
+
+const MAX_PORT_VARIANTS = 8;
+
+/** Lists the non-default ports that each pod's spec names for its server, or passes to its sidecar. */
+function listPortsInPodSpecs(pods: EnsembleKubernetesObjects['pods'], name: string): string[] {
+  const texts = pods.flatMap((pod) => [
+    formatPorts(detectPorts([pod], [], name)) ?? [],
+    ...listLongRunningContainers(pod)
+      .filter(isQuorumProbeContainer)
+      .flatMap(({ env }) => env?.find((one) => one.name === 'QUORUM_PROBE_PORTS')?.value ?? []),
+  ]);
+  return [...new Set(texts.flat())].filter(isValidPortList).slice(0, MAX_PORT_VARIANTS);
+}
+
+function isValidPortList(text: string): boolean {
+  try {
+    portOverrideOptionType.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** Detects which clustered system the pods run from the ports on which they listen. */

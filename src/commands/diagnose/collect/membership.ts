@@ -9,6 +9,8 @@ import { createMissingPodPlaceholder } from './pod-details.ts';
 export interface Membership extends Pick<CollectedEnsembleData, 'pods' | 'size'> {
   /** The default membership, which is used to evaluate a pod whose own member list is unknown. */
   readonly ensemble: Ensemble;
+  /** The pods without a vote. They are needed if `ensemble` has only the number of members. */
+  readonly observers: readonly string[];
   readonly byPod: ReadonlyMap<string, { readonly list: MemberList; readonly ensemble: Ensemble }>;
 }
 
@@ -26,7 +28,8 @@ export function resolveMembership(
   const fallback = buildEnsembleFromPods(collection, observers);
   const isOverridden = size.kind === 'known' && size.by.startsWith('--');
   const lists = isOverridden ? null : resolveMemberLists(collection.pods, profile);
-  if (lists === null) return { pods: collection.pods, size, ensemble: fallback, byPod: new Map() };
+  if (lists === null)
+    return { pods: collection.pods, size, ensemble: fallback, observers, byPod: new Map() };
   const existing = collection.pods.map(({ facts }) => facts.name);
   const names = [
     ...new Set([...existing, ...[...lists.byPod.values()].flatMap(({ voters }) => voters)]),
@@ -45,6 +48,7 @@ export function resolveMembership(
         ? size
         : { kind: 'known', members, by: `member list of the ${reference.source}` },
     ensemble: buildEnsembleFromList(reference, names),
+    observers: names.filter((name) => !reference.voters.includes(name)),
     byPod: new Map(
       [...lists.byPod].map(([name, list]) => [
         name,
@@ -59,15 +63,18 @@ export function resolveMembership(
  * is treated as a non-voting observer, because it may still connect to the others.
  */
 function buildEnsembleFromList(
-  { voters, observers, externalVoters }: MemberList,
+  { voters, externalVoters, externalObservers, weights }: MemberList,
   names: readonly string[],
 ): Ensemble {
-  if (externalVoters > 0)
-    return { kind: 'size', voters: voters.length + externalVoters, observers: observers.length };
-  return {
-    kind: 'members',
-    members: names.map((name) => ({ name, literal: false, observer: !voters.includes(name) })),
-  };
+  const members = names.map((name) => ({ name, literal: false, observer: !voters.includes(name) }));
+  if (externalVoters === 0)
+    return {
+      kind: 'members',
+      members,
+      ...(weights && { verifier: { kind: 'weights', ...weights } }),
+    };
+  const observers = members.filter(({ observer }) => observer).length + externalObservers;
+  return { kind: 'size', voters: voters.length + externalVoters, observers };
 }
 
 /**

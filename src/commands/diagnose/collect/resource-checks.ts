@@ -1,5 +1,10 @@
+import {
+  countEvictablePods,
+  findBudgetsOfPod,
+  formatBudgetLimit,
+  resolvePodCount,
+} from '../../../kubernetes/disruption-budget.ts';
 import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../../kubernetes/kubectl.ts';
-import { matchesLabelSelector } from '../../../kubernetes/label-selector.ts';
 import {
   type PodObject,
   parseDisruptionBudgets,
@@ -40,12 +45,13 @@ const CHECKS: readonly ((resources: ClusterResources) => KubernetesResourceProbl
 /**
  * Checks the StatefulSet, Services, ConfigMaps and PodDisruptionBudgets for settings that endanger
  * the quorum. Returns the problems found (`surroundings`), and an error message for each kind of
- * object that could not be read (`gaps`).
+ * object that could not be read (`gaps`). `voters` resolves to the number of voters, if it is known.
  */
 export async function findKubernetesMisconfigurations(
   kubectl: Kubectl,
   located: EnsembleKubernetesObjects,
   profile: Profile,
+  voters: Promise<number | null>,
 ): Promise<{
   readonly surroundings: readonly KubernetesResourceProblem[];
   readonly gaps: readonly string[];
@@ -64,7 +70,16 @@ export async function findKubernetesMisconfigurations(
     located.pods.some(hasMeshSidecar) ? get('peerauthentications', parsePeerAuthentications) : null,
     getKubernetesMinorVersion(kubectl),
   ]);
-  const resources = { ...located, profile, services, slices, budgets, policies, minor };
+  const resources = {
+    ...located,
+    profile,
+    voters: await voters,
+    services,
+    slices,
+    budgets,
+    policies,
+    minor,
+  };
   return { surroundings: CHECKS.flatMap((check) => check(resources) ?? []), gaps };
 }
 
@@ -118,18 +133,6 @@ function checkParallelPodManagement({
       : 'During a rolling update of a Parallel StatefulSet, the controller deletes a healthy member while another one is outside the quorum. From Kubernetes 1.37, the controller deletes all unavailable members at once.',
     remedy: `Turn off automatic updates: kubectl patch statefulset ${name} -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'. Then replace the pods with quorum-probe rollout statefulset/${name} (see deploy/ROLLOUT.md).`,
   });
-}
-
-/**
- * Converts a number of pods or a percentage such as `50%` to a number of pods. The disruption
- * controller rounds percentages up, and the StatefulSet controller rounds them down.
- */
-function resolvePodCount(
-  value: number | string,
-  total: number,
-  round: (count: number) => number,
-): number {
-  return typeof value === 'number' ? value : round((Number.parseInt(value, 10) * total) / 100);
 }
 
 function checkMaxUnavailable({ set }: ClusterResources): KubernetesResourceProblem | null {
@@ -247,14 +250,11 @@ function checkStrictMtls({ pods, policies }: ClusterResources): KubernetesResour
 function checkDisruptionBudget({
   set,
   pods,
-  size,
+  voters,
   budgets,
 }: ClusterResources): KubernetesResourceProblem | null {
   if (budgets === null) return null;
-  const [pod] = pods;
-  const budget = budgets.find(
-    ({ spec }) => spec.selector && matchesLabelSelector(spec.selector, pod?.metadata.labels ?? {}),
-  );
+  const [budget] = findBudgetsOfPod(budgets, pods[0]);
   if (budget === undefined) {
     return createResourceFinding({
       code: 'no-disruption-budget',
@@ -265,21 +265,14 @@ function checkDisruptionBudget({
       remedy: 'Create a PodDisruptionBudget with maxUnavailable: 1.',
     });
   }
-  const { metadata, spec } = budget;
-  const toleratedFailures = size.kind === 'known' ? Math.floor((size.members - 1) / 2) : Infinity;
-  const { maxUnavailable = null, minAvailable } = spec;
-  const podCount = set?.spec.replicas ?? pods.length;
-  const evictable =
-    maxUnavailable === null
-      ? podCount - resolvePodCount(minAvailable ?? podCount, podCount, Math.ceil)
-      : resolvePodCount(maxUnavailable, podCount, Math.ceil);
+  const { metadata } = budget;
+  const toleratedFailures = voters === null ? Infinity : Math.floor((voters - 1) / 2);
+  const evictable = countEvictablePods(budget, set?.spec.replicas ?? pods.length);
   if (evictable <= toleratedFailures) return null;
-  const setting =
-    maxUnavailable === null ? `minAvailable: ${minAvailable}` : `maxUnavailable: ${maxUnavailable}`;
   return createResourceFinding({
     code: 'disruption-budget-too-wide',
     headline: `the PodDisruptionBudget ${metadata.name} allows ${evictable} members to be evicted, but the quorum tolerates the loss of only ${toleratedFailures}`,
-    evidence: [`poddisruptionbudget/${metadata.name}: ${setting}`],
+    evidence: [`poddisruptionbudget/${metadata.name}: ${formatBudgetLimit(budget)}`],
     cause: 'Draining a node can cause a quorum loss.',
     remedy: 'Set maxUnavailable: 1 in the PodDisruptionBudget, and remove any minAvailable.',
   });

@@ -52,7 +52,7 @@ async function analyze(getStatus: (index: number) => Partial<ServerStatus>, stal
     });
     return { ...collected, server: { status, consecutive: 1, stalledMs, isCommitting: false } };
   });
-  return analyzeCollectedData({ ...collection, pods }, OVERRIDES);
+  return analyzeCollectedData({ ...collection, pods }, OVERRIDES).diagnosis;
 }
 
 test("a StatefulSet that was scaled below the servers' voter list survives no failure", async () => {

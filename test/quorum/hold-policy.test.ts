@@ -3,7 +3,13 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import type { ShutdownRequestState } from '../../src/model/vocabulary.ts';
 import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
-import { decideIfServerMayStop, type StopDecisionInput } from '../../src/quorum/stop-allowed.ts';
+import { doubtMember } from '../../src/quorum/ensemble/member-facts.ts';
+import { reviseMembers } from '../../src/quorum/ensemble/quorum-model.ts';
+import {
+  decideIfServerMayStop,
+  type StopDecisionInput,
+  type StoppingPeer,
+} from '../../src/quorum/stop/hold-policy.ts';
 import { MEMBER_CONDITIONS, type Scenario, simulate, toAddress } from './simulated-ensemble.ts';
 
 const THREE: Scenario = { conditions: ['healthy', 'healthy', 'healthy'] };
@@ -16,21 +22,20 @@ function decide(
   changes: Partial<StopDecisionInput> = {},
 ): string {
   return decideIfServerMayStop({
-    model: changes.model ?? simulate(scenario)(self).model,
+    facts: changes.facts ?? simulate(scenario)(self).model,
     name: toAddress(self),
     configuredSize: null,
-    stopRisk: null,
     outForMs: null,
     stopping: [],
-    unresponsive: [],
+    canLearnMore: true,
     rejoined: [],
-    electionPortBlocked: [],
+    electionPortClosed: [],
     rounds: 2,
     ...changes,
   }).kind;
 }
 
-function requestStop(index: number, state: ShutdownRequestState = 'held') {
+function requestStop(index: number, state: StoppingPeer['state'] = 'held') {
   return { name: toAddress(index), pod: toAddress(index), state };
 }
 
@@ -73,23 +78,45 @@ test("the leader's vote count covers members whose sidecars are unavailable", ()
   }
 });
 
-test('a member whose sidecar has started to time out does not count, even if the leader still counts it', () => {
-  assert.equal(
-    decide({ ...THREE, withoutProbe: [2] }, 1, { unresponsive: [toAddress(2)] }),
-    'held',
+test('a doubted member does not count, even if the leader still counts it', () => {
+  const facts = reviseMembers(simulate(THREE)(1).model, (member) =>
+    member.name === toAddress(2) ? doubtMember(member) : member,
   );
+  assert.equal(decide(THREE, 1, { facts }), 'held');
 });
 
-test('a stop is allowed if the state is unknown or the member has no vote', () => {
-  assert.equal(decide({ ...ONE_DEAD, withoutProbe: [0, 2] }, 1), 'allowed');
+test('an unknown state holds a stop only if it can become known', () => {
+  const unseen = { ...ONE_DEAD, withoutProbe: [0, 2] };
+  assert.equal(decide(unseen, 1, { canLearnMore: false }), 'allowed');
+  assert.equal(decide(unseen, 1, { canLearnMore: true }), 'held');
   const { model } = simulate(ONE_DEAD)(1);
-  assert.equal(decide(ONE_DEAD, 1, { model: { ...model, size: null, majority: null } }), 'allowed');
-  for (const change of [{ state: 'unknown' }, { isVoter: false }] as const) {
-    const members = model.members.map((entry, index) =>
-      index === 1 ? { ...entry, ...change } : entry,
-    );
-    assert.equal(decide(ONE_DEAD, 1, { model: { ...model, members } }), 'allowed');
-  }
+  assert.equal(decide(ONE_DEAD, 1, { facts: { ...model, voterList: null } }), 'allowed');
+});
+
+test('a member that no list counts as a voter may stop', () => {
+  const facts = reviseMembers(simulate(ONE_DEAD)(1).model, (member) => ({
+    ...member,
+    voterList: null,
+    isVoter: member.name !== toAddress(1),
+  }));
+  assert.equal(decide(ONE_DEAD, 1, { facts }), 'allowed');
+});
+
+test('a stop must leave a quorum by the list of every remaining member', () => {
+  const resizing: Scenario = { conditions: [...THREE.conditions, 'dead'], listSizes: [3, 4, 4, 4] };
+  assert.equal(decide(resizing, 0), 'held');
+});
+
+test('without a majority rule, a stop is held while any other member is out', () => {
+  const { model } = simulate({
+    profile: redisSentinel,
+    conditions: [...THREE.conditions, 'healthy', 'dead'],
+  })(1);
+  assert.equal(decide(FIVE, 1, { facts: model }), 'allowed');
+  assert.equal(
+    decide(FIVE, 1, { facts: { ...model, rule: { kind: 'gossip', port: 'peer' } } }),
+    'held',
+  );
 });
 
 test('an ensemble of two is held only if the server has dropped a configured voter', () => {
@@ -99,7 +126,11 @@ test('an ensemble of two is held only if the server has dropped a configured vot
 });
 
 test('a stop is held if the server reports a risk, and until two rounds of peer requests have ended', () => {
-  for (const changes of [{ stopRisk: 'the shard has no replica' }, { rounds: 0 }, { rounds: 1 }]) {
+  const facts = reviseMembers(simulate(THREE)(1).model, (member) => ({
+    ...member,
+    stopRisk: 'the shard has no replica',
+  }));
+  for (const changes of [{ facts }, { rounds: 0 }, { rounds: 1 }]) {
     assert.equal(decide(THREE, 1, changes), 'held');
   }
 });
@@ -115,13 +146,25 @@ test('a member that is already stopping goes first, followed by the lowest name 
   assert.equal(decide(FIVE, 1, { stopping: [requestStop(2, 'going')] }), 'allowed');
 });
 
-test('no member is held if more than a majority wants to stop', () => {
-  assert.equal(decide(THREE, 1, { stopping: [requestStop(0), requestStop(2)] }), 'allowed');
+test('no member is held if more than a majority is stopping and one of them is gone', () => {
+  assert.equal(decide(THREE, 1, { stopping: [requestStop(0, 'gone'), requestStop(2)] }), 'allowed');
+});
+
+test('announcements alone do not release a stop', () => {
+  for (const states of [
+    ['held', 'held'],
+    ['going', 'going'],
+    ['gone', 'going'],
+  ] as const) {
+    const stopping = [requestStop(0, states[0]), requestStop(2, states[1])];
+    assert.equal(decide(THREE, 1, { stopping }), 'held', states.join());
+  }
 });
 
 test('a member is held for up to a minute while an election needs it', () => {
   const needed: Scenario = { conditions: ['looking', 'looking', 'dead'] };
   assert.equal(decide(needed, 1, { outForMs: 2_000 }), 'held');
+  assert.equal(decide({ ...needed, withoutProbe: [2] }, 1, { outForMs: 2_000 }), 'held');
   assert.equal(decide(needed, 1, { outForMs: 60_000 }), 'allowed');
   assert.equal(decide({ conditions: ['looking', 'looking', 'looking'] }, 1), 'allowed');
   assert.equal(decide({ conditions: ['dead', 'looking', 'dead'] }, 1), 'allowed');
@@ -142,9 +185,10 @@ test('a majority remains in any interleaving of stop requests', () => {
           const stopping = [...requests]
             .filter(([index]) => index !== self)
             .map((request) => requestStop(...request));
-          const unresponsive = [...stopped].map(toAddress);
-          if (decide(FIVE, self, { model, stopping, unresponsive }) === 'allowed')
-            requests.set(self, 'going');
+          const facts = reviseMembers(model, (member) =>
+            [...stopped].map(toAddress).includes(member.name) ? doubtMember(member) : member,
+          );
+          if (decide(FIVE, self, { facts, stopping }) === 'allowed') requests.set(self, 'going');
         } else if (!stopped.delete(self) && requests.size < 3) requests.set(self, 'held');
         assert.ok(
           stopped.size + [...requests.values()].filter((value) => value === 'going').length <= 2,

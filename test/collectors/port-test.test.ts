@@ -2,11 +2,12 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { test } from 'node:test';
-import { isPortBlocked } from '../../src/collectors/blocked-port.ts';
+import { probePort } from '../../src/collectors/port-test.ts';
+import { freePort } from '../support/free-port.ts';
 
 for (const [title, isSilent] of [
-  ['a port is not blocked if the server closes the connection', false],
-  ['a port is blocked if a proxy accepts the connection and nothing responds', true],
+  ['a port is open if the server closes the connection', false],
+  ['a port is silent if a proxy accepts the connection and nothing responds', true],
 ] as const) {
   test(title, async (t) => {
     let receivedBytes = 0;
@@ -20,7 +21,16 @@ for (const [title, isSilent] of [
     t.after(() => server.close());
     const address = server.address();
     assert.ok(address instanceof Object, 'the server listens on a TCP port');
-    assert.equal(await isPortBlocked('127.0.0.1', address.port), isSilent);
+    assert.equal(
+      await probePort('127.0.0.1', address.port, { awaitsServer: true }),
+      isSilent ? 'silent' : 'open',
+    );
     assert.equal(receivedBytes, 1);
   });
 }
+
+test('a port on which nothing listens is refused', async () => {
+  const port = await freePort();
+  for (const awaitsServer of [true, false])
+    assert.equal(await probePort('127.0.0.1', port, { awaitsServer }), 'refused');
+});

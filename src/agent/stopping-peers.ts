@@ -1,0 +1,33 @@
+import type { QueryResults } from '../model/evidence.ts';
+import type { StoppingPeer } from '../quorum/stop/hold-policy.ts';
+
+/**
+ * How long a peer is remembered as stopping after its sidecar has exited. Its server can outlive the
+ * sidecar, but Kubernetes kills that server when the default grace period ends.
+ */
+const REMEMBER_GONE_MS = 30_000;
+
+/**
+ * Returns a function that updates and lists the peers that have announced a stop. A peer stays on the
+ * list if its sidecar stops responding, because stale reports may still show that peer as working.
+ * It is not forgotten while `isWaiting` is true, which means that the local server waits to stop.
+ */
+export function trackStoppingPeers(
+  asked: () => QueryResults,
+  clock: () => number,
+): (isWaiting: boolean) => StoppingPeer[] {
+  const known = new Map<string, StoppingPeer & { readonly seenMs: number }>();
+  return (isWaiting) => {
+    for (const [name, peer] of known) {
+      if (!isWaiting && clock() - peer.seenMs >= REMEMBER_GONE_MS) known.delete(name);
+      else known.set(name, { ...peer, state: 'gone' });
+    }
+    for (const [name, response] of asked().peers?.answer.answers ?? []) {
+      if (response.kind !== 'answered') continue;
+      const { member, stopping } = response.report;
+      if (stopping === null) known.delete(name);
+      else known.set(name, { name, pod: member.name ?? name, state: stopping, seenMs: clock() });
+    }
+    return [...known.values()];
+  };
+}

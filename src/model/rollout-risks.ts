@@ -1,0 +1,17 @@
+/** The codes of the refusals of `rollout` that `--accept-risk` overrides. */
+export const ROLLOUT_RISKS = [
+  'too-few-voters',
+  'quorum-at-risk',
+  'split-brain',
+  'split-brain-risk',
+  'unseen-voters',
+  'unknown-ports',
+  'peer-ports-changed',
+  'ran-standalone',
+  'image-pull-failed',
+  'revision-not-joined',
+  'budget-blocks-eviction',
+  'budget-blocks-repair',
+] as const;
+
+export type RolloutRisk = (typeof ROLLOUT_RISKS)[number];

@@ -1,0 +1,216 @@
+/**
+ * Decides what the preStop hook does with the assessment of a stop. A hook can only delay a stop, so
+ * it also lets the server go if waiting cannot help the quorum.
+ */
+import { formatNameList } from '../../model/lists.ts';
+import { compareNames } from '../../model/member-names.ts';
+import { needsMajority } from '../../model/profile.ts';
+import { doubtMember, type MemberFacts } from '../ensemble/member-facts.ts';
+import {
+  type EnsembleFacts,
+  mayHaveQuorum,
+  reviseMembers,
+  selectConnectedVoters,
+} from '../ensemble/quorum-model.ts';
+import { isQuorum, type VoterList } from '../ensemble/voter-list.ts';
+import { computeMajorityThreshold } from '../members.ts';
+import { assessStop, holdsShards, type StopAssessment } from './assess-stop.ts';
+
+/** Another member whose sidecar has announced that its server is about to stop. */
+export interface StoppingPeer {
+  readonly name: string;
+  /** All sidecars sort the stopping members by pod name, so they agree on which stops first. */
+  readonly pod: string;
+  /**
+   * `held` means that its hook is waiting, and `going` that its hook has been answered. `gone` means
+   * that its sidecar has stopped responding since.
+   */
+  readonly state: 'held' | 'going' | 'gone';
+}
+
+export interface StopDecisionInput {
+  readonly facts: EnsembleFacts;
+  /** The name of the member whose pod is terminating, as it appears in `facts.members`. */
+  readonly name: string;
+  /**
+   * The number of voters in the sidecar's configuration. It can exceed the number that the server
+   * reports, because some servers remove failed voters from their list.
+   */
+  readonly configuredSize: number | null;
+  /** How long the member has been out of the quorum, or null if it is not known to be out. */
+  readonly outForMs: number | null;
+  readonly stopping: readonly StoppingPeer[];
+  /**
+   * The voters that rejoined the quorum moments ago. They are not relied on yet, because a voter
+   * that keeps joining and dropping out looks healthy for a second at a time.
+   */
+  readonly rejoined: readonly string[];
+  /** The voters whose election port rejects or ignores connections from this pod. */
+  readonly electionPortClosed: readonly string[];
+  /**
+   * How many times this sidecar has polled all other sidecars since its server was asked to stop.
+   * Null if it does not poll them, or for a dry run.
+   */
+  readonly rounds: number | null;
+  /** True if other sidecars respond or have responded, so that an unknown state can become known. */
+  readonly canLearnMore: boolean;
+}
+
+/**
+ * Whether the server of a terminating pod may stop now (`allowed`) or must wait to preserve the
+ * quorum (`held`). `reason` is phrased so that it can follow "because" in a message.
+ */
+export interface StopDecision {
+  readonly kind: 'allowed' | 'held';
+  readonly reason: string;
+  /** True if the stop is allowed because the other voters can elect a leader without this one. */
+  readonly reliesOnElection: boolean;
+}
+
+/**
+ * How many times the other sidecars must be polled before a server may stop. By then, every sidecar
+ * knows which other members are terminating at the same time.
+ */
+const MIN_ROUNDS = 2;
+/**
+ * If no voter works and the local member has been out of the quorum for this long, its server may
+ * stop, because further waiting is unlikely to restore the quorum.
+ */
+const MAX_ELECTION_MS = 60_000;
+
+/**
+ * Decides whether the server of a terminating pod may stop now or must wait to preserve the quorum.
+ * If several pods terminate at once, the one whose name sorts first stops first.
+ */
+export function decideIfServerMayStop(input: StopDecisionInput): StopDecision {
+  const { facts, name, rounds, stopping, canLearnMore } = input;
+  const self = facts.members.find((member) => member.name === name);
+  if (self?.running === false) return allow('the server is not running');
+  if (self !== undefined && !mayAffectOthers(facts, self)) return allow('this member has no vote');
+  const ahead = stopping.filter(
+    ({ pod, state }) => state !== 'held' || compareNames(pod, name) < 0,
+  );
+  const assessment = assessWithDoubts(input, ahead);
+  if (assessment.kind === 'refuse' && assessment.risk === 'too-few-voters')
+    return decideForIndispensableMember(input, assessment.reason);
+  if (rounds !== null && rounds < MIN_ROUNDS)
+    return hold('quorum-probe is still checking whether other members are also stopping');
+  if (assessment.kind === 'safe') return { ...allow(assessment.reason), reliesOnElection: true };
+  const release = findReasonToRelease(input, self, ahead);
+  if (release !== null) return release;
+  if (assessment.kind === 'unknown' && (!canLearnMore || facts.voterList === null))
+    return allow(`it is unknown whether the stop is safe: ${assessment.reason}`);
+  const first = ahead.at(-1);
+  return hold(`${assessment.reason}${first === undefined ? '' : `; ${first.pod} stops first`}`);
+}
+
+/** Returns false for an observer that no member counts as a voter and that holds no shard. */
+function mayAffectOthers(facts: EnsembleFacts, { name, isVoter, stopRisk }: MemberFacts): boolean {
+  return (
+    isVoter ||
+    stopRisk !== null ||
+    holdsShards(facts) ||
+    facts.members.some(({ voterList }) => voterList?.voters.includes(name))
+  );
+}
+
+/** Assesses the stop, and then again without the voters that only this sidecar has reason to doubt. */
+function assessWithDoubts(
+  { facts, name, rejoined, electionPortClosed }: StopDecisionInput,
+  peers: readonly StoppingPeer[],
+): StopAssessment {
+  const circumstances = { ahead: peers.map((peer) => peer.name) };
+  const plain = assessStop(facts, name, circumstances);
+  if (plain.kind !== 'safe') return plain;
+  const stable = reviseMembers(facts, (member) =>
+    rejoined.includes(member.name) ? doubtMember(member) : member,
+  );
+  if (assessStop(stable, name, circumstances).kind !== 'safe')
+    return { kind: 'wait', reason: 'a voter that the quorum needs rejoined only moments ago' };
+  const tested = reviseMembers(stable, (member) =>
+    electionPortClosed.includes(member.name) ? { ...member, canElect: false } : member,
+  );
+  if (assessStop(tested, name, circumstances).kind === 'safe') return plain;
+  const reason = `the election port of ${formatNameList(electionPortClosed)} does not respond, so the remaining voters may be unable to elect a new leader; check the NetworkPolicies`;
+  return { kind: 'refuse', risk: 'quorum-at-risk', reason };
+}
+
+function decideForIndispensableMember(input: StopDecisionInput, reason: string): StopDecision {
+  const { facts, configuredSize } = input;
+  // Some servers remove a failed voter from their list, but the stop must still wait for that voter
+  // to return.
+  const size = configuredSize ?? 0;
+  const awaitsVoter = !facts.voterList?.weights && size > computeMajorityThreshold(size);
+  return awaitsVoter
+    ? (releaseIfSetIsDeleted(input) ??
+        hold(`${reason}, and the other configured voters have not joined`))
+    : allow(`${reason}, so waiting would not help`);
+}
+
+/** Allows an unsafe stop if waiting cannot help. Returns null if it can. */
+function findReasonToRelease(
+  input: StopDecisionInput,
+  self: MemberFacts | undefined,
+  ahead: readonly StoppingPeer[],
+): StopDecision | null {
+  const { facts, outForMs } = input;
+  const deleted = releaseIfSetIsDeleted(input);
+  if (deleted !== null || self === undefined || self.stopRisk !== null) return deleted;
+  if (!needsMajority(facts.rule))
+    return self.vote === 'none' ? allow('this member is not in the cluster') : null;
+  if (self.vote !== 'none' || mayHaveQuorum(facts) || facts.voterList === null) return null;
+  if (outForMs !== null && outForMs >= MAX_ELECTION_MS)
+    return allow(`this member has been out of the quorum for ${Math.round(outForMs / 1000)} s`);
+  return releaseDuringElection(input, facts.voterList, ahead);
+}
+
+/**
+ * Allows the stop if the StatefulSet is being deleted or scaled down. Anyone can make a sidecar
+ * announce a stop, so announcements alone prove nothing: one member must really be gone, and a member
+ * that keeps running after its answer does not count.
+ */
+function releaseIfSetIsDeleted({ facts, stopping }: StopDecisionInput): StopDecision | null {
+  const { members, voterList } = facts;
+  if (voterList === null || !stopping.some(({ state }) => state === 'gone')) return null;
+  const size = holdsShards(facts) ? members.length : voterList.voters.length + voterList.unnamed;
+  const count = 1 + stopping.filter(({ state }) => state !== 'going').length;
+  return count > Math.min(computeMajorityThreshold(size), size - 1)
+    ? allow(`${count} of the ${size} voters are stopping, so waiting cannot preserve the quorum`)
+    : null;
+}
+
+/** Allows the stop while there is no quorum, unless the other voters need this one to form one. */
+function releaseDuringElection(
+  { facts, name, electionPortClosed }: StopDecisionInput,
+  list: VoterList,
+  ahead: readonly StoppingPeer[],
+): StopDecision | null {
+  const staying = facts.members.filter(
+    (member) => !ahead.some((peer) => peer.name === member.name),
+  );
+  const candidates = staying.filter(
+    (member) =>
+      member.name !== name &&
+      member.running === true &&
+      member.canElect &&
+      !electionPortClosed.includes(member.name),
+  );
+  const names = selectConnectedVoters(facts, candidates);
+  const lists = [list, ...candidates.flatMap(({ voterList }) => voterList ?? [])];
+  if (lists.every((each) => isQuorum(each, { names, unnamed: 0 }))) {
+    const reason = 'the other voters can form a quorum without this member';
+    return { ...allow(reason), reliesOnElection: true };
+  }
+  const possible = staying.filter(({ running }) => running !== false).map((one) => one.name);
+  return isQuorum(list, { names: new Set(possible), unnamed: list.unnamed })
+    ? null
+    : allow('too few voters are running to form a quorum, even with this member');
+}
+
+function allow(reason: string): StopDecision {
+  return { kind: 'allowed', reason, reliesOnElection: false };
+}
+
+function hold(reason: string): StopDecision {
+  return { kind: 'held', reason, reliesOnElection: false };
+}
