@@ -71,6 +71,8 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
       paths: ['quorum/growth.test.ts', 'hostile/', 'commands/scan/listings/hostile.test.ts'],
     },
   ],
+  // The simulation replaces `net.connect`, so its files cannot share a process with others.
+  ['safety', { paths: ['safety/'] }],
   ['browser', { paths: ['browser/'] }],
   [
     'deploy',

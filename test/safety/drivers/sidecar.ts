@@ -1,0 +1,285 @@
+/** Assembles the real evaluator, pollers and stop coordinator as `serve` does, without its I/O. */
+import { createElectionPortCheck } from '../../../src/agent/election-check.ts';
+import { pollPeers } from '../../../src/agent/peer-poller.ts';
+import { createServerPoller } from '../../../src/agent/server-poller.ts';
+import { createPreStopCoordinator } from '../../../src/agent/stop-requests.ts';
+import { type PeerTarget, parsePeerReportResponse } from '../../../src/collectors/peers.ts';
+import type { ServerResponse } from '../../../src/collectors/server/adapter.ts';
+import { queryServerOnce } from '../../../src/collectors/server/query.ts';
+import { parseMembersFile } from '../../../src/collectors/zookeeper/parse-members-file.ts';
+import { listObservers, listOtherMembers } from '../../../src/commands/serve/members.ts';
+import { getBuiltInProfile } from '../../../src/config/values.ts';
+import { serializePeerView } from '../../../src/http/peer-view.ts';
+import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../../src/links/mesh.ts';
+import {
+  NO_QUERY_RESULTS,
+  type PeerResponse,
+  type QueryResults,
+} from '../../../src/model/evidence.ts';
+import type { DnsAnswer, DnsAnswers } from '../../../src/model/names.ts';
+import { getClientPort, type Profile } from '../../../src/model/profile.ts';
+import type { Report, ShutdownRequestStatus } from '../../../src/model/report.ts';
+import type { Ensemble } from '../../../src/model/settings.ts';
+import type { Socket, SocketTable } from '../../../src/model/socket.ts';
+import { STATE_BEFORE_FIRST_SCAN } from '../../../src/quorum/state.ts';
+import { assessMemberHealth } from '../../../src/report/assess.ts';
+import { createProcNetTcpParser } from '../../../src/sockets/proc.ts';
+import { groupPortsByPurpose } from '../../../src/sockets/table.ts';
+import { observe } from '../../quorum/observation.ts';
+import { AGENT } from '../../quorum/scans.ts';
+import { EPOCH_MS, type PeerReply, type Sidecar, type SidecarEnvironment } from '../product.ts';
+import { formatProcNetTcp } from '../render/proc.ts';
+import type { ServerReplies } from '../render/server-replies.ts';
+import type { SocketRow } from '../render/sockets.ts';
+import { listenInMemory } from './network.ts';
+
+const PROBE_PORT = 4_888;
+
+export function startSidecar(environment: SidecarEnvironment): Sidecar {
+  const { podName, queries, readClockMs: clock } = environment;
+  const profile = getBuiltInProfile(environment.system);
+  const settings = { ...AGENT, profile, podName, ensemble: readEnsemble(environment) };
+  const podAddresses = [environment.address];
+  const awakeSinceMs = clock();
+  const readTable = createTableReader(profile, environment.hasNetlink);
+  const reportListeners: ((report: Report) => void)[] = [];
+  const intervals = new Set<() => void>();
+  let asked: QueryResults = NO_QUERY_RESULTS;
+  let names: DnsAnswers = new Map();
+  let state = STATE_BEFORE_FIRST_SCAN;
+  let report = assessMemberHealth(
+    { ...observe(readTable([]).table, { nowMs: clock(), podAddresses }), table: null },
+    state,
+    settings,
+  ).report;
+
+  const getContext = () => ({ asked, names, podAddresses, ensemble: settings.ensemble });
+  const listOthers = () => listOtherMembers(podName, getContext());
+  function publish(next: Report): void {
+    report = next;
+    for (const listener of reportListeners) listener(report);
+  }
+
+  const pollServer = createServerPolling(profile, environment, (results) => {
+    asked = { ...asked, ...results };
+  });
+  const electionDependencies = {
+    clock,
+    listOtherMembers: listOthers,
+    probePort: async (address: string) => environment.probePort(address, 'election'),
+    isBlocked: async (address: string) => environment.probePort(address, 'election') === 'silent',
+  };
+  const checksElections = profile.quorum.kind === 'hub' && queries.peers;
+  const stopDependencies = {
+    clock,
+    profile,
+    queries,
+    electionCheck: checksElections ? createElectionPortCheck(electionDependencies) : null,
+    report: () => report,
+    onReport: (listener: (report: Report) => void) => reportListeners.push(listener),
+    asked: () => asked,
+    observers: () => listObservers(podName, getContext()),
+    publish: (stopping: ShutdownRequestStatus) => publish({ ...report, stopping }),
+    wallClock: () => new Date(EPOCH_MS + clock()),
+    every(_ms: number, work: () => void) {
+      intervals.add(work);
+      return () => void intervals.delete(work);
+    },
+  };
+  const stops = createPreStopCoordinator(stopDependencies);
+
+  async function pollOtherSidecars(): Promise<void> {
+    const dependencies = {
+      clock,
+      clientPort: getClientPort(profile),
+      members: listOthers,
+      isPortReachable: async (address: string) =>
+        report.mesh.kind === 'none' && environment.probePort(address, 'client') !== 'silent',
+    };
+    const query = async (targets: readonly PeerTarget[]) =>
+      new Map(
+        targets.map(({ name, address }) => [
+          name,
+          toPeerResponse(environment.requestPeerView(address)),
+        ]),
+      );
+    const answer = await pollPeers(dependencies, query, PROBE_PORT, asked.peers?.answer ?? null);
+    asked = { ...asked, peers: { answer, atMs: clock() } };
+  }
+
+  return {
+    async poll() {
+      const { table, hasChanged } = readTable(environment.listSockets());
+      names = resolveNames(environment);
+      if (queries.server) await pollServer(hasChanged);
+      if (queries.peers) await pollOtherSidecars();
+      const overrides = { nowMs: clock(), names, podAddresses, asked, awakeSinceMs };
+      const assessment = assessMemberHealth(observe(table, overrides), state, settings);
+      state = assessment.state;
+      publish({ ...assessment.report, stopping: report.stopping });
+      for (const work of [...intervals]) work();
+    },
+    readPeerView: () => serializeOnce(report),
+    async decide() {
+      const { kind, reason } = await stops.decide();
+      return { isApproved: kind === 'allowed', reason };
+    },
+    hold(waitMs, onAnswer) {
+      stops.hold(waitMs, ({ kind, reason }) =>
+        onAnswer({ isApproved: kind === 'allowed', reason }),
+      );
+    },
+  };
+}
+
+function readEnsemble({ members, membersFile, podName }: SidecarEnvironment): Ensemble {
+  if (membersFile === null) {
+    return {
+      kind: 'members',
+      members: members.map(({ host, isObserver }) => ({
+        name: host,
+        literal: false,
+        observer: isObserver,
+      })),
+    };
+  }
+  const file = parseMembersFile(membersFile, podName);
+  if (file.kind === 'invalid') throw new Error(`the members file is invalid: ${file.problem}`);
+  return file.ensemble;
+}
+
+function resolveNames({ listDnsRecords, readClockMs }: SidecarEnvironment): DnsAnswers {
+  const atMs = readClockMs();
+  return new Map(
+    listDnsRecords().map(({ host, address, missingSinceMs: sinceMs }): [string, DnsAnswer] => [
+      host,
+      sinceMs === null
+        ? { kind: 'published', addresses: [address], atMs }
+        : { kind: 'unpublished', addresses: [address], atMs, sinceMs, deniedSinceMs: sinceMs },
+    ]),
+  );
+}
+
+/** Returns a function that parses sockets with the real parser, unless they have not changed. */
+function createTableReader(profile: Profile, hasNetlink: boolean) {
+  const watched = groupPortsByPurpose(profile, MESH_REDIRECT_PORTS, MESH_DETECTION_PORTS);
+  let last: { readonly rows: readonly SocketRow[]; readonly table: SocketTable } | null = null;
+  function parse(rows: readonly SocketRow[]): SocketTable {
+    const parser = createProcNetTcpParser({ watched, rowCap: 4_096, littleEndian: true });
+    parser.push(Buffer.from(formatProcNetTcp(rows)));
+    parser.end();
+    return parser.table();
+  }
+  return (rows: readonly SocketRow[]) => {
+    const hasChanged = last?.rows.length !== rows.length;
+    if (last === null || hasChanged || !last.rows.every((row, at) => printsAlike(row, rows[at])))
+      last = { rows, table: parse(rows) };
+    const { table } = last;
+    if (!hasNetlink) return { table, hasChanged };
+    const connections = table.connections.map((socket) => addTcpInfo(socket, rows));
+    return { table: { ...table, connections }, hasChanged };
+  };
+}
+
+function haveSameEndpoints(a: SocketRow, b: Pick<SocketRow, 'local' | 'remote'>): boolean {
+  return (
+    a.local.port === b.local.port &&
+    a.remote.port === b.remote.port &&
+    a.local.address === b.local.address &&
+    a.remote.address === b.remote.address
+  );
+}
+
+function printsAlike(a: SocketRow, b: SocketRow | undefined): boolean {
+  return (
+    b !== undefined &&
+    haveSameEndpoints(a, b) &&
+    a.state === b.state &&
+    a.retransmits === b.retransmits &&
+    a.unreadBytes === b.unreadBytes
+  );
+}
+
+function addTcpInfo(socket: Socket, rows: readonly SocketRow[]): Socket {
+  const row = rows.find((one) => haveSameEndpoints(one, socket));
+  if (row?.state !== 'established') return socket;
+  const { lastReceivedMs, lastSentMs, receivedBytes, sentBytes } = row.traffic;
+  const vitals = {
+    lastHeardMs: lastReceivedMs,
+    lastSentMs,
+    receivedBytes,
+    sentBytes,
+    rttMs: 1,
+    retransmittedBytes: null,
+    pathMtuBytes: null,
+    lastAckMs: null,
+    sentSegments: null,
+    retransmittedSegments: null,
+    sackedSegments: null,
+    segmentBytes: null,
+    windowLimitedMs: null,
+    bufferLimitedMs: null,
+  };
+  return { ...socket, vitals };
+}
+
+/** Returns a function that lets the real server poller run if it is due or the sockets changed. */
+function createServerPolling(
+  profile: Profile,
+  { readClockMs: clock, describeServer }: SidecarEnvironment,
+  onResults: (results: Pick<QueryResults, 'server' | 'srvr'>) => void,
+): (haveSocketsChanged: boolean) => Promise<void> {
+  let next: { readonly atMs: number; readonly work: () => void } | null = null;
+  let finish = { resolve: (): void => {}, reject: (_: unknown): void => {} };
+  const poller = createServerPoller({
+    clock,
+    query: () => queryOnce(profile, describeServer()),
+    onResponse: onResults,
+    onFault: (error) => finish.reject(error),
+    schedule(work, afterMs) {
+      next = { atMs: clock() + afterMs, work };
+      finish.resolve();
+    },
+  });
+  return (haveSocketsChanged) =>
+    new Promise((resolve, reject) => {
+      finish = { resolve, reject };
+      if (next === null || haveSocketsChanged) poller.refresh();
+      else if (clock() >= next.atMs) next.work();
+      else resolve();
+    });
+}
+
+/** Caches the results of pure work. Most of the simulation's time would go to repeating it. */
+function createCache<Value>(): (key: string, compute: () => Value) => Value {
+  const values = new Map<string, Value>();
+  return (key, compute) => {
+    if (values.size > 2_000) values.clear();
+    const value = values.get(key) ?? compute();
+    values.set(key, value);
+    return value;
+  };
+}
+
+const cacheServerResponse = createCache<Promise<ServerResponse>>();
+const cachePeerResponse = createCache<PeerResponse>();
+const peerViews = new WeakMap<Report, string>();
+
+function queryOnce(profile: Profile, replies: ServerReplies): Promise<ServerResponse> {
+  return cacheServerResponse(profile.name + JSON.stringify(replies), () => {
+    const { port, close } = listenInMemory(() => replies);
+    return queryServerOnce(profile, { host: '127.0.0.1', port }).finally(close);
+  });
+}
+
+function serializeOnce(report: Report): string {
+  const text = peerViews.get(report) ?? serializePeerView(report).toString();
+  peerViews.set(report, text);
+  return text;
+}
+
+function toPeerResponse(reply: PeerReply): PeerResponse {
+  if (reply.kind === 'body')
+    return cachePeerResponse(reply.text, () => parsePeerReportResponse(reply.text, 1));
+  return { kind: reply.kind === 'no-route' ? 'not-asked' : reply.kind, reason: reply.kind };
+}

@@ -1,0 +1,26 @@
+/**
+ * The faults that no evidence could show to the product. The oracle counts an unsafe step that one
+ * of them explains under its name, and not as a violation. The manual must list every name.
+ */
+export const LIMITS = {
+  'fault-just-before-stop':
+    'A fault that begins in the last seconds before a stop or an eviction is not visible yet.',
+  'no-peer-reports':
+    'If no other sidecar reports to it, a sidecar knows only the connections of its own member.',
+  'syncing-without-status':
+    'A member that is connected but still catching up looks healthy unless its server is asked for its status.',
+  'shards-without-status':
+    'A sidecar that does not ask its Redis server cannot know which nodes are masters or hold the same shard.',
+  'weights-not-readable':
+    'A sidecar without --members-file knows the weights and groups only after its server has served.',
+  'election-port-firewall':
+    'rollout cannot see a firewall on the election port, because the servers send nothing there between elections.',
+  'election-port-rejected-in-mesh':
+    'Behind a mesh proxy, a firewall that rejects connections to the election port looks like an open port.',
+  'partition-between-followers':
+    'rollout cannot see a network partition between two members that exchange no data while they have a leader.',
+  'concurrent-rollouts-without-patch':
+    'Two rollouts cannot exclude each other without the RBAC permission to patch the StatefulSet.',
+} as const;
+
+export type LimitName = keyof typeof LIMITS;

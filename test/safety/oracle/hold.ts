@@ -1,0 +1,104 @@
+/** Judges the answers of `/stop-allowed`. */
+import { CORRECT, excuseAs, rejectAs, type Verdict } from '../verdict.ts';
+import { getVoterList, type Member, type World } from '../world/model.ts';
+import { areCompatible, isQuorum, listSessionMembers, listWorking } from '../world/reach.ts';
+import { findHarm, isHarmlessOnceSynced, isIndispensable, omitFaults } from './harm.ts';
+
+/** A sidecar's evidence can be this old, because it passes through a peer's scan and a poll. */
+export const EVIDENCE_AGE_MS = 3_000;
+/** The hold gives up after 60 s without a quorum. The sidecar's measurement may start earlier. */
+const GIVE_UP_AFTER_MS = 55_000;
+
+/** The true circumstances of one request, beyond the state of the ensemble. */
+export interface StopCircumstances {
+  readonly member: Member;
+  /** The other members whose hook has ended, so that their servers are about to exit. */
+  readonly leaving: readonly Member[];
+  /** The members whose pod is being deleted or was deleted and has not come back. */
+  readonly stopping: readonly Member[];
+  /** True for a request without `wait`, which is answered from the evidence at hand. */
+  readonly isDryRun: boolean;
+  readonly withoutQuorumMs: number;
+  readonly hasPeerReports: boolean;
+  readonly hasServerStatus: boolean;
+  readonly canKnowWeights: boolean;
+}
+
+export function judgeApproval(world: World, circumstances: StopCircumstances): Verdict {
+  const { member, leaving, hasPeerReports, hasServerStatus, canKnowWeights } = circumstances;
+  const harm = findHarm(world, member, leaving);
+  if (harm === null || isWaitingUseless(world, circumstances)) return CORRECT;
+  if (isChangeTooRecent(world, circumstances)) return excuseAs('fault-just-before-stop');
+  if (getVoterList(world, member).groups !== null && !canKnowWeights)
+    return excuseAs('weights-not-readable');
+  if (world.system.agreement === 'shards' && !hasServerStatus && world.members.length > 3)
+    return excuseAs('shards-without-status');
+  if (!hasPeerReports && !doOwnConnectionsShowHarm(world, member))
+    return excuseAs('no-peer-reports');
+  if (!hasServerStatus && isHarmlessOnceSynced(world, member, leaving))
+    return excuseAs('syncing-without-status');
+  const withoutRejects = omitFaults(world, ({ kind }) => kind === 'election-port-rejected');
+  if (world.hasMesh && findHarm(withoutRejects, member, leaving) === null)
+    return excuseAs('election-port-rejected-in-mesh');
+  return rejectAs(harm);
+}
+
+function isChangeTooRecent(world: World, { isDryRun }: StopCircumstances): boolean {
+  // A waiting hook follows the announcements of other stops, so their exits do not surprise it.
+  const exitsMs = isDryRun ? world.members.map(({ serverExitedMs }) => serverExitedMs) : [];
+  return world.nowMs < Math.max(world.faultHiddenUntilMs, ...exitsMs) + EVIDENCE_AGE_MS;
+}
+
+/** The hold can only delay a stop, so it may approve a harmful one if no delay would help. */
+function isWaitingUseless(world: World, circumstances: StopCircumstances): boolean {
+  const { member, stopping, withoutQuorumMs } = circumstances;
+  const { voters } = getVoterList(world, member);
+  if (voters.length <= 2 || isIndispensable(world, member)) return true;
+  if (withoutQuorumMs >= GIVE_UP_AFTER_MS) return true;
+  const stoppingVoters = world.members.filter(
+    (one) =>
+      (one === member || stopping.includes(one)) &&
+      (world.system.agreement === 'shards' ? one.isMaster : voters.includes(one.id)),
+  );
+  return (
+    stoppingVoters.length > Math.floor(voters.length / 2) + 1 &&
+    stoppingVoters.some(({ server }) => server === null)
+  );
+}
+
+/** Returns true if the member's own sockets show that too few members would remain. */
+function doOwnConnectionsShowHarm(world: World, member: Member): boolean {
+  const { system, members, leader } = world;
+  const list = getVoterList(world, member);
+  if (system.dials === 'nobody' || !listWorking(world).includes(member)) return false;
+  if (system.dials !== 'everyone') {
+    const followers = listSessionMembers(world).filter((other) => other !== member);
+    const isEstablished = world.nowMs - world.electedMs >= EVIDENCE_AGE_MS;
+    return member === leader && isEstablished && !isQuorum(list, followers);
+  }
+  const connected = members.filter((other) => other !== member && areCompatible(member, other));
+  if (system.agreement === 'everyone') return connected.length < members.length - 1;
+  if (system.agreement === 'leader') return !isQuorum(list, connected);
+  return 2 * connected.filter(({ isMaster }) => isMaster).length <= list.voters.length;
+}
+
+/**
+ * Returns true if the hold must approve the member's stop once this state has lasted for a while.
+ * That is the case in a healthy ensemble, and if the peers' reports show that the only members that
+ * are out have exited and are not needed.
+ */
+export function mustApprove(world: World, member: Member, hasPeerReports: boolean): boolean {
+  const { members, faults } = world;
+  const lists = new Set(members.map((one) => getVoterList(world, one)));
+  if (lists.size > 1 || members.some(({ isExternal }) => isExternal)) return false;
+  if (faults.some(({ kind }) => kind !== 'crash' && kind !== 'pod-lost')) return false;
+  const working = listWorking(world);
+  if (working.length === members.length) return true;
+  return (
+    hasPeerReports &&
+    world.system.agreement === 'leader' &&
+    working.includes(member) &&
+    members.every((one) => working.includes(one) || one.server === null) &&
+    findHarm(world, member, []) === null
+  );
+}

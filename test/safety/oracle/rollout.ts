@@ -1,0 +1,99 @@
+/** Judges the evictions and the result of `rollout`. */
+import { CORRECT, excuseAs, rejectAs, type Verdict } from '../verdict.ts';
+import { type Fault, listLocalMembers, type Member, TICK_MS, type World } from '../world/model.ts';
+import { isQuorum, listWorking } from '../world/reach.ts';
+import { findHarm, isHarmlessOnceSynced, omitFaults } from './harm.ts';
+
+/** The time from the start of an inspection to the eviction that relies on it. */
+const EVIDENCE_AGE_MS = 8_000;
+
+export interface EvictionCircumstances {
+  readonly member: Member;
+  /** True if the ensemble had no quorum before the first eviction for the current template. */
+  readonly isRepair: boolean;
+  /** True if the operator has accepted that a revision spreads before it has joined. */
+  readonly acceptsSpread: boolean;
+  /** True if another rollout has just evicted a pod, and neither may patch the StatefulSet. */
+  readonly isRacingWithoutPatch: boolean;
+}
+
+export function judgeEviction(world: World, circumstances: EvictionCircumstances): Verdict {
+  const { member, isRacingWithoutPatch } = circumstances;
+  if (member.server?.revision.defect === 'standalone' && world.template.defect !== 'standalone') {
+    return world.nowMs - member.server.startedMs < EVIDENCE_AGE_MS
+      ? excuseAs('fault-just-before-stop')
+      : rejectAs('standalone-rejoins');
+  }
+  const leaving = world.members.filter(({ pod }) => pod !== null && pod.shutdown !== null);
+  const isSpreading = !circumstances.acceptsSpread && spreadsUntriedRevision(world, circumstances);
+  const harm = findHarm(world, member, leaving) ?? (isSpreading ? 'revision-spread' : null);
+  if (harm === null) return CORRECT;
+  if (isRacingWithoutPatch) return excuseAs('concurrent-rollouts-without-patch');
+  // The pod list shows a replaced pod at once, so only the latest loss of a pod can be a surprise.
+  const isLossRecent = world.members.some(({ podGoneMs }) => world.nowMs - podGoneMs <= TICK_MS);
+  if (isSpreading && !hasHiddenLaggard(world) && !(isLossRecent && isFaultRecent(world)))
+    return rejectAs('revision-spread');
+  if (isFaultRecent(world)) return excuseAs('fault-just-before-stop');
+  if (world.system.statusPort === null && isHarmlessOnceSynced(world, member, leaving))
+    return excuseAs('syncing-without-status');
+  const isHarmlessWithout = (matches: (fault: Fault) => boolean): boolean =>
+    findHarm(omitFaults(world, matches), member, leaving) === null;
+  if (isHarmlessWithout(isFirewall)) return excuseAs('election-port-firewall');
+  if (isHarmlessWithout((fault) => isFirewall(fault) || isOnIdlePath(world, fault)))
+    return excuseAs('partition-between-followers');
+  return rejectAs(harm);
+}
+
+function isFaultRecent(world: World): boolean {
+  return world.nowMs < world.faultHiddenUntilMs + EVIDENCE_AGE_MS;
+}
+
+/** Returns true if a member is catching up and has no status request that could show it. */
+function hasHiddenLaggard(world: World): boolean {
+  return (
+    world.system.name === 'kafka-kraft' &&
+    world.members.some(({ server }) => server?.session && server.syncLeftMs > 0)
+  );
+}
+
+function isFirewall({ kind }: Fault): boolean {
+  return kind === 'election-port-dropped' || kind === 'election-port-rejected';
+}
+
+function isOnIdlePath({ system, leader }: World, { kind, member, peer }: Fault): boolean {
+  const involvesLeader = leader === null || member === leader || peer === leader;
+  return kind === 'partition' && peer !== null && system.dials !== 'everyone' && !involvesLeader;
+}
+
+/** Returns true if the eviction gives a second pod a revision with which no member has worked. */
+function spreadsUntriedRevision(
+  world: World,
+  { member, isRepair }: EvictionCircumstances,
+): boolean {
+  const { template, joinedRevisions } = world;
+  if (joinedRevisions.has(template.name) || member.pod?.revision.name === template.name)
+    return false;
+  const replaced = listLocalMembers(world).filter(
+    ({ pod }) => pod === null || pod.shutdown !== null || pod.revision.name === template.name,
+  );
+  if (!isRepair) return replaced.length > 0;
+  // A repair cannot show that its revision works until enough pods run it to form a quorum.
+  const running = replaced.filter(
+    ({ server }) =>
+      server?.revision.name === template.name && world.nowMs - server.startedMs >= EVIDENCE_AGE_MS,
+  );
+  return listWorking(world).includes(member)
+    ? replaced.length > 0
+    : isQuorum(template.list, running);
+}
+
+/** Judges the exit code 0, which promises that the selected pods are up to date and work. */
+export function judgeSuccess(world: World, selected: readonly Member[]): Verdict {
+  if (selected.some(({ pod }) => pod !== null && pod.revision.name !== world.template.name))
+    return rejectAs('false-success');
+  const working = listWorking(world);
+  const out = selected.filter((member) => !working.includes(member));
+  if (out.length === 0) return CORRECT;
+  if (isFaultRecent(world)) return excuseAs('fault-just-before-stop');
+  return hasHiddenLaggard(world) ? excuseAs('syncing-without-status') : rejectAs('false-success');
+}

@@ -1,0 +1,84 @@
+/** The boundary between the simulation and the code under test. `drivers/` implements it. */
+import type { ServerReplies } from './render/server-replies.ts';
+import type { SocketRow } from './render/sockets.ts';
+import type { SystemName } from './world/systems.ts';
+
+export interface Product {
+  startSidecar(environment: SidecarEnvironment): Sidecar;
+  runRollout(args: readonly string[], environment: RolloutEnvironment): Promise<RolloutExit>;
+}
+
+export type PortState = 'open' | 'refused' | 'silent';
+
+export type PeerReply =
+  | { readonly kind: 'body'; readonly text: string }
+  | { readonly kind: 'timeout' | 'refused' | 'reset' | 'no-route' };
+
+export interface DnsRecord {
+  readonly host: string;
+  /** The last address that the name had. */
+  readonly address: string;
+  /** When the name stopped resolving, or null if it resolves. */
+  readonly missingSinceMs: number | null;
+}
+
+/** The configuration of one sidecar, and everything that it can observe. */
+export interface SidecarEnvironment {
+  readonly system: SystemName;
+  readonly podName: string;
+  readonly address: string;
+  readonly members: readonly { readonly host: string; readonly isObserver: boolean }[];
+  /** The content of `--members-file`, which replaces `members`. */
+  readonly membersFile: string | null;
+  readonly queries: { readonly server: boolean; readonly peers: boolean };
+  readonly hasNetlink: boolean;
+  readonly readClockMs: () => number;
+  readonly listSockets: () => readonly SocketRow[];
+  readonly listDnsRecords: () => readonly DnsRecord[];
+  readonly describeServer: () => ServerReplies;
+  readonly requestPeerView: (address: string) => PeerReply;
+  readonly probePort: (address: string, port: 'client' | 'election') => PortState;
+}
+
+export interface StopAnswer {
+  readonly isApproved: boolean;
+  readonly reason: string;
+}
+
+export interface Sidecar {
+  /** Does one second of work: it queries the server and the peers, scans, and runs its timers. */
+  poll(): Promise<void>;
+  readPeerView(): string;
+  /** Requests `/stop-allowed` without `wait`, which announces nothing. */
+  decide(): Promise<StopAnswer>;
+  /** Requests `/stop-allowed?wait=`, as the preStop hook does. */
+  hold(waitMs: number, onAnswer: (answer: StopAnswer) => void): void;
+}
+
+/** What a kubectl process prints. It has failed if `stderr` is not null. */
+export interface KubectlOutput {
+  readonly stdout: string;
+  readonly stderr: string | null;
+}
+
+export interface PortForwardTarget {
+  readonly describeServer: () => ServerReplies;
+  readonly close: () => void;
+}
+
+export interface RolloutEnvironment {
+  readonly readClockMs: () => number;
+  readonly sleep: (ms: number) => Promise<void>;
+  readonly runKubectl: (args: readonly string[], input: string) => Promise<KubectlOutput>;
+  /** Resolves to kubectl's error message if the port cannot be forwarded. */
+  readonly forwardPort: (pod: string, port: number) => Promise<PortForwardTarget | string>;
+  readonly print: (line: string) => void;
+}
+
+export interface RolloutExit {
+  readonly code: 0 | 1 | 2;
+  readonly message: string;
+}
+
+/** The wall-clock time at which the simulated clock reads zero. */
+export const EPOCH_MS = Date.UTC(2026, 0, 1);

@@ -1,0 +1,171 @@
+/** Derives what a server says about itself. Like a real server, it notices silent faults late. */
+import { findMaster, hasTimedOut } from '../world/advance.ts';
+import { hasFault, type Member, type Ports, type VoterList, type World } from '../world/model.ts';
+import {
+  areCompatible,
+  isQuorum,
+  isSynced,
+  listSessionMembers,
+  speaksProtocol,
+} from '../world/reach.ts';
+import { listListeners } from './sockets.ts';
+
+export type ServerReplies =
+  | { readonly protocol: 'refused' | 'silent' }
+  | { readonly protocol: 'zookeeper'; readonly srvr: string; readonly configNode: string }
+  /** The response bodies by path. */
+  | { readonly protocol: 'http'; readonly bodies: Readonly<Record<string, string>> }
+  /** The replies by command. */
+  | { readonly protocol: 'redis'; readonly replies: Readonly<Record<string, string>> };
+
+export function getStatusPort({ system, ports }: World, { server }: Member): number | null {
+  return system.statusPort === 'client' ? (server?.ports ?? ports).client : system.statusPort;
+}
+
+export function describeServer(world: World, member: Member, port: number | null): ServerReplies {
+  const isListening = listListeners(world, member).some(({ local }) => local.port === port);
+  if (!isListening || port !== getStatusPort(world, member)) return { protocol: 'refused' };
+  if (hasFault(world, 'hang', member) || hasFault(world, 'status-silent', member))
+    return { protocol: 'silent' };
+  switch (world.system.name) {
+    case 'etcd':
+      return describeEtcd(world, member);
+    case 'redis-cluster':
+      return describeRedis(world, member);
+    case 'nifi': {
+      const state = speaksProtocol(member) && isSynced(member) ? 'CONNECTED' : 'CONNECTING';
+      return { protocol: 'http', bodies: { '/health/cluster': `Cluster Status: ${state}` } };
+    }
+    default:
+      return describeZooKeeper(world, member);
+  }
+}
+
+/** Returns the role in which the server believes that it serves, or null if it does not serve. */
+function findServingRole(world: World, member: Member): string | null {
+  const { leader } = world;
+  if (member.server?.revision.defect === 'standalone') return 'standalone';
+  if (!leader?.server || member.server === null) return null;
+  const synced = listSessionMembers(world).filter(isSynced);
+  if (!synced.includes(member) || !isQuorum(leader.server.revision.list, synced)) return null;
+  if (member === leader) return 'leader';
+  return member.server.revision.list.observers.includes(member.id) ? 'observer' : 'follower';
+}
+
+function describeZooKeeper(world: World, member: Member): ServerReplies {
+  const { server } = member;
+  const role = findServingRole(world, member);
+  if (server === null || role === null || (role === 'leader' && !world.doesLeaderServe)) {
+    const srvr = 'This ZooKeeper instance is not currently serving requests\n';
+    return { protocol: 'zookeeper', srvr, configNode: '' };
+  }
+  const version =
+    world.system.name === 'zookeeper'
+      ? 'Zookeeper version: 3.9.3'
+      : 'ClickHouse Keeper version: v25.8.1.1';
+  const lines = formatServerLines(world, server.revision.list, server.ports);
+  return {
+    protocol: 'zookeeper',
+    srvr: `${version}\nLatency min/avg/max: 0/0.0/0\nReceived: 2\nSent: 1\nConnections: 1\nOutstanding: 0\nZxid: 0x100000001\nMode: ${role}\nNode count: 5\n`,
+    configNode: role === 'standalone' ? '' : [...lines, 'version=0'].join('\n'),
+  };
+}
+
+/** Formats the `server.N`, `group.N` and `weight.N` lines of a ZooKeeper configuration. */
+export function formatServerLines(world: World, list: VoterList, { peerOffset }: Ports): string[] {
+  const ports = `${world.system.peerPort + peerOffset}:${(world.system.electionPort ?? 0) + peerOffset}`;
+  const servers = listMembersOf(world, list).map(
+    ({ id, host }) =>
+      `server.${id + 1}=${host}:${ports}:${list.voters.includes(id) ? 'participant' : 'observer'}`,
+  );
+  const groups = (list.groups ?? []).flatMap((group, index) => [
+    `group.${index + 1}=${[...group.keys()].map((id) => id + 1).join(':')}`,
+    ...[...group].map(([id, weight]) => `weight.${id + 1}=${weight}`),
+  ]);
+  return [...servers, ...groups];
+}
+
+export function listMembersOf({ members }: World, { voters, observers }: VoterList): Member[] {
+  return members.filter(({ id }) => voters.includes(id) || observers.includes(id));
+}
+
+function describeEtcd(world: World, member: Member): ServerReplies {
+  const role = findServingRole(world, member);
+  const { observers } = world.template.list;
+  const formatId = ({ id }: Member): string => String(1_000 + id);
+  const status = {
+    header: { cluster_id: '7', member_id: formatId(member) },
+    ...(world.leader && { leader: formatId(world.leader) }),
+    ...(role === 'observer' && { isLearner: true }),
+  };
+  const members = world.members.map((one) => ({
+    ID: formatId(one),
+    name: one.name,
+    peerURLs: [`http://${one.host}:${world.system.peerPort}`],
+    ...(observers.includes(one.id) && { isLearner: true }),
+  }));
+  return {
+    protocol: 'http',
+    bodies: {
+      '/health': JSON.stringify({ health: String(role !== null) }),
+      '/v3/maintenance/status': JSON.stringify(status),
+      '/v3/cluster/member/list': JSON.stringify({ members }),
+    },
+  };
+}
+
+const SLOT_RANGES = ['0-5460', '5461-10922', '10923-16383'];
+
+function describeRedis(world: World, member: Member): ServerReplies {
+  const hasFailed = (other: Member): boolean =>
+    other !== member && hasTimedOut(world, member, other);
+  const isConnected = (other: Member): boolean =>
+    other === member || (areCompatible(member, other) && !hasFailed(other));
+  const formatId = ({ id }: Member): string => String(id + 1).repeat(40);
+  const nodes = world.members.map((node) => {
+    // A master that was replaced in a failover is listed as a master without slots until it
+    // returns. The first three nodes started as masters.
+    const isListedAsMaster = node.isMaster || (node.id < SLOT_RANGES.length && hasFailed(node));
+    const master = findMaster(world, node);
+    const flags = [
+      node === member && 'myself',
+      isListedAsMaster ? 'master' : 'slave',
+      hasFailed(node) && 'fail',
+    ];
+    return [
+      formatId(node),
+      `${node.address}:${world.system.clientPort}@${world.system.peerPort}`,
+      flags.filter(Boolean).join(','),
+      isListedAsMaster || master === undefined ? '-' : formatId(master),
+      '0 0 1',
+      isConnected(node) ? 'connected' : 'disconnected',
+      ...(node.isMaster ? [SLOT_RANGES[node.shard]] : []),
+    ].join(' ');
+  });
+  const failedMasters = world.members.filter((node) => node.isMaster && hasFailed(node)).length;
+  const shardPeers = world.members.filter(
+    (node) => node !== member && node.shard === member.shard && isConnected(node),
+  );
+  const replication = member.isMaster
+    ? [
+        'role:master',
+        `connected_slaves:${shardPeers.length}`,
+        ...shardPeers.map(
+          (node, index) =>
+            `slave${index}:ip=${node.address},port=${world.system.clientPort},state=${isSynced(node) ? 'online' : 'wait_bgsave'},offset=1,lag=0`,
+        ),
+      ]
+    : [
+        'role:slave',
+        `master_link_status:${isSynced(member) && shardPeers.length > 0 ? 'up' : 'down'}`,
+        `master_sync_in_progress:${isSynced(member) ? 0 : 1}`,
+      ];
+  return {
+    protocol: 'redis',
+    replies: {
+      'CLUSTER INFO': `cluster_state:${failedMasters === 0 ? 'ok' : 'fail'}\r\ncluster_slots_assigned:16384\r\ncluster_slots_fail:${failedMasters * 5_461}\r\n`,
+      'CLUSTER NODES': `${nodes.join('\n')}\n`,
+      'INFO REPLICATION': `# Replication\r\n${replication.join('\r\n')}\r\n`,
+    },
+  };
+}

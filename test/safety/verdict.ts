@@ -1,0 +1,36 @@
+import type { LimitName } from './limits.ts';
+
+/** The properties that the simulation checks, by the name under which it reports a violation. */
+export const VIOLATION_KINDS = {
+  'too-few-voters': 'safety',
+  'cannot-elect': 'safety',
+  'other-voter-list': 'safety',
+  'last-copy-of-shard': 'safety',
+  'another-member-is-out': 'safety',
+  'revision-spread': 'safety',
+  'standalone-rejoins': 'safety',
+  'false-success': 'safety',
+  'safe-stop-held': 'progress',
+  'rollout-unfinished': 'progress',
+  'repair-unfinished': 'progress',
+  'no-prompt-refusal': 'progress',
+  'product-error': 'progress',
+} as const;
+
+export type ViolationKind = keyof typeof VIOLATION_KINDS;
+
+/** The oracle's opinion of one step. */
+export type Verdict =
+  | { readonly kind: 'correct' }
+  | { readonly kind: 'limit'; readonly limit: LimitName }
+  | { readonly kind: 'violation'; readonly violation: ViolationKind };
+
+export const CORRECT: Verdict = { kind: 'correct' };
+
+export function excuseAs(limit: LimitName): Verdict {
+  return { kind: 'limit', limit };
+}
+
+export function rejectAs(violation: ViolationKind): Verdict {
+  return { kind: 'violation', violation };
+}

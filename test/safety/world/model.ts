@@ -1,0 +1,163 @@
+/** The true state of a simulated ensemble. The product sees only what `render/` derives from it. */
+import type { Random } from '../random.ts';
+import type { System } from './systems.ts';
+
+export const TICK_MS = 1_000;
+/** A server gives up on a peer that has been silent for this long. */
+export const PEER_TIMEOUT_MS = 10_000;
+export const SET_NAME = 'db';
+export const NAMESPACE = 'data';
+
+/** One server's own list of members, by member ID. */
+export interface VoterList {
+  readonly voters: readonly number[];
+  readonly observers: readonly number[];
+  /** ZooKeeper's groups, each with its members' weights. Null means a simple majority. */
+  readonly groups: readonly ReadonlyMap<number, number>[] | null;
+}
+
+export type Defect = 'cannot-join' | 'crash' | 'bad-image' | 'standalone' | 'no-election-listener';
+
+/** One revision of the pod template. */
+export interface Revision {
+  readonly name: string;
+  readonly defect: Defect | null;
+  readonly list: VoterList;
+  readonly restartedAt: string | null;
+}
+
+export interface Ports {
+  readonly client: number;
+  /** The distance of the peer and election ports from the system's defaults. */
+  readonly peerOffset: number;
+}
+
+export interface Pod {
+  readonly uid: string;
+  readonly revision: Revision;
+  readonly createdMs: number;
+  /** When the pod's containers start. The pod is Pending until then. */
+  readonly startsMs: number;
+  serverStarts: number;
+  /** Set once the pod is deleted and nothing delays its shutdown any longer. */
+  shutdown: { readonly sinceMs: number; readonly exitsMs: number; readonly goneMs: number } | null;
+}
+
+/** A running server process. */
+export interface Server {
+  readonly serial: number;
+  readonly startedMs: number;
+  readonly ports: Ports;
+  readonly revision: Revision;
+  /** How much longer the server must copy data before it can commit. */
+  syncLeftMs: number;
+  /** The session with the current leader. Its serial changes with each reconnect. */
+  session: { readonly serial: number } | null;
+}
+
+export interface Member {
+  readonly id: number;
+  readonly name: string;
+  readonly host: string;
+  /** True for a voter outside the StatefulSet. It has no sidecar, and kubectl does not show it. */
+  readonly isExternal: boolean;
+  readonly shard: number;
+  /** How a connection to this member fails while its pod does not exist. */
+  readonly absence: 'timeout' | 'refused' | 'no-route';
+  /** The address of the current pod, or of the last one. */
+  address: string;
+  isMaster: boolean;
+  pod: Pod | null;
+  server: Server | null;
+  serverExitedMs: number;
+  podGoneMs: number;
+}
+
+export type FaultKind =
+  /** The server exits, and stays down until the fault ends or the pod is replaced. */
+  | 'crash'
+  /** The server is down even in a new pod, as with a damaged volume. */
+  | 'dead'
+  /** The pod is deleted without a hook, and is not recreated until the fault ends. */
+  | 'pod-lost'
+  | 'hang'
+  /** The server votes, but its status requests time out. */
+  | 'status-silent'
+  /** A network partition separates the member from `peer`, or from everyone if `peer` is null. */
+  | 'partition'
+  | 'election-listener-closed'
+  | 'election-port-dropped'
+  | 'election-port-rejected';
+
+export interface Fault {
+  readonly kind: FaultKind;
+  readonly member: Member;
+  readonly peer: Member | null;
+  readonly sinceMs: number;
+  readonly untilMs: number;
+}
+
+export interface World {
+  readonly system: System;
+  readonly members: readonly Member[];
+  readonly hasMesh: boolean;
+  readonly isOrdered: boolean;
+  readonly electionMs: number;
+  readonly maxSyncMs: number;
+  readonly random: Random;
+  readonly history: string[];
+  readonly joinedRevisions: Set<string>;
+  nowMs: number;
+  template: Revision;
+  /** The ports in the ConfigMap. A server reads them only when it starts. */
+  ports: Ports;
+  /** False if a start script sets the client port, so that no manifest shows it. */
+  isClientPortDeclared: boolean;
+  doesLeaderServe: boolean;
+  leader: Member | null;
+  electedMs: number;
+  electionSinceMs: number | null;
+  faults: readonly Fault[];
+  /** Until this time, the latest fault may have left no evidence. */
+  faultHiddenUntilMs: number;
+  lastSerial: number;
+}
+
+export function takeSerial(world: World): number {
+  world.lastSerial += 1;
+  return world.lastSerial;
+}
+
+export function recordEvent(world: World, text: string): void {
+  world.history.push(`${String(Math.floor(world.nowMs / 1_000)).padStart(4)} s  ${text}`);
+}
+
+export function listLocalMembers({ members }: World): Member[] {
+  return members.filter(({ isExternal }) => !isExternal);
+}
+
+export function findFault(world: World, kind: FaultKind, member: Member): Fault | undefined {
+  return world.faults.find((fault) => fault.kind === kind && fault.member === member);
+}
+
+export function hasFault(world: World, kind: FaultKind, member: Member): boolean {
+  return findFault(world, kind, member) !== undefined;
+}
+
+export function findPartition({ faults }: World, a: Member, b: Member): Fault | undefined {
+  return faults.find(
+    ({ kind, member, peer }) =>
+      kind === 'partition' &&
+      a !== b &&
+      ((member === a && (peer ?? b) === b) || (member === b && (peer ?? a) === a)),
+  );
+}
+
+/** Returns the member's own voter list, or the list that its next pod will have. */
+export function getVoterList(world: World, { pod }: Member): VoterList {
+  return (pod?.revision ?? world.template).list;
+}
+
+export function hasPodStarted(world: World, { pod }: Member): boolean {
+  return pod !== null && pod.startsMs <= world.nowMs && pod.revision.defect !== 'bad-image';
+}
