@@ -2,7 +2,7 @@
  * Runs the tests on a real Kubernetes and prints a table of their measurements. Positional
  * arguments select test files by a part of their name. `--provider` is `node` (Linux namespaces on
  * this machine), `kind`, or `none` (the kubeconfig's cluster). `--quick` runs only the cases that
- * CI runs. `--if-built` skips the run if the programs are not in the cache.
+ * CI runs. `--if-built` skips each file that needs a program that is not in the cache.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -44,20 +44,32 @@ async function main(): Promise<number> {
     return 2;
   }
   const provider = createProvider(name);
-  const files = selectFiles().filter((file) => canRunOn(name, file));
-  if (files.length === 0) {
+  const selected = selectFiles().filter((file) => canRunOn(name, file));
+  if (selected.length === 0) {
     console.error(`no test file for --provider=${name} matches: ${wanted.join(' ')}`);
     return 2;
   }
+  const files = options['if-built'] ? skipUnbuiltFiles(provider, selected) : selected;
+  if (files.length === 0) return 0;
   const extras = [...new Set(files.flatMap((file) => EXTRAS.get(file) ?? []))];
   const missing = provider.findMissing(extras);
-  if (missing !== null && options['if-built']) {
-    console.log(`skipping the cluster tests: ${missing}`);
-    return 0;
-  }
   if (missing !== null) console.log(`preparing the cluster tests: ${missing}`);
   await provider.prepare(extras);
   return await withCluster(provider, extras, files);
+}
+
+/** Returns the files whose prerequisites exist, and prints why the others are skipped. */
+function skipUnbuiltFiles(provider: Provider, files: readonly string[]): readonly string[] {
+  const missingForAll = provider.findMissing([]);
+  if (missingForAll !== null) {
+    console.log(`skipping the cluster tests: ${missingForAll}`);
+    return [];
+  }
+  return files.filter((file) => {
+    const missing = provider.findMissing(EXTRAS.get(file) ?? []);
+    if (missing !== null) console.log(`skipping ${file}: ${missing}`);
+    return missing === null;
+  });
 }
 
 /** Only the node provider compiles the simulation's controllers, and kind installs no Istio. */
