@@ -10,14 +10,21 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { encodeCreate, encodeGetData } from '../lab/jute.ts';
 import { openSession, type Session } from '../lab/zookeeper-client.ts';
 
-export interface LedgerResult {
+/** The counts of the current measurement. */
+export interface LedgerProgress {
+  /** The number of writes that a member of a quorum acknowledged. */
   readonly acknowledged: number;
+  /** The number of writes that a standalone server acknowledged. They are not read back. */
+  readonly standaloneWrites: number;
+  readonly elections: number;
+}
+
+export interface LedgerResult extends LedgerProgress {
   /** The number of acknowledged writes that are missing on at least one member. */
   readonly lost: number;
   readonly verifiedMembers: number;
   /** The longest time in which no member acknowledged a write. */
   readonly longestGapMs: number;
-  readonly elections: number;
   readonly maxLeaders: number;
 }
 
@@ -37,6 +44,7 @@ function startPeriod() {
   const paths: string[] = [];
   return {
     paths,
+    standaloneWrites: 0,
     lastWriteMs: performance.now(),
     longestGapMs: 0,
     epochs: new Set<bigint>(),
@@ -68,10 +76,17 @@ async function createNode(session: Session, data = ''): Promise<string> {
 async function writeForever(host: string): Promise<never> {
   for (;;) {
     await withSession(host, TIMEOUT_MS, async (session) => {
+      // A server stays standalone until its process ends, and that also ends this session.
+      const mode = await queryMode(host);
+      if (mode === 'none') throw new Error(`${host} did not report its mode`);
       for (; ; await sleep(WRITE_INTERVAL_MS)) {
         const path = await createNode(session);
-        period.paths.push(path);
-        recordGap();
+        if (mode === 'standalone') {
+          period.standaloneWrites += 1;
+        } else {
+          period.paths.push(path);
+          recordGap();
+        }
       }
     }).catch(() => sleep(POLL_INTERVAL_MS));
   }
@@ -100,10 +115,16 @@ function listServingHosts(): string[] {
   return hosts.filter((_, index) => modes[index] !== 'none');
 }
 
+function readProgress(): LedgerProgress {
+  const { paths, standaloneWrites, epochs } = period;
+  return { acknowledged: paths.length, standaloneWrites, elections: epochs.size - 1 };
+}
+
 /** Ends the current period and reads each of its writes back from every serving member. */
 async function verify(): Promise<LedgerResult> {
   recordGap();
-  const { paths, longestGapMs, epochs, maxLeaders } = period;
+  const progress = readProgress();
+  const { paths, longestGapMs, maxLeaders } = period;
   period = startPeriod();
   const lost = new Set<string>();
   const readBack = async (session: Session): Promise<void> => {
@@ -116,11 +137,10 @@ async function verify(): Promise<LedgerResult> {
   const serving = listServingHosts();
   await Promise.all(serving.map((host) => withSession(host, VERIFY_TIMEOUT_MS, readBack)));
   return {
-    acknowledged: paths.length,
+    ...progress,
     lost: lost.size,
     verifiedMembers: serving.length,
     longestGapMs,
-    elections: epochs.size - 1,
     maxLeaders,
   };
 }
@@ -131,6 +151,7 @@ async function storeTenMegabytes(session: Session): Promise<void> {
 
 async function handleRequest(path: string | undefined): Promise<unknown> {
   if (path === '/verify') return await verify();
+  if (path === '/progress') return readProgress();
   if (path === '/reset') period = startPeriod();
   if (path === '/store')
     await withSession(listServingHosts()[0] ?? '', VERIFY_TIMEOUT_MS, storeTenMegabytes);

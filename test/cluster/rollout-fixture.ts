@@ -28,6 +28,8 @@ interface ManifestOptions {
   /** The flags for `inject`. Without them the manifest has no probe. */
   readonly inject?: readonly string[];
   readonly initLimit?: number;
+  /** Edits the finished `zoo.cfg`. The ConfigMap's name follows its content, so this makes a new revision. */
+  readonly editConfig?: (text: string) => string;
 }
 
 /** Renders the ZooKeeper example with a static server list of the given size. */
@@ -36,6 +38,7 @@ export async function renderZooKeeper({
   spec,
   inject,
   initLimit = 10,
+  editConfig = (text) => text,
 }: ManifestOptions = {}): Promise<string> {
   const servers = listPodNames(voters).map(
     (pod, ordinal) => `server.${ordinal + 1}=${pod}.zookeeper-headless:2888:3888\n`,
@@ -48,7 +51,9 @@ export async function renderZooKeeper({
       value,
     })),
     zooCfg: (text) =>
-      `${text.replace(/^(?:server\.|initLimit).*\n/gm, '')}initLimit=${initLimit}\n${servers.join('')}`,
+      editConfig(
+        `${text.replace(/^(?:server\.|initLimit).*\n/gm, '')}initLimit=${initLimit}\n${servers.join('')}`,
+      ),
   });
   if (inject === undefined) return manifest;
   return await run(
@@ -83,7 +88,7 @@ export async function withLedger(
   }
 }
 
-interface CommandResult {
+export interface CommandResult {
   readonly code: unknown;
   /** Standard output and standard error together. */
   readonly output: string;
