@@ -50,8 +50,10 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
   const noteFirstScan = ({ scan }: Report): void => {
     if (scan.at !== null || scan.error !== null) firstReportMs ??= clock();
   };
+  let quorumSeenMs = clock();
   dependencies.onReport((report) => {
     noteFirstScan(report);
+    if (showsQuorum(report)) quorumSeenMs = clock();
     listStopping(report.stopping?.state === 'held');
   });
 
@@ -72,11 +74,12 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
   function decide(rounds: number | null, electionPortClosed: readonly string[]): StopDecision {
     const own = dependencies.report();
     const history = [...(asked().peers?.answer.history.values() ?? [])];
+    const outForMs = measureTimeOutOfQuorum(own, dependencies.wallClock());
     return decideIfServerMayStop({
       facts: collectFacts(dependencies),
       name: own.member.name,
       configuredSize: own.quorum.configuredSize ?? null,
-      outForMs: measureTimeOutOfQuorum(own, dependencies.wallClock()),
+      outForMs: outForMs && Math.min(outForMs, clock() - quorumSeenMs),
       stopping: listStopping(rounds !== null || own.stopping?.state === 'held'),
       rejoined: listRejoined(),
       electionPortClosed,
@@ -135,4 +138,9 @@ function measureTimeOutOfQuorum(
 ): number | null {
   if (inQuorum !== false || state !== 'out' || since === null) return null;
   return Math.max(0, now.getTime() - Date.parse(since));
+}
+
+/** Returns true if a quorum exists, even if the local member serves no clients. */
+function showsQuorum({ role, ensemble }: Report): boolean {
+  return role === 'leader' || role === 'learner' || ensemble.spare !== null;
 }

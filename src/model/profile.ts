@@ -119,3 +119,8 @@ export function listConfigurablePorts({
     { role: OBSERVER_RELAY_PORT_ROLE, ports: relayPort === undefined ? [] : [relayPort] },
   ];
 }
+
+/** Returns true if a member without a vote may hold the only other copy of a voter's data. */
+export function holdsShards(rule: QuorumRule): boolean {
+  return rule.kind === 'pairwise' && rule.voters === 'moving';
+}

@@ -39,8 +39,13 @@ async function queryCluster(send: RedisCommandSender): Promise<ServerStatus> {
   const nodes = typeof nodeList === 'string' ? nodeList.split('\n').flatMap(parseNode) : [];
   const members = validateReportedMemberList(nodes.map(({ member }) => member));
   const slotProblem = describeSlotProblem(info);
-  const stopRisk = describeStopRisk(nodes, typeof replication === 'string' ? replication : '');
+  const replicationInfo = typeof replication === 'string' ? replication : '';
+  const stopRisk = describeStopRisk(nodes, replicationInfo);
   if (/^cluster_state:ok$/m.test(info)) {
+    if (isCopyingFromMaster(nodes, replicationInfo)) {
+      const reason = 'the replica has not copied the data of its master yet';
+      return createServerStatus('not-serving', { members, stopRisk, reason });
+    }
     // If `cluster-require-full-coverage` is off, Redis reports `ok` even though some hash slots are
     // unavailable, so those slots are reported as a warning.
     return createServerStatus('serving', {
@@ -64,6 +69,15 @@ function describeSlotProblem(info: string): string | null {
   return failed > 0 ? `failed masters own ${failed} of the ${SLOT_COUNT} hash slots` : null;
 }
 
+/** Returns true for a replica whose master works, but whose replication link is not up. */
+function isCopyingFromMaster(nodes: readonly ClusterNode[], replication: string): boolean {
+  const masterId = nodes.find(({ member }) => member.self)?.masterId;
+  return (
+    replication.includes('master_link_status:down') &&
+    nodes.some(({ id, isFailing }) => id === masterId && !isFailing)
+  );
+}
+
 /**
  * Returns a warning if stopping this Redis node would leave its hash slots without a working copy,
  * and null otherwise. A master that never had a replica gets no warning, because delaying its shutdown
@@ -71,7 +85,8 @@ function describeSlotProblem(info: string): string | null {
  */
 function describeStopRisk(nodes: readonly ClusterNode[], replication: string): string | null {
   const self = nodes.find(({ member }) => member.self);
-  if (self === undefined) return null;
+  // A node that reaches no other node serves no slots, and does not know of their failovers.
+  if (self === undefined || nodes.every((node) => node === self || node.isFailing)) return null;
   const masterId = self.member.voter ? self.id : self.masterId;
   const shardPeers = nodes.filter(
     (node) =>

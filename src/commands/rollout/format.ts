@@ -24,6 +24,9 @@ export function formatPlan(pending: readonly RolloutPod[], firstStep: RolloutSte
       (pod, index) => `  ${index + 1}. ${pod.name} (${describeMemberRoleOrState(pod)})`,
     ),
     ...(firstStep.kind === 'wait' ? [`The rollout cannot proceed yet: ${firstStep.reason}`] : []),
+    ...(firstStep.kind === 'evict' && firstStep.precondition !== null
+      ? [`The rollout first waits to see whether this condition lasts: ${firstStep.precondition}`]
+      : []),
   ];
 }
 

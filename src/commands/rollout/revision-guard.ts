@@ -4,6 +4,7 @@
  */
 import { mayHaveQuorum } from '../../quorum/ensemble/quorum-model.ts';
 import { isQuorum } from '../../quorum/ensemble/voter-list.ts';
+import type { RolloutRecord } from './record.ts';
 import { isLeftOut, isPodSelected, type RolloutPodSelection } from './selection.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 
@@ -17,6 +18,21 @@ export function isRepairing(state: RolloutState): boolean {
     return record.isRepair && !facts.members.some(({ vote }) => vote === 'confirmed');
   const hasReplacedPod = pods.some((pod) => pod.isOutdated && listNewerPods(pods, pod).length > 0);
   return !mayHaveQuorum(facts) && !hasReplacedPod;
+}
+
+/**
+ * Returns a function that keeps a repair a repair until its first eviction records it. Until then,
+ * the controller may recreate a lost pod, which would look like a revision that has failed to join.
+ */
+export function createRepairMemory(): (state: RolloutState) => RolloutState {
+  let repair: RolloutRecord | null = null;
+  return (state) => {
+    const { revision, record } = state;
+    const candidate = repair?.revision === revision ? { ...state, record: repair } : state;
+    const isRepair = record?.revision !== revision && isRepairing(candidate);
+    repair = isRepair ? { revision, evicting: record?.evicting ?? '', isRepair } : null;
+    return repair === null ? state : { ...state, record: repair };
+  };
 }
 
 /**

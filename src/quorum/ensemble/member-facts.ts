@@ -10,7 +10,7 @@ import type {
   ReportedConnectionState,
 } from '../../model/ensemble.ts';
 import type { MemberReport } from '../../model/evidence.ts';
-import type { QuorumRule } from '../../model/profile.ts';
+import { holdsShards, type QuorumRule } from '../../model/profile.ts';
 import type { VoterState } from '../../model/vocabulary.ts';
 import { groupVoterWeights, type VoteWeights } from '../../model/vote-weights.ts';
 import { findLeaders } from './leaders.ts';
@@ -198,8 +198,10 @@ function evaluateVoteWithoutService(
   rule: QuorumRule,
   isQuorumReported: boolean,
 ): MemberFacts['vote'] {
+  // Without lasting connections, nothing shows whether a server that ignores status requests works.
+  if (!('port' in rule)) return fault === 'hung' ? 'guessed' : 'none';
   const peers = links.entries
-    .filter((link) => 'port' in rule && link.role === rule.port && link.state === 'up')
+    .filter((link) => link.role === rule.port && link.state === 'up')
     .map(({ peer }, index) => peer ?? index);
   if (peers.length === 0) return 'none';
   const reachesQuorum = role === 'learner' || 2 * (1 + new Set(peers).size) > (quorum.size ?? 0);
@@ -208,8 +210,12 @@ function evaluateVoteWithoutService(
   if (rule.kind === 'hub')
     return fault === 'port-closed' && reachesQuorum ? 'confirmed' : 'guessed';
   // Other systems stay connected without a quorum. Their connections suggest a vote only if a
-  // quorum exists, or if the member's fault would hide that quorum.
-  const mayHideQuorum = fault === 'port-closed' || fault === 'commits-stalled';
+  // quorum exists, or if the member's fault would hide that quorum. One lost shard makes every
+  // member refuse clients, although the others still vote on its failover.
+  const mayHideQuorum =
+    fault === 'port-closed' ||
+    fault === 'commits-stalled' ||
+    (fault === 'not-serving' && holdsShards(rule));
   return isQuorumReported || (mayHideQuorum && reachesQuorum) ? 'guessed' : 'none';
 }
 

@@ -80,6 +80,22 @@ function compareAllPairs({
   );
 }
 
+/**
+ * Lists the pairs in which one member reports the other as unreachable, and the other does not
+ * contradict that. A sidecar that started during the partition cannot confirm it.
+ */
+export function listUncontestedFailures({
+  reaches,
+}: Pick<EnsembleTopology, 'reaches'>): Pick<MemberPair, 'between'>[] {
+  const answered = new Set(reaches.filter(({ reach }) => reach === 'answered').map(toPairKey));
+  return reaches
+    .filter(
+      ({ from, to, reach }) =>
+        isPeerUnreachable(reach) && !answered.has(toPairKey({ from: to, to: from })),
+    )
+    .map(({ from, to }) => ({ between: from < to ? [from, to] : [to, from] }));
+}
+
 function toPairKey({ from, to }: Pick<MemberReachability, 'from' | 'to'>): string {
   return `${from} ${to}`;
 }

@@ -11,7 +11,7 @@ import {
   type MemberFacts,
   readVoteWeights,
 } from './member-facts.ts';
-import { isMemberPairPartitioned, listMemberPairs } from './partition.ts';
+import { listUncontestedFailures } from './partition.ts';
 import { findSplitBrainRisk, type SplitBrainRisk } from './split-brain.ts';
 import {
   countSpareVotes,
@@ -252,7 +252,7 @@ function listUnreachablePairs(
     members.filter((member) => member.serving || member.running).map(({ name }) => name),
   );
   const pairs = [
-    ...listMemberPairs(view).filter(isMemberPairPartitioned),
+    ...listUncontestedFailures(view),
     ...links.filter(isRequiredConnectionFailing),
   ].filter(({ between }) => between.every((name) => running.has(name)));
   return [...new Map(pairs.map(({ between }) => [between.join(' '), between])).values()];

@@ -4,7 +4,7 @@
  */
 import { formatNameList } from '../../model/lists.ts';
 import { createNameShortener } from '../../model/member-names.ts';
-import { needsMajority } from '../../model/profile.ts';
+import { holdsShards, needsMajority } from '../../model/profile.ts';
 import type { MemberFacts } from '../ensemble/member-facts.ts';
 import {
   type EnsembleFacts,
@@ -73,17 +73,21 @@ export function assessStop(
   const stop = { facts, name, ahead, acceptedRisks, remaining, confirmed };
   // Where the votes move with a failover, the members hold shards. Two members may then be the only
   // copies of one shard, and neither server's status shows the other stop in time.
-  if (ahead.length > 0 && (!needsMajority(rule) || holdsShards(facts)))
+  if (ahead.length > 0 && (!needsMajority(rule) || holdsShards(rule)))
     return { kind: 'wait', reason: 'the members of this system must stop one at a time' };
   if (!needsMajority(rule)) return assessByAllMembers(stop);
+  // The server notices a failing copy of its shard later than the connections and sidecars show it.
+  const doubtful = holdsShards(rule) ? remaining.filter(({ vote }) => vote === 'guessed') : [];
+  if (doubtful.length > 0) {
+    const details = describeUnconfirmedMembers(stop, doubtful);
+    return {
+      kind: 'wait',
+      reason: ['another copy of the data may be failing', ...details].join('; '),
+    };
+  }
   if (voterList === null)
     return { kind: 'unknown', reason: 'it is unknown how many members the quorum needs' };
   return assessByQuorum(stop, voterList);
-}
-
-/** Returns true if a member without a vote may hold the only other copy of a voter's data. */
-export function holdsShards({ rule }: EnsembleFacts): boolean {
-  return rule.kind === 'pairwise' && rule.voters === 'moving';
 }
 
 function assessByAllMembers(stop: Stop): StopAssessment {

@@ -4,17 +4,12 @@
  */
 import { formatNameList } from '../../model/lists.ts';
 import { compareNames } from '../../model/member-names.ts';
-import { needsMajority } from '../../model/profile.ts';
+import { holdsShards, needsMajority } from '../../model/profile.ts';
 import { doubtMember, type MemberFacts } from '../ensemble/member-facts.ts';
-import {
-  type EnsembleFacts,
-  mayHaveQuorum,
-  reviseMembers,
-  selectConnectedVoters,
-} from '../ensemble/quorum-model.ts';
+import { type EnsembleFacts, mayHaveQuorum, reviseMembers } from '../ensemble/quorum-model.ts';
 import { isQuorum, type VoterList } from '../ensemble/voter-list.ts';
 import { computeMajorityThreshold } from '../members.ts';
-import { assessStop, holdsShards, type StopAssessment } from './assess-stop.ts';
+import { assessStop, type StopAssessment } from './assess-stop.ts';
 
 /** Another member whose sidecar has announced that its server is about to stop. */
 export interface StoppingPeer {
@@ -37,7 +32,7 @@ export interface StopDecisionInput {
    * reports, because some servers remove failed voters from their list.
    */
   readonly configuredSize: number | null;
-  /** How long the member has been out of the quorum, or null if it is not known to be out. */
+  /** How long the member has been out without seeing a quorum, or null if it is not known to be out. */
   readonly outForMs: number | null;
   readonly stopping: readonly StoppingPeer[];
   /**
@@ -96,9 +91,11 @@ export function decideIfServerMayStop(input: StopDecisionInput): StopDecision {
   if (rounds !== null && rounds < MIN_ROUNDS)
     return hold('quorum-probe is still checking whether other members are also stopping');
   if (assessment.kind === 'safe') return { ...allow(assessment.reason), reliesOnElection: true };
-  const release = findReasonToRelease(input, self, ahead);
+  const release = findReasonToRelease(input, self);
   if (release !== null) return release;
-  if (assessment.kind === 'unknown' && (!canLearnMore || facts.voterList === null))
+  // The connections of a faulty member are not used as evidence, but it may still have a vote.
+  const hasFault = self?.serving === false && self.vote !== 'none';
+  if (assessment.kind === 'unknown' && (facts.voterList === null || !(canLearnMore || hasFault)))
     return allow(`it is unknown whether the stop is safe: ${assessment.reason}`);
   const first = ahead.at(-1);
   return hold(`${assessment.reason}${first === undefined ? '' : `; ${first.pod} stops first`}`);
@@ -109,7 +106,7 @@ function mayAffectOthers(facts: EnsembleFacts, { name, isVoter, stopRisk }: Memb
   return (
     isVoter ||
     stopRisk !== null ||
-    holdsShards(facts) ||
+    holdsShards(facts.rule) ||
     facts.members.some(({ voterList }) => voterList?.voters.includes(name))
   );
 }
@@ -151,17 +148,17 @@ function decideForIndispensableMember(input: StopDecisionInput, reason: string):
 function findReasonToRelease(
   input: StopDecisionInput,
   self: MemberFacts | undefined,
-  ahead: readonly StoppingPeer[],
 ): StopDecision | null {
   const { facts, outForMs } = input;
   const deleted = releaseIfSetIsDeleted(input);
   if (deleted !== null || self === undefined || self.stopRisk !== null) return deleted;
-  if (!needsMajority(facts.rule))
-    return self.vote === 'none' ? allow('this member is not in the cluster') : null;
-  if (self.vote !== 'none' || mayHaveQuorum(facts) || facts.voterList === null) return null;
+  if (self.vote !== 'none') return null;
+  if (!needsMajority(facts.rule) && facts.members.some(({ vote }) => vote === 'confirmed'))
+    return allow('this member is not in the cluster');
+  if (mayHaveQuorum(facts) || facts.voterList === null) return null;
   if (outForMs !== null && outForMs >= MAX_ELECTION_MS)
     return allow(`this member has been out of the quorum for ${Math.round(outForMs / 1000)} s`);
-  return releaseDuringElection(input, facts.voterList, ahead);
+  return needsMajority(facts.rule) ? releaseIfElectionIsImpossible(facts, facts.voterList) : null;
 }
 
 /**
@@ -171,37 +168,29 @@ function findReasonToRelease(
  */
 function releaseIfSetIsDeleted({ facts, stopping }: StopDecisionInput): StopDecision | null {
   const { members, voterList } = facts;
-  if (voterList === null || !stopping.some(({ state }) => state === 'gone')) return null;
-  const size = holdsShards(facts) ? members.length : voterList.voters.length + voterList.unnamed;
-  const count = 1 + stopping.filter(({ state }) => state !== 'going').length;
+  const counted = stopping.filter(
+    ({ name }) =>
+      holdsShards(facts.rule) || !members.some((one) => one.name === name && !one.isVoter),
+  );
+  if (voterList === null || !counted.some(({ state }) => state === 'gone')) return null;
+  const size = holdsShards(facts.rule)
+    ? members.length
+    : voterList.voters.length + voterList.unnamed;
+  const count = 1 + counted.filter(({ state }) => state !== 'going').length;
   return count > Math.min(computeMajorityThreshold(size), size - 1)
     ? allow(`${count} of the ${size} voters are stopping, so waiting cannot preserve the quorum`)
     : null;
 }
 
-/** Allows the stop while there is no quorum, unless the other voters need this one to form one. */
-function releaseDuringElection(
-  { facts, name, electionPortClosed }: StopDecisionInput,
+/**
+ * Allows the stop if too few voters run to form a quorum. If enough run, the stop waits for the
+ * election, because a hung voter looks like a candidate until then.
+ */
+function releaseIfElectionIsImpossible(
+  { members }: EnsembleFacts,
   list: VoterList,
-  ahead: readonly StoppingPeer[],
 ): StopDecision | null {
-  const staying = facts.members.filter(
-    (member) => !ahead.some((peer) => peer.name === member.name),
-  );
-  const candidates = staying.filter(
-    (member) =>
-      member.name !== name &&
-      member.running === true &&
-      member.canElect &&
-      !electionPortClosed.includes(member.name),
-  );
-  const names = selectConnectedVoters(facts, candidates);
-  const lists = [list, ...candidates.flatMap(({ voterList }) => voterList ?? [])];
-  if (lists.every((each) => isQuorum(each, { names, unnamed: 0 }))) {
-    const reason = 'the other voters can form a quorum without this member';
-    return { ...allow(reason), reliesOnElection: true };
-  }
-  const possible = staying.filter(({ running }) => running !== false).map((one) => one.name);
+  const possible = members.filter(({ running }) => running !== false).map(({ name }) => name);
   return isQuorum(list, { names: new Set(possible), unnamed: list.unnamed })
     ? null
     : allow('too few voters are running to form a quorum, even with this member');

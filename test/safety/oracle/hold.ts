@@ -16,6 +16,8 @@ export interface StopCircumstances {
   readonly leaving: readonly Member[];
   /** The members whose pod is being deleted or was deleted and has not come back. */
   readonly stopping: readonly Member[];
+  /** The members whose server exited while their sidecar announced a stop because of a stray call. */
+  readonly seeminglyStopping: readonly Member[];
   /** True for a request without `wait`, which is answered from the evidence at hand. */
   readonly isDryRun: boolean;
   readonly withoutQuorumMs: number;
@@ -29,6 +31,9 @@ export function judgeApproval(world: World, circumstances: StopCircumstances): V
   const harm = findHarm(world, member, leaving);
   if (harm === null || isWaitingUseless(world, circumstances)) return CORRECT;
   if (isChangeTooRecent(world, circumstances)) return excuseAs('fault-just-before-stop');
+  const stopping = [...circumstances.stopping, ...circumstances.seeminglyStopping];
+  if (isWaitingUseless(world, { ...circumstances, stopping }))
+    return excuseAs('stray-call-before-failure');
   if (getVoterList(world, member).groups !== null && !canKnowWeights)
     return excuseAs('weights-not-readable');
   if (world.system.agreement === 'shards' && !hasServerStatus && world.members.length > 3)

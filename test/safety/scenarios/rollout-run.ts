@@ -186,15 +186,19 @@ export async function runRolloutScenario(
     await Promise.all([run(0), clock.sleep(offsetMs).then(() => run(1))]);
   }
 
+  /** Without a serving member, `rollout` assumes that a repair needs a simple majority of the pods. */
+  function hasUnreadableWeights(): boolean {
+    return plan.situation === 'no-quorum' && world.template.list.groups !== null;
+  }
+
   /** The flags with which an operator continues an earlier command. */
   function listFlagsToContinue(): string[] {
     const hasRestarted = world.template.restartedAt !== null;
     const isRepair = [...repairs.values()].includes(true);
+    const needsOverride = isRepair && (!plan.policy.mayPatch || hasUnreadableWeights());
     return [
       ...plan.flags.filter((flag) => flag !== '--restart' || !hasRestarted),
-      ...(isRepair && !plan.policy.mayPatch && world.template.defect === null
-        ? [ACCEPT_SPREAD_FLAG]
-        : []),
+      ...(needsOverride && world.template.defect === null ? [ACCEPT_SPREAD_FLAG] : []),
     ];
   }
 
@@ -211,8 +215,8 @@ export async function runRolloutScenario(
     const continues = operator.kind === 'two-at-once' ? mustFinish : operator.kind !== 'once';
     let last = continues ? await runAgain() : first;
     // A command may stop because of a fault, but it must finish once the fault has passed.
-    if (mustFinish && passingFaults.length > 0 && !hasSucceeded(last)) {
-      const endMs = Math.max(...passingFaults.map(({ atMs, durationMs }) => atMs + durationMs));
+    if (mustFinish && (passingFaults.length > 0 || hasUnreadableWeights()) && !hasSucceeded(last)) {
+      const endMs = Math.max(0, ...passingFaults.map(({ atMs, durationMs }) => atMs + durationMs));
       await clock.sleep(Math.max(0, endMs - world.nowMs) + RECOVERY_MS);
       last = await runAgain();
     }

@@ -97,7 +97,10 @@ export function createSidecarFleet(
       },
       requestPeerView(address) {
         const reply = requestPeerView(member, address);
-        received.peerReport ||= reply.kind === 'body';
+        const isVoter = world.members.some(
+          (one) => one.address === address && list.voters.includes(one.id),
+        );
+        received.peerReport ||= reply.kind === 'body' && isVoter;
         return reply;
       },
       probePort: (address, port) => probePort(member, address, port),

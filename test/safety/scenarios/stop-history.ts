@@ -48,6 +48,7 @@ export async function runStopHistory(
   /** The members whose preStop hook is waiting, with the sidecar that it waits for. */
   const waiting = new Map<Member, RunningSidecar>();
   const deleted = new Set<Member>();
+  const strayCalls: { member: Member; atMs: number }[] = [];
   let endMs = Math.max(...[...plan.faults, ...plan.actions].map(({ atMs }) => atMs)) + AFTERMATH_MS;
   let steadySinceMs = 0;
   let lastState = '';
@@ -71,6 +72,14 @@ export async function runStopHistory(
         (other) => other !== member && (other.pod?.shutdown?.sinceMs ?? Infinity) <= knownBeforeMs,
       ),
       stopping: [...deleted],
+      seeminglyStopping: strayCalls
+        .filter(({ member: { server, serverExitedMs }, atMs }) => {
+          const afterMs = serverExitedMs - atMs;
+          return (
+            server === null && afterMs >= 0 && afterMs <= ANNOUNCEMENT_EXPIRY_MS + EVIDENCE_AGE_MS
+          );
+        })
+        .map((call) => call.member),
       isDryRun,
       withoutQuorumMs: world.nowMs - lastQuorumMs,
       // A sidecar that has just started must wait for its first reports, and is not excused.
@@ -127,6 +136,7 @@ export async function runStopHistory(
     } else {
       recordEvent(world, `${member.name} gets a stray call with wait=1ms`);
       own.sidecar.hold(1, () => {});
+      strayCalls.push({ member, atMs: world.nowMs });
       noteChange(world.nowMs + ANNOUNCEMENT_EXPIRY_MS);
     }
   }
