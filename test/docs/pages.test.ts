@@ -28,6 +28,7 @@ const PAGES = [
   'deploy/REFERENCE.md',
   'deploy/README.md',
   'deploy/READINESS.md',
+  'deploy/RESTARTS.md',
   'deploy/ROLLOUT.md',
   'deploy/RUNBOOK.md',
   'test/cluster/README.md',
