@@ -60,10 +60,11 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
   /** Explains why the sidecar has not observed the ensemble well enough yet, or returns null. */
   function describeMissingEvidence(): string | null {
     const { peers } = asked();
-    noteFirstScan(dependencies.report());
+    const own = dependencies.report();
+    noteFirstScan(own);
     // A new sidecar does not know which voters have only just rejoined, and its first queries may
-    // still be under way.
-    const warmUpMs = queries.server || queries.peers ? MIN_STABLE_MS : 0;
+    // still be under way. Its first scan may not show the role yet either.
+    const warmUpMs = queries.server || queries.peers || own.role === 'unknown' ? MIN_STABLE_MS : 0;
     if (firstReportMs === null || clock() - firstReportMs < warmUpMs)
       return 'quorum-probe has just started and is still observing the ensemble';
     return queries.peers && (peers === null || clock() - peers.atMs > MAX_PEER_RESULTS_AGE_MS)
@@ -84,7 +85,8 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
       rejoined: listRejoined(),
       electionPortClosed,
       rounds: queries.peers ? rounds : null,
-      canLearnMore: history.some(({ lastAnswerMs }) => lastAnswerMs !== null),
+      role: own.role,
+      hasPeerReports: history.some(({ lastAnswerMs }) => lastAnswerMs !== null),
     });
   }
 

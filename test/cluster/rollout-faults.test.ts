@@ -323,7 +323,7 @@ clusterCase('whole', 'rollout refuses an image that cannot be pulled after one p
     const result = await attemptRollout(namespace, SECOND_EVICTION, '--timeout=60s');
     const broken = await requireOneReplacedPod(namespace, original);
     await assertQuorumKept(fixture);
-    assertRefusal(result, 'image-pull');
+    assertRefusal(result, 'image-pull-failed');
 
     await applyRevision(namespace);
     await finishRollout(namespace);

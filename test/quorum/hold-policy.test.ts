@@ -27,7 +27,8 @@ function decide(
     configuredSize: null,
     outForMs: null,
     stopping: [],
-    canLearnMore: true,
+    role: 'learner',
+    hasPeerReports: true,
     rejoined: [],
     electionPortClosed: [],
     rounds: 2,
@@ -87,8 +88,8 @@ test('a doubted member does not count, even if the leader still counts it', () =
 
 test('an unknown state holds a stop only if it can become known', () => {
   const unseen = { ...ONE_DEAD, withoutProbe: [0, 2] };
-  assert.equal(decide(unseen, 1, { canLearnMore: false }), 'allowed');
-  assert.equal(decide(unseen, 1, { canLearnMore: true }), 'held');
+  assert.equal(decide(unseen, 1, { hasPeerReports: false }), 'allowed');
+  assert.equal(decide(unseen, 1, { hasPeerReports: true }), 'held');
   const { model } = simulate(ONE_DEAD)(1);
   assert.equal(decide(ONE_DEAD, 1, { facts: { ...model, voterList: null } }), 'allowed');
 });

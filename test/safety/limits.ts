@@ -4,7 +4,7 @@
  */
 export const LIMITS = {
   'fault-just-before-stop':
-    'A fault that begins in the last seconds before a stop or an eviction is not visible yet.',
+    'A fault that begins or ends in the last seconds before a stop or an eviction is not visible yet.',
   'no-peer-reports':
     'If the sidecar of no other voter reports to it, a sidecar knows only the connections of its own member.',
   'stray-call-before-failure':

@@ -78,7 +78,7 @@ export function computeClusterQuorumState(
     countedVotes,
     unnamedVotes: Math.min(voterList?.unnamed ?? 0, countUnnamedVotes(view, members, countedVotes)),
     unlistedVoters: rule.kind === 'hub' ? listUnlistedVoters(view, members) : [],
-    unreachablePairs: listUnreachablePairs(view, links, members),
+    unreachablePairs: listUnreachablePairs(view, rule, links, members),
   };
   const { workingVoters, unknownVoters } = countVotersByState(facts, size);
   const hasQuorumRule = majority !== null || Boolean(voterList?.weights);
@@ -245,6 +245,7 @@ export function isRequiredConnectionFailing(link: MemberPairConnection): boolean
 /** Lists the pairs of running members that cannot reach each other. */
 function listUnreachablePairs(
   view: EnsembleView,
+  rule: QuorumRule,
   links: readonly MemberPairConnection[],
   members: readonly MemberFacts[],
 ): MemberNamePair[] {
@@ -253,7 +254,11 @@ function listUnreachablePairs(
   );
   const pairs = [
     ...listUncontestedFailures(view),
-    ...links.filter(isRequiredConnectionFailing),
+    ...links.filter(
+      (link) =>
+        isRequiredConnectionFailing(link) ||
+        (rule.kind === 'gossip' && link.sight.includes('troubled')),
+    ),
   ].filter(({ between }) => between.every((name) => running.has(name)));
   return [...new Map(pairs.map(({ between }) => [between.join(' '), between])).values()];
 }

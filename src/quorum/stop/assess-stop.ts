@@ -97,6 +97,8 @@ function assessByAllMembers(stop: Stop): StopAssessment {
     const details = describeUnconfirmedMembers(stop, unconfirmed);
     return { kind: 'wait', reason: ['all other members must work', ...details].join('; ') };
   }
+  const [partition] = describePartitions(stop, facts.members);
+  if (partition !== undefined) return { kind: 'wait', reason: partition };
   const { voterList, unnamedVotes } = facts;
   return unconfirmed.length > 0 || voterList === null || voterList.unnamed > unnamedVotes
     ? { kind: 'unknown', reason: 'it is unknown whether all other members work' }
@@ -162,16 +164,19 @@ function assessShortfall(
   const unconfirmed = remaining.filter(
     ({ name, vote }) => vote !== 'confirmed' && unmet.voters.includes(name),
   );
-  const shorten = createNameShortener(facts.members);
-  const partitions = facts.unreachablePairs
-    .filter((pair) => pair.every((name) => confirmed.some((member) => member.name === name)))
-    .map((pair) => `${pair.map(shorten).join(' and ')} cannot reach each other`);
   const reason = [
     describeVotes(unmet, collectVotes(facts, confirmed)),
     ...describeUnconfirmedMembers(stop, unconfirmed),
-    ...partitions.slice(0, 1),
+    ...describePartitions(stop, confirmed).slice(0, 1),
   ].join('; ');
   return { kind: lists.every((list) => mayKeepQuorum(stop, list)) ? 'unknown' : 'wait', reason };
+}
+
+function describePartitions({ facts }: Stop, members: readonly MemberFacts[]): string[] {
+  const shorten = createNameShortener(facts.members);
+  return facts.unreachablePairs
+    .filter((pair) => pair.every((name) => members.some((member) => member.name === name)))
+    .map((pair) => `${pair.map(shorten).join(' and ')} cannot reach each other`);
 }
 
 /** Returns true if a quorum remains on the assumption that every voter without any evidence works. */

@@ -5,6 +5,7 @@
 import { formatNameList } from '../../model/lists.ts';
 import { compareNames } from '../../model/member-names.ts';
 import { holdsShards, needsMajority } from '../../model/profile.ts';
+import type { MemberRole } from '../../model/vocabulary.ts';
 import { doubtMember, type MemberFacts } from '../ensemble/member-facts.ts';
 import { type EnsembleFacts, mayHaveQuorum, reviseMembers } from '../ensemble/quorum-model.ts';
 import { isQuorum, type VoterList } from '../ensemble/voter-list.ts';
@@ -47,8 +48,9 @@ export interface StopDecisionInput {
    * Null if it does not poll them, or for a dry run.
    */
   readonly rounds: number | null;
-  /** True if other sidecars respond or have responded, so that an unknown state can become known. */
-  readonly canLearnMore: boolean;
+  readonly role: MemberRole;
+  /** True if the sidecars of other voters respond or have responded. */
+  readonly hasPeerReports: boolean;
 }
 
 /**
@@ -78,7 +80,7 @@ const MAX_ELECTION_MS = 60_000;
  * If several pods terminate at once, the one whose name sorts first stops first.
  */
 export function decideIfServerMayStop(input: StopDecisionInput): StopDecision {
-  const { facts, name, rounds, stopping, canLearnMore } = input;
+  const { facts, name, rounds, stopping } = input;
   const self = facts.members.find((member) => member.name === name);
   if (self?.running === false) return allow('the server is not running');
   if (self !== undefined && !mayAffectOthers(facts, self)) return allow('this member has no vote');
@@ -93,12 +95,21 @@ export function decideIfServerMayStop(input: StopDecisionInput): StopDecision {
   if (assessment.kind === 'safe') return { ...allow(assessment.reason), reliesOnElection: true };
   const release = findReasonToRelease(input, self);
   if (release !== null) return release;
-  // The connections of a faulty member are not used as evidence, but it may still have a vote.
-  const hasFault = self?.serving === false && self.vote !== 'none';
-  if (assessment.kind === 'unknown' && (facts.voterList === null || !(canLearnMore || hasFault)))
+  if (assessment.kind === 'unknown' && !canStateBecomeKnown(input))
     return allow(`it is unknown whether the stop is safe: ${assessment.reason}`);
   const first = ahead.at(-1);
   return hold(`${assessment.reason}${first === undefined ? '' : `; ${first.pod} stops first`}`);
+}
+
+/**
+ * Returns false if no evidence about the other members can be expected. A follower connects only to
+ * its leader, whereas a member in another role would see the others if they worked.
+ */
+function canStateBecomeKnown({ facts, role, hasPeerReports }: StopDecisionInput): boolean {
+  const { rule, voterList } = facts;
+  if (voterList === null) return false;
+  const expectsConnections = 'port' in rule && role !== 'learner' && role !== 'unknown';
+  return hasPeerReports || (expectsConnections && voterList.unnamed === 0);
 }
 
 /** Returns false for an observer that no member counts as a voter and that holds no shard. */
@@ -177,7 +188,8 @@ function releaseIfSetIsDeleted({ facts, stopping }: StopDecisionInput): StopDeci
     ? members.length
     : voterList.voters.length + voterList.unnamed;
   const count = 1 + counted.filter(({ state }) => state !== 'going').length;
-  return count > Math.min(computeMajorityThreshold(size), size - 1)
+  const threshold = holdsShards(facts.rule) ? size : computeMajorityThreshold(size);
+  return count > Math.min(threshold, size - 1)
     ? allow(`${count} of the ${size} voters are stopping, so waiting cannot preserve the quorum`)
     : null;
 }

@@ -1,6 +1,6 @@
 /** Judges the answers of `/stop-allowed`. */
 import { CORRECT, excuseAs, rejectAs, type Verdict } from '../verdict.ts';
-import { getVoterList, type Member, type World } from '../world/model.ts';
+import { findPartition, getVoterList, type Member, type World } from '../world/model.ts';
 import { areCompatible, isQuorum, listSessionMembers, listWorking } from '../world/reach.ts';
 import { findHarm, isHarmlessOnceSynced, isIndispensable, omitFaults } from './harm.ts';
 
@@ -16,7 +16,7 @@ export interface StopCircumstances {
   readonly leaving: readonly Member[];
   /** The members whose pod is being deleted or was deleted and has not come back. */
   readonly stopping: readonly Member[];
-  /** The members whose server exited while their sidecar announced a stop because of a stray call. */
+  /** The members whose sidecar announces a stop because of a stray call, or did so when it exited. */
   readonly seeminglyStopping: readonly Member[];
   /** True for a request without `wait`, which is answered from the evidence at hand. */
   readonly isDryRun: boolean;
@@ -51,7 +51,14 @@ export function judgeApproval(world: World, circumstances: StopCircumstances): V
 function isChangeTooRecent(world: World, { isDryRun }: StopCircumstances): boolean {
   // A waiting hook follows the announcements of other stops, so their exits do not surprise it.
   const exitsMs = isDryRun ? world.members.map(({ serverExitedMs }) => serverExitedMs) : [];
-  return world.nowMs < Math.max(world.faultHiddenUntilMs, ...exitsMs) + EVIDENCE_AGE_MS;
+  // Without a quorum, a stop can become harmful because another server has just returned.
+  const startsMs =
+    listWorking(world).length > 0
+      ? []
+      : world.members.flatMap(({ server }) => server?.startedMs ?? []);
+  return (
+    world.nowMs < Math.max(world.faultHiddenUntilMs, ...exitsMs, ...startsMs) + EVIDENCE_AGE_MS
+  );
 }
 
 /** The hold can only delay a stop, so it may approve a harmful one if no delay would help. */
@@ -67,7 +74,9 @@ function isWaitingUseless(world: World, circumstances: StopCircumstances): boole
   );
   return (
     stoppingVoters.length > Math.floor(voters.length / 2) + 1 &&
-    stoppingVoters.some(({ server }) => server === null)
+    stoppingVoters.some(
+      (one) => one.server === null || findPartition(world, member, one) !== undefined,
+    )
   );
 }
 
