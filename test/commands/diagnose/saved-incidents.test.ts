@@ -1,11 +1,12 @@
-// Release 6d21a2e7 saved these folders on a real Kubernetes node, and misdiagnosed each of them.
+// Earlier builds saved these folders on a real Kubernetes node, and misdiagnosed each of them.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { diagnosisSchema } from '../../../src/commands/diagnose/analyze/schema.ts';
 import { createTempFolder, runDiagnoseWith } from './fake-cluster.ts';
 
+/** Release 6d21a2e7 saved these incidents. */
 const INCIDENTS = [
   { name: 'unread-bytes', code: undefined, summary: /^3 of 3/ },
   { name: 'probes-crashing', code: 'sidecar-failing', summary: /^3 of 3.*no endpoints/ },
@@ -22,19 +23,40 @@ const INCIDENTS = [
   },
 ];
 
+async function diagnoseSavedIncident(t: TestContext, name: string) {
+  const folder = createTempFolder(t);
+  execFileSync('tar', [
+    '-xzf',
+    join(import.meta.dirname, `../../fixtures/saved/${name}.tar.gz`),
+    '-C',
+    folder,
+  ]);
+  const result = await runDiagnoseWith(['--from', folder, '--json']);
+  const diagnosis = diagnosisSchema.parse(JSON.parse(result.out));
+  return { diagnosis, exitCode: result.code };
+}
+
 for (const { name, code, summary } of INCIDENTS) {
   test(`the first line is correct for the saved incident ${name}`, async (t) => {
-    const folder = createTempFolder(t);
-    execFileSync('tar', [
-      '-xzf',
-      join(import.meta.dirname, `../../fixtures/saved/${name}.tar.gz`),
-      '-C',
-      folder,
-    ]);
-    const result = await runDiagnoseWith(['--from', folder, '--json']);
-    const diagnosis = diagnosisSchema.parse(JSON.parse(result.out));
+    const { diagnosis, exitCode } = await diagnoseSavedIncident(t, name);
     assert.match(diagnosis.summary, summary);
     assert.equal(diagnosis.causes.find(({ severity }) => severity !== 'info')?.code, code);
-    assert.equal(result.code, code === undefined ? 0 : 1);
+    assert.equal(exitCode, code === undefined ? 0 : 1);
   });
 }
+
+// The ConfigMap names the ports 2889 and 3889, but the servers still run on 2888 and 3888.
+test('an ensemble is healthy, with a warning, after a ConfigMap has changed its peer ports', async (t) => {
+  const { diagnosis, exitCode } = await diagnoseSavedIncident(t, 'configmap-ports-changed');
+  assert.equal(exitCode, 0);
+  assert.deepEqual(
+    diagnosis.members.map(({ report }) => report?.inQuorum),
+    [true, true, true],
+  );
+  assert.deepEqual(
+    diagnosis.causes.flatMap(({ code, severity }) =>
+      severity === 'info' ? [] : { code, severity },
+    ),
+    [{ code: 'peer-ports-changed', severity: 'warning' }],
+  );
+});
