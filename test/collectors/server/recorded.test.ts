@@ -82,6 +82,18 @@ test('after two Redis failovers, the promoted replicas vote and the failed maste
   );
 });
 
+for (const [name, node, mayStop] of [
+  ['healthy/m0', 'a master with a replica', true],
+  ['second-failover/m3', 'the first replica that took over', false],
+  ['second-failover/m4', 'the second replica that took over', false],
+  ['second-failover/m2', 'a master whose shard had no failover', true],
+  ['second-failover/m5', 'a replica whose shard had no failover', true],
+] as const) {
+  test(`in redis-cluster ${name}, ${node} ${mayStop ? 'may' : 'must not'} stop`, async (t) => {
+    assert.equal((await replay(t, 'redis-cluster', name)).stopRisk === null, mayStop);
+  });
+}
+
 test('a sentinel reports a stop risk if a failover needs every reachable sentinel', async (t) => {
   assert.equal((await replay(t, 'redis-sentinel', 'healthy/m0')).stopRisk, null);
   assert.notEqual((await replay(t, 'redis-sentinel', 'cut/m0')).stopRisk, null);

@@ -93,3 +93,27 @@ for (const [state, mayStop] of [
     assert.equal(stopRisk === null, mayStop);
   });
 }
+
+/** In each case, the node `a` is the only master of its shard, and `b` is the other node. */
+for (const [situation, other, replica, mayStop] of [
+  ['the old master has failed', 'master,fail - 0 0 1 disconnected', null, false],
+  ['the old master is suspected to have failed', 'master,fail? - 0 0 1 connected', null, false],
+  ['the old master is still copying its data', 'slave a 0 0 2 connected', 'wait_bgsave', false],
+  ['the old master has become its replica', 'slave a 0 0 2 connected', 'online', true],
+  ['the other node is a new master without slots', 'master - 0 0 0 connected', null, true],
+  ['the other node is the master of another shard', 'master - 0 0 1 connected 16383', null, true],
+] as const) {
+  test(`a master ${mayStop ? 'may' : 'must not'} stop if ${situation}`, async (t) => {
+    const replicaLine =
+      replica === null ? '' : `slave0:ip=192.0.2.2,port=6379,state=${replica}\r\n`;
+    const replies: Record<string, string> = {
+      'CLUSTER INFO': 'cluster_state:ok\r\n',
+      'CLUSTER NODES': `a :6379@16379 myself,master - 0 0 2 connected 0-16382\nb 192.0.2.2:6379@16379 ${other}\n`,
+      'INFO replication': `role:master\r\n${replicaLine}`,
+    };
+    const port = await serveRedis(t, (command) => replies[command] ?? '-ERR');
+    const { state, stopRisk } = await queryStatus('redis-cluster', port);
+    assert.equal(state, 'serving');
+    assert.equal(stopRisk === null, mayStop);
+  });
+}
