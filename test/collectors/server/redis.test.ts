@@ -94,7 +94,7 @@ for (const [state, mayStop] of [
   });
 }
 
-/** In each case, the node `a` is the only master of its shard, and `b` is the other node. */
+/** The node `a` is queried, `b` differs between the cases, and `c` is the master of another shard. */
 for (const [situation, other, replica, mayStop] of [
   ['the old master has failed', 'master,fail - 0 0 1 disconnected', null, false],
   ['the old master is suspected to have failed', 'master,fail? - 0 0 1 connected', null, false],
@@ -108,7 +108,7 @@ for (const [situation, other, replica, mayStop] of [
       replica === null ? '' : `slave0:ip=192.0.2.2,port=6379,state=${replica}\r\n`;
     const replies: Record<string, string> = {
       'CLUSTER INFO': 'cluster_state:ok\r\n',
-      'CLUSTER NODES': `a :6379@16379 myself,master - 0 0 2 connected 0-16382\nb 192.0.2.2:6379@16379 ${other}\n`,
+      'CLUSTER NODES': `a :6379@16379 myself,master - 0 0 2 connected 0-16381\nb 192.0.2.2:6379@16379 ${other}\nc 192.0.2.3:6379@16379 master - 0 0 3 connected 16382\n`,
       'INFO replication': `role:master\r\n${replicaLine}`,
     };
     const port = await serveRedis(t, (command) => replies[command] ?? '-ERR');
