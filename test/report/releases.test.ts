@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { readMemberReport } from '../../src/collectors/peers.ts';
 import { formatEnsembleTable } from '../../src/commands/scan/ensemble-table.ts';
-import type { EnsembleTopology } from '../../src/model/ensemble.ts';
+import type { EnsembleTopology, EnsembleView } from '../../src/model/ensemble.ts';
 import type { PeerResponse } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
@@ -71,8 +71,8 @@ const keyByPeer = (reports: readonly unknown[]) =>
 const listLinkStates = (view: EnsembleTopology) =>
   view.links.map(({ role, sight }) => `${role} ${sight}`);
 
-/** The order of a voter list has no meaning. */
-function sortVoters(view: EnsembleTopology) {
+/** Returns the published part of the view. The order of a voter list has no meaning. */
+function normalizeTopology({ reports, resolveName, ...view }: EnsembleView) {
   const members = view.members.map((member) => ({
     ...member,
     report: { ...member.report, voters: member.report?.voters?.toSorted() },
@@ -86,7 +86,7 @@ test('reports of the previous release give the same view', async () => {
   const before = evaluateWithPeers(own, keyByPeer(readPreviousReleaseReports().slice(1)));
   const same = evaluateWithPeers(own, keyByPeer(now));
   assert.deepEqual(before.codes, []);
-  assert.deepEqual(sortVoters(before.view), sortVoters(same.view));
+  assert.deepEqual(normalizeTopology(before.view), normalizeTopology(same.view));
 });
 
 test('unknown values in a report of a newer release are treated as unknown', async () => {
