@@ -89,6 +89,18 @@ function waitForReport(
   });
 }
 
+/** Waits for the end of the start-up period, in which a sidecar with `--ask` holds every stop. */
+function waitForStopDecisions({ get }: RunningProbe): Promise<true> {
+  return eventually({
+    what: 'a stop decision that is based on observations',
+    withinMs: TIMEOUT_MS,
+    async check() {
+      const response = await get('/stop-allowed');
+      return (await response.text()).includes('has just started') ? null : true;
+    },
+  });
+}
+
 async function readStatuses({ get }: RunningProbe): Promise<Contract> {
   const statuses: Record<string, string> = {};
   for (const path of [
@@ -228,6 +240,7 @@ async function describeEnsemble(
       quorum.votes === followers + 1 &&
       asked.peers?.filter(({ ready }) => ready).length === followers,
   );
+  await waitForStopDecisions(leader);
   const document = await fetchJson(leader, '/api/v1/ensemble');
   return {
     verdict: document.verdict,
