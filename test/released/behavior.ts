@@ -1,6 +1,8 @@
 /** Records what a release reports about healthy and broken members, as codes, fields and statuses. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Report } from '../../src/model/report.ts';
@@ -203,18 +205,26 @@ async function readEvents({ body }: Response, end: RegExp): Promise<Contract> {
 async function serveEnsemble(release: Release, folder: string): Promise<Contract> {
   const hosts = ADDRESSES.map((address) => address.replace(/^10/, '127'));
   const port = await freePort();
+  // The stop decision tests the election ports, so they move from 3888 to a port that is really open.
+  const electionPort = await freePort();
+  const electionHex = electionPort.toString(16).toUpperCase().padStart(4, '0');
+  const listeners = hosts.map((host) =>
+    createServer((socket) => socket.destroy()).listen(electionPort, host),
+  );
   const probes: RunningProbe[] = [];
   const setCapture = (pod: number, moment: string): void =>
     copyCapture(`none-basic/${moment}/${pod}`, join(folder, String(pod)), (table) =>
-      table.replaceAll('600A:', '607F:'),
+      table.replaceAll('600A:', '607F:').replaceAll(':0F30 ', `:${electionHex} `),
     );
   try {
+    await Promise.all(listeners.map((listener) => once(listener, 'listening')));
     for (const [pod, host] of hosts.entries()) {
       setCapture(pod, 'healthy');
       const args = [
         `--proc=${join(folder, String(pod))}`,
         `--pod-ip=${host}`,
         `--members=${hosts.join(',')}`,
+        `--ports=election=${electionPort}`,
         '--ask=peers',
         '--scan-max-interval=1s',
       ];
@@ -225,6 +235,7 @@ async function serveEnsemble(release: Release, folder: string): Promise<Contract
     return { healthy, 'one follower dead': await describeEnsemble(probes, 1) };
   } finally {
     for (const { kill } of probes) kill('SIGKILL');
+    for (const listener of listeners) listener.close();
   }
 }
 
