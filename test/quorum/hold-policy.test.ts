@@ -167,7 +167,7 @@ test('a member is held for up to a minute while an election needs it', () => {
   assert.equal(decide(needed, 1, { outForMs: 2_000 }), 'held');
   assert.equal(decide({ ...needed, withoutProbe: [2] }, 1, { outForMs: 2_000 }), 'held');
   assert.equal(decide(needed, 1, { outForMs: 60_000 }), 'allowed');
-  assert.equal(decide({ conditions: ['looking', 'looking', 'looking'] }, 1), 'allowed');
+  assert.equal(decide({ conditions: ['looking', 'looking', 'looking'] }, 1), 'held');
   assert.equal(decide({ conditions: ['dead', 'looking', 'dead'] }, 1), 'allowed');
 });
 

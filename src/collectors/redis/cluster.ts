@@ -55,9 +55,11 @@ async function queryCluster(send: RedisCommandSender): Promise<ServerStatus> {
     });
   }
   const cause = slotProblem ?? 'the node has not rejoined a majority of the masters';
+  // A node that reaches no other node does not know of their failovers.
+  const isIsolated = nodes.every(({ member, isFailing }) => member.self || isFailing);
   return createServerStatus('not-serving', {
     members,
-    stopRisk,
+    stopRisk: isIsolated ? null : stopRisk,
     reason: `Redis reports cluster_state:fail because ${cause}`,
   });
 }
@@ -85,8 +87,7 @@ function isCopyingFromMaster(nodes: readonly ClusterNode[], replication: string)
  */
 function describeStopRisk(nodes: readonly ClusterNode[], replication: string): string | null {
   const self = nodes.find(({ member }) => member.self);
-  // A node that reaches no other node serves no slots, and does not know of their failovers.
-  if (self === undefined || nodes.every((node) => node === self || node.isFailing)) return null;
+  if (self === undefined) return null;
   const masterId = self.member.voter ? self.id : self.masterId;
   const shardPeers = nodes.filter(
     (node) =>

@@ -47,11 +47,17 @@ export function formatRefusal({ risk, text }: Refusal): string {
 
 /** Explains a stop that the assessment refused, with the cause that `diagnose` found for it. */
 export function explainUnsafeStop(
-  { causes }: RolloutState,
+  { causes, pods }: RolloutState,
   pod: RolloutPod,
   { risk, reason }: { readonly risk: StopRisk; readonly reason: string },
 ): Refusal {
-  const cause = causes.find(({ code }) => code === risk);
+  const unable = pods.filter(({ canElect }) => !canElect && risk === 'quorum-at-risk');
+  const cause =
+    causes.find(({ code }) => code === risk) ??
+    causes.find(
+      ({ severity, members }) =>
+        severity !== 'info' && unable.some(({ name }) => members.includes(name)),
+    );
   const advice =
     risk === 'too-few-voters'
       ? 'Add voters first, or choose a time at which writes may pause during each restart.'

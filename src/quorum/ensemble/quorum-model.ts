@@ -82,7 +82,7 @@ export function computeClusterQuorumState(
   };
   const { workingVoters, unknownVoters } = countVotersByState(facts, size);
   const hasQuorumRule = majority !== null || Boolean(voterList?.weights);
-  const minMargin = hasQuorumRule ? computeMargin(facts, workingVoters) : null;
+  const minMargin = hasQuorumRule ? computeMargin(facts, workingVoters, majority) : null;
   return {
     ...facts,
     size,
@@ -215,16 +215,21 @@ function countVotersByState(
  * Computes how many voters may fail. Voters that cannot reach each other or cannot elect reduce the
  * margin, and so does a member with a stricter voter list, but never below zero while a quorum works.
  */
-function computeMargin(facts: EnsembleFacts, workingVoters: number): number | null {
+function computeMargin(
+  facts: EnsembleFacts,
+  workingVoters: number,
+  majority: number | null,
+): number | null {
   const { rule, voterList, members } = facts;
   if (voterList === null || !needsMajority(rule)) return null;
   const working = members.filter(({ serving }) => serving);
   // This number is negative if the leader is connected with fewer voters than claim to work.
   const unnamed = workingVoters - working.filter(({ isVoter }) => isVoter).length;
-  const current = countSpareVotes(voterList, {
-    names: new Set(working.map(({ name }) => name)),
-    unnamed,
-  });
+  // The list names the local member twice while its address is unknown, so `majority` is preferred.
+  const current =
+    majority === null
+      ? countSpareVotes(voterList, { names: new Set(working.map(({ name }) => name)), unnamed })
+      : workingVoters - majority;
   const electing = working.filter(({ canElect }) => canElect);
   const votes = { names: selectConnectedVoters(facts, electing), unnamed: Math.max(0, unnamed) };
   const lists = listApplicableVoterLists(working, voterList);
