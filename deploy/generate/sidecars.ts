@@ -1,12 +1,12 @@
 /** `npm run manifests`: generates the kustomize components and Helm values from the sidecar's definition. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { CONTAINER_NAME } from '../../src/commands/diagnose/collect/pods.ts';
 import { formatBlockYaml } from '../../src/commands/inject/format.ts';
 import {
   buildPreStopHook,
   buildReadinessProbe,
   buildSidecarContainer,
-  CONTAINER_NAME,
   type Json,
   PRE_STOP_GRACE_PERIOD_SECONDS,
   SERVICE_ACCOUNT_TOKEN_MASK_VOLUME,

@@ -1,4 +1,5 @@
 import type { SidecarStateReader } from '../model/agent-view.ts';
+import type { NonSocketHealthInputs } from '../model/observation.ts';
 import type { Report, ShutdownRequestStatus, Verdict } from '../model/report.ts';
 import type { Ensemble, EvaluationSettings, ScanSettings } from '../model/settings.ts';
 import type { Address } from '../model/socket.ts';
@@ -14,7 +15,6 @@ import { buildFailedScanReport, markReportStale } from '../report/failed-scan.ts
 import {
   createEmptySocketObservation,
   createSocketPoller,
-  type NonSocketHealthInputs,
   type SocketPollerDependencies,
 } from './socket-poller.ts';
 

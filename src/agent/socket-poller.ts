@@ -1,8 +1,7 @@
 import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../links/mesh.ts';
 import type { ScanReason } from '../model/agent-view.ts';
 import { getErrorMessage } from '../model/errors.ts';
-import { NO_QUERY_RESULTS } from '../model/evidence.ts';
-import type { Observation } from '../model/observation.ts';
+import type { NonSocketHealthInputs, Observation } from '../model/observation.ts';
 import type { Profile } from '../model/profile.ts';
 import type { KernelTcpCounters, ScanReport } from '../model/report.ts';
 import type { ScanSettings } from '../model/settings.ts';
@@ -24,29 +23,6 @@ import type { CpuMeter } from '../sockets/timing.ts';
 import { createHealthInputChangeDetector } from './change-detector.ts';
 import type { SidecarConnectionCounts } from './outbound-connections.ts';
 import type { MetricCounterRecorder } from './totals.ts';
-
-/**
- * The inputs of a health evaluation that do not come from the socket table, such as DNS results,
- * network interfaces and responses to status queries.
- */
-export type NonSocketHealthInputs = Pick<
-  Observation,
-  'names' | 'podAddresses' | 'interfaces' | 'node' | 'asked' | 'certificate' | 'awakeSinceMs'
->;
-
-/**
- * A context without DNS results, interfaces or query responses. It is used to evaluate saved socket
- * data, such as a copy of /proc or the output of `ss`.
- */
-export const EMPTY_NON_SOCKET_HEALTH_INPUTS: NonSocketHealthInputs = {
-  names: new Map(),
-  podAddresses: null,
-  interfaces: [],
-  node: null,
-  asked: NO_QUERY_RESULTS,
-  certificate: null,
-  awakeSinceMs: null,
-};
 
 interface ObserveDependencies {
   readonly procRoot: string;

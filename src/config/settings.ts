@@ -341,3 +341,9 @@ function normalizeDirectory(text: string): string {
   const normal = posix.normalize(text);
   return normal.length > 1 ? normal.replace(/\/$/, '') : normal;
 }
+
+export function isServerStatusQueryEnabled({ ask, evaluation }: Settings): boolean {
+  return (
+    evaluation.profile.status !== undefined && (ask.includes('server') || ask.includes('srvr'))
+  );
+}

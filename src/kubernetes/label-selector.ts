@@ -33,3 +33,12 @@ export function matchesLabelSelector(
     })
   );
 }
+
+/** Returns true if the labels match the selector. An empty selector matches nothing. */
+export function matchesSelector(
+  selector: Readonly<Record<string, string>> | null | undefined,
+  own: Readonly<Record<string, unknown>> | null | undefined,
+): boolean {
+  const wanted = Object.entries(selector ?? {});
+  return wanted.length > 0 && wanted.every(([key, value]) => own?.[key] === value);
+}

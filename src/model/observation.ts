@@ -1,4 +1,5 @@
 import type { QueryResults } from './evidence.ts';
+import { NO_QUERY_RESULTS } from './evidence.ts';
 import type { DnsAnswers } from './names.ts';
 import type {
   Certificate,
@@ -47,3 +48,26 @@ export interface Observation {
    */
   readonly awakeSinceMs: number | null;
 }
+
+/**
+ * The inputs of a health evaluation that do not come from the socket table, such as DNS results,
+ * network interfaces and responses to status queries.
+ */
+export type NonSocketHealthInputs = Pick<
+  Observation,
+  'names' | 'podAddresses' | 'interfaces' | 'node' | 'asked' | 'certificate' | 'awakeSinceMs'
+>;
+
+/**
+ * A context without DNS results, interfaces or query responses. It is used to evaluate saved socket
+ * data, such as a copy of /proc or the output of `ss`.
+ */
+export const EMPTY_NON_SOCKET_HEALTH_INPUTS: NonSocketHealthInputs = {
+  names: new Map(),
+  podAddresses: null,
+  interfaces: [],
+  node: null,
+  asked: NO_QUERY_RESULTS,
+  certificate: null,
+  awakeSinceMs: null,
+};

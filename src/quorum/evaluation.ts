@@ -9,6 +9,7 @@ import type { AddressHistory } from './members.ts';
 import type { MissingPodState } from './missing-pod.ts';
 import type { QuorumRuleInput } from './peers.ts';
 import type { ConfiguredPeer, QuorumStatus } from './quorum-status.ts';
+import type { BootstrapReadinessState } from './readiness.ts';
 import type { VoterListDifference } from './server-voters.ts';
 import type { LastConnectedTimeByMember, TrafficByPeer } from './traffic.ts';
 
@@ -57,13 +58,3 @@ export interface Evaluation extends QuorumRuleInput, PeerNetworkHistory, Ensembl
   readonly bootstrap: BootstrapReadinessState;
   readonly missingPods: MissingPodState;
 }
-
-/**
- * The state of the bootstrap rule, which reports a new member as ready without a quorum so that DNS
- * publishes its name and its peers can find it. The rule has not been needed yet (`waiting`), is in
- * effect (`given`), or is disabled until the sidecar restarts (`ended`).
- */
-export type BootstrapReadinessState =
-  | { readonly kind: 'waiting' }
-  | { readonly kind: 'given'; readonly sinceMs: number }
-  | { readonly kind: 'ended' };

@@ -4,7 +4,6 @@ import type { EvaluationSettings } from '../model/settings.ts';
 import type { Address } from '../model/socket.ts';
 import type { ConditionTracker } from './conditions.ts';
 import type { Member } from './members.ts';
-import type { SocketQueueStates } from './queues.ts';
 
 /**
  * Facts about the connections with other members that are tracked across scans of the socket table,
@@ -67,3 +66,16 @@ export interface QuorumEvaluationInput {
    */
   readonly confirmedAddresses: ReadonlySet<Address>;
 }
+
+/** A receive queue or accept queue that has not shrunk since `sinceMs`. */
+export interface QueueState {
+  readonly sinceMs: number;
+  /** The time of the latest scan that saw the queue. */
+  readonly seenMs: number;
+  /** The number of consecutive scans in which the queue did not shrink. */
+  readonly readings: number;
+  /** The latest queue length, in bytes or connections. */
+  readonly level: number;
+}
+
+export type SocketQueueStates = ReadonlyMap<string, QueueState>;

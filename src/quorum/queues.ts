@@ -3,19 +3,7 @@ import type { Link, ServerSockets } from '../model/link.ts';
 import type { Profile } from '../model/profile.ts';
 import { getQuorumPort } from '../model/profile.ts';
 import { isOneShotScan } from './conditions.ts';
-
-/** A receive queue or accept queue that has not shrunk since `sinceMs`. */
-interface QueueState {
-  readonly sinceMs: number;
-  /** The time of the latest scan that saw the queue. */
-  readonly seenMs: number;
-  /** The number of consecutive scans in which the queue did not shrink. */
-  readonly readings: number;
-  /** The latest queue length, in bytes or connections. */
-  readonly level: number;
-}
-
-export type SocketQueueStates = ReadonlyMap<string, QueueState>;
+import type { QueueState, SocketQueueStates } from './input.ts';
 
 export const getReceiveQueueKey = memoizeByObject((link: Link): string => `unread ${link.key}`);
 export const getAcceptQueueKey = (port: number): string => `backlog ${port}`;

@@ -18,6 +18,7 @@ import {
   isPeerConnectionUsable,
   isPendingConnect,
 } from './links.ts';
+import { evaluateNetworkIsolation, type NetworkIsolationStatus } from './local/isolation.ts';
 import { findMemberByAddress, listPortsRequiredToServe, type Member } from './members.ts';
 import {
   createUnknownMembership,
@@ -37,11 +38,7 @@ import {
   type QuorumRuleInput,
 } from './peers.ts';
 import { getReceiveQueueKey, isQueueStuck, MIN_BACKLOG_BYTES } from './queues.ts';
-import {
-  evaluateNetworkIsolation,
-  evaluateReachability,
-  type NetworkIsolationStatus,
-} from './reachability.ts';
+import { evaluateReachability } from './reachability.ts';
 import { evaluateQuorumFromConnections } from './rules/index.ts';
 import { detectServerFault } from './server-status.ts';
 

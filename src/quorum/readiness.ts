@@ -1,10 +1,11 @@
 import { isLocalPodDnsName, type PodIdentity } from '../model/names.ts';
 import { isPeerPort } from '../model/profile.ts';
 import { getReadinessOverride, type Readiness } from '../model/readiness.ts';
+import type { Ensemble } from '../model/settings.ts';
 import { getConditionAge } from './conditions.ts';
+import type { EnsembleEvaluation } from './ensemble/evaluate-ensemble.ts';
 import { listOwnVoterLists } from './ensemble/quorum-model.ts';
 import { isNewVoterRiskingSplitBrain } from './ensemble/split-brain.ts';
-import type { BootstrapReadinessState, Evaluation } from './evaluation.ts';
 import { getMajoritySize, listRequiredPorts, type Member, resolveMembers } from './members.ts';
 import { isListening } from './membership.ts';
 import {
@@ -13,11 +14,16 @@ import {
   type MissingPodState,
   updateMissingPodState,
 } from './missing-pod.ts';
+import type { QuorumRuleInput } from './peers.ts';
+import type { QuorumStatus } from './quorum-status.ts';
 import { isServerFaultTheOnlyProblem } from './quorum-status.ts';
 import { evaluateReachability } from './reachability.ts';
 import { getFreshServerStatus } from './server-status.ts';
 
-type ReadinessInput = Omit<Evaluation, keyof ReadinessState | 'connectFailures'>;
+interface ReadinessInput extends QuorumRuleInput, EnsembleEvaluation {
+  readonly quorumStatus: QuorumStatus;
+  readonly configuredEnsemble: Ensemble;
+}
 
 /** The state that the readiness evaluation needs from the previous scan. */
 export interface ReadinessState {
@@ -202,3 +208,13 @@ function toMissingPodInput(input: ReadinessInput, everInQuorum: boolean): Missin
     });
   return { siblings, majority, everInQuorum, nowMs: observation.nowMs };
 }
+
+/**
+ * The state of the bootstrap rule, which reports a new member as ready without a quorum so that DNS
+ * publishes its name and its peers can find it. The rule has not been needed yet (`waiting`), is in
+ * effect (`given`), or is disabled until the sidecar restarts (`ended`).
+ */
+export type BootstrapReadinessState =
+  | { readonly kind: 'waiting' }
+  | { readonly kind: 'given'; readonly sinceMs: number }
+  | { readonly kind: 'ended' };

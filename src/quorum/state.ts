@@ -14,6 +14,7 @@ import { type ConditionAges, type TrackedConditionKey, updateConditionAges } fro
 import type { ConnectFailure } from './connect-failures.ts';
 import { listEnsembleConditionKeys } from './ensemble/evaluate-ensemble.ts';
 import type { Evaluation, KernelCounterSample, PeerNetworkHistory } from './evaluation.ts';
+import type { SocketQueueStates } from './input.ts';
 import {
   isPeerConnectionUsable,
   isTrackedSocketStillPresent,
@@ -23,7 +24,6 @@ import { listMemberAddresses, type Member, resolveMembers } from './members.ts';
 import { countVotersWithUnknownAddress } from './membership.ts';
 import { INITIAL_MISSING_POD_STATE } from './missing-pod.ts';
 import { listPeerFaultTrackingKeys } from './peer-faults.ts';
-import type { SocketQueueStates } from './queues.ts';
 import { isServerFaultTheOnlyProblem } from './quorum-status.ts';
 import type { ReadinessState } from './readiness.ts';
 

@@ -15,7 +15,7 @@ import type {
   SrvrResponse,
 } from '../../src/model/evidence.ts';
 import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
-import { detectIsolationFromPeerTimeouts } from '../../src/quorum/reachability.ts';
+import { detectIsolationFromPeerTimeouts } from '../../src/quorum/local/isolation.ts';
 import { createLeaderReport } from '../http/sample-report.ts';
 import { DEFAULT_ENVOY_PORT } from '../quorum/asked-evidence.ts';
 import { createFakeClock, createFakeSource, type FakeClock } from './fakes.ts';

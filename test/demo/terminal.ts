@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { formatFinding } from '../../src/commands/scan/scan-table.ts';
+import { formatFinding } from '../../src/commands/shared/format-finding.ts';
 import { fillInPodName } from '../../src/http/page/pod-commands.ts';
 import { findMainProblem } from '../../src/http/page/text.ts';
 import { formatEnsembleHealthLine } from '../../src/model/ensemble.ts';

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PeerQueryHistory, PeerResponse } from '../../src/model/evidence.ts';
 import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
+import { detectIsolationFromPeerTimeouts } from '../../src/quorum/local/isolation.ts';
 import {
-  detectIsolationFromPeerTimeouts,
   EMPTY_PEER_HISTORY,
   type RequestHistoryByPeer,
   recordPeerReachable,

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Socket } from '../../src/model/socket.ts';
+import type { SocketQueueStates } from '../../src/quorum/input.ts';
 import {
   hasPossiblyStuckQueue,
   isQueueStuck,
-  type SocketQueueStates,
   updateSocketQueueStates,
 } from '../../src/quorum/queues.ts';
 import { retainSocketHistoryUntilRescan } from '../../src/quorum/state.ts';

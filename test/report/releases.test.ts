@@ -10,11 +10,8 @@ import type { Report } from '../../src/model/report.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { updatePeerReportTimestamps } from '../../src/quorum/ensemble/report-timing.ts';
 import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
-import {
-  detectIsolationFromPeerTimeouts,
-  EMPTY_PEER_HISTORY,
-  recordPeerResponse,
-} from '../../src/quorum/reachability.ts';
+import { detectIsolationFromPeerTimeouts } from '../../src/quorum/local/isolation.ts';
+import { EMPTY_PEER_HISTORY, recordPeerResponse } from '../../src/quorum/reachability.ts';
 import { detectEnsembleFindings } from '../../src/report/findings/ensemble.ts';
 import { buildDocument, capturedReports, PODS } from './captured-ensemble.ts';
 

@@ -10,7 +10,7 @@ import {
 } from '../../util/terminal.ts';
 import { wrapTextToWidth, wrapWithIndent } from '../../util/text-layout.ts';
 import { formatConnectionMatrices } from '../scan/ensemble-table.ts';
-import { formatFinding } from '../scan/scan-table.ts';
+import { formatFinding } from '../shared/format-finding.ts';
 import type {
   DiagnosedMember,
   DiagnosedProblem,

@@ -1,11 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { type DetectionOverrides, formatTarget } from '../../inspection/request.ts';
 import { createKubectl } from '../../kubernetes/kubectl.ts';
 import {
   analyzeEnsemble,
   type EnsembleAnalysis,
   type ParsedEnsembleData,
 } from './analyze/analyze.ts';
-import { type DetectionOverrides, formatTarget } from './arguments.ts';
 import {
   applyDetectionOverrides,
   collectEnsembleData,

@@ -1,6 +1,10 @@
 import * as z from 'zod';
 import { getBuiltInProfile } from '../../config/values.ts';
 import type { ContainerObject } from '../../kubernetes/objects.ts';
+import {
+  hasParallelPodManagement,
+  requiresManualPodReplacement,
+} from '../../kubernetes/stateful-set.ts';
 import { needsMajority } from '../../model/profile.ts';
 import { listMissingConfigMaps, type Manifests } from './declared-config.ts';
 import {
@@ -19,11 +23,7 @@ import {
   type SidecarPlan,
   WEB_CONFIG_SECRET_KEYS,
 } from './sidecar.ts';
-import {
-  formatRolloutCommand,
-  hasParallelPodManagement,
-  requiresManualPodReplacement,
-} from './update-strategy.ts';
+import { formatRolloutCommand } from './update-strategy.ts';
 
 /**
  * A warning that `inject` prints for the user, or `false` or `null` if the warning does not apply.

@@ -1,3 +1,4 @@
+import { matchesSelector } from '../../kubernetes/label-selector.ts';
 import {
   type ConfigMapObject,
   type ContainerObject,
@@ -17,7 +18,6 @@ import { formatPorts, PROFILES } from '../../profiles/index.ts';
 import {
   listConfigMapNames,
   listDeclaredPorts,
-  matchesSelector,
   summarizeContainer,
 } from '../diagnose/collect/pods.ts';
 import {

@@ -5,11 +5,12 @@ import { describeFileError, UsageError } from '../../config/usage-error.ts';
 import { decodeText, detectEncoding, readInput } from '../../util/regular-file.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
 import { readPackageVersion } from '../../util/version.ts';
-import { type InjectSettings, readInjectArguments } from './arguments.ts';
+import { readInjectArguments } from './arguments.ts';
 import { groupManifestsByKind } from './declared-config.ts';
 import { parseManifests } from './documents.ts';
 import { writeToHelmConsole } from './helm.ts';
 import { findStatefulSetsWithInvalidReplicas, type StatefulSet } from './manifest.ts';
+import type { InjectSettings } from './options.ts';
 import { generateAdmissionPolicies, warnAboutUneditableCustomResources } from './policy.ts';
 import { addSidecars, type InjectResult, removeSidecars } from './transform.ts';
 

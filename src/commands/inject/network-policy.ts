@@ -4,13 +4,9 @@
  */
 import * as z from 'zod';
 import { labelSelectorSchema, matchesLabelSelector } from '../../kubernetes/label-selector.ts';
+import { CONTAINER_NAME } from '../diagnose/collect/pods.ts';
 import { isSameNamespace, type StatefulSet } from './manifest.ts';
-import {
-  CONTAINER_NAME,
-  SIDECAR_HTTP_PORT,
-  SIDECAR_POD_LABEL,
-  type SidecarPlan,
-} from './sidecar.ts';
+import { SIDECAR_HTTP_PORT, SIDECAR_POD_LABEL, type SidecarPlan } from './sidecar.ts';
 
 const peerSchema = z.object({
   podSelector: labelSelectorSchema,

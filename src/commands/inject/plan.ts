@@ -9,8 +9,7 @@ import { isTestedAgainstRealServers } from '../../model/profile.ts';
 import type { StatusQueryTarget } from '../../model/settings.ts';
 import { detectSystemFromContainers } from '../../profiles/detect.ts';
 import { PROFILES } from '../../profiles/index.ts';
-import { summarizeContainer } from '../diagnose/collect/pods.ts';
-import type { AddSidecarOptions } from './arguments.ts';
+import { CONTAINER_NAME, summarizeContainer } from '../diagnose/collect/pods.ts';
 import {
   findNonVotingRoleSetting,
   type Manifests,
@@ -26,12 +25,12 @@ import {
   type StatefulSet,
 } from './manifest.ts';
 import { assertMeshProxyOutlivesPreStop, isInServiceMesh } from './mesh.ts';
+import type { AddSidecarOptions } from './options.ts';
 import {
   buildPreStopHook,
   buildReadinessProbe,
   buildSidecarContainer,
   buildVolumes,
-  CONTAINER_NAME,
   type EnvOverrides,
   type FieldChange,
   getHealthCheckPort,

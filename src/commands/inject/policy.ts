@@ -8,13 +8,13 @@ import {
   type OperatorKind,
   UNSUPPORTED_OPERATOR_KINDS,
 } from '../../profiles/operators.ts';
+import { CONTAINER_NAME } from '../diagnose/collect/pods.ts';
 import { listSidecarPrerequisiteWarnings } from './advice.ts';
-import type { AddSidecarOptions } from './arguments.ts';
+import type { AddSidecarOptions } from './options.ts';
 import { resolveSidecarSettings } from './plan.ts';
 import {
   buildSidecarContainer,
   buildVolumes,
-  CONTAINER_NAME,
   type EnvOverrides,
   type Json,
   type JsonObject,

@@ -1,4 +1,5 @@
 import type { StatusQueryTarget } from '../../model/settings.ts';
+import { CONTAINER_NAME } from '../diagnose/collect/pods.ts';
 
 export type Json =
   | string
@@ -84,7 +85,6 @@ export interface FieldChange {
   readonly value: Json;
 }
 
-export const CONTAINER_NAME = 'quorum-probe';
 export const SIDECAR_HTTP_PORT = 4888;
 /** The non-root user ID that the quorum-probe image runs as. */
 export const SIDECAR_USER_ID = 65_532;

@@ -2,9 +2,9 @@
  * Adds the quorum-probe sidecar to the StatefulSets of one YAML document, or removes the sidecar.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { hasParallelPodManagement, usesOnDeleteStrategy } from '../../kubernetes/stateful-set.ts';
 import { listInjectionWarnings, warnAboutUnsafeRollingUpdate } from './advice.ts';
 import { applyStatefulSetChanges, type StatefulSetChanges } from './apply-changes.ts';
-import type { AddSidecarOptions, InjectSettings } from './arguments.ts';
 import type { Manifests } from './declared-config.ts';
 import {
   parseEditedDocument,
@@ -12,6 +12,7 @@ import {
   type StatefulSetInDocument,
 } from './documents.ts';
 import { formatObjectName, listAppContainers, type StatefulSet } from './manifest.ts';
+import type { AddSidecarOptions, InjectSettings } from './options.ts';
 import {
   chooseProfileForStatefulSet,
   findInjectedSidecar,
@@ -22,11 +23,9 @@ import {
 import type { SidecarPlan } from './sidecar.ts';
 import { revertSidecarInjection } from './undo-changes.ts';
 import {
-  hasParallelPodManagement,
   listChangesForOnDeleteStrategy,
   listUpdateStrategyInstructions,
   shouldSwitchToOnDelete,
-  usesOnDeleteStrategy,
 } from './update-strategy.ts';
 
 /** The resulting manifests, and the lines to print on standard error. */

@@ -1,7 +1,12 @@
 import { UsageError } from '../../config/usage-error.ts';
 import type { StatefulSetObject } from '../../kubernetes/objects.ts';
-import type { AddSidecarOptions } from './arguments.ts';
+import {
+  hasParallelPodManagement,
+  requiresManualPodReplacement,
+  usesOnDeleteStrategy,
+} from '../../kubernetes/stateful-set.ts';
 import { formatObjectName, type StatefulSet } from './manifest.ts';
+import type { AddSidecarOptions } from './options.ts';
 import type { FieldChange } from './sidecar.ts';
 
 const STRATEGY_PATH = ['spec', 'updateStrategy'];
@@ -12,26 +17,6 @@ const STRATEGY_PATH = ['spec', 'updateStrategy'];
  * and merge patches, but not with server-side apply.
  */
 const ON_DELETE = { type: 'OnDelete', rollingUpdate: null };
-
-export function hasParallelPodManagement({ spec }: StatefulSetObject): boolean {
-  return spec.podManagementPolicy === 'Parallel';
-}
-
-export function usesOnDeleteStrategy({ spec }: StatefulSetObject): boolean {
-  return spec.updateStrategy?.type === 'OnDelete';
-}
-
-/**
- * Returns true if the StatefulSet controller replaces no pod after a template change, because the
- * strategy is OnDelete or `rollingUpdate.partition` is at least `replicas`. The partition is
- * relative to `ordinals.start`.
- */
-export function requiresManualPodReplacement(set: StatefulSetObject): boolean {
-  const { updateStrategy, replicas } = set.spec;
-  return (
-    usesOnDeleteStrategy(set) || (updateStrategy?.rollingUpdate?.partition ?? 0) >= (replicas || 1)
-  );
-}
 
 /**
  * Returns true if `inject` should set `updateStrategy: OnDelete`. `--gate` needs this strategy with

@@ -1,37 +1,12 @@
 import { ROLLOUT_OPTIONS } from '../../config/options.ts';
 import { parseCommandLine, parseOptions } from '../../config/sources.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import type { RolloutRisk } from '../../model/rollout-risks.ts';
 import {
   buildKubectlFlags,
-  type DetectionOverrides,
   parseTarget,
   readDetectionOverrides,
-} from '../diagnose/arguments.ts';
-
-/** The parsed command line of `rollout`. */
-export interface RolloutSettings {
-  /** The name of the StatefulSet. */
-  readonly name: string;
-  readonly restart: boolean;
-  /** The pods to which the rollout is limited. `null` means that any pod may be replaced. */
-  readonly only: readonly string[] | null;
-  /**
-   * The pod that is about to be removed by a scale-down. The rollout does not replace this pod, so it
-   * keeps running with the old member configuration.
-   */
-  readonly departing: string | null;
-  /** The pods that the rollout neither replaces nor waits for. */
-  readonly skip: readonly string[];
-  readonly acceptedRisks: readonly RolloutRisk[];
-  readonly dryRun: boolean;
-  readonly yes: boolean;
-  readonly timeoutMs: number;
-  /** Flags that are passed to every kubectl call. */
-  readonly flags: readonly string[];
-  readonly overrides: DetectionOverrides;
-  readonly debugImage: string | null;
-}
+} from '../shared/cluster-arguments.ts';
+import type { RolloutSettings } from './settings.ts';
 
 /** Parses the arguments of `rollout`. Rejects with a UsageError if they are invalid. */
 export async function readRolloutArguments(args: readonly string[]): Promise<RolloutSettings> {

@@ -16,9 +16,9 @@ import {
 import { fetchEnsembleKubernetesObjects } from '../diagnose/collect/locate.ts';
 import type { DataCollectionDependencies } from '../diagnose/collect/read-pod.ts';
 import { inspectEnsemble } from '../diagnose/inspect.ts';
-import type { RolloutSettings } from './arguments.ts';
 import { RECORD_ANNOTATION, type RolloutRecord } from './record.ts';
 import { isRepairing } from './revision-guard.ts';
+import type { RolloutSettings } from './settings.ts';
 import {
   buildRolloutState,
   findImageError,

@@ -2,13 +2,13 @@
 import { UsageError } from '../../config/usage-error.ts';
 import { formatDuration } from '../../model/duration.ts';
 import { mayHaveQuorum } from '../../quorum/ensemble/quorum-model.ts';
-import type { RolloutSettings } from './arguments.ts';
 import { type RolloutClusterClient, returnUsageErrorOrRethrow } from './cluster.ts';
 import { describeMemberRoleOrState, formatElapsed, formatPlan } from './format.ts';
 import { chooseNextStep, type RolloutStep } from './plan.ts';
 import { explainBlockedRepair, formatRefusal, type Refusal } from './refusals.ts';
 import { createRepairMemory, isRepairing } from './revision-guard.ts';
 import { listPodsToReplace, type RolloutPodSelection, selectPods } from './selection.ts';
+import type { RolloutSettings } from './settings.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 
 export interface RolloutDependencies {

@@ -1,6 +1,6 @@
 /** Determines which pods a rollout replaces, and in which order. */
 import { quote, UsageError } from '../../config/usage-error.ts';
-import type { RolloutSettings } from './arguments.ts';
+import type { RolloutSettings } from './settings.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 
 export interface RolloutPodSelection

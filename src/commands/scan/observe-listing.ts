@@ -1,10 +1,7 @@
-import {
-  EMPTY_NON_SOCKET_HEALTH_INPUTS,
-  getWatchedPorts,
-  summarizeSocketScan,
-} from '../../agent/socket-poller.ts';
+import { getWatchedPorts, summarizeSocketScan } from '../../agent/socket-poller.ts';
 import type { ScanCommandSettings } from '../../config/settings.ts';
 import type { Observation } from '../../model/observation.ts';
+import { EMPTY_NON_SOCKET_HEALTH_INPUTS } from '../../model/observation.ts';
 import {
   isLoopback,
   isMeshProxySourceAddress,

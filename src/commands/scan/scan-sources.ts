@@ -1,13 +1,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { pollPeers } from '../../agent/peer-poller.ts';
-import { EMPTY_NON_SOCKET_HEALTH_INPUTS, scanPodSockets } from '../../agent/socket-poller.ts';
-import { PROXY_REQUEST_LIMITS } from '../../collectors/bounded.ts';
+import { scanPodSockets } from '../../agent/socket-poller.ts';
 import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
 import { createClusterDnsLookup, createDnsPoller } from '../../collectors/dns.ts';
-import type { EnvoyAdminQueryOptions } from '../../collectors/envoy/admin.ts';
+import { queryMeshProxy } from '../../collectors/envoy/query-once.ts';
 import { createNodeLoadReader, watchNetworkInterfaces } from '../../collectors/interfaces.ts';
 import type { LocalListeners } from '../../collectors/server/hosts.ts';
 import type { ScanCommandSettings, ScanInputSource } from '../../config/settings.ts';
+import { isServerStatusQueryEnabled } from '../../config/settings.ts';
 import {
   NO_QUERY_RESULTS,
   type PeerQueryResults,
@@ -16,7 +16,8 @@ import {
 } from '../../model/evidence.ts';
 import type { DnsAnswers } from '../../model/names.ts';
 import type { Observation } from '../../model/observation.ts';
-import { listPeerPorts, type Profile } from '../../model/profile.ts';
+import { EMPTY_NON_SOCKET_HEALTH_INPUTS } from '../../model/observation.ts';
+import type { Profile } from '../../model/profile.ts';
 import { listServerHostNames } from '../../model/server-status.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
 import { listNamesToResolve } from '../../quorum/members.ts';
@@ -31,7 +32,6 @@ import {
 import { openSocketSource } from '../../sockets/source.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
 import { listOtherMembers } from '../serve/members.ts';
-import { isServerStatusQueryEnabled } from '../serve/queries.ts';
 
 /** Timeout for resolving the members' DNS names. */
 const DNS_TIMEOUT_MS = 3_000;
@@ -167,16 +167,6 @@ async function queryProxyAndPeers(
       : null,
   ]);
   return { envoy, peers };
-}
-
-export async function queryMeshProxy(profile: Profile, admin: Partial<EnvoyAdminQueryOptions>) {
-  const { queryEnvoy } = await import('../../collectors/envoy/admin.ts');
-  return await queryEnvoy({
-    watchedPorts: profile.ports.flatMap((spec) => spec.ports),
-    peerPorts: listPeerPorts(profile),
-    ...PROXY_REQUEST_LIMITS,
-    ...admin,
-  });
 }
 
 async function queryPeerSidecars(

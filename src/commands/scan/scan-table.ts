@@ -1,8 +1,9 @@
 import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../model/findings.ts';
-import type { Finding, Report } from '../../model/report.ts';
+import type { Report } from '../../model/report.ts';
 import { formatRole } from '../../model/vocabulary.ts';
 import { applyStyle, formatTable, type Style, type TerminalFormat } from '../../util/terminal.ts';
-import { wrapTextToWidth, wrapWithIndent } from '../../util/text-layout.ts';
+import { wrapWithIndent } from '../../util/text-layout.ts';
+import { formatFinding } from '../shared/format-finding.ts';
 
 /**
  * Formats a scan report for the terminal: the member's overall health, the detected problems with
@@ -95,37 +96,6 @@ function formatFindings({ findings }: Report, form: TerminalFormat): readonly st
       ),
       ...(finding === first && also.length > 0 ? [`  ${SYMPTOMS_HEADING}:`, ...also] : []),
     ]);
-}
-
-const SEVERITY_STYLE: Readonly<Record<Finding['severity'], Style>> = {
-  critical: 'red',
-  warning: 'yellow',
-  info: 'dim',
-};
-
-/**
- * The terminal width below which the cause and the fix of a problem are printed as `label: text`
- * instead of in two aligned columns.
- */
-const NARROW_COLUMNS = 70;
-
-/** Formats the summary, cause and remedy of a finding. */
-export function formatFinding(
-  finding: Omit<Finding, 'code' | 'evidence'> & { readonly code: string },
-  form: TerminalFormat,
-): readonly string[] {
-  const style = SEVERITY_STYLE[finding.severity];
-  const certainty = finding.certainty === 'suspected' ? ', suspected' : '';
-  const text = (label: string, body: string): readonly string[] =>
-    form.width < NARROW_COLUMNS
-      ? wrapWithIndent(`  ${label}: `, '    ', body, form.width)
-      : wrapWithIndent(`  ${label.padEnd(8)}`, ' '.repeat(10), body, form.width);
-  return [
-    applyStyle(`${finding.code} (${finding.severity}${certainty})`, form, 'bold', style),
-    ...wrapTextToWidth(finding.summary, form.width - 2).map((line) => `  ${line}`),
-    ...(finding.severity === 'info' ? [] : text('cause', finding.cause)),
-    ...text('do', finding.remedy),
-  ];
 }
 
 function formatPorts(report: Report, form: TerminalFormat): readonly string[] {

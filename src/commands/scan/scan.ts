@@ -23,8 +23,8 @@ import {
 import { createCpuMeter } from '../../sockets/timing.ts';
 import { readInput } from '../../util/regular-file.ts';
 import type { TerminalFormat, TerminalOutput } from '../../util/terminal.ts';
-import { applyMembersFile } from '../serve/collectors.ts';
 import { listObservers } from '../serve/members.ts';
+import { applyMembersFile } from '../shared/apply-members-file.ts';
 import { formatEnsembleTable } from './ensemble-table.ts';
 import type { ScannedHost } from './observe-listing.ts';
 import { scanProcFilesystem } from './scan-sources.ts';

@@ -8,9 +8,8 @@ import {
 } from '../../collectors/dns.ts';
 import { createNodeLoadReader, watchNetworkInterfaces } from '../../collectors/interfaces.ts';
 import { probePort } from '../../collectors/port-test.ts';
-import { readMembersFile, watchMembersFile } from '../../collectors/zookeeper/members-file.ts';
-import { resolveConfigFilePorts } from '../../collectors/zookeeper/parse-members-file.ts';
-import type { ServeCommandSettings, Settings } from '../../config/settings.ts';
+import { watchMembersFile } from '../../collectors/zookeeper/members-file.ts';
+import type { ServeCommandSettings } from '../../config/settings.ts';
 import type { ScanError } from '../../model/agent-view.ts';
 import { getErrorMessage } from '../../model/errors.ts';
 import type { QueryableMember, QueryResults } from '../../model/evidence.ts';
@@ -18,9 +17,7 @@ import { getClientPort, listPeerPorts } from '../../model/profile.ts';
 import type { NodeLoad } from '../../model/report.ts';
 import { listServerHostNames } from '../../model/server-status.ts';
 import type { Address } from '../../model/socket.ts';
-import { overridePorts } from '../../profiles/index.ts';
 import { listNamesToResolve } from '../../quorum/members.ts';
-import { readConfigFileOrPipe } from '../../util/regular-file.ts';
 import { listObservers, listOtherMembers, type MemberContext } from './members.ts';
 import {
   createPeerSidecarClient,
@@ -279,31 +276,4 @@ async function openCertificateSource(
   if (path === null) return { certificate: () => null, poll: () => Promise.resolve() };
   const { watchCertificate } = await import('../../collectors/certificate.ts');
   return watchCertificate(path, dependencies);
-}
-
-/**
- * Applies the members and ports of `--members-file` to the command. `--ports` takes precedence.
- * Rejects if the file is unreadable or invalid.
- */
-export async function applyMembersFile<Command extends Settings>(
-  command: Command,
-): Promise<Command> {
-  const { membersFile, evaluation, givenPorts } = command;
-  if (membersFile === null) return command;
-  const { ensemble, ports } = await readMembersFile(
-    membersFile,
-    evaluation.podName,
-    readConfigFileOrPipe,
-  );
-  const { profile } = evaluation;
-  try {
-    const override = resolveConfigFilePorts(profile, ports, givenPorts);
-    return {
-      ...command,
-      evaluation: { ...evaluation, ensemble, profile: overridePorts(profile, override) },
-    };
-  } catch (error) {
-    const reason = getErrorMessage(error);
-    throw new Error(`members file ${membersFile}: ${reason}`);
-  }
 }

@@ -7,7 +7,8 @@ import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
 import type * as Peers from '../../collectors/peers.ts';
 import type { ServerResponse } from '../../collectors/server/adapter.ts';
 import type { LocalListeners } from '../../collectors/server/hosts.ts';
-import type { ServeCommandSettings, Settings } from '../../config/settings.ts';
+import type { ServeCommandSettings } from '../../config/settings.ts';
+import { isServerStatusQueryEnabled } from '../../config/settings.ts';
 import type { QueryableMember } from '../../model/evidence.ts';
 import { getElectionPort } from '../../model/profile.ts';
 
@@ -24,12 +25,6 @@ export interface ServerStatusClient {
    * membership may have changed.
    */
   invalidate(): void;
-}
-
-export function isServerStatusQueryEnabled({ ask, evaluation }: Settings): boolean {
-  return (
-    evaluation.profile.status !== undefined && (ask.includes('server') || ask.includes('srvr'))
-  );
 }
 
 export async function loadServerStatusClient(

@@ -4,14 +4,19 @@ import { createPreStopCoordinator } from '../../agent/stop-requests.ts';
 import { createMetricCounterRecorder } from '../../agent/totals.ts';
 import { trackHealthTransitions } from '../../agent/transitions.ts';
 import { waitUntilFileStopsChanging } from '../../collectors/zookeeper/members-file.ts';
-import { isLocalProcfsPath, type ServeCommandSettings } from '../../config/settings.ts';
+import {
+  isLocalProcfsPath,
+  isServerStatusQueryEnabled,
+  type ServeCommandSettings,
+} from '../../config/settings.ts';
 import type { ScanError } from '../../model/agent-view.ts';
 import { getErrorMessage } from '../../model/errors.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
 import { assertSocketTableReadable, detectLinuxOrGvisor } from '../../sockets/proc.ts';
 import { openSocketSource } from '../../sockets/source.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
-import { applyMembersFile, createCollectors } from './collectors.ts';
+import { applyMembersFile } from '../shared/apply-members-file.ts';
+import { createCollectors } from './collectors.ts';
 import { createHttpHandlers, type HttpListeners, openHttpListeners } from './listeners.ts';
 import {
   createDeduplicatingWarningLogger,
@@ -20,7 +25,7 @@ import {
   logStateTransitions,
   type SidecarLogger,
 } from './log.ts';
-import { isServerStatusQueryEnabled, loadElectionPortCheck } from './queries.ts';
+import { loadElectionPortCheck } from './queries.ts';
 import { loadListenerSecurity } from './web-access.ts';
 
 /** On shutdown, `/readyz` returns 503 for this long before the listener closes. */

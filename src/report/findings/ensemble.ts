@@ -11,7 +11,7 @@ import {
   type PeerReportFreshness,
 } from '../../quorum/ensemble/report-timing.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import type { NetworkIsolationStatus } from '../../quorum/reachability.ts';
+import type { NetworkIsolationStatus } from '../../quorum/local/isolation.ts';
 import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 
 /**

@@ -8,6 +8,7 @@ import {
   type SocketTable,
 } from '../../../model/socket.ts';
 import { formatSocket } from '../../../report/format.ts';
+import { MIN_SOCKET_SNAPSHOT_INTERVAL_MS } from '../collect/collection.ts';
 import type { NetworkPath } from './schema.ts';
 
 /** One member's socket table and the time at which it was read. */
@@ -32,12 +33,6 @@ export interface NetworkPathEndpoint {
   readonly hostNetwork: boolean;
   readonly reads: readonly [TimestampedSocketTable, TimestampedSocketTable];
 }
-
-/**
- * The minimum time between the two snapshots of a pod's sockets. A shorter interval cannot show
- * that a connection is stuck.
- */
-export const MIN_SOCKET_SNAPSHOT_INTERVAL_MS = 2_000;
 
 const MAX_EVIDENCE_ROWS = 6;
 

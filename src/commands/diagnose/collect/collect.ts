@@ -1,8 +1,12 @@
 import { quote, UsageError } from '../../../config/usage-error.ts';
+import {
+  type DetectionOverrides,
+  type DiagnoseTarget,
+  formatTarget,
+} from '../../../inspection/request.ts';
 import { resolveMemberLists } from '../analyze/member-lists.ts';
-import { MIN_SOCKET_SNAPSHOT_INTERVAL_MS } from '../analyze/paths.ts';
-import { type DetectionOverrides, type DiagnoseTarget, formatTarget } from '../arguments.ts';
 import type { CollectedEnsembleData } from './collection.ts';
+import { MIN_SOCKET_SNAPSHOT_INTERVAL_MS } from './collection.ts';
 import {
   detectProfileFromListeners,
   detectProfileFromPods,

@@ -268,3 +268,9 @@ export type CollectedEnsembleData = Immutable<Omit<SavedEnsembleData, 'schemaVer
    */
   readonly damage: readonly string[];
 };
+
+/**
+ * The minimum time between the two snapshots of a pod's sockets. A shorter interval cannot show
+ * that a connection is stuck.
+ */
+export const MIN_SOCKET_SNAPSHOT_INTERVAL_MS = 2_000;

@@ -3,7 +3,8 @@ import { listPeerPorts } from '../../../model/profile.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import { type ClusterResources, createResourceFinding } from './cluster-resources.ts';
 import type { KubernetesResourceProblem } from './collection.ts';
-import { listLongRunningContainers, summarizeContainer, summarizePodStatus } from './pods.ts';
+import { summarizePodStatus } from './pod-details.ts';
+import { listLongRunningContainers, summarizeContainer } from './pods.ts';
 
 /**
  * Matches `host:port` in a server's configuration. Host names that contain a variable, such as

@@ -1,11 +1,9 @@
-import {
-  EMPTY_NON_SOCKET_HEALTH_INPUTS,
-  getWatchedPorts,
-  summarizeSocketScan,
-} from '../../../agent/socket-poller.ts';
+import { getWatchedPorts, summarizeSocketScan } from '../../../agent/socket-poller.ts';
 import { convertSrvrToStatus } from '../../../collectors/zookeeper/srvr.ts';
+import type { DetectionOverrides } from '../../../inspection/request.ts';
 import type { QueryResults } from '../../../model/evidence.ts';
 import { type DnsAnswers, UNKNOWN_POD } from '../../../model/names.ts';
+import { EMPTY_NON_SOCKET_HEALTH_INPUTS } from '../../../model/observation.ts';
 import type { Profile } from '../../../model/profile.ts';
 import { recordServerStatus } from '../../../model/server-status.ts';
 import type { Ensemble, EvaluationSettings } from '../../../model/settings.ts';
@@ -15,7 +13,6 @@ import { PROFILES } from '../../../profiles/index.ts';
 import { parseKernelTcpCounters, parseProcNetCounterGroup } from '../../../sockets/counters.ts';
 import type { ParsedEnsembleData } from '../analyze/analyze.ts';
 import type { ParsedMemberData, ParsedSocketSnapshot } from '../analyze/members.ts';
-import type { DetectionOverrides } from '../arguments.ts';
 import type { CollectedEnsembleData, CollectedPod, PodProcSnapshot } from './collection.ts';
 import { resolveProfile } from './detect-profile.ts';
 import { type Membership, resolveMembership } from './membership.ts';

@@ -5,6 +5,7 @@ import {
   portOverrideOptionType,
   validatePortOverrides,
 } from '../../../config/values.ts';
+import type { DetectionOverrides } from '../../../inspection/request.ts';
 import type { PodObject } from '../../../kubernetes/objects.ts';
 import { readServerSettings } from '../../../kubernetes/server-settings.ts';
 import type { Profile } from '../../../model/profile.ts';
@@ -17,7 +18,6 @@ import {
 } from '../../../profiles/detect.ts';
 import { readDeclaredPorts } from '../../../profiles/from-settings.ts';
 import { formatPorts, overridePorts, type PortOverride } from '../../../profiles/index.ts';
-import type { DetectionOverrides } from '../arguments.ts';
 import type { DetectedProfile, PodProcSnapshot } from './collection.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
 import {

@@ -1,4 +1,5 @@
 import { UsageError } from '../../../config/usage-error.ts';
+import { type DiagnoseTarget, formatTarget } from '../../../inspection/request.ts';
 import { getObjects, type Kubectl, type KubectlGetFailure } from '../../../kubernetes/kubectl.ts';
 import {
   type ConfigMapObject,
@@ -9,7 +10,6 @@ import {
   parseStatefulSetObjects,
   type StatefulSetObject,
 } from '../../../kubernetes/objects.ts';
-import { type DiagnoseTarget, formatTarget } from '../arguments.ts';
 import type { EnsembleSize } from './collection.ts';
 import { getOwningStatefulSet, listConfigMapNames } from './pods.ts';
 

@@ -1,8 +1,8 @@
 import { quote, UsageError } from '../../../config/usage-error.ts';
+import type { DetectionOverrides } from '../../../inspection/request.ts';
 import type { Profile } from '../../../model/profile.ts';
 import type { Ensemble } from '../../../model/settings.ts';
 import { type MemberList, resolveMemberLists } from '../analyze/member-lists.ts';
-import type { DetectionOverrides } from '../arguments.ts';
 import type { CollectedEnsembleData } from './collection.ts';
 import { createMissingPodPlaceholder } from './pod-details.ts';
 

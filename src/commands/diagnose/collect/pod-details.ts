@@ -18,9 +18,7 @@ import {
   isQuorumProbeContainer,
   listConfigMapNames,
   listLongRunningContainers,
-  MISSING_POD_STATUS,
   summarizeContainer,
-  summarizePodStatus,
 } from './pods.ts';
 
 /**
@@ -182,3 +180,38 @@ export function convertLegacyPodStatus({ troubles }: PodStatusSummary): PodFailu
   });
   return { ...EMPTY_POD_DETAILS, containers };
 }
+
+/** Extracts the parts of a pod's status that a diagnosis shows and saves. */
+export function summarizePodStatus({
+  metadata: { name },
+  spec,
+  status,
+}: PodObject): PodStatusSummary {
+  const addresses = (status.podIPs ?? []).map(({ ip }) => ip);
+  const statuses = status.containerStatuses ?? [];
+  const ready = (status.conditions ?? []).find(({ type }) => type === 'Ready')?.status;
+  return {
+    name,
+    addresses: addresses.length > 0 ? addresses : status.podIP ? [status.podIP] : [],
+    node: spec.nodeName ?? null,
+    hostNetwork: spec.hostNetwork === true,
+    phase: sanitizeLine(status.phase),
+    ready: ready === undefined ? null : ready === 'True',
+    troubles: statuses.flatMap(({ name: own, state }) => {
+      const reason = state?.waiting?.reason ?? state?.terminated?.reason;
+      return reason ? [sanitizeLine(`${own}: ${reason}`)] : [];
+    }),
+    restarts: statuses.reduce((sum, { restartCount }) => sum + restartCount, 0),
+  };
+}
+
+/** The status of a member whose pod does not exist. */
+export const MISSING_POD_STATUS: Omit<PodStatusSummary, 'name'> = {
+  addresses: [],
+  node: null,
+  hostNetwork: false,
+  phase: 'Absent',
+  ready: null,
+  troubles: [],
+  restarts: 0,
+};

@@ -1,9 +1,6 @@
 import type { ContainerObject, PodObject } from '../../../kubernetes/objects.ts';
 import type { ContainerSummary } from '../../../profiles/detect.ts';
 import type { DeclaredPort } from '../../../profiles/from-settings.ts';
-import { sanitizeLine } from '../../../util/terminal.ts';
-import { CONTAINER_NAME } from '../../inject/sidecar.ts';
-import type { PodStatusSummary } from './collection.ts';
 
 /** Returns the regular containers and the native sidecars of a pod. */
 export function listLongRunningContainers({ spec }: PodObject): ContainerObject[] {
@@ -50,50 +47,6 @@ export function listConfigMapNames({ spec }: Pick<PodObject, 'spec'>): string[] 
   return [...new Set(named)].filter((name) => name !== 'kube-root-ca.crt');
 }
 
-/** Extracts the parts of a pod's status that a diagnosis shows and saves. */
-export function summarizePodStatus({
-  metadata: { name },
-  spec,
-  status,
-}: PodObject): PodStatusSummary {
-  const addresses = (status.podIPs ?? []).map(({ ip }) => ip);
-  const statuses = status.containerStatuses ?? [];
-  const ready = (status.conditions ?? []).find(({ type }) => type === 'Ready')?.status;
-  return {
-    name,
-    addresses: addresses.length > 0 ? addresses : status.podIP ? [status.podIP] : [],
-    node: spec.nodeName ?? null,
-    hostNetwork: spec.hostNetwork === true,
-    phase: sanitizeLine(status.phase),
-    ready: ready === undefined ? null : ready === 'True',
-    troubles: statuses.flatMap(({ name: own, state }) => {
-      const reason = state?.waiting?.reason ?? state?.terminated?.reason;
-      return reason ? [sanitizeLine(`${own}: ${reason}`)] : [];
-    }),
-    restarts: statuses.reduce((sum, { restartCount }) => sum + restartCount, 0),
-  };
-}
-
-/** The status of a member whose pod does not exist. */
-export const MISSING_POD_STATUS: Omit<PodStatusSummary, 'name'> = {
-  addresses: [],
-  node: null,
-  hostNetwork: false,
-  phase: 'Absent',
-  ready: null,
-  troubles: [],
-  restarts: 0,
-};
-
-/** Returns true if the labels match the selector. An empty selector matches nothing. */
-export function matchesSelector(
-  selector: Readonly<Record<string, string>> | null | undefined,
-  own: Readonly<Record<string, unknown>> | null | undefined,
-): boolean {
-  const wanted = Object.entries(selector ?? {});
-  return wanted.length > 0 && wanted.every(([key, value]) => own?.[key] === value);
-}
-
 /** Returns the name of the StatefulSet that controls a pod. */
 export function getOwningStatefulSet({ metadata: { ownerReferences } }: PodObject): string | null {
   const owner = (ownerReferences ?? []).find(
@@ -101,3 +54,5 @@ export function getOwningStatefulSet({ metadata: { ownerReferences } }: PodObjec
   );
   return owner?.name ?? null;
 }
+
+export const CONTAINER_NAME = 'quorum-probe';

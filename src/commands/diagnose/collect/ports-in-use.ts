@@ -4,11 +4,11 @@
  */
 
 import { portOverrideOptionType } from '../../../config/values.ts';
+import type { DetectionOverrides } from '../../../inspection/request.ts';
 import { isPeerPort, type PortSpec, type Profile } from '../../../model/profile.ts';
 import { isLoopback, type SocketTable } from '../../../model/socket.ts';
 import { overridePorts, PROFILES } from '../../../profiles/index.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
-import type { DetectionOverrides } from '../arguments.ts';
 import { createResourceFinding } from './cluster-resources.ts';
 import type {
   CollectedPod,

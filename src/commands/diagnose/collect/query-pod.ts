@@ -1,9 +1,9 @@
 import type { HttpClientConfig } from '../../../collectors/bounded-get.ts';
+import { queryMeshProxy } from '../../../collectors/envoy/query-once.ts';
 import { sampleServerStatus } from '../../../collectors/server/sample.ts';
 import type { PodObject } from '../../../kubernetes/objects.ts';
 import type { EnvoyResponse, MemberReport } from '../../../model/evidence.ts';
 import { listStatusPorts, type Profile } from '../../../model/profile.ts';
-import { queryMeshProxy } from '../../scan/scan-sources.ts';
 import type { CollectedPod } from './collection.ts';
 import { findMeshProxy, findQuorumProbeSidecarPort } from './detect-profile.ts';
 import { fetchSidecarReport, fetchSidecarReportViaApiServer } from './query-sidecar.ts';

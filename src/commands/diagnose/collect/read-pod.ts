@@ -12,7 +12,8 @@ import { createProcNetTcpParser } from '../../../sockets/proc.ts';
 import type { WatchedPorts } from '../../../sockets/table.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import { type PodProcSnapshot, PROC_FILES, type ProcFile } from './collection.ts';
-import { isQuorumProbeContainer, listLongRunningContainers, summarizePodStatus } from './pods.ts';
+import { summarizePodStatus } from './pod-details.ts';
+import { isQuorumProbeContainer, listLongRunningContainers } from './pods.ts';
 
 /**
  * The timeout and output limit for reading a pod's /proc files with `kubectl exec`. The limits are

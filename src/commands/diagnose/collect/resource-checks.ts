@@ -5,6 +5,7 @@ import {
   resolvePodCount,
 } from '../../../kubernetes/disruption-budget.ts';
 import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../../kubernetes/kubectl.ts';
+import { matchesSelector } from '../../../kubernetes/label-selector.ts';
 import {
   type PodObject,
   parseDisruptionBudgets,
@@ -12,23 +13,19 @@ import {
   parsePeerAuthentications,
   parseServices,
 } from '../../../kubernetes/objects.ts';
-import type { Profile } from '../../../model/profile.ts';
-import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../../profiles/detect.ts';
-import { joinWithAnd } from '../../../util/terminal.ts';
 import {
   hasParallelPodManagement,
   requiresManualPodReplacement,
-} from '../../inject/update-strategy.ts';
+} from '../../../kubernetes/stateful-set.ts';
+import type { Profile } from '../../../model/profile.ts';
+import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../../profiles/detect.ts';
+import { joinWithAnd } from '../../../util/terminal.ts';
 import { type ClusterResources, createResourceFinding } from './cluster-resources.ts';
 import type { KubernetesResourceProblem } from './collection.ts';
 import { checkConfiguredNames } from './configured-names.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
-import {
-  isQuorumProbeContainer,
-  listLongRunningContainers,
-  matchesSelector,
-  summarizePodStatus,
-} from './pods.ts';
+import { summarizePodStatus } from './pod-details.ts';
+import { isQuorumProbeContainer, listLongRunningContainers } from './pods.ts';
 
 /** The checks for misconfigured Kubernetes objects, in the order in which problems are reported. */
 const CHECKS: readonly ((resources: ClusterResources) => KubernetesResourceProblem | null)[] = [

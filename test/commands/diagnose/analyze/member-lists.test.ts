@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { DetectionOverrides } from '../../../../src/commands/diagnose/arguments.ts';
 import type { CollectedPod } from '../../../../src/commands/diagnose/collect/collection.ts';
 import {
   analyzeCollectedData,
   inspectEnsemble,
 } from '../../../../src/commands/diagnose/inspect.ts';
+import type { DetectionOverrides } from '../../../../src/inspection/request.ts';
 import { createServerStatus, type ServerStatus } from '../../../../src/model/server-status.ts';
 import { ADDRESSES } from '../../scan/captures.ts';
 import {

@@ -1,0 +1,13 @@
+import { listPeerPorts, type Profile } from '../../model/profile.ts';
+import { PROXY_REQUEST_LIMITS } from '../bounded.ts';
+import type { EnvoyAdminQueryOptions } from './admin.ts';
+
+export async function queryMeshProxy(profile: Profile, admin: Partial<EnvoyAdminQueryOptions>) {
+  const { queryEnvoy } = await import('./admin.ts');
+  return await queryEnvoy({
+    watchedPorts: profile.ports.flatMap((spec) => spec.ports),
+    peerPorts: listPeerPorts(profile),
+    ...PROXY_REQUEST_LIMITS,
+    ...admin,
+  });
+}

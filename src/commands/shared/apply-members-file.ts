@@ -1,0 +1,33 @@
+import { readMembersFile } from '../../collectors/zookeeper/members-file.ts';
+import { resolveConfigFilePorts } from '../../collectors/zookeeper/parse-members-file.ts';
+import type { Settings } from '../../config/settings.ts';
+import { getErrorMessage } from '../../model/errors.ts';
+import { overridePorts } from '../../profiles/index.ts';
+import { readConfigFileOrPipe } from '../../util/regular-file.ts';
+
+/**
+ * Applies the members and ports of `--members-file` to the command. `--ports` takes precedence.
+ * Rejects if the file is unreadable or invalid.
+ */
+export async function applyMembersFile<Command extends Settings>(
+  command: Command,
+): Promise<Command> {
+  const { membersFile, evaluation, givenPorts } = command;
+  if (membersFile === null) return command;
+  const { ensemble, ports } = await readMembersFile(
+    membersFile,
+    evaluation.podName,
+    readConfigFileOrPipe,
+  );
+  const { profile } = evaluation;
+  try {
+    const override = resolveConfigFilePorts(profile, ports, givenPorts);
+    return {
+      ...command,
+      evaluation: { ...evaluation, ensemble, profile: overridePorts(profile, override) },
+    };
+  } catch (error) {
+    const reason = getErrorMessage(error);
+    throw new Error(`members file ${membersFile}: ${reason}`);
+  }
+}

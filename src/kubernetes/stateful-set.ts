@@ -1,0 +1,21 @@
+import type { StatefulSetObject } from './objects.ts';
+
+export function hasParallelPodManagement({ spec }: StatefulSetObject): boolean {
+  return spec.podManagementPolicy === 'Parallel';
+}
+
+export function usesOnDeleteStrategy({ spec }: StatefulSetObject): boolean {
+  return spec.updateStrategy?.type === 'OnDelete';
+}
+
+/**
+ * Returns true if the StatefulSet controller replaces no pod after a template change, because the
+ * strategy is OnDelete or `rollingUpdate.partition` is at least `replicas`. The partition is
+ * relative to `ordinals.start`.
+ */
+export function requiresManualPodReplacement(set: StatefulSetObject): boolean {
+  const { updateStrategy, replicas } = set.spec;
+  return (
+    usesOnDeleteStrategy(set) || (updateStrategy?.rollingUpdate?.partition ?? 0) >= (replicas || 1)
+  );
+}

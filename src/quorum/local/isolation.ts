@@ -1,0 +1,144 @@
+import { hasReceivedDataRecently, MAX_RECENT_DATA_AGE_MS } from '../../links/stall.ts';
+import type { PeerQueryHistory } from '../../model/evidence.ts';
+import { getQuorumPort, needsMajority, type QuorumRule } from '../../model/profile.ts';
+import type { QuorumVerifier } from '../../model/settings.ts';
+import { hasWeightedQuorum, listWeightedVoters } from '../../model/vote-weights.ts';
+import { getHeartbeatSettings, HEARTBEAT_INTERVALS_UNTIL_LATE } from '../heartbeat.ts';
+import type { QuorumEvaluationInput } from '../input.ts';
+import { getConnectionsByPortName } from '../links.ts';
+import { findMemberByAddress, getCustomQuorumDefinition } from '../members.ts';
+import type { RoleAndQuorumMembership } from '../membership.ts';
+import { MIN_TIMEOUTS, type RequestHistoryByPeer } from '../reachability.ts';
+
+export type NetworkIsolationStatus =
+  | { readonly kind: 'isolated'; readonly silent: readonly string[]; readonly sinceMs: number }
+  | { readonly kind: 'connected' };
+
+/**
+ * Timeouts of a peer's sidecar indicate a network partition only if its last response is at most
+ * this old. A sidecar that has not responded recently may be absent or blocked by a NetworkPolicy.
+ */
+const MAX_LAST_RESPONSE_AGE_MS = 30_000;
+
+/**
+ * Peers must stop responding within this time of each other to indicate a network partition, which
+ * affects all of them at once. A peer that stopped responding earlier may be a replaced pod that is
+ * still queried at its old address.
+ */
+const SIMULTANEOUS_WITHIN_MS = 5_000;
+
+/**
+ * Detects that a network partition isolates the local pod. This is the case if requests to the
+ * sidecars of a majority of the voting peers repeatedly time out, although those sidecars responded
+ * recently. Refused connections, resets and HTTP errors do not count, because they prove that the
+ * network works.
+ *
+ * In a system that needs no majority, all peers must time out. With weighted votes, the remaining
+ * voters must fall short of a quorum. A member of a cluster with an external tiebreaker (an oracle)
+ * is never considered isolated.
+ */
+export function detectIsolationFromPeerTimeouts(
+  history: RequestHistoryByPeer,
+  nowMs: number,
+  rule: QuorumRule['kind'],
+  verifier: QuorumVerifier | null,
+): NetworkIsolationStatus {
+  const silences = [...history].flatMap(([name, memory]) =>
+    isSilent(memory, nowMs) ? [{ name, sinceMs: memory.silentSinceMs ?? nowMs }] : [],
+  );
+  const lastMs = Math.max(...silences.map(({ sinceMs }) => sinceMs));
+  const together = silences.filter(({ sinceMs }) => lastMs - sinceMs <= SIMULTANEOUS_WITHIN_MS);
+  const silent = together.map(({ name }) => name);
+  const isMajority = needsMajority({ kind: rule });
+  const needed = isMajority ? Math.floor(history.size / 2) + 1 : Math.max(1, history.size);
+  const isIsolated =
+    verifier === null
+      ? silent.length >= needed
+      : silent.length > 0 && !hasQuorumWithout(verifier, silent);
+  if (!isIsolated) return { kind: 'connected' };
+  return { kind: 'isolated', silent, sinceMs: Math.min(...together.map(({ sinceMs }) => sinceMs)) };
+}
+
+/**
+ * Checks whether timeouts of requests to the other members' sidecars show that a network partition
+ * isolates this pod. A follower that still reaches its leader is never considered isolated.
+ */
+export function evaluateNetworkIsolation(
+  input: QuorumEvaluationInput,
+  result: RoleAndQuorumMembership,
+): NetworkIsolationStatus {
+  const { observation, settings, members } = input;
+  const { asked, nowMs } = observation;
+  const { profile, ensemble } = settings;
+  if (asked.peers === null) return { kind: 'connected' };
+  const { history } = asked.peers.answer;
+  const leader =
+    result.role === 'learner' ? findMemberByAddress(members, result.leader?.peer ?? '') : undefined;
+  if (leader !== undefined && history.get(leader.name)?.timeouts === 0)
+    return { kind: 'connected' };
+  const isolation = detectIsolationFromPeerTimeouts(
+    history,
+    nowMs,
+    profile.quorum.kind,
+    getCustomQuorumDefinition(ensemble),
+  );
+  return isolation.kind === 'isolated' && receivesDespiteTimeouts(input, isolation)
+    ? { kind: 'connected' }
+    : isolation;
+}
+
+/**
+ * Returns true if a peer's server still sends data although requests to that peer's sidecar time
+ * out. The cause of the timeouts is then not a network partition but, for example, a NetworkPolicy
+ * or the failure of one of several networks.
+ */
+function receivesDespiteTimeouts(
+  { sockets, settings, members, observation }: QuorumEvaluationInput,
+  { silent, sinceMs }: Extract<NetworkIsolationStatus, { kind: 'isolated' }>,
+): boolean {
+  const spec = getQuorumPort(settings.profile);
+  if (spec === null) return false;
+  const lateMs =
+    HEARTBEAT_INTERVALS_UNTIL_LATE * (getHeartbeatSettings(settings)?.heartbeat.everyMs ?? 0);
+  const sinceTimeoutsMs = Math.min(
+    observation.nowMs - sinceMs,
+    Math.max(MAX_RECENT_DATA_AGE_MS, lateMs),
+  );
+  // An idle connection between a leader and a follower (quorum rule `hub`) carries only heartbeats,
+  // so it counts as receiving data until the next heartbeat is overdue.
+  const withinMs =
+    settings.profile.quorum.kind === 'hub' ? Math.max(sinceTimeoutsMs, lateMs) : sinceTimeoutsMs;
+  return getConnectionsByPortName(sockets, spec.role).some(
+    ({ peer, direction, state, rows: [row] }) => {
+      const member = findMemberByAddress(members, peer ?? '');
+      // An address that matches no member may be one of the unresponsive peers behind a mesh proxy or
+      // NAT. Assume that it is, unless the connection could also come from a client.
+      const isSilentPeer =
+        member === undefined
+          ? direction === 'outbound' || spec.alsoUsedBy === undefined
+          : silent.includes(member.name);
+      return (
+        isSilentPeer &&
+        state === 'up' &&
+        row !== undefined &&
+        hasReceivedDataRecently(row, withinMs)
+      );
+    },
+  );
+}
+
+/**
+ * Returns true if the voters could still form a quorum without the unresponsive peers in `silent`.
+ */
+function hasQuorumWithout(verifier: QuorumVerifier, silent: readonly string[]): boolean {
+  if (verifier.kind === 'oracle') return true;
+  return hasWeightedQuorum(
+    verifier,
+    new Set(listWeightedVoters(verifier).filter((name) => !silent.includes(name))),
+  );
+}
+
+function isSilent({ lastAnswerMs, timeouts }: PeerQueryHistory, nowMs: number): boolean {
+  if (lastAnswerMs === null || timeouts < MIN_TIMEOUTS) return false;
+  return nowMs - lastAnswerMs <= MAX_LAST_RESPONSE_AGE_MS;
+}
