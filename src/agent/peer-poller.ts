@@ -1,13 +1,13 @@
 import type { queryPeers } from '../collectors/peers.ts';
 import type { PeerQueryHistory, PeerQueryResults, QueryableMember } from '../model/evidence.ts';
 import type { Address } from '../model/socket.ts';
-import { updatePeerReportTimestamps } from '../quorum/ensemble/report-timing.ts';
 import {
   EMPTY_PEER_HISTORY,
   type RequestHistoryByPeer,
   recordPeerReachable,
   recordPeerResponse,
-} from '../quorum/reachability.ts';
+} from '../quorum/connections/reachability.ts';
+import { updatePeerReportTimestamps } from '../quorum/ensemble/report-timing.ts';
 
 const INTERVAL_MS = 1_000;
 /**

@@ -109,7 +109,9 @@ async function loadSchema(name: SchemaName): Promise<unknown> {
         (await import('../model/ensemble-schema.ts')).ensembleDocumentSchema,
       );
     case 'diagnosis':
-      return toPublishedJsonSchema((await import('./diagnose/analyze/schema.ts')).diagnosisSchema);
+      return toPublishedJsonSchema(
+        (await import('../inspection/analyze/schema.ts')).diagnosisSchema,
+      );
     case 'report':
       return toPublishedJsonSchema(reportSchema);
   }

@@ -4,32 +4,42 @@ import { getQuorumPort } from '../model/profile.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import type { SocketTable } from '../model/socket.ts';
 import { type ConditionTracker, isOneShotScan } from './conditions.ts';
-import { updateConnectFailures } from './connect-failures.ts';
-import { evaluateEnsemble } from './ensemble/evaluate-ensemble.ts';
-import type { Evaluation } from './evaluation.ts';
 import {
   findPeersMissingHeartbeats,
   type PeerHeartbeatOutage,
   updateHeartbeats,
-} from './heartbeat.ts';
+} from './connections/heartbeat.ts';
+import {
+  detectHungServer,
+  readSocketQueueLengths,
+  updateSocketQueueStates,
+} from './connections/queues.ts';
+import { findQuorumPeers } from './connections/quorum-peers.ts';
+import {
+  areMembersListedByServiceIp,
+  replaceServiceIpsWithPodIps,
+} from './connections/service-addresses.ts';
+import { findSnapshotTransferConnections } from './connections/syncing.ts';
+import {
+  recordWhenPeersWereLastConnected,
+  updatePeerTrafficTotals,
+} from './connections/traffic.ts';
+import { evaluateEnsemble } from './ensemble/evaluate-ensemble.ts';
+import type { Evaluation } from './evaluation.ts';
 import type { PeerConnectionHistory, QuorumEvaluationInput } from './input.ts';
+import { updateConnectFailures } from './local/connect-failures.ts';
+import { findFaultyPeers } from './local/faulty-peers.ts';
+import { evaluateConfiguredPeers, evaluateQuorumStatus } from './local/quorum-status.ts';
 import {
   countVoters,
   getMajoritySize,
   listMemberAddresses,
   resolveMembers,
   updateAddressHistory,
-} from './members.ts';
-import { findFaultyPeers } from './peer-faults.ts';
-import { findQuorumPeers } from './peers.ts';
-import { detectHungServer, readSocketQueueLengths, updateSocketQueueStates } from './queues.ts';
-import { evaluateConfiguredPeers, evaluateQuorumStatus } from './quorum-status.ts';
-import { evaluateReadiness } from './readiness.ts';
-import { compareVoterLists, preferServerReportedMembers } from './server-voters.ts';
-import { areMembersListedByServiceIp, replaceServiceIpsWithPodIps } from './service-addresses.ts';
+} from './members/resolve-members.ts';
+import { compareVoterLists, preferServerReportedMembers } from './members/server-voters.ts';
+import { evaluateReadiness } from './readiness/evaluate-readiness.ts';
 import type { StateBetweenScans } from './state.ts';
-import { findSnapshotTransferConnections } from './syncing.ts';
-import { recordWhenPeersWereLastConnected, updatePeerTrafficTotals } from './traffic.ts';
 
 /**
  * Decides whether the local member is in a quorum and whether its pod is ready, from the pod's

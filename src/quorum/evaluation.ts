@@ -2,16 +2,16 @@ import type { Readiness } from '../model/readiness.ts';
 import type { KernelTcpCounters } from '../model/report.ts';
 import type { Ensemble } from '../model/settings.ts';
 import type { SocketTable } from '../model/socket.ts';
-import type { ConnectFailure } from './connect-failures.ts';
+import type { HeartbeatsByPeer, PeerHeartbeatOutage } from './connections/heartbeat.ts';
+import type { QuorumRuleInput } from './connections/quorum-peers.ts';
+import type { LastConnectedTimeByMember, TrafficByPeer } from './connections/traffic.ts';
 import type { EnsembleEvaluation } from './ensemble/evaluate-ensemble.ts';
-import type { HeartbeatsByPeer, PeerHeartbeatOutage } from './heartbeat.ts';
-import type { AddressHistory } from './members.ts';
-import type { MissingPodState } from './missing-pod.ts';
-import type { QuorumRuleInput } from './peers.ts';
-import type { ConfiguredPeer, QuorumStatus } from './quorum-status.ts';
-import type { BootstrapReadinessState } from './readiness.ts';
-import type { VoterListDifference } from './server-voters.ts';
-import type { LastConnectedTimeByMember, TrafficByPeer } from './traffic.ts';
+import type { ConnectFailure } from './local/connect-failures.ts';
+import type { ConfiguredPeer, QuorumStatus } from './local/quorum-status.ts';
+import type { AddressHistory } from './members/resolve-members.ts';
+import type { VoterListDifference } from './members/server-voters.ts';
+import type { BootstrapReadinessState } from './readiness/evaluate-readiness.ts';
+import type { MissingPodState } from './readiness/missing-pod.ts';
 
 /**
  * The values of the kernel's network counters, such as failed TCP connection attempts, at one point

@@ -3,7 +3,7 @@ import type { Observation } from '../model/observation.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import type { Address } from '../model/socket.ts';
 import type { ConditionTracker } from './conditions.ts';
-import type { Member } from './members.ts';
+import type { Member } from './members/resolve-members.ts';
 
 /**
  * Facts about the connections with other members that are tracked across scans of the socket table,

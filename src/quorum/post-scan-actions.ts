@@ -1,11 +1,15 @@
 import { isStartingToRetransmit } from '../links/stall.ts';
 import type { Address } from '../model/socket.ts';
+import { isHeartbeatNewlyLate } from './connections/heartbeat.ts';
+import {
+  getSocketAge,
+  isConnectionSeenInTwoScans,
+  listPeerSockets,
+} from './connections/peer-connections.ts';
+import { hasPossiblyStuckQueue } from './connections/queues.ts';
 import type { Evaluation } from './evaluation.ts';
-import { isHeartbeatNewlyLate } from './heartbeat.ts';
-import { getSocketAge, isConnectionSeenInTwoScans, listPeerSockets } from './links.ts';
-import { findMemberByAddress, isDnsRecheckDue } from './members.ts';
-import { hasPossiblyStuckQueue } from './queues.ts';
-import { getFreshServerStatus } from './server-status.ts';
+import { getFreshServerStatus } from './local/server-faults.ts';
+import { findMemberByAddress, isDnsRecheckDue } from './members/resolve-members.ts';
 
 /**
  * The work that the sidecar should do after it has evaluated the pod's sockets, such as scanning

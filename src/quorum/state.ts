@@ -11,21 +11,21 @@ import {
   type SocketRetentionFilter,
 } from '../model/socket.ts';
 import { type ConditionAges, type TrackedConditionKey, updateConditionAges } from './conditions.ts';
-import type { ConnectFailure } from './connect-failures.ts';
-import { listEnsembleConditionKeys } from './ensemble/evaluate-ensemble.ts';
-import type { Evaluation, KernelCounterSample, PeerNetworkHistory } from './evaluation.ts';
-import type { SocketQueueStates } from './input.ts';
 import {
   isPeerConnectionUsable,
   isTrackedSocketStillPresent,
   listSocketTrackingKeys,
-} from './links.ts';
-import { listMemberAddresses, type Member, resolveMembers } from './members.ts';
-import { countVotersWithUnknownAddress } from './membership.ts';
-import { INITIAL_MISSING_POD_STATE } from './missing-pod.ts';
-import { listPeerFaultTrackingKeys } from './peer-faults.ts';
-import { isServerFaultTheOnlyProblem } from './quorum-status.ts';
-import type { ReadinessState } from './readiness.ts';
+} from './connections/peer-connections.ts';
+import { listEnsembleConditionKeys } from './ensemble/evaluate-ensemble.ts';
+import type { Evaluation, KernelCounterSample, PeerNetworkHistory } from './evaluation.ts';
+import type { SocketQueueStates } from './input.ts';
+import type { ConnectFailure } from './local/connect-failures.ts';
+import { listPeerFaultTrackingKeys } from './local/faulty-peers.ts';
+import { countVotersWithUnknownAddress } from './local/in-quorum.ts';
+import { isServerFaultTheOnlyProblem } from './local/quorum-status.ts';
+import { listMemberAddresses, type Member, resolveMembers } from './members/resolve-members.ts';
+import type { ReadinessState } from './readiness/evaluate-readiness.ts';
+import { INITIAL_MISSING_POD_STATE } from './readiness/missing-pod.ts';
 
 /** Everything that the sidecar remembers from one scan of the pod's sockets to the next. */
 export interface StateBetweenScans extends ReadinessState, PeerNetworkHistory {

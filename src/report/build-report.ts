@@ -24,17 +24,21 @@ import type {
   Verdict,
 } from '../model/report.ts';
 import { createTcpStateCounts } from '../model/socket.ts';
-import { describeLocalVote } from '../quorum/ensemble/evaluate-ensemble.ts';
-import type { Evaluation } from '../quorum/evaluation.ts';
 import {
   getConnectionsByPortName,
   getPeerFacingSocket,
   getStallDurationMs,
   groupSocketsByPeer,
-} from '../quorum/links.ts';
-import { countObservers, countVoters, findMemberByAddress } from '../quorum/members.ts';
-import { toInQuorumFlag } from '../quorum/membership.ts';
-import type { QuorumStatus } from '../quorum/quorum-status.ts';
+} from '../quorum/connections/peer-connections.ts';
+import { describeLocalVote } from '../quorum/ensemble/evaluate-ensemble.ts';
+import type { Evaluation } from '../quorum/evaluation.ts';
+import { toInQuorumFlag } from '../quorum/local/in-quorum.ts';
+import type { QuorumStatus } from '../quorum/local/quorum-status.ts';
+import {
+  countObservers,
+  countVoters,
+  findMemberByAddress,
+} from '../quorum/members/resolve-members.ts';
 import { buildBaseReportFields } from './base-fields.ts';
 import { runChecks } from './checks.ts';
 import { detectFindings } from './findings/index.ts';

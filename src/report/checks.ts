@@ -8,18 +8,18 @@ import {
 } from '../model/report.ts';
 import { includesAllConnectionsOnPort, includesAllListenersOnPort } from '../model/socket.ts';
 import { formatRole, type ServerFault } from '../model/vocabulary.ts';
+import { hasHeartbeatTimedOut } from '../quorum/connections/peer-connections.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
-import { hasHeartbeatTimedOut } from '../quorum/links.ts';
-import { mustListenOnPort } from '../quorum/members.ts';
 import {
   explainUnknownQuorumStatus,
   getConnectedVoterCount,
   getIncompleteScanReason,
   getListenerState,
   isConnectionListComplete,
-} from '../quorum/membership.ts';
-import type { QuorumStatus } from '../quorum/quorum-status.ts';
-import { getFreshServerStatus } from '../quorum/server-status.ts';
+} from '../quorum/local/in-quorum.ts';
+import type { QuorumStatus } from '../quorum/local/quorum-status.ts';
+import { getFreshServerStatus } from '../quorum/local/server-faults.ts';
+import { mustListenOnPort } from '../quorum/members/resolve-members.ts';
 import { countPeersWithOpenConnections } from './findings/peer-facts.ts';
 import { formatPortNumbersForRole } from './format.ts';
 

@@ -3,7 +3,7 @@ import type { Report } from '../model/report.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import { createTcpStateCounts } from '../model/socket.ts';
 import { createUnknownHealthSummary } from '../quorum/ensemble/summary.ts';
-import { countVoters, getMajoritySize, resolveMembers } from '../quorum/members.ts';
+import { countVoters, getMajoritySize, resolveMembers } from '../quorum/members/resolve-members.ts';
 import { buildBaseReportFields } from './base-fields.ts';
 import { listCheckNames } from './checks.ts';
 import { assignSeveritiesAndSort, type FindingWithoutSeverity } from './findings/finding.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before } from 'node:test';
-import { runInject } from '../commands/inject/fixtures.ts';
+import { runInject } from '../manifests/fixtures.ts';
 import { clusterCase } from './case.ts';
 import { makeNamespace } from './namespace.ts';
 import { buildPlaceholderSet } from './placeholder-set.ts';

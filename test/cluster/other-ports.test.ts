@@ -1,5 +1,5 @@
 import { before } from 'node:test';
-import { runInject } from '../commands/inject/fixtures.ts';
+import { runInject } from '../manifests/fixtures.ts';
 import { eventually } from '../support/eventually.ts';
 import { clusterCase, formatSeconds } from './case.ts';
 import { HEALTHY, START_MS, waitForFirstLine } from './diagnosing.ts';

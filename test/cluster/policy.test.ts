@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
 import * as z from 'zod';
-import { runInject } from '../commands/inject/fixtures.ts';
+import { runInject } from '../manifests/fixtures.ts';
 import { eventually } from '../support/eventually.ts';
 import { clusterCase } from './case.ts';
 import { registerCleanup } from './cleanup.ts';

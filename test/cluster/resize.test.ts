@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EnsembleDiagnosis } from '../../src/commands/diagnose/analyze/schema.ts';
+import type { EnsembleDiagnosis } from '../../src/inspection/analyze/schema.ts';
 import { eventually } from '../support/eventually.ts';
 import { clusterCase } from './case.ts';
 import { fetchReport, getPod, isReady, waitUntilHealthy } from './ensemble.ts';

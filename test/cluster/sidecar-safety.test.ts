@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
-import { runInject } from '../commands/inject/fixtures.ts';
+import { runInject } from '../manifests/fixtures.ts';
 import { eventually } from '../support/eventually.ts';
 import { clusterCase } from './case.ts';
 import { fetchReport, getPod, isReady, listContainerStatuses, type Pod } from './ensemble.ts';

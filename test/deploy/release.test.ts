@@ -4,7 +4,7 @@ import { join, normalize } from 'node:path';
 import test from 'node:test';
 import { parse } from 'yaml';
 import * as z from 'zod';
-import { runInject } from '../commands/inject/fixtures.ts';
+import { runInject } from '../manifests/fixtures.ts';
 import { deployFolder } from './render.ts';
 import { readLinks } from './runbook.ts';
 import { run } from './tools.ts';

@@ -10,7 +10,7 @@ import {
   buildSidecarContainer,
   SIDECAR_HTTP_PORT,
   SIDECAR_USER_ID,
-} from '../../src/commands/inject/sidecar.ts';
+} from '../../src/manifests/sidecar.ts';
 import { deployFolder } from './render.ts';
 
 for (const [path, text] of generateSidecarFiles()) {

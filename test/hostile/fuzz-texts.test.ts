@@ -7,10 +7,10 @@ import { readConnectFailures, readInboundClusters } from '../../src/collectors/e
 import { readMemberReport } from '../../src/collectors/peers.ts';
 import { parseMembersFile } from '../../src/collectors/zookeeper/parse-members-file.ts';
 import { parseSrvr } from '../../src/collectors/zookeeper/srvr.ts';
-import { parseSocketToolOutput } from '../../src/commands/scan/listings/listing.ts';
 import { readConfigFile } from '../../src/config/config-file.ts';
 import { readProfileFile } from '../../src/config/profile-file.ts';
 import { UsageError } from '../../src/config/usage-error.ts';
+import { parseSocketToolOutput } from '../../src/listings/listing.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { parseKernelTcpCounters, parseSocketsInUse } from '../../src/sockets/counters.ts';
 import { createLeaderReport } from '../http/sample-report.ts';

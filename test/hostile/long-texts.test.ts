@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import { parseBoundedJson } from '../../src/collectors/bounded.ts';
 import { parseMembersFile } from '../../src/collectors/zookeeper/parse-members-file.ts';
 import { parseSrvr } from '../../src/collectors/zookeeper/srvr.ts';
-import { parseSocketToolOutput } from '../../src/commands/scan/listings/listing.ts';
 import { parseYamlFile } from '../../src/config/config-file.ts';
 import { parsePodIdentity } from '../../src/config/ensemble.ts';
 import { SERVE_AND_SCAN_OPTIONS } from '../../src/config/options.ts';
 import { readEnvironment } from '../../src/config/sources.ts';
+import { parseSocketToolOutput } from '../../src/listings/listing.ts';
 import {
   parseInterfaceCounters,
   parseKernelTcpCounters,

@@ -11,7 +11,7 @@ import {
   parseDisruptionBudgets,
   parsePods,
 } from '../../src/kubernetes/objects.ts';
-import { pod } from '../commands/diagnose/fake-cluster.ts';
+import { pod } from '../inspection/fake-cluster.ts';
 
 function createBudget(spec: object, name = 'budget'): DisruptionBudgetObject {
   const [budget] = parseDisruptionBudgets([

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { createServer } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { DataCollectionDependencies } from '../../src/commands/diagnose/collect/read-pod.ts';
+import type { DataCollectionDependencies } from '../../src/inspection/collect/read-pod.ts';
 import {
   type KubectlResult,
   type PortForward,
@@ -13,7 +13,7 @@ import {
   createStatefulSet,
   fakeKubectlGet,
   pod,
-} from '../commands/diagnose/fake-cluster.ts';
+} from '../inspection/fake-cluster.ts';
 import type { Fabric } from './fabric.ts';
 
 /** Returns the Kubernetes name of a lab pod. */

@@ -1,6 +1,8 @@
 // Runs `diagnose` with each set of RBAC permissions that DIAGNOSE.md documents or has documented.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ADDRESSES } from '../commands/scan/captures.ts';
+import { createLeaderReport } from '../http/sample-report.ts';
 import {
   diagnoseAsJson,
   type FakeCluster,
@@ -8,9 +10,7 @@ import {
   pod,
   withObjects,
   withPod,
-} from '../commands/diagnose/fake-cluster.ts';
-import { ADDRESSES } from '../commands/scan/captures.ts';
-import { createLeaderReport } from '../http/sample-report.ts';
+} from '../inspection/fake-cluster.ts';
 
 const BROKEN_POD = 'zookeeper-1';
 const CONTAINERS = [

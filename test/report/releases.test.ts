@@ -3,15 +3,18 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { readMemberReport } from '../../src/collectors/peers.ts';
-import { formatEnsembleTable } from '../../src/commands/scan/ensemble-table.ts';
+import { formatEnsembleTable } from '../../src/commands/shared/ensemble-table.ts';
 import type { EnsembleTopology, EnsembleView } from '../../src/model/ensemble.ts';
 import type { PeerResponse } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
+import {
+  EMPTY_PEER_HISTORY,
+  recordPeerResponse,
+} from '../../src/quorum/connections/reachability.ts';
 import { updatePeerReportTimestamps } from '../../src/quorum/ensemble/report-timing.ts';
 import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
 import { detectIsolationFromPeerTimeouts } from '../../src/quorum/local/isolation.ts';
-import { EMPTY_PEER_HISTORY, recordPeerResponse } from '../../src/quorum/reachability.ts';
 import { detectEnsembleFindings } from '../../src/report/findings/ensemble.ts';
 import { buildDocument, capturedReports, PODS } from './captured-ensemble.ts';
 

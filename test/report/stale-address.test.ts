@@ -5,7 +5,7 @@ import {
   findFormerAddressOwner,
   type Member,
   updateAddressHistory,
-} from '../../src/quorum/members.ts';
+} from '../../src/quorum/members/resolve-members.ts';
 import { APP, POD, row, unanswered } from '../links/rows.ts';
 import { published } from '../quorum/observation.ts';
 import { getFinding, listCodes, startScans } from '../quorum/scans.ts';

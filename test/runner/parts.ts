@@ -23,7 +23,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
     'http',
     {
       paths: [
-        'commands/diagnose/collect/query-sidecar.test.ts',
+        'inspection/collect/query-sidecar.test.ts',
         'collectors/envoy/admin.test.ts',
         'collectors/peer-pool.test.ts',
         'collectors/peers.test.ts',
@@ -46,7 +46,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
     'program',
     {
       paths: [
-        'commands/diagnose/collect/kubectl.test.ts',
+        'inspection/collect/kubectl.test.ts',
         'commands/scan/scan-program.test.ts',
         'commands/serve/serve-asked.test.ts',
         'commands/serve/serve-memory.test.ts',
@@ -68,7 +68,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
   [
     'hostile',
     {
-      paths: ['quorum/growth.test.ts', 'hostile/', 'commands/scan/listings/hostile.test.ts'],
+      paths: ['quorum/growth.test.ts', 'hostile/', 'listings/hostile.test.ts'],
     },
   ],
   // The simulation replaces `net.connect`, so its files cannot share a process with others.
@@ -93,8 +93,8 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'deploy/zookeeper-example.test.ts',
         'released/mixtures.test.ts',
         'released/install.test.ts',
-        'commands/inject/round-trip.test.ts',
-        'commands/inject/tools.test.ts',
+        'manifests/round-trip.test.ts',
+        'manifests/tools.test.ts',
       ],
     },
   ],

@@ -1,23 +1,23 @@
 import { UsageError } from '../../config/usage-error.ts';
 import { getBuiltInProfile } from '../../config/values.ts';
+import type { EnsembleDiagnosis, Health } from '../../inspection/analyze/schema.ts';
+import { applyDetectionOverrides } from '../../inspection/collect/collect.ts';
+import { loadCollectedData, saveCollectedData } from '../../inspection/collect/folder.ts';
+import type { DataCollectionDependencies } from '../../inspection/collect/read-pod.ts';
+import { diagnoseLogFile } from '../../inspection/explain-log.ts';
+import {
+  analyzeCollectedData,
+  createDataCollectionDependencies,
+  inspectEnsemble,
+} from '../../inspection/inspect.ts';
 import { DEFAULT_PROFILE } from '../../profiles/index.ts';
 import type { TerminalOutput } from '../../util/terminal.ts';
-import type { EnsembleDiagnosis, Health } from './analyze/schema.ts';
 import {
   type DiagnoseSettings,
   type LiveClusterOptions,
   readDiagnoseArguments,
 } from './arguments.ts';
-import { applyDetectionOverrides } from './collect/collect.ts';
-import { loadCollectedData, saveCollectedData } from './collect/folder.ts';
-import type { DataCollectionDependencies } from './collect/read-pod.ts';
 import { formatDiagnosis, formatHealthSummaryLine } from './format.ts';
-import {
-  analyzeCollectedData,
-  createDataCollectionDependencies,
-  inspectEnsemble,
-} from './inspect.ts';
-import { diagnoseLogFile } from './logs/explain-log.ts';
 
 interface DiagnoseIo extends TerminalOutput {
   /** Resolves when the process receives a stop signal. */

@@ -1,3 +1,9 @@
+import type {
+  DiagnosedMember,
+  DiagnosedProblem,
+  EnsembleDiagnosis,
+  Health,
+} from '../../inspection/analyze/schema.ts';
 import { groupBy } from '../../model/collections.ts';
 import { SYMPTOMS_HEADING } from '../../model/findings.ts';
 import {
@@ -9,14 +15,8 @@ import {
   type TerminalFormat,
 } from '../../util/terminal.ts';
 import { wrapTextToWidth, wrapWithIndent } from '../../util/text-layout.ts';
-import { formatConnectionMatrices } from '../scan/ensemble-table.ts';
+import { formatConnectionMatrices } from '../shared/ensemble-table.ts';
 import { formatFinding } from '../shared/format-finding.ts';
-import type {
-  DiagnosedMember,
-  DiagnosedProblem,
-  EnsembleDiagnosis,
-  Health,
-} from './analyze/schema.ts';
 
 const HEALTH_LABELS: Readonly<Record<Health, readonly [string, Style]>> = {
   healthy: ['HEALTHY', 'green'],

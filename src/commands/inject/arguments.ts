@@ -7,8 +7,8 @@ import {
 } from '../../config/sources.ts';
 import { quote, UsageError } from '../../config/usage-error.ts';
 import { AUTO_DETECT_PROFILE } from '../../config/values.ts';
-import type { AddSidecarOptions, InjectSettings } from './options.ts';
-import { HEALTH_PORT, SIDECAR_HTTP_PORT } from './sidecar.ts';
+import type { AddSidecarOptions, InjectSettings } from '../../manifests/options.ts';
+import { HEALTH_PORT, SIDECAR_HTTP_PORT } from '../../manifests/sidecar.ts';
 
 const REMOVE_OPTIONS = ['remove', 'statefulset', 'on-delete', 'helm'];
 

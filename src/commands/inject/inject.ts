@@ -2,17 +2,20 @@ import { dirname, join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
 import { parse } from 'yaml';
 import { describeFileError, UsageError } from '../../config/usage-error.ts';
+import { groupManifestsByKind } from '../../manifests/declared-config.ts';
+import { parseManifests } from '../../manifests/documents.ts';
+import { findStatefulSetsWithInvalidReplicas, type StatefulSet } from '../../manifests/manifest.ts';
+import type { InjectSettings } from '../../manifests/options.ts';
+import {
+  generateAdmissionPolicies,
+  warnAboutUneditableCustomResources,
+} from '../../manifests/policy.ts';
+import { addSidecars, type InjectResult, removeSidecars } from '../../manifests/transform.ts';
 import { decodeText, detectEncoding, readInput } from '../../util/regular-file.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
 import { readPackageVersion } from '../../util/version.ts';
 import { readInjectArguments } from './arguments.ts';
-import { groupManifestsByKind } from './declared-config.ts';
-import { parseManifests } from './documents.ts';
 import { writeToHelmConsole } from './helm.ts';
-import { findStatefulSetsWithInvalidReplicas, type StatefulSet } from './manifest.ts';
-import type { InjectSettings } from './options.ts';
-import { generateAdmissionPolicies, warnAboutUneditableCustomResources } from './policy.ts';
-import { addSidecars, type InjectResult, removeSidecars } from './transform.ts';
 
 export interface InjectIo {
   readonly out: (text: string) => void;

@@ -1,12 +1,12 @@
 import { ROLLOUT_OPTIONS } from '../../config/options.ts';
 import { parseCommandLine, parseOptions } from '../../config/sources.ts';
 import { UsageError } from '../../config/usage-error.ts';
+import type { RolloutSettings } from '../../rollout/settings.ts';
 import {
   buildKubectlFlags,
   parseTarget,
   readDetectionOverrides,
 } from '../shared/cluster-arguments.ts';
-import type { RolloutSettings } from './settings.ts';
 
 /** Parses the arguments of `rollout`. Rejects with a UsageError if they are invalid. */
 export async function readRolloutArguments(args: readonly string[]): Promise<RolloutSettings> {

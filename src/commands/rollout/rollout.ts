@@ -1,10 +1,10 @@
 import { createInterface } from 'node:readline';
 import { UsageError } from '../../config/usage-error.ts';
+import { createDataCollectionDependencies } from '../../inspection/inspect.ts';
+import { createRolloutClusterClient } from '../../rollout/cluster.ts';
+import { executeRollout, RolloutStoppedError } from '../../rollout/execute.ts';
 import type { TerminalOutput } from '../../util/terminal.ts';
-import { createDataCollectionDependencies } from '../diagnose/inspect.ts';
 import { readRolloutArguments } from './arguments.ts';
-import { createRolloutClusterClient } from './cluster.ts';
-import { executeRollout, RolloutStoppedError } from './execute.ts';
 
 interface RolloutIo extends Pick<TerminalOutput, 'out' | 'error'> {
   /** Resolves when the process receives a stop signal. */

@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { listOtherMembers } from '../../agent/current-members.ts';
 import { pollPeers } from '../../agent/peer-poller.ts';
 import { scanPodSockets } from '../../agent/socket-poller.ts';
 import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
@@ -20,8 +21,8 @@ import { EMPTY_NON_SOCKET_HEALTH_INPUTS } from '../../model/observation.ts';
 import type { Profile } from '../../model/profile.ts';
 import { listServerHostNames } from '../../model/server-status.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
-import { listNamesToResolve } from '../../quorum/members.ts';
-import { isServerFaultUnconfirmed } from '../../quorum/server-status.ts';
+import { isServerFaultUnconfirmed } from '../../quorum/local/server-faults.ts';
+import { listNamesToResolve } from '../../quorum/members/resolve-members.ts';
 import { buildSocketPriorityFilter, STATE_BEFORE_FIRST_SCAN } from '../../quorum/state.ts';
 import {
   assertSocketTableReadable,
@@ -31,7 +32,6 @@ import {
 } from '../../sockets/proc.ts';
 import { openSocketSource } from '../../sockets/source.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
-import { listOtherMembers } from '../serve/members.ts';
 
 /** Timeout for resolving the members' DNS names. */
 const DNS_TIMEOUT_MS = 3_000;

@@ -1,6 +1,8 @@
+import { listObservers } from '../../agent/current-members.ts';
 import type { ProfileDetectionSettings, ScanCommandSettings } from '../../config/settings.ts';
 import { describeFileError, UsageError } from '../../config/usage-error.ts';
 import { getBuiltInProfile } from '../../config/values.ts';
+import type { ScannedHost } from '../../listings/observe-listing.ts';
 import { buildEnsembleStatusDocument } from '../../model/ensemble.ts';
 import type { Observation } from '../../model/observation.ts';
 import type { HostReport, Report } from '../../model/report.ts';
@@ -23,10 +25,8 @@ import {
 import { createCpuMeter } from '../../sockets/timing.ts';
 import { readInput } from '../../util/regular-file.ts';
 import type { TerminalFormat, TerminalOutput } from '../../util/terminal.ts';
-import { listObservers } from '../serve/members.ts';
 import { applyMembersFile } from '../shared/apply-members-file.ts';
-import { formatEnsembleTable } from './ensemble-table.ts';
-import type { ScannedHost } from './observe-listing.ts';
+import { formatEnsembleTable } from '../shared/ensemble-table.ts';
 import { scanProcFilesystem } from './scan-sources.ts';
 import { formatScanTable } from './scan-table.ts';
 
@@ -84,7 +84,9 @@ async function observeHosts(
       },
     ];
   }
-  const { scanSocketToolOutput: observeListing } = await import('./observe-listing.ts');
+  const { scanSocketToolOutput: observeListing } = await import(
+    '../../listings/observe-listing.ts'
+  );
   return observeListing(command, source.path, await read(source.path));
 }
 
@@ -245,7 +247,7 @@ interface ReadListeners {
 async function readListeners({ source, ports }: ProfileDetectionSettings): Promise<ReadListeners> {
   if (source.kind === 'input') {
     const bytes = await readInput(source.path);
-    const { parseListeners } = await import('./observe-listing.ts');
+    const { parseListeners } = await import('../../listings/observe-listing.ts');
     return { hosts: parseListeners(source.path, bytes), bytes };
   }
   assertSocketTableReadable(source.root);

@@ -1,3 +1,8 @@
+import {
+  listObservers,
+  listOtherMembers,
+  type MemberContext,
+} from '../../agent/current-members.ts';
 import type { PodEnvironmentProvider, SocketScanOutcome } from '../../agent/loop.ts';
 import { createStatusPollers } from '../../agent/pollers.ts';
 import type { CertificateWatcherDependencies } from '../../collectors/certificate.ts';
@@ -17,8 +22,7 @@ import { getClientPort, listPeerPorts } from '../../model/profile.ts';
 import type { NodeLoad } from '../../model/report.ts';
 import { listServerHostNames } from '../../model/server-status.ts';
 import type { Address } from '../../model/socket.ts';
-import { listNamesToResolve } from '../../quorum/members.ts';
-import { listObservers, listOtherMembers, type MemberContext } from './members.ts';
+import { listNamesToResolve } from '../../quorum/members/resolve-members.ts';
 import {
   createPeerSidecarClient,
   loadEnvoyAdminClient,

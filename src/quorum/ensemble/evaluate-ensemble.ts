@@ -4,10 +4,14 @@ import { getElectionPort } from '../../model/profile.ts';
 import { listVoterWeights } from '../../model/vote-weights.ts';
 import { getConditionAge, type TrackedConditionKey } from '../conditions.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
-import { getCustomQuorumDefinition, listObserverNames, mustListenOnPort } from '../members.ts';
-import { getConnectedVoterCount, getListenerState, toInQuorumFlag } from '../membership.ts';
-import type { ConfiguredPeer, QuorumStatus } from '../quorum-status.ts';
-import { isLeaderByServerStatus } from '../server-status.ts';
+import { getConnectedVoterCount, getListenerState, toInQuorumFlag } from '../local/in-quorum.ts';
+import type { ConfiguredPeer, QuorumStatus } from '../local/quorum-status.ts';
+import { isLeaderByServerStatus } from '../local/server-faults.ts';
+import {
+  getCustomQuorumDefinition,
+  listObserverNames,
+  mustListenOnPort,
+} from '../members/resolve-members.ts';
 import { listPartitionConditionKeys } from './partition.ts';
 import type { ClusterQuorumState } from './quorum-model.ts';
 import type { PeerReportFreshness } from './report-timing.ts';

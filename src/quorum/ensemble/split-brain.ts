@@ -1,5 +1,5 @@
 import { groupBy } from '../../model/collections.ts';
-import { computeMajorityThreshold } from '../members.ts';
+import { computeMajorityThreshold } from '../members/resolve-members.ts';
 import type { VoterList } from './voter-list.ts';
 
 type NamedVoters = Pick<VoterList, 'member' | 'voters'>;

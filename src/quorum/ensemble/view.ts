@@ -13,8 +13,8 @@ import { compareNames } from '../../model/member-names.ts';
 import { isPeerPort, type PortSpec, type Profile, type QuorumRule } from '../../model/profile.ts';
 import type { PeerReport, Report } from '../../model/report.ts';
 import type { Address } from '../../model/socket.ts';
+import { createMemberAliasResolver, type MemberAliasResolver } from '../members/name-resolver.ts';
 import { listActingLeaders } from './leaders.ts';
-import { createMemberAliasResolver, type MemberAliasResolver } from './name-resolver.ts';
 import { isPeerUnreachable, MAX_MEMBERS_FOR_PAIR_CHECKS } from './partition.ts';
 
 /**

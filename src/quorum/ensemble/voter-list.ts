@@ -1,6 +1,6 @@
 import { findMostFrequent } from '../../model/collections.ts';
 import { countSpareWeightedVoters, type VoteWeights } from '../../model/vote-weights.ts';
-import { computeMajorityThreshold } from '../members.ts';
+import { computeMajorityThreshold } from '../members/resolve-members.ts';
 
 /** The voters according to one member. Lists that are compared use the same name for the same voter. */
 export interface VoterList {

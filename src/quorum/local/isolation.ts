@@ -3,12 +3,12 @@ import type { PeerQueryHistory } from '../../model/evidence.ts';
 import { getQuorumPort, needsMajority, type QuorumRule } from '../../model/profile.ts';
 import type { QuorumVerifier } from '../../model/settings.ts';
 import { hasWeightedQuorum, listWeightedVoters } from '../../model/vote-weights.ts';
-import { getHeartbeatSettings, HEARTBEAT_INTERVALS_UNTIL_LATE } from '../heartbeat.ts';
+import { getHeartbeatSettings, HEARTBEAT_INTERVALS_UNTIL_LATE } from '../connections/heartbeat.ts';
+import { getConnectionsByPortName } from '../connections/peer-connections.ts';
+import { MIN_TIMEOUTS, type RequestHistoryByPeer } from '../connections/reachability.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
-import { getConnectionsByPortName } from '../links.ts';
-import { findMemberByAddress, getCustomQuorumDefinition } from '../members.ts';
-import type { RoleAndQuorumMembership } from '../membership.ts';
-import { MIN_TIMEOUTS, type RequestHistoryByPeer } from '../reachability.ts';
+import { findMemberByAddress, getCustomQuorumDefinition } from '../members/resolve-members.ts';
+import type { RoleAndQuorumMembership } from './in-quorum.ts';
 
 export type NetworkIsolationStatus =
   | { readonly kind: 'isolated'; readonly silent: readonly string[]; readonly sinceMs: number }

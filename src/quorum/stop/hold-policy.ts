@@ -9,7 +9,7 @@ import type { MemberRole } from '../../model/vocabulary.ts';
 import { doubtMember, type MemberFacts } from '../ensemble/member-facts.ts';
 import { type EnsembleFacts, mayHaveQuorum, reviseMembers } from '../ensemble/quorum-model.ts';
 import { isQuorum, type VoterList } from '../ensemble/voter-list.ts';
-import { computeMajorityThreshold } from '../members.ts';
+import { computeMajorityThreshold } from '../members/resolve-members.ts';
 import { assessStop, type StopAssessment } from './assess-stop.ts';
 
 /** Another member whose sidecar has announced that its server is about to stop. */

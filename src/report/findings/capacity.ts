@@ -2,9 +2,13 @@ import type { Listener } from '../../model/link.ts';
 import { formatNameList, truncateList } from '../../model/lists.ts';
 import type { Socket } from '../../model/socket.ts';
 import { type ConditionTracker, isOneShotScan } from '../../quorum/conditions.ts';
+import { getSocketAge } from '../../quorum/connections/peer-connections.ts';
+import {
+  getAcceptQueueKey,
+  getReceiveQueueKey,
+  isQueueStuck,
+} from '../../quorum/connections/queues.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { getSocketAge } from '../../quorum/links.ts';
-import { getAcceptQueueKey, getReceiveQueueKey, isQueueStuck } from '../../quorum/queues.ts';
 import { formatPeer, formatSocketEvidence } from '../format.ts';
 import {
   type FindingWithoutSeverity,

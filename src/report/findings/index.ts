@@ -11,7 +11,7 @@ import {
 } from './grace-period.ts';
 import { CONNECT_FAILURE_DETECTORS } from './join.ts';
 import { CONNECTION_PROBLEM_DETECTORS, listMissingPeerSymptoms } from './links.ts';
-import { listMemberListSymptoms, MEMBER_DETECTORS } from './members.ts';
+import { listMemberListSymptoms, MEMBER_DETECTORS } from './member-names.ts';
 import { listMeshFaultSymptoms, MESH_DETECTORS } from './mesh.ts';
 import { listMtuBlackHoleSymptoms, NETWORK_DETECTORS } from './network.ts';
 import { appendNodePressureNote } from './node-pressure.ts';

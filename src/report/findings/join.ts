@@ -4,15 +4,18 @@ import { getQuorumPort } from '../../model/profile.ts';
 import type { Endpoint } from '../../model/socket.ts';
 import { isOneShotScan } from '../../quorum/conditions.ts';
 import {
+  isConnectionSeenInTwoScans,
+  isPendingConnect,
+} from '../../quorum/connections/peer-connections.ts';
+import { leadsQuorum } from '../../quorum/ensemble/leaders.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import {
   type ConnectFailure,
   countClosedConnections,
   getPeerReport,
-} from '../../quorum/connect-failures.ts';
-import { leadsQuorum } from '../../quorum/ensemble/leaders.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { isConnectionSeenInTwoScans, isPendingConnect } from '../../quorum/links.ts';
-import { findMemberByAddress } from '../../quorum/members.ts';
-import type { ConfiguredPeer } from '../../quorum/quorum-status.ts';
+} from '../../quorum/local/connect-failures.ts';
+import type { ConfiguredPeer } from '../../quorum/local/quorum-status.ts';
+import { findMemberByAddress } from '../../quorum/members/resolve-members.ts';
 import {
   formatEndpoint,
   formatPeer,

@@ -9,19 +9,19 @@ import {
   isOneShotScan,
   type TrackedConditionKey,
 } from '../../quorum/conditions.ts';
-import { getPeerReport } from '../../quorum/connect-failures.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import type { PeerHeartbeatOutage } from '../../quorum/heartbeat.ts';
+import type { PeerHeartbeatOutage } from '../../quorum/connections/heartbeat.ts';
 import {
   getConnectionsByPortName,
   groupPortSocketsByPeer,
   isPeerConnectionUsable,
   isPendingConnect,
   isSocketSeenInTwoScans,
-} from '../../quorum/links.ts';
-import { countObservers, findFormerAddressOwner } from '../../quorum/members.ts';
-import { isConnectionListComplete } from '../../quorum/membership.ts';
-import { type ConfiguredPeer, countMissingVoters } from '../../quorum/quorum-status.ts';
+} from '../../quorum/connections/peer-connections.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { getPeerReport } from '../../quorum/local/connect-failures.ts';
+import { isConnectionListComplete } from '../../quorum/local/in-quorum.ts';
+import { type ConfiguredPeer, countMissingVoters } from '../../quorum/local/quorum-status.ts';
+import { countObservers, findFormerAddressOwner } from '../../quorum/members/resolve-members.ts';
 import {
   formatPeer,
   formatPeerConnectionEvidence,
@@ -37,7 +37,7 @@ import {
   type ProblemDetector,
   SILENT_PEER_REMEDY,
 } from './finding.ts';
-import { listUnresolvedMembers } from './members.ts';
+import { listUnresolvedMembers } from './member-names.ts';
 import { findConfirmedMtuBlackHoleEvidence } from './network.ts';
 import { areAllPeersUnreachable, describeMissingPeers, isMeshConfigUnknown } from './peer-facts.ts';
 

@@ -3,8 +3,8 @@ import { formatNameList, truncateList } from '../../model/lists.ts';
 import { listPeerPorts } from '../../model/profile.ts';
 import { isLoopback } from '../../model/socket.ts';
 import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
+import { isConnectionSeenInTwoScans } from '../../quorum/connections/peer-connections.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { isConnectionSeenInTwoScans } from '../../quorum/links.ts';
 import {
   formatPeer,
   formatPeerConnectionEvidence,

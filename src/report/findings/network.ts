@@ -6,13 +6,13 @@ import {
   isOneShotScan,
   type TrackedConditionKey,
 } from '../../quorum/conditions.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { getStallStartMs, groupSocketsByPeer } from '../../quorum/links.ts';
+import { getStallStartMs, groupSocketsByPeer } from '../../quorum/connections/peer-connections.ts';
 import {
   getPeerNameOrAddress,
   measureRecentTraffic,
   type RecentTraffic,
-} from '../../quorum/traffic.ts';
+} from '../../quorum/connections/traffic.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
 import { formatPeer, formatSockets } from '../format.ts';
 import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 

@@ -2,10 +2,10 @@ import { groupBy } from '../../model/collections.ts';
 import type { Link } from '../../model/link.ts';
 import { formatNameList } from '../../model/lists.ts';
 import { getElectionPort } from '../../model/profile.ts';
-import { getPeerReport } from '../../quorum/connect-failures.ts';
+import { getConnectionsByPortName } from '../../quorum/connections/peer-connections.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { getConnectionsByPortName } from '../../quorum/links.ts';
-import type { ConfiguredPeer } from '../../quorum/quorum-status.ts';
+import { getPeerReport } from '../../quorum/local/connect-failures.ts';
+import type { ConfiguredPeer } from '../../quorum/local/quorum-status.ts';
 
 /**
  * Counts the peers that have an established connection. If a mesh proxy hides the source addresses,

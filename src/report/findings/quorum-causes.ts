@@ -13,9 +13,12 @@ import {
   isMeshProxySourceAddress,
   type Socket,
 } from '../../model/socket.ts';
-import { getPeerReport } from '../../quorum/connect-failures.ts';
+import {
+  isConnectionSeenInTwoScans,
+  isPendingConnect,
+} from '../../quorum/connections/peer-connections.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { isConnectionSeenInTwoScans, isPendingConnect } from '../../quorum/links.ts';
+import { getPeerReport } from '../../quorum/local/connect-failures.ts';
 import { formatEndpoint, formatPeer, formatPeerPorts } from '../format.ts';
 import {
   type CauseAndRemedy,

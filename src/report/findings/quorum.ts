@@ -1,8 +1,8 @@
 import type { Link } from '../../model/link.ts';
 import type { QuorumRule } from '../../model/profile.ts';
+import { hasHeartbeatTimedOut } from '../../quorum/connections/peer-connections.ts';
+import { getReceiveQueueKey, isQueueStuck } from '../../quorum/connections/queues.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { hasHeartbeatTimedOut } from '../../quorum/links.ts';
-import { getReceiveQueueKey, isQueueStuck } from '../../quorum/queues.ts';
 import {
   formatPeer,
   formatPeerConnectionEvidence,

@@ -2,7 +2,7 @@ import { formatDuration } from '../../model/duration.ts';
 import { formatNameList } from '../../model/lists.ts';
 import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { getFreshServerStatus } from '../../quorum/server-status.ts';
+import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
 import { formatPeerConnectionEvidence } from '../format.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 import { isReadyAndInQuorum } from './grace-period.ts';

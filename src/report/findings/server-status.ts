@@ -9,10 +9,10 @@ import {
   type TrackedConditionKey,
 } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { doesLeaderServeClients } from '../../quorum/members.ts';
-import { toInQuorumFlag } from '../../quorum/membership.ts';
-import { isServerFaultTheOnlyProblem } from '../../quorum/quorum-status.ts';
-import { getFreshServerStatus } from '../../quorum/server-status.ts';
+import { toInQuorumFlag } from '../../quorum/local/in-quorum.ts';
+import { isServerFaultTheOnlyProblem } from '../../quorum/local/quorum-status.ts';
+import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
+import { doesLeaderServeClients } from '../../quorum/members/resolve-members.ts';
 import { formatSentence, formatSocketEvidence } from '../format.ts';
 import {
   type FindingWithoutSeverity,

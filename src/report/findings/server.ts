@@ -3,8 +3,8 @@ import { formatNameList } from '../../model/lists.ts';
 import { isPeerPort, type PortSpec } from '../../model/profile.ts';
 import { formatOwner, includesAllListenersOnPort } from '../../model/socket.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { listRequiredPorts } from '../../quorum/members.ts';
-import { getListenerState } from '../../quorum/membership.ts';
+import { getListenerState } from '../../quorum/local/in-quorum.ts';
+import { listRequiredPorts } from '../../quorum/members/resolve-members.ts';
 import { formatPortNumbersForRole, formatSocketEvidence, formatSockets } from '../format.ts';
 import {
   type FindingWithoutSeverity,

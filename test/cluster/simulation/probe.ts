@@ -3,7 +3,7 @@ import {
   findMissingPodBlockedByReadiness,
   INITIAL_MISSING_POD_STATE,
   updateMissingPodState,
-} from '../../../src/quorum/missing-pod.ts';
+} from '../../../src/quorum/readiness/missing-pod.ts';
 import { countMajority, getPodName, isDeleted, type Member } from './member.ts';
 import { type NameServer, updateAnswer } from './names.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { sampleServerStatus } from '../../../src/collectors/server/sample.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { isServerFaultUnconfirmed } from '../../../src/quorum/server-status.ts';
+import { isServerFaultUnconfirmed } from '../../../src/quorum/local/server-faults.ts';
 import { scanOnce } from '../../quorum/scans.ts';
 import { LEADER } from '../../quorum/zookeeper-rows.ts';
 import { serveTcp } from './fake-servers.ts';

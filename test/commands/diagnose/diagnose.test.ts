@@ -3,8 +3,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { test } from 'node:test';
 import * as z from 'zod';
-import { diagnosisSchema } from '../../../src/commands/diagnose/analyze/schema.ts';
-import { ADDRESSES, CAPTURES } from '../scan/captures.ts';
+import { diagnosisSchema } from '../../../src/inspection/analyze/schema.ts';
 import {
   createFakeDependencies,
   createService,
@@ -17,7 +16,8 @@ import {
   runDiagnoseWith,
   withObjects,
   withPod,
-} from './fake-cluster.ts';
+} from '../../inspection/fake-cluster.ts';
+import { ADDRESSES, CAPTURES } from '../scan/captures.ts';
 
 const TARGET = 'statefulset/zookeeper';
 const healthy = (): FakeCluster => loadCapturedCluster('none-basic', 'healthy', 'healthy');

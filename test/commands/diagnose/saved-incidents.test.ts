@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { diagnosisSchema } from '../../../src/commands/diagnose/analyze/schema.ts';
-import { createTempFolder, runDiagnoseWith } from './fake-cluster.ts';
+import { diagnosisSchema } from '../../../src/inspection/analyze/schema.ts';
+import { createTempFolder, runDiagnoseWith } from '../../inspection/fake-cluster.ts';
 
 /** Release 6d21a2e7 saved these incidents. */
 const INCIDENTS = [

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
-import { formatEnsembleTable } from '../../../src/commands/scan/ensemble-table.ts';
+import { formatEnsembleTable } from '../../../src/commands/shared/ensemble-table.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
 import { createLeaderReport } from '../../http/sample-report.ts';
 import {

@@ -1,9 +1,9 @@
 /** Runs the real `rollout` command against a simulated cluster. */
 import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts';
-import { createRolloutClusterClient } from '../../../src/commands/rollout/cluster.ts';
-import { executeRollout, RolloutStoppedError } from '../../../src/commands/rollout/execute.ts';
 import { UsageError } from '../../../src/config/usage-error.ts';
 import { type Kubectl, parseKubectlError } from '../../../src/kubernetes/kubectl.ts';
+import { createRolloutClusterClient } from '../../../src/rollout/cluster.ts';
+import { executeRollout, RolloutStoppedError } from '../../../src/rollout/execute.ts';
 import { EPOCH_MS, type RolloutEnvironment, type RolloutExit } from '../product.ts';
 import { listenInMemory } from './network.ts';
 

@@ -1,4 +1,6 @@
 /** Assembles the real evaluator, pollers and stop coordinator as `serve` does, without its I/O. */
+
+import { listObservers, listOtherMembers } from '../../../src/agent/current-members.ts';
 import { createElectionPortCheck } from '../../../src/agent/election-check.ts';
 import { pollPeers } from '../../../src/agent/peer-poller.ts';
 import { createServerPoller } from '../../../src/agent/server-poller.ts';
@@ -7,7 +9,6 @@ import { type PeerTarget, parsePeerReportResponse } from '../../../src/collector
 import type { ServerResponse } from '../../../src/collectors/server/adapter.ts';
 import { queryServerOnce } from '../../../src/collectors/server/query.ts';
 import { parseMembersFile } from '../../../src/collectors/zookeeper/parse-members-file.ts';
-import { listObservers, listOtherMembers } from '../../../src/commands/serve/members.ts';
 import { getBuiltInProfile } from '../../../src/config/values.ts';
 import { serializePeerView } from '../../../src/http/peer-view.ts';
 import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../../src/links/mesh.ts';

@@ -1,6 +1,10 @@
 import { groupBy } from '../../../model/collections.ts';
 import type { PeerReport, Report } from '../../../model/report.ts';
-import { type DisplayedMember, isConnectionToPeer, listDisplayedMembers } from '../members.ts';
+import {
+  type DisplayedMember,
+  isConnectionToPeer,
+  listDisplayedMembers,
+} from '../displayed-members.ts';
 import type { PageState } from '../view.ts';
 
 type ReportLink = Report['links'][number];

@@ -1,7 +1,7 @@
 import { type EnsembleTopology, getCombinedLinkStatus } from '../../../model/ensemble.ts';
 import { renderOmittedItemsNote } from '../components.ts';
+import { type DisplayedMember, listDisplayedMembers } from '../displayed-members.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
-import { type DisplayedMember, listDisplayedMembers } from '../members.ts';
 import { CONNECTION_STATUS_LABELS, FAULTY_CONNECTION_STATUSES } from '../text.ts';
 import type { PageState } from '../view.ts';
 

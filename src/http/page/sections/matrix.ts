@@ -6,8 +6,8 @@ import {
 } from '../../../model/ensemble.ts';
 import type { NameShortener } from '../../../model/member-names.ts';
 import { renderOmittedItemsNote, renderStatusLabel, renderTable } from '../components.ts';
+import { createMemberNameFormatter, listDisplayedMembers } from '../displayed-members.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
-import { createMemberNameFormatter, listDisplayedMembers } from '../members.ts';
 import { renderPortForwardCommands } from '../pod-commands.ts';
 import { CONNECTION_STATUS_LABELS, FAULTY_CONNECTION_STATUSES } from '../text.ts';
 import { MAX_DISPLAYED_MEMBERS } from '../timeline.ts';

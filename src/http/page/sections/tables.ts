@@ -1,7 +1,7 @@
 import { formatDuration } from '../../../model/duration.ts';
 import { renderOmittedItemsNote, renderStatusLabel, renderTable } from '../components.ts';
+import { createMemberNameFormatter } from '../displayed-members.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
-import { createMemberNameFormatter } from '../members.ts';
 import { formatBytes, formatRtt } from '../text.ts';
 import type { PageState } from '../view.ts';
 import { buildDiagramPeers, describePeerStatus, selectPeersToDisplay } from './diagram-model.ts';

@@ -1,7 +1,7 @@
 import { formatDuration } from '../../../model/duration.ts';
 import { compareNames } from '../../../model/member-names.ts';
+import { createMemberNameFormatter } from '../displayed-members.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
-import { createMemberNameFormatter } from '../members.ts';
 import {
   extendStatusPeriod,
   MEMBER_STATUSES,

@@ -1,0 +1,44 @@
+import { memoizeLast } from '../model/collections.ts';
+import type { QueryableMember } from '../model/evidence.ts';
+import {
+  listObserverNames,
+  type Member,
+  resolveMembers,
+} from '../quorum/members/resolve-members.ts';
+import { preferServerReportedMembers } from '../quorum/members/server-voters.ts';
+import type { PodEnvironmentSnapshot } from './loop.ts';
+
+export type MemberContext = Pick<
+  PodEnvironmentSnapshot,
+  'ensemble' | 'names' | 'podAddresses' | 'asked'
+>;
+
+const NO_ADDRESSES: readonly string[] = [];
+
+// The members are listed for every poll of the peers and several times per scrape, but they rarely change.
+const resolveMembersCached = memoizeLast(resolveMembers);
+
+function listMembers(podName: string, context: MemberContext): readonly Member[] {
+  const ensemble = preferServerReportedMembers(context.ensemble, podName, context);
+  return resolveMembersCached(
+    ensemble,
+    context.names,
+    podName,
+    context.podAddresses ?? NO_ADDRESSES,
+  );
+}
+
+/** Lists the non-voting members, with the same names as in the sidecar's JSON report. */
+export function listObservers(podName: string, context: MemberContext): ReadonlySet<string> {
+  return listObserverNames(listMembers(podName, context), podName);
+}
+
+/**
+ * Lists the other members of the ensemble, whose sidecars may be queried. An address that appears
+ * only in the socket table is not included, so the sidecar never sends requests to an unknown host.
+ */
+export function listOtherMembers(podName: string, context: MemberContext): QueryableMember[] {
+  return listMembers(podName, context)
+    .filter(({ self }) => !self)
+    .map(({ name, addresses, observer }) => ({ name, addresses, voter: !observer }));
+}

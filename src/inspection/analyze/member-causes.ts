@@ -1,0 +1,159 @@
+import { groupBy } from '../../model/collections.ts';
+import { formatSockets } from '../../report/format.ts';
+import { joinWithAnd } from '../../util/terminal.ts';
+import {
+  type AnalysisContext,
+  createDiagnosedProblem,
+  type EvaluatedMember,
+  findServerContainerState,
+  findSocketsOfHungServer,
+  isMemberDown,
+} from './evaluate-member.ts';
+import { describeContainerState } from './pod-causes.ts';
+import type { DiagnosedProblem } from './schema.ts';
+
+export function findDownMembers({ members, profile }: AnalysisContext): DiagnosedProblem[] {
+  const down = members.filter(isMemberDown);
+  const [first] = down;
+  if (first === undefined) return [];
+  const names = down.map(({ name }) => name);
+  const isMissing = first.phase === 'Absent';
+  return [
+    createDiagnosedProblem({
+      code: 'member-down',
+      members: names,
+      headline: `${joinWithAnd(names)} ${names.length === 1 ? 'is' : 'are'} not running`,
+      summary: `${profile.title} is not running in ${joinWithAnd(names)}.`,
+      evidence: down.map((member) => `${member.name}: ${describeDownMember(member)}`),
+      cause: isMissing
+        ? 'The pod was deleted or has not been created. With OrderedReady, the controller creates it only when all lower ordinals are Ready.'
+        : 'The server has exited, is restarting, or has not started yet.',
+      remedy: isMissing
+        ? 'Repair the unready pod with the lowest ordinal first. If there is none, check kubectl describe statefulset.'
+        : `Check kubectl describe pod ${first.name} and kubectl logs ${first.name} --previous, and restart the server.`,
+    }),
+  ];
+}
+
+function describeDownMember(member: EvaluatedMember): string {
+  const { phase, restarts, report, details } = member;
+  if (phase === 'Absent') return 'the pod does not exist';
+  const server = findServerContainerState(member);
+  return [
+    `the pod is ${details.isTerminating ? 'Terminating' : phase} (restarts: ${restarts})`,
+    ...(server && (!server.isRunning || server.lastExit) ? [describeContainerState(server)] : []),
+    ...(report === null ? [] : ['the server is not listening on any of its expected ports']),
+  ].join('; ');
+}
+
+export function findHungMembers({ members, profile }: AnalysisContext): DiagnosedProblem[] {
+  return members.flatMap((member) => {
+    const sockets = findSocketsOfHungServer(member, profile);
+    if (sockets.length === 0) return [];
+    const { name } = member;
+    return createDiagnosedProblem({
+      code: 'hung',
+      members: [name],
+      headline: `${name} is hung`,
+      summary: `The server in ${name} does not read from its sockets. Received data stayed queued between two snapshots of the sockets.`,
+      evidence: formatSockets(sockets).map((row) => `${name}: ${row}`),
+      cause:
+        'The process is stopped, starved of CPU, in a long garbage collection, or waiting for a disk.',
+      remedy: `Check the CPU throttling, memory and disk of ${name}, and take a thread dump. If the server does not recover, delete the pod.`,
+    });
+  });
+}
+
+/**
+ * Short descriptions of common problems, by problem code, for the first line of the `diagnose`
+ * output. Other problems use the first sentence of their summary.
+ */
+const HEADLINES: Readonly<Record<string, (members: string, cause: string) => string>> = {
+  'quorum-at-risk': (_, cause) => getFirstSentence(cause),
+  'mesh-refuses-peers': (_, cause) =>
+    `the service mesh rejects connections between members: ${getFirstSentence(cause)}`,
+  'mesh-loopback-delivery': (members) => `the mesh delivers peer traffic to loopback on ${members}`,
+  'loopback-only-listener': (members) =>
+    `the server on ${members} listens for peers only on a loopback address`,
+  'client-port-closed': (members) => `the client port is closed on ${members}`,
+  'peer-port-closed': (members) => `a port that peers need is closed on ${members}`,
+  'no-quorum': (members) => `${members} cannot join a quorum`,
+  'stalled-link': (members) => `connections of ${members} are stalled`,
+  'peer-connecting': (members) => `connection attempts of ${members} get no response`,
+  'srvr-disagrees': (members) =>
+    `the status that the server on ${members} reports is inconsistent with its TCP connections`,
+};
+
+function getFirstSentence(text: string): string {
+  const [first = text] = text.split(/\.(?: |$)/);
+  return first.replace(/^(?:The|There|This|No|An?) /, (article) => article.toLowerCase());
+}
+
+/**
+ * Merges the problems that were found on individual running members, so that each problem code,
+ * such as `no-quorum`, is reported once with all affected members.
+ */
+export function groupMemberProblemsByCode(
+  { members }: AnalysisContext,
+  down: ReadonlySet<string>,
+): DiagnosedProblem[] {
+  const all = members
+    .filter(({ name }) => !down.has(name))
+    .flatMap(({ name, report }) => (report?.findings ?? []).map((finding) => ({ finding, name })));
+  return [...groupBy(all, ({ finding }) => finding.code)].flatMap(([code, group]) => {
+    const [first] = group;
+    if (first === undefined) return [];
+    const names = [...new Set(group.map(({ name }) => name))];
+    const { severity, summary, cause, remedy } = first.finding;
+    const others = names.length === 1 ? '' : ` The same applies to ${joinWithAnd(names.slice(1))}.`;
+    return createDiagnosedProblem({
+      code,
+      severity,
+      certainty: group.every(({ finding }) => finding.certainty === 'confirmed')
+        ? 'confirmed'
+        : 'suspected',
+      members: names,
+      headline:
+        HEADLINES[code]?.(joinWithAnd(names), cause) ??
+        `${first.name}: ${getFirstSentence(summary)}`,
+      summary: `${first.name}: ${summary}${others}`,
+      cause,
+      remedy,
+      evidence: group.flatMap(({ finding, name }) =>
+        finding.evidence.map((row) => `${name}: ${row}`),
+      ),
+    });
+  });
+}
+
+/**
+ * Reports failures that only a member's quorum-probe sidecar has detected. The sidecar watches
+ * continuously, whereas `diagnose` takes only two socket snapshots and can miss a fault.
+ */
+export function findFailuresReportedBySidecars(
+  members: readonly EvaluatedMember[],
+  explained: ReadonlySet<string>,
+): DiagnosedProblem[] {
+  const broken = members.filter(
+    ({ name, probe }) => probe?.verdict === 'broken' && !explained.has(name),
+  );
+  if (broken.length === 0) return [];
+  const names = broken.map(({ name }) => name);
+  const report = `quorum-probe sidecar of ${joinWithAnd(names)} reports its member as broken`;
+  return [
+    createDiagnosedProblem({
+      code: 'reported-broken',
+      certainty: 'suspected',
+      members: names,
+      headline: `the ${report}`,
+      summary: `The ${report}, but diagnose found no cause in the pods' sockets.`,
+      evidence: broken.map(
+        ({ name, probe }) =>
+          `${name}: the quorum-probe sidecar reports the role ${probe?.role ?? 'unknown'}, ${probe?.inQuorum === true ? '' : 'not '}in the quorum, at ${probe?.at ?? 'an unknown time'}`,
+      ),
+      cause:
+        'The quorum-probe sidecar watches continuously and may have detected a fault that the two socket snapshots of diagnose miss, such as a silent peer. Its report may also be a few seconds old.',
+      remedy: `Run kubectl port-forward pod/${names[0]} 4888 and read the findings at http://localhost:4888. Run diagnose again after ten seconds.`,
+    }),
+  ];
+}

@@ -1,0 +1,226 @@
+import { groupBy } from '../../model/collections.ts';
+import { getQuorumPort } from '../../model/profile.ts';
+import { findSplitBrainRisk } from '../../quorum/ensemble/split-brain.ts';
+import { joinWithAnd } from '../../util/terminal.ts';
+import { formatVoters, includesMember, type MemberList } from '../collect/member-lists.ts';
+import {
+  type AnalysisContext,
+  createDiagnosedProblem,
+  type EvaluatedMember,
+  isInQuorum,
+  isLeader,
+  isMemberDown,
+} from './evaluate-member.ts';
+import type { DiagnosedProblem } from './schema.ts';
+
+const RESIZE_GUIDE = 'deploy/ROLLOUT.md#resizing';
+
+type MemberWithList = EvaluatedMember & { readonly list: MemberList };
+
+/**
+ * Reports a split brain or the risk of a split brain. The risk exists if the members' voter lists
+ * allow two separate majorities.
+ */
+export function findSplitBrain(context: AnalysisContext): DiagnosedProblem[] {
+  const byLeader = groupByLeader(context);
+  const sides = byLeader.length > 1 ? byLeader : groupByClusterId(context);
+  if (sides.length < 2) return findUnsafeVoterLists(context);
+  return [
+    createDiagnosedProblem({
+      code: 'split-brain',
+      members: sides.flatMap(({ members }) => members),
+      headline: `Split brain: ${sides.map(({ description }) => description).join(', while ')}; stop all clients, keep one side and rebuild the other`,
+      summary:
+        'Each side of the split brain accepts writes independently, so their data is diverging.',
+      cause:
+        byLeader.length > 1
+          ? 'The members have different voter lists, so each side of the split brain has a majority according to its own list.'
+          : 'The groups of members were bootstrapped as separate clusters and have different cluster IDs.',
+      remedy:
+        'Stop all clients and back up the data of both sides. Choose the side to keep, and check that it has a quorum. Then stop the members of the other side, move their data to a backup folder, and start them with the member list of the side that you keep. Writes that only the other side accepted must be restored from the backup.',
+      evidence: describeVoterLists(listMembersWithOwnList(context)),
+    }),
+  ];
+}
+
+interface SplitBrainSide {
+  readonly members: readonly string[];
+  readonly description: string;
+}
+
+/**
+ * Returns the sides of a possible split brain. Each side consists of a leader that has a quorum
+ * according to its own voter list, and of that leader's followers.
+ */
+function groupByLeader({ members, profile }: AnalysisContext): SplitBrainSide[] {
+  const role = getQuorumPort(profile)?.role;
+  const sides = members.filter(isLeader).map(({ name }) => {
+    const followers = members
+      .filter(
+        ({ report }) =>
+          report?.inQuorum === true &&
+          report.links.some(
+            (link) => link.role === role && link.peer === name && link.state === 'up',
+          ),
+      )
+      .map((follower) => follower.name);
+    return {
+      members: [name, ...followers],
+      description: `${name} leads ${joinWithAnd(followers) || 'alone'}`,
+    };
+  });
+  // Two leaders with the same voter list are not a split brain. They only show that an election
+  // happened while `diagnose` was reading the pods.
+  const lists = new Set(members.filter(isLeader).map(({ list }) => list && formatVoters(list)));
+  const names = sides.flatMap((side) => side.members);
+  return lists.size > 1 && new Set(names).size === names.length ? sides : [];
+}
+
+function groupByClusterId({ members }: AnalysisContext): SplitBrainSide[] {
+  const serving = members.filter(
+    ({ server }) => server?.state === 'serving' && server.clusterId !== null,
+  );
+  return [...groupBy(serving, ({ server }) => server?.clusterId)].map(([id, group]) => ({
+    members: listNames(group),
+    description: `cluster ${id} has ${joinWithAnd(listNames(group))}`,
+  }));
+}
+
+function findUnsafeVoterLists(context: AnalysisContext): DiagnosedProblem[] {
+  const members = listMembersWithOwnList(context).filter(({ list }) => list.externalVoters === 0);
+  const risk = findSplitBrainRisk(
+    members.map(({ name, list }) => ({ member: name, voters: list.voters })),
+  );
+  if (risk === null) return [];
+  const [first, second] = risk.majorities.map((majority) => `{${majority.join(', ')}}`);
+  return [
+    createDiagnosedProblem({
+      code: 'split-brain-risk',
+      certainty: members.every(({ list }) => list.source === 'server') ? 'confirmed' : 'suspected',
+      members: listNames(members),
+      headline: `split-brain risk: ${first} and ${second} can each elect a leader`,
+      summary:
+        'The voter lists allow two disjoint majorities. The next election can lose acknowledged writes.',
+      cause: 'More than one voter was added or removed in a single step.',
+      remedy: `Do not restart the leader. Apply the previous manifest, and delete the pods that still have the new list one at a time. Then add or remove one voter at a time (${RESIZE_GUIDE}).`,
+      evidence: describeVoterLists(members),
+    }),
+  ];
+}
+
+/**
+ * Reports members that are still configured as voters although a scale-down of the StatefulSet
+ * removes their pods.
+ */
+export function findScaledDownVoters({ members }: AnalysisContext): DiagnosedProblem[] {
+  const lists = members.flatMap(({ list, isSurplus }) =>
+    list === null || isSurplus ? [] : [list],
+  );
+  const removed = listNames(
+    members.filter(
+      ({ name, isSurplus }) => isSurplus && lists.some(({ voters }) => voters.includes(name)),
+    ),
+  );
+  const [first] = removed;
+  if (first === undefined) return [];
+  const replicas = members.filter(({ isSurplus }) => !isSurplus).length;
+  return [
+    createDiagnosedProblem({
+      code: 'scaled-below-voters',
+      severity: 'warning',
+      certainty: lists.some(({ source }) => source === 'server') ? 'confirmed' : 'suspected',
+      members: removed,
+      headline: `replicas is ${replicas}, but the voter list still includes ${joinWithAnd(removed)}`,
+      summary:
+        'The StatefulSet was scaled to fewer replicas than there are configured voters, so the removed pods count as failed voters.',
+      cause:
+        "kubectl scale does not change the servers' voter list. Pods whose readiness comes from quorum-probe may also stay ready without a quorum, because the sidecar expects the missing pods to return.",
+      remedy: `Run kubectl scale statefulset/${first.replace(/-\d+$/, '')} --replicas=${replicas + removed.length} before any rollout. Then remove one voter at a time (${RESIZE_GUIDE}).`,
+      evidence: [...new Set(lists.map((list) => `voters: ${formatVoters(list)}`))],
+    }),
+  ];
+}
+
+/**
+ * Reports members that have different voter lists, which means that adding or removing a voter is
+ * unfinished. If the updated members cannot join the leader, the remedy explains how to unblock
+ * them.
+ */
+export function findDifferingVoterLists(context: AnalysisContext): DiagnosedProblem[] {
+  const members = listMembersWithOwnList(context);
+  if (new Set(members.map(({ list }) => formatVoters(list))).size < 2) return [];
+  const unfinished = createDiagnosedProblem({
+    code: 'voter-lists-differ',
+    severity: 'warning',
+    members: listNames(members),
+    headline: 'the members have different voter lists',
+    summary: 'The members disagree about which servers are voting members.',
+    cause:
+      'A voter was added or removed, but some servers still use the old voter list because they read it only at startup.',
+    remedy: `Replace the outdated pods with quorum-probe rollout, which restarts the leader last (${RESIZE_GUIDE}).`,
+    evidence: describeVoterLists(members),
+  });
+  const working = members.filter((member) => isInQuorum(member) === true);
+  const follower = working.find((member) => !isLeader(member));
+  const blocked = members.filter(
+    (member) => isInQuorum(member) === false && working.length * 2 <= member.list.voters.length,
+  );
+  if (follower === undefined || blocked.length === 0) return [unfinished];
+  // The advice below is to delete the pod of a working follower. That is safe only if every other
+  // member is running and able to vote.
+  if (context.members.some(isMemberDown)) return [unfinished];
+  return [
+    {
+      ...unfinished,
+      headline: `the resize is stuck: ${joinWithAnd(listNames(blocked))} cannot join a leader that has the old voter list`,
+      cause:
+        'The leader and its followers are not a majority of the new voter list, so the updated members do not accept the leader. If pod readiness depends on the quorum, a rolling update waits for those members indefinitely.',
+      remedy: `If the resize stays stuck for more than a minute, run kubectl delete pod ${follower.name}, so that this follower restarts with the new voter list. Writes pause until the next election is over. For future resizes, follow ${RESIZE_GUIDE}.`,
+    },
+  ];
+}
+
+/**
+ * Lists the running members with their voter lists. This applies only to leader-follower (`hub`)
+ * systems, where each server counts votes against its own list. For other systems the result is
+ * empty, because differing lists cannot cause a split brain there.
+ */
+function listMembersWithOwnList({ members, profile }: AnalysisContext): MemberWithList[] {
+  if (profile.quorum.kind !== 'hub') return [];
+  const serverLists = members.flatMap(({ list }) => (list?.source === 'server' ? [list] : []));
+  const allPods = listNames(members.filter(({ isSurplus }) => !isSurplus));
+  return members.flatMap((member) => {
+    const { name, list, report, server } = member;
+    if (isMemberDown(member) || server?.role === 'standalone') return [];
+    if (list !== null) return [{ ...member, list }];
+    // If no other server lists this running member, a scale-up probably just added it. Assume that
+    // the new member counts all pods of the StatefulSet as voters.
+    const isAdded =
+      report !== null &&
+      serverLists.length > 0 &&
+      serverLists.every((other) => other.externalVoters === 0 && !includesMember(other, name));
+    return isAdded
+      ? [
+          {
+            ...member,
+            list: {
+              source: 'assumed',
+              voters: allPods,
+              observers: [],
+              externalVoters: 0,
+              externalObservers: 0,
+              weights: null,
+            },
+          },
+        ]
+      : [];
+  });
+}
+
+function listNames(members: readonly EvaluatedMember[]): string[] {
+  return members.map(({ name }) => name);
+}
+
+function describeVoterLists(members: readonly MemberWithList[]): string[] {
+  return members.map(({ name, list }) => `${name}: voters (${list.source}): ${formatVoters(list)}`);
+}

@@ -1,0 +1,129 @@
+import { type EnsembleStatusDocument, formatEnsembleHealthLine } from '../../model/ensemble.ts';
+import { joinWithAnd } from '../../util/terminal.ts';
+import type { CollectedEnsembleData } from '../collect/collection.ts';
+import { isWarningOrCritical } from './causes.ts';
+import { type EvaluatedMember, isMemberDown } from './evaluate-member.ts';
+import type { DiagnosedProblem, Health } from './schema.ts';
+
+interface SummaryInput extends Pick<CollectedEnsembleData, 'damage' | 'size'> {
+  readonly members: readonly EvaluatedMember[];
+  /** The combined quorum state of all members. Null if no member's sockets could be evaluated. */
+  readonly ensemble: EnsembleStatusDocument | null;
+  readonly causes: readonly DiagnosedProblem[];
+  readonly health: Health;
+}
+
+/** The codes of the problems that make a member unreachable for all other members. */
+const MEMBER_LOST_CODES: ReadonlySet<string> = new Set(['member-down', 'hung', 'partition']);
+
+/**
+ * The codes of the problems that stop traffic between members even if their TCP connections are
+ * still established.
+ */
+const OUTAGE_CODES: ReadonlySet<string> = new Set([
+  ...MEMBER_LOST_CODES,
+  'partial-partition',
+  'one-way-loss',
+]);
+
+const EXEC_FORBIDDEN =
+  'kubectl exec is forbidden (it needs the RBAC permission to create pods/exec)';
+
+/**
+ * Builds the first line of the `diagnose` output. The line gives the state of the quorum, followed
+ * by the main cause of a failure or by the data that could not be collected.
+ */
+export function summarizeDiagnosis(input: SummaryInput): string {
+  const { damage, ensemble, health } = input;
+  const [damaged, ...more] = damage;
+  if (damaged !== undefined) {
+    return `${damaged}${more.length === 0 ? '' : `, and ${more.length} more ${more.length === 1 ? 'fault' : 'faults'}`}`;
+  }
+  const causes = health === 'healthy' ? [] : input.causes.filter(isWarningOrCritical);
+  const headlines = selectHeadlines(causes);
+  // Omit the usual "N of M voters in quorum" during a split brain, because each side has its own
+  // quorum.
+  if (causes[0]?.code === 'split-brain') return causes[0].headline;
+  if (ensemble === null) return summarizeWithoutSockets(input.members, headlines);
+  return [
+    causes.length > 0 || health === 'unknown'
+      ? describeQuorum(ensemble, causes)
+      : formatEnsembleHealthLine(ensemble, Date.parse(ensemble.at)),
+    ...headlines,
+    ...(health === 'unknown' ? describeMissingData(input) : []),
+  ].join('; ');
+}
+
+/**
+ * Selects the problems for the first line of the `diagnose` output. The line normally names only
+ * the top problem. If the top two problems are independent outages, the line names both.
+ */
+function selectHeadlines(causes: readonly DiagnosedProblem[]): string[] {
+  const leading = causes.slice(0, 2);
+  const areOutages = leading.every(({ code, follows }) => OUTAGE_CODES.has(code) && !follows);
+  return leading.slice(0, areOutages ? 2 : 1).map(({ headline }) => headline);
+}
+
+/**
+ * Describes how many voters remain in the quorum. Servers keep counting a hung or partitioned
+ * member until a timeout expires, so this function subtracts such members.
+ */
+function describeQuorum(
+  ensemble: EnsembleStatusDocument,
+  causes: readonly DiagnosedProblem[],
+): string {
+  const { summary, size, inQuorum, verdict, leaders, members, quorum } = ensemble;
+  if (causes[0]?.code === 'quorum-at-risk') {
+    return `${inQuorum} of ${size ?? '?'} voters are in a quorum that would not survive an election`;
+  }
+  const outages = causes.filter(({ code }) => OUTAGE_CODES.has(code));
+  if (outages.length === 0 || size === null || verdict === 'broken') return summary;
+  const lost = new Set(
+    outages.filter(({ code }) => MEMBER_LOST_CODES.has(code)).flatMap((cause) => cause.members),
+  );
+  const left = size - members.filter(({ name, voter }) => voter && lost.has(name)).length;
+  if (quorum.majority !== null && left < quorum.majority) {
+    return `No quorum: ${left} of ${size} voters ${left === 1 ? 'is' : 'are'} left, and ${quorum.majority} are needed`;
+  }
+  const remaining = members.filter(({ name }) => !lost.has(name));
+  const hasFollower = remaining.some(({ report }) => report?.role === 'learner');
+  const areKnown = remaining.every(({ report }) => report !== null);
+  if (lost.size > 0 && hasFollower && areKnown && leaders.every((name) => lost.has(name))) {
+    return `${left} of ${size} voters are left and must elect a new leader`;
+  }
+  return inQuorum === size ? `all ${size} voters are still counted in the quorum` : summary;
+}
+
+function describeMissingData({ size, members }: SummaryInput): string[] {
+  const unread = members.filter((member) => member.unread !== null);
+  const isForbidden = unread.every(({ failure }) => failure === 'forbidden');
+  const reason = isForbidden ? `because ${EXEC_FORBIDDEN}` : `(${unread[0]?.unread})`;
+  return [
+    ...(unread.length === 0
+      ? []
+      : [`${joinWithAnd(unread.map(({ name }) => name))} could not be read ${reason}`]),
+    ...(size.kind === 'unknown' ? ['the number of members is unknown; set --ensemble-size'] : []),
+  ];
+}
+
+function summarizeWithoutSockets(
+  members: readonly EvaluatedMember[],
+  headlines: readonly string[],
+): string {
+  const running = members.find((member) => !isMemberDown(member));
+  if (running === undefined) return ['No quorum', ...headlines].join('; ');
+  const reason =
+    running.failure === 'forbidden'
+      ? EXEC_FORBIDDEN
+      : `${running.name}: ${running.unread ?? 'no listening socket was found'}`;
+  const inQuorum = members.filter(({ probe }) => probe?.inQuorum === true).length;
+  return [
+    ...(members.some(({ probe }) => probe !== null)
+      ? [
+          `${inQuorum} of ${members.length} members are in the quorum according to their quorum-probe sidecars`,
+        ]
+      : []),
+    ...headlines,
+    `no socket table could be read: ${reason}`,
+  ].join('; ');
+}

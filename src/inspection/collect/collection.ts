@@ -1,0 +1,276 @@
+import * as z from 'zod';
+import { LOGGED_MEMBERSHIP_STATES } from '../../logs/scanner.ts';
+import {
+  addressSchema,
+  countSchema,
+  envoyResponseSchema,
+  memberReportSchema,
+  printableLinesSchema,
+  printableTextSchema,
+  srvrResponseSchema,
+} from '../../model/evidence-schema.ts';
+import { logSignatureSchema } from '../../model/log-schema.ts';
+import { serverStatusSchema } from '../../model/server-status-schema.ts';
+import { type Immutable, SEVERITIES } from '../../model/vocabulary.ts';
+
+/**
+ * The format version of the folders that `diagnose --save` writes. The version increases only if
+ * folders of earlier releases can no longer be read, so new fields must have defaults.
+ */
+export const SAVED_FOLDER_FORMAT_VERSION = 1;
+
+/** Pod names are used as folder names, so the pattern also prevents path traversal. */
+const podName = z.string().regex(/^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/);
+
+/** The files that are read in each pod, relative to `/proc`. */
+export const PROC_FILES = ['net/tcp', 'net/tcp6', 'net/snmp', 'net/netstat', 'version'] as const;
+export type ProcFile = (typeof PROC_FILES)[number];
+
+const savedFile = z.strictObject({
+  bytes: countSchema,
+  sha256: z.string().regex(/^[0-9a-f]{64}$/),
+});
+export type SavedFileChecksum = z.infer<typeof savedFile>;
+
+/**
+ * The metadata of one successful snapshot of a pod's /proc files. `startMs` and `endMs` come from a
+ * monotonic clock.
+ */
+const successfulRead = z.strictObject({
+  kind: z.literal('read'),
+  startMs: z.number().nonnegative(),
+  endMs: z.number().nonnegative(),
+  /** The wall-clock time at which `kubectl exec` finished reading the /proc files. */
+  at: z.iso.datetime(),
+  /** The container in which `kubectl exec` read the /proc files. */
+  container: printableTextSchema,
+  files: z.partialRecord(z.enum(PROC_FILES), savedFile),
+});
+
+const failedRead = z.strictObject({
+  kind: z.literal('failed'),
+  /**
+   * `not-running` means that Kubernetes reports no running container. `forbidden` means that an
+   * RBAC permission is missing.
+   */
+  why: z.enum(['not-running', 'forbidden', 'unreadable']),
+  reason: printableTextSchema,
+});
+type FailedRead = Immutable<z.infer<typeof failedRead>>;
+export type ProcReadFailureKind = FailedRead['why'];
+
+const read = z.discriminatedUnion('kind', [successfulRead, failedRead]);
+export type SavedProcSnapshot = z.infer<typeof read>;
+
+/** The result of reading a pod's socket tables and counters once. */
+export type PodProcSnapshot =
+  | (Omit<Immutable<z.infer<typeof successfulRead>>, 'files'> & {
+      /** The raw file contents. Files that could not be read are omitted. */
+      readonly files: ReadonlyMap<ProcFile, Buffer>;
+    })
+  | FailedRead;
+
+/** The pod's status as Kubernetes reports it. */
+const facts = z.strictObject({
+  name: podName,
+  addresses: z.array(addressSchema).max(8),
+  node: printableTextSchema.nullable(),
+  hostNetwork: z.boolean(),
+  /** The pod phase, or `Absent` if the pod does not exist. */
+  phase: printableTextSchema,
+  ready: z.boolean().nullable(),
+  /** The reasons of waiting or terminated containers, such as `server: CrashLoopBackOff`. */
+  troubles: printableLinesSchema,
+  /** The total restart count of all containers. */
+  restarts: countSchema,
+});
+export type PodStatusSummary = Immutable<z.infer<typeof facts>>;
+
+const containerState = z.strictObject({
+  name: printableTextSchema,
+  role: z.enum(['server', 'sidecar', 'init']),
+  isRunning: z.boolean(),
+  isReady: z.boolean(),
+  /** Why the container is waiting or terminated, such as `CrashLoopBackOff`. Empty while it runs. */
+  reason: printableTextSchema,
+  message: printableTextSchema,
+  /** The last termination. Null if there was none, or if the container has been running for a long time since. */
+  lastExit: z.strictObject({ reason: printableTextSchema, code: z.number() }).nullable(),
+  memoryLimit: printableTextSchema.nullable(),
+});
+export type ContainerState = Immutable<z.infer<typeof containerState>>;
+
+/** The Kubernetes status that explains why a pod is failing. */
+const podDetails = z.strictObject({
+  containers: z.array(containerState),
+  isTerminating: z.boolean(),
+  /** How long the pod has been unready. Zero if it is ready. */
+  unreadyMs: z.number(),
+  /** The relevant events and pod conditions, newest first. */
+  events: z.array(z.strictObject({ reason: printableTextSchema, message: printableTextSchema })),
+});
+export type PodFailureDetails = Immutable<z.infer<typeof podDetails>>;
+
+/**
+ * The status that the server in a pod reported, and whether its commits advanced while `diagnose`
+ * polled it.
+ */
+const polledStatus = z.strictObject({
+  status: serverStatusSchema,
+  consecutive: countSchema,
+  stalledMs: z.number().nonnegative(),
+  /** True if the commit position advanced between two polls. */
+  isCommitting: z.boolean(),
+});
+
+/**
+ * The result of searching a server's log for known errors. `lines` holds the matching log lines.
+ * `signature` holds a copy of the error's definition, because a later release may change that
+ * definition.
+ */
+const logResult = z.strictObject({
+  state: z.enum(LOGGED_MEMBERSHIP_STATES),
+  match: z.strictObject({ signature: logSignatureSchema, lines: printableLinesSchema }).nullable(),
+});
+
+const pod = z.strictObject({
+  facts,
+  /**
+   * The pod's container states and events. Null if the data was saved by an earlier release that
+   * did not collect them.
+   */
+  details: podDetails.nullable().default(null),
+  log: logResult.nullable().default(null),
+  server: polledStatus.nullable().default(null),
+  /** The member list in the pod's environment, arguments or ConfigMaps. */
+  configuredMembers: serverStatusSchema.shape.members.default(null),
+  /** The revision of the StatefulSet from which the pod was created. */
+  revision: printableTextSchema.nullable().default(null),
+  /** True if the pod's ordinal is outside the StatefulSet's `replicas`. */
+  isSurplus: z.boolean().default(false),
+  reads: z.tuple([read, read]),
+  srvr: srvrResponseSchema.nullable(),
+  envoy: envoyResponseSchema.nullable(),
+  report: memberReportSchema.nullable(),
+});
+
+/**
+ * All data that `diagnose` collected from one pod. The status of the server, the mesh proxy or the
+ * quorum-probe sidecar is null if that component was not queried or did not respond.
+ */
+export type CollectedPod = Omit<Immutable<z.infer<typeof pod>>, 'reads'> & {
+  readonly reads: readonly [PodProcSnapshot, PodProcSnapshot];
+};
+
+/** A problem in the ensemble's Kubernetes objects, with its remedy. */
+const resourceFinding = z.strictObject({
+  code: printableTextSchema,
+  severity: z.enum(SEVERITIES),
+  /** A short description of the problem for the first line of the `diagnose` output. */
+  headline: printableTextSchema,
+  summary: printableTextSchema,
+  evidence: printableLinesSchema,
+  cause: printableTextSchema,
+  remedy: printableTextSchema,
+});
+export type KubernetesResourceProblem = Immutable<z.infer<typeof resourceFinding>>;
+
+const unknown = z.strictObject({ kind: z.literal('unknown'), reason: printableTextSchema });
+
+/**
+ * Which clustered system the pods run (`name`), and how it was detected (`by`), for example from a
+ * container image.
+ */
+const system = z.discriminatedUnion('kind', [
+  z.strictObject({
+    kind: z.literal('known'),
+    name: printableTextSchema,
+    by: printableTextSchema,
+    /** The ports that differ from the detected system's defaults, in the syntax of `--ports`. */
+    ports: printableTextSchema.optional(),
+    /**
+     * Other ports that the pod specs name, in the same syntax. Unlike a ConfigMap, a pod's spec cannot
+     * change after its server has started.
+     */
+    portsInPodSpecs: z.array(printableTextSchema).max(8).optional(),
+  }),
+  unknown,
+]);
+export type DetectedProfile = Immutable<z.infer<typeof system>>;
+
+/** The number of members and the source of that number. */
+const size = z.discriminatedUnion('kind', [
+  z.strictObject({
+    kind: z.literal('known'),
+    members: z.int().min(1).max(1_024),
+    by: printableTextSchema,
+  }),
+  unknown,
+]);
+export type EnsembleSize = Immutable<z.infer<typeof size>>;
+
+/**
+ * Parses only the format version of `collection.json`, so that `diagnose --from` can recognize data
+ * that an incompatible release saved.
+ */
+export const savedFormatVersionSchema = z.looseObject({ schemaVersion: z.int() });
+
+/**
+ * The maximum total size of the /proc files that `diagnose --from` loads into memory from a saved
+ * folder.
+ */
+const MAX_TOTAL_BYTES = 512 * 1024 * 1024;
+
+const pods = z
+  .array(pod)
+  .min(1)
+  .max(64)
+  .refine((all) => new Set(all.map((one) => one.facts.name)).size === all.length, {
+    error: 'pod names must be unique',
+  })
+  .refine(
+    (all) => {
+      const files = all.flatMap(({ reads }) =>
+        reads.flatMap((one) => (one.kind === 'read' ? Object.values(one.files) : [])),
+      );
+      return files.reduce((sum, { bytes }) => sum + bytes, 0) <= MAX_TOTAL_BYTES;
+    },
+    { error: `the saved /proc files contain more than ${MAX_TOTAL_BYTES} bytes` },
+  );
+
+/** The format of `collection.json`, the index file that `diagnose --save` writes. */
+export const savedEnsembleDataSchema = z.strictObject({
+  schemaVersion: z.literal(SAVED_FOLDER_FORMAT_VERSION),
+  /** The time at which `diagnose` started to collect data from the cluster. */
+  at: z.iso.datetime(),
+  /** The target from the command line, such as `statefulset/NAME`. */
+  target: printableTextSchema,
+  namespace: printableTextSchema.nullable(),
+  profile: system,
+  size,
+  /** The members in ordinal order, including members whose pod is missing. */
+  pods,
+  surroundings: z.array(resourceFinding).max(64),
+  /**
+   * One message for each piece of data that could not be collected, such as a log that RBAC forbids
+   * reading.
+   */
+  gaps: printableLinesSchema,
+});
+export type SavedEnsembleData = z.infer<typeof savedEnsembleDataSchema>;
+
+/** All data about one ensemble, collected from a cluster or loaded from a saved folder. */
+export type CollectedEnsembleData = Immutable<Omit<SavedEnsembleData, 'schemaVersion' | 'pods'>> & {
+  readonly pods: readonly CollectedPod[];
+  /**
+   * One error message for each problem that makes the data unreliable, such as a missing or
+   * modified file in the `--from` folder. If there is any, the health is reported as unknown.
+   */
+  readonly damage: readonly string[];
+};
+
+/**
+ * The minimum time between the two snapshots of a pod's sockets. A shorter interval cannot show
+ * that a connection is stuck.
+ */
+export const MIN_SOCKET_SNAPSHOT_INTERVAL_MS = 2_000;

@@ -1,0 +1,91 @@
+import { isIP } from 'node:net';
+import { listLongRunningContainers, summarizeContainer } from '../../kubernetes/pods.ts';
+import { listPeerPorts } from '../../model/profile.ts';
+import { sanitizeLine } from '../../util/terminal.ts';
+import { type ClusterResources, createResourceFinding } from './cluster-resources.ts';
+import type { KubernetesResourceProblem } from './collection.ts';
+import { summarizePodStatus } from './pod-details.ts';
+
+/**
+ * Matches `host:port` in a server's configuration. Host names that contain a variable, such as
+ * `$(POD_NAME)`, are skipped because their value is unknown.
+ */
+const HOST_AND_PORT = /(?<![\w.${}()[\]:-])([A-Za-z0-9][A-Za-z0-9_.-]{0,252}):(\d{1,5})(?!\d)/g;
+
+/**
+ * The maximum number of characters that are searched for peer addresses in each configuration text.
+ * The value matches the 1 MiB size limit of a ConfigMap.
+ */
+const MAX_TEXT_LENGTH = 1_048_576;
+
+const MAX_NAMES_SHOWN = 3;
+const MAX_EVIDENCE_ROWS = 8;
+
+/** Reports configured peer addresses that match no pod of the ensemble. */
+export function checkConfiguredNames(
+  resources: ClusterResources,
+): KubernetesResourceProblem | null {
+  const { pods, configMaps, set, names, profile } = resources;
+  const texts = [
+    ...pods.flatMap((pod) =>
+      listLongRunningContainers(pod).map((one) => ({
+        where: `container ${one.name} of ${pod.metadata.name}`,
+        text: summarizeContainer(one).text,
+      })),
+    ),
+    ...configMaps.flatMap(({ metadata, data }) =>
+      Object.entries(data ?? {}).map(([key, text]) => ({
+        where: `configmap/${metadata.name}, ${key}`,
+        text,
+      })),
+    ),
+  ];
+  const ports = listPeerPorts(profile);
+  const found = texts.flatMap(({ where, text }) =>
+    [...text.slice(0, MAX_TEXT_LENGTH).matchAll(HOST_AND_PORT)].flatMap(([, host = '', port]) => {
+      const name = host.replace(/\.$/, '');
+      const why = ports.includes(Number(port)) ? explainUnknownName(name, resources) : null;
+      return why === null ? [] : [{ name, row: sanitizeLine(`${where}: ${name}: ${why}`) }];
+    }),
+  );
+  const unknownNames = [...new Set(found.map(({ name }) => sanitizeLine(name)))];
+  if (unknownNames.length === 0) return null;
+  const more = unknownNames.length - MAX_NAMES_SHOWN;
+  const shown =
+    unknownNames.slice(0, MAX_NAMES_SHOWN).join(', ') + (more > 0 ? ` and ${more} more` : '');
+  const service = set?.spec.serviceName;
+  return createResourceFinding({
+    code: 'names-of-no-pod',
+    headline: `the server configuration lists ${shown}, which ${unknownNames.length === 1 ? 'matches' : 'match'} no pod of this ensemble`,
+    evidence: [...new Set(found.map(({ row }) => row))].slice(0, MAX_EVIDENCE_ROWS),
+    cause:
+      'The configured peer host names belong to another StatefulSet, Service or namespace, so the servers cannot resolve each other.',
+    remedy: `Correct ${profile.advice.memberList}${service ? `; the first member is ${names[0]}.${service}` : ''}.`,
+  });
+}
+
+/** Explains why a host name cannot belong to a member. Returns null if it can. */
+function explainUnknownName(
+  name: string,
+  { names, pods, set, services, namespace }: ClusterResources,
+) {
+  if (name === 'localhost' || /^(?:0\.0\.0\.0|127\.)/.test(name)) return null;
+  if (isIP(name) !== 0) {
+    const known = pods.flatMap((pod) => summarizePodStatus(pod).addresses);
+    return known.length < names.length || known.includes(name) ? null : 'no pod has this address';
+  }
+  const service = set?.spec.serviceName ?? null;
+  const [label = '', domain, space] = name.toLowerCase().split('.');
+  if (!names.includes(label)) {
+    if (domain !== undefined) return domain === service ? `there is no pod ${label}` : null;
+    // Accept a host that is the name of a Service, because some Helm charts create one Service for
+    // each member.
+    const isKnown = services === null || services.some(({ metadata }) => metadata.name === label);
+    return isKnown ? null : 'the host name matches no pod or Service';
+  }
+  if (service === null) return null;
+  if (domain === undefined) return 'a pod name resolves in DNS only in the form POD.SERVICE';
+  if (domain !== service) return `the pod's headless Service is ${service}, not ${domain}`;
+  const isElsewhere = ![undefined, 'svc', namespace].includes(space) && namespace !== null;
+  return isElsewhere ? `the pod's namespace is ${namespace}, not ${space}` : null;
+}

@@ -1,0 +1,176 @@
+import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
+import { queryMeshProxy } from '../../collectors/envoy/query-once.ts';
+import { sampleServerStatus } from '../../collectors/server/sample.ts';
+import type { PodObject } from '../../kubernetes/objects.ts';
+import type { EnvoyResponse, MemberReport } from '../../model/evidence.ts';
+import { listStatusPorts, type Profile } from '../../model/profile.ts';
+import type { CollectedPod } from './collection.ts';
+import { findMeshProxy, findQuorumProbeSidecarPort } from './detect-profile.ts';
+import { fetchSidecarReport, fetchSidecarReportViaApiServer } from './query-sidecar.ts';
+import type { DataCollectionDependencies } from './read-pod.ts';
+
+type ServerResponses = Pick<CollectedPod, 'srvr' | 'server'>;
+
+type PodResponses = ServerResponses &
+  Pick<CollectedPod, 'envoy' | 'report'> & {
+    /**
+     * One error message for each failed request to the pod's server, mesh proxy or quorum-probe
+     * sidecar.
+     */
+    readonly gaps: readonly string[];
+  };
+
+export const EMPTY_POD_STATUS_RESPONSES: PodResponses = {
+  srvr: null,
+  server: null,
+  envoy: null,
+  report: null,
+  gaps: [],
+};
+
+interface PodQuery extends DataCollectionDependencies {
+  readonly serverClient: HttpClientConfig | undefined;
+  readonly pod: PodObject;
+  readonly profile: Profile;
+  readonly reportGap: (message: string) => void;
+}
+
+const PORT_FORWARD_TIMEOUT_MS = 12_000;
+const SERVER_TIMEOUT_MS = 3_000;
+
+/**
+ * The total timeout for all `kubectl exec` requests to one mesh proxy. The timeout is long because
+ * each request starts a process in the pod.
+ */
+const EXEC_TIMEOUT_MS = 15_000;
+
+/**
+ * Requests the status of a pod's quorum-probe sidecar, mesh proxy and server. Each failed request
+ * adds an error message to the result's list of missing data (`gaps`).
+ */
+export async function queryPodStatusEndpoints(
+  request: Omit<PodQuery, 'reportGap'>,
+): Promise<PodResponses> {
+  const gaps: string[] = [];
+  const reportGap = (message: string) => gaps.push(`${request.pod.metadata.name}: ${message}`);
+  const query = { ...request, reportGap };
+  // The queries run in sequence to limit the number of kubectl processes.
+  const report = await queryProbe(query);
+  const envoy = await queryEnvoy(query);
+  const { srvr, server } = await queryServer(query);
+  return { srvr, server, envoy, report, gaps };
+}
+
+/**
+ * Runs `request` through a new `kubectl port-forward` to the pod. Port-forwards are not shared,
+ * because kubectl exits as soon as the pod refuses one connection.
+ */
+async function withPortForward<Response>(
+  { kubectl, pod }: PodQuery,
+  port: number,
+  request: (localPort: number) => Promise<Response>,
+): Promise<{ readonly response: Response } | { readonly error: string }> {
+  const forward = await kubectl.forward(pod.metadata.name, port, PORT_FORWARD_TIMEOUT_MS);
+  if (typeof forward === 'string') return { error: forward };
+  try {
+    return { response: await request(forward.port) };
+  } finally {
+    forward.close();
+  }
+}
+
+async function queryProbe(query: PodQuery): Promise<MemberReport | null> {
+  const { kubectl, pod, profile, reportGap } = query;
+  const port = findQuorumProbeSidecarPort(pod, profile);
+  if (port === null) return null;
+  const result = await withPortForward(query, port, (localPort) =>
+    fetchSidecarReport(pod.metadata.name, localPort),
+  );
+  const report =
+    'error' in result ? await fetchSidecarReportViaApiServer(kubectl, pod, port) : result.response;
+  if (typeof report !== 'string') return report;
+  reportGap(report);
+  return null;
+}
+
+async function queryEnvoy(query: PodQuery): Promise<EnvoyResponse | null> {
+  const { pod, profile, reportGap } = query;
+  const proxy = findMeshProxy(pod);
+  if (proxy === null) return null;
+  const fromAgent = await queryIstioAgent(query, proxy.container);
+  if (fromAgent.kind === 'answered') return fromAgent;
+  const result = await withPortForward(query, proxy.port, (port) =>
+    queryMeshProxy(profile, { port }),
+  );
+  if ('error' in result) {
+    reportGap(`the mesh proxy could not be queried: ${result.error}`);
+    return null;
+  }
+  if (result.response.kind === 'failed') {
+    reportGap(`the mesh proxy did not respond on port ${proxy.port}: ${result.response.reason}`);
+  }
+  return result.response;
+}
+
+/**
+ * Queries the admin API of Istio's proxy by running `pilot-agent request` in the proxy's container.
+ * This needs only the RBAC permission for `pods/exec`, and no port-forward.
+ */
+function queryIstioAgent(
+  { kubectl, pod, profile }: PodQuery,
+  container: string,
+): Promise<EnvoyResponse> {
+  return queryMeshProxy(profile, {
+    timeoutMs: EXEC_TIMEOUT_MS,
+    async get(path, limits) {
+      const request = ['pilot-agent', 'request', 'GET', path.slice(1)];
+      const result = await kubectl.run(
+        ['exec', pod.metadata.name, '-c', container, '--', ...request],
+        limits,
+      );
+      return result.kind === 'ok'
+        ? { kind: 'body', text: result.out.toString('utf8'), elapsedMs: 0 }
+        : { kind: result.why === 'too-long' ? 'too-long' : 'invalid', reason: result.reason };
+    },
+  });
+}
+
+async function queryServer(query: PodQuery): Promise<ServerResponses> {
+  const { profile, serverClient, reportGap } = query;
+  // Use the last status port if TLS is configured and the first otherwise, because each system's
+  // profile lists the plaintext port before the TLS port.
+  const port = listStatusPorts(profile).at(serverClient?.tls ? -1 : 0);
+  if (profile.status === undefined || port === undefined) return EMPTY_POD_STATUS_RESPONSES;
+  const result = await withPortForward(query, port, (localPort) => pollServer(query, localPort));
+  if ('error' in result) {
+    reportGap(`the server could not be queried: ${result.error}`);
+    return EMPTY_POD_STATUS_RESPONSES;
+  }
+  const { srvr, server } = result.response;
+  const { state, reason } = server.status;
+  if (state === 'serving' || state === 'not-serving') return { srvr, server };
+  // Report a failed status request as missing data rather than as a server failure, because the
+  // fault may be in `kubectl port-forward`.
+  const hint = state === 'unauthorized' ? '; set --server-client-config' : '';
+  reportGap(`the server returned no status on port ${port}: ${reason}${hint}`);
+  return { srvr, server: null };
+}
+
+/**
+ * Requests the status and member list of the server in a pod. If the server appears to have stopped
+ * committing writes, the function keeps polling to confirm the stall.
+ */
+async function pollServer({ profile, serverClient, clock, delay }: PodQuery, port: number) {
+  const target = { host: '127.0.0.1', port, client: serverClient, timeoutMs: SERVER_TIMEOUT_MS };
+  const { first, history } = await sampleServerStatus(profile, target, {
+    clock,
+    delay,
+    // A second response also shows whether a healthy server is committing writes.
+    needsAnother: (latest) =>
+      latest.status.commits !== null && (latest.consecutive === 1 || latest.stalledMs > 0),
+  });
+  const { status, consecutive, stalledMs } = history;
+  const isCommitting =
+    status.commits !== null && status.commits.position !== first.status.commits?.position;
+  return { srvr: first.srvr, server: { status, consecutive, stalledMs, isCommitting } };
+}

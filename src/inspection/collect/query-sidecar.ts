@@ -1,0 +1,74 @@
+import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
+import {
+  PEER_REQUEST_LIMITS,
+  parsePeerReportResponse,
+  queryPeers,
+} from '../../collectors/peers.ts';
+import { DEFAULT_KUBECTL_LIMITS, type Kubectl } from '../../kubernetes/kubectl.ts';
+import type { PodObject } from '../../kubernetes/objects.ts';
+import type { MemberReport, PeerResponse } from '../../model/evidence.ts';
+
+const PROBE_TIMEOUT_MS = 3_000;
+
+/**
+ * The TLS settings for requests to a quorum-probe sidecar. The sidecar's certificate is not
+ * verified, because the request contains no secret and `kubectl port-forward` already connects to
+ * the right pod.
+ */
+const UNVERIFIED_TLS: HttpClientConfig = {
+  tls: { serverName: null, isUnverified: true },
+  authorization: null,
+};
+
+/**
+ * Fetches the report of a quorum-probe sidecar through a `kubectl port-forward`, over HTTP or
+ * HTTPS. Returns an error message on failure.
+ */
+export async function fetchSidecarReport(
+  pod: string,
+  localPort: number,
+): Promise<MemberReport | string> {
+  const target = { name: pod, address: '127.0.0.1', port: localPort };
+  const query = async (client?: HttpClientConfig): Promise<PeerResponse | undefined> =>
+    (
+      await queryPeers([target], { ...PEER_REQUEST_LIMITS, timeoutMs: PROBE_TIMEOUT_MS }, client)
+    ).get(pod);
+  const plain = await query();
+  // A sidecar that uses TLS responds to plain HTTP with status 400 (`http/tls.ts`).
+  const usesTls = plain?.kind === 'http-error' && plain.reason.endsWith(' 400');
+  const response = usesTls ? await query(UNVERIFIED_TLS) : plain;
+  if (response?.kind === 'answered') return response.report;
+  const reason = response?.reason ?? 'no request was sent';
+  if (/ 40[13]$/.test(reason)) return `the quorum-probe sidecar requires a password (${reason})`;
+  // A sidecar that requires client certificates disconnects a client without one after the TLS
+  // handshake (`http/tls.ts`).
+  const isRejected = usesTls && (response?.kind === 'reset' || response?.kind === 'invalid');
+  return isRejected
+    ? `the quorum-probe sidecar requires a client certificate (${reason})`
+    : `the quorum-probe sidecar returned no report: ${reason}`;
+}
+
+/**
+ * Fetches the report of a quorum-probe sidecar through the API server proxy, which needs the RBAC
+ * permission to get `pods/proxy`. Returns an error message on failure.
+ */
+export async function fetchSidecarReportViaApiServer(
+  kubectl: Kubectl,
+  { metadata: { name, namespace } }: PodObject,
+  port: number,
+): Promise<MemberReport | string> {
+  let reason = '';
+  for (const scheme of ['', 'https:']) {
+    const path = `/api/v1/namespaces/${namespace}/pods/${scheme}${name}:${port}/proxy/api/v1/report`;
+    const result = await kubectl.run(['get', '--raw', path], {
+      ...DEFAULT_KUBECTL_LIMITS,
+      maxBytes: PEER_REQUEST_LIMITS.maxBytes,
+    });
+    const response =
+      result.kind === 'ok' ? parsePeerReportResponse(result.out.toString('utf8'), 0) : result;
+    if (response.kind === 'answered') return response.report;
+    reason = response.reason;
+    if (result.kind === 'failed' && ['forbidden', 'timeout'].includes(result.why)) break;
+  }
+  return `cannot reach the quorum-probe sidecar through a port-forward or the API server proxy: ${reason}`;
+}

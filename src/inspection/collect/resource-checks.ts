@@ -1,0 +1,276 @@
+import {
+  countEvictablePods,
+  findBudgetsOfPod,
+  formatBudgetLimit,
+  resolvePodCount,
+} from '../../kubernetes/disruption-budget.ts';
+import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
+import { matchesSelector } from '../../kubernetes/label-selector.ts';
+import {
+  type PodObject,
+  parseDisruptionBudgets,
+  parseEndpointSlices,
+  parsePeerAuthentications,
+  parseServices,
+} from '../../kubernetes/objects.ts';
+import { isQuorumProbeContainer, listLongRunningContainers } from '../../kubernetes/pods.ts';
+import {
+  hasParallelPodManagement,
+  requiresManualPodReplacement,
+} from '../../kubernetes/stateful-set.ts';
+import type { Profile } from '../../model/profile.ts';
+import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../profiles/detect.ts';
+import { joinWithAnd } from '../../util/terminal.ts';
+import { type ClusterResources, createResourceFinding } from './cluster-resources.ts';
+import type { KubernetesResourceProblem } from './collection.ts';
+import { checkConfiguredNames } from './configured-names.ts';
+import type { EnsembleKubernetesObjects } from './locate.ts';
+import { summarizePodStatus } from './pod-details.ts';
+
+/** The checks for misconfigured Kubernetes objects, in the order in which problems are reported. */
+const CHECKS: readonly ((resources: ClusterResources) => KubernetesResourceProblem | null)[] = [
+  checkParallelPodManagement,
+  checkMaxUnavailable,
+  checkServiceExists,
+  checkPublishNotReadyAddresses,
+  checkPublishedMembers,
+  checkStrictMtls,
+  checkConfiguredNames,
+  checkDisruptionBudget,
+];
+
+/**
+ * Checks the StatefulSet, Services, ConfigMaps and PodDisruptionBudgets for settings that endanger
+ * the quorum. Returns the problems found (`surroundings`), and an error message for each kind of
+ * object that could not be read (`gaps`). `voters` resolves to the number of voters, if it is known.
+ */
+export async function findKubernetesMisconfigurations(
+  kubectl: Kubectl,
+  located: EnsembleKubernetesObjects,
+  profile: Profile,
+  voters: Promise<number | null>,
+): Promise<{
+  readonly surroundings: readonly KubernetesResourceProblem[];
+  readonly gaps: readonly string[];
+}> {
+  const gaps: string[] = [];
+  const get = async <T>(kind: string, read: (objects: readonly unknown[]) => T[]) => {
+    const { objects, failure } = await getObjects(kubectl, [kind], read);
+    if (failure === null) return objects;
+    if (failure.why !== 'no-such-kind') gaps.push(`${kind} cannot be read: ${failure.reason}`);
+    return null;
+  };
+  const [services, slices, budgets, policies, minor] = await Promise.all([
+    get('services', parseServices),
+    get('endpointslices', parseEndpointSlices),
+    get('poddisruptionbudgets', parseDisruptionBudgets),
+    located.pods.some(hasMeshSidecar) ? get('peerauthentications', parsePeerAuthentications) : null,
+    getKubernetesMinorVersion(kubectl),
+  ]);
+  const resources = {
+    ...located,
+    profile,
+    voters: await voters,
+    services,
+    slices,
+    budgets,
+    policies,
+    minor,
+  };
+  return { surroundings: CHECKS.flatMap((check) => check(resources) ?? []), gaps };
+}
+
+/**
+ * Returns the API server's minor version, or null if it is unknown. A suffix that some providers
+ * add, as in `37+`, is ignored.
+ */
+async function getKubernetesMinorVersion(kubectl: Kubectl): Promise<number | null> {
+  const { out } = await kubectl.run(['get', '--raw', '/version'], DEFAULT_KUBECTL_LIMITS);
+  const [, minor] = /"minor":\s*"(\d+)/.exec(out.toString()) ?? [];
+  return minor === undefined ? null : Number(minor);
+}
+
+/**
+ * From Kubernetes 1.37, a rollout of a Parallel StatefulSet deletes all unavailable old pods at
+ * once.
+ */
+const FIRST_MINOR_THAT_DELETES_ALL = 37;
+
+function checkParallelPodManagement({
+  set,
+  pods,
+  minor,
+}: ClusterResources): KubernetesResourceProblem | null {
+  // Native sidecars are listed among the init containers.
+  const isGated = pods.some(({ spec: { containers, initContainers } }) =>
+    [...(initContainers ?? []), ...containers].some(
+      (one) => isQuorumProbeContainer(one) && Boolean(one.readinessProbe),
+    ),
+  );
+  if (
+    set === null ||
+    !isGated ||
+    !hasParallelPodManagement(set) ||
+    requiresManualPodReplacement(set)
+  )
+    return null;
+  const { name } = set.metadata;
+  const deletesAll = minor !== null && minor >= FIRST_MINOR_THAT_DELETES_ALL;
+  return createResourceFinding({
+    code: 'parallel-gated-set',
+    severity: deletesAll ? 'critical' : 'warning',
+    headline: `the next rollout of ${name} can cause a quorum loss`,
+    summary: `StatefulSet ${name} has podManagementPolicy: Parallel, and the readiness of its pods depends on the quorum.`,
+    evidence: [
+      `statefulset/${name}: podManagementPolicy: Parallel`,
+      `Kubernetes 1.${minor ?? '?'}`,
+    ],
+    cause: deletesAll
+      ? 'During a rolling update of a Parallel StatefulSet, this Kubernetes version deletes all unavailable old pods at once.'
+      : 'During a rolling update of a Parallel StatefulSet, the controller deletes a healthy member while another one is outside the quorum. From Kubernetes 1.37, the controller deletes all unavailable members at once.',
+    remedy: `Turn off automatic updates: kubectl patch statefulset ${name} -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'. Then replace the pods with quorum-probe rollout statefulset/${name} (see deploy/ROLLOUT.md).`,
+  });
+}
+
+function checkMaxUnavailable({ set }: ClusterResources): KubernetesResourceProblem | null {
+  const maxUnavailable = set?.spec.updateStrategy?.rollingUpdate?.maxUnavailable ?? 1;
+  const count = resolvePodCount(maxUnavailable, set?.spec.replicas ?? 1, Math.floor);
+  if (set === null || count <= 1 || requiresManualPodReplacement(set)) return null;
+  const { name } = set.metadata;
+  return createResourceFinding({
+    code: 'roll-out-takes-several',
+    headline: `a rollout of ${name} may stop ${count} members at once`,
+    evidence: [
+      `statefulset/${name}: updateStrategy.rollingUpdate.maxUnavailable: ${maxUnavailable}`,
+    ],
+    cause: 'The ensemble can lose its quorum if several members are down at the same time.',
+    remedy:
+      'Set updateStrategy.rollingUpdate.maxUnavailable to 1 in the StatefulSet, or remove the field.',
+  });
+}
+
+/**
+ * Reports a missing headless Service, without which the pods of a StatefulSet have no DNS names.
+ */
+function checkServiceExists({ set, services }: ClusterResources): KubernetesResourceProblem | null {
+  const name = set?.spec.serviceName;
+  if (!name || !services || services.some(({ metadata }) => metadata.name === name)) return null;
+  return createResourceFinding({
+    code: 'service-missing',
+    headline: `the members' names do not resolve: there is no service ${name}`,
+    evidence: [`statefulset/${set.metadata.name}: serviceName: ${name}`],
+    cause:
+      "DNS publishes the names of a StatefulSet's pods under its Service, so the members cannot resolve each other without it.",
+    remedy: `Create a headless service ${name} (clusterIP: None, publishNotReadyAddresses: true) that selects the pods; a StatefulSet's serviceName cannot be changed later.`,
+  });
+}
+
+function checkPublishNotReadyAddresses({
+  set,
+  services,
+}: ClusterResources): KubernetesResourceProblem | null {
+  const service = services?.find(({ metadata }) => metadata.name === set?.spec.serviceName);
+  if (service === undefined || service.spec.publishNotReadyAddresses === true) return null;
+  const { name } = service.metadata;
+  return createResourceFinding({
+    code: 'service-hides-unready',
+    severity: 'info',
+    headline: `the Service ${name} does not publish DNS records for unready pods`,
+    evidence: [`service/${name}: publishNotReadyAddresses is not true`],
+    cause:
+      'DNS publishes only ready pods, but a member cannot become ready until the members can resolve each other.',
+    remedy: `Run kubectl patch service ${name} -p '{"spec":{"publishNotReadyAddresses":true}}', and add the field to your manifest.`,
+  });
+}
+
+/** The label that links an EndpointSlice to its Service (`discovery.k8s.io/v1`). */
+const SERVICE_LABEL = 'kubernetes.io/service-name';
+
+/** Reports running members whose address is not an endpoint of the headless Service. */
+function checkPublishedMembers({
+  set,
+  pods,
+  slices,
+}: ClusterResources): KubernetesResourceProblem | null {
+  const name = set?.spec.serviceName;
+  const own = (slices ?? []).filter(({ metadata }) => metadata.labels?.[SERVICE_LABEL] === name);
+  if (!name || own.length === 0) return null;
+  const published = own.flatMap(({ endpoints }) =>
+    (endpoints ?? []).flatMap(({ addresses }) => addresses ?? []),
+  );
+  const hidden = pods
+    .map(summarizePodStatus)
+    .filter(
+      ({ addresses: [first, ...more] }) =>
+        first && ![first, ...more].some((one) => published.includes(one)),
+    );
+  if (hidden.length === 0) return null;
+  return createResourceFinding({
+    code: 'service-without-member',
+    headline: `the endpoints of the Service ${name} do not include ${joinWithAnd(hidden.map((one) => one.name))}`,
+    evidence: hidden.map(
+      (one) => `${one.name}: ${one.addresses.join(', ')} is not an endpoint of ${name}`,
+    ),
+    cause:
+      'The DNS names of these pods do not resolve because the selector of the Service does not match them, or because it hides unready pods.',
+    remedy: `Compare the selector of the service ${name} with the labels of the pods, and set publishNotReadyAddresses: true on it.`,
+  });
+}
+
+function hasMeshSidecar(pod: PodObject): boolean {
+  return listLongRunningContainers(pod).some(({ name }) => ADMIN_PORT_BY_MESH_CONTAINER.has(name));
+}
+
+/** Reports pods that have no mesh sidecar although a policy requires mutual TLS. */
+function checkStrictMtls({ pods, policies }: ClusterResources): KubernetesResourceProblem | null {
+  const inside = pods.filter(hasMeshSidecar);
+  const outside = pods.filter((pod) => !hasMeshSidecar(pod));
+  const strict = policies?.find(
+    ({ spec }) =>
+      spec?.mtls?.mode === 'STRICT' &&
+      (!spec.selector?.matchLabels ||
+        inside.some(({ metadata }) =>
+          matchesSelector(spec.selector?.matchLabels, metadata.labels),
+        )),
+  );
+  if (strict === undefined || outside.length === 0) return null;
+  const names = joinWithAnd(outside.map(({ metadata }) => metadata.name));
+  return createResourceFinding({
+    code: 'strict-mtls-without-sidecar',
+    headline: `the mesh requires mutual TLS, but there is no mesh sidecar in ${names}`,
+    evidence: [`peerauthentication/${strict.metadata.name}: mtls.mode: STRICT`],
+    cause: 'The pod was created before sidecar injection was enabled, or it opts out of injection.',
+    remedy: `Recreate ${names}, one pod at a time. A new pod gets a sidecar if its namespace has the label istio-injection=enabled or istio.io/rev.`,
+  });
+}
+
+function checkDisruptionBudget({
+  set,
+  pods,
+  voters,
+  budgets,
+}: ClusterResources): KubernetesResourceProblem | null {
+  if (budgets === null) return null;
+  const [budget] = findBudgetsOfPod(budgets, pods[0]);
+  if (budget === undefined) {
+    return createResourceFinding({
+      code: 'no-disruption-budget',
+      severity: 'info',
+      headline: `no PodDisruptionBudget selects the pods of ${set === null ? 'this ensemble' : `statefulset/${set.metadata.name}`}`,
+      evidence: [],
+      cause: 'Draining a node may evict several members at once.',
+      remedy: 'Create a PodDisruptionBudget with maxUnavailable: 1.',
+    });
+  }
+  const { metadata } = budget;
+  const toleratedFailures = voters === null ? Infinity : Math.floor((voters - 1) / 2);
+  const evictable = countEvictablePods(budget, set?.spec.replicas ?? pods.length);
+  if (evictable <= toleratedFailures) return null;
+  return createResourceFinding({
+    code: 'disruption-budget-too-wide',
+    headline: `the PodDisruptionBudget ${metadata.name} allows ${evictable} members to be evicted, but the quorum tolerates the loss of only ${toleratedFailures}`,
+    evidence: [`poddisruptionbudget/${metadata.name}: ${formatBudgetLimit(budget)}`],
+    cause: 'Draining a node can cause a quorum loss.',
+    remedy: 'Set maxUnavailable: 1 in the PodDisruptionBudget, and remove any minAvailable.',
+  });
+}

@@ -1,0 +1,92 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { createKubectl } from '../kubernetes/kubectl.ts';
+import {
+  analyzeEnsemble,
+  type EnsembleAnalysis,
+  type ParsedEnsembleData,
+} from './analyze/analyze.ts';
+import {
+  applyDetectionOverrides,
+  collectEnsembleData,
+  type DataCollectionOptions,
+} from './collect/collect.ts';
+import type { CollectedEnsembleData } from './collect/collection.ts';
+import { resolveProfile } from './collect/detect-profile.ts';
+import {
+  type EnsembleKubernetesObjects,
+  fetchEnsembleKubernetesObjects,
+} from './collect/locate.ts';
+import type { DataCollectionDependencies } from './collect/read-pod.ts';
+import { parseCollectedData } from './decode.ts';
+import { addLogsAndEvents } from './logs-and-events.ts';
+import { type DetectionOverrides, formatTarget } from './request.ts';
+
+/** The current state of an ensemble: its Kubernetes objects, the collected data and their analysis. */
+export interface EnsembleInspectionResult extends EnsembleAnalysis {
+  readonly located: EnsembleKubernetesObjects;
+  readonly collection: CollectedEnsembleData;
+  readonly parsed: ParsedEnsembleData;
+}
+
+/**
+ * The maximum number of kubectl processes that run in parallel. Each process mostly waits for the
+ * network, but takes about 60 MB of memory.
+ */
+const MAX_KUBECTL_PROCESSES = 12;
+
+/**
+ * Collects data from an ensemble's pods through kubectl and diagnoses the ensemble. Rejects with a
+ * UsageError if the pods cannot be found, or if it is unknown which system they run.
+ */
+export async function inspectEnsemble(
+  request: DataCollectionOptions,
+  dependencies: DataCollectionDependencies,
+): Promise<EnsembleInspectionResult> {
+  const { target, overrides } = request;
+  dependencies.onProgress(`looking up ${formatTarget(target)}`);
+  const located = await fetchEnsembleKubernetesObjects(dependencies.kubectl, target);
+  const collection = applyDetectionOverrides(
+    await collectEnsembleData(located, request, dependencies),
+    overrides,
+  );
+  const inspection = { located, collection, ...analyzeCollectedData(collection, overrides) };
+  const { diagnosis } = inspection;
+  if (!request.explain || diagnosis.health === 'healthy') return inspection;
+  dependencies.onProgress('reading logs and events');
+  const suspects = diagnosis.members
+    .filter(({ report }) => report?.inQuorum !== true || report.verdict === 'broken')
+    .map(({ name }) => name);
+  const profile = resolveProfile(collection.profile, overrides);
+  const explained = await addLogsAndEvents(
+    dependencies.kubectl,
+    inspection,
+    profile,
+    new Set(suspects),
+  );
+  return { located, collection: explained, ...analyzeCollectedData(explained, overrides) };
+}
+
+export function analyzeCollectedData(
+  collection: CollectedEnsembleData,
+  overrides: DetectionOverrides,
+): EnsembleAnalysis & { readonly parsed: ParsedEnsembleData } {
+  const parsed = parseCollectedData(collection, overrides);
+  return { ...analyzeEnsemble(parsed), parsed };
+}
+
+/**
+ * Creates the production dependencies for collecting data: the kubectl on the PATH and the real
+ * clocks. The caller must call `kubectl.end()` to kill any remaining kubectl processes.
+ */
+export function createDataCollectionDependencies(
+  flags: readonly string[],
+  onProgress: (text: string) => void,
+): DataCollectionDependencies {
+  return {
+    kubectl: createKubectl({ program: 'kubectl', flags, concurrency: MAX_KUBECTL_PROCESSES }),
+    clock: () => performance.now(),
+    wallClock: () => new Date(),
+    delay: (ms) => delay(ms),
+    onProgress,
+  };
+}

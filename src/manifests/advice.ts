@@ -1,0 +1,262 @@
+import * as z from 'zod';
+import { getBuiltInProfile } from '../config/values.ts';
+import type { ContainerObject } from '../kubernetes/objects.ts';
+import {
+  hasParallelPodManagement,
+  requiresManualPodReplacement,
+} from '../kubernetes/stateful-set.ts';
+import { needsMajority } from '../model/profile.ts';
+import { listMissingConfigMaps, type Manifests } from './declared-config.ts';
+import {
+  findServerContainer,
+  formatObjectName,
+  isSameNamespace,
+  listAppContainers,
+  type StatefulSet,
+} from './manifest.ts';
+import { suggestConnectRetryEnvoyFilter } from './mesh.ts';
+import { warnAboutBlockingNetworkPolicies } from './network-policy.ts';
+import {
+  getHealthCheckPort,
+  SERVER_CREDENTIALS_SECRET_KEY,
+  SIDECAR_HTTP_PORT,
+  type SidecarPlan,
+  WEB_CONFIG_SECRET_KEYS,
+} from './sidecar.ts';
+import { formatRolloutCommand } from './update-strategy.ts';
+
+/**
+ * A warning that `inject` prints for the user, or `false` or `null` if the warning does not apply.
+ */
+type Advice = string | false | null;
+
+/**
+ * Lists the warnings that `inject` prints about settings that the user should change or check.
+ * `set` is the StatefulSet before the quorum-probe sidecar is added.
+ */
+export function listInjectionWarnings(
+  set: StatefulSet,
+  plan: SidecarPlan,
+  switchesToOnDelete: boolean,
+  manifests: Manifests,
+): readonly string[] {
+  const { objects, networkPolicies } = manifests;
+  return [
+    ...adviseOnService(set, plan, manifests),
+    ...adviseOnRollout(set, plan, switchesToOnDelete),
+    ...warnAboutBlockingNetworkPolicies(set, plan, networkPolicies),
+    adviseOnConfigMaps(set, plan, manifests),
+    adviseOnKustomizeNames(objects),
+    adviseOnAutoscaler(set, objects),
+    adviseOnNonVotingReplicas(plan),
+    ...adviseOnPorts(set, plan),
+    ...adviseOnUids(set, plan),
+    ...adviseOnServerContainer(set, plan),
+    suggestConnectRetryEnvoyFilter(set, plan, objects),
+    ...listSidecarPrerequisiteWarnings(plan),
+  ].filter((line) => typeof line === 'string');
+}
+
+function adviseOnService(
+  set: StatefulSet,
+  { gate }: SidecarPlan,
+  { services }: Manifests,
+): readonly Advice[] {
+  const { serviceName } = set.spec;
+  if (!serviceName) {
+    return [
+      'the StatefulSet has no serviceName, so its pods have no DNS names. Set serviceName to a headless Service',
+    ];
+  }
+  const service = services.find(
+    (candidate) => candidate.metadata.name === serviceName && isSameNamespace(candidate, set),
+  );
+  const consequence = `Otherwise DNS does not resolve the name of an unready pod, so the other members cannot connect to that pod${gate ? '. With --gate, no pod would ever become ready' : ''}`;
+  if (!service) {
+    return [
+      `Service ${serviceName} is not in the input. Make sure that it is headless and has publishNotReadyAddresses: true. ${consequence}`,
+    ];
+  }
+  const title = formatObjectName(service);
+  return [
+    service.spec.clusterIP !== 'None' &&
+      `${title} is not headless, so the pods have no DNS names. Set clusterIP: None`,
+    service.spec.publishNotReadyAddresses !== true &&
+      `${title} should have publishNotReadyAddresses: true. ${consequence}`,
+  ];
+}
+
+function adviseOnRollout(
+  set: StatefulSet,
+  { gate, profile }: SidecarPlan,
+  switchesToOnDelete: boolean,
+): readonly Advice[] {
+  if (switchesToOnDelete) {
+    return [
+      gate &&
+        hasParallelPodManagement(set) &&
+        'inject set updateStrategy: OnDelete, because with --gate and podManagementPolicy: Parallel a rolling update can replace all pods at once',
+    ];
+  }
+  const { maxUnavailable, partition } = set.spec.updateStrategy?.rollingUpdate ?? {};
+  return [
+    (maxUnavailable ?? 1) !== 1 &&
+      `rollingUpdate.maxUnavailable: ${maxUnavailable} lets a rollout stop several members at once. Set it to 1`,
+    Boolean(partition) &&
+      `rollingUpdate.partition: ${partition} keeps that many pods on the old template, so they do not get the quorum-probe sidecar until you lower the partition`,
+    !gate && hasMajority(profile) && warnAboutUnsafeRollingUpdate(set),
+  ];
+}
+
+/**
+ * Returns a warning that applying the manifest starts a rolling update, which can stop the next pod
+ * before the previous one has rejoined the quorum. Returns `null` if pods are replaced manually or
+ * there is at most one replica.
+ */
+export function warnAboutUnsafeRollingUpdate(set: StatefulSet): string | null {
+  if (requiresManualPodReplacement(set) || (set.spec.replicas ?? 1) <= 1) return null;
+  return `if the StatefulSet is already running, applying this replaces its pods without waiting for the quorum. To replace them safely, add --on-delete, apply the result, and run: ${formatRolloutCommand(set)}`;
+}
+
+function hasMajority(profile: string): boolean {
+  return needsMajority(getBuiltInProfile(profile).quorum);
+}
+
+function adviseOnConfigMaps(set: StatefulSet, plan: SidecarPlan, manifests: Manifests): Advice {
+  const missing = listMissingConfigMaps(set, manifests);
+  return (
+    missing.length > 0 &&
+    plan.overrides.QUORUM_PROBE_MEMBERS === undefined &&
+    `ConfigMap ${missing.join(', ')} is not in the input manifests. If the ConfigMap configures the server's member list or ports, add it to the input, or set --members and --ports`
+  );
+}
+
+const kustomizationSchema = z.object({
+  namePrefix: z.string().optional().catch(undefined),
+  nameSuffix: z.string().optional().catch(undefined),
+});
+
+function adviseOnKustomizeNames(objects: readonly unknown[]): Advice {
+  const [rename] = objects.flatMap((object) =>
+    Object.entries(kustomizationSchema.safeParse(object).data ?? {}).filter(([, value]) => value),
+  );
+  return (
+    rename !== undefined &&
+    `the kustomization sets ${rename.join(': ')}, which renames the Service but does not update the Service name in the sidecar's environment variables. Run inject on the output of kustomize build instead`
+  );
+}
+
+const autoscalerSchema = z.object({
+  kind: z.literal('HorizontalPodAutoscaler'),
+  metadata: z.object({ name: z.string() }),
+  spec: z.object({
+    scaleTargetRef: z.object({ kind: z.literal('StatefulSet'), name: z.string() }),
+  }),
+});
+
+function adviseOnAutoscaler(set: StatefulSet, objects: readonly unknown[]): Advice {
+  const autoscaler = objects
+    .map((object) => autoscalerSchema.safeParse(object).data)
+    .find((candidate) => candidate?.spec.scaleTargetRef.name === set.metadata.name);
+  return (
+    autoscaler !== undefined &&
+    `${autoscaler.kind} ${autoscaler.metadata.name} scales this StatefulSet without updating the configured member list, so quorum-probe will report added pods as not-a-member. Disable autoscaling for this StatefulSet`
+  );
+}
+
+/**
+ * Warns that the sidecar may count non-voting replicas as voters. In some systems only the current
+ * masters vote, and a manifest cannot show which pods those are.
+ */
+function adviseOnNonVotingReplicas({ profile, ask, overrides }: SidecarPlan): Advice {
+  const { quorum, title } = getBuiltInProfile(profile);
+  const hasMovingVotes = quorum.kind === 'pairwise' && quorum.voters === 'moving';
+  if (!hasMovingVotes || overrides.QUORUM_PROBE_OBSERVERS !== undefined) return null;
+  return ask.includes('server')
+    ? `only masters vote in ${title}, and replicas have no vote, so the sidecar queries the server for the current masters. If the server requires a password or TLS, add --server-client-secret. If the query fails, the sidecar counts every pod that is not listed in --observers as a voting member`
+    : `only masters vote in ${title}, but the sidecar will count every pod toward the quorum. Add --ask=server so that the sidecar queries the server for the current masters, or list the non-voting replicas in --observers`;
+}
+
+function adviseOnPorts(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
+  const probePorts = [SIDECAR_HTTP_PORT, getHealthCheckPort(plan)];
+  return [
+    set.spec.template.spec.hostNetwork === true &&
+      `the pod template has hostNetwork: true, so the quorum-probe sidecar sees the sockets of the whole node and occupies the node's port ${SIDECAR_HTTP_PORT}. Set hostNetwork: false`,
+    ...listAppContainers(set).flatMap(({ name, ports }) =>
+      (ports ?? []).map(
+        ({ containerPort: port }) =>
+          probePorts.includes(port) &&
+          `container ${name} also declares port ${port}, on which the quorum-probe sidecar listens. Change the container's port, or change the sidecar's port with ${port === SIDECAR_HTTP_PORT ? 'QUORUM_PROBE_LISTEN' : '--listen-health'}`,
+      ),
+    ),
+  ];
+}
+
+function adviseOnUids(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
+  const podUid = set.spec.template.spec.securityContext?.runAsUser ?? null;
+  const getUid = (container: ContainerObject) => container.securityContext?.runAsUser ?? podUid;
+  const containers = listAppContainers(set);
+  const uids = new Set(containers.map(getUid));
+  const [uid = null] = uids;
+  const sameAsProbe = containers.find(
+    (container) => plan.uid !== null && getUid(container) === plan.uid,
+  );
+  return [
+    sameAsProbe !== undefined &&
+      `container ${sameAsProbe.name} and the quorum-probe sidecar both run as uid ${plan.uid}, so quorum-probe cannot tell which of them owns a socket. Set a different uid for the sidecar with --run-as-user`,
+    containers.length > 1 &&
+      uids.size === 1 &&
+      uid !== null &&
+      `containers ${containers.map(({ name }) => name).join(', ')} all run as uid ${uid}, so quorum-probe cannot tell which container owns a socket. Set a different runAsUser for the server container`,
+  ];
+}
+
+/**
+ * Warns about settings that make `--gate` or `--hold` less effective. For example, the server
+ * container may already have a readinessProbe or a preStop hook, which `inject` does not replace.
+ */
+function adviseOnServerContainer(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
+  const { gate, hold, ask, profile } = plan;
+  const server = findServerContainer(set, profile);
+  const port = getHealthCheckPort(plan);
+  const request = server?.readinessProbe?.httpGet;
+  const usesProbe = request?.path === '/readyz' && request.port === port;
+  return [
+    gate &&
+      Boolean(server?.readinessProbe) &&
+      !usesProbe &&
+      `container ${server?.name} already has a readinessProbe, which inject did not change. If only that container restarts, the pod can be ready without a quorum for up to 6 s. To prevent that, change the readinessProbe to GET /readyz on port ${port}`,
+    hold &&
+      server?.lifecycle?.preStop !== undefined &&
+      `container ${server.name} already has a preStop hook, which inject did not change. For --hold to delay the shutdown until the quorum is safe, make that hook first request http://127.0.0.1:${port}/stop-allowed?wait=60s`,
+    hold &&
+      !ask.includes('peers') &&
+      '--hold can delay the shutdown only of a leader or of a member that connects to all other members, because the sidecars do not query each other. Add peers to --ask so that every member is protected',
+    hold &&
+      !hasMajority(profile) &&
+      `--hold will never delay a pod's shutdown, because ${profile} does not need a majority of its members to stay available`,
+  ];
+}
+
+/**
+ * Returns reminders about what the quorum-probe sidecar needs in order to start: the files in its
+ * Secrets, and an image in a registry.
+ */
+export function listSidecarPrerequisiteWarnings({
+  webConfigSecret,
+  serverClientSecret,
+  ask,
+  image,
+}: SidecarPlan): readonly Advice[] {
+  const webFiles = ask.includes('peers')
+    ? `${WEB_CONFIG_SECRET_KEYS.web} and ${WEB_CONFIG_SECRET_KEYS.peers}`
+    : WEB_CONFIG_SECRET_KEYS.web;
+  return [
+    webConfigSecret !== null &&
+      `Secret ${webConfigSecret} must contain ${webFiles} and the files referenced there, such as certificates. Otherwise the sidecar does not start. Prometheus needs matching TLS settings and credentials to scrape port ${SIDECAR_HTTP_PORT}`,
+    serverClientSecret !== null &&
+      `Secret ${serverClientSecret} must contain ${SERVER_CREDENTIALS_SECRET_KEY} and the files referenced there, such as certificates. Otherwise the sidecar does not start`,
+    !image.includes('/') &&
+      `the sidecar image ${image} has no registry in its name, so the nodes may fail to pull it. Push the image to your registry and set --image to its full name`,
+  ];
+}

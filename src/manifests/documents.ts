@@ -1,0 +1,173 @@
+import { Lexer } from 'yaml';
+import * as z from 'zod';
+import { describeCopyPasteError } from '../config/config-file.ts';
+import { UsageError } from '../config/usage-error.ts';
+import { getErrorMessage } from '../model/errors.ts';
+import { formatObjectName, parseStatefulSet, type StatefulSet } from './manifest.ts';
+import { parseYamlSource, type YamlPath } from './yaml/source.ts';
+
+/** One YAML document of the input. Concatenating the texts of all documents gives the input. */
+export interface ManifestDocument {
+  readonly text: string;
+  /** The document itself if it is a StatefulSet, or the StatefulSets among the items of a List. */
+  readonly sets: readonly StatefulSetInDocument[];
+  /** All objects in the document, with Lists flattened. */
+  readonly objects: readonly unknown[];
+}
+
+/** A StatefulSet and its position in a document. */
+export interface StatefulSetInDocument {
+  readonly path: YamlPath;
+  readonly set: StatefulSet;
+}
+
+/**
+ * Splits YAML or JSON input into documents and parses them one at a time. Throws a UsageError that
+ * names the line of a syntax error, or of a document that does not fit into a heap of `heapBytes`.
+ */
+export function parseManifests(
+  text: string,
+  source: string,
+  heapBytes: number,
+): readonly ManifestDocument[] {
+  checkInputSize(text, source, heapBytes);
+  return splitDocuments(text).map(({ text: documentText, line }) => {
+    const objects = flattenLists(parseValue(documentText, line, text, source), []);
+    return {
+      text: documentText,
+      sets: objects.flatMap(({ path, value }) => {
+        const set = parseStatefulSet(value);
+        return set === null ? [] : [{ path, set }];
+      }),
+      objects: objects.map(({ value }) => value),
+    };
+  });
+}
+
+/** Splits the input at `---` and `...`, and returns each document with its first line number. */
+function splitDocuments(text: string): readonly { readonly text: string; readonly line: number }[] {
+  let line = 1;
+  // A directive such as %YAML belongs to the document that follows it.
+  return text.split(/^(?=---(?:\s|$))(?<!^%[^\n]*\n)|(?<=^\.{3}\r?\n)/m).map((documentText) => {
+    const begin = line;
+    line += countLineBreaks(documentText, documentText.length);
+    return { text: documentText, line: begin };
+  });
+}
+
+function countLineBreaks(text: string, end: number): number {
+  return text.slice(0, end).split('\n').length - 1;
+}
+
+/** Parses one document. `stream` is the whole input, which error messages refer to. */
+function parseValue(documentText: string, line: number, stream: string, source: string): unknown {
+  const { document } = parseYamlSource(documentText);
+  const [error] = document.errors;
+  if (error !== undefined) {
+    const pasted = describeCopyPasteError(stream);
+    if (pasted !== null) throw new UsageError(`${source}: ${pasted}`);
+    const at = line + countLineBreaks(documentText, error.pos[0]);
+    throw new UsageError(
+      `${source} is not YAML or JSON: ${error.message} at line ${at}; inject needs rendered manifests, such as the output of helm template`,
+    );
+  }
+  try {
+    return document.toJS();
+  } catch (fault) {
+    // The parser throws if an alias is undefined or if aliases expand exponentially.
+    const reason = getErrorMessage(fault);
+    throw new UsageError(
+      `${source} cannot be read as YAML: ${reason}; inject needs rendered manifests, such as the output of helm template`,
+    );
+  }
+}
+
+const list = z.object({ kind: z.string().endsWith('List'), items: z.array(z.unknown()) });
+
+/**
+ * Returns the Kubernetes objects in a YAML document, each with its path in the document. A `kind:
+ * List` object is replaced by its items.
+ */
+function flattenLists(
+  value: unknown,
+  path: YamlPath,
+): readonly { readonly path: YamlPath; readonly value: unknown }[] {
+  const { data } = list.safeParse(value);
+  if (data === undefined) return [{ path, value }];
+  return data.items.flatMap((item, index) => flattenLists(item, [...path, 'items', index]));
+}
+
+/**
+ * Parses a YAML document after `inject` has edited its text. If the edit made the YAML invalid,
+ * this function throws a UsageError that names the StatefulSets in `sets`.
+ */
+export function parseEditedDocument(text: string, sets: readonly StatefulSetInDocument[]): unknown {
+  const { document } = parseYamlSource(text);
+  if (document.errors.length > 0) throw createUneditableManifestError(sets);
+  try {
+    return document.toJS();
+  } catch {
+    throw createUneditableManifestError(sets);
+  }
+}
+
+/** Reads StatefulSets again from an edited document, and pairs each with its previous state. */
+export function reparseStatefulSets<Previous extends StatefulSetInDocument>(
+  text: string,
+  sets: readonly Previous[],
+): readonly (StatefulSetInDocument & { readonly previous: Previous })[] {
+  const objects = flattenLists(parseEditedDocument(text, sets), []);
+  const byPath = new Map(objects.map(({ path, value }) => [path.join('.'), value]));
+  return sets.map((previous) => {
+    const set = parseStatefulSet(byPath.get(previous.path.join('.')));
+    if (set === null) throw createUneditableManifestError([previous]);
+    return { path: previous.path, set, previous };
+  });
+}
+
+export function createUneditableManifestError(sets: readonly StatefulSetInDocument[]): UsageError {
+  const names = sets.map(({ set }) => formatObjectName(set)).join(', ');
+  return new UsageError(
+    `${names}: the manifest has YAML syntax or a field type that inject cannot edit in place; normalize it first with kubectl create --dry-run=client -o yaml -f FILE`,
+  );
+}
+
+/**
+ * The estimated heap usage per character of input. The estimate allows for the input, the output
+ * and intermediate copies being in memory at the same time.
+ */
+const BYTES_PER_CHARACTER = 16;
+/**
+ * The estimated heap usage per YAML token while a document is parsed. Each key, value, comment,
+ * indentation, punctuation mark and line break is a token. The worst case is a JSON List of many
+ * small objects.
+ */
+const BYTES_PER_TOKEN = 1024;
+
+/**
+ * Throws a UsageError if parsing the manifests would need more than `heapBytes` of memory, so that
+ * the user gets an explanation instead of an out-of-memory crash. The check counts YAML tokens
+ * without storing them.
+ */
+export function checkInputSize(text: string, source: string, heapBytes: number): void {
+  const maxCharacters = Math.floor(heapBytes / BYTES_PER_CHARACTER);
+  const maxTokens = Math.floor(heapBytes / BYTES_PER_TOKEN);
+  const createSizeError = (problem: string): UsageError =>
+    new UsageError(
+      `${problem}; split the input into smaller files, or run inject with more memory: node --max-old-space-size=1024 PATH/main.js inject`,
+    );
+  if (text.length > maxCharacters) {
+    throw createSizeError(
+      `${source} has ${text.length} characters, but only ${maxCharacters} fit within the Node.js heap limit`,
+    );
+  }
+  for (const { text: documentText, line } of splitDocuments(text)) {
+    const tokens = new Lexer().lex(documentText);
+    for (let count = 0; !tokens.next().done; count += 1) {
+      if (count < maxTokens) continue;
+      throw createSizeError(
+        `${source}: the document at line ${line} has more than ${maxTokens} tokens of YAML or JSON and is too large to parse within the Node.js heap limit`,
+      );
+    }
+  }
+}

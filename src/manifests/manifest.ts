@@ -1,0 +1,86 @@
+import * as z from 'zod';
+import {
+  type ContainerObject,
+  parseStatefulSetManifests,
+  type ServiceObject,
+  type StatefulSetManifest,
+} from '../kubernetes/objects.ts';
+import { isQuorumProbeContainer, summarizeContainer } from '../kubernetes/pods.ts';
+import { isContainerRunningSystem } from '../profiles/detect.ts';
+
+/** A StatefulSet manifest whose pod template defines containers, as opposed to a partial patch. */
+export type StatefulSet = StatefulSetManifest;
+
+/**
+ * Parses a value as a StatefulSet with containers. Returns `null` for any other object, including a
+ * patch for a StatefulSet.
+ */
+export function parseStatefulSet(value: unknown): StatefulSet | null {
+  return parseStatefulSetManifests([value])[0] ?? null;
+}
+
+const invalidReplicasSchema = z.object({
+  apiVersion: z.string().startsWith('apps/'),
+  kind: z.literal('StatefulSet'),
+  metadata: z.object({ name: z.string() }),
+  // An object is accepted because YAML parses an unrendered Helm expression, such as `{{
+  // .Values.replicas }}`, as a mapping.
+  spec: z.looseObject({ replicas: z.union([z.string(), z.looseObject({})]) }),
+});
+
+/** Finds the StatefulSets whose `replicas` is not a number, and explains how to fix each. */
+export function findStatefulSetsWithInvalidReplicas(
+  objects: readonly unknown[],
+): readonly { readonly name: string; readonly why: string }[] {
+  return objects.flatMap((value) => {
+    const { data } = invalidReplicasSchema.safeParse(value);
+    if (data === undefined) return [];
+    const { replicas } = data.spec;
+    const text = typeof replicas === 'string' ? JSON.stringify(replicas) : 'a template';
+    const why = /^"\d+"$/.test(text)
+      ? `replicas is the string ${text}, which Kubernetes rejects; write the number without quotation marks`
+      : `replicas is ${text} instead of a number; render the manifest first`;
+    return [{ name: data.metadata.name, why }];
+  });
+}
+
+/** Whether two objects are in the same namespace. An object without a namespace matches any. */
+export function isSameNamespace(
+  { metadata: { namespace: one } }: Pick<StatefulSet, 'metadata'>,
+  { metadata: { namespace: other } }: Pick<StatefulSet, 'metadata'>,
+): boolean {
+  return !one || !other || one === other;
+}
+
+/** Lists the containers of the pod template, except the quorum-probe sidecar. */
+export function listAppContainers({ spec }: StatefulSet): ContainerObject[] {
+  return spec.template.spec.containers.filter((one) => !isQuorumProbeContainer(one));
+}
+
+/**
+ * Lists the quorum-probe containers of the pod template, including native sidecars in
+ * `initContainers`.
+ */
+export function listQuorumProbeContainers({ spec: { template } }: StatefulSet): ContainerObject[] {
+  const { containers, initContainers } = template.spec;
+  return [...(initContainers ?? []), ...containers].filter(isQuorumProbeContainer);
+}
+
+/**
+ * Finds the container that runs the clustered service named by `profile`. Returns the first
+ * application container if none matches.
+ */
+export function findServerContainer(set: StatefulSet, profile: string): ContainerObject | null {
+  const containers = listAppContainers(set);
+  const runsSystem = (one: ContainerObject) =>
+    isContainerRunningSystem(profile, summarizeContainer(one));
+  return containers.find(runsSystem) ?? containers[0] ?? null;
+}
+
+/** Formats an object as `Kind namespace/name` for messages. */
+export function formatObjectName({
+  kind,
+  metadata: { name, namespace },
+}: StatefulSet | ServiceObject): string {
+  return `${kind} ${namespace ? `${namespace}/` : ''}${name}`;
+}

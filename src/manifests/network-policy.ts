@@ -1,0 +1,146 @@
+/**
+ * Finds NetworkPolicies in the input manifests that block the HTTP port of the quorum-probe
+ * sidecar.
+ */
+import * as z from 'zod';
+import { labelSelectorSchema, matchesLabelSelector } from '../kubernetes/label-selector.ts';
+import { CONTAINER_NAME } from '../kubernetes/pods.ts';
+import { isSameNamespace, type StatefulSet } from './manifest.ts';
+import { SIDECAR_HTTP_PORT, SIDECAR_POD_LABEL, type SidecarPlan } from './sidecar.ts';
+
+const peerSchema = z.object({
+  podSelector: labelSelectorSchema,
+  namespaceSelector: labelSelectorSchema,
+  ipBlock: z.unknown().optional(),
+});
+
+const portSchema = z.object({
+  protocol: z.string().nullish(),
+  port: z.union([z.number(), z.string()]).nullish(),
+  endPort: z.number().nullish(),
+});
+
+const ruleSchema = z.object({
+  ports: z.array(portSchema).nullish(),
+  from: z.array(peerSchema).nullish(),
+  to: z.array(peerSchema).nullish(),
+});
+
+const policySchema = z.object({
+  apiVersion: z.literal('networking.k8s.io/v1'),
+  kind: z.literal('NetworkPolicy'),
+  metadata: z.object({ name: z.string(), namespace: z.string().nullish() }),
+  spec: z.object({
+    podSelector: labelSelectorSchema,
+    policyTypes: z.array(z.string()).nullish(),
+    ingress: z.array(ruleSchema).nullish(),
+    egress: z.array(ruleSchema).nullish(),
+  }),
+});
+
+export type NetworkPolicy = z.infer<typeof policySchema>;
+type Rule = z.infer<typeof ruleSchema>;
+type Direction = 'Ingress' | 'Egress';
+
+export function parseNetworkPolicies(objects: readonly unknown[]): readonly NetworkPolicy[] {
+  return objects.flatMap((object) => policySchema.safeParse(object).data ?? []);
+}
+
+/**
+ * Warns if NetworkPolicies keep Prometheus or the other members' sidecars from reaching the
+ * quorum-probe sidecar.
+ */
+export function warnAboutBlockingNetworkPolicies(
+  set: StatefulSet,
+  plan: SidecarPlan,
+  allPolicies: readonly NetworkPolicy[],
+): readonly string[] {
+  const policies = allPolicies.filter(
+    (policy) =>
+      isSameNamespace(policy, set) &&
+      matchesLabelSelector(policy.spec.podSelector, getPodLabels(set)),
+  );
+  // Policies are additive: traffic is blocked if some policy isolates the pod and no rule allows it.
+  const findBlocking = (direction: Direction, allows: (rule: Rule) => boolean) => {
+    const isolating = policies.filter((policy) => isolates(policy, direction));
+    const rules = isolating.flatMap(
+      ({ spec }) => (direction === 'Ingress' ? spec.ingress : spec.egress) ?? [],
+    );
+    return rules.some(allows) ? [] : isolating;
+  };
+  const findBlockingPeers = (direction: Direction) =>
+    findBlocking(direction, (rule) => allowsProbePort(rule) && allowsMembers(rule, set));
+  const directions = (['Ingress', 'Egress'] as const).filter(
+    (direction) => findBlockingPeers(direction).length > 0,
+  );
+  const blockingScrapes = findBlocking('Ingress', allowsProbePort);
+  return [
+    plan.ask.includes('peers') &&
+      directions.length > 0 &&
+      `NetworkPolicy ${formatNames(directions.flatMap(findBlockingPeers))} blocks port ${SIDECAR_HTTP_PORT} between the members, so their quorum-probe sidecars cannot query each other. To allow that, run: echo '${JSON.stringify(buildPeerPolicy(set, directions))}' | kubectl apply -f -`,
+    blockingScrapes.length > 0 &&
+      `NetworkPolicy ${formatNames(blockingScrapes)} does not open port ${SIDECAR_HTTP_PORT}, so Prometheus cannot scrape the quorum-probe sidecar. Add the port to the ingress rules, or set networkPolicy.enabled in the quorum-probe chart`,
+  ].filter((line) => line !== false);
+}
+
+function formatNames(policies: readonly NetworkPolicy[]): string {
+  return [...new Set(policies.map(({ metadata }) => metadata.name))].join(', ');
+}
+
+function getPodLabels({ spec }: StatefulSet): Readonly<Record<string, unknown>> {
+  return { ...spec.template.metadata?.labels, [SIDECAR_POD_LABEL.key]: SIDECAR_POD_LABEL.value };
+}
+
+function isolates({ spec }: NetworkPolicy, direction: Direction): boolean {
+  if (spec.policyTypes?.length) return spec.policyTypes.includes(direction);
+  return direction === 'Ingress' || Boolean(spec.egress?.length);
+}
+
+function allowsProbePort({ ports }: Rule): boolean {
+  if (!ports?.length) return true;
+  return ports.some(({ protocol, port, endPort }) => {
+    if ((protocol ?? 'TCP') !== 'TCP') return false;
+    if (typeof port === 'number')
+      return port <= SIDECAR_HTTP_PORT && SIDECAR_HTTP_PORT <= (endPort ?? port);
+    return !port || port === CONTAINER_NAME;
+  });
+}
+
+/**
+ * Returns true if a NetworkPolicy rule allows traffic from or to the StatefulSet's own pods. An
+ * `ipBlock` does not count, because network plugins differ in whether they apply it to pods.
+ */
+function allowsMembers({ from, to }: Rule, set: StatefulSet): boolean {
+  const peers = from ?? to;
+  if (!peers?.length) return true;
+  const namespaceLabels = { 'kubernetes.io/metadata.name': set.metadata.namespace };
+  return peers.some(
+    ({ podSelector, namespaceSelector, ipBlock }) =>
+      !ipBlock &&
+      matchesLabelSelector(podSelector, getPodLabels(set)) &&
+      matchesLabelSelector(namespaceSelector, namespaceLabels),
+  );
+}
+
+/**
+ * Builds a NetworkPolicy that lets the quorum-probe sidecars reach each other. The caller must pass
+ * only directions (Ingress or Egress) that are already restricted. In an unrestricted direction,
+ * the new policy would block all other traffic.
+ */
+function buildPeerPolicy(set: StatefulSet, directions: readonly Direction[]): object {
+  const { name, namespace } = set.metadata;
+  const probeLabel = { [SIDECAR_POD_LABEL.key]: SIDECAR_POD_LABEL.value };
+  const peers = [{ podSelector: { matchLabels: probeLabel } }];
+  const ports = [{ port: SIDECAR_HTTP_PORT }];
+  return {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata: { name: `${name}-${CONTAINER_NAME}`, namespace: namespace || undefined },
+    spec: {
+      podSelector: set.spec.selector ?? { matchLabels: getPodLabels(set) },
+      policyTypes: directions,
+      ingress: directions.includes('Ingress') ? [{ from: peers, ports }] : undefined,
+      egress: directions.includes('Egress') ? [{ to: peers, ports }] : undefined,
+    },
+  };
+}

@@ -1,0 +1,268 @@
+import { Document } from 'yaml';
+import * as z from 'zod';
+import { UsageError } from '../config/usage-error.ts';
+import { CONTAINER_NAME } from '../kubernetes/pods.ts';
+import { formatPorts } from '../profiles/index.ts';
+import {
+  type CustomResource,
+  OPERATORS,
+  type OperatorKind,
+  UNSUPPORTED_OPERATOR_KINDS,
+} from '../profiles/operators.ts';
+import { listSidecarPrerequisiteWarnings } from './advice.ts';
+import type { AddSidecarOptions } from './options.ts';
+import { resolveSidecarSettings } from './plan.ts';
+import {
+  buildSidecarContainer,
+  buildVolumes,
+  type EnvOverrides,
+  type Json,
+  type JsonObject,
+  SIDECAR_HTTP_PORT,
+  SIDECAR_POD_LABEL,
+  SIDECAR_RESOURCES,
+  SIDECAR_USER_ID,
+  type SidecarPlan,
+} from './sidecar.ts';
+
+const resourceSchema = z.looseObject({
+  // Requiring a dot selects custom resources, because their API group is a domain name. It excludes
+  // `apps/v1` and `v1`.
+  apiVersion: z.string().includes('.'),
+  kind: z.string(),
+  metadata: z.looseObject({ name: z.string(), namespace: z.string().nullish() }),
+});
+
+function listCustomResources(objects: readonly unknown[]): readonly CustomResource[] {
+  return objects.flatMap((value) => {
+    const { data } = resourceSchema.safeParse(value);
+    if (data === undefined) return [];
+    const { apiVersion, kind, metadata } = data;
+    const [group = ''] = apiVersion.split('/');
+    return [{ group, kind, name: metadata.name, namespace: metadata.namespace ?? null, value }];
+  });
+}
+
+function findOperator(resource: CustomResource): OperatorKind | undefined {
+  return OPERATORS.find(
+    ({ group, kind, appliesTo }) =>
+      group === resource.group && kind === resource.kind && appliesTo?.(resource) !== false,
+  );
+}
+
+/**
+ * Maps each resource kind that only refers to templates, such as a Flux HelmRelease, to the command
+ * that renders the actual manifests.
+ */
+const RENDER_COMMANDS: ReadonlyMap<string, string> = new Map([
+  ['Template', 'oc process'],
+  ['HelmRelease', 'helm template'],
+  ['HelmChart', 'helm template'],
+  ['Application', 'argocd app manifests'],
+]);
+
+/**
+ * Returns a warning for each custom resource that `inject` cannot edit, because an operator or a
+ * templating tool creates its pods later.
+ */
+export function warnAboutUneditableCustomResources(objects: readonly unknown[]): readonly string[] {
+  return listCustomResources(objects).flatMap((resource) => {
+    const title = `${resource.kind} ${resource.name}`;
+    const renderCommand = RENDER_COMMANDS.get(resource.kind);
+    if (renderCommand !== undefined) {
+      return [
+        `${title}: inject cannot edit templates that are not rendered yet; run inject on the output of ${renderCommand}`,
+      ];
+    }
+    const operator = findOperator(resource);
+    if (operator !== undefined) {
+      return [
+        `${title}: the ${operator.operator} operator creates its ${operator.profile} pods, so the input has no StatefulSet to change. inject --policy prints a MutatingAdmissionPolicy that adds the sidecar to these pods (Kubernetes 1.36 and newer)`,
+      ];
+    }
+    return UNSUPPORTED_OPERATOR_KINDS.test(resource.kind)
+      ? [
+          `${title}: an operator creates its pods, and inject --policy does not support that operator. To check these pods without a sidecar, run quorum-probe diagnose`,
+        ]
+      : [];
+  });
+}
+
+/** Generates an admission policy for each custom resource of a supported operator in the input. */
+export function generateAdmissionPolicies(
+  objects: readonly unknown[],
+  source: string,
+  options: AddSidecarOptions,
+): { readonly text: string; readonly report: readonly string[] } {
+  const resources = listCustomResources(objects);
+  const report: string[] = [];
+  let text = '';
+  for (const resource of resources) {
+    const operator = findOperator(resource);
+    if (operator === undefined) continue;
+    const title = `${resource.kind} ${resource.name}`;
+    const obstacle = options.gate ? operator.findGateObstacle(resource) : null;
+    if (obstacle !== null) {
+      throw new UsageError(
+        `${title}: --gate: the readiness of these pods cannot depend on the quorum, because ${obstacle}. Omit --gate to add a sidecar that only monitors the quorum`,
+      );
+    }
+    const overrides = { ...deriveOverrides(resource, operator, resources), ...options.overrides };
+    if (overrides.QUORUM_PROBE_MEMBERS === undefined) {
+      const alternative = operator.getCommand
+        ? `, or use the output of ${operator.getCommand}`
+        : '';
+      throw new UsageError(
+        `${title}: cannot determine the voting members from the input manifests; set --members${alternative}`,
+      );
+    }
+    const members = { service: null, replicas: 1, firstOrdinal: 0, overrides };
+    // The operator creates the pod later and may set a pod-level `runAsUser`. The sidecar gets an
+    // explicit user ID so that it does not inherit that user.
+    const plan = resolveSidecarSettings(title, operator.profile, options, members, SIDECAR_USER_ID);
+    text += formatPolicy(resource, operator, plan);
+    report.push(...adviseOnPolicy(operator, plan).map((line) => `${title}: ${line}`));
+  }
+  if (text !== '') return { text, report };
+  const supported = OPERATORS.map(({ operator, kind }) => `${kind} (${operator})`);
+  throw new UsageError(
+    `--policy: ${source} has no resource of a supported operator: ${supported.join(', ')}`,
+  );
+}
+
+function adviseOnPolicy(operator: OperatorKind, plan: SidecarPlan): readonly string[] {
+  return [
+    `after you apply this admission policy, it adds the quorum-probe sidecar (profile ${operator.profile}) to each new pod that the ${operator.operator} operator creates for a voting member. The policy requires Kubernetes 1.36 or newer`,
+    'a sidecar that cannot start keeps its pod unready, and a ResourceQuota may reject the larger pod. Check that the sidecar image can be pulled, apply the policy, and then delete one pod at a time. Wait until each member has rejoined the quorum before you delete the next pod',
+    plan.gate &&
+      'with --gate, a pod is not ready while its member has no quorum. The policy only changes pods, so it cannot set minReadySeconds or control the order of restarts',
+    plan.uid === SIDECAR_USER_ID &&
+      `the sidecar runs as uid ${SIDECAR_USER_ID}. On OpenShift, which rejects a fixed uid, add --run-as-user=none`,
+    operator.createsNetworkPolicy === true &&
+      `by default the ${operator.operator} operator creates a NetworkPolicy that blocks port ${SIDECAR_HTTP_PORT}, so neither Prometheus nor the other pods can reach the quorum-probe sidecar. To open the port, set networkPolicy.enabled in the quorum-probe Helm chart`,
+    ...listSidecarPrerequisiteWarnings(plan),
+  ].filter((line) => typeof line === 'string');
+}
+
+function deriveOverrides(
+  resource: CustomResource,
+  operator: OperatorKind,
+  resources: readonly CustomResource[],
+): EnvOverrides {
+  const ports = formatPorts(operator.ports?.(resource) ?? new Map());
+  const members = operator.members(resource, resources)?.join(',');
+  return {
+    ...(ports === null ? {} : { QUORUM_PROBE_PORTS: ports }),
+    ...(members ? { QUORUM_PROBE_MEMBERS: members } : {}),
+  };
+}
+
+/**
+ * The CPU limit of a sidecar that the admission policy adds. The limit is needed because a
+ * ResourceQuota on CPU limits rejects every pod that has a container without one.
+ */
+const CPU_LIMIT = '250m';
+
+/**
+ * Formats the MutatingAdmissionPolicy and its binding as YAML. The API server evaluates the policy
+ * itself, so no webhook is needed.
+ */
+function formatPolicy(
+  { kind, name, namespace }: CustomResource,
+  operator: OperatorKind,
+  plan: SidecarPlan,
+): string {
+  const title = [CONTAINER_NAME, ...(namespace === null ? [] : [namespace]), name].join('-');
+  const list = plan.placement === 'container' ? 'containers' : 'initContainers';
+  const policy = {
+    apiVersion: 'admissionregistration.k8s.io/v1',
+    kind: 'MutatingAdmissionPolicy',
+    metadata: { name: title },
+    spec: {
+      // If evaluating the policy fails, the API server creates the pod without the sidecar. Other
+      // admission checks, such as a ResourceQuota, can still reject a pod that has the sidecar.
+      failurePolicy: 'Ignore',
+      reinvocationPolicy: 'Never',
+      matchConstraints: {
+        objectSelector: { matchLabels: operator.labels(name) },
+        resourceRules: [
+          { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['pods'] },
+        ],
+      },
+      matchConditions: ['containers', 'initContainers'].map((where) => ({
+        name: `no-probe-in-${where.toLowerCase()}`,
+        expression: `!has(object.spec.${where}) || !object.spec.${where}.exists(one, one.name == "${CONTAINER_NAME}")`,
+      })),
+      mutations: [
+        {
+          patchType: 'JSONPatch',
+          jsonPatch: {
+            expression: [
+              `[JSONPatch{op: "add", path: "/metadata/labels/${SIDECAR_POD_LABEL.key}", value: "${SIDECAR_POD_LABEL.value}"}]`,
+              formatAppendPatches(list, [addCpuLimit(buildSidecarContainer(plan))]),
+              formatAppendPatches('volumes', buildVolumes(plan)),
+            ].join(' +\n'),
+          },
+        },
+      ],
+    },
+  };
+  const within = { matchLabels: { 'kubernetes.io/metadata.name': namespace } };
+  const binding = {
+    apiVersion: 'admissionregistration.k8s.io/v1',
+    kind: 'MutatingAdmissionPolicyBinding',
+    metadata: { name: title },
+    spec: {
+      policyName: title,
+      ...(namespace === null ? {} : { matchResources: { namespaceSelector: within } }),
+    },
+  };
+  const first = new Document(policy);
+  first.commentBefore = [
+    ` Adds the probe to each new pod of ${kind} ${name} (Kubernetes 1.36 and newer). To remove the policy:`,
+    ` kubectl delete mutatingadmissionpolicybinding,mutatingadmissionpolicy ${title}`,
+    ' Existing pods keep the probe until they are replaced.',
+  ].join('\n');
+  return [first, new Document(binding)]
+    .map((one) => `---\n${one.toString({ lineWidth: 0 })}`)
+    .join('');
+}
+
+function addCpuLimit(container: JsonObject): JsonObject {
+  const { requests, limits } = SIDECAR_RESOURCES;
+  return { ...container, resources: { requests, limits: { cpu: CPU_LIMIT, ...limits } } };
+}
+
+/**
+ * Formats the JSON patches that append values to a list in the pod's spec, creating the list if
+ * necessary.
+ */
+function formatAppendPatches(list: string, values: readonly Json[]): string {
+  const createList = `(has(object.spec.${list}) ? [] : [JSONPatch{op: "add", path: "/spec/${list}", value: []}])`;
+  const added = values.map(
+    (value) =>
+      `JSONPatch{op: "add", path: "/spec/${list}/-", value: ${formatCel(value, `Object.spec.${list}`, '  ')}}`,
+  );
+  return `${createList} +\n[${added.join(',\n')}]`;
+}
+
+/**
+ * Formats a JSON value as a CEL literal for a MutatingAdmissionPolicy. CEL requires a type name
+ * before each object. `type` is that name, which is the field's path, such as
+ * `Object.spec.containers`.
+ */
+function formatCel(value: Json, type: string, indent: string): string {
+  const isList = Array.isArray(value);
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
+  const isMap = /\.resources\.\w+$/.test(type);
+  const [open, close] = isList ? '[]' : '{}';
+  const parts = isList
+    ? value.map((one) => formatCel(one, type, `${indent}  `))
+    : Object.entries(value).map(([key, inner]) => {
+        const written = formatCel(inner, `${type}.${key}`, `${indent}  `);
+        return `${isMap ? JSON.stringify(key) : key}: ${written}`;
+      });
+  const line = parts.join(', ');
+  const inner = line.length < 80 ? line : `\n${parts.map((one) => `${indent}${one}`).join(',\n')}`;
+  return `${isList || isMap ? '' : type}${open}${inner}${close}`;
+}

@@ -1,0 +1,148 @@
+import { isCollection, isMap, isPair, isSeq, type YAMLMap } from 'yaml';
+import * as z from 'zod';
+import { tryParseJson } from '../kubernetes/objects.ts';
+import {
+  createUneditableManifestError,
+  parseEditedDocument,
+  type StatefulSetInDocument,
+} from './documents.ts';
+import { formatMapEntry } from './format.ts';
+import { listAppContainers } from './manifest.ts';
+import { type FieldPath, POD_SPEC_PATH, SIDECAR_FIELD_PATHS } from './sidecar.ts';
+import {
+  formatFieldName,
+  INJECTED_ANNOTATION_PATH,
+  readUndoRecord,
+  type UndoRecord,
+} from './undo-record.ts';
+import { restoreYamlAlias } from './yaml/aliases.ts';
+import { applyYamlEditSteps, type YamlEditStep } from './yaml/editor.ts';
+import { findYamlChildEntry, findYamlNodeAtPath, type YamlSource } from './yaml/source.ts';
+import {
+  addEntry,
+  getNodeColumn,
+  isBlockCollection,
+  removeEntry,
+  replaceNode,
+  restoreOriginalYamlValue,
+  type TextEdit,
+} from './yaml/text-edits.ts';
+
+/**
+ * The StatefulSet fields that either `inject` or the user may have set. `inject --remove` restores
+ * such a field only if the `quorum-probe/injected` annotation says that `inject` changed it. Nested
+ * fields are listed before their parents.
+ */
+const SHARED_FIELDS: readonly FieldPath[] = [
+  ['spec', 'podManagementPolicy'],
+  ['spec', 'minReadySeconds'],
+  ['spec', 'updateStrategy', 'rollingUpdate', 'partition'],
+  ['spec', 'updateStrategy', 'rollingUpdate'],
+  ['spec', 'updateStrategy', 'type'],
+  [...POD_SPEC_PATH, 'terminationGracePeriodSeconds'],
+];
+const SHARED_CONTAINER_FIELDS: readonly FieldPath[] = [
+  ['readinessProbe'],
+  ['lifecycle', 'preStop'],
+];
+
+interface Target extends StatefulSetInDocument {
+  readonly record: UndoRecord;
+}
+
+/**
+ * Removes the sidecar from the StatefulSets of one YAML document and restores the fields that
+ * `inject` changed. It also handles manifests from earlier quorum-probe releases.
+ */
+export function revertSidecarInjection(
+  text: string,
+  sets: readonly StatefulSetInDocument[],
+): string {
+  const targets = sets.flatMap((located): Target[] => {
+    const record = readUndoRecord(located.set);
+    return record === null ? [] : [{ ...located, record }];
+  });
+  const withoutSidecars = applyYamlEditSteps(text, targets.map(listUndoSteps));
+  const copies = targets.flatMap(({ record }) => record.copies ?? []);
+  return applyYamlEditSteps(
+    withoutSidecars,
+    copies.map((copy) => [(source) => restoreYamlAlias(source, copy)]),
+  );
+}
+
+function listUndoSteps(target: Target): readonly YamlEditStep[] {
+  const containerFields = listAppContainers(target.set).flatMap(({ name }) =>
+    SHARED_CONTAINER_FIELDS.map((field) => [...POD_SPEC_PATH, 'containers', name, ...field]),
+  );
+  const recorded = [...SHARED_FIELDS, ...containerFields].filter((path) =>
+    isRecorded(target.record, path),
+  );
+  return [...recorded, ...SIDECAR_FIELD_PATHS, INJECTED_ANNOTATION_PATH].map(
+    (path) => (source) => undoField(source, target, path),
+  );
+}
+
+/** Whether `inject` created or replaced the field or one of its parents. */
+function isRecorded({ made = [], was = {} }: UndoRecord, path: FieldPath): boolean {
+  const name = `${formatFieldName(path)}.`;
+  return [...made, ...Object.keys(was)].some((recorded) => name.startsWith(`${recorded}.`));
+}
+
+function undoField(source: YamlSource, target: Target, path: FieldPath): readonly TextEdit[] {
+  const { record } = target;
+  const parentPath = path.slice(0, -1);
+  const parent = findYamlNodeAtPath(source, [...target.path, ...parentPath]);
+  const original = record.was?.[formatFieldName(path)];
+  if (original !== undefined && isMap(parent)) {
+    return restoreField(source, target, path, parent, original);
+  }
+  const entry = findYamlChildEntry(source, parent, path.at(-1) ?? '');
+  if (entry === undefined || !isCollection(parent)) return [];
+  if (parent.items.length === 1) {
+    if (isRecorded(record, parentPath)) return undoField(source, target, parentPath);
+    if (isSeq(parent) && isBlockCollection(parent) && mayHaveExpandedEmptyList(record)) {
+      const was = { [formatFieldName(parentPath)]: '[]' };
+      return undoField(source, { ...target, record: { was } }, parentPath);
+    }
+  }
+  return [removeEntry(source.text, parent, entry)];
+}
+
+/**
+ * Returns true if `inject` may have filled an empty list, such as `volumes: []`, without recording
+ * the change. One old release did that. Only that release wrote an empty `made` or `was` field to
+ * the `quorum-probe/injected` annotation.
+ */
+function mayHaveExpandedEmptyList({ made, was }: UndoRecord): boolean {
+  return [made, was].some((field) => field !== undefined && Object.keys(field).length === 0);
+}
+
+/**
+ * Returns the edits that restore a field's value from before `inject` ran. The original formatting
+ * is restored too, unless another tool has reformatted the manifest since.
+ */
+function restoreField(
+  source: YamlSource,
+  target: Target,
+  path: FieldPath,
+  parent: YAMLMap,
+  original: string,
+): readonly TextEdit[] {
+  const { text } = source;
+  const key = path.at(-1) ?? '';
+  const { data: value } = z.json().safeParse(parseEditedDocument(original, [target]));
+  if (value === undefined) throw createUneditableManifestError([target]);
+  const pair = findYamlChildEntry(source, parent, key);
+  if (!isPair(pair)) {
+    // Add `rollingUpdate` back if the key is missing. `inject` set it to `null`, and the API server
+    // drops null fields, so a manifest from `kubectl get` does not have the key.
+    return key === 'rollingUpdate' ? [addEntry(text, parent, formatMapEntry(key, value))] : [];
+  }
+  const layout = target.record.multiline?.[formatFieldName(path)];
+  if (layout?.column === getNodeColumn(text, pair) && layout.flow === (parent.flow === true)) {
+    return [replaceNode(pair, layout.text)];
+  }
+  const needsJson =
+    parent.flow === true && tryParseJson(original) === null && tryParseJson(text) !== null;
+  return restoreOriginalYamlValue(text, pair, needsJson ? JSON.stringify(value) : original);
+}

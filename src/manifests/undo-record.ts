@@ -1,0 +1,78 @@
+import * as z from 'zod';
+import { UsageError } from '../config/usage-error.ts';
+import { tryParseJson } from '../kubernetes/objects.ts';
+import { formatObjectName, type StatefulSet } from './manifest.ts';
+import type { FieldPath } from './sidecar.ts';
+
+/**
+ * The annotation that marks a StatefulSet to which `inject` added the sidecar. Its JSON value
+ * records the changes, so that `inject --remove` can revert them.
+ */
+export const INJECTED_ANNOTATION = 'quorum-probe/injected';
+export const INJECTED_ANNOTATION_PATH: FieldPath = ['metadata', 'annotations', INJECTED_ANNOTATION];
+
+/**
+ * The format of the annotation from which `inject --remove` restores a manifest. The field names
+ * are stored in users' manifests and must not change.
+ */
+const undoRecordSchema = z.strictObject({
+  /**
+   * The manifest keys that `inject` created. `inject --remove` deletes each key unless the user has
+   * added other entries below it.
+   */
+  made: z.array(z.string()).optional(),
+  /**
+   * The original value of each field that `inject` overwrote, as single-line YAML. An empty string
+   * means that the key had no value.
+   */
+  was: z.record(z.string(), z.string().regex(/^.*$/)).optional(),
+  /**
+   * The original YAML text of each overwritten field that spanned several lines, so that `inject
+   * --remove` can restore its formatting.
+   */
+  multiline: z
+    .record(z.string(), z.object({ column: z.number(), flow: z.boolean(), text: z.string() }))
+    .optional(),
+  /**
+   * The YAML aliases (`*name`) and merged values (`<<`) that `inject` replaced with copies, so that
+   * `inject --remove` can restore them.
+   */
+  copies: z
+    .array(
+      z.object({
+        path: z.array(z.union([z.string(), z.number()])).readonly(),
+        anchor: z.string().nullable(),
+      }),
+    )
+    .optional(),
+  /**
+   * The sidecar's environment variables as `inject` derived them from the manifest. The next run of
+   * `inject` compares these values with the current values to detect and keep the user's edits.
+   */
+  said: z.record(z.string(), z.string()).optional(),
+});
+
+/** What `inject --remove` needs to know to restore the original manifest. */
+export type UndoRecord = z.infer<typeof undoRecordSchema>;
+
+/**
+ * Reads the annotation in which `inject` recorded its changes to a StatefulSet. Returns `null` if
+ * the annotation is missing, and throws a UsageError if it is invalid.
+ */
+export function readUndoRecord(set: StatefulSet): UndoRecord | null {
+  const annotation = set.metadata.annotations?.[INJECTED_ANNOTATION];
+  if (annotation === undefined) return null;
+  const { data } = undoRecordSchema.safeParse(tryParseJson(String(annotation)));
+  if (data !== undefined) return data;
+  throw new UsageError(
+    `${formatObjectName(set)}: the annotation ${INJECTED_ANNOTATION} has an invalid value, so inject cannot revert its earlier changes; restore the original value, or remove the annotation and the sidecar manually`,
+  );
+}
+
+/**
+ * Formats a field path as it is stored in the `quorum-probe/injected` annotation, such as
+ * `spec.template.spec.containers/NAME/readinessProbe`.
+ */
+export function formatFieldName(path: FieldPath): string {
+  return path.join('.').replace(/\.containers\.([^.]+)\./, '.containers/$1/');
+}

@@ -1,0 +1,265 @@
+import { getQuorumPort, type Heartbeat } from '../../model/profile.ts';
+import type { EvaluationSettings } from '../../model/settings.ts';
+import type { Address, Socket } from '../../model/socket.ts';
+import type { QuorumEvaluationInput } from '../input.ts';
+import { findMemberByAddress } from '../members/resolve-members.ts';
+import { groupPortSocketsByPeer, groupSocketsByPeer } from './peer-connections.ts';
+
+type HeartbeatInput = Pick<
+  QuorumEvaluationInput,
+  'settings' | 'observation' | 'sockets' | 'members'
+>;
+
+/** Tracks one peer's heartbeats. Times come from the monotonic clock. */
+export interface HeartbeatState {
+  readonly lastReceivedAtMs: number;
+  /**
+   * The time at which the peer's heartbeats began to arrive on schedule. The value becomes null
+   * after `MIN_REGULAR_HEARTBEATS` intervals. From then on, a missing heartbeat counts as a
+   * failure.
+   */
+  readonly steadySinceMs: number | null;
+  /** The number of consecutive scans in which the heartbeat was late. */
+  readonly lateReadings: number;
+}
+
+/** One measurement of the time since data last arrived from a peer. */
+interface ReceiveAge {
+  readonly ageMs: number;
+  readonly nowMs: number;
+  /**
+   * When this sidecar process last resumed after a pause. Silence before that time is not blamed on
+   * the peer, because the whole local pod may have been frozen.
+   */
+  readonly awakeSinceMs: number;
+}
+
+/**
+ * A peer must send heartbeats on schedule for this many intervals before its silence is treated as
+ * a failure.
+ *
+ * This threshold and the following ones are fixed multiples of the heartbeat interval. An adaptive
+ * φ-accrual detector (Hayashibara et al., 2004) is not used because it reports a false failure when
+ * a cluster becomes idle after ten minutes of load. See `test/quorum/connections/accrual.test.ts`.
+ */
+const MIN_REGULAR_HEARTBEATS = 5;
+export const HEARTBEAT_INTERVALS_UNTIL_LATE = 1.5;
+const HEARTBEAT_INTERVALS_UNTIL_SILENT = 2.5;
+const MIN_SILENCE_MS = 1_000;
+/**
+ * A silent connection counts as broken after this fraction of the monitored server's own heartbeat
+ * timeout, even if nothing else indicates a failure.
+ */
+const SERVER_TIMEOUT_FRACTION = 0.8;
+/**
+ * The tolerance for comparing the arrival times of data between two scans. These times are
+ * imprecise because reading the sockets takes time.
+ */
+const CLOCK_TOLERANCE_MS = 200;
+
+/**
+ * How long a peer may send nothing before it is reported or considered disconnected. The values are
+ * derived from the monitored system's heartbeat interval and timeout.
+ */
+interface SilenceThresholds {
+  /** If a peer sends nothing for this long, the sidecar reports the problem `silent-peer`. */
+  readonly warnAfterMs: number;
+  /**
+   * If a peer sends nothing for this long, its connection counts as broken even if TCP shows no
+   * error.
+   */
+  readonly timeoutMs: number;
+  /** The heartbeat interval. */
+  readonly everyMs: number;
+}
+
+export function getMissedHeartbeatThresholds({ everyMs, bearsMs }: Heartbeat): SilenceThresholds {
+  const limitMs = SERVER_TIMEOUT_FRACTION * bearsMs;
+  // Cap the warning threshold so that the warning precedes the server's own timeout, which in some
+  // systems is only slightly longer than two heartbeat intervals.
+  const warnAfterMs = Math.max(
+    MIN_SILENCE_MS,
+    Math.min(HEARTBEAT_INTERVALS_UNTIL_SILENT * everyMs, limitMs),
+  );
+  return { warnAfterMs, timeoutMs: Math.max(warnAfterMs, limitMs), everyMs };
+}
+
+/**
+ * Returns how long a peer has sent no data. If the sidecar process was paused, only the time since
+ * it resumed counts, because the whole local pod may have been frozen.
+ */
+export function measureSilenceMs({ ageMs, nowMs, awakeSinceMs }: ReceiveAge): number {
+  return Math.max(0, Math.min(ageMs, nowMs - awakeSinceMs));
+}
+
+/**
+ * Returns true if a peer that used to send regular heartbeats has stopped, and at least two
+ * consecutive scans have observed that.
+ */
+export function hasHeartbeatStopped(
+  { steadySinceMs, lateReadings }: HeartbeatState,
+  silentMs: number,
+  { warnAfterMs }: SilenceThresholds,
+): boolean {
+  return steadySinceMs === null && lateReadings >= 2 && silentMs >= warnAfterMs;
+}
+
+/**
+ * Returns true if the latest scan is the first to find a peer's heartbeat overdue. The sidecar then
+ * scans again soon to confirm the delay.
+ */
+export function isHeartbeatNewlyLate({ steadySinceMs, lateReadings }: HeartbeatState): boolean {
+  return steadySinceMs === null && lateReadings === 1;
+}
+
+/**
+ * Updates a peer's heartbeat state with the time since data last arrived from that peer. `before`
+ * is null for a new peer.
+ */
+export function updateHeartbeat(
+  before: HeartbeatState | null,
+  age: ReceiveAge,
+  { everyMs }: Heartbeat,
+): HeartbeatState {
+  const { nowMs } = age;
+  const receivedAtMs = nowMs - age.ageMs;
+  if (before === null)
+    return { lastReceivedAtMs: receivedAtMs, steadySinceMs: nowMs, lateReadings: 0 };
+  // Never move the last arrival time backward. The measured time can be earlier than before if the
+  // connection that last received data has closed.
+  const lastReceivedAtMs = Math.max(receivedAtMs, before.lastReceivedAtMs);
+  const ageMs = nowMs - lastReceivedAtMs;
+  // Detect that the connection that carried the heartbeats has closed. The remaining connections
+  // may be idle by design, so silence is not a failure until regular heartbeats are seen again.
+  const hasHeartbeatConnectionClosed =
+    receivedAtMs < before.lastReceivedAtMs - CLOCK_TOLERANCE_MS && before.lateReadings === 0;
+  const { steadySinceMs } = before;
+  const isBroken =
+    hasHeartbeatConnectionClosed ||
+    (steadySinceMs !== null && ageMs > HEARTBEAT_INTERVALS_UNTIL_LATE * everyMs);
+  const sinceMs = isBroken ? nowMs : steadySinceMs;
+  const isProven = sinceMs === null || nowMs - sinceMs >= MIN_REGULAR_HEARTBEATS * everyMs;
+  const isLate = measureSilenceMs({ ...age, ageMs }) >= HEARTBEAT_INTERVALS_UNTIL_LATE * everyMs;
+  return {
+    lastReceivedAtMs,
+    steadySinceMs: isProven ? null : sinceMs,
+    lateReadings: isLate ? before.lateReadings + 1 : 0,
+  };
+}
+
+/**
+ * The heartbeat state of each peer, keyed by IP address. If only some pairs of members exchange
+ * heartbeats, all peers share one entry with the key `ANY_PEER`.
+ */
+export type HeartbeatsByPeer = ReadonlyMap<Address, HeartbeatState>;
+
+/**
+ * The map key under which the heartbeats of all peers are tracked together. It is used for systems
+ * in which only some pairs of members exchange heartbeats, so that a single silent peer is normal.
+ */
+const ANY_PEER = '*';
+
+/**
+ * Additional evidence that a peer without heartbeats is unreachable: the peer does not acknowledge
+ * TCP data, or requests to its quorum-probe sidecar time out.
+ */
+type Corroboration = 'unacknowledged' | 'probe-silent';
+
+/** Describes one peer, or all peers together, whose heartbeats have stopped. */
+export interface PeerHeartbeatOutage {
+  readonly peers: readonly Address[];
+  readonly silentMs: number;
+  readonly thresholds: SilenceThresholds;
+  readonly corroboration: Corroboration | null;
+  /**
+   * True if the connections to these peers count as broken, because the silence has exceeded the
+   * timeout or other evidence shows that the peer is unreachable.
+   */
+  readonly hasTimedOut: boolean;
+}
+
+/**
+ * Returns the heartbeat interval and timeout, and the name of the port that carries the heartbeats.
+ * Returns null if the monitored system sends no heartbeats.
+ */
+export function getHeartbeatSettings({ profile, ensemble }: EvaluationSettings) {
+  const port = getQuorumPort(profile);
+  if (port === null || port.heartbeat === null) return null;
+  // The server configuration file given with `--members-file` can override the default heartbeat
+  // settings. This applies only to systems in which the leader alone listens on the quorum port
+  // (`hub`).
+  const given =
+    ensemble.kind === 'members' && profile.quorum.kind === 'hub' ? ensemble.heartbeat : undefined;
+  return { role: port.role, heartbeat: { ...port.heartbeat, ...given } };
+}
+
+/**
+ * Updates each peer's heartbeat state from the time at which its sockets last received data. The
+ * result is empty if the sockets are scanned only once, or if the kernel's `tcp_info` statistics
+ * are unavailable.
+ */
+export function updateHeartbeats(
+  before: HeartbeatsByPeer,
+  { settings, observation, sockets }: HeartbeatInput,
+): HeartbeatsByPeer {
+  const { nowMs, awakeSinceMs } = observation;
+  const beat = getHeartbeatSettings(settings);
+  if (beat === null || awakeSinceMs === null) return new Map();
+  const { role, heartbeat } = beat;
+  const ages = [...groupPortSocketsByPeer(sockets, role)].flatMap(
+    ([peer, rows]): [Address, number][] => {
+      // Ignore connections that the local server has not accepted yet. Peers keep reconnecting to a
+      // hung server, and their data would be mistaken for heartbeats.
+      const held = rows.filter(({ accepted }) => accepted);
+      const known = held.flatMap(({ vitals }) => vitals?.lastHeardMs ?? []);
+      return known.length === 0 ? [] : [[peer, Math.min(...known)]];
+    },
+  );
+  const least = Math.min(...ages.map(([, ageMs]) => ageMs));
+  const isTogether = heartbeat.from === 'some-peer' && ages.length > 0;
+  return new Map(
+    (isTogether ? [[ANY_PEER, least] as const] : ages).map(([peer, ageMs]) => [
+      peer,
+      updateHeartbeat(before.get(peer) ?? null, { ageMs, nowMs, awakeSinceMs }, heartbeat),
+    ]),
+  );
+}
+
+export function findPeersMissingHeartbeats(
+  heartbeats: HeartbeatsByPeer,
+  input: HeartbeatInput,
+): readonly PeerHeartbeatOutage[] {
+  const { nowMs, awakeSinceMs } = input.observation;
+  const beat = getHeartbeatSettings(input.settings);
+  if (beat === null || awakeSinceMs === null) return [];
+  const thresholds = getMissedHeartbeatThresholds(beat.heartbeat);
+  return [...heartbeats].flatMap(([peer, state]): PeerHeartbeatOutage[] => {
+    const silentMs = measureSilenceMs({
+      ageMs: nowMs - state.lastReceivedAtMs,
+      nowMs,
+      awakeSinceMs,
+    });
+    if (!hasHeartbeatStopped(state, silentMs, thresholds)) return [];
+    const coversAllPeers = peer === ANY_PEER;
+    const peers = coversAllPeers
+      ? [...groupPortSocketsByPeer(input.sockets, beat.role).keys()]
+      : [peer];
+    // Look for further evidence of a failure, such as unacknowledged data. Skip this if all peers
+    // are tracked together, because one unreachable peer says nothing about the others.
+    const corroboration = coversAllPeers ? null : findCorroboration(peer, input);
+    const hasTimedOut = corroboration !== null || silentMs >= thresholds.timeoutMs;
+    return [{ peers, silentMs, thresholds, corroboration, hasTimedOut }];
+  });
+}
+
+function findCorroboration(
+  peer: Address,
+  { sockets, members, observation }: HeartbeatInput,
+): Corroboration | null {
+  const isUnacknowledged = ({ state, timer, txQueueBytes, retransmits }: Socket): boolean =>
+    state === 'established' && timer === 'retransmit' && txQueueBytes > 0 && retransmits > 0;
+  if (groupSocketsByPeer(sockets).get(peer)?.some(isUnacknowledged)) return 'unacknowledged';
+  const name = findMemberByAddress(members, peer)?.name ?? '';
+  const history = observation.asked.peers?.answer.history.get(name);
+  return history !== undefined && history.silentSinceMs !== null ? 'probe-silent' : null;
+}

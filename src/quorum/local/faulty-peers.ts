@@ -1,0 +1,74 @@
+import { hasReceivedDataRecently } from '../../links/stall.ts';
+import type { Observation } from '../../model/observation.ts';
+import { needsMajority } from '../../model/profile.ts';
+import type { Address } from '../../model/socket.ts';
+import type { ServerFault } from '../../model/vocabulary.ts';
+import {
+  type ConditionTracker,
+  hasConditionLasted,
+  type TrackedConditionKey,
+} from '../conditions.ts';
+import { groupPortSocketsByPeer } from '../connections/peer-connections.ts';
+import type { PeerConnectionHistory, QuorumEvaluationInput } from '../input.ts';
+import { getFreshServerStatus } from './server-faults.ts';
+
+/**
+ * How long a peer's sidecar must report a fault before that peer's vote is no longer counted.
+ * Reports lag behind the server, so the brief fault during a normal election would otherwise remove
+ * a valid vote.
+ */
+const MIN_FAULT_MS = 3_000;
+
+function listReportedFaults({ asked }: Observation): (readonly [string, ServerFault])[] {
+  return [...(asked.peers?.answer.answers ?? [])].flatMap(([name, response]) => {
+    if (response.kind !== 'answered') return [];
+    const { fault, schema } = response.report;
+    return fault === undefined || schema !== 'same' ? [] : [[name, fault] as const];
+  });
+}
+
+export function listPeerFaultTrackingKeys(observation: Observation): TrackedConditionKey[] {
+  return listReportedFaults(observation).map(([name]): TrackedConditionKey => `peer-fault ${name}`);
+}
+
+/**
+ * Finds the peers whose sidecars report a server fault, such as a hang. These peers do not count
+ * toward the quorum.
+ *
+ * A peer's `inQuorum` field is ignored, because two sidecars could otherwise keep each other's pods
+ * unready forever.
+ */
+export function findFaultyPeers(
+  {
+    settings,
+    observation,
+    sockets,
+    members,
+  }: Pick<QuorumEvaluationInput, 'settings' | 'observation' | 'sockets' | 'members'>,
+  tracker: ConditionTracker,
+): PeerConnectionHistory['faultyPeers'] {
+  const { quorum } = settings.profile;
+  const faults = new Map(listReportedFaults(observation));
+  const faulty = new Map<Address, 'syncing' | 'not-serving'>();
+  if (faults.size === 0 || !('port' in quorum) || !needsMajority(quorum)) return faulty;
+  // A peer can vote even if it does not serve clients. Incoming data proves that the peer votes if:
+  // - only synced followers answer heartbeats (quorum rule `hub`), or
+  // - the local server confirms that the quorum works.
+  const trafficProvesVote =
+    quorum.kind === 'hub' || getFreshServerStatus(observation)?.status.state === 'serving';
+  const rowsByPeer = groupPortSocketsByPeer(sockets, quorum.port);
+  for (const { name, addresses } of members) {
+    const fault = faults.get(name);
+    if (fault === undefined || !hasConditionLasted(tracker, `peer-fault ${name}`, MIN_FAULT_MS))
+      continue;
+    const maySend = addresses
+      .flatMap((address) => rowsByPeer.get(address) ?? [])
+      .some((row) =>
+        row.vitals === undefined ? fault !== 'syncing' : hasReceivedDataRecently(row),
+      );
+    if (trafficProvesVote && maySend) continue;
+    for (const address of addresses)
+      faulty.set(address, fault === 'syncing' ? fault : 'not-serving');
+  }
+  return faulty;
+}

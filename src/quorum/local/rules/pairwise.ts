@@ -1,0 +1,77 @@
+import type { Link } from '../../../model/link.ts';
+import { getPortSpec, type QuorumRule } from '../../../model/profile.ts';
+import { countConnectedPeers, type QuorumRuleInput } from '../../connections/quorum-peers.ts';
+import {
+  countObservers,
+  countVoters,
+  isLocalMemberObserver,
+} from '../../members/resolve-members.ts';
+import { countVotesAndCheckQuorum, recheckQuorumWithVoteCount } from '../count-votes.ts';
+import { OUT_OF_QUORUM, type RoleAndQuorumMembership } from '../in-quorum.ts';
+import { listReportedLeaderAddresses } from '../server-faults.ts';
+
+/**
+ * Decides whether the local member is in a quorum in a system where every voter connects to every
+ * other voter. The member must reach a majority of the voters, and also the leader if the local
+ * server names one.
+ */
+export function evaluateAllToAllQuorum(
+  input: QuorumRuleInput,
+  rule: Extract<QuorumRule, { kind: 'pairwise' }>,
+): RoleAndQuorumMembership {
+  const { members, quorumPeers, settings, majority } = input;
+  const ownVote = isLocalMemberObserver(members) ? 0 : 1;
+  const count = countVotesAndCheckQuorum(
+    input,
+    quorumPeers.members,
+    getPortSpec(settings.profile, rule.port),
+    ownVote,
+  );
+  const votes =
+    rule.voters === 'fixed' || input.voterSource === 'server'
+      ? count.votes
+      : estimateVotesAfterFailovers(input, count.votes);
+  const result = recheckQuorumWithVoteCount(count, votes, majority);
+  const leader = result.inQuorum.kind === 'in' ? findStalledLeaderConnection(input) : undefined;
+  return leader === undefined
+    ? { role: 'member', basis: 'member', ...result }
+    : {
+        role: 'member',
+        basis: 'member',
+        inQuorum: OUT_OF_QUORUM,
+        votes: null,
+        unmatched: 0,
+        lostLeader: leader,
+      };
+}
+
+/**
+ * Returns a stalled connection to the current leader. A member that cannot reach the leader commits
+ * no writes, even if it reaches a majority. The server's own status can take half a minute to show
+ * this failure.
+ */
+function findStalledLeaderConnection({
+  observation,
+  quorumPeers,
+}: QuorumRuleInput): Link | undefined {
+  const addresses = listReportedLeaderAddresses(observation);
+  return quorumPeers.members
+    .find(({ address, status }) => status === 'stalled' && addresses.includes(address ?? ''))
+    ?.links.find(({ state }) => state === 'stalled');
+}
+
+/**
+ * Estimates the number of connected voters if failovers can promote non-voting replicas. The
+ * configured voter list may then be outdated, so the number of connected members bounds the
+ * estimate.
+ */
+function estimateVotesAfterFailovers(
+  { settings: { ensemble }, quorumPeers }: QuorumRuleInput,
+  configured: number | null,
+): number | null {
+  const voters = countVoters(ensemble);
+  const observers = countObservers(ensemble);
+  if (configured === null || voters === null || observers === 0) return configured;
+  const connected = 1 + countConnectedPeers(quorumPeers.members);
+  return Math.min(Math.max(configured, connected - observers), voters, connected);
+}

@@ -1,0 +1,96 @@
+import type { Observation } from '../../model/observation.ts';
+import type { TrackedServerStatus } from '../../model/server-status.ts';
+import type { Address } from '../../model/socket.ts';
+import type { ServerFault } from '../../model/vocabulary.ts';
+import type { QuorumEvaluationInput } from '../input.ts';
+import { doesLeaderServeClients, findMemberByAddress } from '../members/resolve-members.ts';
+import type { ListenerState, RoleAndQuorumMembership } from './in-quorum.ts';
+
+const STATUS_VALID_MS = 10_000;
+/**
+ * Commits count as stalled if the local server has had pending client requests for this long
+ * without committing any transaction.
+ */
+const COMMIT_STALL_MS = 3_000;
+/**
+ * The local server counts as hung after this many consecutive status requests time out. A garbage
+ * collection pause can cause one or two timeouts.
+ */
+const MIN_TIMEOUTS = 3;
+
+/** Returns the local server's latest status, or null if it is not queried or the status is outdated. */
+export function getFreshServerStatus({
+  nowMs,
+  asked: { server },
+}: Observation): TrackedServerStatus | null {
+  return server !== null && nowMs - server.atMs <= STATUS_VALID_MS ? server : null;
+}
+
+/** Returns true if the server may be hung or stalled, and only further responses can tell. */
+export function isServerFaultUnconfirmed({
+  status,
+  consecutive,
+  stalledMs,
+}: TrackedServerStatus): boolean {
+  if (status.state === 'unresponsive') return consecutive < MIN_TIMEOUTS;
+  if (consecutive === 1) return (status.commits?.pending ?? 0) > 0;
+  return stalledMs > 0 && stalledMs < COMMIT_STALL_MS;
+}
+
+/**
+ * Returns the IP addresses of the current leader according to the local server's status response.
+ */
+export function listReportedLeaderAddresses(observation: Observation): readonly Address[] {
+  const leader = getFreshServerStatus(observation)?.status.leader ?? null;
+  return leader === null ? [] : (observation.names.get(leader)?.addresses ?? [leader]);
+}
+
+/** Returns whether the local server reports that it is the serving leader, or null if its status does not tell. */
+export function isLeaderByServerStatus({
+  observation,
+  sockets,
+  members,
+}: QuorumEvaluationInput): boolean | null {
+  const status = getFreshServerStatus(observation)?.status;
+  if (status?.state !== 'serving') return status?.state === 'not-serving' ? false : null;
+  if (status.role !== null) return status.role === 'leader' || status.role === 'standalone';
+  const addresses = listReportedLeaderAddresses(observation);
+  if (addresses.some((address) => sockets.podAddresses.includes(address))) return true;
+  return (
+    addresses.flatMap((address) => findMemberByAddress(members, address) ?? [])[0]?.self ?? null
+  );
+}
+
+/**
+ * Detects a fault of the local server, such as a hang, a closed port or stalled commits, which can
+ * exist even if its connections form a quorum. A status response that is unavailable or cannot be
+ * parsed is not a fault by itself.
+ */
+export function detectServerFault(
+  { observation, settings, history }: QuorumEvaluationInput,
+  result: RoleAndQuorumMembership,
+  servingPorts: ListenerState,
+): ServerFault | null {
+  if (result.role === 'absent') return 'not-running';
+  if (servingPorts === 'closed') return 'port-closed';
+  const server = getFreshServerStatus(observation);
+  const state = server?.status.state;
+  if (state === 'unresponsive' && (server?.consecutive ?? 0) >= MIN_TIMEOUTS) return 'hung';
+  if (history.isServerHung && result.inQuorum.kind === 'out') return 'hung';
+  if (state === 'serving')
+    return (server?.stalledMs ?? 0) >= COMMIT_STALL_MS ? 'commits-stalled' : null;
+  if (
+    result.role === 'learner' &&
+    result.inQuorum.kind === 'in' &&
+    settings.profile.quorum.kind === 'hub'
+  ) {
+    return state === 'not-serving' ||
+      (result.leader !== null && history.syncingLinks.has(result.leader))
+      ? 'syncing'
+      : null;
+  }
+  // Do not treat "not serving" as a fault on a leader that is configured not to serve clients,
+  // because it always reports that status.
+  const refusesByDesign = result.role === 'leader' && !doesLeaderServeClients(settings);
+  return state === 'not-serving' && !refusesByDesign ? 'not-serving' : null;
+}

@@ -1,0 +1,169 @@
+import { groupBy, memoizeLast } from '../../model/collections.ts';
+import { getFirstDnsLabel } from '../../model/member-names.ts';
+import type { DnsAnswers } from '../../model/names.ts';
+import type { Observation } from '../../model/observation.ts';
+import type { ServerStatus } from '../../model/server-status.ts';
+import type {
+  ConfiguredEnsembleMember,
+  Ensemble,
+  EvaluationSettings,
+  HostName,
+} from '../../model/settings.ts';
+import { groupVoterWeights } from '../../model/vote-weights.ts';
+import {
+  findMemberByAddress,
+  getCustomQuorumDefinition,
+  type Member,
+  resolveMembers,
+} from './resolve-members.ts';
+
+/**
+ * The difference between the voters that the local server reports and those in the sidecar's
+ * configuration. If only a cluster size is configured, there are no names to compare and both lists
+ * are empty.
+ */
+export interface VoterListDifference {
+  readonly onlyOnServer: readonly string[];
+  readonly onlyConfigured: readonly string[];
+}
+
+/**
+ * Replaces the sidecar's configured members with the member list that the local server reports. A
+ * member that is in both lists keeps its configured name. Returns `configured` unchanged if the
+ * server reports no list, or if its entries cannot be matched reliably to the configured members.
+ */
+export function preferServerReportedMembers(
+  configured: Ensemble,
+  podName: string,
+  observation: Pick<Observation, 'asked' | 'names' | 'podAddresses'>,
+): Ensemble {
+  const entries = observation.asked.server?.status.members ?? null;
+  // Keep the configured members if they have a custom quorum definition that the server's member
+  // list does not include, such as an external tiebreaker.
+  const isWeighted = entries?.some(({ weight }) => weight !== undefined) === true;
+  const definition = getCustomQuorumDefinition(configured);
+  if (entries === null || definition?.kind === 'oracle' || (definition !== null && !isWeighted))
+    return configured;
+  return mergeMemberListsCached(
+    configured,
+    entries,
+    podName,
+    observation.names,
+    observation.podAddresses,
+  );
+}
+
+const mergeMemberListsCached = memoizeLast(mergeMemberLists);
+
+function mergeMemberLists(
+  configured: Ensemble,
+  entries: NonNullable<ServerStatus['members']>,
+  podName: string,
+  names: DnsAnswers,
+  knownPodAddresses: Observation['podAddresses'],
+): Ensemble {
+  const podAddresses = knownPodAddresses ?? [];
+  const known = configured.kind === 'members' ? configured.members : [];
+  const resolved = resolveMembers(configured, names, podName, podAddresses);
+  const self = known[resolved.findIndex((member) => member.self)];
+  const findMember = createMemberFinder(known, resolved, names);
+  const matches = entries.map(({ hosts }) => findMember(hosts));
+  const listed = entries.map((entry, index): ConfiguredEnsembleMember => {
+    const observer = !entry.voter;
+    // An entry without a host may be the local server, because a server can list itself under a
+    // wildcard address such as 0.0.0.0.
+    const isSelf =
+      entry.self ||
+      (entry.hosts.length === 0 &&
+        !entries.some((other) => other.self) &&
+        (self === undefined || !matches.includes(self)));
+    const match = (isSelf ? self : undefined) ?? matches[index];
+    if (match !== undefined) return { ...match, observer };
+    const [host = `unnamed-${index}`, ...also] = isSelf
+      ? [...podAddresses, ...entry.hosts]
+      : entry.hosts;
+    return { ...toHostName(host), observer, also: also.map(toHostName) };
+  });
+  const listedNames = new Set(listed.map(({ name }) => name));
+  const knownNames = new Set(known.map(({ name }) => name));
+  const added = listed.filter(({ name }) => !knownNames.has(name));
+  // A member that only the server lists may be a configured member under another name, such as that
+  // of its Service. Keep the configured list if that is possible.
+  const mayBeAliases =
+    added.length > 0 &&
+    known.some(({ name }) => !listedNames.has(name)) &&
+    (matches.every((match) => match === undefined) ||
+      added.some(({ name, literal }) => !literal && !names.has(name)));
+  if (mayBeAliases || listedNames.size < listed.length) return configured;
+  if (self !== undefined && !listedNames.has(self.name)) listed.push({ ...self, observer: true });
+  const weights = groupVoterWeights(
+    listed.flatMap(({ name }, index) => {
+      const weight = entries[index]?.weight;
+      return weight === undefined ? [] : [{ name, ...weight }];
+    }),
+  );
+  const ensemble: Ensemble = {
+    kind: 'members',
+    members: listed,
+    ...(weights && { verifier: { kind: 'weights', ...weights } }),
+  };
+  if (configured.kind === 'members') return { ...configured, ...ensemble };
+  return resolveMembers(ensemble, names, podName, podAddresses).some((member) => member.self)
+    ? ensemble
+    : configured;
+}
+
+function toHostName(name: string): HostName {
+  return { name, literal: /^[\d.]+$|:/.test(name) };
+}
+
+/** Returns a function that matches hosts to a configured member by name, then by address, then by pod name. */
+function createMemberFinder(
+  known: readonly ConfiguredEnsembleMember[],
+  resolved: readonly Member[],
+  names: DnsAnswers,
+): (hosts: readonly string[]) => ConfiguredEnsembleMember | undefined {
+  const byName = new Map(known.map((member) => [member.name, member]));
+  const byPodName = groupBy(known, ({ name }) => getFirstDnsLabel(name));
+  const findByHost = (host: string): ConfiguredEnsembleMember | undefined => {
+    const addresses = names.get(host)?.addresses ?? [host];
+    const [byAddress] = addresses.flatMap(
+      (address) => findMemberByAddress(resolved, address) ?? [],
+    );
+    const samePod = byPodName.get(getFirstDnsLabel(host)) ?? [];
+    return (
+      byName.get(host) ??
+      byName.get(byAddress?.name ?? '') ??
+      (samePod.length === 1 ? samePod[0] : undefined)
+    );
+  };
+  return (hosts) => hosts.map(findByHost).find((member) => member !== undefined);
+}
+
+/**
+ * Compares the voters in the sidecar's configuration with the voters that the local server reports
+ * (`actual`). Returns null if they agree.
+ */
+export function compareVoterLists(
+  { ensemble: configured, profile: { quorum } }: EvaluationSettings,
+  actual: Ensemble,
+): VoterListDifference | null {
+  if (actual === configured || actual.kind !== 'members' || configured.kind === 'unset')
+    return null;
+  // In some systems, a failover changes which members vote. For those systems, compare all members
+  // regardless of whether they currently vote.
+  const votesMove = quorum.kind === 'pairwise' && quorum.voters === 'moving';
+  const listNames = (members: readonly ConfiguredEnsembleMember[]) =>
+    new Set(members.filter(({ observer }) => votesMove || !observer).map(({ name }) => name));
+  const onServer = listNames(actual.members);
+  if (configured.kind === 'size') {
+    const expected = configured.voters + (votesMove ? configured.observers : 0);
+    return onServer.size === expected ? null : { onlyOnServer: [], onlyConfigured: [] };
+  }
+  const inConfiguration = listNames(configured.members);
+  const onlyOnServer = [...onServer].filter((name) => !inConfiguration.has(name));
+  const onlyConfigured = [...inConfiguration].filter((name) => !onServer.has(name));
+  return onlyOnServer.length + onlyConfigured.length === 0
+    ? null
+    : { onlyOnServer, onlyConfigured };
+}

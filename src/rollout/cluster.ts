@@ -1,0 +1,187 @@
+/**
+ * The Kubernetes operations of the `rollout` command, which run through kubectl: reading the
+ * members' state, setting the restart annotation, and evicting a pod.
+ */
+import { UsageError } from '../config/usage-error.ts';
+import { fetchEnsembleKubernetesObjects } from '../inspection/collect/locate.ts';
+import type { DataCollectionDependencies } from '../inspection/collect/read-pod.ts';
+import { inspectEnsemble } from '../inspection/inspect.ts';
+import { DEFAULT_KUBECTL_LIMITS, getObjects, type KubectlResult } from '../kubernetes/kubectl.ts';
+import {
+  type DisruptionBudgetObject,
+  parseDisruptionBudgets,
+  parsePods,
+} from '../kubernetes/objects.ts';
+import { RECORD_ANNOTATION, type RolloutRecord } from './record.ts';
+import { isRepairing } from './revision-guard.ts';
+import type { RolloutSettings } from './settings.ts';
+import {
+  buildRolloutState,
+  findImageError,
+  fingerprintStatefulSetAndPods,
+  RESTARTED_AT_ANNOTATION,
+  type RolloutPod,
+  type RolloutState,
+} from './state.ts';
+
+/** Why a pod was not evicted. The caller may retry later. */
+export interface EvictionRejection {
+  readonly reason: string;
+  readonly isByBudget: boolean;
+}
+
+export interface RolloutClusterClient {
+  /** Rejects with a UsageError if the StatefulSet or its pods cannot be read. */
+  readState(): Promise<RolloutState>;
+  /**
+   * Sets the `restartedAt` annotation on the pod template, as `kubectl rollout restart` does, so
+   * that every pod needs to be replaced.
+   */
+  markRestart(): Promise<void>;
+  /**
+   * Evicts the pod, and resolves to `null` on success. With `ignoresBudget`, the pod is deleted
+   * instead, which no PodDisruptionBudget prevents.
+   */
+  evict(
+    pod: RolloutPod,
+    state: RolloutState,
+    ignoresBudget?: boolean,
+  ): Promise<EvictionRejection | null>;
+  /** Replaces the rollout's record on the StatefulSet, or removes it. */
+  saveRecord(record: RolloutRecord | null): Promise<void>;
+  /**
+   * Returns true once a new pod with the same name is running or has failed to pull its image. This
+   * is much cheaper than `readState`.
+   */
+  isReplaced(pod: RolloutPod): Promise<boolean>;
+}
+
+export function createRolloutClusterClient(
+  { name, overrides, debugImage, acceptedRisks }: RolloutSettings,
+  dependencies: DataCollectionDependencies,
+): RolloutClusterClient {
+  const { kubectl, wallClock } = dependencies;
+  const target = { kind: 'statefulset', name } as const;
+  // Once any server has responded to a status request, all later reads require such responses.
+  // Otherwise failed requests would make the rollout rely on sockets alone, which do not show
+  // whether a member is still syncing.
+  let requiresStatus = false;
+  let budgets: Promise<readonly DisruptionBudgetObject[] | null> | undefined;
+  /** This rollout's latest record. It is kept here too, because the permission to patch is optional. */
+  let own: { readonly record: RolloutRecord | null; readonly isSaved: boolean } | undefined;
+
+  function patchStatefulSet(patch: object): Promise<KubectlResult> {
+    return kubectl.run(
+      ['patch', 'statefulset', name, '--type=merge', '-p', JSON.stringify(patch)],
+      DEFAULT_KUBECTL_LIMITS,
+    );
+  }
+
+  /** Returns false if the StatefulSet has changed since `resourceVersion`. */
+  async function saveRecord(
+    record: RolloutRecord | null,
+    resourceVersion?: string,
+  ): Promise<boolean> {
+    const annotations = { [RECORD_ANNOTATION]: record && JSON.stringify(record) };
+    const result = await patchStatefulSet({ metadata: { resourceVersion, annotations } });
+    if (result.kind === 'failed' && result.why === 'conflict') return false;
+    own = { record, isSaved: result.kind === 'ok' };
+    return true;
+  }
+
+  /**
+   * Checks that nothing has changed since `state` was read, and announces the eviction to other
+   * rollouts. The quorum check takes several seconds, during which a node drain, a crash or another
+   * rollout may have stopped another member. Returns an error message on failure.
+   */
+  async function claimEviction(pod: RolloutPod, state: RolloutState): Promise<string | null> {
+    const latest = await fetchEnsembleKubernetesObjects(kubectl, target).catch(
+      returnUsageErrorOrRethrow,
+    );
+    if (latest instanceof UsageError) return latest.message;
+    const record = { revision: state.revision, evicting: pod.uid, isRepair: isRepairing(state) };
+    const isUnchanged =
+      fingerprintStatefulSetAndPods(latest) === state.fingerprint &&
+      (await saveRecord(record, latest.set?.metadata.resourceVersion ?? undefined));
+    return isUnchanged ? null : 'the StatefulSet or its pods changed during the quorum check';
+  }
+
+  return {
+    async readState() {
+      budgets ??= getObjects(kubectl, ['poddisruptionbudgets'], parseDisruptionBudgets).then(
+        ({ objects, failure }) => (failure === null ? objects : null),
+      );
+      const request = { target, overrides, debugImage, explain: false };
+      const inspection = await inspectEnsemble(request, dependencies);
+      const context = { requiresStatus, acceptedRisks, budgets: await budgets };
+      const state = buildRolloutState(inspection, context);
+      requiresStatus = state.hasServerStatus;
+      const prefersOwn = own !== undefined && (!own.isSaved || state.record === null);
+      return prefersOwn ? { ...state, record: own?.record ?? null } : state;
+    },
+
+    async isReplaced(pod) {
+      const { objects } = await getObjects(kubectl, ['pods', pod.name], parsePods);
+      return objects.some(
+        (other) =>
+          other.metadata.uid !== pod.uid &&
+          (other.status.phase === 'Running' || findImageError(other) !== null),
+      );
+    },
+
+    async saveRecord(record) {
+      await saveRecord(record);
+    },
+
+    async markRestart() {
+      const annotations = { [RESTARTED_AT_ANNOTATION]: wallClock().toISOString() };
+      const result = await patchStatefulSet({ spec: { template: { metadata: { annotations } } } });
+      if (result.kind === 'failed') {
+        throw new UsageError(
+          `cannot patch statefulset/${name}: ${result.reason}; --restart needs the RBAC permission to patch statefulsets`,
+        );
+      }
+    },
+
+    async evict(pod, state, ignoresBudget = false) {
+      const conflict = await claimEviction(pod, state);
+      if (conflict !== null) return { reason: conflict, isByBudget: false };
+      const { args, body, permission } = buildRemovalRequest(pod, state.namespace, ignoresBudget);
+      const input = JSON.stringify(body);
+      const result = await kubectl.run(args, { ...DEFAULT_KUBECTL_LIMITS, input });
+      if (result.kind === 'ok') return null;
+      const reason = `cannot evict ${pod.name}: ${result.reason}`;
+      if (result.why !== 'forbidden')
+        return { reason, isByBudget: result.why === 'disruption-budget' };
+      throw new UsageError(`${reason}; request the RBAC permission to ${permission}`);
+    },
+  };
+}
+
+/** Builds the request that evicts or deletes a pod, provided that it has not been replaced already. */
+function buildRemovalRequest({ name, uid }: RolloutPod, namespace: string, isDeletion: boolean) {
+  const path = `/api/v1/namespaces/${namespace}/pods/${name}`;
+  const deleteOptions = { preconditions: { uid } };
+  return isDeletion
+    ? {
+        args: ['delete', '--raw', path, '-f', '-'],
+        body: { apiVersion: 'v1', kind: 'DeleteOptions', ...deleteOptions },
+        permission: 'delete pods',
+      }
+    : {
+        args: ['create', '--raw', `${path}/eviction`, '-f', '-'],
+        body: {
+          apiVersion: 'policy/v1',
+          kind: 'Eviction',
+          metadata: { name, namespace },
+          deleteOptions,
+        },
+        permission: 'create pods/eviction',
+      };
+}
+
+/** Returns a UsageError as a value. Any other error is a bug and is rethrown. */
+export function returnUsageErrorOrRethrow(error: unknown): UsageError {
+  if (error instanceof UsageError) return error;
+  throw error;
+}

@@ -1,0 +1,37 @@
+import { getVoterState } from '../quorum/ensemble/member-facts.ts';
+import type { RolloutStep } from './plan.ts';
+import type { RolloutPod } from './state.ts';
+
+/** Describes a member's role or state in a few words. */
+export function describeMemberRoleOrState(pod: RolloutPod): string {
+  const { isLeader, isVoter, vote } = pod;
+  const state = getVoterState(pod);
+  if (state === 'out') return vote === 'none' ? 'not in the quorum' : 'not serving';
+  if (state === 'syncing') return 'syncing';
+  if (state === 'unknown') return 'state unknown';
+  if (isLeader) return 'leader';
+  return isVoter ? 'voter' : 'non-voter';
+}
+
+export function formatPlan(pending: readonly RolloutPod[], firstStep: RolloutStep): string[] {
+  const heading =
+    pending.length === 0
+      ? 'No pod needs to be replaced.'
+      : 'These pods will be evicted one at a time, with a quorum check before each:';
+  return [
+    heading,
+    ...pending.map(
+      (pod, index) => `  ${index + 1}. ${pod.name} (${describeMemberRoleOrState(pod)})`,
+    ),
+    ...(firstStep.kind === 'wait' ? [`The rollout cannot proceed yet: ${firstStep.reason}`] : []),
+    ...(firstStep.kind === 'evict' && firstStep.precondition !== null
+      ? [`The rollout first waits to see whether this condition lasts: ${firstStep.precondition}`]
+      : []),
+  ];
+}
+
+/** Formats an elapsed time as minutes and seconds, such as `1:05`. */
+export function formatElapsed(ms: number): string {
+  const seconds = Math.floor(ms / 1000);
+  return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
+}

@@ -1,0 +1,141 @@
+/** Decides which pod to replace next. The decision depends only on the current state of the cluster. */
+import { getVoterState } from '../quorum/ensemble/member-facts.ts';
+import { mayHaveQuorum } from '../quorum/ensemble/quorum-model.ts';
+import { assessStop } from '../quorum/stop/assess-stop.ts';
+import { explainUnsafeStop, explainUnseenVoters, findRefusal, type Refusal } from './refusals.ts';
+import { findCreationBlocker, findUnprovenReplacement } from './revision-guard.ts';
+import { isLeftOut, listPodsToReplace, type RolloutPodSelection } from './selection.ts';
+import type { RolloutPod, RolloutState } from './state.ts';
+
+export type RolloutStep =
+  | { readonly kind: 'done' }
+  | { readonly kind: 'wait'; readonly reason: string }
+  | ({ readonly kind: 'refuse' } & Refusal)
+  | {
+      readonly kind: 'evict';
+      readonly pod: RolloutPod;
+      /**
+       * Describes a possibly transient condition on which the eviction depends, such as "db-0 is
+       * not in a quorum". The rollout evicts the pod only if the condition persists. `null` means
+       * that the pod can be evicted immediately.
+       */
+      readonly precondition: string | null;
+    };
+
+export function chooseNextStep(state: RolloutState, selection: RolloutPodSelection): RolloutStep {
+  if (!state.isObserved)
+    return wait('the StatefulSet controller has not observed the latest spec yet');
+  const pending = listPodsToReplace(state, selection);
+  const refusal = findRefusal(state, selection, pending);
+  if (refusal !== null) return { kind: 'refuse', ...refusal };
+  const terminating = state.pods.find(
+    ({ name, lifecycle }) => lifecycle === 'terminating' && !selection.skip.includes(name),
+  );
+  if (terminating !== undefined) return wait(`${terminating.name} is terminating`);
+
+  // If the next pod does not serve, the rollout does not wait for the other pods to be healthy,
+  // because replacing this pod may be what repairs the ensemble.
+  const next = choosePod(state, pending);
+  if (next?.serving === false) return replaceFailedMember(state, selection, next);
+
+  const unfinished = state.pods
+    .filter((pod) => !pending.includes(pod) && !isLeftOut(pod, selection))
+    .flatMap((pod) => describeBlockingPod(pod) ?? []);
+  if (unfinished.length > 0) return wait(unfinished.join('; '));
+  if (next === undefined) return { kind: 'done' };
+  if (!state.areReadyPodsAvailable) return wait('a pod has not been ready for minReadySeconds yet');
+  const blocker = findCreationBlocker(state, next);
+  if (blocker !== undefined)
+    return wait(`${blocker.name} is not ready, so the controller would not recreate ${next.name}`);
+  const precondition =
+    next === pending[0]
+      ? null
+      : `${next.name} is not ready, so the controller would not recreate ${pending[0]?.name}`;
+  return replaceVotingMember(state, selection, next, precondition);
+}
+
+/** Returns the first pending pod, or a pending pod that keeps the controller from creating pods. */
+function choosePod(state: RolloutState, pending: readonly RolloutPod[]): RolloutPod | undefined {
+  const [first] = pending;
+  // Without a quorum, a member that is unready now may become ready as soon as a pod is missing.
+  const awaited =
+    state.pods.find(({ lifecycle }) => lifecycle === 'missing') ??
+    (mayHaveQuorum(state.facts) ? first : undefined);
+  const blocker = awaited && findCreationBlocker(state, awaited);
+  return blocker !== undefined && pending.includes(blocker) ? blocker : first;
+}
+
+function wait(reason: string): RolloutStep {
+  return { kind: 'wait', reason };
+}
+
+function evict(
+  { pods, record }: RolloutState,
+  pod: RolloutPod,
+  precondition: string | null,
+): RolloutStep {
+  // The other rollout may have been killed before its eviction, so its claim delays but does not block.
+  const claimed = pods.find((other) => other !== pod && other.uid === record?.evicting);
+  const rival = claimed && `another rollout has announced that it will evict ${claimed.name}`;
+  return { kind: 'evict', pod, precondition: precondition ?? rival ?? null };
+}
+
+/**
+ * Explains why a pod that needs no replacement still blocks the rollout, for example because it is
+ * not ready or is still syncing. Returns `null` if the pod is healthy.
+ */
+function describeBlockingPod(pod: RolloutPod): string | null {
+  const { name, problem } = pod;
+  const state = getVoterState(pod);
+  if (pod.isSurplus) return `${name} is being removed by a scale-down`;
+  if (pod.lifecycle === 'missing') return `${name} has not been created yet`;
+  if (state === 'working' && pod.isReady) return null;
+  const descriptions = {
+    working: `${name} is not ready`,
+    syncing: `${name} is syncing`,
+    out: pod.vote === 'none' ? `${name} is not in the quorum` : `${name} does not serve clients`,
+    unknown: `the state of ${name} is unknown`,
+  };
+  return problem === null || state === 'syncing'
+    ? descriptions[state]
+    : `${descriptions[state]} (${problem})`;
+}
+
+function replaceFailedMember(
+  state: RolloutState,
+  selection: RolloutPodSelection,
+  pod: RolloutPod,
+): RolloutStep {
+  const unproven = findUnprovenReplacement(state, selection, pod);
+  if (unproven !== undefined) {
+    return wait(
+      `${describeBlockingPod(unproven)}; ${pod.name} keeps its revision until the new one has joined (revision-not-joined)`,
+    );
+  }
+  // Only a member that itself shows that it has no vote is replaced without a quorum check.
+  if (pod.vote !== 'none' || pod.running === null || pod.stopRisk !== null)
+    return replaceVotingMember(state, selection, pod, null);
+  const isSafe = assessStop(state.facts, pod.name).kind === 'safe';
+  return evict(state, pod, isSafe ? null : `${pod.name} is not in a quorum`);
+}
+
+function replaceVotingMember(
+  state: RolloutState,
+  { acceptedRisks, skip }: RolloutPodSelection,
+  pod: RolloutPod,
+  precondition: string | null,
+): RolloutStep {
+  const assessment = assessStop(state.facts, pod.name, { acceptedRisks });
+  if (assessment.kind === 'refuse')
+    return { kind: 'refuse', ...explainUnsafeStop(state, pod, assessment) };
+  const dependsOnOutsiders =
+    assessment.kind === 'unknown' &&
+    state.pods.every((other) => other === pod || other.serving || skip.includes(other.name));
+  if (assessment.kind !== 'safe' && !dependsOnOutsiders)
+    return wait(`${pod.name} cannot stop safely: ${assessment.reason}`);
+  if (dependsOnOutsiders && !acceptedRisks.includes('unseen-voters'))
+    return { kind: 'refuse', ...explainUnseenVoters(pod) };
+  if (pod.serving === null) return evict(state, pod, `the state of ${pod.name} is unknown`);
+  const unverified = state.hasServerStatus ? null : 'the members are connected';
+  return evict(state, pod, precondition ?? unverified);
+}

@@ -1,0 +1,27 @@
+import * as z from 'zod';
+import { type StatefulSetObject, tryParseJson } from '../kubernetes/objects.ts';
+
+/** The annotation of the StatefulSet that holds the record while a rollout is unfinished. */
+export const RECORD_ANNOTATION = 'quorum-probe/rollout';
+
+const recordSchema = z.object({
+  /** The revision with which the rollout replaces pods. */
+  revision: z.string(),
+  /** The UID of the pod that the rollout is about to evict, or has evicted last. */
+  evicting: z.string(),
+  /** True if the ensemble has had no quorum since before the first eviction. */
+  isRepair: z.boolean(),
+});
+
+/**
+ * What a rollout writes down before each eviction, because the pods do not show it. The record tells
+ * a concurrent rollout to wait, and a repeated rollout whether it continues a repair.
+ */
+export type RolloutRecord = Readonly<z.infer<typeof recordSchema>>;
+
+export function readRolloutRecord(set: StatefulSetObject | null): RolloutRecord | null {
+  const text = set?.metadata.annotations?.[RECORD_ANNOTATION];
+  return typeof text === 'string'
+    ? (recordSchema.safeParse(tryParseJson(text)).data ?? null)
+    : null;
+}

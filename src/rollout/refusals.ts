@@ -1,0 +1,220 @@
+/** Finds the situations in which waiting cannot help, so that `rollout` stops at once. */
+
+import type { DiagnosedProblem } from '../inspection/analyze/schema.ts';
+import type { RolloutRisk } from '../model/rollout-risks.ts';
+import type { StopRisk } from '../quorum/stop/assess-stop.ts';
+import { joinWithAnd } from '../util/terminal.ts';
+import { findCreationBlocker } from './revision-guard.ts';
+import { isLeftOut, type RolloutPodSelection } from './selection.ts';
+import type { RolloutPod, RolloutState } from './state.ts';
+
+export interface Refusal {
+  /** The code for `--accept-risk`. Null if the refusal cannot be overridden. */
+  readonly risk: RolloutRisk | null;
+  /** The cause and the way out, in whole sentences. */
+  readonly text: string;
+}
+
+/** `pending` holds the pods that still need to be replaced, in eviction order. */
+type RefusalCheck = (
+  state: RolloutState,
+  selection: RolloutPodSelection,
+  pending: readonly RolloutPod[],
+) => Refusal | null;
+
+const CHECKS: readonly RefusalCheck[] = [
+  checkStandalone,
+  checkSplitBrain,
+  checkVoterRemoval,
+  checkImagePull,
+  checkUnknownPorts,
+  checkPeerPorts,
+  checkSkippedPods,
+  checkBudget,
+];
+
+/** Returns the first refusal that the user has not overridden, or null if there is none. */
+export function findRefusal(...input: Parameters<RefusalCheck>): Refusal | null {
+  const [, { acceptedRisks }] = input;
+  const refusals = CHECKS.flatMap((check) => check(...input) ?? []);
+  return refusals.find(({ risk }) => risk === null || !acceptedRisks.includes(risk)) ?? null;
+}
+
+export function formatRefusal({ risk, text }: Refusal): string {
+  return risk === null
+    ? `refusing to replace pods: ${text}`
+    : `refusing to replace pods: ${risk}: ${text} To continue anyway, add --accept-risk=${risk}.`;
+}
+
+/** Explains a stop that the assessment refused, with the cause that `diagnose` found for it. */
+export function explainUnsafeStop(
+  { causes, pods }: RolloutState,
+  pod: RolloutPod,
+  { risk, reason }: { readonly risk: StopRisk; readonly reason: string },
+): Refusal {
+  const unable = pods.filter(({ canElect }) => !canElect && risk === 'quorum-at-risk');
+  const cause =
+    causes.find(({ code }) => code === risk) ??
+    causes.find(
+      ({ severity, members }) =>
+        severity !== 'info' && unable.some(({ name }) => members.includes(name)),
+    );
+  const advice =
+    risk === 'too-few-voters'
+      ? 'Add voters first, or choose a time at which writes may pause during each restart.'
+      : 'Run diagnose to find the cause.';
+  return {
+    risk,
+    text: `${pod.name} cannot stop, because ${reason}. ${cause === undefined ? advice : describeCause(cause)}`,
+  };
+}
+
+export function explainUnseenVoters(pod: RolloutPod): Refusal {
+  return {
+    risk: 'unseen-voters',
+    text: `The quorum would depend on members outside this StatefulSet while ${pod.name} restarts, and these pods do not show whether those members work. Check them with diagnose where they run.`,
+  };
+}
+
+export function explainBlockedRepair({ name }: RolloutPod): Refusal {
+  return {
+    risk: 'budget-blocks-repair',
+    text: `${name} has no vote, but its disruption budget allows no eviction while so many pods are unready. If you accept the risk, rollout deletes such pods instead, which needs the RBAC permission to delete pods.`,
+  };
+}
+
+function describeCause({ summary, cause, remedy }: DiagnosedProblem): string {
+  return `${summary} ${cause} ${remedy}`;
+}
+
+function checkStandalone(
+  { pods, discardData }: RolloutState,
+  selection: RolloutPodSelection,
+  [next]: readonly RolloutPod[],
+): Refusal | null {
+  const pod = pods
+    .filter((each) => each.lifecycle === 'present' && !isLeftOut(each, selection))
+    .find(
+      ({ standalone, name }) => standalone === 'confirmed' || (standalone && name === next?.name),
+    );
+  if (pod === undefined) return null;
+  const { name, standalone } = pod;
+  const finding =
+    standalone === 'confirmed'
+      ? `${name} runs standalone, so it accepts writes that the other members never see.`
+      : `${name} may run standalone, because it listens for clients but not for the other members. Its log shows whether it does.`;
+  return {
+    risk: 'ran-standalone',
+    text: `${finding} If it rejoined with that data, it would silently differ from them. Correct its member list first, and check that the other members have a quorum and the data that you want to keep. Only then, in ${name}, ${discardData}. Then run kubectl delete pod ${name}, and run rollout again.`,
+  };
+}
+
+function checkSplitBrain({ splitBrain }: RolloutState): Refusal | null {
+  if (splitBrain === null) return null;
+  const risk = splitBrain.code === 'split-brain' ? 'split-brain' : 'split-brain-risk';
+  return { risk, text: describeCause(splitBrain) };
+}
+
+/**
+ * Refuses a rollout that removes a voting member if a replaced pod would be unable to rejoin. That
+ * happens if the removed member is the leader, or if it would be restarted with a voter list that
+ * excludes it.
+ */
+function checkVoterRemoval(
+  { pods }: RolloutState,
+  { departing, only }: RolloutPodSelection,
+  pending: readonly RolloutPod[],
+): Refusal | null {
+  if (pending.length > 0 && pods.some(({ name, isLeader }) => name === departing && isLeader)) {
+    const text = `the departing member ${departing} is the leader, and members with the new voter list cannot follow it. Apply the previous manifest, run rollout with --restart --only ${departing}, and then apply the new manifest again`;
+    return { risk: null, text };
+  }
+  const newVoters = pods.find(({ isOutdated, voters }) => !isOutdated && voters !== null)?.voters;
+  const removed = pending.find(
+    ({ name, voters }) => voters?.includes(name) === true && newVoters?.includes(name) === false,
+  );
+  if (removed === undefined || only !== null) return null;
+  const text = `${removed.name} is not a voter in the new configuration. Add --departing ${removed.name} to keep it running until the other members have the new voter list`;
+  return { risk: null, text };
+}
+
+function checkImagePull(
+  { pods }: RolloutState,
+  selection: RolloutPodSelection,
+  pending: readonly RolloutPod[],
+): Refusal | null {
+  const pod = pods.find(
+    (each) =>
+      each.imageError !== null &&
+      !each.isOutdated &&
+      !pending.includes(each) &&
+      !isLeftOut(each, selection),
+  );
+  if (pod === undefined) return null;
+  return {
+    risk: 'image-pull-failed',
+    text: `${pod.name} cannot pull an image of the new revision (${pod.imageError}). Correct the image or its pull secret, or revert the template, and run rollout again.`,
+  };
+}
+
+function checkUnknownPorts(
+  { pods }: RolloutState,
+  _: RolloutPodSelection,
+  pending: readonly RolloutPod[],
+): Refusal | null {
+  const names = pods.filter((pod) => pod.usesUnknownPorts).map(({ name }) => name);
+  if (pending.length === 0 || names.length === 0 || pods.some(({ serving }) => serving))
+    return null;
+  return {
+    risk: 'unknown-ports',
+    text: `The servers in ${joinWithAnd(names)} are connected to each other, but do not listen on the expected ports. They may be a working quorum on other ports. Name those ports with --ports.`,
+  };
+}
+
+function checkPeerPorts(
+  { causes }: RolloutState,
+  _: RolloutPodSelection,
+  [next]: readonly RolloutPod[],
+): Refusal | null {
+  const cause = causes.find(({ code }) => code === 'peer-ports-changed');
+  return cause === undefined || !next?.hasOtherPeerPorts || next.vote === 'none'
+    ? null
+    : { risk: 'peer-ports-changed', text: describeCause(cause) };
+}
+
+function checkSkippedPods(
+  state: RolloutState,
+  { skip }: RolloutPodSelection,
+  [next]: readonly RolloutPod[],
+): Refusal | null {
+  const blocker = next && findCreationBlocker(state, next);
+  if (blocker === undefined || !skip.includes(blocker.name)) return null;
+  return {
+    risk: null,
+    text: `the controller would not recreate ${next?.name}, because the StatefulSet is OrderedReady and the skipped pod ${blocker.name} is not ready. Repair ${blocker.name} first, or use --only for the pods with lower ordinals`,
+  };
+}
+
+function checkBudget(
+  { pods, budgets }: RolloutState,
+  { skip }: RolloutPodSelection,
+  [next]: readonly RolloutPod[],
+): Refusal | null {
+  const [budget, second] = budgets ?? [];
+  if (budget === undefined || !next?.isReady) return null;
+  const risk = 'budget-blocks-eviction';
+  if (second !== undefined) {
+    return {
+      risk,
+      text: `The disruption budgets ${budget.name} and ${second.name} both select these pods, and Kubernetes evicts no pod that has two. Delete one of them.`,
+    };
+  }
+  const skipped = pods.filter(({ name, isReady }) => skip.includes(name) && !isReady).length;
+  if (budget.evictable > skipped) return null;
+  const condition =
+    skipped === 0 ? 'even if all pods are ready' : 'while the skipped pods are unready';
+  return {
+    risk,
+    text: `The disruption budget ${budget.name} (${budget.limit}) allows no eviction ${condition}. Set its maxUnavailable to ${skipped + 1} for the rollout.`,
+  };
+}

@@ -1,0 +1,102 @@
+/**
+ * Keeps a revision that cannot join the quorum from reaching a second pod. A member that is out for a
+ * moment would return by itself, but not after it has been replaced with such a revision.
+ */
+import { mayHaveQuorum } from '../quorum/ensemble/quorum-model.ts';
+import { isQuorum } from '../quorum/ensemble/voter-list.ts';
+import type { RolloutRecord } from './record.ts';
+import { isLeftOut, isPodSelected, type RolloutPodSelection } from './selection.ts';
+import type { RolloutPod, RolloutState } from './state.ts';
+
+/**
+ * Returns true if the ensemble has had no quorum since before the first eviction. No replaced pod can
+ * then join until enough others have been replaced too.
+ */
+export function isRepairing(state: RolloutState): boolean {
+  const { facts, record, revision, pods } = state;
+  if (record?.revision === revision)
+    return record.isRepair && !facts.members.some(({ vote }) => vote === 'confirmed');
+  const hasReplacedPod = pods.some((pod) => pod.isOutdated && listNewerPods(pods, pod).length > 0);
+  return !mayHaveQuorum(facts) && !hasReplacedPod;
+}
+
+/**
+ * Returns a function that keeps a repair a repair until its first eviction records it. Until then,
+ * the controller may recreate a lost pod, which would look like a revision that has failed to join.
+ */
+export function createRepairMemory(): (state: RolloutState) => RolloutState {
+  let repair: RolloutRecord | null = null;
+  return (state) => {
+    const { revision, record } = state;
+    const candidate = repair?.revision === revision ? { ...state, record: repair } : state;
+    const isRepair = record?.revision !== revision && isRepairing(candidate);
+    repair = isRepair ? { revision, evicting: record?.evicting ?? '', isRepair } : null;
+    return repair === null ? state : { ...state, record: repair };
+  };
+}
+
+/**
+ * Returns a replaced pod that must join, or at least start, before the failed member `candidate` may
+ * be replaced. Returns undefined if there is none.
+ */
+export function findUnprovenReplacement(
+  state: RolloutState,
+  selection: RolloutPodSelection,
+  candidate: RolloutPod,
+): RolloutPod | undefined {
+  if (selection.acceptedRisks.includes('revision-not-joined')) return undefined;
+  const replaced = listReplacements(state, selection, candidate);
+  // A pod outside `--only` proves nothing, because it may have started with an earlier ConfigMap.
+  if (replaced.some((pod) => pod.serving && isPodSelected(pod, selection))) return undefined;
+  const unjoined = replaced.filter(({ serving }) => !serving);
+  const missing = state.pods.filter(
+    (pod) => pod.lifecycle === 'missing' && !isLeftOut(pod, selection),
+  );
+  const isRepair = isRepairing(state);
+  const hasEvicted = state.record?.revision === state.revision;
+  // Waiting for a pod that the candidate keeps from being created would be a deadlock.
+  const awaited = missing.filter(
+    (pod) => (hasEvicted && !isRepair) || findCreationBlocker(state, pod) !== candidate,
+  );
+  const { voterList } = state.facts;
+  const names = new Set(unjoined.map(({ name }) => name));
+  const needsMorePods = isRepair && !(voterList && isQuorum(voterList, { names, unnamed: 0 }));
+  return unjoined.find(({ running }) => !needsMorePods || !running) ?? awaited[0];
+}
+
+/**
+ * Returns the first pod that keeps the controller from creating `pod`. An OrderedReady StatefulSet
+ * creates a pod only while all pods with lower ordinals are ready.
+ */
+export function findCreationBlocker(
+  { pods, isOrdered }: RolloutState,
+  pod: RolloutPod,
+): RolloutPod | undefined {
+  return isOrdered ? pods.slice(0, pods.indexOf(pod)).find(({ isReady }) => !isReady) : undefined;
+}
+
+/** Lists the existing pods that already run what would replace `candidate`. */
+function listReplacements(
+  { pods }: RolloutState,
+  selection: RolloutPodSelection,
+  candidate: RolloutPod,
+): RolloutPod[] {
+  if (candidate.isOutdated)
+    return listNewerPods(pods, candidate).filter((pod) => !isLeftOut(pod, selection));
+  // A restart of single pods leaves the revision unchanged, so only their UIDs identify the new ones.
+  const { only, restartUids } = selection;
+  return pods.filter(
+    ({ name, uid, lifecycle }) =>
+      only?.includes(name) && lifecycle === 'present' && !restartUids.has(uid),
+  );
+}
+
+/**
+ * Lists the up-to-date pods that were created after the outdated `pod`. After a template has been
+ * reverted, the pods that were never replaced are up to date too, but they are older.
+ */
+function listNewerPods(pods: readonly RolloutPod[], { createdMs }: RolloutPod): RolloutPod[] {
+  return pods.filter(
+    (other) => other.lifecycle !== 'missing' && !other.isOutdated && other.createdMs >= createdMs,
+  );
+}

@@ -1,0 +1,208 @@
+/**
+ * Combines the status of a StatefulSet and its pods with each member's quorum state. The `rollout`
+ * command chooses the next pod to evict from the result.
+ */
+import { UsageError } from '../config/usage-error.ts';
+import type { DiagnosedProblem } from '../inspection/analyze/schema.ts';
+import type { EnsembleKubernetesObjects } from '../inspection/collect/locate.ts';
+import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
+import {
+  countEvictablePods,
+  findBudgetsOfPod,
+  formatBudgetLimit,
+} from '../kubernetes/disruption-budget.ts';
+import type {
+  DisruptionBudgetObject,
+  PodObject,
+  StatefulSetObject,
+} from '../kubernetes/objects.ts';
+import type { RolloutRisk } from '../model/rollout-risks.ts';
+import type { EnsembleFacts } from '../quorum/ensemble/quorum-model.ts';
+import { sanitizeLine } from '../util/terminal.ts';
+import { describeRolloutMembers, type RolloutMember } from './member-status.ts';
+import { type RolloutRecord, readRolloutRecord } from './record.ts';
+
+interface PodStatus {
+  readonly uid: string;
+  readonly lifecycle: 'present' | 'terminating' | 'missing';
+  /** True if the pod's ordinal is outside the StatefulSet's range, as during a scale-down. */
+  readonly isSurplus: boolean;
+  readonly isOutdated: boolean;
+  /** True if the pod was created before the template's restart annotation last changed. */
+  readonly awaitsRestart: boolean;
+  readonly isReady: boolean;
+  /** When the API server created the pod, or 0 if that is unknown. */
+  readonly createdMs: number;
+  /** Why the kubelet has failed repeatedly to pull one of the pod's images, or null. */
+  readonly imageError: string | null;
+}
+
+export type RolloutPod = PodStatus & RolloutMember;
+
+/** A PodDisruptionBudget that selects the pods. */
+interface Budget {
+  readonly name: string;
+  /** The budget's setting, such as `maxUnavailable: 1`. */
+  readonly limit: string;
+  /** How many pods it allows to be evicted if all are ready. */
+  readonly evictable: number;
+}
+
+export interface RolloutState {
+  readonly namespace: string;
+  /** The pods in ordinal order, including those that the controller has yet to create. */
+  readonly pods: readonly RolloutPod[];
+  readonly facts: EnsembleFacts;
+  /** The revision of the current pod template. */
+  readonly revision: string;
+  readonly record: RolloutRecord | null;
+  /** Null if the budgets cannot be read. */
+  readonly budgets: readonly Budget[] | null;
+  readonly isOnDelete: boolean;
+  readonly isOrdered: boolean;
+  /** False until the StatefulSet's status reflects its latest spec. */
+  readonly isObserved: boolean;
+  /** True if every ready pod has been ready for `minReadySeconds`. */
+  readonly areReadyPodsAvailable: boolean;
+  /**
+   * True if at least one server has responded to a status request. Otherwise the rollout relies on
+   * TCP connections alone, and cannot distinguish a member that is still syncing from a working
+   * one.
+   */
+  readonly hasServerStatus: boolean;
+  readonly hasMesh: boolean;
+  /** A split brain or the risk of one. */
+  readonly splitBrain: DiagnosedProblem | null;
+  /** The problems that `diagnose` would print. They only explain a refusal. */
+  readonly causes: readonly DiagnosedProblem[];
+  /** How to move a member's data aside, as a phrase that starts with a verb. */
+  readonly discardData: string;
+  readonly summary: string;
+  /**
+   * A snapshot of the StatefulSet's generation and the pods' UIDs, readiness and restart counts.
+   * The rollout compares it again just before an eviction to detect that this state is stale.
+   */
+  readonly fingerprint: string;
+}
+
+export const RESTARTED_AT_ANNOTATION = 'kubectl.kubernetes.io/restartedAt';
+const REVISION_LABEL = 'controller-revision-hash';
+
+/** The first failed pull gives `ErrImagePull`, which is not listed because a retry may succeed. */
+const LASTING_IMAGE_ERRORS = ['ImagePullBackOff', 'InvalidImageName', 'ErrImageNeverPull'];
+
+interface RolloutContext {
+  /** If true, a member counts as working only if its server has responded to a status request. */
+  readonly requiresStatus: boolean;
+  readonly acceptedRisks: readonly RolloutRisk[];
+  readonly budgets: readonly DisruptionBudgetObject[] | null;
+}
+
+/** Builds the state from which the rollout chooses the next pod to evict. */
+export function buildRolloutState(
+  inspection: EnsembleInspectionResult,
+  { requiresStatus, acceptedRisks, budgets }: RolloutContext,
+): RolloutState {
+  const { located, collection, diagnosis, parsed, splitBrain } = inspection;
+  const { set, namespace } = located;
+  if (set === null || namespace === null) {
+    throw new UsageError(
+      `cannot read ${diagnosis.target}; request the RBAC permission to get statefulsets`,
+    );
+  }
+  const { spec, status, metadata } = set;
+  const hasServerStatus = requiresStatus || collection.pods.some(({ server }) => server !== null);
+  const { facts, members } = describeRolloutMembers(inspection, {
+    hasServerStatus,
+    trustsKnownPorts: acceptedRisks.includes('unknown-ports'),
+  });
+  const pods = members.map((member) => {
+    const pod = located.pods.find((each) => each.metadata.name === member.name);
+    return { ...member, ...readPodStatus(member.name, pod, set) };
+  });
+  return {
+    namespace,
+    pods,
+    facts,
+    revision: status?.updateRevision ?? '',
+    record: readRolloutRecord(set),
+    budgets:
+      budgets &&
+      findBudgetsOfPod(budgets, located.pods[0]).map((budget) => ({
+        name: budget.metadata.name,
+        limit: formatBudgetLimit(budget),
+        evictable: countEvictablePods(budget, spec.replicas ?? 1),
+      })),
+    isOnDelete: spec.updateStrategy?.type === 'OnDelete',
+    isOrdered: spec.podManagementPolicy !== 'Parallel',
+    isObserved: (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0),
+    // The controller's `availableReplicas` shows whether `minReadySeconds` has passed. Timestamps
+    // are not compared, because this machine's clock may differ from those of the nodes.
+    areReadyPodsAvailable:
+      (spec.minReadySeconds ?? 0) === 0 ||
+      (status?.availableReplicas ?? 0) >= pods.filter(({ isReady }) => isReady).length,
+    hasServerStatus,
+    hasMesh: diagnosis.mesh !== 'none' && diagnosis.mesh !== 'unknown',
+    splitBrain,
+    causes: diagnosis.causes,
+    discardData: parsed.settings.profile.advice.discardData ?? 'move its data to a backup folder',
+    summary: diagnosis.summary,
+    fingerprint: fingerprintStatefulSetAndPods(located),
+  };
+}
+
+/**
+ * Returns a value that changes if the StatefulSet's spec changes, if another rollout announces an
+ * eviction, or if a pod is replaced, restarts or changes readiness.
+ */
+export function fingerprintStatefulSetAndPods({ set, pods }: EnsembleKubernetesObjects): string {
+  const states = pods.map(({ metadata, status }) => [
+    metadata.uid,
+    metadata.deletionTimestamp,
+    status.containerStatuses?.map(({ ready, restartCount }) => [ready, restartCount]),
+  ]);
+  return JSON.stringify([set?.metadata.generation, readRolloutRecord(set), states]);
+}
+
+/** Returns the reason and message of a container whose image cannot be pulled, or null. */
+export function findImageError({ status }: PodObject): string | null {
+  const waiting = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]
+    .map(({ state }) => state?.waiting)
+    .find((state) => LASTING_IMAGE_ERRORS.includes(state?.reason ?? ''));
+  return waiting
+    ? sanitizeLine([waiting.reason, waiting.message].filter(Boolean).join(': '))
+    : null;
+}
+
+function readPodStatus(
+  name: string,
+  pod: PodObject | undefined,
+  { spec, status }: StatefulSetObject,
+): PodStatus {
+  if (pod === undefined) {
+    return {
+      uid: '',
+      lifecycle: 'missing',
+      isSurplus: false,
+      isOutdated: false,
+      awaitsRestart: false,
+      isReady: false,
+      createdMs: 0,
+      imageError: null,
+    };
+  }
+  const { uid, creationTimestamp, deletionTimestamp, labels, annotations } = pod.metadata;
+  const index = Number(name.split('-').at(-1)) - (spec.ordinals?.start ?? 0);
+  const restartedAt = spec.template?.metadata?.annotations?.[RESTARTED_AT_ANNOTATION];
+  return {
+    uid: uid ?? '',
+    lifecycle: deletionTimestamp ? 'terminating' : 'present',
+    isSurplus: index < 0 || index >= (spec.replicas ?? 1),
+    isOutdated: labels?.[REVISION_LABEL] !== status?.updateRevision,
+    awaitsRestart:
+      restartedAt !== undefined && annotations?.[RESTARTED_AT_ANNOTATION] !== restartedAt,
+    isReady: pod.status.conditions?.find(({ type }) => type === 'Ready')?.status === 'True',
+    createdMs: Date.parse(creationTimestamp ?? '') || 0,
+    imageError: findImageError(pod),
+  };
+}

@@ -1,0 +1,199 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { ADDRESSES } from '../../commands/scan/captures.ts';
+import {
+  createService,
+  createTempFolder,
+  diagnoseAsJson,
+  type FakeCluster,
+  loadCapturedCluster,
+  pod,
+  readLogFixture,
+  runDiagnose,
+  runDiagnoseWith,
+  withObjects,
+  withPod,
+} from '../fake-cluster.ts';
+
+const NAME = 'zookeeper-0';
+const VIEW = ['pods', 'pods/log', 'events', 'statefulsets', 'services'];
+const SERVER = { name: 'zookeeper', image: 'zookeeper:3.9' };
+const UNREADY = { type: 'Ready', status: 'False', lastTransitionTime: '2026-01-01T00:00:00Z' };
+const RUNNING = { name: SERVER.name, state: { running: {} } };
+
+interface Failure {
+  readonly status: object;
+  readonly spec?: object;
+  readonly event?: object;
+  readonly log?: string;
+}
+
+function createWaiting(reason: string, terminated?: object, name = SERVER.name) {
+  return { name, state: { waiting: { reason } }, lastState: { terminated } };
+}
+
+function createCrashLoop(exitCode = 1, reason = 'Error'): object {
+  return { containerStatuses: [createWaiting('CrashLoopBackOff', { reason, exitCode })] };
+}
+
+function changeFirstPod(capture: string, { status, spec, event, log }: Failure): FakeCluster {
+  const changes = {
+    spec: { nodeName: 'node-a', containers: [SERVER], ...spec },
+    status: { phase: 'Running', podIP: ADDRESSES[0], conditions: [UNREADY], ...status },
+  };
+  const cluster = withObjects(loadCapturedCluster('none-basic', capture, capture), {
+    pods: [0, 1, 2].map((index) =>
+      pod(`zookeeper-${index}`, ADDRESSES[index] ?? '', index === 0 ? changes : {}),
+    ),
+    events:
+      event === undefined ? [] : [{ kind: 'Event', involvedObject: { name: NAME }, ...event }],
+  });
+  return withPod(cluster, NAME, { previousLog: log === undefined ? '' : readLogFixture(log) });
+}
+
+function stopFirstServer(failure: Failure): FakeCluster {
+  return withPod(changeFirstPod('follower-down-3s', failure), NAME, {
+    exec: 'error: container not found',
+  });
+}
+
+const CREATING = {
+  phase: 'Pending',
+  podIP: null,
+  containerStatuses: [createWaiting('ContainerCreating')],
+};
+const MOUNT_EVENT = { reason: 'FailedMount', message: 'secret "tls" not found' };
+
+const FAILURES: Readonly<Record<string, Failure>> = {
+  'corrupt-snapshot': { status: createCrashLoop(), log: 'corrupt-snapshot' },
+  'oom-killed': { status: createCrashLoop(137, 'OOMKilled'), log: 'healthy.follower' },
+  'member-down': { status: createCrashLoop(), log: 'peer-refuses-connections' },
+  'container-start-failed': { status: createCrashLoop(128, 'StartError') },
+  'liveness-probe-failed': {
+    status: createCrashLoop(143),
+    event: {
+      reason: 'Killing',
+      message: 'Container zookeeper failed liveness probe, will be restarted',
+    },
+  },
+  'pod-unschedulable': {
+    spec: { nodeName: null },
+    status: {
+      phase: 'Pending',
+      conditions: [{ type: 'PodScheduled', status: 'False', message: '1 Insufficient cpu' }],
+    },
+  },
+  'pod-evicted': {
+    status: { phase: 'Failed', reason: 'Evicted', message: 'The node was low on memory' },
+  },
+  'volume-mount-failed': { status: CREATING, event: MOUNT_EVENT },
+  'pod-sandbox-failed': {
+    status: CREATING,
+    event: { reason: 'FailedCreatePodSandBox', message: 'no IP addresses' },
+  },
+  'init-container-failed': {
+    status: {
+      phase: 'Pending',
+      containerStatuses: [createWaiting('PodInitializing')],
+      initContainerStatuses: [createWaiting('CrashLoopBackOff', { exitCode: 1 }, 'setup')],
+    },
+  },
+};
+
+for (const [code, failure] of Object.entries(FAILURES)) {
+  test(`diagnose names ${code} first, also with only the view role`, async () => {
+    const cluster = stopFirstServer(failure);
+    for (const restricted of [cluster, { ...cluster, permissions: VIEW }]) {
+      const { exitCode, causes, codes } = await diagnoseAsJson(restricted);
+      assert.deepEqual([exitCode, causes[0]?.code, causes[0]?.members], [1, code, [NAME]]);
+      assert.ok(codes.includes('member-down'));
+    }
+  });
+}
+
+test("the StatefulSet's events explain a pod that cannot be created", async () => {
+  const event = {
+    involvedObject: { name: 'zookeeper' },
+    reason: 'FailedCreate',
+    message: `create Pod ${NAME} failed: exceeded quota`,
+  };
+  const pods = [1, 2].map((index) => pod(`zookeeper-${index}`, ADDRESSES[index] ?? ''));
+  const { codes } = await diagnoseAsJson(
+    withObjects(stopFirstServer({ status: {}, event }), { pods }),
+  );
+  assert.equal(codes[0], 'pod-creation-failed');
+});
+
+test('an event explains a pod whose node is unreachable', async () => {
+  const event = { reason: 'NodeNotReady', message: 'Node is not ready' };
+  const cluster = changeFirstPod('follower-down-3s', {
+    status: { containerStatuses: [RUNNING] },
+    event,
+  });
+  const { codes } = await diagnoseAsJson(withPod(cluster, NAME, { exec: 'error dialing backend' }));
+  assert.equal(codes[0], 'node-not-ready');
+});
+
+test('events of an earlier pod or an earlier state are ignored', async () => {
+  const ofEarlierPod = { ...MOUNT_EVENT, involvedObject: { name: NAME, uid: 'earlier' } };
+  for (const failure of [
+    { status: CREATING, event: ofEarlierPod },
+    { status: createCrashLoop(), event: MOUNT_EVENT },
+  ]) {
+    assert.equal((await diagnoseAsJson(stopFirstServer(failure))).codes[0], 'member-down');
+  }
+});
+
+test('a missing publishNotReadyAddresses is the cause of DNS errors, but not of other crashes', async () => {
+  const services = [createService({ publishNotReadyAddresses: false })];
+  for (const [log, code] of Object.entries({
+    'own-name-unresolved': 'service-hides-unready',
+    'disk-full': 'disk-full',
+  })) {
+    const cluster = withObjects(stopFirstServer({ status: createCrashLoop(), log }), { services });
+    assert.equal((await diagnoseAsJson({ ...cluster, permissions: VIEW })).codes[0], code);
+  }
+});
+
+test('a log never decides the verdict', async () => {
+  const cluster = withPod(loadCapturedCluster('none-basic', 'healthy', 'healthy'), NAME, {
+    log: readLogFixture('duplicate-myid'),
+  });
+  const withSockets = await diagnoseAsJson(cluster);
+  assert.deepEqual([withSockets.health, withSockets.codes], ['healthy', []]);
+  assert.ok(!withSockets.calls.some((call) => call.startsWith('logs')));
+  const withoutSockets = await diagnoseAsJson({ ...cluster, permissions: VIEW });
+  assert.deepEqual([withoutSockets.health, withoutSockets.codes], ['unknown', ['duplicate-myid']]);
+});
+
+test('a server runs although the missing image of its sidecar keeps the pod Pending', async () => {
+  const { codes, ensemble } = await diagnoseAsJson(
+    changeFirstPod('healthy', {
+      spec: { containers: [SERVER, { name: 'quorum-probe' }] },
+      status: {
+        phase: 'Pending',
+        containerStatuses: [RUNNING, createWaiting('ErrImagePull', undefined, 'quorum-probe')],
+      },
+    }),
+  );
+  assert.deepEqual([codes, ensemble?.inQuorum], [['sidecar-failing'], 3]);
+});
+
+test('a working member whose pod stays unready is reported', async () => {
+  const { codes } = await diagnoseAsJson(
+    changeFirstPod('healthy', { status: { containerStatuses: [RUNNING] } }),
+  );
+  assert.deepEqual(codes, ['pod-not-ready']);
+});
+
+test('--save keeps only the matching log line, and --from gives the same diagnosis', async (t) => {
+  const folder = createTempFolder(t);
+  const cluster = stopFirstServer({ status: createCrashLoop(), log: 'epoch-mismatch' });
+  const live = await runDiagnose(cluster, ['statefulset/zookeeper', '--save', folder]);
+  const saved = readFileSync(join(folder, 'collection.json'), 'utf8');
+  assert.match(saved, /The current epoch, 0/);
+  assert.doesNotMatch(saved, /INFO|Exiting JVM/);
+  assert.equal((await runDiagnoseWith(['--from', folder])).out, live.out);
+});

@@ -1,0 +1,169 @@
+import assert from 'node:assert/strict';
+import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
+import { createKubectl } from '../../../src/kubernetes/kubectl.ts';
+import { createTempFolder } from '../fake-cluster.ts';
+
+const LIMITS = { timeoutMs: 20_000, maxBytes: 10_000 };
+
+/** Writes a shell script that acts as kubectl. */
+function writeScript(t: TestContext, text: string): string {
+  const path = join(createTempFolder(t), 'kubectl');
+  writeFileSync(path, `#!/bin/sh\n${text}\n`);
+  chmodSync(path, 0o755);
+  return path;
+}
+
+function createScriptedKubectl(t: TestContext, text: string, flags: readonly string[] = []) {
+  const created = createKubectl({ program: writeScript(t, text), flags, concurrency: 2 });
+  t.after(() => created.end());
+  return created;
+}
+
+test('the cluster flags follow the kubectl verb', async (t) => {
+  const result = await createScriptedKubectl(t, 'echo "$@"', ['--context=a b']).run(
+    ['get', 'pods'],
+    LIMITS,
+  );
+  assert.equal(result.kind, 'ok');
+  assert.equal(result.out.toString(), 'get --context=a b pods\n');
+});
+
+test('a call is killed if it exceeds the timeout or the output limit', async (t) => {
+  const slow = await createScriptedKubectl(t, 'exec sleep 600').run(['get'], {
+    ...LIMITS,
+    timeoutMs: 200,
+  });
+  assert.deepEqual(slow.kind === 'failed' && [slow.why, slow.reason], [
+    'timeout',
+    'kubectl timed out after 0.2 s',
+  ]);
+  const long = await createScriptedKubectl(t, 'exec yes').run(['get'], LIMITS);
+  assert.deepEqual(long.kind === 'failed' && [long.why, long.reason], [
+    'too-long',
+    'the output of kubectl exceeds the limit of 10000 bytes',
+  ]);
+});
+
+/**
+ * Each case has kubectl's standard error, the expected kind of failure and the expected message.
+ */
+const FAILURES: readonly (readonly [string, string, string])[] = [
+  [
+    'Error from server (Forbidden): pods "a" is forbidden: User "x" cannot get resource "pods"',
+    'forbidden',
+    'pods "a" is forbidden: User "x" cannot get resource "pods"',
+  ],
+  [
+    'error: You must be logged in to the server (Unauthorized)',
+    'unauthenticated',
+    'You must be logged in to the server (Unauthorized)',
+  ],
+  [
+    'Unable to connect to the server: getting credentials: exec: executable kubelogin not found\n\nIt looks like you are trying to use a client-go credential plugin that is not installed.\n\nTo learn more about this feature, consult the documentation available at:\n      https://kubernetes.io/docs/reference/access-authn-authz/authentication/#client-go-credential-plugins',
+    'unauthenticated',
+    'Unable to connect to the server: getting credentials: exec: executable kubelogin not found',
+  ],
+  [
+    'Error from server (NotFound): statefulsets.apps "b" not found',
+    'not-found',
+    'statefulsets.apps "b" not found',
+  ],
+  [
+    'error: the server doesn\'t have a resource type "peerauthentications"',
+    'no-such-kind',
+    'the server doesn\'t have a resource type "peerauthentications"',
+  ],
+  [
+    'error: Internal error occurred: exec failed: unable to start container process: exec: "cat": executable file not found in $PATH: unknown',
+    'no-such-program',
+    'Internal error occurred: exec failed: unable to start container process: exec: "cat": executable file not found in $PATH: unknown',
+  ],
+  [
+    'Unable to connect to the server: dial tcp: i/o timeout',
+    'failed',
+    'Unable to connect to the server: dial tcp: i/o timeout',
+  ],
+];
+
+for (const [stderr, why, reason] of FAILURES) {
+  test(`a failure is classified by its message: ${why}`, async (t) => {
+    const quoted = stderr.replaceAll("'", "'\\''");
+    const text = `printf '%s\\n' '${quoted}' >&2; exit 1`;
+    const result = await createScriptedKubectl(t, text).run(['get'], LIMITS);
+    assert.deepEqual(result.kind === 'failed' && [result.why, result.reason], [why, reason]);
+  });
+}
+
+test('control characters in an error message are replaced', async (t) => {
+  const result = await createScriptedKubectl(t, "printf 'error: \\033[2Jx\\n' >&2; exit 1").run(
+    ['get'],
+    LIMITS,
+  );
+  assert.equal(result.kind === 'failed' && result.reason, '?[2Jx');
+});
+
+test('a port-forward reports its local port, and closing it kills kubectl', async (t) => {
+  const pidFile = join(createTempFolder(t), 'pid');
+  const text = [
+    `echo $$ > ${pidFile}`,
+    'echo "Forwarding from 127.0.0.1:40001 -> 2181"',
+    'echo "Forwarding from [::1]:40001 -> 2181"',
+    'exec sleep 600',
+  ].join('\n');
+  const opened = await createScriptedKubectl(t, text).forward('zk-0', 2181, 20_000);
+  assert.ok(typeof opened !== 'string');
+  assert.equal(opened.port, 40_001);
+  const pid = Number(readFileSync(pidFile, 'utf8'));
+  assert.equal(isProcessRunning(pid), true);
+  opened.close();
+  while (isProcessRunning(pid)) await delay(5);
+});
+
+function isProcessRunning(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch {
+    return false;
+  }
+}
+
+test('a port-forward that is refused or never opens gives its reason', async (t) => {
+  const refused = createScriptedKubectl(
+    t,
+    'echo "error: unable to forward port because pod is not running" >&2; exit 1',
+  );
+  assert.equal(
+    await refused.forward('zk-0', 2181, 20_000),
+    'unable to forward port because pod is not running',
+  );
+  const silent = createScriptedKubectl(t, 'exec sleep 600');
+  assert.equal(
+    await silent.forward('zk-0', 2181, 200),
+    'kubectl port-forward did not start within 0.2 s',
+  );
+});
+
+test('calls above the concurrency limit are queued and all complete', async (t) => {
+  const own = createScriptedKubectl(t, 'echo "$1"');
+  const results = await Promise.all(
+    Array.from({ length: 7 }, (_, at) => own.run([String(at)], LIMITS)),
+  );
+  assert.deepEqual(
+    results.map(({ out }) => out.toString().trim()),
+    ['0', '1', '2', '3', '4', '5', '6'],
+  );
+});
+
+test('a timeout shows the login prompt that kubectl printed', async (t) => {
+  const waiting = createScriptedKubectl(t, 'echo "enter the code ABCD" >&2; exec sleep 600');
+  const result = await waiting.run(['get'], { ...LIMITS, timeoutMs: 2_000 });
+  assert.match(result.kind === 'failed' ? result.reason : '', /enter the code ABCD/);
+});
+
+test('the input of a call reaches kubectl', async (t) => {
+  const { out } = await createScriptedKubectl(t, 'cat').run(['create'], { ...LIMITS, input: '{}' });
+  assert.equal(out.toString(), '{}');
+});

@@ -1,0 +1,124 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Profile } from '../../../src/model/profile.ts';
+import type { Report } from '../../../src/model/report.ts';
+import type { EvaluationSettings } from '../../../src/model/settings.ts';
+import type { Socket } from '../../../src/model/socket.ts';
+import { kafkaKraft } from '../../../src/profiles/kafka-kraft.ts';
+import { STATE_BEFORE_FIRST_SCAN } from '../../../src/quorum/state.ts';
+import { assessMemberHealth } from '../../../src/report/assess.ts';
+import {
+  buildTable,
+  istioSidecar,
+  listens,
+  member,
+  PEERS,
+  POD,
+  PROXY,
+  row,
+} from '../../links/rows.ts';
+import { observe } from '../observation.ts';
+import { createSizedEnsemble, listCodes, ONE_SHOT, scanOnce, startScans } from '../scans.ts';
+import { LEARNER, LOOKING, PEER } from '../zookeeper-rows.ts';
+
+const [FIRST, SECOND] = PEERS;
+const THIRD = '10.96.5.12';
+
+/** Creates inbound links whose source the mesh proxy hides. */
+const hidden = (port: number, count: number): Socket[] =>
+  Array.from({ length: count }, (_, index) => 50_000 + index).flatMap((source) => [
+    row(`${POD}:${port}`, `127.0.0.6:${source}`),
+    row(`127.0.0.6:${source}`, `${POD}:${port}`, PROXY),
+  ]);
+const captured = (peer: string, changes: Partial<Socket> = {}): Socket =>
+  row(`${POD}:15006`, `${peer}:40000`, PROXY, changes);
+
+const ensemble = createSizedEnsemble(5);
+const LEADER = [
+  ...member(POD, 'leader'),
+  ...istioSidecar(),
+  ...hidden(2888, 3),
+  ...[FIRST, SECOND, THIRD].map((peer) => captured(peer)),
+];
+
+test('a missing voter is counted behind a mesh regardless of clients', () => {
+  const leaving = captured('10.96.9.99', { state: 'close_wait' });
+  for (const rows of [LEADER, [...LEADER, leaving]]) {
+    assert.ok(listCodes(scanOnce(rows, { ensemble })).includes('peer-missing'));
+  }
+  const agent = startScans({ ensemble });
+  const reports = Array.from({ length: 20 }, (_, second) =>
+    agent.scan(second * 1000, [...LEADER, captured(`10.96.9.${50 + second}`)]),
+  );
+  assert.ok(listCodes(reports.at(-1) ?? assert.fail()).includes('peer-missing'));
+});
+
+test('hidden links are not attributed to peers that do not answer connection attempts', () => {
+  const dialling = [FIRST, SECOND].flatMap((peer, index) => [
+    row(`${POD}:${43_000 + index}`, `${peer}:9093`),
+    row('127.0.0.1:15001', `${POD}:${43_000 + index}`, PROXY),
+    row(`${POD}:${44_000 + index}`, `${peer}:9093`, PROXY, { state: 'syn_sent', retransmits: 2 }),
+  ]);
+  const report = scanSockets(
+    kafkaKraft,
+    [
+      ...[listens('*:9092'), listens('*:9093'), ...istioSidecar()],
+      ...[...hidden(9093, 1), captured(FIRST), ...dialling],
+    ],
+    ONE_SHOT,
+  );
+  assert.deepEqual([report.role, report.ready], ['looking', false]);
+});
+
+test('a controller that reaches one of four peers is looking, whichever side dials', () => {
+  const silent = [THIRD, '10.96.4.13', '10.96.3.14'].map((peer, index) =>
+    row(`${POD}:${44_000 + index}`, `${peer}:9093`, undefined, {
+      state: 'syn_sent',
+      retransmits: 2,
+    }),
+  );
+  const company = [1, 2].map((index) => row(`${POD}:${45_000 + index}`, `${FIRST}:9093`));
+  const report = scanSockets(
+    kafkaKraft,
+    [listens('*:9092'), listens('*:9093'), ...company, ...silent],
+    {
+      ...ONE_SHOT,
+      ensemble,
+    },
+  );
+  assert.deepEqual([report.role, report.ready], ['looking', false]);
+});
+
+test('an unread stray connection does not invalidate the link to the leader', () => {
+  const stray = (peer: string): Socket =>
+    row(`${POD}:2888`, `${peer}:60001`, undefined, { rxQueueBytes: 3 });
+  const rows = [
+    ...member(POD, 'leader'),
+    ...[FIRST, SECOND].flatMap((peer) => [row(`${POD}:2888`, `${peer}:45001`), stray(peer)]),
+  ];
+  const agent = startScans({});
+  const reports = Array.from({ length: 15 }, (_, second) => agent.scan(second * 1000, rows));
+  const last = reports.at(-1) ?? assert.fail();
+  assert.equal(last.ready, true);
+  assert.ok(listCodes(last).includes('unread-bytes'));
+});
+
+function scanSockets(
+  profile: Profile,
+  rows: readonly Socket[],
+  settings: EvaluationSettings,
+): Report {
+  const observation = observe(buildTable(rows, 4096, profile));
+  return assessMemberHealth(observation, STATE_BEFORE_FIRST_SCAN, { ...settings, profile }).report;
+}
+
+test('the delivery mode is remembered without peers and forgotten when the mesh disappears', () => {
+  const scans = startScans();
+  const mesh = [...LOOKING, ...istioSidecar()];
+  const learner = [...mesh, row(`${POD}:40000`, `${PEER}:2888`)];
+  const election = row(`${POD}:3888`, '127.0.0.6:40001');
+  const inbound = [[...learner, election], learner, LEARNER].map(
+    (rows, at) => scans.scan(at * 1_000, rows).mesh.inbound,
+  );
+  assert.deepEqual(inbound, ['passthrough', 'passthrough', 'none']);
+});

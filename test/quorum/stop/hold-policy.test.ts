@@ -1,0 +1,201 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import type { ShutdownRequestState } from '../../../src/model/vocabulary.ts';
+import { redisSentinel } from '../../../src/profiles/redis-sentinel.ts';
+import { doubtMember } from '../../../src/quorum/ensemble/member-facts.ts';
+import { reviseMembers } from '../../../src/quorum/ensemble/quorum-model.ts';
+import {
+  decideIfServerMayStop,
+  type StopDecisionInput,
+  type StoppingPeer,
+} from '../../../src/quorum/stop/hold-policy.ts';
+import { MEMBER_CONDITIONS, type Scenario, simulate, toAddress } from '../simulated-ensemble.ts';
+
+const THREE: Scenario = { conditions: ['healthy', 'healthy', 'healthy'] };
+const FIVE: Scenario = { conditions: [...THREE.conditions, 'healthy', 'healthy'] };
+const ONE_DEAD: Scenario = { conditions: ['healthy', 'healthy', 'dead'] };
+
+function decide(
+  scenario: Scenario,
+  self: number,
+  changes: Partial<StopDecisionInput> = {},
+): string {
+  return decideIfServerMayStop({
+    facts: changes.facts ?? simulate(scenario)(self).model,
+    name: toAddress(self),
+    configuredSize: null,
+    outForMs: null,
+    stopping: [],
+    role: 'learner',
+    hasPeerReports: true,
+    rejoined: [],
+    electionPortClosed: [],
+    rounds: 2,
+    ...changes,
+  }).kind;
+}
+
+function requestStop(index: number, state: StoppingPeer['state'] = 'held') {
+  return { name: toAddress(index), pod: toAddress(index), state };
+}
+
+test('one of three members may stop only while both others work', () => {
+  for (const condition of MEMBER_CONDITIONS) {
+    const scenario: Scenario = { conditions: ['healthy', 'healthy', condition] };
+    const expected = condition === 'healthy' ? 'allowed' : 'held';
+    assert.deepEqual(
+      [0, 1, 2].map((self) => decide(scenario, self)),
+      [expected, expected, 'allowed'],
+      condition,
+    );
+  }
+});
+
+test('the only member that reaches both sides of a partial partition is held', () => {
+  assert.equal(
+    decide(
+      {
+        ...THREE,
+        profile: redisSentinel,
+        stalls: [
+          [0, 2],
+          [2, 0],
+        ],
+      },
+      1,
+    ),
+    'held',
+  );
+});
+
+test("the leader's vote count covers members whose sidecars are unavailable", () => {
+  for (const [self, withoutProbe] of [
+    [0, [1, 2]],
+    [1, [2]],
+  ] as const) {
+    assert.equal(decide({ ...THREE, withoutProbe }, self), 'allowed');
+    assert.equal(decide({ ...ONE_DEAD, withoutProbe }, self), 'held');
+  }
+});
+
+test('a doubted member does not count, even if the leader still counts it', () => {
+  const facts = reviseMembers(simulate(THREE)(1).model, (member) =>
+    member.name === toAddress(2) ? doubtMember(member) : member,
+  );
+  assert.equal(decide(THREE, 1, { facts }), 'held');
+});
+
+test('an unknown state holds a stop only if it can become known', () => {
+  const unseen = { ...ONE_DEAD, withoutProbe: [0, 2] };
+  assert.equal(decide(unseen, 1, { hasPeerReports: false }), 'allowed');
+  assert.equal(decide(unseen, 1, { hasPeerReports: true }), 'held');
+  const { model } = simulate(ONE_DEAD)(1);
+  assert.equal(decide(ONE_DEAD, 1, { facts: { ...model, voterList: null } }), 'allowed');
+});
+
+test('a member that no list counts as a voter may stop', () => {
+  const facts = reviseMembers(simulate(ONE_DEAD)(1).model, (member) => ({
+    ...member,
+    voterList: null,
+    isVoter: member.name !== toAddress(1),
+  }));
+  assert.equal(decide(ONE_DEAD, 1, { facts }), 'allowed');
+});
+
+test('a stop must leave a quorum by the list of every remaining member', () => {
+  const resizing: Scenario = { conditions: [...THREE.conditions, 'dead'], listSizes: [3, 4, 4, 4] };
+  assert.equal(decide(resizing, 0), 'held');
+});
+
+test('without a majority rule, a stop is held while any other member is out', () => {
+  const { model } = simulate({
+    profile: redisSentinel,
+    conditions: [...THREE.conditions, 'healthy', 'dead'],
+  })(1);
+  assert.equal(decide(FIVE, 1, { facts: model }), 'allowed');
+  assert.equal(
+    decide(FIVE, 1, { facts: { ...model, rule: { kind: 'gossip', port: 'peer' } } }),
+    'held',
+  );
+});
+
+test('an ensemble of two is held only if the server has dropped a configured voter', () => {
+  const two: Scenario = { conditions: ['healthy', 'healthy'] };
+  assert.equal(decide(two, 1), 'allowed');
+  assert.equal(decide(two, 1, { configuredSize: 3 }), 'held');
+});
+
+test('a stop is held if the server reports a risk, and until two rounds of peer requests have ended', () => {
+  const facts = reviseMembers(simulate(THREE)(1).model, (member) => ({
+    ...member,
+    stopRisk: 'the shard has no replica',
+  }));
+  for (const changes of [{ facts }, { rounds: 0 }, { rounds: 1 }]) {
+    assert.equal(decide(THREE, 1, changes), 'held');
+  }
+});
+
+test('a member that is already stopping goes first, followed by the lowest name in numeric order', () => {
+  assert.equal(decide(THREE, 1, { stopping: [requestStop(2)] }), 'allowed');
+  assert.equal(decide(THREE, 1, { stopping: [requestStop(0)] }), 'held');
+  assert.equal(
+    decide(THREE, 1, { stopping: [{ ...requestStop(0), pod: toAddress(9) }] }),
+    'allowed',
+  );
+  assert.equal(decide(THREE, 1, { stopping: [requestStop(2, 'going')] }), 'held');
+  assert.equal(decide(FIVE, 1, { stopping: [requestStop(2, 'going')] }), 'allowed');
+});
+
+test('no member is held if more than a majority is stopping and one of them is gone', () => {
+  assert.equal(decide(THREE, 1, { stopping: [requestStop(0, 'gone'), requestStop(2)] }), 'allowed');
+});
+
+test('announcements alone do not release a stop', () => {
+  for (const states of [
+    ['held', 'held'],
+    ['going', 'going'],
+    ['gone', 'going'],
+  ] as const) {
+    const stopping = [requestStop(0, states[0]), requestStop(2, states[1])];
+    assert.equal(decide(THREE, 1, { stopping }), 'held', states.join());
+  }
+});
+
+test('a member is held for up to a minute while an election needs it', () => {
+  const needed: Scenario = { conditions: ['looking', 'looking', 'dead'] };
+  assert.equal(decide(needed, 1, { outForMs: 2_000 }), 'held');
+  assert.equal(decide({ ...needed, withoutProbe: [2] }, 1, { outForMs: 2_000 }), 'held');
+  assert.equal(decide(needed, 1, { outForMs: 60_000 }), 'allowed');
+  assert.equal(decide({ conditions: ['looking', 'looking', 'looking'] }, 1), 'held');
+  assert.equal(decide({ conditions: ['dead', 'looking', 'dead'] }, 1), 'allowed');
+});
+
+test('a majority remains in any interleaving of stop requests', () => {
+  const { model } = simulate(FIVE)(0);
+  fc.assert(
+    fc.property(fc.array(fc.nat(4), { minLength: 40, maxLength: 60 }), (steps) => {
+      const requests = new Map<number, ShutdownRequestState>();
+      const stopped = new Set<number>();
+      for (const self of steps) {
+        const state = requests.get(self);
+        if (state === 'going') {
+          requests.delete(self);
+          stopped.add(self);
+        } else if (state === 'held') {
+          const stopping = [...requests]
+            .filter(([index]) => index !== self)
+            .map((request) => requestStop(...request));
+          const facts = reviseMembers(model, (member) =>
+            [...stopped].map(toAddress).includes(member.name) ? doubtMember(member) : member,
+          );
+          if (decide(FIVE, self, { facts, stopping }) === 'allowed') requests.set(self, 'going');
+        } else if (!stopped.delete(self) && requests.size < 3) requests.set(self, 'held');
+        assert.ok(
+          stopped.size + [...requests.values()].filter((value) => value === 'going').length <= 2,
+        );
+      }
+    }),
+    { seed: 1 },
+  );
+});

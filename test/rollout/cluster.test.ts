@@ -1,0 +1,87 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { readRolloutArguments } from '../../src/commands/rollout/arguments.ts';
+import { UsageError } from '../../src/config/usage-error.ts';
+import { type Kubectl, parseKubectlError } from '../../src/kubernetes/kubectl.ts';
+import { assessStop } from '../../src/quorum/stop/assess-stop.ts';
+import { createRolloutClusterClient } from '../../src/rollout/cluster.ts';
+import {
+  createFakeDependencies,
+  type FakeCluster,
+  loadCapturedCluster,
+  withPod,
+} from '../inspection/fake-cluster.ts';
+
+const loadHealthyCluster = () => loadCapturedCluster('none-basic', 'healthy', 'healthy');
+
+/** Connects to a fake cluster that records evictions, and optionally rejects them with an error. */
+async function connect(fake: FakeCluster, evictionError = '') {
+  const dependencies = createFakeDependencies(fake, [], []);
+  const evictions: (readonly string[])[] = [];
+  const run: Kubectl['run'] = (args, limits) => {
+    if (args[0] !== 'create') return dependencies.kubectl.run(args, limits);
+    evictions.push(args);
+    const out = Buffer.alloc(0);
+    return Promise.resolve(
+      evictionError === '' ? { kind: 'ok', out } : parseKubectlError(evictionError, 1, out),
+    );
+  };
+  const settings = await readRolloutArguments(['sts/zookeeper']);
+  const cluster = createRolloutClusterClient(settings, {
+    ...dependencies,
+    kubectl: { ...dependencies.kubectl, run },
+  });
+  const state = await cluster.readState();
+  const [first] = state.pods;
+  assert.ok(first !== undefined, 'the StatefulSet has a pod');
+  return { cluster, state, first, evictions };
+}
+
+test('any member of a healthy ensemble can stop', async () => {
+  const {
+    state: { pods, facts },
+  } = await connect(loadHealthyCluster());
+  assert.deepEqual(
+    pods.map((pod) => [pod.vote, assessStop(facts, pod.name).kind]),
+    Array(3).fill(['confirmed', 'safe']),
+  );
+  assert.equal(pods.filter(({ isLeader }) => isLeader).length, 1);
+});
+
+const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests\n';
+const FAULTS: Readonly<Record<string, () => FakeCluster>> = {
+  'is partitioned': () => loadCapturedCluster('none-cut-follower', 'cut-8', 'cut-late'),
+  'has just been partitioned': () => loadCapturedCluster('none-cut-follower', 'cut-8', 'cut-10'),
+  'is hung': () => loadCapturedCluster('none-hung', 'stopped-1', 'stopped-3'),
+  'is syncing': () =>
+    withPod(loadHealthyCluster(), 'zookeeper-0', { forward: { 2181: NOT_SERVING } }),
+  'returns no status': () => withPod(loadHealthyCluster(), 'zookeeper-0', { forward: {} }),
+};
+
+for (const [fault, load] of Object.entries(FAULTS)) {
+  test(`no other member can stop while zookeeper-0 ${fault}`, async () => {
+    const { state, first } = await connect(load());
+    assert.notEqual(first.vote, 'confirmed');
+    for (const pod of state.pods.slice(1)) {
+      assert.notEqual(assessStop(state.facts, pod.name).kind, 'safe');
+      assert.notEqual(pod.vote, 'none');
+    }
+  });
+}
+
+test('a pod is evicted only if the pods have not changed since they were checked', async () => {
+  const { cluster, state, first, evictions } = await connect(loadHealthyCluster());
+  assert.notEqual(await cluster.evict(first, { ...state, fingerprint: 'stale' }), null);
+  assert.equal(await cluster.evict(first, state), null);
+  assert.deepEqual(evictions, [
+    ['create', '--raw', '/api/v1/namespaces/zk/pods/zookeeper-0/eviction', '-f', '-'],
+  ]);
+});
+
+test('a missing RBAC permission for evictions is a usage error', async () => {
+  const { cluster, state, first } = await connect(
+    loadHealthyCluster(),
+    'Error from server (Forbidden): pods "zookeeper-0" is forbidden',
+  );
+  await assert.rejects(cluster.evict(first, state), UsageError);
+});

@@ -1,0 +1,125 @@
+/** Runs the real `rollout`, including its inspection of the pods, against the fake kubectl. */
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { TestContext } from 'node:test';
+import * as z from 'zod';
+import { readRolloutArguments } from '../../src/commands/rollout/arguments.ts';
+import type { Kubectl } from '../../src/kubernetes/kubectl.ts';
+import { createRolloutClusterClient } from '../../src/rollout/cluster.ts';
+import { executeRollout, RolloutStoppedError } from '../../src/rollout/execute.ts';
+import {
+  createDisruptionBudget,
+  createFakeDependencies,
+  createService,
+  createStatefulSet,
+  createTempFolder,
+  type FakeCluster,
+  pod,
+  type RecordedPod,
+} from '../inspection/fake-cluster.ts';
+import { CAPTURES } from '../support/captures.ts';
+
+export interface FakeMember extends RecordedPod {
+  readonly address: string;
+  /** The pod's spec. By default, the pod has one ZooKeeper container. */
+  readonly spec?: object;
+}
+
+export interface RolloutScenario {
+  /** Returns the members in ordinal order, given the names of the pods that have been replaced. */
+  readonly listMembers: (replaced: readonly string[]) => readonly FakeMember[];
+  readonly configMaps?: readonly object[];
+}
+
+export interface RolloutResult {
+  /** `complete`, `timeout`, or the code of the refusal. */
+  readonly outcome: string;
+  readonly evicted: readonly string[];
+}
+
+/** Writes a copy of /proc with the contents of `net/tcp` and `net/tcp6`, and returns its path. */
+export function writeProcFolder(t: TestContext, [tcp = '', tcp6 = '']: readonly string[]): string {
+  const folder = createTempFolder(t);
+  const net = join(folder, 'net');
+  mkdirSync(net);
+  writeFileSync(join(net, 'tcp'), tcp);
+  writeFileSync(join(net, 'tcp6'), tcp6);
+  for (const counters of ['snmp', 'netstat'])
+    cpSync(join(CAPTURES, 'zookeeper/none-basic/healthy/0/net', counters), join(net, counters));
+  return folder;
+}
+
+/** Builds a StatefulSet in which only the `replaced` pods have the current revision. */
+export function buildCluster(
+  { listMembers, configMaps = [] }: RolloutScenario,
+  replaced: readonly string[] = [],
+): FakeCluster {
+  const members = listMembers(replaced).map((member, at) => ({
+    ...member,
+    name: `zookeeper-${at}`,
+  }));
+  const set = z.looseObject({ spec: z.looseObject({}) }).parse(createStatefulSet(members.length));
+  return {
+    objects: {
+      statefulset: [
+        {
+          ...set,
+          spec: { ...set.spec, updateStrategy: { type: 'OnDelete' } },
+          status: { updateRevision: 'new' },
+        },
+      ],
+      pods: members.map((member) =>
+        buildPod(member.name, member, replaced.includes(member.name) ? 'new' : 'old'),
+      ),
+      services: [createService()],
+      events: [],
+      poddisruptionbudgets: [createDisruptionBudget()],
+      configmaps: configMaps,
+    },
+    pods: Object.fromEntries(members.map((member) => [member.name, member])),
+  };
+}
+
+const labeledObjectSchema = z.looseObject({
+  metadata: z.looseObject({ name: z.string(), labels: z.looseObject({}).optional() }),
+});
+
+function buildPod(name: string, { address, spec }: FakeMember, revision: string): object {
+  const { metadata, ...rest } = labeledObjectSchema.parse(pod(name, address, spec && { spec }));
+  const labels = { ...metadata.labels, 'controller-revision-hash': revision };
+  return { ...rest, metadata: { ...metadata, uid: `${revision}-${name}`, labels } };
+}
+
+/** Runs `rollout` on a fake clock. An evicted pod returns at once with the new revision. */
+export async function runRollout(
+  scenario: RolloutScenario,
+  args: readonly string[] = [],
+): Promise<RolloutResult> {
+  const evicted: string[] = [];
+  const cluster = { ...buildCluster(scenario) };
+  const dependencies = createFakeDependencies(cluster, [], []);
+  const run: Kubectl['run'] = (command, limits) => {
+    if (command[0] !== 'create') return dependencies.kubectl.run(command, limits);
+    evicted.push(labeledObjectSchema.parse(JSON.parse(limits.input ?? '')).metadata.name);
+    Object.assign(cluster, buildCluster(scenario, evicted));
+    return Promise.resolve({ kind: 'ok', out: Buffer.alloc(0) });
+  };
+  const settings = await readRolloutArguments(['sts/zookeeper', '--yes', '--timeout=1m', ...args]);
+  const outcome = await executeRollout(settings, {
+    cluster: createRolloutClusterClient(settings, {
+      ...dependencies,
+      kubectl: { ...dependencies.kubectl, run },
+    }),
+    clock: dependencies.clock,
+    delay: dependencies.delay,
+    confirm: () => Promise.resolve(true),
+    print: () => {},
+  }).then(() => 'complete', classifyStop);
+  return { outcome, evicted };
+}
+
+function classifyStop(error: unknown): string {
+  if (!(error instanceof RolloutStoppedError)) throw error;
+  if (error.message.startsWith('timed out')) return 'timeout';
+  return /--accept-risk=([a-z-]+)/.exec(error.message)?.[1] ?? error.message;
+}
