@@ -6,7 +6,7 @@ import { type RolloutClusterClient, returnUsageErrorOrRethrow } from './cluster.
 import { describeMemberRoleOrState, formatElapsed, formatPlan } from './format.ts';
 import { chooseNextStep, type RolloutStep } from './plan.ts';
 import { explainBlockedRepair, formatRefusal, type Refusal } from './refusals.ts';
-import { createRepairMemory, isRepairing } from './revision-guard.ts';
+import { reviseRecord } from './revision-guard.ts';
 import { listPodsToReplace, type RolloutPodSelection, selectPods } from './selection.ts';
 import type { RolloutSettings } from './settings.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
@@ -118,7 +118,6 @@ async function replacePods(
   const report = (message: string): void =>
     print(`[${formatElapsed(clock() - startMs)}] ${message}`);
   const debounce = createDebouncer(clock);
-  const rememberRepair = createRepairMemory();
   const hasRejectionLasted = createConditionTimer(clock);
   let deadlineMs = startMs + options.timeoutMs;
   let evicted = 0;
@@ -155,16 +154,15 @@ async function replacePods(
     return (await cluster.evict(pod, state, true))?.reason ?? null;
   }
 
-  for (let read = initialState ?? (await readNextState()); ; read = await readNextState()) {
-    if (read instanceof UsageError) {
-      reportWait(read.message);
+  for (let state = initialState ?? (await readNextState()); ; state = await readNextState()) {
+    if (state instanceof UsageError) {
+      reportWait(state.message);
       continue;
     }
-    const state = rememberRepair(read);
     requireOnDelete(state, options);
-    if (state.record?.isRepair && !isRepairing(state)) {
-      // A later outage must not count as part of the repair.
-      await cluster.saveRecord({ ...state.record, isRepair: false });
+    const record = reviseRecord(state);
+    if (record !== undefined) {
+      await cluster.saveRecord(record);
       continue;
     }
     const step = debounce(chooseNextStep(state, selection), state);

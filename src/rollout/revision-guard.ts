@@ -2,6 +2,7 @@
  * Keeps a revision that cannot join the quorum from reaching a second pod. A member that is out for a
  * moment would return by itself, but not after it has been replaced with such a revision.
  */
+import { holdsShards } from '../model/profile.ts';
 import { mayHaveQuorum } from '../quorum/ensemble/quorum-model.ts';
 import { isQuorum } from '../quorum/ensemble/voter-list.ts';
 import type { RolloutRecord } from './record.ts';
@@ -21,18 +22,17 @@ export function isRepairing(state: RolloutState): boolean {
 }
 
 /**
- * Returns a function that keeps a repair a repair until its first eviction records it. Until then,
- * the controller may recreate a lost pod, which would look like a revision that has failed to join.
+ * Returns the record that the rollout must save before it continues, null if it must remove the
+ * record, or undefined if the record is up to date. A repair is recorded before its first eviction,
+ * because a lost pod that is recreated in the meantime looks like a revision that has failed to join.
  */
-export function createRepairMemory(): (state: RolloutState) => RolloutState {
-  let repair: RolloutRecord | null = null;
-  return (state) => {
-    const { revision, record } = state;
-    const candidate = repair?.revision === revision ? { ...state, record: repair } : state;
-    const isRepair = record?.revision !== revision && isRepairing(candidate);
-    repair = isRepair ? { revision, evicting: record?.evicting ?? '', isRepair } : null;
-    return repair === null ? state : { ...state, record: repair };
-  };
+export function reviseRecord(state: RolloutState): RolloutRecord | null | undefined {
+  const { record, revision } = state;
+  if (record?.revision !== revision)
+    return isRepairing(state) ? { revision, evicting: '', isRepair: true } : undefined;
+  if (!record.isRepair || isRepairing(state)) return undefined;
+  // A later outage must not count as part of the repair.
+  return record.evicting === '' ? null : { ...record, isRepair: false };
 }
 
 /**
@@ -47,7 +47,8 @@ export function findUnprovenReplacement(
   if (selection.acceptedRisks.includes('revision-not-joined')) return undefined;
   const replaced = listReplacements(state, selection, candidate);
   // A pod outside `--only` proves nothing, because it may have started with an earlier ConfigMap.
-  if (replaced.some((pod) => pod.serving && isPodSelected(pod, selection))) return undefined;
+  if (replaced.some((pod) => hasJoined(state, pod) && isPodSelected(pod, selection)))
+    return undefined;
   const unjoined = replaced.filter(({ serving }) => !serving);
   const missing = state.pods.filter(
     (pod) => pod.lifecycle === 'missing' && !isLeftOut(pod, selection),
@@ -59,9 +60,18 @@ export function findUnprovenReplacement(
     (pod) => (hasEvicted && !isRepair) || findCreationBlocker(state, pod) !== candidate,
   );
   const { voterList } = state.facts;
-  const names = new Set(unjoined.map(({ name }) => name));
+  // After a revert, the pods that were never replaced run the revision too.
+  const upToDate = state.pods.filter(
+    (pod) => candidate.isOutdated && !pod.isOutdated && pod.running,
+  );
+  const names = new Set([...unjoined, ...upToDate].map(({ name }) => name));
   const needsMorePods = isRepair && !(voterList && isQuorum(voterList, { names, unnamed: 0 }));
   return unjoined.find(({ running }) => !needsMorePods || !running) ?? awaited[0];
+}
+
+/** A member that holds shards serves only if all shards do, so its connections must show that it has joined. */
+function hasJoined({ facts }: RolloutState, { serving, vote }: RolloutPod): boolean {
+  return serving === true || (holdsShards(facts.rule) && serving === false && vote === 'guessed');
 }
 
 /**

@@ -45,16 +45,21 @@ function addStatusResponses(facts: MemberFacts, { server, probe }: EvaluatedMemb
 }
 
 function describeUnreadEnsemble({ members, profile }: AnalysisContext): EnsembleFacts {
+  const [first] = members;
+  const voters =
+    first?.ensemble.kind === 'members'
+      ? first.ensemble.members.filter(({ observer }) => !observer).map(({ name }) => name)
+      : null;
   return {
     rule: profile.quorum,
-    voterList: null,
+    voterList: first && voters ? { member: first.name, voters, unnamed: 0, weights: null } : null,
     unnamedVotes: 0,
     countedVotes: null,
     unlistedVoters: [],
     unreachablePairs: [],
     members: members.map((member) => ({
       name: member.name,
-      isVoter: true,
+      isVoter: voters?.includes(member.name) ?? true,
       isLeader: false,
       canElect: true,
       voterList: null,

@@ -195,7 +195,9 @@ export async function runRolloutScenario(
   function listFlagsToContinue(): string[] {
     const hasRestarted = world.template.restartedAt !== null;
     const isRepair = [...repairs.values()].includes(true);
-    const needsOverride = isRepair && (!plan.policy.mayPatch || hasUnreadableWeights());
+    const needsOverride =
+      (isRepair || plan.situation === 'no-quorum') &&
+      (!plan.policy.mayPatch || hasUnreadableWeights());
     return [
       ...plan.flags.filter((flag) => flag !== '--restart' || !hasRestarted),
       ...(needsOverride && world.template.defect === null ? [ACCEPT_SPREAD_FLAG] : []),
