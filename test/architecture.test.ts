@@ -22,8 +22,11 @@ const MAY_IMPORT = new Map<string, readonly string[]>([
   ['agent', ['model', 'sockets', 'links', 'collectors', 'quorum', 'report']],
   ['http', ['model', 'util', 'quorum', 'report']],
   ['kubernetes', ['model', 'util', 'profiles', 'collectors']],
+  ['logs', ['model', 'util', 'kubernetes']],
+  ['listings', ['model', 'util', 'config', 'sockets', 'links', 'agent']],
+  ['manifests', ['model', 'profiles', 'config', 'report', 'kubernetes']],
   [
-    'commands',
+    'inspection',
     [
       'model',
       'util',
@@ -35,13 +38,63 @@ const MAY_IMPORT = new Map<string, readonly string[]>([
       'quorum',
       'report',
       'agent',
-      'http',
       'kubernetes',
+      'logs',
+    ],
+  ],
+  ['rollout', ['model', 'util', 'config', 'links', 'quorum', 'kubernetes', 'inspection']],
+  [
+    'commands',
+    [
+      'model',
+      'util',
+      'profiles',
+      'config',
+      'sockets',
+      'collectors',
+      'quorum',
+      'report',
+      'agent',
+      'http',
+      'listings',
+      'manifests',
+      'inspection',
+      'rollout',
     ],
   ],
   ['main.ts', ['commands']],
   ['kubectl-quorum.ts', ['main.ts']],
 ]);
+
+/** The groups and top-level files of `quorum`. Each may import only those that precede it. */
+const QUORUM_ORDER = [
+  'conditions.ts',
+  'members',
+  'input.ts',
+  'connections',
+  'local',
+  'ensemble',
+  'stop',
+  'readiness',
+  'evaluation.ts',
+  'state.ts',
+  'post-scan-actions.ts',
+  'evaluate.ts',
+];
+
+/** The folders and top-level files of `inspection`. Each may import only those that precede it. */
+const INSPECTION_ORDER = [
+  'request.ts',
+  'collect',
+  'analyze',
+  'decode.ts',
+  'explain-log.ts',
+  'logs-and-events.ts',
+  'inspect.ts',
+];
+
+/** The parts that only the CLI uses. */
+const CLI_PARTS = ['kubernetes', 'logs', 'listings', 'manifests', 'inspection', 'rollout'];
 
 /** What is imported from outside by the parts that only compute. */
 const PURE = new Map<string, readonly string[]>([
@@ -98,6 +151,27 @@ function partOf(path: string): string {
   return path.split('/')[0] ?? '';
 }
 
+/** Returns the folder or file directly below the part, such as `local` for `quorum/local/a.ts`. */
+function getGroup(path: string): string {
+  return path.split('/')[1] ?? '';
+}
+
+/** Lists the imports that lead from one group of a part to another group of the same part. */
+function listImportsBetweenGroups(part: string) {
+  return sources
+    .filter((source) => source.part === part)
+    .flatMap(({ path, imports }) =>
+      imports
+        .filter(({ from, isPackage }) => !isPackage && partOf(from) === part)
+        .map(({ from }) => ({
+          importer: getGroup(path),
+          imported: getGroup(from),
+          description: `${path} imports ${from}`,
+        })),
+    )
+    .filter(({ importer, imported }) => importer !== imported);
+}
+
 test('the import table covers every source folder and is ordered by layer', () => {
   const order = [...MAY_IMPORT.keys()];
   assert.deepEqual(new Set(sources.map(({ part }) => part)), new Set(order));
@@ -132,6 +206,30 @@ test('imports go one way', () => {
   assert.deepEqual(against, []);
 });
 
+for (const [part, order] of [
+  ['quorum', QUORUM_ORDER],
+  ['inspection', INSPECTION_ORDER],
+] as const) {
+  test(`imports within ${part} go one way`, () => {
+    const groups = sources
+      .filter((source) => source.part === part)
+      .map(({ path }) => getGroup(path));
+    assert.deepEqual(new Set(groups), new Set(order));
+    const violations = listImportsBetweenGroups(part)
+      .filter(({ importer, imported }) => order.indexOf(imported) > order.indexOf(importer))
+      .map(({ description }) => description);
+    assert.deepEqual(violations, []);
+  });
+}
+
+test('commands share code only through commands/shared', () => {
+  const dispatchers = ['process.ts', 'dispatch.ts'];
+  const violations = listImportsBetweenGroups('commands')
+    .filter(({ importer, imported }) => !dispatchers.includes(importer) && imported !== 'shared')
+    .map(({ description }) => description);
+  assert.deepEqual(violations, []);
+});
+
 test('there are no import cycles, including type imports', () => {
   const byPath = new Map(sources.map((source) => [source.path, source]));
   const done = new Set<string>();
@@ -158,7 +256,7 @@ test('the core uses no files, network, clock or timers', () => {
   }
 });
 
-test('the sidecar loads no code of the other commands', () => {
+test('the sidecar loads neither the other commands nor their engines', () => {
   const byPath = new Map(sources.map((source) => [source.path, source]));
   const loaded = new Set<string>();
   const visit = (path: string): void => {
@@ -171,7 +269,9 @@ test('the sidecar loads no code of the other commands', () => {
   visit('commands/serve/serve.ts');
   assert.ok(loaded.has('sockets/proc.ts'));
   assert.deepEqual(
-    [...loaded].filter((path) => /^commands\/(?!serve\/)|^kubernetes\//.test(path)),
+    [...loaded].filter(
+      (path) => CLI_PARTS.includes(partOf(path)) || /^commands\/(?!serve\/|shared\/)/.test(path),
+    ),
     [],
   );
 });

@@ -58,9 +58,11 @@ const ALLOWED = new Map<string, Allowed>([
   ['http/page/sections/quorum.ts', ASKED],
   ['quorum/', ASKED],
   ['report/', ASKED],
+  ['inspection/', ASKED],
+  ['manifests/', ASKED],
   ['commands/', ASKED],
-  ['commands/scan/listings/endpoint.ts', POSTED],
-  ['commands/scan/listings/host-names.ts', POSTED],
+  ['listings/endpoint.ts', POSTED],
+  ['listings/host-names.ts', POSTED],
 ]);
 
 function allowedIn(path: string, term: string): boolean {
