@@ -1,5 +1,6 @@
 import type { MemberReport, PeerResponse, PossiblyIncompleteList } from '../model/evidence.ts';
 import { LINK_STATES, MESH_KINDS } from '../model/link.ts';
+import { type SharedQuorumValues, selectSharedQuorumFields } from '../model/member-report.ts';
 import type { Address } from '../model/socket.ts';
 import {
   HEALTH_VERDICTS,
@@ -129,9 +130,7 @@ export function readMemberReport(value: unknown): ReadMemberReport {
   const version = readCount(getField(value, 'schemaVersion'));
   if (version === null) return { kind: 'none' };
   const schema = version === SCHEMA_VERSION ? 'same' : 'other';
-  const fault = readFault(value);
   const voters = readList(getField(value, 'ensemble', 'voters'), schema, readVoter);
-  const weights = readList(getField(value, 'quorum', 'weights'), schema, readVoterWeight);
   const report: MemberReport = {
     schema,
     at: readText(getField(value, 'at'), MAX_TIME_LENGTH),
@@ -148,10 +147,7 @@ export function readMemberReport(value: unknown): ReadMemberReport {
       size: readCount(getField(value, 'quorum', 'size')),
       votes: readCount(getField(value, 'quorum', 'votes')),
     },
-    ...(fault && { fault }),
-    ...(getField(value, 'quorum', 'atRisk') === true && { atRisk: true }),
-    ...(getField(value, 'quorum', 'leads') === true && { leads: true }),
-    ...(weights.isWhole && { weights: weights.entries }),
+    ...selectSharedQuorumFields(readSharedQuorumValues(value, schema)),
     ...(voters.isWhole && {
       voters: voters.entries.map(({ name }) => name),
       availableVoters: voters.entries.flatMap(({ name, isAvailable }) => (isAvailable ? name : [])),
@@ -161,6 +157,20 @@ export function readMemberReport(value: unknown): ReadMemberReport {
     peers: readList(getField(value, 'peers'), schema, readPeer),
   };
   return hasKnownField(report) ? { kind: 'report', report } : { kind: 'not-understood' };
+}
+
+/** Reads each of `SHARED_QUORUM_FIELDS`. A missing or unexpected value becomes null. */
+function readSharedQuorumValues(
+  report: unknown,
+  schema: MemberReport['schema'],
+): Required<SharedQuorumValues> {
+  const weights = readList(getField(report, 'quorum', 'weights'), schema, readVoterWeight);
+  return {
+    fault: readFault(report),
+    atRisk: getField(report, 'quorum', 'atRisk') === true ? true : null,
+    leads: getField(report, 'quorum', 'leads') === true ? true : null,
+    weights: weights.isWhole ? weights.entries : null,
+  };
 }
 
 /**

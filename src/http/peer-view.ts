@@ -1,4 +1,5 @@
 import { memoizeLast } from '../model/collections.ts';
+import { SHARED_QUORUM_FIELDS } from '../model/member-report.ts';
 import type { Report } from '../model/report.ts';
 
 /** Returns the part of a report that other members' sidecars read, as one line of JSON. */
@@ -18,7 +19,7 @@ export const fingerprintPeerView = memoizeLast((report: Report): string =>
  */
 function selectFieldsForPeers(report: Report): object {
   const { schemaVersion, member, role, inQuorum, ready, verdict, quorum, stopping } = report;
-  const { size, votes, fault, atRisk, leads, weights } = quorum;
+  const shared = Object.fromEntries(SHARED_QUORUM_FIELDS.map((name) => [name, quorum[name]]));
   return {
     schemaVersion,
     member,
@@ -28,7 +29,7 @@ function selectFieldsForPeers(report: Report): object {
     verdict,
     readiness: { state: report.readiness.state },
     stopping: stopping && { state: stopping.state },
-    quorum: { size, votes, fault, atRisk, leads, weights },
+    quorum: { size: quorum.size, votes: quorum.votes, ...shared },
     ensemble: { voters: report.ensemble.voters },
     mesh: { kind: report.mesh.kind },
     links: report.links.map((link) => ({ role: link.role, peer: link.peer, state: link.state })),

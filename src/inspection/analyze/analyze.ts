@@ -1,5 +1,6 @@
 import { buildEnsembleStatusDocument, type EnsembleStatusDocument } from '../../model/ensemble.ts';
 import type { MemberReport, PeerResponse } from '../../model/evidence.ts';
+import { createMemberReport } from '../../model/member-report.ts';
 import type { Report } from '../../model/report.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
 import { listVoterWeights } from '../../model/vote-weights.ts';
@@ -190,20 +191,14 @@ function toPeerResponse(member: EvaluatedMember): PeerResponse {
 
 /** Creates a report for a member that is down according to its pod status. */
 function createAbsentReport({ name, addresses }: EvaluatedMember): MemberReport {
-  return {
-    schema: 'same',
-    at: null,
+  return createMemberReport({
     member: { name, addresses },
     role: 'absent',
     inQuorum: false,
     ready: false,
     verdict: 'broken',
-    stopping: null,
-    quorum: { size: null, votes: null },
-    mesh: null,
     links: { entries: [], isWhole: true },
-    peers: { entries: [], isWhole: false },
-  };
+  });
 }
 
 function toDiagnosedMember(member: EvaluatedMember): DiagnosedMember {

@@ -1,5 +1,6 @@
 import type { EnsembleView } from '../../model/ensemble.ts';
 import type { MemberReport } from '../../model/evidence.ts';
+import { createMemberReport, type SharedQuorumFields } from '../../model/member-report.ts';
 import { getElectionPort } from '../../model/profile.ts';
 import { listVoterWeights } from '../../model/vote-weights.ts';
 import { getConditionAge, type TrackedConditionKey } from '../conditions.ts';
@@ -124,15 +125,12 @@ function describeLocalMember(
     peer: link.peer,
     state: link.state,
   }));
-  return {
-    schema: 'same',
+  return createMemberReport({
     at: observation.at,
     member: { name: settings.podName, addresses: sockets.podAddresses },
     role,
     inQuorum,
-    ready: null,
     verdict: isUnknown ? 'unknown' : knownVerdict,
-    stopping: null,
     quorum: { size, votes: role === 'standalone' ? 1 : getConnectedVoterCount(status) },
     ...(fault && { fault }),
     ...describeLocalVote(input, status),
@@ -142,7 +140,7 @@ function describeLocalMember(
     mesh: sockets.mesh.kind,
     links: { entries: links, isWhole: true },
     peers: { entries: peers, isWhole: true },
-  };
+  });
 }
 
 function isElectionPortClosed({ settings, sockets, members }: QuorumEvaluationInput): boolean {
@@ -156,7 +154,7 @@ function isElectionPortClosed({ settings, sockets, members }: QuorumEvaluationIn
 export function describeLocalVote(
   input: QuorumEvaluationInput,
   { role }: Pick<QuorumStatus, 'role'>,
-): Pick<MemberReport, 'atRisk' | 'leads' | 'weights'> {
+): Omit<SharedQuorumFields, 'fault'> {
   const { settings, members } = input;
   const definition = getCustomQuorumDefinition(settings.ensemble);
   const ownName = members.find(({ self }) => self)?.name;

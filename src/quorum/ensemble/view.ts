@@ -10,6 +10,7 @@ import type {
 } from '../../model/ensemble.ts';
 import type { MemberReport, PeerInMemberReport, PeerResponse } from '../../model/evidence.ts';
 import { compareNames } from '../../model/member-names.ts';
+import { createMemberReport, selectSharedQuorumFields } from '../../model/member-report.ts';
 import { isPeerPort, type PortSpec, type Profile, type QuorumRule } from '../../model/profile.ts';
 import type { PeerReport, Report } from '../../model/report.ts';
 import type { Address } from '../../model/socket.ts';
@@ -48,9 +49,8 @@ type Reports = ReadonlyMap<string, MemberReport>;
 /** Reduces a sidecar's full report to the fields that the other members' sidecars read. */
 export function toMemberReport(report: LocalReport): MemberReport {
   const { at, member, role, inQuorum, ready, verdict, links, peers, ensemble } = report;
-  const { size, votes, fault, atRisk, leads, weights } = report.quorum;
-  return {
-    schema: 'same',
+  const { size, votes } = report.quorum;
+  return createMemberReport({
     at,
     member,
     role,
@@ -59,10 +59,7 @@ export function toMemberReport(report: LocalReport): MemberReport {
     verdict,
     stopping: report.stopping?.state ?? null,
     quorum: { size, votes },
-    ...(fault && { fault }),
-    ...(atRisk && { atRisk }),
-    ...(leads && { leads }),
-    ...(weights && { weights }),
+    ...selectSharedQuorumFields(report.quorum),
     ...(ensemble && {
       voters: ensemble.voters.map(({ name }) => name),
       availableVoters: ensemble.voters.flatMap(({ name, state, stopping }) =>
@@ -72,7 +69,7 @@ export function toMemberReport(report: LocalReport): MemberReport {
     mesh: report.mesh.kind,
     links: { entries: links, isWhole: true },
     peers: { entries: peers, isWhole: true },
-  };
+  });
 }
 
 /**
