@@ -1,26 +1,11 @@
 import type { ClientRequest, IncomingMessage } from 'node:http';
-import { isIP } from 'node:net';
 import { http, loadHttps } from '../util/node-http.ts';
 import { createBoundedBuffer } from './bounded.ts';
-
-/** TLS settings and credentials for an HTTP request. */
-export interface HttpClientConfig {
-  /**
-   * PEM-encoded TLS material, or `null` for plain HTTP. Without `ca`, the default authorities
-   * apply.
-   */
-  readonly tls: {
-    readonly ca?: string | undefined;
-    readonly cert?: string | undefined;
-    readonly key?: string | undefined;
-    /** The name that the remote certificate must have. If null, the requested host name is used. */
-    readonly serverName: string | null;
-    /** Whether certificate verification is skipped. */
-    readonly isUnverified: boolean;
-  } | null;
-  /** The value of the Authorization header, if any. */
-  readonly authorization: string | null;
-}
+import {
+  buildTlsOptions,
+  classifyConnectionError,
+  type HttpClientConfig,
+} from './client-connection.ts';
 
 const PLAIN_HTTP_CLIENT: HttpClientConfig = { tls: null, authorization: null };
 
@@ -133,17 +118,7 @@ export function createHttpGetRequest({
     },
   };
   if (tls === null) return http.request(options);
-  const { serverName, isUnverified, ...texts } = tls;
-  const expected = serverName ?? name.replace(/\.$/, '');
-  // Omit SNI if the expected server name is an IP address (RFC 6066, section 3). Node.js still
-  // verifies the certificate.
-  const servername = isIP(expected) === 0 ? { servername: expected } : {};
-  return loadHttps().request({
-    ...options,
-    ...texts,
-    ...servername,
-    rejectUnauthorized: !isUnverified,
-  });
+  return loadHttps().request({ ...options, ...buildTlsOptions(tls, name.replace(/\.$/, '')) });
 }
 
 /** Calls `onTimeout` with the failure after `timeoutMs`. Returns a function that cancels the call. */
@@ -206,8 +181,8 @@ const TLS_FAILURE =
 
 function classifyError(error: NodeJS.ErrnoException): HttpGetResult {
   const code = error.code ?? error.name;
-  if (code === 'ECONNREFUSED') return { kind: 'refused', reason: code };
-  if (code === 'ECONNRESET' || code === 'EPIPE') return { kind: 'reset', reason: code };
+  const kind = classifyConnectionError(code);
+  if (kind !== null) return { kind, reason: code };
   if (code.startsWith('HPE_'))
     return { kind: 'invalid', reason: `the response is not valid HTTP (${code})` };
   // The server is reachable, but it is not trusted or does not speak TLS.

@@ -1,6 +1,6 @@
 import { readClientConfig } from '../config/web-config.ts';
 import { MAX_CONFIG_BYTES, readRegularFile } from '../util/regular-file.ts';
-import type { HttpClientConfig } from './bounded-get.ts';
+import type { HttpClientConfig } from './client-connection.ts';
 import { readSecretText, type TextFileReader, watchFiles } from './file-watcher.ts';
 
 /**

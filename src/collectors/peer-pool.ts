@@ -1,5 +1,5 @@
 import type { MemberReport, PeerResponse } from '../model/evidence.ts';
-import type { HttpClientConfig } from './bounded-get.ts';
+import type { HttpClientConfig } from './client-connection.ts';
 import {
   PEER_REQUEST_LIMITS,
   type PeerTarget,

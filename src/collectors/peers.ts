@@ -14,7 +14,8 @@ import {
 } from '../model/vocabulary.ts';
 import type { NamedVoterWeight } from '../model/vote-weights.ts';
 import { parseBoundedJson } from './bounded.ts';
-import { type HttpClientConfig, type HttpGetResult, sendHttpGetWithLimits } from './bounded-get.ts';
+import { type HttpGetResult, sendHttpGetWithLimits } from './bounded-get.ts';
+import type { HttpClientConfig } from './client-connection.ts';
 import { getField, getList } from './json-fields.ts';
 
 /** The address of the quorum-probe sidecar in another member's pod. */

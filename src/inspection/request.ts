@@ -1,4 +1,4 @@
-import type { HttpClientConfig } from '../collectors/bounded-get.ts';
+import type { HttpClientConfig } from '../collectors/client-connection.ts';
 import type { Profile } from '../model/profile.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import type { PortOverride } from '../profiles/index.ts';

@@ -1,10 +1,14 @@
 import { createRequire } from 'node:module';
-import { connect, isIP, type Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import type * as Tls from 'node:tls';
 import type { StatusRequestFailureReason } from '../../model/evidence.ts';
 import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
 import { createBoundedBuffer } from '../bounded.ts';
-import type { HttpClientConfig } from '../bounded-get.ts';
+import {
+  buildTlsOptions,
+  classifyConnectionError,
+  type HttpClientConfig,
+} from '../client-connection.ts';
 
 /** The address, credentials and limits for status requests to the monitored server. */
 export interface ServerTarget {
@@ -35,11 +39,7 @@ export function toRequestError(error: unknown): RequestError {
   if (error instanceof RequestError) return error;
   const code =
     error instanceof Error && 'code' in error ? String(error.code) : 'the request failed';
-  if (code === 'ECONNREFUSED') return new RequestError('refused', code);
-  return new RequestError(
-    code === 'ECONNRESET' || code === 'EPIPE' ? 'reset' : 'unreachable',
-    code,
-  );
+  return new RequestError(classifyConnectionError(code) ?? 'unreachable', code);
 }
 
 /** The TLS alerts with which a server rejects a missing or untrusted client certificate. */
@@ -98,18 +98,12 @@ export function openSocket({ host, port, client }: ServerTarget): Socket {
   if (client?.tls == null) return connect({ host, port });
   // The TLS module is loaded on demand to save memory, because most sidecars never use it.
   const tls: typeof Tls = createRequire(import.meta.url)('node:tls');
-  const { ca, cert, key, serverName, isUnverified } = client.tls;
-  const expectedName = serverName ?? host;
+  const expectedName = client.tls.serverName ?? host;
   return tls.connect({
     host,
     port,
-    ca,
-    cert,
-    key,
-    // RFC 6066 does not allow an IP address as the server name indication.
-    servername: isIP(expectedName) === 0 ? expectedName : undefined,
+    ...buildTlsOptions(client.tls, host),
     checkServerIdentity: (_, certificate) => tls.checkServerIdentity(expectedName, certificate),
-    rejectUnauthorized: !isUnverified,
   });
 }
 

@@ -1,7 +1,7 @@
 import { listStatusPorts, type Profile, type StatusQuery } from '../../model/profile.ts';
 import { createServerStatus } from '../../model/server-status.ts';
 import { SERVER_REQUEST_LIMITS } from '../bounded.ts';
-import type { HttpClientConfig } from '../bounded-get.ts';
+import type { HttpClientConfig } from '../client-connection.ts';
 import type { ServerResponse, ServerStatusAdapter } from './adapter.ts';
 import type { ServerTarget } from './connection.ts';
 import { chooseLocalServerEndpoint, type Endpoint, type LocalListeners } from './hosts.ts';

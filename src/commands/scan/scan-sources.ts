@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { listOtherMembers } from '../../agent/current-members.ts';
 import { pollPeers } from '../../agent/peer-poller.ts';
 import { scanPodSockets } from '../../agent/socket-poller.ts';
-import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
+import type { HttpClientConfig } from '../../collectors/client-connection.ts';
 import { createClusterDnsLookup, createDnsPoller } from '../../collectors/dns.ts';
 import { queryMeshProxy } from '../../collectors/envoy/query-once.ts';
 import { createNodeLoadReader, watchNetworkInterfaces } from '../../collectors/interfaces.ts';

@@ -3,7 +3,7 @@
 // dynamic, so that unused clients take no memory.
 import type { ElectionPortCheck } from '../../agent/election-check.ts';
 import type { EnvoyQueries } from '../../agent/envoy-poller.ts';
-import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
+import type { HttpClientConfig } from '../../collectors/client-connection.ts';
 import type * as Peers from '../../collectors/peers.ts';
 import type { ServerResponse } from '../../collectors/server/adapter.ts';
 import type { LocalListeners } from '../../collectors/server/hosts.ts';

@@ -1,4 +1,4 @@
-import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
+import type { HttpClientConfig } from '../../collectors/client-connection.ts';
 import { queryMeshProxy } from '../../collectors/envoy/query-once.ts';
 import { sampleServerStatus } from '../../collectors/server/sample.ts';
 import type { PodObject } from '../../kubernetes/objects.ts';

@@ -1,4 +1,4 @@
-import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
+import type { HttpClientConfig } from '../../collectors/client-connection.ts';
 import {
   PEER_REQUEST_LIMITS,
   parsePeerReportResponse,
