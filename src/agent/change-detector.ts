@@ -76,10 +76,8 @@ function listQueryStates({ server, srvr, envoy, peers }: QueryResults): unknown[
   return [
     isSteady ? JSON.stringify({ ...server.status, commits: null }) : (server ?? srvr),
     envoy,
-    // Detect a changed peer report by the identity of its `links` array. `peer-pool.ts` reuses that
-    // array until the peer sends a different report.
     ...responses.map((response) =>
-      response.kind === 'answered' ? response.report.links : response,
+      response.kind === 'answered' ? (response.revision ?? response) : response,
     ),
   ];
 }

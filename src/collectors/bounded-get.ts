@@ -30,7 +30,7 @@ export type HttpGetResult =
   | { readonly kind: 'refused'; readonly reason: string }
   | { readonly kind: 'reset'; readonly reason: string }
   /** The status was not 200. Redirects are not followed. */
-  | { readonly kind: 'http-error'; readonly reason: string }
+  | { readonly kind: 'http-error'; readonly status: number; readonly reason: string }
   /** The response body exceeds `maxBytes`. */
   | { readonly kind: 'too-long'; readonly reason: string }
   /** The response is not valid HTTP, or was incomplete at the timeout. */
@@ -164,9 +164,8 @@ function classifyRequestTimeout(
  * otherwise.
  */
 function checkResponseHead(response: IncomingMessage, maxBytes: number): HttpGetResult | null {
-  if (response.statusCode !== 200) {
-    return { kind: 'http-error', reason: `HTTP status ${response.statusCode}` };
-  }
+  const status = response.statusCode ?? 0;
+  if (status !== 200) return { kind: 'http-error', status, reason: `HTTP status ${status}` };
   const contentLength = Number(response.headers['content-length'] ?? 0);
   return contentLength > maxBytes ? createTooLongResult(maxBytes) : null;
 }

@@ -1,4 +1,4 @@
-import type { MemberReport, PeerResponse } from '../model/evidence.ts';
+import type { PeerResponse } from '../model/evidence.ts';
 import type { HttpClientConfig } from './client-connection.ts';
 import {
   PEER_REQUEST_LIMITS,
@@ -23,9 +23,13 @@ const TIMESTAMP = /^[\dT:.-]{19,32}Z$/;
  */
 export function createPeerConnectionPool(): typeof queryPeers {
   const connections = new Map<string, PeerConnection>();
+  // All peers share one counter, so that a replaced peer never repeats an earlier revision.
+  let lastRevision = 0;
+  const allocateRevision = (): number => ++lastRevision;
   const getKey = ({ name, address, port }: PeerTarget): string => `${name} ${address} ${port}`;
   const query: typeof queryPeer = (target, limits, client) => {
-    const connection = connections.get(getKey(target)) ?? createPeerConnection(target);
+    const connection =
+      connections.get(getKey(target)) ?? createPeerConnection(target, allocateRevision);
     connections.set(getKey(target), connection);
     return connection.query(limits, client);
   };
@@ -48,32 +52,32 @@ interface PeerConnection {
   close(): void;
 }
 
-function createPeerConnection(target: PeerTarget): PeerConnection {
+function createPeerConnection(target: PeerTarget, allocateRevision: () => number): PeerConnection {
   let channel: PeerReportConnection | null = null;
   /**
    * The peer's last full report on the persistent connection. While the report is unchanged, the
    * peer sends only a new timestamp.
    */
-  let report: MemberReport | null = null;
+  let latest: Extract<PeerResponse, { kind: 'answered' }> | null = null;
   let pollsUntilUpgrade = 0;
   /** True if a persistent connection has delivered a report, and no upgrade was rejected since. */
   let supportsUpgrade = false;
-  const reuseIfUnchanged = createReportDeduplicator();
+  const addRevision = createRevisionTracker(allocateRevision);
 
   function close(): void {
     channel?.close();
     channel = null;
-    report = null;
+    latest = null;
   }
 
   async function pollChannel(): Promise<PeerResponse | null> {
     const result = (await channel?.poll()) ?? null;
-    if (result?.kind === 'body' && report !== null && TIMESTAMP.test(result.text)) {
-      return { kind: 'answered', rttMs: result.elapsedMs, report: { ...report, at: result.text } };
+    if (result?.kind === 'body' && latest !== null && TIMESTAMP.test(result.text)) {
+      return { ...latest, rttMs: result.elapsedMs, report: { ...latest.report, at: result.text } };
     }
-    const response = result === null ? null : reuseIfUnchanged(toPeerResponse(result));
+    const response = result === null ? null : addRevision(toPeerResponse(result));
     if (response?.kind === 'answered') {
-      report = response.report;
+      latest = response;
       pollsUntilUpgrade = 0;
       supportsUpgrade = true;
     } else close();
@@ -102,7 +106,7 @@ function createPeerConnection(target: PeerTarget): PeerConnection {
       }
       if (polled !== null) return polled;
       supportsUpgrade = false;
-      const response = reuseIfUnchanged(await queryPeer(target, limits, client));
+      const response = addRevision(await queryPeer(target, limits, client));
       pollsUntilUpgrade -= 1;
       if (response.kind === 'answered' && pollsUntilUpgrade <= 0) {
         pollsUntilUpgrade = UPGRADE_RETRY_POLLS;
@@ -114,17 +118,17 @@ function createPeerConnection(target: PeerTarget): PeerConnection {
 }
 
 /**
- * Returns a function that gives a response the objects of the peer's previous report if only the
- * timestamp differs. The agent compares those objects by identity to skip evaluations.
+ * Returns a function that adds a revision to each of one peer's reports. The agent skips
+ * evaluations while the revision stays the same.
  */
-function createReportDeduplicator(): (response: PeerResponse) => PeerResponse {
-  let previous: MemberReport | null = null;
+function createRevisionTracker(
+  allocateRevision: () => number,
+): (response: PeerResponse) => PeerResponse {
+  let previous: { readonly content: string; readonly revision: number } | null = null;
   return (response) => {
     if (response.kind !== 'answered') return response;
-    const reused = previous && { ...previous, at: response.report.at };
-    const isUnchanged =
-      reused !== null && JSON.stringify(reused) === JSON.stringify(response.report);
-    previous = isUnchanged ? reused : response.report;
-    return { ...response, report: previous };
+    const content = JSON.stringify({ ...response.report, at: null });
+    if (previous?.content !== content) previous = { content, revision: allocateRevision() };
+    return { ...response, revision: previous.revision };
   };
 }

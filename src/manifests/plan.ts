@@ -119,7 +119,7 @@ export function chooseProfileForStatefulSet(
       : direct;
   // A ConfigMap alone cannot identify the system, because configuration files often mention other
   // systems. The container image must match too.
-  const found = byFiles.kind === 'known' && byFiles.by.startsWith('image ') ? byFiles : direct;
+  const found = byFiles.kind === 'known' && byFiles.isImageMatch ? byFiles : direct;
   const name = `--statefulset=${set.metadata.name}`;
   const why = findNonVotingRoleSetting(
     set,

@@ -34,12 +34,22 @@ export interface PossiblyIncompleteList<Entry> {
 
 /** The result of requesting a report from another member's quorum-probe sidecar. */
 export type PeerResponse =
-  | { readonly kind: 'answered'; readonly rttMs: number; readonly report: MemberReport }
+  | {
+      readonly kind: 'answered';
+      readonly rttMs: number;
+      readonly report: MemberReport;
+      /**
+       * A number that changes if anything in the report changes, other than its timestamp. It is
+       * absent if the request was not part of a series of polls.
+       */
+      readonly revision?: number;
+    }
   /** The peer sent a report that could not be parsed. This proves only that the network works. */
   | { readonly kind: 'not-understood'; readonly rttMs: number; readonly reason: string }
   /** Nothing arrived before the timeout. Only this result can indicate a network partition. */
   | { readonly kind: 'timeout'; readonly reason: string }
-  | { readonly kind: 'refused' | 'reset' | 'http-error' | 'invalid'; readonly reason: string }
+  | { readonly kind: 'refused' | 'reset' | 'invalid'; readonly reason: string }
+  | { readonly kind: 'http-error'; readonly status: number; readonly reason: string }
   /**
    * The result says nothing about the peer, because the request was never sent or the local sidecar
    * was suspended while it waited.

@@ -31,7 +31,12 @@ export type SystemDetectionFromContainers =
   /**
    * Exactly one system matches. `by` tells the user what identified it, such as `image etcd:3.5`.
    */
-  | { readonly kind: 'known'; readonly profile: string; readonly by: string }
+  | {
+      readonly kind: 'known';
+      readonly profile: string;
+      readonly by: string;
+      readonly isImageMatch: boolean;
+    }
   | { readonly kind: 'unknown' }
   /**
    * The containers match more than one clustered system, so the user must choose with `--profile`.
@@ -64,6 +69,7 @@ export function detectSystemFromContainers(
     kind: 'known',
     profile: first.profile,
     by: describeMatch(first.matcher, first.container),
+    isImageMatch: first.matcher.image !== undefined,
   };
 }
 

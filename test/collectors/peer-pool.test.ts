@@ -39,7 +39,12 @@ async function startPeer(t: TestContext, handleUpgrade?: RequestHandler) {
     assert.ok(response?.kind === 'answered', response?.kind);
     return response.report;
   };
-  return { state, stop, server, poll, read };
+  const readRevision = async () => {
+    const response = await poll();
+    assert.ok(response?.kind === 'answered' && response.revision !== undefined);
+    return response.revision;
+  };
+  return { state, stop, server, pool, poll, read, readRevision };
 }
 
 function upgradeThen(onRequest: (socket: Socket) => void): RequestHandler {
@@ -78,17 +83,29 @@ for (const status of [403, 404]) {
   });
 }
 
-test('an unchanged report keeps its objects over plain HTTP, and a changed one does not', async (t) => {
-  const { state, read } = await startPeer(t, (_request, response) => response.sendStatus(404));
-  const first = await read();
-  state.report = { ...state.report, at: '2030-01-01T00:00:00.000Z' };
-  const unchanged = await read();
-  assert.equal(unchanged.links, first.links);
-  assert.equal(unchanged.at, state.report.at);
-  state.report = { ...state.report, ready: false };
-  const changed = await read();
-  assert.notEqual(changed.links, first.links);
-  assert.equal(changed.ready, false);
+const TRANSPORTS: [string, RequestHandler | undefined][] = [
+  ['a channel', undefined],
+  ['plain HTTP', (_request, response) => response.sendStatus(404)],
+];
+
+for (const [transport, handleUpgrade] of TRANSPORTS) {
+  test(`over ${transport}, a new timestamp keeps the revision and new content changes it`, async (t) => {
+    const { state, read, readRevision } = await startPeer(t, handleUpgrade);
+    const first = await readRevision();
+    state.report = { ...state.report, at: '2030-01-01T00:00:00.000Z' };
+    assert.equal((await read()).at, state.report.at);
+    assert.equal(await readRevision(), first);
+    state.report = { ...state.report, ready: false };
+    assert.notEqual(await readRevision(), first);
+    assert.equal((await read()).ready, false);
+  });
+}
+
+test('a peer that was removed and added again gets a new revision', async (t) => {
+  const { pool, readRevision } = await startPeer(t);
+  const first = await readRevision();
+  await pool([]);
+  assert.notEqual(await readRevision(), first);
 });
 
 test('a peer that timed out once is reconnected without a plain request', async (t) => {

@@ -1,7 +1,10 @@
 import { quote, UsageError } from '../../config/usage-error.ts';
 import { type DetectionOverrides, type DiagnoseTarget, formatTarget } from '../request.ts';
-import type { CollectedEnsembleData } from './collection.ts';
-import { MIN_SOCKET_SNAPSHOT_INTERVAL_MS } from './collection.ts';
+import {
+  type CollectedEnsembleData,
+  MIN_SOCKET_SNAPSHOT_INTERVAL_MS,
+  SIZE_OVERRIDES,
+} from './collection.ts';
 import {
   detectProfileFromListeners,
   detectProfileFromPods,
@@ -117,7 +120,7 @@ export async function collectEnsembleData(
     size:
       overrides.members === null
         ? located.size
-        : { kind: 'known', members: overrides.members.length, by: '--members' },
+        : { kind: 'known', members: overrides.members.length, by: SIZE_OVERRIDES.members },
     pods: pods.map(({ collected }) => collected),
     surroundings: resources.surroundings,
     gaps: [...located.gaps, ...pods.flatMap(({ gaps }) => gaps), ...resources.gaps],
@@ -158,6 +161,9 @@ export function applyDetectionOverrides(
       profile === null
         ? detected
         : { ...matching, kind: 'known', name: profile.name, by: '--profile' },
-    size: size === null ? collection.size : { kind: 'known', members: size, by: '--ensemble-size' },
+    size:
+      size === null
+        ? collection.size
+        : { kind: 'known', members: size, by: SIZE_OVERRIDES.ensembleSize },
   };
 }

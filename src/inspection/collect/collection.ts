@@ -210,6 +210,17 @@ const size = z.discriminatedUnion('kind', [
 export type EnsembleSize = Immutable<z.infer<typeof size>>;
 
 /**
+ * The values of `size.by` for a size that the user specified. They are part of the format of
+ * `collection.json` in every release, so they must not be reworded.
+ */
+export const SIZE_OVERRIDES = { members: '--members', ensembleSize: '--ensemble-size' };
+
+/** Returns true if the user specified the size, which then takes precedence over member lists. */
+export function isSizeOverridden(ensembleSize: EnsembleSize): boolean {
+  return ensembleSize.kind === 'known' && Object.values(SIZE_OVERRIDES).includes(ensembleSize.by);
+}
+
+/**
  * Parses only the format version of `collection.json`, so that `diagnose --from` can recognize data
  * that an incompatible release saved.
  */

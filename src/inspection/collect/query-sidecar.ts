@@ -35,11 +35,12 @@ export async function fetchSidecarReport(
     ).get(pod);
   const plain = await query();
   // A sidecar that uses TLS responds to plain HTTP with status 400 (`http/tls.ts`).
-  const usesTls = plain?.kind === 'http-error' && plain.reason.endsWith(' 400');
+  const usesTls = plain?.kind === 'http-error' && plain.status === 400;
   const response = usesTls ? await query(UNVERIFIED_TLS) : plain;
   if (response?.kind === 'answered') return response.report;
   const reason = response?.reason ?? 'no request was sent';
-  if (/ 40[13]$/.test(reason)) return `the quorum-probe sidecar requires a password (${reason})`;
+  if (response?.kind === 'http-error' && [401, 403].includes(response.status))
+    return `the quorum-probe sidecar requires a password (${reason})`;
   // A sidecar that requires client certificates disconnects a client without one after the TLS
   // handshake (`http/tls.ts`).
   const isRejected = usesTls && (response?.kind === 'reset' || response?.kind === 'invalid');

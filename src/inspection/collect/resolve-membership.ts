@@ -2,7 +2,7 @@ import { quote, UsageError } from '../../config/usage-error.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { Ensemble } from '../../model/settings.ts';
 import type { DetectionOverrides } from '../request.ts';
-import type { CollectedEnsembleData } from './collection.ts';
+import { type CollectedEnsembleData, isSizeOverridden } from './collection.ts';
 import { type MemberList, resolveMemberLists } from './member-lists.ts';
 import { createMissingPodPlaceholder } from './pod-details.ts';
 
@@ -26,8 +26,7 @@ export function resolveMembership(
 ): Membership {
   const { size } = collection;
   const fallback = buildEnsembleFromPods(collection, observers);
-  const isOverridden = size.kind === 'known' && size.by.startsWith('--');
-  const lists = isOverridden ? null : resolveMemberLists(collection.pods, profile);
+  const lists = isSizeOverridden(size) ? null : resolveMemberLists(collection.pods, profile);
   if (lists === null)
     return { pods: collection.pods, size, ensemble: fallback, observers, byPod: new Map() };
   const existing = collection.pods.map(({ facts }) => facts.name);

@@ -61,7 +61,8 @@ test('the last response stays valid for three seconds after a single timeout', (
 
 test('a refusal, a reset or an HTTP error leaves reachability unknown', () => {
   for (const kind of ['refused', 'reset', 'http-error', 'invalid'] as const) {
-    assert.equal(reach([], asked({ kind, reason: 'it was' }, silent(0, 0))), 'unknown', kind);
+    const response = { kind, status: 503, reason: 'it was' };
+    assert.equal(reach([], asked(response, silent(0, 0))), 'unknown', kind);
   }
 });
 

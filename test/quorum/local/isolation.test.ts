@@ -17,12 +17,8 @@ const ANSWERED: PeerResponse = {
   report: toMemberReport(createLeaderReport()),
 };
 const TIMEOUT: PeerResponse = { kind: 'timeout', reason: 'no answer' };
-const fault = (
-  kind: 'refused' | 'reset' | 'http-error' | 'invalid' | 'not-asked',
-): PeerResponse => ({
-  kind,
-  reason: kind,
-});
+const fault = (kind: 'refused' | 'reset' | 'http-error' | 'invalid' | 'not-asked'): PeerResponse =>
+  kind === 'http-error' ? { kind, status: 503, reason: kind } : { kind, reason: kind };
 
 /** Builds the history of a peer that is queried once a second. */
 function peer(...answers: readonly PeerResponse[]): PeerQueryHistory {
