@@ -36,7 +36,7 @@ export interface ServerPollerDependencies {
   readonly onFault: (error: unknown) => void;
 }
 
-export interface ServerPoller {
+interface ServerPoller {
   /**
    * Queries the local server's status now, or as soon as the current request has finished. Polling
    * then continues at the regular interval.

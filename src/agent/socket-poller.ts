@@ -5,7 +5,12 @@ import type { NonSocketHealthInputs, Observation } from '../model/observation.ts
 import type { Profile } from '../model/profile.ts';
 import type { KernelTcpCounters, ScanReport } from '../model/report.ts';
 import type { ScanSettings } from '../model/settings.ts';
-import type { KernelKind, SocketRetentionFilter, SocketTable } from '../model/socket.ts';
+import {
+  countMalformedRows,
+  type KernelKind,
+  type SocketRetentionFilter,
+  type SocketTable,
+} from '../model/socket.ts';
 import {
   listNonEmptySocketTables,
   PROC_NET_TCP_FILES,
@@ -50,7 +55,7 @@ interface ScanRequest {
   readonly context: NonSocketHealthInputs;
 }
 
-export const EMPTY_SCAN_REPORT: ScanReport = {
+const EMPTY_SCAN_REPORT: ScanReport = {
   at: null,
   reason: 'start',
   source: 'proc',
@@ -129,10 +134,6 @@ function validateTable({ rowsRead, malformed }: SocketTable): string | null {
   return lines > 0
     ? `cannot parse any of the ${lines} lines of the kernel's TCP socket table`
     : "the kernel's TCP socket table is empty: net/tcp and net/tcp6 list no sockets";
-}
-
-function countMalformedRows(malformed: SocketTable['malformed']): number {
-  return Object.values(malformed).reduce((sum, rows) => sum + rows, 0);
 }
 
 /**

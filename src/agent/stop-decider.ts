@@ -38,9 +38,7 @@ export interface StopDeciderDependencies {
  * since the stop was announced, or null for a dry run. If the decision awaits a test of the election
  * ports, `portTest` resolves when that test has ended.
  */
-export type StopDecider = (
-  rounds: number | null,
-) => StopDecision & { readonly portTest?: Promise<void> };
+type StopDecider = (rounds: number | null) => StopDecision & { readonly portTest?: Promise<void> };
 
 export function createStopDecider(dependencies: StopDeciderDependencies): StopDecider {
   const { asked, clock, queries, electionCheck } = dependencies;

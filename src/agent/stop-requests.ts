@@ -39,7 +39,7 @@ interface StopDependencies extends StopDeciderDependencies {
 }
 
 /** Handles the `/stop-allowed` requests of the server's preStop hook. */
-export interface PreStopCoordinator {
+interface PreStopCoordinator {
   /**
    * Returns whether the local server may shut down right now. The call does not
    * announce a shutdown to the other members.

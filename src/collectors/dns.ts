@@ -17,9 +17,9 @@ const IDLE_INTERVAL_MS = 30_000;
 const WAITING_INTERVAL_MS = 3_000;
 const URGENT_INTERVAL_MS = 1_000;
 
-export type DnsLookupFunction = (name: string) => Promise<readonly Address[]>;
+type DnsLookupFunction = (name: string) => Promise<readonly Address[]>;
 
-export interface DnsPollerDependencies {
+interface DnsPollerDependencies {
   /** Resolves a name to its addresses. It rejects with the code ENOTFOUND if the name has none. */
   readonly lookup: DnsLookupFunction;
   /** Returns true if DNS proves that the named pod does not exist. */
@@ -117,7 +117,7 @@ function isNotFound(error: unknown): boolean {
  * Resolves a name to its IPv4 and IPv6 addresses with `getaddrinfo`, so that the result matches
  * what the monitored server gets when it resolves its peers.
  */
-export async function lookupHostAddresses(name: string): Promise<readonly Address[]> {
+async function lookupHostAddresses(name: string): Promise<readonly Address[]> {
   const found = await systemLookup(name, { all: true, verbatim: true });
   return [...new Set(found.map(({ address }) => address))];
 }

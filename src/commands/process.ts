@@ -95,7 +95,7 @@ function isPoolBusy(): boolean {
  * with one that exits with `code`. Older versions fall back to SIGKILL (exit code 137), or to an
  * abort (134 or 139) as PID 1, which cannot kill itself.
  */
-export function forceExit(code: number): never {
+function forceExit(code: number): never {
   try {
     if ('execve' in process && typeof process.execve === 'function') {
       const argv = [process.execPath, '-e', `process.exit(${code})`];
@@ -120,7 +120,7 @@ function exitWithSignal(signal: NodeJS.Signals): void {
 }
 
 /** One of the standard streams, opened when something is first written to it. */
-export interface StandardStreamWriter {
+interface StandardStreamWriter {
   readonly write: (text: string) => void;
   /** Resolves after all writes have finished, to the first error or `null`. */
   written(): Promise<Error | null>;

@@ -1,3 +1,4 @@
+import { stripDomain } from '../model/member-names.ts';
 import { formatPodFqdn, type PodIdentity, UNKNOWN_POD } from '../model/names.ts';
 import type {
   ConfiguredEnsembleMember,
@@ -221,7 +222,7 @@ const POD_HOSTS_ENTRY =
 function parseHostsLine(line: string, podName: string): PodIdentity {
   const [, pod, service = '', namespace = '', domain = '', shortName] =
     POD_HOSTS_ENTRY.exec(line.toLowerCase()) ?? [];
-  return pod !== undefined && pod === shortName && pod === normalizeHostName(podName).split('.')[0]
+  return pod !== undefined && pod === shortName && pod === stripDomain(normalizeHostName(podName))
     ? { kind: 'known', pod, service, namespace, domain }
     : UNKNOWN_POD;
 }

@@ -156,7 +156,7 @@ function isServiceLinkVariable(variable: string, text: string): boolean {
 }
 
 /** A command line, split into options and positional arguments. The values are not parsed yet. */
-export interface CommandLine {
+interface CommandLine {
   readonly command: Command;
   readonly given: RawSettings;
   readonly positionals: readonly string[];

@@ -40,7 +40,7 @@ async function loadReportSchema(): Promise<Buffer> {
   }
 }
 
-export interface EnsembleApiDependencies {
+interface EnsembleApiDependencies {
   readonly onTransition: (listener: (transition: Transition) => void) => () => void;
   /** Aborted when the sidecar shuts down, which ends all open event streams. */
   readonly stopSignal: AbortSignal;

@@ -24,7 +24,7 @@ export interface ServerFactory {
  * Counts of the connections to the sidecar's own HTTP server. The pod's TCP counters include these
  * connections, so they must not be mistaken for activity of the monitored server.
  */
-export interface ConnectionCounts {
+interface ConnectionCounts {
   /** Total number of connections accepted since startup. */
   readonly accepted: number;
   readonly open: number;

@@ -7,7 +7,7 @@ import type { Profile } from '../model/profile.ts';
 import { recordServerStatus } from '../model/server-status.ts';
 import type { Ensemble, EvaluationSettings } from '../model/settings.ts';
 import { ONE_SHOT_SETTINGS } from '../model/settings.ts';
-import { detectKernel, formatFourTuple } from '../model/socket.ts';
+import { countMalformedRows, detectKernel, formatFourTuple } from '../model/socket.ts';
 import { PROFILES } from '../profiles/index.ts';
 import { parseKernelTcpCounters, parseProcNetCounterGroup } from '../sockets/counters.ts';
 import type { ParsedEnsembleData } from './analyze/analyze.ts';
@@ -164,7 +164,7 @@ function parseProcSnapshot(
   const tcp = files.get('net/tcp');
   if (tcp === undefined) return 'the collected data does not contain /proc/net/tcp';
   const table = parseSocketTable(files, getWatchedPorts(profile));
-  const lines = Object.values(table.malformed).reduce((sum, rows) => sum + rows, 0);
+  const lines = countMalformedRows(table.malformed);
   // Output without the header line (`sl ...`) means that the read failed, because the kernel prints
   // the header of /proc/net/tcp even if the pod has no sockets.
   if (table.rowsRead === 0 && !/^ +sl /.test(tcp.toString('latin1', 0, 16))) {

@@ -9,7 +9,7 @@ export type SocketToolName =
   | 'columns';
 
 /** Describes an output format that `scan --input` accepts, such as that of netstat or ss. */
-export interface SupportedFormat {
+interface SupportedFormat {
   readonly name: string;
   /**
    * Example commands that print this format, for the documentation. Their output is also accepted
@@ -78,7 +78,7 @@ export const SUPPORTED_FORMATS: Readonly<Record<SocketToolName, SupportedFormat>
  * `pattern` identifies the output, and `run` is the command that the error message suggests
  * instead.
  */
-export interface UnsupportedFormat {
+interface UnsupportedFormat {
   readonly name: string;
   readonly pattern: RegExp;
   readonly run: string;

@@ -33,7 +33,7 @@ const OPTION_WITH_VALUE =
  * A shell prompt, remote command or heading in pasted terminal output that shows which host printed
  * the following lines. `host` is `null` for a prompt without a host name.
  */
-export interface HostNameHint {
+interface HostNameHint {
   readonly host: string | null;
 }
 

@@ -205,7 +205,7 @@ function splitByAddress(host: HostSocketList): HostSocketList[] {
 }
 
 /** The suffix that marks a truncated address. */
-export const TRUNCATED_ADDRESS_SUFFIX = '…';
+const TRUNCATED_ADDRESS_SUFFIX = '…';
 
 /**
  * Gives the host's truncated IPv6 address the same spelling in all rows. netstat cuts

@@ -150,7 +150,7 @@ export function parseTcpStateName(word: string): TcpState | null {
  * A socket's active TCP timer, and its counts of retransmissions and of unanswered keepalive or
  * zero-window probes.
  */
-export type TcpTimerState = Pick<Socket, 'timer' | 'retransmits' | 'unansweredProbes'>;
+type TcpTimerState = Pick<Socket, 'timer' | 'retransmits' | 'unansweredProbes'>;
 
 const TIMERS: ReadonlyMap<string, SocketTimer> = new Map<string, SocketTimer>([
   ['off', 'none'],

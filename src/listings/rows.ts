@@ -29,7 +29,7 @@ export interface MatchedSocketRow {
  * The socket entries in one line of pasted text, and the text before the first entry, such as a
  * prompt or a log prefix. A line has several entries if line breaks were lost in copying.
  */
-export interface SocketsParsedFromLine {
+interface SocketsParsedFromLine {
   readonly rows: readonly MatchedSocketRow[];
   readonly before: string;
 }

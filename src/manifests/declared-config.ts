@@ -8,6 +8,7 @@ import {
 } from '../kubernetes/objects.ts';
 import { listConfigMapNames, listDeclaredPorts, summarizeContainer } from '../kubernetes/pods.ts';
 import { readServerSettings } from '../kubernetes/server-settings.ts';
+import { stripDomain } from '../model/member-names.ts';
 import { type ContainerSummary, isContainerRunningSystem } from '../profiles/detect.ts';
 import {
   findNonVoterSetting,
@@ -29,7 +30,7 @@ import type { EnvOverrides } from './sidecar.ts';
  * The ports and voting members of the monitored server, as configured in its StatefulSet and
  * ConfigMaps.
  */
-export interface ServerConfigFromManifests {
+interface ServerConfigFromManifests {
   readonly ports: EnvOverridesWithWarnings;
   readonly members: EnvOverridesWithWarnings;
   /**
@@ -39,7 +40,7 @@ export interface ServerConfigFromManifests {
   readonly namesPorts: boolean;
 }
 
-export interface EnvOverridesWithWarnings {
+interface EnvOverridesWithWarnings {
   readonly overrides: EnvOverrides;
   /**
    * Warnings about ports or members that `inject` could not determine from the manifest. Any
@@ -160,11 +161,6 @@ function listPods(set: StatefulSet): Pod[] {
   }));
 }
 
-/** Returns a host name without its domain. */
-function getShortName(host: string): string {
-  return host.split('.')[0] ?? '';
-}
-
 /**
  * Finds the pods that a host name in the server's configured member list refers to. The host name
  * may be that of a pod or of a Service in the input manifests.
@@ -174,13 +170,13 @@ function resolvePods(host: string, set: StatefulSet, { sets, services }: Manifes
   // its own StatefulSet.
   if (host === '0.0.0.0') return listPods(set);
   const pods = sets.filter((one) => isSameNamespace(one, set)).flatMap(listPods);
-  const label = getShortName(host);
-  const same = pods.filter(({ name }) => getShortName(name) === label);
+  const label = stripDomain(host);
+  const same = pods.filter(({ name }) => stripDomain(name) === label);
   if (same.length > 0) return same;
   const selector = services.find((one) => one.metadata.name === label && isSameNamespace(one, set))
     ?.spec.selector;
   return pods.filter(({ name, set: { spec } }) => {
-    const own = { 'statefulset.kubernetes.io/pod-name': getShortName(name) };
+    const own = { 'statefulset.kubernetes.io/pod-name': stripDomain(name) };
     return selector
       ? matchesSelector(selector, { ...spec.template.metadata?.labels, ...own })
       : spec.serviceName === label;
@@ -217,7 +213,7 @@ function deriveMembers(
     const pods = resolvePods(host, set, manifests);
     const [pod, another] = pods;
     const isOne = pod !== undefined && another === undefined;
-    const isPod = isOne && !host.startsWith(`${getShortName(pod.name)}.`);
+    const isPod = isOne && !host.startsWith(`${stripDomain(pod.name)}.`);
     return { name: isPod ? pod.name : host, isObserver, pods };
   });
   const named = isComplete ? listed : expandSeedList(listed, profile, manifests);
@@ -232,7 +228,7 @@ function deriveMembers(
   const isShared = podsSharingService.length > own.length;
   const voters = isListed ? named : isShared ? podsSharingService : votingPods;
   const isAmong = (name: string, all: readonly { readonly name: string }[]) =>
-    all.some((one) => getShortName(one.name) === getShortName(name));
+    all.some((one) => stripDomain(one.name) === stripDomain(name));
   if (isVoting && isListed && !voters.some(({ name }) => isAmong(name, own))) {
     // The configured member list names none of this StatefulSet's pods. If it has one entry per
     // pod, assume that the entries are aliases for those pods and keep the defaults.
@@ -268,7 +264,7 @@ function deriveMembers(
       QUORUM_PROBE_MEMBERS: members.map(({ name }) => name).join(','),
       ...(observers.length === 0
         ? {}
-        : { QUORUM_PROBE_OBSERVERS: observers.map(({ name }) => getShortName(name)).join(',') }),
+        : { QUORUM_PROBE_OBSERVERS: observers.map(({ name }) => stripDomain(name)).join(',') }),
     },
   };
 }
@@ -285,7 +281,7 @@ function expandSeedList(
   const found = listed.flatMap((one): readonly Member[] => {
     // This host matches no pod in the manifests. Count it as a member only if it looks like a pod
     // name, such as `db-2`. Any other name could be a Service or a placeholder.
-    if (one.pods.length === 0) return /-\d+$/.test(getShortName(one.name)) ? [one] : [];
+    if (one.pods.length === 0) return /-\d+$/.test(stripDomain(one.name)) ? [one] : [];
     const sets = one.pods.map(({ set }) => set);
     return sets
       .filter((set) => findNonVotingRoleSetting(set, profile, manifests) === null)
@@ -318,10 +314,10 @@ function describeMissingPod(
   { sets }: Manifests,
 ): string | null {
   for (const { name, pods } of listed) {
-    const title = /^(.+)-\d+$/.exec(getShortName(name))?.[1];
+    const title = /^(.+)-\d+$/.exec(stripDomain(name))?.[1];
     const other = sets.find((one) => one.metadata.name === title && isSameNamespace(one, set));
     if (other !== undefined && (pods.length === 0 || other.spec.replicas === 0)) {
-      return `the server configuration lists ${getShortName(name)} as a member, but that pod will not exist, because StatefulSet ${title} has ${other.spec.replicas ?? 1} replicas`;
+      return `the server configuration lists ${stripDomain(name)} as a member, but that pod will not exist, because StatefulSet ${title} has ${other.spec.replicas ?? 1} replicas`;
     }
   }
   return null;

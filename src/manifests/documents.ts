@@ -7,7 +7,7 @@ import { formatObjectName, parseStatefulSet, type StatefulSet } from './manifest
 import { parseYamlSource, type YamlPath } from './yaml/source.ts';
 
 /** One YAML document of the input. Concatenating the texts of all documents gives the input. */
-export interface ManifestDocument {
+interface ManifestDocument {
   readonly text: string;
   /** The document itself if it is a StatefulSet, or the StatefulSets among the items of a List. */
   readonly sets: readonly StatefulSetInDocument[];

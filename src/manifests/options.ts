@@ -15,9 +15,7 @@ export interface InjectSettings {
   readonly action: InjectAction;
 }
 
-export type InjectAction =
-  | { readonly kind: 'remove'; readonly onDelete: boolean }
-  | AddSidecarOptions;
+type InjectAction = { readonly kind: 'remove'; readonly onDelete: boolean } | AddSidecarOptions;
 
 export interface AddSidecarOptions extends SidecarOptions {
   readonly kind: 'add';

@@ -47,7 +47,7 @@ import {
 import { readUndoRecord } from './undo-record.ts';
 
 /** The settings of a quorum-probe sidecar that an earlier run of `inject` added. */
-export interface InjectedSidecarSettings {
+interface InjectedSidecarSettings {
   /**
    * The name of the built-in profile, which identifies the monitored system. The value is `null` if
    * the sidecar does not use a built-in profile.
@@ -87,7 +87,7 @@ export function findInjectedSidecar(set: StatefulSet): InjectedSidecarSettings |
  * The decision for one StatefulSet: either add the sidecar with the profile of a given system, or
  * leave the StatefulSet unchanged for the given reason.
  */
-export type InjectOrSkipDecision =
+type InjectOrSkipDecision =
   | { readonly kind: 'add'; readonly profile: string; readonly by: string }
   | { readonly kind: 'leave'; readonly reason: string };
 

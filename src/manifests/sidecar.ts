@@ -107,7 +107,7 @@ export const WEB_CONFIG_SECRET_KEYS = { web: 'web.yaml', peers: 'peers.yaml' };
  * The name of the container port for the kubelet's health checks. The name is abbreviated because
  * Kubernetes limits port names to 15 characters.
  */
-export const HEALTH_PORT_NAME = 'quorum-health';
+const HEALTH_PORT_NAME = 'quorum-health';
 /**
  * The default plain HTTP port for the kubelet's health checks. The sidecar opens it if its main
  * port requires TLS or a password.

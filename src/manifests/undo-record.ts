@@ -8,7 +8,7 @@ import type { FieldPath } from './sidecar.ts';
  * The annotation that marks a StatefulSet to which `inject` added the sidecar. Its JSON value
  * records the changes, so that `inject --remove` can revert them.
  */
-export const INJECTED_ANNOTATION = 'quorum-probe/injected';
+const INJECTED_ANNOTATION = 'quorum-probe/injected';
 export const INJECTED_ANNOTATION_PATH: FieldPath = ['metadata', 'annotations', INJECTED_ANNOTATION];
 
 /**

@@ -34,3 +34,8 @@ export function getFirstDnsLabel(name: string): string {
   const [first = name, ...more] = name.split('.');
   return more.length > 0 && /[a-z]/i.test(first) && /^[a-z0-9.-]+$/i.test(name) ? first : name;
 }
+
+/** Returns the text before the first dot. Unlike `getFirstDnsLabel`, it also cuts an IP address. */
+export function stripDomain(name: string): string {
+  return name.split('.')[0] ?? name;
+}

@@ -18,7 +18,7 @@ export type Readiness =
   | ({ readonly kind: 'ready'; readonly sinceMs: number } & ReadinessOverride);
 
 /** A rule that makes a member ready without a quorum, so that its StatefulSet can start. */
-export type ReadinessOverride =
+type ReadinessOverride =
   | { readonly by: 'bootstrap' }
   /**
    * The local pod is reported as ready so that the StatefulSet controller creates a missing pod.

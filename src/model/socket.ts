@@ -298,3 +298,8 @@ export function detectKernel(version: string): KernelKind {
   if (/gvisor|#1 SMP Sun Jan 10 15:06:54 PST 2016/i.test(version)) return 'gvisor';
   return version.startsWith('Linux version') ? 'linux' : 'unknown';
 }
+
+/** Returns the number of socket entries that were skipped as invalid. */
+export function countMalformedRows(malformed: SocketTable['malformed']): number {
+  return Object.values(malformed).reduce((sum, rows) => sum + rows, 0);
+}

@@ -27,7 +27,7 @@ export interface ContainerSummary {
   readonly ports: readonly number[];
 }
 
-export type SystemDetectionFromContainers =
+type SystemDetectionFromContainers =
   /**
    * Exactly one system matches. `by` tells the user what identified it, such as `image etcd:3.5`.
    */

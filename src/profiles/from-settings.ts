@@ -24,7 +24,7 @@ export interface DeclaredPort {
   readonly port: number;
 }
 
-export interface DetectedPorts {
+interface DetectedPorts {
   /**
    * The detected ports that differ from the system's defaults, keyed by purpose, such as `client`.
    */
@@ -165,7 +165,7 @@ function findListenerPorts(
   return (byRole.get(role) ?? []).map(({ port }) => port);
 }
 
-export interface DeclaredVoters {
+interface DeclaredVoters {
   /** The members that the server's configuration lists, without duplicates. */
   readonly listed: readonly DeclaredVoter[];
   /** True if `listed` contains all voting members, and false if it may contain only seed nodes. */
@@ -177,7 +177,7 @@ export interface DeclaredVoters {
   readonly expected: number | null;
 }
 
-export interface DeclaredVoter {
+interface DeclaredVoter {
   readonly host: string;
   readonly isObserver: boolean;
   readonly ports: PortOverride;

@@ -87,7 +87,7 @@ export interface ContainerMatcher {
  * ports are assumed only if the system is detected from listening sockets. If a manifest is
  * available, its ports and settings are used instead.
  */
-export interface VendorPortLayout {
+interface VendorPortLayout {
   readonly name: string;
   readonly ports: Readonly<Record<string, readonly number[]>>;
   /** The combinations of listening ports that identify this operator or chart. */

@@ -6,7 +6,11 @@ import {
   type Finding,
   NOT_APPLICABLE_REASON_PREFIX,
 } from '../model/report.ts';
-import { includesAllConnectionsOnPort, includesAllListenersOnPort } from '../model/socket.ts';
+import {
+  countMalformedRows,
+  includesAllConnectionsOnPort,
+  includesAllListenersOnPort,
+} from '../model/socket.ts';
 import { formatRole, type ServerFault } from '../model/vocabulary.ts';
 import { hasHeartbeatTimedOut } from '../quorum/connections/peer-connections.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
@@ -148,7 +152,7 @@ function checkServer({ quorumStatus: { fault }, observation }: Evaluation): Resu
 
 function checkScan({ table, observation, settings }: Evaluation): Result {
   const { coverage, rowsRead } = table;
-  const malformed = Object.values(table.malformed).reduce((sum, rows) => sum + rows, 0);
+  const malformed = countMalformedRows(table.malformed);
   const ports = settings.profile.ports.flatMap((spec) => spec.ports);
   if (coverage.kind === 'truncated') {
     return [

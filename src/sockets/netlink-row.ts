@@ -246,7 +246,7 @@ function discardZero(value: number | null): number | null {
 }
 
 /** Reads unsigned integers in a fixed byte order. Bytes past the end of the buffer read as 0. */
-export interface IntegerReader {
+interface IntegerReader {
   u16(bytes: Uint8Array, at: number): number;
   u32(bytes: Uint8Array, at: number): number;
   /** Reads a 64-bit integer. The result is exact up to 2^53, which is enough for byte counters. */

@@ -115,7 +115,7 @@ function assertRegularFile(path: string, stats: Stats, maxBytes: number): void {
 }
 
 /** Describes a file's type for an error message. */
-export function describeFileType(stats: Stats): string {
+function describeFileType(stats: Stats): string {
   if (stats.isFIFO()) return 'a pipe';
   if (stats.isDirectory()) return 'a folder';
   if (stats.isSocket()) return 'a socket';

@@ -1,6 +1,6 @@
 /** The maximum line width, which also applies if the output is not a terminal. */
-export const MAX_LINE_WIDTH = 100;
-export const MIN_LINE_WIDTH = 50;
+const MAX_LINE_WIDTH = 100;
+const MIN_LINE_WIDTH = 50;
 /**
  * If the terminal is narrower than this, two-column text such as the option help is stacked
  * vertically.

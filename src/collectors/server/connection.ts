@@ -108,7 +108,7 @@ export function openSocket({ host, port, client }: ServerTarget): Socket {
 }
 
 /** Returns the parsed response, or undefined if more bytes are needed. Throws if the bytes are invalid. */
-export type ResponseParser<Value> = (received: Buffer, hasEnded: boolean) => Value | undefined;
+type ResponseParser<Value> = (received: Buffer, hasEnded: boolean) => Value | undefined;
 
 /** A TCP or TLS connection to the monitored server that carries one request at a time. */
 export interface Connection {

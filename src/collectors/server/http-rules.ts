@@ -24,7 +24,7 @@ export interface HttpResponse {
  * The server's responses to the HTTP status requests, by the name that the profile gives each
  * request. A failed request has no entry.
  */
-export type HttpResponses = Readonly<Record<string, HttpResponse>>;
+type HttpResponses = Readonly<Record<string, HttpResponse>>;
 
 const MAX_HOSTS_PER_MEMBER = 8;
 /**

@@ -6,7 +6,7 @@ import type { ServerResponse, ServerStatusAdapter } from './adapter.ts';
 import type { ServerTarget } from './connection.ts';
 import { chooseLocalServerEndpoint, type Endpoint, type LocalListeners } from './hosts.ts';
 
-export interface StatusAdapterOptions {
+interface StatusAdapterOptions {
   readonly clock: () => number;
   /**
    * If true, only the `srvr` status command is sent, and no client session is opened to read the

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { normalizeHostName } from '../../config/hosts.ts';
 import { quote, UsageError } from '../../config/usage-error.ts';
 import { parsePort, validatePortOverrides } from '../../config/values.ts';
+import { stripDomain } from '../../model/member-names.ts';
 import {
   type Heartbeat,
   listConfigurablePorts,
@@ -27,7 +28,7 @@ export type MembersFileParseResult =
  * The ports in a ZooKeeper configuration file. A field is empty or null if the file does not set
  * it.
  */
-export interface ConfigFilePorts {
+interface ConfigFilePorts {
   readonly quorum: readonly number[];
   readonly election: readonly number[];
   /**
@@ -244,11 +245,11 @@ function parsePorts(
   servers: readonly Server[],
   podName: string,
 ): ConfigFilePorts {
-  const pod = normalizeHostName(podName).split('.')[0];
+  const pod = stripDomain(normalizeHostName(podName));
   const isOwn = ({ entry }: Server): boolean =>
     entry.hosts.some(
       ({ name, literal }) =>
-        name === podName || (!literal && normalizeHostName(name).split('.')[0] === pod),
+        name === podName || (!literal && stripDomain(normalizeHostName(name)) === pod),
     );
   const own = servers.filter(isOwn);
   const ports = (own.length > 0 ? own : servers).flatMap(({ entry }) => entry.clientPort ?? []);

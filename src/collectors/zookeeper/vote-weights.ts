@@ -3,7 +3,7 @@ import type { VoteWeights, WeightedVoterGroup } from '../../model/vote-weights.t
 import type { Property } from './properties.ts';
 
 /** A ZooKeeper server. The `group.N` and `weight.N` lines of zoo.cfg refer to its `id`. */
-export interface VoteGroupMember {
+interface VoteGroupMember {
   readonly id: string;
   readonly name: string;
   readonly observer: boolean;

@@ -17,7 +17,7 @@ import { readPackageVersion } from '../../util/version.ts';
 import { readInjectArguments } from './arguments.ts';
 import { writeToHelmConsole } from './helm.ts';
 
-export interface InjectIo {
+interface InjectIo {
   readonly out: (text: string) => void;
   readonly error: (text: string) => void;
   /** Reads a small text file. */

@@ -18,7 +18,7 @@ import { getElectionPort } from '../../model/profile.ts';
  */
 type ReloadErrorHandler = (reason: string) => void;
 
-export interface ServerStatusClient {
+interface ServerStatusClient {
   query(local: LocalListeners): Promise<ServerResponse>;
   /**
    * Makes the next query fetch the member list from the local server again. It is called when the

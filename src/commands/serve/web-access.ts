@@ -27,7 +27,7 @@ interface WebAccessCallbacks {
 }
 
 /** TLS and authentication for the `--listen` port. */
-export interface ListenerSecurity {
+interface ListenerSecurity {
   /** The factory that creates the HTTPS server, or `null` if the listener uses plain HTTP. */
   readonly maker: TlsServerFactory | null;
   /** The middleware that checks HTTP Basic credentials, or `null` if authentication is disabled. */

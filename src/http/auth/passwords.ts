@@ -54,15 +54,15 @@ function parseCredentials(header: string | undefined): Credentials | null {
  * The outcome of a password check. `busy` tells the client to retry, because another check from its
  * address is still running or an internal error occurred.
  */
-export type PasswordCheckResult = 'right' | 'wrong' | 'busy';
+type PasswordCheckResult = 'right' | 'wrong' | 'busy';
 
-export interface Credentials {
+interface Credentials {
   readonly user: string;
   readonly password: string;
 }
 
 /** Checks passwords and caches the results, so that bcrypt runs only once for each password. */
-export interface PasswordChecker {
+interface PasswordChecker {
   /**
    * Checks the credentials against `users`, which maps user names to bcrypt hashes. `from` is the
    * client's IP address. Each address may have only one pending check, so that a client that
@@ -75,7 +75,7 @@ export interface PasswordChecker {
   ): Promise<PasswordCheckResult>;
 }
 
-export interface PasswordCheckerDependencies {
+interface PasswordCheckerDependencies {
   readonly verify: PasswordVerifier;
   readonly nowMs: () => number;
   readonly pause: (ms: number) => Promise<void>;

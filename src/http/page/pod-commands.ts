@@ -1,4 +1,5 @@
 import type { EnsembleMember } from '../../model/ensemble.ts';
+import { stripDomain } from '../../model/member-names.ts';
 import type { Report } from '../../model/report.ts';
 import { renderCopyableCommand } from './components.ts';
 import { type Markup, markup } from './markup.ts';
@@ -11,7 +12,7 @@ const DNS_LABEL = /^(?=.*[a-z])[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?$/;
 
 /** Returns the pod name in `POD` or `POD.SERVICE…`, or `null` for an IP address or an invalid name. */
 export function parsePodName(host: string): string | null {
-  const [pod = ''] = host.split('.');
+  const pod = stripDomain(host);
   return DNS_LABEL.test(pod) ? pod : null;
 }
 

@@ -79,7 +79,7 @@ export function canReadSockets({ checks }: Report): boolean {
  * A temporary state that needs no intervention. `starting` lasts until the first socket scan.
  * `settling` means that the member is healthy but is not reported as ready yet.
  */
-export type WarmUpPhase = 'starting' | 'settling';
+type WarmUpPhase = 'starting' | 'settling';
 
 export function getWarmUpPhase({ scan, verdict, readiness }: Report): WarmUpPhase | null {
   if (scan.at === null && scan.error === null) return 'starting';

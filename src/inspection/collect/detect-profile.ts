@@ -150,7 +150,7 @@ export function resolveProfile(detected: DetectedProfile, overrides: DetectionOv
   return overridePorts(own, ports);
 }
 
-export interface MeshProxyAdminEndpoint {
+interface MeshProxyAdminEndpoint {
   readonly container: string;
   readonly port: number;
 }

@@ -10,6 +10,7 @@ import {
   type StatefulSetObject,
 } from '../../kubernetes/objects.ts';
 import { getOwningStatefulSet, listConfigMapNames } from '../../kubernetes/pods.ts';
+import { compareNames } from '../../model/member-names.ts';
 import { type DiagnoseTarget, formatTarget } from '../request.ts';
 import type { EnsembleSize } from './collection.ts';
 
@@ -138,9 +139,7 @@ function listStatefulSetMembers(set: StatefulSetObject, pods: readonly PodObject
 }
 
 function listPodNames(pods: readonly PodObject[]): string[] {
-  return pods
-    .map(({ metadata }) => metadata.name)
-    .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+  return pods.map(({ metadata }) => metadata.name).sort(compareNames);
 }
 
 function listStandalonePods(pods: readonly PodObject[], size: EnsembleSize): FoundMembers {

@@ -1,5 +1,5 @@
 import { findMostFrequent } from '../../model/collections.ts';
-import { getFirstDnsLabel } from '../../model/member-names.ts';
+import { compareNames, getFirstDnsLabel } from '../../model/member-names.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { ServerMember } from '../../model/server-status.ts';
 import { groupVoterWeights, type VoteWeights } from '../../model/vote-weights.ts';
@@ -22,7 +22,7 @@ export interface MemberList {
   readonly weights: VoteWeights | null;
 }
 
-export interface MemberLists {
+interface MemberLists {
   /**
    * The member list from which the quorum size is calculated. This is the leader's list, or the
    * most common list if there is no single leader.
@@ -108,7 +108,7 @@ function translateHostsToPodNames(
   const listNames = (voter: boolean) =>
     entries
       .flatMap((entry) => (entry.voter === voter ? (names.get(entry) ?? []) : []))
-      .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+      .sort(compareNames);
   return {
     source,
     voters: listNames(true),

@@ -203,7 +203,7 @@ export function summarizePodStatus({
 }
 
 /** The status of a member whose pod does not exist. */
-export const MISSING_POD_STATUS: Omit<PodStatusSummary, 'name'> = {
+const MISSING_POD_STATUS: Omit<PodStatusSummary, 'name'> = {
   addresses: [],
   node: null,
   hostNetwork: false,

@@ -27,7 +27,7 @@ import {
  * A place in a YAML document where `inject` replaced an alias or a merged value (`<<`) with a copy
  * of the value.
  */
-export interface ExpandedYamlAlias {
+interface ExpandedYamlAlias {
   readonly path: YamlPath;
   /** The anchor that the replaced alias named, or `null` if the value came from a merge key. */
   readonly anchor: string | null;

@@ -39,7 +39,7 @@ export interface Peer {
  * The connections on the port that determines the quorum, split into those with other members and
  * those with clients.
  */
-export interface QuorumPeers {
+interface QuorumPeers {
   readonly members: readonly Peer[];
   readonly clientLinks: readonly Link[];
   /**

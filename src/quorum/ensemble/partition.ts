@@ -50,7 +50,7 @@ export function isPeerUnreachable(reach: PeerReachabilityState): boolean {
   return reach !== 'answered' && reach !== 'unknown';
 }
 
-export function isMemberPairPartitioned({ reachability }: MemberPair): boolean {
+function isMemberPairPartitioned({ reachability }: MemberPair): boolean {
   return reachability === 'cut' || reachability === 'cut-by-one';
 }
 

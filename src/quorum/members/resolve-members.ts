@@ -1,4 +1,5 @@
 import { memoizeByObject } from '../../model/collections.ts';
+import { stripDomain } from '../../model/member-names.ts';
 import type { DnsAnswer, DnsAnswers } from '../../model/names.ts';
 import { needsMajority, type PortSpec, type Profile } from '../../model/profile.ts';
 import type {
@@ -103,7 +104,7 @@ export function listMemberAddresses(
  * DNS names are case-insensitive.
  */
 function toPodName(name: string): string {
-  return (name.split('.')[0] ?? name).toLowerCase();
+  return stripDomain(name).toLowerCase();
 }
 
 /**

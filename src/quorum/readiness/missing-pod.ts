@@ -10,7 +10,7 @@
  */
 import type { DnsAnswer } from '../../model/names.ts';
 
-export interface SiblingPod {
+interface SiblingPod {
   readonly name: string;
   readonly isVoter: boolean;
   readonly dns: DnsAnswer | null;

@@ -33,7 +33,7 @@ export function adviseFasterElections(
 }
 
 /** The StatefulSet whose pods an EnvoyFilter selects. */
-export interface EnvoyFilterTarget {
+interface EnvoyFilterTarget {
   readonly name: string;
   readonly namespace: string | null;
   readonly labels: Readonly<Record<string, string>> | null;
