@@ -3,7 +3,7 @@
 // dynamic, so that unused clients take no memory.
 import type { ElectionPortCheck } from '../../agent/election-check.ts';
 import type { EnvoyQueries } from '../../agent/envoy-poller.ts';
-import type { HttpClientConfig } from '../../collectors/bounded-get.ts';
+import type { HttpClientConfig } from '../../collectors/client-connection.ts';
 import type * as Peers from '../../collectors/peers.ts';
 import type { ServerResponse } from '../../collectors/server/adapter.ts';
 import type { LocalListeners } from '../../collectors/server/hosts.ts';
@@ -18,7 +18,7 @@ import { getElectionPort } from '../../model/profile.ts';
  */
 type ReloadErrorHandler = (reason: string) => void;
 
-export interface ServerStatusClient {
+interface ServerStatusClient {
   query(local: LocalListeners): Promise<ServerResponse>;
   /**
    * Makes the next query fetch the member list from the local server again. It is called when the
