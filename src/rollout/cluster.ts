@@ -25,7 +25,7 @@ import {
 } from './state.ts';
 
 /** Why a pod was not evicted. The caller may retry later. */
-export interface EvictionRejection {
+interface EvictionRejection {
   readonly reason: string;
   readonly isByBudget: boolean;
 }

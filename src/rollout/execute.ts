@@ -11,7 +11,7 @@ import { listPodsToReplace, type RolloutPodSelection, selectPods } from './selec
 import type { RolloutSettings } from './settings.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 
-export interface RolloutDependencies {
+interface RolloutDependencies {
   readonly cluster: RolloutClusterClient;
   /** Returns the monotonic time in milliseconds. */
   readonly clock: () => number;
