@@ -1,10 +1,14 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createFabric, type Fabric, type Pod } from '../lab/fabric.ts';
-import { getPodDnsName, HEADLESS_SERVICE, startResolver } from '../lab/resolver.ts';
-import { deleteNamespace, getWorkspace } from '../lab/workspace.ts';
-import { DEFAULT_SERVER_OPTIONS, prepareServer, startServer } from '../lab/zookeeper.ts';
+import { createFabric, type Fabric, type Pod } from '../lab/harness/fabric.ts';
+import { getPodDnsName, HEADLESS_SERVICE, startResolver } from '../lab/harness/resolver.ts';
+import { deleteNamespace, getWorkspace } from '../lab/harness/workspace.ts';
+import {
+  DEFAULT_SERVER_OPTIONS,
+  prepareServer,
+  startServer,
+} from '../lab/systems/zookeeper/zookeeper.ts';
 import { eventually } from '../support/eventually.ts';
 import { IMAGE_FLAGS, readStartFlags } from '../support/image-flags.ts';
 import { buildTestProgramCommand, run, startProgram } from '../support/programs.ts';

@@ -12,8 +12,8 @@ import { parseArgs } from 'node:util';
 import { fetchTools } from '../deploy/tools.ts';
 import { retryTimingTest } from '../runner/retries.ts';
 import { waitForExit } from '../support/programs.ts';
-import type { CaseResult } from './case.ts';
-import { createProvider, type Extra, PROVIDERS, type Provider } from './providers.ts';
+import type { CaseResult } from './harness/case.ts';
+import { createProvider, type Extra, PROVIDERS, type Provider } from './harness/providers.ts';
 
 const { values: options, positionals: wanted } = parseArgs({
   args: [...(process.env['QUORUM_CLUSTER_OPTIONS']?.split(' ') ?? []), ...process.argv.slice(2)],

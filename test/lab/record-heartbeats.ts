@@ -5,10 +5,10 @@
  */
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createEnsemble, startTogether } from './ensemble.ts';
-import { startInFabric } from './fabric-program.ts';
-import { groupByRole, waitUntilSettled } from './scenario.ts';
-import { PORTS } from './zookeeper.ts';
+import { createEnsemble, startTogether } from './harness/ensemble.ts';
+import { startInFabric } from './harness/fabric-program.ts';
+import { groupByRole, waitUntilSettled } from './harness/scenario.ts';
+import { PORTS } from './systems/zookeeper/zookeeper.ts';
 
 const [file = 'heartbeats.json'] = process.argv.slice(2);
 const WRITERS = 4;
@@ -36,7 +36,7 @@ try {
   await during('rest', 30);
   const args = [String(PORTS.client), leader.pod.address, '--pause-ms=0'];
   const writers = Array.from({ length: WRITERS }, () =>
-    startInFabric(ensemble.fabric, './writer.ts', args, () => {}),
+    startInFabric(ensemble.fabric, './harness/writer.ts', args, () => {}),
   );
   await during('load', 20);
   for (const writer of writers) await writer.stop();

@@ -17,7 +17,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { retryTimingTest } from '../runner/retries.ts';
 import { waitForExit } from '../support/programs.ts';
-import { formatOutcomes, readResults } from './results.ts';
+import { formatOutcomes, readResults } from './harness/results.ts';
 
 const { values: options, positionals: wanted } = parseArgs({
   allowPositionals: true,

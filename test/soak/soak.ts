@@ -15,11 +15,16 @@ import {
   openMemoryCgroup,
 } from '../bench/memory-cgroup.ts';
 import { imageMajor, nodeRelease } from '../bench/node-release.ts';
-import { AGENT_PORT } from '../lab/agent.ts';
-import { createEnsemble, type Ensemble, type Member, startTogether } from '../lab/ensemble.ts';
-import { startInFabric } from '../lab/fabric-program.ts';
-import { checkRequirements, NEEDS } from '../lab/requirements.ts';
-import { waitUntilSettled } from '../lab/scenario.ts';
+import { AGENT_PORT } from '../lab/harness/agent.ts';
+import {
+  createEnsemble,
+  type Ensemble,
+  type Member,
+  startTogether,
+} from '../lab/harness/ensemble.ts';
+import { startInFabric } from '../lab/harness/fabric-program.ts';
+import { checkRequirements, NEEDS } from '../lab/harness/requirements.ts';
+import { waitUntilSettled } from '../lab/harness/scenario.ts';
 import { LIVE_HEAP } from '../load/worst-case.ts';
 import { IMAGE_FLAGS } from '../support/image-flags.ts';
 import { type ClientCounts, listSoakFailures, type SoakSample, soakMarkdown } from './record.ts';

@@ -6,9 +6,9 @@ import { existsSync } from 'node:fs';
 import { chmod, chown, cp, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { install, installLibraries, installNameService } from '../../image/bases.ts';
-import { fetchPinnedJars } from '../../lab/jars.ts';
+import { fetchPinnedJars } from '../../lab/harness/jars.ts';
 import { run } from '../../support/programs.ts';
-import { IMAGES } from '../images.ts';
+import { IMAGES } from '../harness/images.ts';
 import { type ImageConfig, writeImageArchive } from './archive.ts';
 
 interface Recipe {

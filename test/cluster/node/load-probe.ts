@@ -9,8 +9,8 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { buildRuntimeBase } from '../../image/bases.ts';
 import { run } from '../../support/programs.ts';
-import { cacheFolder } from '../cache.ts';
-import { IMAGES } from '../images.ts';
+import { cacheFolder } from '../harness/cache.ts';
+import { IMAGES } from '../harness/images.ts';
 import { writeImageArchive } from './archive.ts';
 
 const repository = join(import.meta.dirname, '../../..');

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { cacheFolder } from '../cache.ts';
+import { cacheFolder } from '../harness/cache.ts';
 
 /**
  * The pod fields that the simulation uses. All other fields go back to the controller unchanged.

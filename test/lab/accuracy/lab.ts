@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createFabric, type Fabric } from '../fabric.ts';
+import { createFabric, type Fabric } from '../harness/fabric.ts';
 import { createMember, type ProbeBuild, startProbes } from './members.ts';
 import { removePacketFilters } from './network.ts';
 import { type Phase, type ScenarioResult, type StopResult, scorePhase } from './results.ts';

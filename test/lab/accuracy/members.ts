@@ -1,13 +1,13 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../../support/programs.ts';
-import { startAgent } from '../agent.ts';
-import { createContainer } from '../ensemble.ts';
-import type { Fabric, Pod } from '../fabric.ts';
-import { installRedirectRules } from '../mesh.ts';
-import { UIDS } from '../processes.ts';
-import { startProxy } from '../proxy.ts';
-import { getWorkspace } from '../workspace.ts';
+import { startAgent } from '../harness/agent.ts';
+import { createContainer } from '../harness/ensemble.ts';
+import type { Fabric, Pod } from '../harness/fabric.ts';
+import { installRedirectRules } from '../harness/mesh.ts';
+import { UIDS } from '../harness/processes.ts';
+import { startProxy } from '../harness/proxy.ts';
+import { getWorkspace } from '../harness/workspace.ts';
 import { PROBE_PORTS } from './sampler.ts';
 import { type EnsembleSpec, type LabMember, PROBES } from './types.ts';
 

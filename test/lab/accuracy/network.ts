@@ -1,6 +1,6 @@
 /** Network faults and layouts that only the accuracy scenarios need. */
 import { run } from '../../support/programs.ts';
-import { type Fabric, getInterfaceName, type Pod } from '../fabric.ts';
+import { type Fabric, getInterfaceName, type Pod } from '../harness/fabric.ts';
 import type { MemberLocation } from './types.ts';
 
 const FILTER_PROGRAMS = ['iptables', 'ip6tables'];

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Report } from '../../../src/model/report.ts';
-import { AGENT_PORT } from '../agent.ts';
+import { AGENT_PORT } from '../harness/agent.ts';
 import type { MemberHistory, Sample } from './score.ts';
 import { type LabMember, type MemberClient, PROBES, type ProbeName } from './types.ts';
 

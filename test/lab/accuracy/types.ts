@@ -1,9 +1,9 @@
 /** The interface between the accuracy benchmark and the systems that it measures. */
-import type { Container } from '../ensemble.ts';
-import type { Fabric, Pod } from '../fabric.ts';
-import type { MeshOptions } from '../mesh.ts';
-import type { RunningProcess } from '../processes.ts';
-import type { Requirement } from '../requirements.ts';
+import type { Container } from '../harness/ensemble.ts';
+import type { Fabric, Pod } from '../harness/fabric.ts';
+import type { MeshOptions } from '../harness/mesh.ts';
+import type { RunningProcess } from '../harness/processes.ts';
+import type { Requirement } from '../harness/requirements.ts';
 
 /** Each member has two probes: one without `--ask`, and one with the gate's settings. */
 export const PROBES = ['passive', 'gated'] as const;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { getWorkspace } from '../workspace.ts';
+import { getWorkspace } from '../harness/workspace.ts';
 import type { Job } from './benchmark.ts';
 import { RecordingLab } from './lab.ts';
 import type { ScenarioResult } from './results.ts';

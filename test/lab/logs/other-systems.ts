@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { run } from '../../support/programs.ts';
-import { start, UIDS } from '../processes.ts';
-import type { Place } from '../systems/system.ts';
+import { start, UIDS } from '../harness/processes.ts';
+import type { Place } from '../harness/system.ts';
 import type { Launcher, LogScenario, Server } from './recorder.ts';
 
 function createLauncher(buildCommand: (place: Place) => readonly [string, ...string[]]): Launcher {

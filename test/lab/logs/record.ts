@@ -1,7 +1,7 @@
 // Records the fixtures in test/fixtures/logs from real servers. It needs root, like the lab.
 // Usage: node --import tsx test/lab/logs/record.ts PROFILE [SCENARIO...]
-import { fetchCassandra } from '../systems/cassandra.ts';
-import { fetchElasticsearch } from '../systems/elasticsearch.ts';
+import { fetchCassandra } from '../systems/cassandra/cassandra.ts';
+import { fetchElasticsearch } from '../systems/elasticsearch/elasticsearch.ts';
 import {
   CASSANDRA_SCENARIOS,
   ELASTICSEARCH_SCENARIOS,

@@ -4,10 +4,10 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { eventually } from '../../support/eventually.ts';
 import { run } from '../../support/programs.ts';
-import { createFabric } from '../fabric.ts';
-import { type RunningProcess, UIDS } from '../processes.ts';
-import type { Place } from '../systems/system.ts';
-import { getWorkspace } from '../workspace.ts';
+import { createFabric } from '../harness/fabric.ts';
+import { type RunningProcess, UIDS } from '../harness/processes.ts';
+import type { Place } from '../harness/system.ts';
+import { getWorkspace } from '../harness/workspace.ts';
 
 const FIXTURES = join(import.meta.dirname, '../../fixtures/logs');
 const MAX_SAVED_LINES = 40;

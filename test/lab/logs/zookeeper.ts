@@ -1,8 +1,13 @@
 import { run } from '../../support/programs.ts';
-import { fetchPinnedFiles } from '../downloads.ts';
-import { fetchPinnedJars } from '../jars.ts';
-import { buildNamespaceArguments, UIDS } from '../processes.ts';
-import { DEBIAN, DEFAULT_SERVER_OPTIONS, prepareServer, startServer } from '../zookeeper.ts';
+import { fetchPinnedFiles } from '../harness/downloads.ts';
+import { fetchPinnedJars } from '../harness/jars.ts';
+import { buildNamespaceArguments, UIDS } from '../harness/processes.ts';
+import {
+  DEBIAN,
+  DEFAULT_SERVER_OPTIONS,
+  prepareServer,
+  startServer,
+} from '../systems/zookeeper/zookeeper.ts';
 import type { Launcher, LogScenario, Server } from './recorder.ts';
 
 const VERSION = '3.9.5';

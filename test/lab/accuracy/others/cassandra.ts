@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { NEEDS } from '../../requirements.ts';
-import { fetchCassandra, writeConfig } from '../../systems/cassandra.ts';
-import { waitUntil } from '../../systems/system.ts';
+import { NEEDS } from '../../harness/requirements.ts';
+import { waitUntil } from '../../harness/system.ts';
+import { fetchCassandra, writeConfig } from '../../systems/cassandra/cassandra.ts';
 import type { AccuracySystem, Lab, MemberLocation } from '../types.ts';
 import { ADMIN_TIMEOUT_MS, useConnection } from './clients.ts';
 import {

@@ -1,5 +1,5 @@
-import { NEEDS } from '../../requirements.ts';
-import { fetchConsul, waitForVoters } from '../../systems/consul.ts';
+import { NEEDS } from '../../harness/requirements.ts';
+import { fetchConsul, waitForVoters } from '../../systems/consul/consul.ts';
 import type { AccuracySystem, Lab, MemberLocation } from '../types.ts';
 import { createHttpClient } from './clients.ts';
 import {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { NEEDS } from '../../requirements.ts';
-import { fetchElasticsearch, writeConfig } from '../../systems/elasticsearch.ts';
-import { waitUntil } from '../../systems/system.ts';
+import { NEEDS } from '../../harness/requirements.ts';
+import { waitUntil } from '../../harness/system.ts';
+import { fetchElasticsearch, writeConfig } from '../../systems/elasticsearch/elasticsearch.ts';
 import type { AccuracySystem, Lab, LabMember, MemberClient, MemberLocation } from '../types.ts';
 import { ADMIN_TIMEOUT_MS, createHttpClient } from './clients.ts';
 import {

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { NEEDS } from '../../requirements.ts';
-import { etcd, startEtcd } from '../../systems/etcd.ts';
-import { waitUntil } from '../../systems/system.ts';
+import { NEEDS } from '../../harness/requirements.ts';
+import { waitUntil } from '../../harness/system.ts';
+import { etcd, startEtcd } from '../../systems/etcd/etcd.ts';
 import type { AccuracySystem, Lab, MemberLocation } from '../types.ts';
 import { createHttpClient } from './clients.ts';
 import {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { waitUntil } from '../../systems/system.ts';
+import { waitUntil } from '../../harness/system.ts';
 import type { Lab, LabMember, Scenario } from '../types.ts';
 
 export interface Cluster {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { appendFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { NEEDS } from '../../requirements.ts';
-import { evaluate, rabbitmq, startRabbitMq } from '../../systems/rabbitmq.ts';
-import { waitUntil } from '../../systems/system.ts';
+import { NEEDS } from '../../harness/requirements.ts';
+import { waitUntil } from '../../harness/system.ts';
+import { evaluate, rabbitmq, startRabbitMq } from '../../systems/rabbitmq/rabbitmq.ts';
 import type { AccuracySystem, Lab, MemberLocation } from '../types.ts';
 import { ADMIN_TIMEOUT_MS, createHttpClient } from './clients.ts';
 import {

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { NEEDS } from '../../requirements.ts';
-import { defineRedisCluster } from '../../systems/redis.ts';
-import { waitUntil } from '../../systems/system.ts';
+import { NEEDS } from '../../harness/requirements.ts';
+import { waitUntil } from '../../harness/system.ts';
+import { defineRedisCluster } from '../../systems/redis/redis.ts';
 import type { AccuracySystem, Lab, MemberClient, MemberLocation } from '../types.ts';
 import {
   type Cluster,

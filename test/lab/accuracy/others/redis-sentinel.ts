@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { NEEDS } from '../../requirements.ts';
-import { redisSentinel } from '../../systems/redis.ts';
-import { waitUntil } from '../../systems/system.ts';
+import { NEEDS } from '../../harness/requirements.ts';
+import { waitUntil } from '../../harness/system.ts';
+import { redisSentinel } from '../../systems/redis/redis.ts';
 import type { AccuracySystem, Lab, MemberLocation } from '../types.ts';
 import {
   breakFollower,

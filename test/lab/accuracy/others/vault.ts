@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { NEEDS } from '../../requirements.ts';
-import { fetchVault, type Vault } from '../../systems/vault.ts';
+import { NEEDS } from '../../harness/requirements.ts';
+import { fetchVault, type Vault } from '../../systems/vault/vault.ts';
 import type { AccuracySystem, Lab, MemberLocation } from '../types.ts';
 import { createHttpClient } from './clients.ts';
 import {

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { encodeCreate, encodeSetData } from '../../jute.ts';
-import { PORTS } from '../../zookeeper.ts';
-import { openSession, type Session } from '../../zookeeper-client.ts';
+import { encodeCreate, encodeSetData } from '../../systems/zookeeper/jute.ts';
+import { PORTS } from '../../systems/zookeeper/zookeeper.ts';
+import { openSession, type Session } from '../../systems/zookeeper/zookeeper-client.ts';
 import { CHECK_TIMEOUT_MS, WRITE_TIMEOUT_MS } from '../sampler.ts';
 import type { MemberClient, MemberLocation } from '../types.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { eventually } from '../../../support/eventually.ts';
-import type { Pod } from '../../fabric.ts';
+import type { Pod } from '../../harness/fabric.ts';
 import {
   DEBIAN,
   DEFAULT_SERVER_OPTIONS,
@@ -9,7 +9,7 @@ import {
   prepareServer,
   type Release,
   startServer,
-} from '../../zookeeper.ts';
+} from '../../systems/zookeeper/zookeeper.ts';
 import { disableSegmentationOffload } from '../network.ts';
 import type { EnsembleSpec, Lab, LabMember, MemberLocation } from '../types.ts';
 import { createClient, DEFAULT_WRITER, sendCommand, type WriterSettings } from './client.ts';

@@ -5,8 +5,8 @@ import { appendFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { eventually } from '../../../support/eventually.ts';
 import { run } from '../../../support/programs.ts';
-import { encodeReconfig } from '../../jute.ts';
-import { getWorkspace } from '../../workspace.ts';
+import { getWorkspace } from '../../harness/workspace.ts';
+import { encodeReconfig } from '../../systems/zookeeper/jute.ts';
 import type { Lab, LabMember, MemberLocation, Scenario } from '../types.ts';
 import { connectToMember } from './client.ts';
 import {

@@ -1,7 +1,7 @@
 /** Scenarios with unusual networks, and with policies that block the probe's own requests. */
-import { AGENT_PORT } from '../../agent.ts';
-import { HAPROXY } from '../../mesh.ts';
-import { PORTS } from '../../zookeeper.ts';
+import { AGENT_PORT } from '../../harness/agent.ts';
+import { HAPROXY } from '../../harness/mesh.ts';
+import { PORTS } from '../../systems/zookeeper/zookeeper.ts';
 import {
   addIpv6Network,
   addSecondNetwork,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomNumbers } from '../../../support/random.ts';
-import { PORTS } from '../../zookeeper.ts';
+import { PORTS } from '../../systems/zookeeper/zookeeper.ts';
 import { filterPodTraffic } from '../network.ts';
 import type { Lab } from '../types.ts';
 import { DEFAULT_WRITER } from './client.ts';

@@ -1,6 +1,6 @@
-import { HAPROXY } from '../../mesh.ts';
-import { fetchNewestRelease } from '../../releases.ts';
-import { NEEDS } from '../../requirements.ts';
+import { HAPROXY } from '../../harness/mesh.ts';
+import { NEEDS } from '../../harness/requirements.ts';
+import { fetchNewestRelease } from '../../systems/zookeeper/releases.ts';
 import type { AccuracySystem } from '../types.ts';
 import { MEMBERSHIP_SCENARIOS } from './membership.ts';
 import { NETWORK_SCENARIOS } from './network.ts';

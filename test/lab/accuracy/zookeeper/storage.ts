@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../../../support/programs.ts';
-import { getWorkspace } from '../../workspace.ts';
+import { getWorkspace } from '../../harness/workspace.ts';
 import { limitBandwidth } from '../network.ts';
 import type { Lab, LabMember, Scenario } from '../types.ts';
 import { storeData } from './client.ts';

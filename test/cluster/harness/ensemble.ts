@@ -1,0 +1,108 @@
+import type { Report } from '../../../src/model/report.ts';
+import { eventually } from '../../support/eventually.ts';
+import { type Api, runKubectl } from './kubernetes.ts';
+
+/** The port that every probe answers on. */
+const PROBE_PORT = 4888;
+
+/** The pods of one StatefulSet, each with a probe. */
+export interface Ensemble {
+  readonly namespace: string;
+  readonly api: Api;
+  readonly pods: readonly string[];
+}
+
+/** Sends a GET request to a pod's probe through the API server proxy. */
+export function queryProbe({ namespace, api }: Ensemble, pod: string, path: string) {
+  return api.get(`/api/v1/namespaces/${namespace}/pods/${pod}:${PROBE_PORT}/proxy${path}`);
+}
+
+/** Fetches a probe's report. Throws if the probe does not respond. */
+export async function fetchReport(ensemble: Ensemble, pod: string): Promise<Report> {
+  const { status, body } = await queryProbe(ensemble, pod, '/api/v1/report');
+  if (status !== 200) throw new Error(`${pod} answers ${status}: ${body.slice(0, 200)}`);
+  return JSON.parse(body);
+}
+
+/** The fields of a pod that the tests read. */
+export interface Pod {
+  readonly metadata: {
+    readonly name: string;
+    readonly uid: string;
+    readonly creationTimestamp: string;
+    readonly deletionTimestamp?: string;
+  };
+  readonly spec: { readonly nodeName?: string };
+  readonly status: {
+    readonly podIP?: string;
+    readonly conditions?: readonly {
+      readonly type: string;
+      readonly status: string;
+      readonly lastTransitionTime?: string;
+    }[];
+    readonly containerStatuses?: readonly ContainerStatus[];
+    readonly initContainerStatuses?: readonly ContainerStatus[];
+  };
+}
+
+export interface ContainerStatus {
+  readonly name: string;
+  readonly containerID?: string;
+  readonly restartCount: number;
+  readonly ready: boolean;
+  readonly state: { readonly running?: object; readonly waiting?: { readonly reason?: string } };
+  readonly lastState?: { readonly terminated?: { readonly exitCode: number } };
+}
+
+export async function getPod(namespace: string, pod: string): Promise<Pod> {
+  return JSON.parse(await runKubectl(namespace, ['get', 'pod', pod, '--output=json']));
+}
+
+/**
+ * Returns the statuses of the containers and of the init containers, which include native sidecars.
+ */
+export function listContainerStatuses({ status }: Pod): readonly ContainerStatus[] {
+  return [...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? [])];
+}
+
+/** Returns true if the pod is ready and not terminating. */
+export function isReady({ metadata, status }: Pod): boolean {
+  const ready = status.conditions?.find(({ type }) => type === 'Ready');
+  return ready?.status === 'True' && metadata.deletionTimestamp === undefined;
+}
+
+/** Waits until every pod is ready, every probe is healthy and there is exactly one leader. */
+export async function waitUntilHealthy(
+  ensemble: Ensemble,
+  withinMs: number,
+): Promise<{ leader: string; followers: readonly string[] }> {
+  const { namespace, pods } = ensemble;
+  return eventually({
+    what: `all pods of ${namespace} are ready and healthy`,
+    withinMs,
+    async check() {
+      const states = await Promise.all(
+        pods.map(async (name) => {
+          const [pod, report] = await Promise.all([
+            getPod(namespace, name),
+            fetchReport(ensemble, name),
+          ]);
+          return { name, pod, report };
+        }),
+      );
+      const wrong = states.find(({ pod, report }) => !isReady(pod) || report.verdict !== 'healthy');
+      if (wrong !== undefined) throw new Error(describe(wrong.name, wrong.pod, wrong.report));
+      const listPodsWithRole = (role: string) =>
+        states.filter(({ report }) => report.role === role).map(({ name }) => name);
+      const [leader, ...more] = listPodsWithRole('leader');
+      return leader === undefined || more.length > 0
+        ? null
+        : { leader, followers: listPodsWithRole('learner') };
+    },
+  });
+}
+
+function describe(name: string, pod: Pod, { verdict, role, findings }: Report): string {
+  const found = findings.map(({ code }) => code).join(', ') || 'none';
+  return `${name}: ready ${isReady(pod)}, ${role}, ${verdict}, findings: ${found}`;
+}

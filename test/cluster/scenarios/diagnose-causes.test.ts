@@ -1,0 +1,246 @@
+// Breaks a ZooKeeper without a probe in everyday ways, and checks that the first screen names the cause and the fix.
+import assert from 'node:assert/strict';
+import { before } from 'node:test';
+import { SYMPTOMS_HEADING } from '../../../src/model/findings.ts';
+import { eventually } from '../../support/eventually.ts';
+import { clusterCase, formatSeconds } from '../harness/case.ts';
+import { diagnose, HEALTHY, START_MS, waitForFirstLine, ZOOKEEPER } from '../harness/diagnosing.ts';
+import { IMAGES } from '../harness/images.ts';
+import { runKubectl } from '../harness/kubernetes.ts';
+import { makeNamespace } from '../harness/namespace.ts';
+import { apply } from '../harness/overlay.ts';
+
+const FIRST_SCREEN_LINES = 12;
+const VIEWER = ['--as=viewer'];
+const LAST_POD = 'zookeeper-2';
+const ALL_PODS = ['zookeeper-0', 'zookeeper-1', LAST_POD];
+
+interface Setup {
+  readonly replicas?: number;
+  readonly voters?: number;
+  readonly domain?: string;
+  readonly publishNotReadyAddresses?: boolean;
+  /** Shell commands that run before the server starts. */
+  readonly script?: string;
+  readonly container?: object;
+}
+
+let namespace: string;
+
+before(async () => {
+  namespace = await makeNamespace('causes', 'privileged');
+  await runKubectl(namespace, [
+    'create',
+    'rolebinding',
+    'viewer',
+    '--clusterrole=view',
+    '--user=viewer',
+  ]);
+  await deploy({});
+});
+
+/** Applies the manifests and replaces the named pods. All other pods keep their template. */
+async function deploy(setup: Setup, ...pods: readonly string[]): Promise<void> {
+  const {
+    replicas = 3,
+    voters = replicas,
+    domain = 'cluster.local',
+    publishNotReadyAddresses = true,
+  } = setup;
+  const labels = { app: 'zookeeper' };
+  const metadata = { name: 'zookeeper' };
+  const config = [
+    'tickTime=2000\ninitLimit=10\nsyncLimit=5\ndataDir=/data\nclientPort=2181\nadmin.enableServer=false\nelectionPortBindRetry=0',
+    ...Array.from(
+      { length: voters },
+      (_, index) =>
+        `server.${index + 1}=zookeeper-${index}.zookeeper.${namespace}.svc.${domain}:2888:3888`,
+    ),
+  ];
+  const script = [
+    'cd /data; echo "$CONFIG" > zoo.cfg; echo $(($(sed s/.*-// <<< $HOSTNAME) + 1)) > myid',
+    setup.script ?? '',
+    'ZOOCFGDIR=/data exec zkServer.sh start-foreground',
+  ];
+  const container = {
+    name: 'zookeeper',
+    image: IMAGES.zookeeper,
+    command: ['bash', '-c', script.join('\n')],
+    env: [
+      { name: 'CONFIG', value: config.join('\n') },
+      {
+        name: 'SERVER_JVMFLAGS',
+        value: '-Dsun.net.inetaddr.ttl=1 -Dsun.net.inetaddr.negative.ttl=1',
+      },
+    ],
+    volumeMounts: [{ name: 'data', mountPath: '/data' }],
+    ...setup.container,
+  };
+  const spec = {
+    securityContext: { runAsUser: 1000 },
+    terminationGracePeriodSeconds: 1,
+    containers: [container],
+    volumes: [{ name: 'data', emptyDir: {} }],
+  };
+  const items = [
+    {
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata,
+      spec: { clusterIP: 'None', selector: labels, publishNotReadyAddresses },
+    },
+    {
+      apiVersion: 'apps/v1',
+      kind: 'StatefulSet',
+      metadata,
+      spec: {
+        replicas,
+        serviceName: metadata.name,
+        podManagementPolicy: 'Parallel',
+        updateStrategy: { type: 'OnDelete' },
+        selector: { matchLabels: labels },
+        template: { metadata: { labels }, spec },
+      },
+    },
+  ];
+  await apply(namespace, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+  if (pods.length > 0) await runKubectl(namespace, ['delete', 'pod', ...pods]);
+}
+
+/** Waits until `code` is the first cause, checks that the fix is on the first screen, and returns the duration. */
+async function expectFirstScreen(
+  code: string,
+  fix: RegExp,
+  args: readonly string[] = [],
+): Promise<string> {
+  const result = await eventually({
+    what: `the first cause is ${code}`,
+    withinMs: START_MS,
+    async check() {
+      const attempt = await diagnose(namespace, args);
+      console.log(`  ${attempt.first}${attempt.error}`);
+      return attempt.out.split('\n')[2]?.startsWith(`${code} `) ? attempt : null;
+    },
+  });
+  const screen = result.out.split('\n').slice(0, FIRST_SCREEN_LINES).join('\n');
+  console.log(screen);
+  assert.match(screen.replace(/\s+/g, ' '), fix);
+  if (args !== VIEWER) assert.equal(result.code, 1);
+  return formatSeconds(result.ms / 1_000);
+}
+
+clusterCase(
+  'whole',
+  'twenty diagnoses of a healthy ensemble name no cause, also after restarts',
+  async () => {
+    for (const pod of [null, ...ALL_PODS]) {
+      if (pod !== null) await deploy({}, pod);
+      await waitForFirstLine(namespace, { line: HEALTHY, code: 0, withinMs: START_MS });
+      for (const args of [[], VIEWER, [], VIEWER, []]) {
+        const { out, code } = await diagnose(namespace, args);
+        assert.doesNotMatch(out, /\((?:critical|warning)/);
+        assert.ok(!out.includes(SYMPTOMS_HEADING), out);
+        assert.equal(code, args === VIEWER ? 2 : 0, out);
+      }
+    }
+    return '12 with all permissions, 8 with the view role';
+  },
+);
+
+const SERVING_CHECK = [
+  'bash',
+  '-c',
+  'exec 3<>/dev/tcp/127.0.0.1/2181; echo srvr >&3; grep Mode <&3',
+];
+const RESYNC = /have a quorum.*move version-2/;
+
+/** The faults of a single pod come first, because they need the other two members to be healthy. */
+const FAULTS: readonly (Setup & { code: string; fix: RegExp; pods?: readonly string[] })[] = [
+  // A snapshot that ends with this marker passes the check for truncation.
+  {
+    code: 'corrupt-snapshot',
+    fix: RESYNC,
+    script: String.raw`mkdir -p version-2; printf 'this is not a snapshot\0\0\0\1/' > version-2/snapshot.1`,
+  },
+  {
+    code: 'epoch-mismatch',
+    fix: RESYNC,
+    script:
+      'mkdir -p version-2; printf 2 > version-2/currentEpoch; printf 1 > version-2/acceptedEpoch',
+  },
+  { code: 'myid-not-in-server-list', fix: /Set myid/, script: 'echo 7 > myid' },
+  { code: 'own-address-not-local', fix: /duplicate.*Set myid/, script: 'echo 2 > myid' },
+  {
+    code: 'duplicate-myid',
+    fix: /Set myid/,
+    script: 'echo 2 > myid; echo quorumListenOnAllIPs=true >> zoo.cfg',
+  },
+  { code: 'data-dir-not-writable', fix: /fsGroup/, script: 'mkdir -p -m 555 version-2' },
+  {
+    code: 'oom-killed',
+    fix: /24Mi.*resources\.limits\.memory/,
+    container: { resources: { limits: { memory: '24Mi' } } },
+  },
+  {
+    code: 'pod-unschedulable',
+    fix: /Insufficient cpu.*lower the requests/,
+    container: { resources: { requests: { cpu: 1000 } } },
+  },
+  { code: 'standalone-mode', fix: /server\.N lines/, pods: ALL_PODS, voters: 0 },
+  { code: 'own-name-unresolved', fix: /cluster domain/, pods: ALL_PODS, domain: 'wrong.local' },
+  {
+    code: 'service-hides-unready',
+    fix: /"publishNotReadyAddresses":true/,
+    pods: ALL_PODS,
+    publishNotReadyAddresses: false,
+    container: { readinessProbe: { exec: { command: SERVING_CHECK } } },
+  },
+];
+
+for (const { code, fix, pods = [LAST_POD], ...setup } of FAULTS) {
+  clusterCase('whole', `the first screen names ${code} and its fix`, async () => {
+    await deploy(setup, ...pods);
+    return `${await expectFirstScreen(code, fix)}; with the view role ${await expectFirstScreen(code, fix, VIEWER)}`;
+  });
+}
+
+/** Recreates the ensemble so that zookeeper-1 leads zookeeper-0, with the list of three. */
+async function startTwoOfThree(): Promise<void> {
+  await runKubectl(namespace, ['delete', ZOOKEEPER, '--cascade=foreground']);
+  await deploy({ replicas: 2, voters: 3 });
+  await waitForFirstLine(namespace, {
+    line: /2 of 3 voters in quorum/,
+    code: 1,
+    withinMs: START_MS,
+  });
+}
+
+clusterCase(
+  'whole',
+  'a resize from three to four that hangs is explained, and the remedy works',
+  async () => {
+    await startTwoOfThree();
+    await deploy({ replicas: 4 });
+    await waitForFirstLine(namespace, { line: /zookeeper-2 and zookeeper-3 cannot join/, code: 1 });
+    const duration = await expectFirstScreen(
+      'voter-lists-differ',
+      /kubectl delete pod zookeeper-0/,
+    );
+    await deploy({ replicas: 4 }, 'zookeeper-0');
+    await waitForFirstLine(namespace, { line: /(\d) of \1 voters in quorum/, code: 1 });
+    return duration;
+  },
+);
+
+clusterCase(
+  'whole',
+  'a resize in one step shows the scale-down, the risk and the split brain',
+  async () => {
+    await startTwoOfThree();
+    const scaled = await expectFirstScreen('scaled-below-voters', /--replicas=3/);
+    await deploy({ replicas: 4, voters: 5 });
+    const risk = await expectFirstScreen('split-brain-risk', /Do not restart the leader/);
+    await deploy({ replicas: 5 });
+    return `${scaled}, ${risk} and ${await expectFirstScreen('split-brain', /zookeeper-1 leads zookeeper-0.*Stop all clients/)}`;
+  },
+);

@@ -1,0 +1,228 @@
+import assert from 'node:assert/strict';
+import { before } from 'node:test';
+import * as z from 'zod';
+import { runInject } from '../../manifests/fixtures.ts';
+import { eventually } from '../../support/eventually.ts';
+import { clusterCase } from '../harness/case.ts';
+import { registerCleanup } from '../harness/cleanup.ts';
+import { IMAGES } from '../harness/images.ts';
+import { kubectl, runKubectl } from '../harness/kubernetes.ts';
+import { makeNamespace } from '../harness/namespace.ts';
+
+/** A policy takes effect some time after it is created. */
+const TIMEOUT_MS = 120_000;
+
+let namespace: string;
+
+/** A Strimzi cluster. The tests create its pods in place of the operator. */
+const cluster = (name: string, replicas: number) => `apiVersion: kafka.strimzi.io/v1
+kind: Kafka
+metadata: {name: ${name}, namespace: ${namespace}}
+spec: {kafka: {listeners: [{name: plain, port: 9092}]}}
+---
+apiVersion: kafka.strimzi.io/v1
+kind: KafkaNodePool
+metadata: {name: dual, labels: {strimzi.io/cluster: ${name}}}
+spec: {replicas: ${replicas}, roles: [controller, broker]}
+`;
+
+before(async () => {
+  namespace = await makeNamespace('policy');
+});
+
+interface PolicyOptions {
+  readonly image?: string;
+  readonly replicas?: number;
+  readonly args?: readonly string[];
+}
+
+/** Generates and applies the policy for the named cluster. */
+async function applyPolicy(
+  name: string,
+  { image = IMAGES.probe, replicas = 1, args = [] }: PolicyOptions = {},
+): Promise<void> {
+  const { text } = runInject(cluster(name, replicas), '--policy', `--image=${image}`, ...args);
+  await kubectl(['apply', '--filename=-'], text);
+  registerCleanup(() => kubectl(['delete', '--ignore-not-found', '--filename=-'], text));
+}
+
+interface PodShape {
+  readonly ordinal?: number;
+  /** Further arguments of the stand-in for the server. */
+  readonly args?: readonly string[];
+  readonly containers?: readonly object[];
+}
+
+function buildPod(name: string, { ordinal = 0, args = [], containers = [] }: PodShape = {}) {
+  const pod = `${name}-dual-${ordinal}`;
+  const securityContext = {
+    allowPrivilegeEscalation: false,
+    capabilities: { drop: ['ALL'] },
+    runAsNonRoot: true,
+    runAsUser: 1001,
+    seccompProfile: { type: 'RuntimeDefault' },
+  };
+  const server = {
+    name: 'kafka',
+    image: IMAGES.redis,
+    command: ['redis-server'],
+    args: ['--port', '9090', '--dir', '/tmp', '--protected-mode', 'no', ...args],
+    ports: [{ name: 'tcp-ctrlplane', containerPort: 9090 }],
+    resources: {
+      requests: { cpu: '10m', memory: '32Mi' },
+      limits: { cpu: '100m', memory: '64Mi' },
+    },
+    securityContext,
+  };
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: {
+      name: pod,
+      labels: {
+        'strimzi.io/cluster': name,
+        'strimzi.io/controller-role': 'true',
+        'strimzi.io/pool-name': 'dual',
+      },
+    },
+    spec: {
+      hostname: pod,
+      subdomain: `${name}-kafka-brokers`,
+      terminationGracePeriodSeconds: 1,
+      automountServiceAccountToken: false,
+      containers: [server, ...containers],
+    },
+  };
+}
+
+const pod = z.looseObject({
+  spec: z.looseObject({ containers: z.array(z.looseObject({ name: z.string() })) }),
+  status: z.looseObject({
+    conditions: z.array(z.looseObject({ type: z.string(), status: z.string() })).default([]),
+    containerStatuses: z
+      .array(
+        z.looseObject({
+          name: z.string(),
+          state: z.looseObject({ waiting: z.looseObject({ reason: z.string() }).optional() }),
+        }),
+      )
+      .default([]),
+  }),
+});
+
+async function create(manifest: object, ...flags: string[]) {
+  const args = ['create', '--output=json', ...flags, '--filename=-'];
+  return pod.parse(JSON.parse(await runKubectl(namespace, args, JSON.stringify(manifest))));
+}
+
+/** Waits until a pod would get the probe. */
+async function waitForPolicy(name: string): Promise<void> {
+  await eventually({
+    what: `the policy for ${name}`,
+    withinMs: TIMEOUT_MS,
+    check: async () => {
+      const { spec } = await create(buildPod(name), '--dry-run=server');
+      return spec.containers.some((one) => one.name === 'quorum-probe') ? true : null;
+    },
+  });
+}
+
+async function read(name: string, ordinal = 0) {
+  const args = ['get', 'pod', `${name}-dual-${ordinal}`, '--output=json'];
+  return pod.parse(JSON.parse(await runKubectl(namespace, args)));
+}
+
+/** Waits until a pod's Ready condition has the wanted status. */
+async function waitForReadiness(
+  name: string,
+  ordinal: number,
+  wanted: 'True' | 'False',
+): Promise<void> {
+  await eventually({
+    what: `${name}-dual-${ordinal}: Ready is ${wanted}`,
+    withinMs: TIMEOUT_MS,
+    check: async () => {
+      const { conditions } = (await read(name, ordinal)).status;
+      return conditions.some(({ type, status }) => type === 'Ready' && status === wanted) || null;
+    },
+  });
+}
+
+clusterCase(
+  'whole',
+  "a policy adds the probe to an operator's pod, once, and within a quota",
+  async () => {
+    const quota = {
+      apiVersion: 'v1',
+      kind: 'ResourceQuota',
+      metadata: { name: 'all' },
+      spec: {
+        hard: {
+          'limits.cpu': '4',
+          'limits.memory': '2Gi',
+          'requests.cpu': '2',
+          'requests.memory': '2Gi',
+        },
+      },
+    };
+    await runKubectl(namespace, ['apply', '--filename=-'], JSON.stringify(quota));
+    await applyPolicy('ok');
+    await waitForPolicy('ok');
+    const own = { ...buildPod('ok').spec.containers[0], name: 'quorum-probe', ports: [] };
+    const { spec } = await create(buildPod('ok', { containers: [own] }), '--dry-run=server');
+    assert.equal(spec.containers.length, 2);
+    await create(buildPod('ok'));
+    await waitForReadiness('ok', 0, 'True');
+    return 'ready with the probe, under Pod Security restricted and a quota on CPU and memory';
+  },
+);
+
+clusterCase(
+  'whole',
+  "a policy with --gate makes an operator's pods ready only while they have a quorum",
+  async () => {
+    const name = 'gated';
+    // Replicas hold a connection to their master, as followers of Kafka's controllers do.
+    const follow = ['--replicaof', `${name}-dual-0.${name}-kafka-brokers`, '9090'];
+    const service = {
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata: { name: `${name}-kafka-brokers` },
+      spec: {
+        clusterIP: 'None',
+        publishNotReadyAddresses: true,
+        selector: { 'strimzi.io/cluster': name },
+        ports: [{ name: 'tcp-ctrlplane', port: 9090 }],
+      },
+    };
+    await runKubectl(namespace, ['apply', '--filename=-'], JSON.stringify(service));
+    await applyPolicy(name, { replicas: 3, args: ['--gate'] });
+    await waitForPolicy(name);
+    for (const ordinal of [0, 1, 2]) {
+      await create(buildPod(name, { ordinal, args: ordinal === 0 ? [] : follow }));
+    }
+    for (const ordinal of [0, 1, 2]) await waitForReadiness(name, ordinal, 'True');
+    await runKubectl(namespace, ['delete', 'pod', `${name}-dual-1`, `${name}-dual-2`]);
+    await waitForReadiness(name, 0, 'False');
+    return 'all three pods were ready, and the last one became unready after the others were deleted';
+  },
+);
+
+clusterCase('whole', 'a policy whose image cannot be pulled leaves the pod unready', async () => {
+  await applyPolicy('bad', { image: 'registry.invalid/quorum-probe:none' });
+  await waitForPolicy('bad');
+  await create(buildPod('bad'));
+  const reason = await eventually({
+    what: 'the probe container reports why it is waiting',
+    withinMs: TIMEOUT_MS,
+    check: async () => {
+      const { status } = await read('bad');
+      const probe = status.containerStatuses.find((one) => one.name === 'quorum-probe');
+      const why = probe?.state.waiting?.reason ?? null;
+      return why === 'ContainerCreating' ? null : why;
+    },
+  });
+  const { status } = await read('bad');
+  assert.ok(status.conditions.some((one) => one.type === 'Ready' && one.status === 'False'));
+  return `${reason}: the server runs, and its pod is not ready, as the reference says`;
+});

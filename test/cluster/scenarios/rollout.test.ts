@@ -1,0 +1,211 @@
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { clusterCase, formatSeconds } from '../harness/case.ts';
+import { waitUntilHealthy } from '../harness/ensemble.ts';
+import { startFaultInjector } from '../harness/fault-injector.ts';
+import { IMAGES } from '../harness/images.ts';
+import { runKubectl, startApi } from '../harness/kubernetes.ts';
+import { dropNamespace, makeNamespace } from '../harness/namespace.ts';
+import { apply } from '../harness/overlay.ts';
+import {
+  completeRollout,
+  type Fixture,
+  listPodNames,
+  renderZooKeeper,
+  runRollout,
+  TARGET,
+  withLedger,
+} from '../harness/rollout-fixture.ts';
+import { defineEtcd } from '../harness/systems.ts';
+import { countMaxUnready, startTimeline } from '../harness/timeline.ts';
+
+const PODS = listPodNames(3);
+const PARALLEL = { podManagementPolicy: 'Parallel', updateStrategy: { type: 'OnDelete' } };
+
+/** Asserts that an operation replaces every pod once, one at a time, and the leader last. */
+async function assertSafeRollout(
+  { api, namespace, ledger }: Fixture,
+  operate: () => Promise<readonly string[]>,
+): Promise<string> {
+  const { leader } = await ledger.waitForMembers(3);
+  const timeline = startTimeline({ api, namespace, pods: [] });
+  await runKubectl(namespace, ['wait', '--for=condition=Ready', '--timeout=120s', 'pod', ...PODS]);
+  await ledger.reset();
+  const from = timeline.now();
+  const evicted = await operate();
+  const { elections, summary } = await ledger.verify(3);
+  timeline.stop();
+  assert.deepEqual([...evicted].sort(), PODS);
+  assert.equal(evicted.at(-1), leader);
+  assert.equal(countMaxUnready(timeline, from, PODS, 'server'), 1);
+  // The loss of a second member would end the quorum and cause another election.
+  assert.equal(elections, 1);
+  return `one member down at a time, ${summary}`;
+}
+
+async function assertRolloutWaits(namespace: string, reason: RegExp): Promise<void> {
+  const { code, evicted, output } = await runRollout(namespace, [TARGET, '--yes', '--timeout=20s']);
+  assert.deepEqual({ code, evicted }, { code: 1, evicted: [] });
+  assert.match(output, reason);
+}
+
+/** Starts a restart, kills the command after its first eviction, and waits until that pod is back. */
+async function restartFirstPod({ namespace }: Fixture): Promise<string> {
+  const {
+    evicted: [pod],
+  } = await runRollout(namespace, [TARGET, '--restart', '--yes'], { killAt: /Evicted/ });
+  assert.ok(pod !== undefined);
+  assert.deepEqual(await completeRollout(namespace, `--only=${pod}`), []);
+  return pod;
+}
+
+clusterCase('quick', 'rollout installs the probe without the gate', () =>
+  withLedger('rollout-install', 3, async (fixture) => {
+    const { namespace } = fixture;
+    await apply(namespace, await renderZooKeeper());
+    const summary = await assertSafeRollout(fixture, async () => {
+      await apply(namespace, await renderZooKeeper({ inject: ['--on-delete', '--ask=peers'] }));
+      return await completeRollout(namespace);
+    });
+    await waitUntilHealthy({ ...fixture, pods: PODS }, 120_000);
+    return summary;
+  }),
+);
+
+clusterCase('whole', 'rollout restarts a Parallel set that has no probe', () =>
+  withLedger('rollout-parallel', 3, async (fixture) => {
+    await apply(fixture.namespace, await renderZooKeeper({ spec: PARALLEL }));
+    return await assertSafeRollout(fixture, () => completeRollout(fixture.namespace, '--restart'));
+  }),
+);
+
+clusterCase('whole', 'rollout continues after it is killed halfway', () =>
+  withLedger('rollout-killed', 3, async (fixture) => {
+    const { namespace } = fixture;
+    await apply(namespace, await renderZooKeeper({ spec: PARALLEL }));
+    return await assertSafeRollout(fixture, async () => {
+      const first = await runRollout(namespace, [TARGET, '--restart'], {
+        input: 'y\n',
+        killAt: /Evicted/,
+      });
+      assert.equal(first.evicted.length, 1);
+      return [...first.evicted, ...(await completeRollout(namespace, '--restart'))];
+    });
+  }),
+);
+
+clusterCase('whole', 'rollout waits for a partitioned member', () =>
+  withLedger('rollout-partition', 3, async (fixture) => {
+    const { namespace } = fixture;
+    await apply(namespace, await renderZooKeeper({ spec: PARALLEL }));
+    const faults = await startFaultInjector();
+    return await assertSafeRollout(fixture, async () => {
+      const pod = await restartFirstPod(fixture);
+      const heal = await faults.isolate(namespace, pod);
+      await assertRolloutWaits(namespace, new RegExp(`timed out.*${pod}`));
+      await heal();
+      return [pod, ...(await completeRollout(namespace))];
+    });
+  }),
+);
+
+clusterCase('whole', 'rollout waits for a syncing member', () =>
+  withLedger('rollout-syncing', 3, async (fixture) => {
+    const { namespace, ledger } = fixture;
+    await apply(namespace, await renderZooKeeper({ spec: PARALLEL, initLimit: 300 }));
+    const faults = await startFaultInjector();
+    return await assertSafeRollout(fixture, async () => {
+      const pod = await restartFirstPod(fixture);
+      await faults.signal(namespace, pod, 'zookeeper', 'STOP');
+      await ledger.waitForMembers(2);
+      await ledger.storeData();
+      const restore = await faults.limitBandwidth(namespace, pod, '400kbit');
+      await faults.kill(namespace, pod, 'zookeeper');
+      const syncing = new RegExp(`${pod} is syncing`);
+      const { evicted } = await runRollout(namespace, [TARGET, '--yes', '--timeout=2m'], {
+        killAt: syncing,
+      });
+      await assertRolloutWaits(namespace, syncing);
+      await restore();
+      return [pod, ...evicted, ...(await completeRollout(namespace))];
+    });
+  }),
+);
+
+clusterCase('whole', 'rollout obeys a PodDisruptionBudget and replaces a failed member first', () =>
+  withLedger('rollout-budget', 3, async (fixture) => {
+    const { namespace, ledger } = fixture;
+    await apply(namespace, await renderZooKeeper({ spec: PARALLEL }));
+    const faults = await startFaultInjector();
+    const setBudget = (maxUnavailable: number) =>
+      runKubectl(namespace, [
+        'patch',
+        'pdb',
+        'zookeeper',
+        '-p',
+        JSON.stringify({ spec: { maxUnavailable } }),
+      ]);
+    return await assertSafeRollout(fixture, async () => {
+      await setBudget(0);
+      await runKubectl(namespace, ['rollout', 'restart', TARGET]);
+      await assertRolloutWaits(namespace, /disruption budget/);
+      await setBudget(1);
+      const {
+        followers: [, victim = ''],
+      } = await ledger.waitForMembers(3);
+      await faults.isolate(namespace, victim);
+      const evicted = await completeRollout(namespace);
+      assert.equal(evicted[0], victim);
+      return evicted;
+    });
+  }),
+);
+
+clusterCase('whole', 'rollout restarts etcd', async () => {
+  const namespace = await makeNamespace('rollout-etcd');
+  const pods = ['etcd-0', 'etcd-1', 'etcd-2'];
+  const items = Object.values(defineEtcd(IMAGES.etcd).objects);
+  const etcdctl = (pod: string, ...args: readonly string[]) =>
+    runKubectl(namespace, ['exec', pod, '--', 'etcdctl', ...args]);
+  await apply(namespace, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+  await runKubectl(namespace, ['rollout', 'status', 'statefulset/etcd', '--timeout=300s']);
+  const args = ['statefulset/etcd', '--yes', '--timeout=3m'];
+  assert.equal((await runRollout(namespace, args)).code, 2, 'RollingUpdate is rejected');
+  const patch = JSON.stringify({
+    spec: { updateStrategy: { type: 'OnDelete', rollingUpdate: null } },
+  });
+  await runKubectl(namespace, ['patch', 'statefulset/etcd', '--type=merge', '-p', patch]);
+  assert.equal((await runRollout(namespace, args)).code, 0);
+
+  const timeline = startTimeline({ api: await startApi(), namespace, pods: [] });
+  const from = timeline.now();
+  const writes: { key: string; at: number }[] = [];
+  const writing = new AbortController();
+  const writers = pods.map(async (pod) => {
+    for (let count = 0; !writing.signal.aborted; count += 1) {
+      const key = `${pod}/${count}`;
+      await etcdctl(pod, 'put', key, 'value').then(
+        () => writes.push({ key, at: timeline.now() }),
+        () => null,
+      );
+      await sleep(1_000);
+    }
+  });
+  const { code, evicted, output } = await runRollout(namespace, [...args, '--restart']);
+  writing.abort();
+  await Promise.all(writers);
+  assert.deepEqual([code, [...evicted].sort()], [0, pods]);
+  assert.match(output, /\(leader\), 3 of 3/);
+  assert.equal(countMaxUnready(timeline, from, pods, 'server'), 1);
+  assert.ok(writes.length > 0);
+  for (const pod of pods) {
+    const keys = (await etcdctl(pod, 'get', '--prefix', '--keys-only', 'etcd-')).split('\n');
+    assert.deepEqual(
+      writes.filter(({ key }) => !keys.includes(key)),
+      [],
+    );
+  }
+  await dropNamespace(namespace);
+  const gap = Math.max(...writes.map(({ at }, index) => at - (writes[index - 1]?.at ?? at)));
+  return `one member down at a time, 0 of ${writes.length} writes lost, longest write gap ${formatSeconds(gap)}`;
+});

@@ -1,0 +1,71 @@
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Prometheus } from '../../support/prometheus.ts';
+import type { Ensemble } from './ensemble.ts';
+import { waitUntilSettled } from './scenario.ts';
+
+export interface AlertScenario {
+  readonly fault: () => Promise<unknown>;
+  /** The alerts that must fire, as `NAME` or `NAME POD`. */
+  readonly fires: readonly string[];
+  /** Alerts that may also fire. Any other alert fails the test. */
+  readonly mayFire?: readonly string[];
+  /** Runs while the alerts fire. */
+  readonly during?: () => Promise<void>;
+  readonly repair: () => Promise<unknown>;
+}
+
+const FIRES_MS = 60_000;
+const RESOLVES_MS = 60_000;
+const POLL_MS = 500;
+const FIRING = 'ALERTS{alertstate="firing"}';
+
+/**
+ * Injects a fault, waits for the expected alerts, repairs the fault, and waits until all alerts
+ * have resolved. Asserts that no unexpected alert fired.
+ */
+export async function runAlertScenario(
+  ensemble: Ensemble,
+  prometheus: Prometheus,
+  { fault, fires, mayFire = [], during, repair }: AlertScenario,
+): Promise<void> {
+  const began = Date.now();
+  /**
+   * Returns every alert that has fired since the start, because some resolve before others fire.
+   */
+  const fired = async (): Promise<string[]> => {
+    const seconds = Math.ceil((Date.now() - began) / 1000);
+    return queryAlerts(prometheus, `count_over_time(${FIRING}[${seconds}s])`);
+  };
+  await fault();
+  const deadline = Date.now() + FIRES_MS;
+  let missing = fires;
+  while (missing.length > 0 && Date.now() < deadline) {
+    await sleep(POLL_MS);
+    const names = await fired();
+    missing = fires.filter((name) => !names.includes(name));
+  }
+  try {
+    assert.deepEqual(missing, [], 'these alerts do not fire');
+    await during?.();
+  } finally {
+    await repair();
+    await waitUntilSettled(ensemble);
+  }
+  await prometheus.until(FIRING, RESOLVES_MS, (answer) => answer.length === 0);
+  const expected = [...fires, ...mayFire];
+  assert.deepEqual(
+    (await fired()).filter((name) => !expected.includes(name)),
+    [],
+    'unexpected alerts fired',
+  );
+}
+
+/** Returns the alerts that match the expression, as `NAME` or `NAME POD`. */
+export async function queryAlerts(prometheus: Prometheus, expression = FIRING): Promise<string[]> {
+  const answer = await prometheus.query(expression);
+  const names = answer.map(({ labels }) =>
+    [labels['alertname'], labels['pod']].filter(Boolean).join(' '),
+  );
+  return [...new Set(names)];
+}

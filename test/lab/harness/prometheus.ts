@@ -1,0 +1,72 @@
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { buildRuleFile, type RuleFile } from '../../../deploy/generate/prometheus/rules.ts';
+import { DEFAULT_SETTINGS } from '../../../deploy/generate/prometheus/settings.ts';
+import { run } from '../../support/programs.ts';
+import { type Prometheus, startPrometheus as start } from '../../support/prometheus.ts';
+import { AGENT_PORT } from './agent.ts';
+import type { Fabric } from './fabric.ts';
+import { getWorkspace } from './workspace.ts';
+
+const PORT = 9090;
+
+/** The labels that a pod monitor gives every series of the lab's ensemble, with `pod`. */
+export const ENSEMBLE_LABELS = { namespace: 'lab', ensemble: 'zk' } as const;
+
+/** Each alert's `for` duration is divided by this factor. */
+const SPEEDUP = 30;
+
+/**
+ * Starts Prometheus in the fabric with the project's rules and shortened `for` durations. It labels
+ * the agents as the PodMonitor would, and stops when the fabric is removed.
+ */
+export function startPrometheus({ namespace, nodeAddress, pods }: Fabric): Promise<Prometheus> {
+  const folder = join(getWorkspace().directory, `prometheus-${namespace}`);
+  mkdirSync(folder);
+  const listen = `${nodeAddress}:${PORT}`;
+  const enter = ['netns', 'exec', namespace];
+  return start(
+    {
+      rules: shortenForDurations(buildRuleFile(DEFAULT_SETTINGS)),
+      global: { scrape_interval: '1s', scrape_timeout: '1s', evaluation_interval: '1s' },
+      scrape_configs: [
+        {
+          job_name: DEFAULT_SETTINGS.job,
+          static_configs: pods.map(({ name, address }) => ({
+            targets: [`${address}:${AGENT_PORT}`],
+            labels: { ...ENSEMBLE_LABELS, pod: name },
+          })),
+        },
+        // Prometheus' own metrics show whether any rule failed to evaluate.
+        { job_name: 'prometheus', static_configs: [{ targets: [listen] }] },
+      ],
+    },
+    {
+      folder,
+      listen,
+      inside: (command) => ['ip', ...enter, ...command],
+      get: (url) => run('ip', [...enter, 'curl', '--silent', '--show-error', url]),
+    },
+  );
+}
+
+/** The same rules with every `for` shortened; their expressions stay as they are. */
+function shortenForDurations({ groups }: RuleFile): RuleFile {
+  return {
+    groups: groups.map(({ name, rules }) => ({
+      name,
+      rules: rules.map((rule) =>
+        'for' in rule ? { ...rule, for: `${parseSeconds(rule.for) / SPEEDUP}s` } : rule,
+      ),
+    })),
+  };
+}
+
+const SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
+
+function parseSeconds(duration: string): number {
+  const [, count, unit = ''] = /^(\d+)([smh])$/.exec(duration) ?? [];
+  const seconds = Number(count) * (SECONDS[unit] ?? Number.NaN);
+  if (Number.isInteger(seconds / SPEEDUP)) return seconds;
+  throw new Error(`for: ${duration} has no whole ${SPEEDUP}th of seconds`);
+}

@@ -1,0 +1,20 @@
+import { startEnvoy } from '../systems/envoy/envoy.ts';
+import { startHaproxy } from '../systems/haproxy/haproxy.ts';
+import type { Pod } from './fabric.ts';
+import type { MeshOptions } from './mesh.ts';
+import type { RunningProcess } from './processes.ts';
+
+/** Starts a pod's mesh proxy under the uid that the redirect rules exempt; `peers` are the other members. */
+export function startProxy(
+  directory: string,
+  pod: Pod,
+  peers: readonly Pod[],
+  options: MeshOptions,
+): Promise<RunningProcess> {
+  switch (options.proxy) {
+    case 'haproxy':
+      return startHaproxy(directory, pod, options);
+    case 'envoy':
+      return startEnvoy(directory, pod, peers, options);
+  }
+}

@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { createEnsemble, startTogether } from '../harness/ensemble.ts';
+import { checkRequirements, NEEDS } from '../harness/requirements.ts';
+import { createEmptyOutcome, record } from '../harness/results.ts';
+import { groupByRole, waitUntilSettled } from '../harness/scenario.ts';
+
+/** Sockets alone need almost ten seconds. Querying the peers must detect the partition sooner. */
+const DETECTION_MS = 4_000;
+const TIMEOUT_MS = 20_000;
+
+const skip = await checkRequirements(NEEDS.ensemble);
+
+describe('three members whose probes query the server and each other', { skip }, () => {
+  it('detect an isolated follower within seconds', async () => {
+    const ensemble = await createEnsemble({
+      label: 'asked',
+      size: 3,
+      agentArguments: (pod, fabric) => [
+        `--members=${fabric.pods.map(({ address }) => address).join(',')}`,
+        `--pod-ip=${pod.address}`,
+        `--pod-name=${pod.name}`,
+        '--ask=srvr,peers',
+      ],
+    });
+    try {
+      await startTogether(ensemble);
+      await waitUntilSettled(ensemble);
+      const [follower] = groupByRole(ensemble).followers;
+      // The poller still reaches the probe, because only traffic between pods is dropped.
+      const detected = ensemble.watch.when(
+        follower.pod.index,
+        TIMEOUT_MS,
+        ({ readyz }) => readyz === 503,
+      );
+      const partition = await ensemble.fabric.isolate(follower.pod);
+      const detectedMs = await detected;
+      await partition.heal();
+      record({
+        ...createEmptyOutcome('plain', 'follower isolated, probes query each other'),
+        notReady: detectedMs === null ? null : detectedMs / 1000,
+      });
+      assert.ok(
+        detectedMs !== null && detectedMs <= DETECTION_MS,
+        `not ready after ${detectedMs} ms`,
+      );
+      await waitUntilSettled(ensemble);
+    } finally {
+      await ensemble.stop();
+    }
+  });
+});

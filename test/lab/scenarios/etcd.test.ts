@@ -1,0 +1,23 @@
+import { after, before, describe, it } from 'node:test';
+import { checkRequirements, NEEDS } from '../harness/requirements.ts';
+import { type SystemEnsemble, startSystem } from '../harness/system.ts';
+import { etcd } from '../systems/etcd/etcd.ts';
+import { testHungMember, testIsolatedMember, testKilledMember } from './shared/system-scenarios.ts';
+
+const skip = await checkRequirements(NEEDS.etcd);
+
+describe('three members of etcd', { skip }, () => {
+  let ensemble: SystemEnsemble;
+
+  before(async () => {
+    ensemble = await startSystem(etcd);
+  });
+  after(() => ensemble.stop());
+
+  it('detects an isolated member', () =>
+    testIsolatedMember(ensemble, 0, { notReadyWithinMs: 4000, timeoutMs: 8000 }));
+  it('detects a killed member and its recovery', () =>
+    testKilledMember(ensemble, 1, { notReadyWithinMs: 1500, timeoutMs: 3000 }));
+  it('detects a hung server', () =>
+    testHungMember(ensemble, 2, { notReadyWithinMs: 25_000, timeoutMs: 25_000 }));
+});

@@ -1,0 +1,33 @@
+import { after, before, describe, it } from 'node:test';
+import { checkRequirements, NEEDS } from '../harness/requirements.ts';
+import { type SystemEnsemble, startSystem } from '../harness/system.ts';
+import { fetchConsul } from '../systems/consul/consul.ts';
+import { fetchVault } from '../systems/vault/vault.ts';
+import { findFollower, testHungMember, testKilledMember } from './shared/system-scenarios.ts';
+
+const skip = await checkRequirements(NEEDS.conda);
+
+for (const [title, fetchSystem] of [
+  ['Consul', fetchConsul],
+  ['Vault', fetchVault],
+] as const) {
+  describe(`three ${title} servers with --ask server`, { skip }, () => {
+    let ensemble: SystemEnsemble;
+
+    before(async () => {
+      ensemble = await startSystem(await fetchSystem(), ['--ask=server']);
+    });
+    after(() => ensemble.stop());
+
+    it('detects a killed member and its recovery', () =>
+      testKilledMember(ensemble, findFollower(ensemble), {
+        notReadyWithinMs: 3000,
+        timeoutMs: 3000,
+      }));
+    it('detects a hung server', () =>
+      testHungMember(ensemble, findFollower(ensemble), {
+        notReadyWithinMs: 15_000,
+        timeoutMs: 25_000,
+      }));
+  });
+}

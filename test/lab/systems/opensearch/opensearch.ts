@@ -1,0 +1,76 @@
+import { copyFile, mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { fetchPinnedJars } from '../../harness/jars.ts';
+import { start, UIDS } from '../../harness/processes.ts';
+import { type Place, runInPod, type System, type SystemEnsemble } from '../../harness/system.ts';
+
+const VERSION = '2.19.6';
+const PROGRAM = 'LabNode.java';
+const HEAP = ['-Xms64m', '-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
+const CURL = ['curl', '--silent', '--fail', '--max-time', '1.5'];
+
+/** Three cluster-manager-eligible data nodes with the default timeouts. */
+export async function fetchOpenSearch(): Promise<System> {
+  const classPath = (await fetchPinnedJars('opensearch', VERSION)).join(':');
+  return {
+    profile: 'opensearch',
+    label: 'opensearch',
+    size: 3,
+    observers: [],
+    pollIntervalMs: 500,
+    async prepare(place) {
+      await mkdir(join(place.directory, 'config'));
+      await writeFile(join(place.directory, 'config', 'opensearch.yml'), renderConfig(place));
+      const program = fileURLToPath(new URL(`../opensearch/${PROGRAM}`, import.meta.url));
+      await copyFile(program, join(place.directory, PROGRAM));
+    },
+    start: ({ directory, pod }) =>
+      start({
+        namespace: pod.namespace,
+        uid: UIDS.application,
+        workingDirectory: directory,
+        logFile: join(directory, 'opensearch.log'),
+        command: [
+          'java',
+          ...HEAP,
+          // The JVM unpacks native libraries here and does not remove them if it is killed.
+          `-Djava.io.tmpdir=${directory}`,
+          '-cp',
+          classPath,
+          PROGRAM,
+          directory,
+        ],
+      }),
+    form: async () => {},
+    // The cluster manager handles this request, so it times out on a node that cannot reach one.
+    isServing: async (place) => {
+      const health = await get(place, '_cluster/health?cluster_manager_timeout=1s&timeout=1s');
+      return health !== null && /"number_of_nodes":3\b/.test(health);
+    },
+  };
+}
+
+/** Returns the index of the cluster manager, according to the first member. */
+export async function findClusterManager({ members }: SystemEnsemble): Promise<number> {
+  const [first] = members;
+  const address = first === undefined ? null : await get(first, '_cat/cluster_manager?h=ip');
+  const index = members.findIndex(({ pod }) => pod.address === address?.trim());
+  if (index < 0) throw new Error(`no member is the elected cluster manager ${address}`);
+  return index;
+}
+
+function get(place: Place, path: string): Promise<string | null> {
+  return runInPod(place, [...CURL, `http://${place.pod.address}:9200/${path}`]);
+}
+
+function renderConfig({ pod, fabric }: Place): string {
+  const lines = [
+    'cluster.name: lab',
+    `node.name: ${pod.name}`,
+    `network.host: ${pod.address}`,
+    `discovery.seed_hosts: [${fabric.pods.map(({ address }) => `"${address}"`).join(', ')}]`,
+    `cluster.initial_cluster_manager_nodes: [${fabric.pods.map(({ name }) => name).join(', ')}]`,
+  ];
+  return `${lines.join('\n')}\n`;
+}

@@ -1,0 +1,100 @@
+import { chmod, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type RunningProcess, start, UIDS } from '../../harness/processes.ts';
+import { type Place, runInPod, type System, type SystemMember } from '../../harness/system.ts';
+
+const COOKIE = 'quorum-probe-lab';
+
+/** With Erlang's default of 60 s, the network partition test would take minutes. */
+const TICK_TIME_S = 8;
+
+/** Three nodes that pause in a minority. */
+export const rabbitmq: System = {
+  profile: 'rabbitmq',
+  label: 'rabbitmq',
+  size: 3,
+  observers: [],
+  pollIntervalMs: 1000,
+  async prepare({ directory, fabric }) {
+    await writeFile(join(directory, '.erlang.cookie'), COOKIE);
+    await chmod(join(directory, '.erlang.cookie'), 0o400);
+    const nodes = fabric.pods.map(
+      (pod, index) =>
+        `cluster_formation.classic_config.nodes.${index + 1} = ${formatNodeName(pod)}`,
+    );
+    const lines = [
+      'cluster_formation.peer_discovery_backend = classic_config',
+      ...nodes,
+      'cluster_partition_handling = pause_minority',
+      'log.console = true',
+    ];
+    await writeFile(join(directory, 'rabbitmq.conf'), `${lines.join('\n')}\n`);
+    await writeFile(join(directory, 'enabled_plugins'), '[].\n');
+  },
+  start: (place) => startRabbitMq(place, TICK_TIME_S),
+  form: async () => {},
+  isServing: async (place) => {
+    const nodes = await evaluate(place, 'rabbit_nodes:all_running()');
+    return nodes !== null && nodes.split('rabbit@').length === place.fabric.pods.length + 1;
+  },
+};
+
+export function startRabbitMq({ directory, pod }: Place, tickTimeSeconds: number): RunningProcess {
+  return start({
+    namespace: pod.namespace,
+    uid: UIDS.application,
+    workingDirectory: directory,
+    logFile: join(directory, 'rabbitmq.log'),
+    command: ['/usr/lib/rabbitmq/bin/rabbitmq-server'],
+    environment: {
+      HOME: directory,
+      RABBITMQ_NODENAME: formatNodeName(pod),
+      RABBITMQ_USE_LONGNAME: 'true',
+      RABBITMQ_CONFIG_FILE: join(directory, 'rabbitmq'),
+      RABBITMQ_ENABLED_PLUGINS_FILE: join(directory, 'enabled_plugins'),
+      RABBITMQ_MNESIA_BASE: join(directory, 'mnesia'),
+      RABBITMQ_LOG_BASE: directory,
+      RABBITMQ_PID_FILE: join(directory, 'pid'),
+      RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: `+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none -kernel net_ticktime ${tickTimeSeconds}`,
+      // This makes the script exec the server, so that signals reach it.
+      RUNNING_UNDER_SYSTEMD: 'true',
+    },
+  });
+}
+
+const SPLIT_TRIES = 50;
+const SPLIT_RETRY_MS = 100;
+
+/**
+ * Resumes a hung node and restarts it. The other nodes have marked it as down without its
+ * knowledge, and `pause_minority` does not handle that split brain. RabbitMQ's guide recommends a
+ * restart.
+ */
+export async function resumeAndRestart(member: SystemMember): Promise<void> {
+  member.server.signal('SIGCONT');
+  for (let tries = 0; !(await isSplit(member)); tries++) {
+    if (tries === SPLIT_TRIES) throw new Error('the node sees no partition');
+    await sleep(SPLIT_RETRY_MS);
+  }
+  await member.server.stop('SIGTERM');
+  await member.server.start();
+}
+
+async function isSplit(place: Place): Promise<boolean> {
+  return (await evaluate(place, 'rabbit_node_monitor:partitions()'))?.includes('rabbit@') ?? false;
+}
+
+function formatNodeName({ address }: { readonly address: string }): string {
+  return `rabbit@${address}`;
+}
+
+/** Evaluates an Erlang expression on the node. This is seconds faster than rabbitmqctl. */
+export function evaluate(
+  place: Place,
+  expression: string,
+  timeoutSeconds?: number,
+): Promise<string | null> {
+  const call = ['erl_call', '-c', COOKIE, '-name', formatNodeName(place.pod), '-e'];
+  return runInPod(place, ['sh', '-c', `echo '${expression}.' | ${call.join(' ')}`], timeoutSeconds);
+}
