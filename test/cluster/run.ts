@@ -25,6 +25,8 @@ const { values: options, positionals: wanted } = parseArgs({
   },
 });
 
+const SCENARIOS = join(import.meta.dirname, 'scenarios');
+
 /** The files that contain the quick cases. */
 const QUICK = ['simulation.test.ts', 'gate.test.ts', 'rollout.test.ts'];
 
@@ -115,7 +117,7 @@ async function withCluster(
 /** Returns the test files to run, the most important ones first. */
 function selectFiles(): readonly string[] {
   if (options.quick) return QUICK;
-  const others = readdirSync(import.meta.dirname).filter(
+  const others = readdirSync(SCENARIOS).filter(
     (file) => file.endsWith('.test.ts') && !QUICK.includes(file),
   );
   return [...QUICK, ...others.sort()].filter((file) =>
@@ -130,7 +132,7 @@ async function runFile(
   file: string,
   results: string,
 ): Promise<boolean> {
-  const runner = ['--test', '--test-reporter=spec', join(import.meta.dirname, file)];
+  const runner = ['--test', '--test-reporter=spec', join(SCENARIOS, file)];
   const [program = '', ...args] = [...within, process.execPath, '--import', 'tsx', ...runner];
   const runOnce = async (): Promise<boolean> => {
     if (interrupted) return false;

@@ -32,6 +32,7 @@ const PAGES = [
   'deploy/ROLLOUT.md',
   'deploy/RUNBOOK.md',
   'test/cluster/README.md',
+  'test/lab/README.md',
 ];
 
 /** Shorter ones, such as `As for QuorumLost.`, may stand in several sections. */

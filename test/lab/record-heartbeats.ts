@@ -36,7 +36,7 @@ try {
   await during('rest', 30);
   const args = [String(PORTS.client), leader.pod.address, '--pause-ms=0'];
   const writers = Array.from({ length: WRITERS }, () =>
-    startInFabric(ensemble.fabric, './harness/writer.ts', args, () => {}),
+    startInFabric(ensemble.fabric, 'lab/harness/writer.ts', args, () => {}),
   );
   await during('load', 20);
   for (const writer of writers) await writer.stop();

@@ -37,7 +37,7 @@ const passedOn = Object.entries({
   QUORUM_LAB_SOAK_PAUSES: options['soak-pauses'] ? 'yes' : undefined,
   QUORUM_LAB_BOTH_SOURCES: options['both-sources'] ? 'yes' : undefined,
 }).filter(([, value]) => value !== undefined);
-const directory = fileURLToPath(new URL('.', import.meta.url));
+const directory = fileURLToPath(new URL('./scenarios/', import.meta.url));
 const files = readdirSync(directory)
   .filter((name) => name.endsWith('.test.ts'))
   .filter((name) => options.all || !/\.(?:fetched|long)\.test\.ts$/.test(name) || wanted.length > 0)

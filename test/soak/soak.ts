@@ -119,8 +119,7 @@ async function watch({ ensemble, cgroup, forMs, keep }: Watch): Promise<Watched>
   if (member === undefined || pid === undefined) throw new Error('the agent did not start');
   let counts: ClientCounts | null = null;
   const origin = `http://${member.pod.address}:${AGENT_PORT}`;
-  // startInFabric resolves the path relative to test/lab.
-  const clients = startInFabric(ensemble.fabric, '../soak/clients.ts', [origin], (line) => {
+  const clients = startInFabric(ensemble.fabric, 'soak/clients.ts', [origin], (line) => {
     counts = JSON.parse(line);
   });
   const startMs = performance.now();

@@ -16,7 +16,11 @@ export async function startClientPod(
   namespace: string,
   { name, program, args, labels = {} }: ClientPod,
 ): Promise<void> {
-  const files = [program, 'lab/jute.ts', 'lab/zookeeper-client.ts'].map((path) => ({
+  const files = [
+    program,
+    'lab/systems/zookeeper/jute.ts',
+    'lab/systems/zookeeper/zookeeper-client.ts',
+  ].map((path) => ({
     key: basename(path),
     path,
   }));

@@ -37,7 +37,11 @@ export async function startLedger(
   pods: readonly string[],
 ): Promise<Ledger> {
   const args = pods.map((pod) => `${pod}.zookeeper-headless.${namespace}.svc.cluster.local.`);
-  await startClientPod(namespace, { name: 'ledger', program: 'cluster/ledger-program.ts', args });
+  await startClientPod(namespace, {
+    name: 'ledger',
+    program: 'cluster/harness/ledger-program.ts',
+    args,
+  });
   const proxy = `/api/v1/namespaces/${namespace}/pods/ledger:8080/proxy`;
   const request = (path: string) => kubectl(['get', '--raw', proxy + path]);
   const readModes = async (): Promise<string[]> =>

@@ -67,7 +67,7 @@ const EXTRA_PROGRAMS: Readonly<Record<Extra, readonly string[]>> = {
 
 /** Runs a single node in Linux namespaces on this machine. */
 function createNodeProvider(): Provider {
-  const script = (name: string): string => join(import.meta.dirname, 'node', name);
+  const script = (name: string): string => join(import.meta.dirname, '../node', name);
   return {
     findMissing(extras) {
       if (process.getuid?.() !== 0) return 'the node of these tests needs root';
@@ -105,7 +105,7 @@ function findMissingKindTool(): string | null {
 
 /** Runs a kind cluster, which needs a container engine. */
 function createKindProvider(): Provider {
-  const script = (name: string): string => join(import.meta.dirname, 'kind', name);
+  const script = (name: string): string => join(import.meta.dirname, '../kind', name);
   return {
     findMissing: findMissingKindTool,
     prepare() {

@@ -15,7 +15,7 @@ export async function startWriter(
 ): Promise<() => Promise<Written>> {
   await startClientPod(namespace, {
     name: 'writer',
-    program: 'lab/writer.ts',
+    program: 'lab/harness/writer.ts',
     args: ['2181', 'zookeeper'],
     labels,
   });

@@ -106,7 +106,7 @@ async function installZooKeeper(root: string): Promise<ImageConfig> {
 
   const home = `apache-zookeeper-${ZOOKEEPER}-bin`;
   await mkdir(join(root, home, 'lib'), { recursive: true });
-  for (const jar of await fetchPinnedJars('newest', ZOOKEEPER)) {
+  for (const jar of await fetchPinnedJars('zookeeper/newest', ZOOKEEPER)) {
     await cp(jar, join(root, home, 'lib', basename(jar)));
   }
   const scripts = join(import.meta.dirname, 'images/zookeeper');

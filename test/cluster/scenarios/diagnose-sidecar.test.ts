@@ -129,7 +129,7 @@ const ADMIN = {
 };
 
 function fixture(name: string): string {
-  return join(import.meta.dirname, `../fixtures/envoy/${name}.json`);
+  return join(import.meta.dirname, `../../fixtures/envoy/${name}.json`);
 }
 
 /** Adds a fake istio-proxy container that serves the recorded admin responses. */

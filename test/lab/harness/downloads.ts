@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { homedir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { run } from '../../support/programs.ts';
 import { getWorkspace } from './workspace.ts';
@@ -10,17 +10,17 @@ import { getWorkspace } from './workspace.ts';
 export type Fetch = (home: string, directory: string) => Promise<unknown>;
 
 /**
- * Downloads a lab folder's dependencies into the user's cache once. Returns the paths of readable
- * copies of the files in its `checksums.txt`, and throws if a checksum differs.
+ * Downloads the dependencies of a folder below `systems/` into the user's cache once. Returns the
+ * paths of readable copies of the files in its `checksums.txt`, and throws if a checksum differs.
  */
 export async function fetchPinnedFiles(
   folder: string,
   version: string,
   fetch: Fetch,
 ): Promise<readonly string[]> {
-  const home = fileURLToPath(new URL(`./${folder}/`, import.meta.url));
+  const home = fileURLToPath(new URL(`../systems/${folder}/`, import.meta.url));
   const caches = process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache');
-  const release = `${folder}-${version}`;
+  const release = `${basename(folder)}-${version}`;
   const directory = join(caches, 'quorum-probe-lab', release);
   const pinned = await readPins(join(home, 'checksums.txt'));
   if (!(await isFilled(directory))) await fill(directory, (partial) => fetch(home, partial));

@@ -1,12 +1,11 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
-import { waitForExit } from '../../support/programs.ts';
+import { buildTestProgramCommand, waitForExit } from '../../support/programs.ts';
 import type { Fabric } from './fabric.ts';
 
 /**
  * Starts one of the lab's programs in the namespace of the fabric or of a pod, and calls `onLine`
- * for each line of its output.
+ * for each line of its output. The program's path is relative to `test/`.
  */
 export function startInFabric(
   fabric: Pick<Fabric, 'namespace'>,
@@ -14,8 +13,7 @@ export function startInFabric(
   args: readonly string[],
   onLine: (line: string) => void,
 ): { stop(): Promise<void> } {
-  const path = fileURLToPath(new URL(program, import.meta.url));
-  const command = [process.execPath, '--import', 'tsx', path, ...args];
+  const command = buildTestProgramCommand(program, ...args);
   const child = spawn('ip', ['netns', 'exec', fabric.namespace, ...command], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });

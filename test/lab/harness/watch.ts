@@ -59,7 +59,7 @@ export function startWatch(fabric: Fabric, clientPort: number | null = PORTS.cli
   });
   const listeners = new Set<(sample: Sample) => void>();
   const states: PodState[] = fabric.pods.map(() => EMPTY_STATE);
-  const poller = startInFabric(fabric, './poller.ts', [targets], (line) => {
+  const poller = startInFabric(fabric, 'lab/harness/poller.ts', [targets], (line) => {
     const sample: Sample = JSON.parse(line);
     states[sample.pod] = merge(states[sample.pod] ?? EMPTY_STATE, sample);
     for (const listener of listeners) listener(sample);

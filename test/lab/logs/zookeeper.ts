@@ -20,7 +20,10 @@ const JOINED = /- broadcast/;
 const EXITED = /Exiting JVM/;
 
 export async function createZooKeeperLauncher(): Promise<Launcher> {
-  const release = { version: VERSION, classPath: await fetchPinnedJars('newest', VERSION) };
+  const release = {
+    version: VERSION,
+    classPath: await fetchPinnedJars('zookeeper/newest', VERSION),
+  };
   const options = { ...DEFAULT_SERVER_OPTIONS, release };
   return {
     prepare: ({ directory, pod, fabric }) => prepareServer(directory, pod, fabric, options),
@@ -182,17 +185,21 @@ export const ZOOKEEPER_SCENARIOS: Readonly<Record<string, LogScenario>> = {
     await a.save('too-many-open-files', /Too many open files/);
   },
   async nettyBug(a) {
-    const jars = await fetchPinnedFiles('logs', NETTY_BUG_VERSION, async (_, directory) => {
-      for (const artifact of NETTY_BUG_ARTIFACTS) {
-        await run('mvn', [
-          '--quiet',
-          '--batch-mode',
-          'dependency:copy',
-          `-Dartifact=${artifact}`,
-          `-DoutputDirectory=${directory}`,
-        ]);
-      }
-    });
+    const jars = await fetchPinnedFiles(
+      'zookeeper/netty-bug',
+      NETTY_BUG_VERSION,
+      async (_, directory) => {
+        for (const artifact of NETTY_BUG_ARTIFACTS) {
+          await run('mvn', [
+            '--quiet',
+            '--batch-mode',
+            'dependency:copy',
+            `-Dartifact=${artifact}`,
+            `-DoutputDirectory=${directory}`,
+          ]);
+        }
+      },
+    );
     await configure(a, 'serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory');
     await a.start(...jars);
     await a.waitFor(/Notification time out: 1600/);

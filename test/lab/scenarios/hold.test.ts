@@ -103,7 +103,7 @@ function requestStops({ fabric }: Ensemble, members: readonly Member[]) {
   const addresses = members.map(({ pod }) => pod.address);
   const program = startInFabric(
     fabric,
-    '../harness/stop-client.ts',
+    'lab/harness/stop-client.ts',
     ['60s', ...addresses],
     (line) => {
       lines.push(line);

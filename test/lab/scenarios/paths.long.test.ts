@@ -141,7 +141,7 @@ function startWriter(ensemble: Ensemble, bytes: number): ReturnType<typeof start
   // The leader's own clients do not wait for the follower that is broken.
   const { leader } = groupByRole(ensemble);
   const args = [String(PORTS.client), leader.pod.address, `--bytes=${bytes}`];
-  return startInFabric(ensemble.fabric, '../harness/writer.ts', args, () => {});
+  return startInFabric(ensemble.fabric, 'lab/harness/writer.ts', args, () => {});
 }
 
 /** Pauses and resumes a server in a loop. Returns a function that ends the loop. */

@@ -55,7 +55,7 @@ async function measureInterruption(
   const addresses = ensemble.fabric.pods.map(({ address }) => address);
   const writer = startInFabric(
     ensemble.fabric,
-    '../harness/writer.ts',
+    'lab/harness/writer.ts',
     [String(PORTS.client), ...addresses],
     (line) => written.push(Number(line)),
   );

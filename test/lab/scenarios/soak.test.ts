@@ -28,7 +28,7 @@ describe('a healthy meshed ensemble under client load', { skip }, () => {
       const addresses = ensemble.fabric.pods.map(({ address }) => address);
       const args = [String(PORTS.client), ...addresses];
       for (let index = 0; index < WRITERS; index++) {
-        startInFabric(ensemble.fabric, '../harness/writer.ts', args, (line) => written.push(line));
+        startInFabric(ensemble.fabric, 'lab/harness/writer.ts', args, (line) => written.push(line));
       }
       const alarms = collectAlarms(ensemble);
       const logged = await measureLogs(ensemble.members);

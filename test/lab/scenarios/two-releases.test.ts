@@ -44,7 +44,7 @@ describe('a probe whose peers run an older and a newer release', { skip }, () =>
       const ports = [String(BEHIND_PORT), String(AGENT_PORT)];
       await new Promise<void>((resolve) => {
         standIns.push(
-          startInFabric(pod, '../harness/other-release.ts', [release, ...ports, ...others], () =>
+          startInFabric(pod, 'lab/harness/other-release.ts', [release, ...ports, ...others], () =>
             resolve(),
           ),
         );

@@ -23,7 +23,7 @@ export async function testClientStorm({
   const opened: string[] = [];
   const storm = startInFabric(
     ensemble.fabric,
-    '../../harness/storm.ts',
+    'lab/harness/storm.ts',
     [follower.pod.address, String(PORTS.client), String(STORM)],
     (line) => opened.push(line),
   );

@@ -28,7 +28,7 @@ export async function fetchElasticsearch(): Promise<System> {
       }
       await mkdir(join(place.directory, 'config'));
       await writeConfig(place);
-      const program = fileURLToPath(new URL(`../elasticsearch/${PROGRAM}`, import.meta.url));
+      const program = fileURLToPath(new URL(PROGRAM, import.meta.url));
       await copyFile(program, join(place.directory, PROGRAM));
     },
     start: (place) =>

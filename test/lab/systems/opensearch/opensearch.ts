@@ -22,7 +22,7 @@ export async function fetchOpenSearch(): Promise<System> {
     async prepare(place) {
       await mkdir(join(place.directory, 'config'));
       await writeFile(join(place.directory, 'config', 'opensearch.yml'), renderConfig(place));
-      const program = fileURLToPath(new URL(`../opensearch/${PROGRAM}`, import.meta.url));
+      const program = fileURLToPath(new URL(PROGRAM, import.meta.url));
       await copyFile(program, join(place.directory, PROGRAM));
     },
     start: ({ directory, pod }) =>

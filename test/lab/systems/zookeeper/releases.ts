@@ -11,5 +11,5 @@ export async function selectReleases(): Promise<readonly Release[]> {
 }
 
 export async function fetchNewestRelease(): Promise<Release> {
-  return { version: VERSION, classPath: await fetchPinnedJars('newest', VERSION) };
+  return { version: VERSION, classPath: await fetchPinnedJars('zookeeper/newest', VERSION) };
 }
