@@ -2,8 +2,15 @@ import { rmdir } from 'node:fs/promises';
 import { run } from '../../support/programs.ts';
 import { fetchPinnedFiles } from './downloads.ts';
 
-/** Installs a statically linked server from conda-forge and returns the path of its program. */
-export async function fetchCondaProgram(name: string, version: string): Promise<string> {
+/**
+ * Installs a server from conda-forge and returns the path of its program. The package's dependencies
+ * are not installed, so a dynamically linked server uses this machine's libraries.
+ */
+export async function fetchCondaProgram(
+  name: string,
+  version: string,
+  packageName = name,
+): Promise<string> {
   const [program = ''] = await fetchPinnedFiles(name, version, async (_, directory) => {
     // micromamba refuses to install into a directory that it has not created.
     await rmdir(directory);
@@ -14,7 +21,7 @@ export async function fetchCondaProgram(name: string, version: string): Promise<
       '--no-deps',
       '--channel=conda-forge',
       `--prefix=${directory}`,
-      `${name}=${version}`,
+      `${packageName}=${version}`,
     ]);
   });
   return program;

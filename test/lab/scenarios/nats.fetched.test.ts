@@ -1,7 +1,7 @@
 import { after, before, describe, it } from 'node:test';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { type SystemEnsemble, startSystem } from '../harness/system.ts';
-import { fetchNats } from '../systems/nats/nats.ts';
+import { buildNats } from '../systems/nats/nats.ts';
 import { testHungMember, testIsolatedMember, testKilledMember } from './shared/system-scenarios.ts';
 
 const skip = await checkRequirements(NEEDS.nats);
@@ -10,7 +10,7 @@ describe('three servers of NATS JetStream', { skip }, () => {
   let ensemble: SystemEnsemble;
 
   before(async () => {
-    ensemble = await startSystem(await fetchNats());
+    ensemble = await startSystem(await buildNats());
   });
   after(() => ensemble.stop());
 

@@ -1,7 +1,8 @@
 import { after, before, describe, it } from 'node:test';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { type System, type SystemEnsemble, startSystem } from '../harness/system.ts';
-import { defineCluster, defineSentinels, fetchValkey } from '../systems/redis/redis.ts';
+import { defineCluster, defineSentinels } from '../systems/redis/redis.ts';
+import { fetchValkey } from '../systems/valkey/valkey.ts';
 import { testHungMember, testIsolatedMember, testKilledMember } from './shared/system-scenarios.ts';
 
 const skip = await checkRequirements(NEEDS.valkey);
