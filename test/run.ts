@@ -1,7 +1,7 @@
 /**
  * Runs the named parts of the tests, such as `pure http`, and prints failures and totals. With
- * --verbose it lists every test. runner/parts.ts defines the parts, and runner/retries.ts lists
- * the files that may be retried.
+ * --verbose it lists every test. runner/parts.ts defines the parts, and runner/retries.ts
+ * decides which failures are retried.
  */
 import { availableParallelism } from 'node:os';
 import { relative } from 'node:path';
@@ -16,7 +16,7 @@ import {
   testFolder,
 } from './runner/parts.ts';
 import { report } from './runner/report.ts';
-import { retryTimingTest } from './runner/retries.ts';
+import { classifyFailures, retryMissedDeadlines, type TestFailure } from './runner/retries.ts';
 
 /** Many files mostly wait for a child process, so one extra file keeps all cores busy. */
 const AT_ONCE = availableParallelism() + 1;
@@ -49,9 +49,14 @@ async function runParts(names: readonly string[]): Promise<number> {
     { files: alone, concurrency: 1 },
   ]);
   let exitCode = 0;
-  for (const file of failed) {
-    const rerun = async () => (await runRounds([{ files: [file], concurrency: 1 }])).length === 0;
-    if (!(await retryTimingTest(toRelativePath(file), rerun))) exitCode = 1;
+  for (const [file, failures] of failed) {
+    // A file that was loaded by another file cannot run again alone, so its failures are final.
+    const result = files.includes(file) ? classifyFailures(failures) : 'failed';
+    const rerun = async () => {
+      const failedAgain = await runRounds([{ files: [file], concurrency: 1 }]);
+      return classifyFailures([...failedAgain.values()].flat());
+    };
+    if (!(await retryMissedDeadlines(toRelativePath(file), result, rerun))) exitCode = 1;
   }
   return exitCode;
 }
@@ -61,16 +66,19 @@ interface Round {
   readonly concurrency: number;
 }
 
-/** Runs the files round by round, and returns the files in which a test failed. */
-async function runRounds(rounds: readonly Round[]): Promise<string[]> {
-  const failed = new Set<string>();
+/** Runs the files round by round, and returns the failures of each file that has any. */
+async function runRounds(rounds: readonly Round[]): Promise<Map<string, TestFailure[]>> {
+  const failed = new Map<string, TestFailure[]>();
   async function* events() {
     for (const round of rounds.filter(({ files }) => files.length > 0)) {
-      yield* run(round).on('test:fail', ({ file }) => failed.add(file ?? ''));
+      yield* run(round).on('test:fail', (failure) => {
+        const file = failure.file ?? '';
+        failed.set(file, [...(failed.get(file) ?? []), failure]);
+      });
     }
   }
   for await (const text of report(events(), values.verbose)) process.stdout.write(text);
-  return [...failed];
+  return failed;
 }
 
 function toRelativePath(file: string): string {

@@ -10,7 +10,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { fetchTools } from '../deploy/tools.ts';
-import { retryTimingTest } from '../runner/retries.ts';
 import { waitForExit } from '../support/programs.ts';
 import type { CaseResult } from './harness/case.ts';
 import { createProvider, type Extra, PROVIDERS, type Provider } from './harness/providers.ts';
@@ -127,6 +126,7 @@ function selectFiles(): readonly string[] {
   );
 }
 
+/** A failure is final, because a timeout on a cluster can mean that a rollout is stuck. */
 async function runFile(
   { commandPrefix: within }: Provider,
   file: string,
@@ -134,21 +134,18 @@ async function runFile(
 ): Promise<boolean> {
   const runner = ['--test', '--test-reporter=spec', join(SCENARIOS, file)];
   const [program = '', ...args] = [...within, process.execPath, '--import', 'tsx', ...runner];
-  const runOnce = async (): Promise<boolean> => {
-    if (interrupted) return false;
-    console.log(`\n== ${file}`);
-    running = spawn(program, args, {
-      stdio: ['ignore', 'inherit', 'inherit'],
-      env: {
-        ...process.env,
-        QUORUM_CLUSTER_RESULTS: results,
-        QUORUM_CLUSTER_DISPOSABLE: options.provider === 'none' ? '0' : '1',
-        QUORUM_CLUSTER_QUICK: options.quick ? '1' : '0',
-      },
-    });
-    return (await waitForExit(running)) === 0;
-  };
-  return (await runOnce()) || retryTimingTest(`cluster/${file}`, runOnce);
+  if (interrupted) return false;
+  console.log(`\n== ${file}`);
+  running = spawn(program, args, {
+    stdio: ['ignore', 'inherit', 'inherit'],
+    env: {
+      ...process.env,
+      QUORUM_CLUSTER_RESULTS: results,
+      QUORUM_CLUSTER_DISPOSABLE: options.provider === 'none' ? '0' : '1',
+      QUORUM_CLUSTER_QUICK: options.quick ? '1' : '0',
+    },
+  });
+  return (await waitForExit(running)) === 0;
 }
 
 /** Formats the results as a Markdown table. */

@@ -1,4 +1,3 @@
-import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { checkNamespaceSupport, type Namespace, openNamespace } from '../bench/network.ts';
 import { MEMBERS, PORT } from '../bench/pod.ts';
@@ -7,6 +6,7 @@ import { buildAgentArguments } from '../demo/agent.ts';
 import { ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
 import { type BuiltProgram, buildProgram } from '../support/built-program.ts';
 import { buildTestProgramCommand, type Program, startProgram } from '../support/programs.ts';
+import { assertWithin } from '../support/timing.ts';
 
 const CLIENTS = 64;
 /**
@@ -73,8 +73,8 @@ test('a killed leader is reported within 1.5 s while 64 clients ask for every pa
     `reported after ${detectionMs.join(', ')} ms, with ${await clients.nextLine()} answers a second`,
   );
   const message = `reported after ${detectionMs.join(', ')} ms`;
-  assert.ok(median(detectionMs) <= MAX_DETECTION_MS, message);
+  assertWithin(median(detectionMs), MAX_DETECTION_MS, message);
   // A single attempt may exceed the limit on a busy machine, but none has been observed to take
   // twice as long.
-  assert.ok(Math.max(...detectionMs) <= 2 * MAX_DETECTION_MS, message);
+  assertWithin(Math.max(...detectionMs), 2 * MAX_DETECTION_MS, message);
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type BuiltProgram, buildProgram } from '../support/built-program.ts';
+import { assertWithin } from '../support/timing.ts';
 import { type HostileAgent, type Probe, startAgent } from './agent.ts';
 import { type ClientFlood, startClientFlood } from './client-flood.ts';
 
@@ -117,9 +118,10 @@ for (const [name, clients] of CLIENT_FLOODS) {
       probes.map(({ status }) => status),
       probes.map(() => 200),
     );
-    assert.ok(maxMs < clients.withinMs, `${maxMs} ms`);
-    assert.ok(apart.status === 200 && apart.tookMs < clients.withinMs);
+    assert.equal(apart.status, 200);
     assert.ok(peakBytes < MAX_BYTES, `${peakBytes} bytes`);
     assert.ok(agent.openFiles() <= 512);
+    assertWithin(maxMs, clients.withinMs, 'the slowest response');
+    assertWithin(apart.tookMs, clients.withinMs, 'the response on the health port');
   });
 }

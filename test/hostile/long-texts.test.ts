@@ -1,4 +1,3 @@
-import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseBoundedJson } from '../../src/collectors/bounded.ts';
 import { parseMembersFile } from '../../src/collectors/zookeeper/parse-members-file.ts';
@@ -13,6 +12,7 @@ import {
   parseKernelTcpCounters,
   parseSocketsInUse,
 } from '../../src/sockets/counters.ts';
+import { assertWithin } from '../support/timing.ts';
 
 const BYTES = 100_000;
 
@@ -135,7 +135,7 @@ for (const [name, [read, ...beginnings]] of Object.entries(READERS)) {
   test(`no long text makes the reader of ${name} slow`, () => {
     for (const text of longTexts(beginnings)) {
       const tookMs = cpuMs(() => read(text));
-      assert.ok(tookMs < MAX_MS, `${tookMs} ms for ${JSON.stringify(text.slice(0, 60))}…`);
+      assertWithin(tookMs, MAX_MS, `parsing ${JSON.stringify(text.slice(0, 60))}…`);
     }
   });
 }

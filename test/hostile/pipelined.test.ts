@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { connectRawClient, formatRequest, type RawClient } from '../http/raw-client.ts';
 import { type BuiltProgram, buildProgram } from '../support/built-program.ts';
+import { assertWithin } from '../support/timing.ts';
 import { startAgent } from './agent.ts';
 
 const PATHS = [
@@ -28,6 +29,7 @@ test('3 KB of pipelined requests do not affect other connections or delay probes
   const stream = await connectRawClient(t, agent.port);
   stream.send(formatRequest('/api/v1/stream'));
   const waiting = await connectRawClient(t, agent.port);
+  let slowest = { path: '', tookMs: 0 };
   for (const path of PATHS) {
     for (const method of ['GET', 'HEAD']) {
       const text = formatRequest(path, method);
@@ -35,11 +37,12 @@ test('3 KB of pipelined requests do not affect other connections or delay probes
       client.send(text.repeat(Math.ceil(3_000 / text.length)));
       const { status, tookMs } = await agent.probe('/livez');
       assert.equal(status, 200, path);
-      assert.ok(tookMs < 1_000, `${path}: ${tookMs} ms`);
+      if (tookMs > slowest.tookMs) slowest = { path, tookMs };
       assert.match(await client.closed(), /^HTTP\/1\.1 (?:200|404)/, path);
     }
   }
   assert.ok([stream, waiting].every((client) => !client.isClosed()));
+  assertWithin(slowest.tookMs, 1_000, `/livez during requests for ${slowest.path}`);
 });
 
 test('120 connections that pipeline requests without reading use bounded resources', async (t) => {

@@ -6,6 +6,7 @@ import { connect } from 'node:tls';
 import { member, PEERS, POD, row } from '../links/rows.ts';
 import { type BuiltProgram, buildProgram } from '../support/built-program.ts';
 import { createCertificateAuthority } from '../support/certificates.ts';
+import { assertWithin } from '../support/timing.ts';
 import { skipWithout } from '../support/tools.ts';
 import { startAgent } from './agent.ts';
 import { startClientFlood } from './client-flood.ts';
@@ -60,22 +61,25 @@ for (const [name, sends] of HANDSHAKES) {
     const agent = await startAgent(t, program, { more: ['--web-config', config] });
     await startClientFlood(t, agent.port, { many: 1_000, sends, reads: true });
     const took: number[] = [];
+    const tookOnHealthPort: number[] = [];
     for (let count = 0; count < PROBES; count += 1) {
       const secured = await probeOverTls(agent.port);
       const apart = await agent.probe('/livez', agent.healthPort);
       assert.deepEqual([secured.status, apart.status], [200, 200]);
       took.push(secured.tookMs);
-      assert.ok(
-        apart.tookMs < MAX_HEALTH_PORT_RESPONSE_MS,
-        `${apart.tookMs} ms on the other listener`,
-      );
+      tookOnHealthPort.push(apart.tookMs);
     }
     const maxMs = Math.max(...took);
     t.diagnostic(
       `at most ${maxMs.toFixed(0)} ms, peak ${(agent.peakBytes() / 2 ** 20).toFixed(0)} MiB`,
     );
-    assert.ok(maxMs < ANSWERED_WITHIN_MS, `${maxMs} ms`);
     assert.ok(agent.openFiles() <= 512);
+    assertWithin(maxMs, ANSWERED_WITHIN_MS, 'the slowest response over TLS');
+    assertWithin(
+      Math.max(...tookOnHealthPort),
+      MAX_HEALTH_PORT_RESPONSE_MS,
+      'the slowest response on the health port',
+    );
   });
 }
 

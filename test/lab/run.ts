@@ -10,12 +10,12 @@
  *   --both-sources    run a netlink agent and a /proc agent on each member, and compare them
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { retryTimingTest } from '../runner/retries.ts';
+import { type FileResult, retryMissedDeadlines } from '../runner/retries.ts';
 import { waitForExit } from '../support/programs.ts';
 import { formatOutcomes, readResults } from './harness/results.ts';
 
@@ -50,6 +50,8 @@ const sideBySide = Number(options['at-once'] ?? (options['both-sources'] ? '1' :
 /** These files run alone because they share downloads, use the whole machine or inspect leftovers. */
 const ALONE = /^workspace\.|\.(?:fetched|long)\./;
 
+const RESULT_REPORTER = new URL('../runner/result-reporter.ts', import.meta.url).href;
+
 const results = mkdtempSync(join(tmpdir(), 'quorum-lab-results-'));
 const children = new Set<ChildProcess>();
 let interrupted = false;
@@ -61,23 +63,34 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   });
 }
 
-/** Runs the files, `atOnce` at a time, and returns those that failed. */
-async function runFiles(names: readonly string[], atOnce: number): Promise<string[]> {
+/** Runs the files, `atOnce` at a time, and returns the result of each. */
+async function runFiles(
+  names: readonly string[],
+  atOnce: number,
+): Promise<Map<string, FileResult>> {
   const waiting = [...names];
-  const failed: string[] = [];
+  const finished = new Map<string, FileResult>();
   const lane = async (): Promise<void> => {
     for (let name = waiting.shift(); name !== undefined; name = waiting.shift()) {
-      if (interrupted || !(await runFile(name))) failed.push(name);
+      finished.set(name, await runFile(name));
     }
   };
   await Promise.all(Array.from({ length: atOnce }, lane));
-  return failed;
+  return finished;
 }
 
-async function runFile(name: string): Promise<boolean> {
+async function runFile(name: string): Promise<FileResult> {
+  if (interrupted) return 'failed';
   const outcomes = join(results, name);
-  rmSync(outcomes, { force: true });
-  const argv = ['--import', 'tsx', '--test-reporter=spec', join(directory, name)];
+  const resultFile = `${outcomes}.result`;
+  for (const file of [outcomes, resultFile]) rmSync(file, { force: true });
+  const reporters = [
+    '--test-reporter=spec',
+    '--test-reporter-destination=stdout',
+    `--test-reporter=${RESULT_REPORTER}`,
+    `--test-reporter-destination=${resultFile}`,
+  ];
+  const argv = ['--import', 'tsx', ...reporters, join(directory, name)];
   const child = spawn(process.execPath, argv, {
     stdio: ['inherit', 'pipe', 'pipe'],
     env: { ...process.env, ...Object.fromEntries(passedOn), QUORUM_LAB_RESULTS: outcomes },
@@ -92,15 +105,21 @@ async function runFile(name: string): Promise<boolean> {
   const code = await waitForExit(child);
   children.delete(child);
   console.log(`\n== ${name}\n${printed.trimEnd()}`);
-  return code === 0;
+  if (code === 0) return 'passed';
+  // A process that crashed has written no result.
+  const isLate = existsSync(resultFile) && readFileSync(resultFile, 'utf8') === 'late';
+  return isLate && !interrupted ? 'late' : 'failed';
 }
 
 const together = files.filter((name) => !ALONE.test(name));
 const alone = files.filter((name) => ALONE.test(name));
 const failed: string[] = [];
-for (const name of [...(await runFiles(together, sideBySide)), ...(await runFiles(alone, 1))]) {
-  const rerun = async () => !interrupted && runFile(name);
-  if (interrupted || !(await retryTimingTest(`lab/${name}`, rerun))) failed.push(name);
+for (const [name, result] of [
+  ...(await runFiles(together, sideBySide)),
+  ...(await runFiles(alone, 1)),
+]) {
+  const rerun = () => runFile(name);
+  if (!(await retryMissedDeadlines(`lab/scenarios/${name}`, result, rerun))) failed.push(name);
 }
 
 const outcomes = files.flatMap((name) => readResults(join(results, name)));

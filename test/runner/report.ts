@@ -2,8 +2,7 @@ import { relative } from 'node:path';
 import { Readable } from 'node:stream';
 import type { TestEvent } from 'node:test/reporters';
 import { spec } from 'node:test/reporters';
-
-type TestFail = Extract<TestEvent, { type: 'test:fail' }>['data'];
+import type { TestFailure } from './retries.ts';
 
 /** Tests that were skipped, counted by the reason they gave. */
 type Skips = Map<string, number>;
@@ -39,7 +38,7 @@ export async function* summarize(events: AsyncIterable<TestEvent>): AsyncGenerat
   yield failed.map((name) => `  failed: ${name}\n`).join('');
 }
 
-function formatFailure({ name, file, line, details }: TestFail): string {
+function formatFailure({ name, file, line, details }: TestFailure): string {
   const { cause } = details.error;
   const text = cause instanceof Error ? (cause.stack ?? cause.message) : String(cause);
   const place = file === undefined ? '' : ` (${relative('', file)}:${line})`;

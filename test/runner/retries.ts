@@ -1,44 +1,46 @@
-/**
- * The only test files that may be retried. Each asserts a limit of a few seconds or less on real
- * processes, which an overloaded machine can miss. Any other failure is final, because a retry
- * would hide a race. The paths are relative to `test/`, and each value names the limit.
- */
-export const TIMING_TESTS: ReadonlyMap<string, string> = new Map([
-  ['commands/serve/serve-asked.test.ts', 'response time under load'],
-  ['hostile/busy-clients.test.ts', 'response time under load'],
-  ['hostile/client-flood.test.ts', 'response time under load'],
-  ['hostile/long-texts.test.ts', 'parsing time'],
-  ['hostile/pipelined.test.ts', 'response time under load'],
-  ['hostile/secured.test.ts', 'response time under load'],
-  ['lab/alerts.test.ts', 'alert durations of a few seconds'],
-  ['lab/asked.test.ts', 'detection time'],
-  ['lab/etcd.test.ts', 'detection time'],
-  ['lab/hold.test.ts', 'time until a stop is allowed'],
-  ['lab/idle.test.ts', 'detection time'],
-  ['lab/mesh.test.ts', 'detection time'],
-  ['lab/plain.test.ts', 'detection time'],
-  ['lab/rabbitmq.test.ts', 'detection time'],
-  ['lab/redis-cluster.test.ts', 'detection time'],
-  ['lab/redis-sentinel.test.ts', 'detection time'],
-  ['lab/rolling.test.ts', 'gaps between writes'],
-  ['lab/soak.test.ts', 'response time under load'],
-  ['lab/variants.test.ts', 'detection time'],
-]);
+import type { TestEvent } from 'node:test/reporters';
+import { TimingError } from '../support/timing.ts';
+
+/** The result of one run of a test file. It is `late` if every failure was a missed deadline. */
+export type FileResult = 'passed' | 'late' | 'failed';
+
+export type TestFailure = Extract<TestEvent, { type: 'test:fail' }>['data'];
+
+/** Returns the result of a test file from the failures of its tests and hooks. */
+export function classifyFailures(failures: readonly TestFailure[]): FileResult {
+  if (failures.length === 0) return 'passed';
+  const causes = failures.filter((failure) => !isConsequence(failure));
+  return causes.length > 0 && causes.every(isMissedDeadline) ? 'late' : 'failed';
+}
+
+/** A suite fails if one of its tests fails, and it cancels its tests if its `before` hook fails. */
+function isConsequence({ nesting, details: { error } }: TestFailure): boolean {
+  const type = 'failureType' in error ? error.failureType : undefined;
+  return type === 'subtestsFailed' || (type === 'cancelledByParent' && nesting > 0);
+}
+
+/** An error from another process keeps its name, but not its class. */
+function isMissedDeadline({ details: { error } }: TestFailure): boolean {
+  const cause: unknown = error.cause;
+  return cause instanceof Error && cause.name === TimingError.name;
+}
 
 /**
- * Reruns a failed timing test until it passes or has run `QUORUM_TEST_TRIES` times in total, and
- * prints each retry. Returns whether a retry passed. Other files are not run again.
+ * Reruns a test file while its only failures are missed deadlines, up to `QUORUM_TEST_TRIES` runs
+ * in total, and prints each retry. Any other failure in any run is final, because a retry would
+ * hide a race. The whole file runs again, because its tests may share servers. Returns whether the
+ * file passed.
  */
-export async function retryTimingTest(
+export async function retryMissedDeadlines(
   file: string,
-  rerun: () => Promise<boolean>,
+  firstResult: FileResult,
+  rerun: () => Promise<FileResult>,
   maxAttempts = Number(process.env['QUORUM_TEST_TRIES'] ?? '1'),
 ): Promise<boolean> {
-  const limit = TIMING_TESTS.get(file);
-  if (limit === undefined) return false;
-  for (let attempt = 2; attempt <= maxAttempts; attempt += 1) {
-    console.log(`RETRY test/${file}: attempt ${attempt} of ${maxAttempts} (asserts ${limit})`);
-    if (await rerun()) return true;
+  let result = firstResult;
+  for (let attempt = 2; result === 'late' && attempt <= maxAttempts; attempt += 1) {
+    console.log(`RETRY test/${file}: attempt ${attempt} of ${maxAttempts} after a missed deadline`);
+    result = await rerun();
   }
-  return false;
+  return result === 'passed';
 }

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { TimingError } from './timing.ts';
 
 /** A condition to poll for. */
 export interface PollCondition<T> {
@@ -13,8 +14,8 @@ export interface PollCondition<T> {
 const POLL_MS = 250;
 
 /**
- * Polls until the condition holds. At the timeout it throws with the description and the last
- * error.
+ * Polls until the condition holds. At the timeout it throws a `TimingError` with the description
+ * and the last error.
  */
 export async function eventually<T>({ what, withinMs, check: ask }: PollCondition<T>): Promise<T> {
   const deadline = performance.now() + withinMs;
@@ -28,7 +29,7 @@ export async function eventually<T>({ what, withinMs, check: ask }: PollConditio
     }
     await sleep(POLL_MS);
   } while (performance.now() < deadline);
-  throw new Error(
+  throw new TimingError(
     `not within ${withinMs} ms: ${what}${last === undefined ? '' : ` (${String(last)})`}`,
   );
 }

@@ -11,6 +11,7 @@ import { drip, flood } from '../../collectors/hostile-server.ts';
 import { createLeaderReport } from '../../http/sample-report.ts';
 import { listens } from '../../links/rows.ts';
 import { buildProgram } from '../../support/built-program.ts';
+import { assertWithin, TimingError } from '../../support/timing.ts';
 
 const built = buildProgram();
 
@@ -176,7 +177,9 @@ test('malformed responses from peers, server and proxy do not affect the verdict
   const { port } = first;
   const deadlineMs = performance.now() + 20_000;
   while (!(await hasScanned(port))) {
-    assert.ok(child.exitCode === null && performance.now() < deadlineMs, logOutput);
+    assert.equal(child.exitCode, null, logOutput);
+    if (performance.now() >= deadlineMs)
+      throw new TimingError(`no scan has finished: ${logOutput}`);
     await delay(100);
   }
 
@@ -202,7 +205,6 @@ test('malformed responses from peers, server and proxy do not affect the verdict
     if (startKb === 0 && first.connectionCount() > 3) startKb = readRssKb(pid);
     await delay(100);
   }
-  assert.ok(slowestMs < MAX_LATENCY_MS, `an answer took ${slowestMs} ms`);
   assert.ok(new Set(scanAt).size >= 2, 'the sidecar stopped scanning');
   assert.ok(
     first.connectionCount() >= 3 && second.connectionCount() >= 3 && server.connectionCount() >= 1,
@@ -213,6 +215,7 @@ test('malformed responses from peers, server and proxy do not affect the verdict
   const grownKb = readRssKb(pid) - startKb;
   t.diagnostic(`grew by ${grownKb} KiB, slowest answer ${slowestMs.toFixed(0)} ms`);
   assert.ok(startKb > 0 && grownKb < MAX_GROWTH_KB, `grew by ${grownKb} KiB`);
+  assertWithin(slowestMs, MAX_LATENCY_MS, 'the slowest response');
 
   child.kill('SIGTERM');
   const [code] = await ended;

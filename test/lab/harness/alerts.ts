@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Prometheus } from '../../support/prometheus.ts';
+import { TimingError } from '../../support/timing.ts';
 import type { Ensemble } from './ensemble.ts';
 import { waitUntilSettled } from './scenario.ts';
 
@@ -46,8 +47,7 @@ export async function runAlertScenario(
     missing = fires.filter((name) => !names.includes(name));
   }
   try {
-    assert.deepEqual(missing, [], 'these alerts do not fire');
-    await during?.();
+    if (missing.length === 0) await during?.();
   } finally {
     await repair();
     await waitUntilSettled(ensemble);
@@ -59,6 +59,9 @@ export async function runAlertScenario(
     [],
     'unexpected alerts fired',
   );
+  if (missing.length > 0) {
+    throw new TimingError(`these alerts did not fire within ${FIRES_MS} ms: ${missing.join(', ')}`);
+  }
 }
 
 /** Returns the alerts that match the expression, as `NAME` or `NAME POD`. */

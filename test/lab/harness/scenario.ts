@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { assertWithin } from '../../support/timing.ts';
 import type { Agreement } from './agreement.ts';
 import { assertSourcesAgree, BOTH_SOURCES } from './both-sources.ts';
 import type { Ensemble, Member } from './ensemble.ts';
@@ -100,19 +101,17 @@ export async function runScenario(
   if (scenario.notReadyWithinMs === 'never') {
     assert.equal(notReadyMs, null, 'the member must stay ready');
   } else {
-    assert.ok(
-      notReadyMs !== null && notReadyMs <= scenario.notReadyWithinMs,
-      `not ready after ${notReadyMs} ms, bound ${scenario.notReadyWithinMs} ms${log}`,
-    );
-    assert.ok(servingMs !== null && readyMs !== null, 'the member must come back');
-    assert.ok(
-      readyMs <= servingMs + SETTLE_MS + DETECTION_MS + POLL_MS,
-      `ready ${readyMs} ms after the repair, serving after ${servingMs} ms${log}`,
-    );
+    // This deadline comes first, because a late detection also counts as a disagreement.
+    assertWithin(notReadyMs, scenario.notReadyWithinMs, `the member becomes unready${log}`);
   }
-  if (finding !== undefined) assert.notEqual(findingMs, null, `finding ${finding.code} is missing`);
-  if (metric !== undefined) assert.notEqual(metricMs, null, `${metric.name} did not change`);
   assert.deepEqual(await agreement.takeDisagreements(), [], 'agent and server disagree');
+  if (scenario.notReadyWithinMs !== 'never') {
+    assert.ok(servingMs !== null, 'the member must come back');
+    const limitMs = servingMs + SETTLE_MS + DETECTION_MS + POLL_MS;
+    assertWithin(readyMs, limitMs, `the member is ready, serving after ${servingMs} ms${log}`);
+  }
+  if (finding !== undefined) assertWithin(findingMs, timeoutMs, `${finding.code} is reported`);
+  if (metric !== undefined) assertWithin(metricMs, timeoutMs, `${metric.name} changes`);
 }
 
 /** Waits until every server serves and every agent is ready. */

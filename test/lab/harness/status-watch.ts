@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { TimingError } from '../../support/timing.ts';
 
 /** Polls whether each server reports that it is serving. */
 export interface StatusWatch {
@@ -58,7 +59,7 @@ export function watchServerStatus(
     },
     async until(withinMs, condition) {
       if ((await wait(withinMs, () => condition(serving))) === null) {
-        throw new Error(
+        throw new TimingError(
           `the servers did not reach the expected state within ${withinMs} ms: ${serving.join(', ')}`,
         );
       }

@@ -1,4 +1,5 @@
 import type { Report } from '../../../src/model/report.ts';
+import { TimingError } from '../../support/timing.ts';
 import { PORTS } from '../systems/zookeeper/zookeeper.ts';
 import { AGENT_PORT } from './agent.ts';
 import { BOTH_SOURCES, SECOND_PORT } from './both-sources.ts';
@@ -30,8 +31,8 @@ export interface Watch {
     condition: (state: PodState) => boolean,
   ): Promise<number | null>;
   /**
-   * Waits until the latest responses of all pods meet a condition. After `withinMs` it throws an
-   * error that describes each pod.
+   * Waits until the latest responses of all pods meet a condition. After `withinMs` it throws a
+   * `TimingError` that describes each pod.
    */
   until(
     what: string,
@@ -94,7 +95,9 @@ export function startWatch(fabric: Fabric, clientPort: number | null = PORTS.cli
         const timer = setTimeout(() => {
           unsubscribe();
           reject(
-            new Error(`not within ${withinMs} ms: ${what}\n${states.map(describePod).join('\n')}`),
+            new TimingError(
+              `not within ${withinMs} ms: ${what}\n${states.map(describePod).join('\n')}`,
+            ),
           );
         }, withinMs);
         const unsubscribe = subscribe(() => {

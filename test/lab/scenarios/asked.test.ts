@@ -1,5 +1,5 @@
-import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { assertWithin } from '../../support/timing.ts';
 import { createEnsemble, startTogether } from '../harness/ensemble.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { createEmptyOutcome, record } from '../harness/results.ts';
@@ -40,10 +40,7 @@ describe('three members whose probes query the server and each other', { skip },
         ...createEmptyOutcome('plain', 'follower isolated, probes query each other'),
         notReady: detectedMs === null ? null : detectedMs / 1000,
       });
-      assert.ok(
-        detectedMs !== null && detectedMs <= DETECTION_MS,
-        `not ready after ${detectedMs} ms`,
-      );
+      assertWithin(detectedMs, DETECTION_MS, 'the follower becomes unready');
       await waitUntilSettled(ensemble);
     } finally {
       await ensemble.stop();

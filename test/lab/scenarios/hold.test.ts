@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
+import { assertWithin } from '../../support/timing.ts';
 import { createEnsemble, type Ensemble, type Member, startTogether } from '../harness/ensemble.ts';
 import { startInFabric } from '../harness/fabric-program.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
@@ -37,14 +38,18 @@ describe('/stop-allowed on real members', { skip }, () => {
     const asked = requestStops(ensemble, [second, first]);
     const lower = await asked.next();
     assert.deepEqual([lower.status, lower.address], [200, first.pod.address]);
-    assert.ok(lower.tookMs < RELEASED_WITHIN_MS, `allowed after ${lower.tookMs} ms`);
-    await waitForStopState(ensemble, second, 'held');
-    await first.server.stop();
-    await ensemble.watch.until('the first is seen to be gone', TIMEOUT_MS, (states) => {
-      const state = states[first.pod.index];
-      return state?.mode === 'refused' && state.readyz === 503;
-    });
-    assert.equal(asked.answers(), 1, 'the second stop is held while the first server is away');
+    try {
+      await waitForStopState(ensemble, second, 'held');
+      await first.server.stop();
+      await ensemble.watch.until('the first is seen to be gone', TIMEOUT_MS, (states) => {
+        const state = states[first.pod.index];
+        return state?.mode === 'refused' && state.readyz === 503;
+      });
+    } finally {
+      // A wrongly approved stop also causes a timeout above. This assertion replaces that
+      // TimingError, so that CI does not retry the test.
+      assert.equal(asked.answers(), 1, 'the second stop is held while the first server is away');
+    }
     await first.server.start();
     const higher = await asked.next();
     assert.deepEqual([higher.status, higher.address], [200, second.pod.address]);
@@ -55,6 +60,7 @@ describe('/stop-allowed on real members', { skip }, () => {
     });
     await second.server.start();
     await waitUntilSettled(ensemble);
+    assertWithin(lower.tookMs, RELEASED_WITHIN_MS, 'the first stop is allowed');
   });
 
   it('holds a stop while a member is isolated, and allows it after the repair', async () => {
@@ -68,12 +74,18 @@ describe('/stop-allowed on real members', { skip }, () => {
       return states[isolated.pod.index]?.readyz === 503 && performance.now() - isolatedMs > 8_000;
     });
     const asked = requestStops(ensemble, [other, leader]);
-    await Promise.all([other, leader].map((member) => waitForStopState(ensemble, member, 'held')));
-    const before = performance.now();
-    await ensemble.watch.until('the leader still leads', TIMEOUT_MS, (states) => {
-      return states[leader.pod.index]?.mode === 'leader' && performance.now() - before > 5_000;
-    });
-    assert.equal(asked.answers(), 0, 'both stops are held while a member is isolated');
+    try {
+      await Promise.all(
+        [other, leader].map((member) => waitForStopState(ensemble, member, 'held')),
+      );
+      const before = performance.now();
+      await ensemble.watch.until('the leader still leads', TIMEOUT_MS, (states) => {
+        return states[leader.pod.index]?.mode === 'leader' && performance.now() - before > 5_000;
+      });
+    } finally {
+      // As above, a wrongly approved stop must not end as a TimingError.
+      assert.equal(asked.answers(), 0, 'both stops are held while a member is isolated');
+    }
     const healedMs = performance.now();
     await partition.heal();
     const released = await asked.next();

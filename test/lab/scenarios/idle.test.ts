@@ -41,8 +41,8 @@ describe('three members behind a proxy that closes silent connections', { skip }
     const alarms = collectAlarms(ensemble);
     await sleep(WATCHED_MS);
     record(createEmptyOutcome(NETWORK, 'all election links closed for being idle'));
-    assert.deepEqual(alarms(), []);
     assert.deepEqual(await agreement.takeDisagreements(), []);
+    assert.deepEqual(alarms(), []);
   });
 
   it('still detects the next election', () => testKilledLeader(getContext()));

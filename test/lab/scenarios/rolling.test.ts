@@ -1,6 +1,6 @@
-import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { assertWithin, TimingError } from '../../support/timing.ts';
 import { createEnsemble, type Ensemble, type Member } from '../harness/ensemble.ts';
 import { startInFabric } from '../harness/fabric-program.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
@@ -41,7 +41,7 @@ describe('a rolling restart under a client that keeps writing', { skip }, () => 
         `rolling restart gated on readiness: writes were interrupted for ${text}`,
       ),
     );
-    assert.ok(gated.interruptedMs <= WORST_RATIO * waiting.interruptedMs + ELECTION_MS, text);
+    assertWithin(gated.interruptedMs, WORST_RATIO * waiting.interruptedMs + ELECTION_MS, text);
   });
 });
 
@@ -110,7 +110,7 @@ function sumGaps(times: readonly number[]): number {
 async function until(condition: () => boolean): Promise<void> {
   const deadline = Date.now() + 30_000;
   while (!condition()) {
-    assert.ok(Date.now() < deadline, 'the client does not get its writes through');
+    if (Date.now() >= deadline) throw new TimingError('the client does not get its writes through');
     await sleep(50);
   }
 }

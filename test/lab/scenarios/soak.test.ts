@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { TimingError } from '../../support/timing.ts';
 import { watchAgreement } from '../harness/agreement.ts';
 import { createEnsemble, type Member, startTogether } from '../harness/ensemble.ts';
 import { startInFabric } from '../harness/fabric-program.ts';
@@ -34,13 +35,12 @@ describe('a healthy meshed ensemble under client load', { skip }, () => {
       const logged = await measureLogs(ensemble.members);
       await sleep(SECONDS * 1000);
       record(createEmptyOutcome('mesh', `healthy for ${SECONDS} s, ${written.length} writes`));
-      assert.deepEqual(alarms(), []);
       assert.deepEqual(await readWarnings(ensemble.members, logged), []);
       assert.deepEqual(await agreement.takeDisagreements(), []);
-      assert.ok(
-        written.length > SECONDS * WRITERS,
-        `${written.length} writes are too few for a load test`,
-      );
+      assert.deepEqual(alarms(), []);
+      if (written.length <= SECONDS * WRITERS) {
+        throw new TimingError(`${written.length} writes are too few for a load test`);
+      }
     } finally {
       await ensemble.stop();
     }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { assertWithin } from '../../support/timing.ts';
 import { watchAgreement } from '../harness/agreement.ts';
 import {
   createEnsemble,
@@ -80,7 +81,7 @@ async function startAndLoseLeader(ensemble: Ensemble, name: string): Promise<voi
   agreement.markDisruption();
   const lost = watch.when(head.pod.index, DETECTION_MS, ({ readyz }) => readyz === 503);
   await head.server.stop('SIGKILL');
-  assert.notEqual(await lost, null, 'the killed member did not become unready in time');
+  assertWithin(await lost, DETECTION_MS, 'the killed member becomes unready');
   await head.server.start();
   await waitUntilSettled(ensemble);
   assert.deepEqual(await agreement.takeDisagreements(), []);

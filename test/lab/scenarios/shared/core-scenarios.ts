@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { assertWithin } from '../../../support/timing.ts';
 import type { Agreement } from '../../harness/agreement.ts';
 import type { Ensemble } from '../../harness/ensemble.ts';
 import type { NetworkFault } from '../../harness/fabric.ts';
@@ -181,7 +182,7 @@ export async function testRestartedAgent({
   await follower.agent.start();
   assert.equal(await wronglyReady, null, 'ready while the member is down');
   const reportedMs = await reported;
-  assert.ok(reportedMs !== null, 'the restarted agent says nothing of the closed port');
+  assertWithin(reportedMs, AGENT_START_MS, 'the restarted agent reports the closed port');
   assert.equal(watch.states[index]?.readyz, 503);
   assert.equal(watch.states[index]?.report?.role, 'absent');
   agreement.markDisruption();

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { TimingError } from '../../../support/timing.ts';
 import type { Ensemble } from '../../harness/ensemble.ts';
 import { startInFabric } from '../../harness/fabric-program.ts';
 import { createEmptyOutcome, record } from '../../harness/results.ts';
@@ -41,14 +42,19 @@ export async function testClientStorm({
   await ensemble.watch.until('the clients are gone', STORM_OPENS_MS, () => clients() < STORM / 10);
   record(createEmptyOutcome(network, `${STORM} clients at once`));
   assert.deepEqual(opened, [String(STORM)]);
-  assert.deepEqual(alarms(), []);
   assert.deepEqual(await agreement.takeDisagreements(), []);
+  assert.deepEqual(alarms(), []);
 }
 
-/** Collects lost readiness and findings above info from now on. A healthy ensemble has neither. */
+/**
+ * Collects lost readiness and findings above info from now on. A healthy ensemble has neither. If
+ * the only fault is that an agent responded late and then recovered, the returned function throws a
+ * `TimingError`.
+ */
 export function collectAlarms({ watch, members }: Ensemble): () => string[] {
   const alarms = new Set<string>();
   const silent = new Set<string>();
+  const timeouts = new Set<string>();
   const unsubscribe = watch.subscribe((sample) => {
     const name = members[sample.pod]?.pod.name;
     if (name === undefined) return;
@@ -58,7 +64,8 @@ export function collectAlarms({ watch, members }: Ensemble): () => string[] {
       if (sample.status === 0) silent.add(name);
       else silent.delete(name);
       if (sample.status !== 200 && !forgiven) {
-        alarms.add(`${name} answered /readyz with ${sample.status}: ${sample.text}`);
+        const faults = sample.status === 0 ? timeouts : alarms;
+        faults.add(`${name} answered /readyz with ${sample.status}: ${sample.text}`);
       }
     }
     if (sample.kind !== 'report') return;
@@ -68,6 +75,9 @@ export function collectAlarms({ watch, members }: Ensemble): () => string[] {
   });
   return () => {
     unsubscribe();
-    return [...alarms];
+    if (alarms.size === 0 && silent.size === 0 && timeouts.size > 0) {
+      throw new TimingError([...timeouts].join('\n'));
+    }
+    return [...alarms, ...timeouts];
   };
 }

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { assertWithin, TimingError } from '../../../support/timing.ts';
 import { assertSourcesAgree, BOTH_SOURCES } from '../../harness/both-sources.ts';
 import type { NetworkFault } from '../../harness/fabric.ts';
 import { record } from '../../harness/results.ts';
@@ -60,7 +61,11 @@ export async function testIsolatedMember(
       const [stalledMs, goneMs] = [await Promise.all(first), await Promise.all(then)];
       const reported = others.filter((_, at) => stalledMs[at] !== null && goneMs[at] !== null);
       const needed = reporters === 'every' ? others.length : 1;
-      assert.ok(reported.length >= needed, `${reported.length} members reported the partition`);
+      if (reported.length < needed) {
+        throw new TimingError(
+          `${reported.length} members reported the partition within ${bounds.timeoutMs} ms`,
+        );
+      }
       return { name: 'stalled-link', seconds: Math.max(...stalledMs.map((ms) => ms ?? 0)) / 1000 };
     },
   });
@@ -83,7 +88,7 @@ export async function testIsolationWithPeerQueries(
     repair: async () => partition?.heal(),
     during: async () => {
       const ms = await reported;
-      assert.ok(ms !== null, 'the partition was not reported');
+      assertWithin(ms, bounds.timeoutMs, 'the partition is reported');
       return { name: 'isolated', seconds: ms / 1000 };
     },
   });
@@ -128,7 +133,7 @@ export async function testHungMember(
     repair: () => resume(subject),
     during: async () => {
       const ms = await reported;
-      assert.ok(ms !== null, 'the hang was not reported');
+      assertWithin(ms, bounds.timeoutMs, 'the hang is reported');
       return { name: 'unread-bytes or backlog', seconds: ms / 1000 };
     },
   });
@@ -176,14 +181,11 @@ export async function observe(
     servingAgain: toSeconds(servedMs),
     readyAgain: toSeconds(readyMs),
   });
+  assert.equal(difference, undefined, String(difference));
   if (notReadyWithinMs !== null && !BOTH_SOURCES) {
-    assert.ok(
-      notReadyMs !== null && notReadyMs <= notReadyWithinMs,
-      `not ready after ${notReadyMs} ms, bound ${notReadyWithinMs} ms`,
-    );
+    assertWithin(notReadyMs, notReadyWithinMs, 'the member becomes unready');
   }
   await waitUntilHealthy(ensemble);
-  assert.equal(difference, undefined, String(difference));
 }
 
 /**
