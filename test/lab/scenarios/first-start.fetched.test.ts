@@ -8,7 +8,7 @@ import { startWatch } from '../harness/watch.ts';
 import { fetchConsul } from '../systems/consul/consul.ts';
 import { fetchElasticsearch } from '../systems/elasticsearch/elasticsearch.ts';
 import { etcd } from '../systems/etcd/etcd.ts';
-import { fetchNats } from '../systems/nats/nats.ts';
+import { buildNats } from '../systems/nats/nats.ts';
 import { fetchOpenSearch } from '../systems/opensearch/opensearch.ts';
 import { defineRedisCluster, redisSentinel } from '../systems/redis/redis.ts';
 import { fetchVault } from '../systems/vault/vault.ts';
@@ -20,7 +20,7 @@ const SYSTEMS = [
   ['etcd', NEEDS.etcd, () => etcd],
   ['Redis Cluster', NEEDS.redis, () => ({ ...defineRedisCluster(1), observers: [] })],
   ['Redis Sentinel', NEEDS.sentinel, () => redisSentinel],
-  ['NATS', NEEDS.nats, fetchNats],
+  ['NATS', NEEDS.nats, buildNats],
   ['Consul', NEEDS.conda, fetchConsul],
   ['Vault', NEEDS.conda, fetchVault],
   ['Elasticsearch', NEEDS.elasticsearch, fetchElasticsearch],
