@@ -10,10 +10,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { fetchTools } from '../deploy/tools.ts';
-import { retryTimingTest } from '../runner/retries.ts';
 import { waitForExit } from '../support/programs.ts';
-import type { CaseResult } from './case.ts';
-import { createProvider, type Extra, PROVIDERS, type Provider } from './providers.ts';
+import type { CaseResult } from './harness/case.ts';
+import { createProvider, type Extra, PROVIDERS, type Provider } from './harness/providers.ts';
 
 const { values: options, positionals: wanted } = parseArgs({
   args: [...(process.env['QUORUM_CLUSTER_OPTIONS']?.split(' ') ?? []), ...process.argv.slice(2)],
@@ -24,6 +23,8 @@ const { values: options, positionals: wanted } = parseArgs({
     'if-built': { type: 'boolean', default: false },
   },
 });
+
+const SCENARIOS = join(import.meta.dirname, 'scenarios');
 
 /** The files that contain the quick cases. */
 const QUICK = ['simulation.test.ts', 'gate.test.ts', 'rollout.test.ts'];
@@ -115,7 +116,7 @@ async function withCluster(
 /** Returns the test files to run, the most important ones first. */
 function selectFiles(): readonly string[] {
   if (options.quick) return QUICK;
-  const others = readdirSync(import.meta.dirname).filter(
+  const others = readdirSync(SCENARIOS).filter(
     (file) => file.endsWith('.test.ts') && !QUICK.includes(file),
   );
   return [...QUICK, ...others.sort()].filter((file) =>
@@ -125,28 +126,26 @@ function selectFiles(): readonly string[] {
   );
 }
 
+/** A failure is final, because a timeout on a cluster can mean that a rollout is stuck. */
 async function runFile(
   { commandPrefix: within }: Provider,
   file: string,
   results: string,
 ): Promise<boolean> {
-  const runner = ['--test', '--test-reporter=spec', join(import.meta.dirname, file)];
+  const runner = ['--test', '--test-reporter=spec', join(SCENARIOS, file)];
   const [program = '', ...args] = [...within, process.execPath, '--import', 'tsx', ...runner];
-  const runOnce = async (): Promise<boolean> => {
-    if (interrupted) return false;
-    console.log(`\n== ${file}`);
-    running = spawn(program, args, {
-      stdio: ['ignore', 'inherit', 'inherit'],
-      env: {
-        ...process.env,
-        QUORUM_CLUSTER_RESULTS: results,
-        QUORUM_CLUSTER_DISPOSABLE: options.provider === 'none' ? '0' : '1',
-        QUORUM_CLUSTER_QUICK: options.quick ? '1' : '0',
-      },
-    });
-    return (await waitForExit(running)) === 0;
-  };
-  return (await runOnce()) || retryTimingTest(`cluster/${file}`, runOnce);
+  if (interrupted) return false;
+  console.log(`\n== ${file}`);
+  running = spawn(program, args, {
+    stdio: ['ignore', 'inherit', 'inherit'],
+    env: {
+      ...process.env,
+      QUORUM_CLUSTER_RESULTS: results,
+      QUORUM_CLUSTER_DISPOSABLE: options.provider === 'none' ? '0' : '1',
+      QUORUM_CLUSTER_QUICK: options.quick ? '1' : '0',
+    },
+  });
+  return (await waitForExit(running)) === 0;
 }
 
 /** Formats the results as a Markdown table. */

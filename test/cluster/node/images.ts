@@ -6,9 +6,9 @@ import { existsSync } from 'node:fs';
 import { chmod, chown, cp, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { install, installLibraries, installNameService } from '../../image/bases.ts';
-import { fetchPinnedJars } from '../../lab/jars.ts';
+import { fetchPinnedJars } from '../../lab/harness/jars.ts';
 import { run } from '../../support/programs.ts';
-import { IMAGES } from '../images.ts';
+import { IMAGES } from '../harness/images.ts';
 import { type ImageConfig, writeImageArchive } from './archive.ts';
 
 interface Recipe {
@@ -106,7 +106,7 @@ async function installZooKeeper(root: string): Promise<ImageConfig> {
 
   const home = `apache-zookeeper-${ZOOKEEPER}-bin`;
   await mkdir(join(root, home, 'lib'), { recursive: true });
-  for (const jar of await fetchPinnedJars('newest', ZOOKEEPER)) {
+  for (const jar of await fetchPinnedJars('zookeeper/newest', ZOOKEEPER)) {
     await cp(jar, join(root, home, 'lib', basename(jar)));
   }
   const scripts = join(import.meta.dirname, 'images/zookeeper');
