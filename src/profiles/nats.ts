@@ -52,7 +52,7 @@ export const nats: Profile = {
   },
   ready:
     'the server is connected to a majority of the servers on the route port, and its client port is open',
-  checkedAgainst: 'real servers, 2.15.1 from PyPI',
+  checkedAgainst: 'real servers, 2.15.1 built from its Go module',
 };
 
 export const natsDetectionRules: DetectionRules = {

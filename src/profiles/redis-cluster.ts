@@ -35,7 +35,7 @@ export const redisCluster: Profile = {
   ready:
     'the node is connected in both directions to a majority of the masters, and its client port is open',
   checkedAgainst:
-    "real servers, Debian's 7.0, three masters, and with replicas; Valkey 9.1.2 from PyPI, three masters",
+    "real servers, Debian's 7.0, three masters, and with replicas; Valkey 9.1.0 from conda-forge, three masters",
 };
 
 export const redisClusterDetectionRules: DetectionRules = {

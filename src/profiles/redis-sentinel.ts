@@ -33,7 +33,7 @@ export const redisSentinel: Profile = {
   status: { protocol: 'redis-sentinel', port: 'sentinel' },
   logs: REDIS_LOG_RULES,
   ready: 'the sentinel is connected in both directions to a majority of all sentinels',
-  checkedAgainst: "real servers, Debian's 7.0; Valkey 9.1.2 from PyPI",
+  checkedAgainst: "real servers, Debian's 7.0; Valkey 9.1.0 from conda-forge",
 };
 
 export const redisSentinelDetectionRules: DetectionRules = {
