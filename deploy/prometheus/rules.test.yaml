@@ -151,6 +151,8 @@ tests:
       - eval_time: 20m
         alertname: QuorumAtRisk
       - eval_time: 20m
+        alertname: QuorumDataDiverged
+      - eval_time: 20m
         alertname: QuorumStalledLink
       - eval_time: 20m
         alertname: QuorumMeshLoopbackDelivery
@@ -1361,6 +1363,28 @@ tests:
               summary: "data/zk works now but is about to lose its quorum."
               description: "The members of data/zk are connected but cannot open new connections to each other. The quorum can be lost at the next election or restart, or within a minute if the mesh drains the connections. Reported by: zk-0. Their reports give the cause and the remedy."
               runbook_url: 'https://quorum-probe.example.com/RUNBOOK.md#quorumatrisk'
+
+  - name: Diverged data raises one critical alert for the ensemble.
+    interval: 15s
+    input_series:
+      - series: 'quorum_probe_finding{namespace="data",ensemble="zk",pod="zk-0",code="data-diverged",severity="critical"}'
+        values: '0x3 1x20'
+      - series: 'quorum_probe_finding{namespace="data",ensemble="zk",pod="zk-1",code="data-diverged",severity="critical"}'
+        values: '0x3 1x20'
+    alert_rule_test:
+      - eval_time: 30s
+        alertname: QuorumDataDiverged
+      - eval_time: 2m
+        alertname: QuorumDataDiverged
+        exp_alerts:
+          - exp_labels:
+              namespace: data
+              severity: critical
+              ensemble: zk
+            exp_annotations:
+              summary: "The members of data/zk hold different data."
+              description: "Members of data/zk held different numbers of entries after the same transaction, so the result of a read depends on the member. Restart no member. Run diagnose, which names the member in the minority."
+              runbook_url: 'https://quorum-probe.example.com/RUNBOOK.md#quorumdatadiverged'
 
   - name: 'A certificate that expires in three hours, one that has expired, and one that is good for long.'
     interval: 15s

@@ -89,6 +89,14 @@ groups:
           summary: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} works now but is about to lose its quorum."
           description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} are connected but cannot open new connections to each other. The quorum can be lost at the next election or restart, or within a minute if the mesh drains the connections. Reported by:{{ range printf "quorum_probe_finding{code=\"quorum-at-risk\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ .Labels.pod }}{{ else }} none now{{ end }}. Their reports give the cause and the remedy.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumatrisk
+      - alert: QuorumDataDiverged
+        expr: max by (cluster, namespace, ensemble, statefulset) (quorum_probe_finding{code="data-diverged"}) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} hold different data.
+          description: Members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} held different numbers of entries after the same transaction, so the result of a read depends on the member. Restart no member. Run diagnose, which names the member in the minority.
+          runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumdatadiverged
       - alert: QuorumPartialPartition
         expr: max by (cluster, namespace, ensemble, statefulset) (quorum_probe_finding{code="partial-partition"}) == 1
         for: 1m
@@ -140,7 +148,7 @@ groups:
           description: The probe has reported {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} as not ready for 15 minutes. Findings:{{ range printf "quorum_probe_finding{cluster=%q,namespace=%q,pod=%q} == 1" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "code" }} {{ .Labels.code }}{{ else }} none{{ end }}.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummembernotready
       - alert: QuorumCriticalFinding
-        expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"client-port-closed|peer-port-closed|mesh-refuses-peers|loopback-only-listener|exhausted-passthrough-ports|isolated|server-unresponsive|server-not-serving"}) == 1
+        expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"client-port-closed|peer-port-closed|mesh-refuses-peers|loopback-only-listener|exhausted-passthrough-ports|isolated|server-unresponsive|server-not-serving|data-diverged"}) == 1
         for: 5m
         labels:
           severity: warning

@@ -166,7 +166,13 @@ function readSharedQuorumValues(
   schema: MemberReport['schema'],
 ): Required<SharedQuorumValues> {
   const weights = readList(getField(report, 'quorum', 'weights'), schema, readVoterWeight);
+  const position = readText(
+    getField(report, 'quorum', 'dataReading', 'position'),
+    MAX_ADDRESS_LENGTH,
+  );
+  const entries = readCount(getField(report, 'quorum', 'dataReading', 'entries'));
   return {
+    dataReading: position === null || entries === null ? null : { position, entries },
     fault: readFault(report),
     atRisk: getField(report, 'quorum', 'atRisk') === true ? true : null,
     leads: getField(report, 'quorum', 'leads') === true ? true : null,

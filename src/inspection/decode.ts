@@ -117,6 +117,11 @@ function decodeMember(
     details: pod.details ?? convertLegacyPodStatus(pod.facts),
     log: pod.log,
     server: pod.server?.status ?? null,
+    firstDataReading:
+      pod.srvr?.kind === 'serving'
+        ? { position: pod.srvr.zxid, entries: pod.srvr.nodeCount }
+        : null,
+    divergenceLine: pod.divergenceLine ?? null,
     isSurplus: pod.isSurplus,
     list: own?.list ?? null,
     ensemble: own?.ensemble ?? membership.ensemble,

@@ -1,4 +1,4 @@
-import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../kubernetes/kubectl.ts';
+import { getObjects, type Kubectl } from '../kubernetes/kubectl.ts';
 import { type PodObject, parseEvents } from '../kubernetes/objects.ts';
 import { readLogLines } from '../logs/lines.ts';
 import { createLogScanner, type LogScanResult } from '../logs/scanner.ts';
@@ -11,11 +11,10 @@ import type {
   CollectedPod,
   PodFailureDetails,
 } from './collect/collection.ts';
+import { LOG_LIMITS, LOG_TAIL_FLAG } from './collect/divergence-log.ts';
 import type { EnsembleKubernetesObjects } from './collect/locate.ts';
 import { EMPTY_POD_DETAILS } from './collect/pod-details.ts';
 
-const MAX_LOG_LINES = 5_000;
-const LOG_LIMITS = { ...DEFAULT_KUBECTL_LIMITS, maxBytes: 16 * 1024 * 1024 };
 const MAX_EVENTS = 8;
 
 interface Reader {
@@ -90,7 +89,7 @@ async function scanServerLog(
 ): Promise<LogScanResult | null> {
   const server = containers.find(({ role }) => role === 'server');
   if (server === undefined || (!server.isRunning && server.lastExit === null)) return null;
-  const args = ['logs', pod, '-c', server.name, `--tail=${MAX_LOG_LINES}`];
+  const args = ['logs', pod, '-c', server.name, LOG_TAIL_FLAG];
   const [previous, current] = await Promise.all([
     server.lastExit === null ? null : kubectl.run([...args, '--previous'], LOG_LIMITS),
     kubectl.run(args, LOG_LIMITS),

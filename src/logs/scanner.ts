@@ -113,6 +113,22 @@ export function createLogScanner(rules: LogRules): LogScanner {
   };
 }
 
+/** Creates a scanner for the first line since the server's start that reports diverged data. */
+export function createDivergenceScanner(rules: LogRules): {
+  push(line: string): void;
+  getLine(): string | null;
+} {
+  const [started, diverged] = [rules.started, rules.diverged].map(compile);
+  let found: string | null = null;
+  return {
+    push(line) {
+      if (started?.test(line)) found = null;
+      else if (diverged?.test(line)) found ??= quoteLine(line, diverged);
+    },
+    getLine: () => found,
+  };
+}
+
 function compile(source: string | undefined): RegExp | null {
   return source === undefined ? null : new RegExp(source);
 }

@@ -222,6 +222,8 @@ export const memberReportSchema = z.strictObject({
   atRisk: z.literal(true).optional(),
   /** Present if the peer's server says that it is the leader. */
   leads: z.literal(true).optional(),
+  /** The number of entries that the peer's server held at a recent transaction. */
+  dataReading: z.strictObject({ position: printableTextSchema, entries: countSchema }).optional(),
   mesh: z.enum(MESH_KINDS).nullable().default(null),
   links: definePartialList(
     z.strictObject({

@@ -21,6 +21,7 @@ export const FINDING_CODES = [
   { code: 'no-quorum', severity: 'critical' },
   { code: 'commits-stalled', severity: 'critical' },
   { code: 'server-not-serving', severity: 'critical' },
+  { code: 'data-diverged', severity: 'critical' },
   { code: 'member-syncing', severity: 'warning' },
   { code: 'server-rejects-work', severity: 'warning' },
   { code: 'quorum-at-risk', severity: 'warning' },

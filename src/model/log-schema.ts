@@ -66,6 +66,11 @@ export const logRulesSchema = z
       left: pattern
         .optional()
         .describe('Matches a line that shows that the member is out of the cluster.'),
+      diverged: pattern
+        .optional()
+        .describe(
+          "Matches a line that shows that the member's data differs from the leader's. `diagnose` also searches the logs of serving members for it.",
+        ),
       signatures: z
         .array(logSignatureSchema)
         .max(200)

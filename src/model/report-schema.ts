@@ -469,6 +469,21 @@ export const reportSchema = z
         .describe(
           'Present if this member is in a quorum but could not take part in the next election. The finding `quorum-at-risk` says why.',
         ),
+      dataReading: z
+        .strictObject({
+          position: text.describe('A recent transaction.'),
+          entries: count.describe('The number of entries that the server held after it.'),
+        })
+        .optional()
+        .describe(
+          "Present if the monitored server has given the same reading twice in a row. The other members' sidecars compare it with their own server's.",
+        ),
+      dataDiverged: z
+        .boolean()
+        .optional()
+        .describe(
+          "Whether this member's data differs from that of a peer. Absent if no peer could be compared.",
+        ),
       leads: z
         .literal(true)
         .optional()

@@ -8,6 +8,7 @@ export const ROLLOUT_RISKS = [
   'unknown-ports',
   'peer-ports-changed',
   'ran-standalone',
+  'data-diverged',
   'image-pull-failed',
   'revision-not-joined',
   'budget-blocks-eviction',

@@ -21,6 +21,7 @@ export const serverStatusSchema = z.strictObject({
   commits: z
     .strictObject({
       position: printableTextSchema,
+      entries: countSchema.optional(),
       pending: countSchema,
       responses: countSchema.optional(),
       isBlocked: z.boolean().optional(),

@@ -1,3 +1,4 @@
+import { type DataHistory, type DataReading, recordDataReading } from './data-readings.ts';
 import type { VoterWeight } from './vote-weights.ts';
 
 export const SERVER_STATES = [
@@ -41,6 +42,8 @@ export interface ServerMember {
 export interface CommitProgress {
   /** The last committed transaction. */
   readonly position: string;
+  /** The number of entries that the server holds at `position`. */
+  readonly entries?: number | undefined;
   /** The number of requests that are waiting. */
   readonly pending: number;
   /** The number of responses that the server has sent since it started. */
@@ -87,6 +90,8 @@ export interface TrackedServerStatus {
   readonly consecutive: number;
   /** How long requests have been waiting without any progress, up to `atMs`. Zero if the server makes progress. */
   readonly stalledMs: number;
+  /** Absent until the server has given the same reading twice in a row in its current state. */
+  readonly data?: DataHistory | undefined;
 }
 
 /** Creates a status in which every field that `fields` omits is null. */
@@ -133,14 +138,24 @@ export function recordServerStatus(
 ): TrackedServerStatus {
   if (previous?.status.state !== status.state)
     return { status, atMs, consecutive: 1, stalledMs: 0 };
+  const before = readDataReading(previous.status);
+  const data = recordDataReading(previous.data, before, readDataReading(status), atMs);
   return {
     status,
     atMs,
+    ...(data && { data }),
     consecutive: previous.consecutive + 1,
     stalledMs: isStalled(previous.status.commits, status.commits, atMs - previous.atMs)
       ? previous.stalledMs + atMs - previous.atMs
       : 0,
   };
+}
+
+/** Returns null for a standalone server, because its positions are unrelated to the ensemble's. */
+export function readDataReading({ commits, role }: ServerStatus): DataReading | null {
+  return commits?.entries === undefined || role === 'standalone'
+    ? null
+    : { position: commits.position, entries: commits.entries };
 }
 
 /**

@@ -96,6 +96,9 @@ function reportQuorum(evaluation: Evaluation, findings: readonly Finding[]): Rep
     margin,
     ...(fault && { fault }),
     ...(findings.some(({ code }) => code === 'quorum-at-risk') && { atRisk: true }),
+    ...(evaluation.dataOffsets.length > 0 && {
+      dataDiverged: findings.some(({ code }) => code === 'data-diverged'),
+    }),
     ...describeLocalVote(evaluation, evaluation.quorumStatus),
     ...(voterSource === 'server' && {
       source: voterSource,

@@ -25,6 +25,7 @@ type RefusalCheck = (
 const CHECKS: readonly RefusalCheck[] = [
   checkStandalone,
   checkSplitBrain,
+  checkDivergence,
   checkVoterRemoval,
   checkImagePull,
   checkUnknownPorts,
@@ -113,6 +114,12 @@ function checkSplitBrain({ splitBrain }: RolloutState): Refusal | null {
   if (splitBrain === null) return null;
   const risk = splitBrain.code === 'split-brain' ? 'split-brain' : 'split-brain-risk';
   return { risk, text: describeCause(splitBrain) };
+}
+
+/** A restart can make the diverged member the leader, which then copies its data to the others. */
+function checkDivergence({ causes }: RolloutState): Refusal | null {
+  const cause = causes.find(({ code }) => code === 'data-diverged');
+  return cause === undefined ? null : { risk: 'data-diverged', text: describeCause(cause) };
 }
 
 /**

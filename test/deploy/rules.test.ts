@@ -152,6 +152,7 @@ test('only ensemble-wide failures and risks have critical severity', () => {
       'QuorumTwoLeaders',
       'QuorumSplitBrainRisk',
       'QuorumMarginZero',
+      'QuorumDataDiverged',
     ],
   );
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
 import type { EnvoyPortConfig, LoopbackForwardingCause } from '../../src/model/evidence.ts';
+import { NO_QUERY_RESULTS } from '../../src/model/evidence.ts';
 import { FINDING_CODES, type FindingCode } from '../../src/model/findings.ts';
 import type { Report } from '../../src/model/report.ts';
 import { createServerStatus, type ServerStatus } from '../../src/model/server-status.ts';
@@ -266,6 +267,22 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'configured-voters-differ': () => {
     const members = [POD, PEER].map((host) => ({ hosts: [host], voter: true, self: false }));
     return scanWithStatus(createServerStatus('serving', { members }));
+  },
+  'data-diverged': () => {
+    const buildStatus = (entries: number) => {
+      const shared = { position: '0x5', entries };
+      const status = createServerStatus('serving', { commits: { ...shared, pending: 0 } });
+      const data = { stable: [shared], shared, sharedAtMs: 0 };
+      return { server: { status, atMs: 0, consecutive: 3, stalledMs: 0, data } };
+    };
+    const peer = scanOnce(
+      member(PEER, 'other'),
+      { podName: PEER },
+      { podAddresses: [PEER], asked: { ...NO_QUERY_RESULTS, ...buildStatus(12) } },
+    );
+    return scanSockets(LEADER, {
+      asked: { ...buildStatus(5), ...peers([silent(0, 0)], new Map([[PEER, answered(peer)]])) },
+    });
   },
   'split-brain-risk': () => {
     const ensemble = listByAddress(POD, ...PEERS, '10.96.9.1', '10.96.9.2');

@@ -227,3 +227,30 @@ for (const [ports, setup] of [
     assert.deepEqual(await runRollout(scenario, [`--ports=${ports}`]), COMPLETE);
   });
 }
+
+test('diverged data is confirmed by two readings, and rollout refuses to restart any member', async (t) => {
+  const status = formatSrvr('follower').replace('count: 5', 'count: 6');
+  const scenario = createEnsemble(t, (name) => (name === 'zookeeper-1' ? { status } : {}));
+  const [cause] = (await diagnoseAsJson(buildCluster(scenario))).causes;
+  assert.deepEqual(
+    [cause?.code, cause?.certainty, cause?.members],
+    ['data-diverged', 'confirmed', ['zookeeper-1']],
+  );
+  assert.deepEqual(await runRollout(scenario), { outcome: 'data-diverged', evicted: [] });
+});
+
+for (const [later, expected] of [
+  ['', 'suspected'],
+  ['INFO Reading configuration from: /conf/zoo.cfg', undefined],
+] as const) {
+  test(`a digest mismatch in the log of a serving member ${later ? 'is forgotten after a restart' : 'is reported'}`, async (t) => {
+    const log = `ERROR [CommitProcessor:1:DataTree@1740] - First digest mismatch on txn: 0x1\n${later}\n`;
+    const { listMembers } = createEnsemble(t);
+    const cluster = buildCluster({
+      listMembers: (replaced) =>
+        listMembers(replaced).map((member, at) => (at === 0 ? { ...member, log } : member)),
+    });
+    const { causes } = await diagnoseAsJson(cluster);
+    assert.equal(causes.find(({ code }) => code === 'data-diverged')?.certainty, expected);
+  });
+}

@@ -10,6 +10,7 @@ export type AlertName =
   | 'QuorumSplitBrainRisk'
   | 'QuorumMarginZero'
   | 'QuorumAtRisk'
+  | 'QuorumDataDiverged'
   | 'QuorumMembersMissing'
   | 'QuorumPartialPartition'
   | 'QuorumLeaderFlapping'

@@ -11,6 +11,7 @@ export function buildEnsembleAlerts(context: AlertContext): readonly Alert[] {
     buildSplitBrainAlert(context),
     ...buildMarginAlerts(context),
     buildAtRiskAlert(context),
+    buildDivergenceAlert(context),
     buildPartitionAlert(context),
     buildFlappingAlert(context),
   ];
@@ -35,6 +36,16 @@ function buildAtRiskAlert({ settings, templates }: AlertContext): Alert {
     summary: `${templates.ensemble} works now but is about to lose its quorum.`,
     description: `The members of ${templates.ensemble} are connected but cannot open new connections to each other. The quorum can be lost at the next election or restart, or within a minute if the mesh drains the connections. Reported by:${found}. Their reports give the cause and the remedy.`,
     inhibitedByEnsemble: ['QuorumLost', 'QuorumNoLeader'],
+  };
+}
+
+function buildDivergenceAlert({ settings, templates }: AlertContext): Alert {
+  return {
+    name: 'QuorumDataDiverged',
+    expr: `${maxBy(settings, [], 'quorum_probe_finding{code="data-diverged"}')} == 1`,
+    severity: 'critical',
+    summary: `The members of ${templates.ensemble} hold different data.`,
+    description: `Members of ${templates.ensemble} held different numbers of entries after the same transaction, so the result of a read depends on the member. Restart no member. Run diagnose, which names the member in the minority.`,
   };
 }
 

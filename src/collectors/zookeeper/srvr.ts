@@ -127,12 +127,12 @@ function parseCount(text: string | null): number | null {
 export function convertSrvrToStatus(response: SrvrResponse): ServerStatus {
   switch (response.kind) {
     case 'serving': {
-      const { mode, zxid, outstanding, sent } = response;
+      const { mode, zxid, outstanding, sent, nodeCount } = response;
       return mode === 'read-only'
         ? createServerStatus('not-serving', { reason: 'the server is in read-only mode' })
         : createServerStatus('serving', {
             role: mode,
-            commits: { position: zxid, pending: outstanding, responses: sent },
+            commits: { position: zxid, entries: nodeCount, pending: outstanding, responses: sent },
           });
     }
     case 'not-serving':

@@ -50,6 +50,11 @@ export const serverProxyAndPeerQueryMetrics: readonly MetricDefinition[] = [
     },
   ),
   defineGauge(
+    'quorum_probe_data_diverged',
+    'Whether the server and a peer held different numbers of entries after the same transaction. NaN if no peer could be compared (--ask server,peers).',
+    ({ report }) => report.quorum.dataDiverged ?? null,
+  ),
+  defineGauge(
     'quorum_probe_commits_stalled',
     'Whether requests are waiting while the server commits nothing. NaN if the server does not report its progress (--ask server).',
     ({ report }) =>

@@ -1,5 +1,6 @@
 import { SYMPTOM_FINDING_CODES } from '../../model/findings.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
+import { findDivergedData } from './divergence-causes.ts';
 import { type AnalysisContext, createDiagnosedProblem, isInQuorum } from './evaluate-member.ts';
 import {
   findDownMembers,
@@ -61,6 +62,7 @@ export function findRankedFailureCauses(
   const naming = suspects.filter(({ code }) => DNS_MISCONFIGURATION_CODES.has(code));
   const roots = [
     ...splitBrain,
+    ...findDivergedData(context),
     ...podRoots.filter((cause) => !isDnsError(cause)),
     ...scaledDown,
     ...naming,

@@ -1,4 +1,5 @@
 import type { LogScanResult } from '../../logs/scanner.ts';
+import type { DataReading } from '../../model/data-readings.ts';
 import type { MemberReport, QueryResults } from '../../model/evidence.ts';
 import type { Observation } from '../../model/observation.ts';
 import type { Profile } from '../../model/profile.ts';
@@ -55,6 +56,10 @@ export interface ParsedMemberData extends PodStatusSummary {
   readonly probe: MemberReport | null;
   readonly details: PodFailureDetails;
   readonly server: ServerStatus | null;
+  /** The reading in the first status response. `server` is the last response. */
+  readonly firstDataReading: DataReading | null;
+  /** The line in which the server logged that its data differs from the leader's. */
+  readonly divergenceLine: string | null;
   /** True if the pod's ordinal is outside the StatefulSet's `replicas`. */
   readonly isSurplus: boolean;
   /** The member's own view of the membership, if it is known. */

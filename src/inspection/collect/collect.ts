@@ -10,6 +10,7 @@ import {
   detectProfileFromPods,
   resolveProfile,
 } from './detect-profile.ts';
+import { findLoggedDivergence } from './divergence-log.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
 import { resolveMemberLists } from './member-lists.ts';
 import { createMissingPodPlaceholder, extractPodStatusAndConfig } from './pod-details.ts';
@@ -75,7 +76,7 @@ export async function collectEnsembleData(
     members.map(async ({ name, pod, read, first }) => {
       // The status requests are sent between the two socket snapshots, so that the responses and
       // the sockets describe the same period.
-      const [{ gaps, ...responses }, second] = await Promise.all([
+      const [{ gaps, ...responses }, second, divergenceLine] = await Promise.all([
         isPodRunning(pod)
           ? queryPodStatusEndpoints({
               ...dependencies,
@@ -90,12 +91,21 @@ export async function collectEnsembleData(
         // Skip the second socket snapshot if the first one failed, because another attempt would
         // probably wait for the same timeout.
         interval.then(() => (first.kind === 'failed' ? first : read())),
+        explain && isPodRunning(pod) ? findLoggedDivergence(kubectl, pod, profile) : null,
       ]);
       const described =
         pod === undefined
           ? createMissingPodPlaceholder(name)
           : extractPodStatusAndConfig(pod, located, profile, at);
-      return { gaps, collected: { ...described, ...responses, reads: [first, second] as const } };
+      return {
+        gaps,
+        collected: {
+          ...described,
+          ...responses,
+          ...(divergenceLine !== null && { divergenceLine }),
+          reads: [first, second] as const,
+        },
+      };
     }),
   );
   const countVoters = async (): Promise<number | null> => {

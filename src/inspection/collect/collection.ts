@@ -141,6 +141,8 @@ const pod = z.strictObject({
    */
   details: podDetails.nullable().default(null),
   log: logResult.nullable().default(null),
+  /** The line in which the running server logged that its data differs from the leader's. */
+  divergenceLine: printableTextSchema.optional(),
   server: polledStatus.nullable().default(null),
   /** The member list in the pod's environment, arguments or ConfigMaps. */
   configuredMembers: serverStatusSchema.shape.members.default(null),

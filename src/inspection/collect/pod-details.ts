@@ -35,7 +35,7 @@ export const EMPTY_POD_DETAILS: PodFailureDetails = {
  * Returns the container that runs the monitored server. If no container is recognized, the function
  * returns the first one that is neither quorum-probe nor a mesh proxy.
  */
-function findServerContainer({ spec }: PodObject, profileName: string) {
+export function findServerContainer({ spec }: PodObject, profileName: string) {
   const candidates = spec.containers.filter(({ name }) => !isKnownSidecar(name));
   return (
     candidates.find((container) =>

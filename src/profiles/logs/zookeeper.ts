@@ -20,6 +20,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
   reachedLeader: /n\.state:LEADING|LEADING \(n\.state\)|LEADER ELECTION TOOK/.source,
   left: /Peer state changed: looking|PeerState set to LOOKING|New election\. My id|Notification time out/
     .source,
+  diverged: /First digest mismatch on txn|Digests are not matching/.source,
   signatures: [
     DISK_FULL,
     HEAP_EXHAUSTED,

@@ -7,12 +7,13 @@ import { getConditionAge, type TrackedConditionKey } from '../conditions.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import { getConnectedVoterCount, getListenerState, toInQuorumFlag } from '../local/in-quorum.ts';
 import type { ConfiguredPeer, QuorumStatus } from '../local/quorum-status.ts';
-import { isLeaderByServerStatus } from '../local/server-faults.ts';
+import { getFreshServerStatus, isLeaderByServerStatus } from '../local/server-faults.ts';
 import {
   getCustomQuorumDefinition,
   listObserverNames,
   mustListenOnPort,
 } from '../members/resolve-members.ts';
+import { compareDataWithPeers, type DataOffset } from './divergence.ts';
 import { listPartitionConditionKeys } from './partition.ts';
 import type { ClusterQuorumState } from './quorum-model.ts';
 import type { PeerReportFreshness } from './report-timing.ts';
@@ -26,6 +27,8 @@ import { mergeMemberReports } from './view.ts';
 export interface EnsembleEvaluation extends EnsembleSummary {
   readonly view: EnsembleView;
   readonly timeline: PeerReportFreshness;
+  /** The members whose data could be compared with the local member's. */
+  readonly dataOffsets: readonly DataOffset[];
   /**
    * The number of working voters that are connected to the local member, including itself. Null if
    * the member cannot count them, for example because a follower connects only to its leader.
@@ -69,6 +72,7 @@ export function evaluateEnsemble(
     view,
     model,
     partition,
+    dataOffsets: compareDataWithPeers(view, getFreshServerStatus(observation)?.data?.stable ?? []),
     votes,
     margin,
     ensemble: isDisputed ? { ...ensemble, verdict: 'unknown', summary, inQuorum: null } : ensemble,
@@ -158,9 +162,11 @@ export function describeLocalVote(
   const { settings, members } = input;
   const definition = getCustomQuorumDefinition(settings.ensemble);
   const ownName = members.find(({ self }) => self)?.name;
+  const dataReading = getFreshServerStatus(input.observation)?.data?.shared;
   const hasJoined = role === 'leader' || role === 'learner';
   return {
     ...(hasJoined && isElectionPortClosed(input) && { atRisk: true }),
+    ...(dataReading && { dataReading }),
     ...(isLeaderByServerStatus(input) === true && { leads: true }),
     ...(definition?.kind === 'weights' && {
       // Reports list the local member under its pod name.

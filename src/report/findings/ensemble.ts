@@ -12,6 +12,7 @@ import {
 } from '../../quorum/ensemble/report-timing.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { NetworkIsolationStatus } from '../../quorum/local/isolation.ts';
+import { detectDivergedData } from './divergence.ts';
 import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 
 /**
@@ -21,6 +22,7 @@ import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 export const ENSEMBLE_DETECTORS: readonly ProblemDetector[] = [
   detectIsolatedMember,
   detectSplitBrainRisk,
+  detectDivergedData,
   ({ partition, view, settings }) => buildPartitionFindings(partition, view, settings.profile),
   ({ view, timeline, settings }) => detectEnsembleFindings(view, timeline, settings.profile.advice),
 ];

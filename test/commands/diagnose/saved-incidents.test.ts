@@ -60,3 +60,14 @@ test('an ensemble is healthy, with a warning, after a ConfigMap has changed its 
     [{ code: 'peer-ports-changed', severity: 'warning' }],
   );
 });
+
+// zk-0 ran standalone and rejoined. The folder has only one reading of each member.
+test('a single reading of diverged data makes the member a suspect', async (t) => {
+  const { diagnosis, exitCode } = await diagnoseSavedIncident(t, 'diverged-after-standalone');
+  const [cause] = diagnosis.causes;
+  assert.deepEqual(
+    [cause?.code, cause?.certainty, cause?.members, exitCode],
+    ['data-diverged', 'suspected', ['zk-0'], 1],
+  );
+  assert.doesNotMatch(cause?.remedy ?? '', /version-2/);
+});

@@ -1,0 +1,86 @@
+/** Detects members that are in the quorum but hold different data. */
+import { findMostFrequent } from '../../model/collections.ts';
+import type { DataReading } from '../../model/data-readings.ts';
+import { readDataReading } from '../../model/server-status.ts';
+import { type DataOffset, findDivergence } from '../../quorum/ensemble/divergence.ts';
+import { buildDivergenceFinding } from '../../report/findings/divergence.ts';
+import { joinWithAnd } from '../../util/terminal.ts';
+import {
+  type AnalysisContext,
+  createDiagnosedProblem,
+  type EvaluatedMember,
+} from './evaluate-member.ts';
+import type { DiagnosedProblem } from './schema.ts';
+
+/** A single reading can be off by the transactions that the server applied while it responded. */
+const MAX_READING_ERROR = 2;
+
+export function findDivergedData({ members, profile }: AnalysisContext): DiagnosedProblem[] {
+  const serving = members.filter(
+    ({ server }) => server?.state === 'serving' && server.role !== 'standalone',
+  );
+  const logged = serving.filter(({ divergenceLine }) => divergenceLine !== null);
+  const compared = compareReadings(serving, members.length);
+  if (compared === null && logged.length === 0) return [];
+  // A member logs a mismatch with its leader, so the log does not show which of the two is wrong.
+  const { divergence, certainty } = compared ?? {
+    divergence: { minority: [], compared: [] },
+    certainty: 'suspected',
+  };
+  const isLogged = logged.some(({ name }) => divergence.minority.includes(name));
+  const finding = buildDivergenceFinding(
+    divergence,
+    isLogged ? 'confirmed' : certainty,
+    profile.advice,
+  );
+  const { minority } = divergence;
+  const verb = finding.certainty === 'confirmed' ? 'differs' : 'may differ';
+  return [
+    createDiagnosedProblem({
+      ...finding,
+      members: minority.length > 0 ? minority : logged.map(({ name }) => name),
+      headline:
+        minority.length > 0
+          ? `the data of ${joinWithAnd(minority)} ${verb} from that of the majority`
+          : `the data ${verb} between the members`,
+      evidence: [
+        ...finding.evidence,
+        ...logged.map(({ name, divergenceLine }) => `${name}: ${divergenceLine}`),
+      ],
+    }),
+  ];
+}
+
+/** A difference is confirmed if the first and the last status responses both show it. */
+function compareReadings(serving: readonly EvaluatedMember[], memberCount: number) {
+  const first = listOffsets(serving, ({ firstDataReading }) => firstDataReading);
+  const divergence = findDivergence(first, memberCount);
+  if (divergence === null) return null;
+  const last = listOffsets(serving, ({ server }) => server && readDataReading(server));
+  if (JSON.stringify(first) === JSON.stringify(last))
+    return { divergence, certainty: 'confirmed' } as const;
+  // Earlier releases saved only the first reading.
+  const isOnlyReading = last.length === 0;
+  return isOnlyReading && first.some(({ offset }) => Math.abs(offset) > MAX_READING_ERROR)
+    ? ({ divergence, certainty: 'suspected' } as const)
+    : null;
+}
+
+/**
+ * Compares the members that are at the most common position. An idle leader can be one transaction
+ * ahead, so a member at another position is included if its count equals one of theirs.
+ */
+function listOffsets(
+  members: readonly EvaluatedMember[],
+  read: (member: EvaluatedMember) => DataReading | null,
+): DataOffset[] {
+  const readings = members.flatMap((member) => {
+    const reading = read(member);
+    return reading === null ? [] : [{ name: member.name, ...reading }];
+  });
+  const [position] = findMostFrequent(readings.map((reading) => reading.position));
+  const counts = readings.filter((one) => one.position === position).map(({ entries }) => entries);
+  return readings
+    .filter(({ entries }) => counts.includes(entries))
+    .map(({ name, entries }) => ({ name, offset: entries - (counts[0] ?? 0) }));
+}

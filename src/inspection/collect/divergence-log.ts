@@ -1,0 +1,28 @@
+import { DEFAULT_KUBECTL_LIMITS, type Kubectl } from '../../kubernetes/kubectl.ts';
+import type { PodObject } from '../../kubernetes/objects.ts';
+import { readLogLines } from '../../logs/lines.ts';
+import { createDivergenceScanner } from '../../logs/scanner.ts';
+import type { Profile } from '../../model/profile.ts';
+import { findServerContainer } from './pod-details.ts';
+
+export const LOG_TAIL_FLAG = '--tail=5000';
+export const LOG_LIMITS = { ...DEFAULT_KUBECTL_LIMITS, maxBytes: 16 * 1024 * 1024 };
+
+/**
+ * Returns the line in which a running server logged that its data differs from the leader's. Returns
+ * null if there is none, or if the log cannot be read, because that RBAC permission is optional.
+ */
+export async function findLoggedDivergence(
+  kubectl: Kubectl,
+  pod: PodObject,
+  { name, logs }: Profile,
+): Promise<string | null> {
+  const container = findServerContainer(pod, name)?.name;
+  if (logs?.diverged === undefined || container === undefined) return null;
+  const args = ['logs', pod.metadata.name, '-c', container, LOG_TAIL_FLAG];
+  const result = await kubectl.run(args, LOG_LIMITS);
+  if (result.kind !== 'ok') return null;
+  const scanner = createDivergenceScanner(logs);
+  await readLogLines([result.out], scanner.push);
+  return scanner.getLine();
+}
