@@ -24,7 +24,7 @@ import {
   unanswered,
 } from '../../links/rows.ts';
 import { withVitals } from '../../links/vitals.ts';
-import { listByAddress, listCodes, repeatScan, runScans, scanOnce } from '../scans.ts';
+import { listByAddress, listCodes, repeatScan, runScans, scanOnce, startScans } from '../scans.ts';
 
 const [FIRST, SECOND] = PEERS;
 const THREE = [POD, FIRST, SECOND];
@@ -306,6 +306,26 @@ test('a leftover election link does not count while other peers are being dialed
   const partitioned = scanMember(kafkaKraft, [...left, trying]);
   assert.equal(partitioned.role, 'looking');
   assert.ok(listCodes(partitioned).includes('no-quorum'));
+});
+
+test('a follower that fetches stays ready while a connection attempt from the election is pending', () => {
+  const pending = (peer: string): Socket =>
+    row(`${POD}:45000`, `${peer}:9093`, undefined, { state: 'syn_sent', retransmits: 3 });
+  function listReadiness(attempts: readonly Socket[], lastHeardMs: number): boolean[] {
+    const scans = startScans({ profile: kafkaKraft, settleMs: 0 });
+    const rows = [...listening(kafkaKraft), ...bothWays(SECOND, 9093)];
+    const open = withVitals(buildTable(rows, 4096, kafkaKraft), () => ({ lastHeardMs }));
+    const table = { ...open, connections: [...open.connections, ...attempts] };
+    return Array.from({ length: 20 }, (_, second) => scans.scan(second * 1_000, table).ready);
+  }
+  // A survivor dials only the old leader, but the old leader has dialed both other members.
+  for (const attempts of [[pending(FIRST)], [pending(FIRST), pending(SECOND)]])
+    assert.ok(listReadiness(attempts, 300).slice(2).every(Boolean));
+  assert.ok(
+    !listReadiness([pending(FIRST)], 1_500)
+      .slice(2)
+      .some(Boolean),
+  );
 });
 
 /**

@@ -36,6 +36,12 @@ const BASIS = 'star';
  */
 const IDLE_AFTER_MS = 10_000;
 
+/**
+ * A follower that fetches from its leader receives a response at least twice within this period. The
+ * responses to a candidate's vote requests are further apart.
+ */
+const FETCHING_WITHIN_MS = 1_000;
+
 interface LeaderFollowerLinks {
   /** The connections with other members that have existed for at least two consecutive scans. */
   readonly links: readonly Link[];
@@ -186,14 +192,22 @@ function evaluateFollower(
     (a, b) => countSurplus(b) - countSurplus(a),
   );
   if (leader === undefined) return LOOKING_FOR_LEADER_RESULT;
-  // A member that keeps trying to connect to other peers has no leader. Its established connections
-  // are only left over from an election.
-  if (rule.dials === 'followers' && hasLongPendingConnect(links, history))
-    return LOOKING_FOR_LEADER_RESULT;
-  if (unansweredPeers.size > 0 && countSurplus(leader) <= 0) return LOOKING_FOR_LEADER_RESULT;
+  // A connection attempt from an election stays pending until its timeout, which can be long after
+  // the member has found a leader. It is therefore no sign of an election while the member fetches.
+  const isFetching =
+    rule.dials === 'followers' &&
+    working.some((link) => link.peer === leader.peer && hasJustReceivedData(link));
+  if (!isFetching) {
+    // A member that keeps trying to connect to other peers has no leader. Its established
+    // connections are only left over from an election.
+    if (rule.dials === 'followers' && hasLongPendingConnect(links, history))
+      return LOOKING_FOR_LEADER_RESULT;
+    if (unansweredPeers.size > 0 && countSurplus(leader) <= 0) return LOOKING_FOR_LEADER_RESULT;
+  }
   const unreachable = new Set(
     links.filter((link) => isConnectUnanswered(link, history)).map(({ peer }) => peer),
   );
+  if (isFetching) unreachable.delete(leader.peer);
   if (size !== null && majority !== null && size - unreachable.size < majority)
     return LOOKING_FOR_LEADER_RESULT;
   const inQuorum = isWorking(leader) ? IN_QUORUM : OUT_OF_QUORUM;
@@ -227,6 +241,10 @@ function dropIdleLinks(links: readonly Link[]): readonly Link[] {
 function getIdleMs({ rows }: Link): number | null {
   const ages = rows.flatMap(({ vitals }) => vitals?.lastHeardMs ?? []);
   return ages.length === 0 ? null : Math.min(...ages);
+}
+
+function hasJustReceivedData(link: Link): boolean {
+  return (getIdleMs(link) ?? Number.POSITIVE_INFINITY) <= FETCHING_WITHIN_MS;
 }
 
 function isActive(link: Link): boolean {
