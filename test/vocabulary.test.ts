@@ -34,8 +34,13 @@ const POSTED: Allowed = {
 };
 
 const PROTOCOLS: Allowed = {
-  terms: /^(?:zookeeper|clickhouse|redis|elasticsearch|srvr)$/,
+  terms: /^(?:zookeeper|clickhouse|redis|elasticsearch|kafka|srvr)$/,
   because: 'lists or implements the status protocols',
+};
+
+const KAFKA: Allowed = {
+  terms: /^(?:kafka|kraft|srvr)$/,
+  because: "implements Kafka's status protocol",
 };
 
 const MESH: Allowed = {
@@ -49,6 +54,7 @@ const ALLOWED = new Map<string, Allowed>([
   ['model/status-query-schema.ts', PROTOCOLS],
   ['collectors/server/', PROTOCOLS],
   ['collectors/redis/', PROTOCOLS],
+  ['collectors/kafka/', KAFKA],
   ['links/mesh.ts', MESH],
   ['model/link.ts', MESH],
   ['config/', CONTRACT],

@@ -74,6 +74,11 @@ export interface ServerStatus {
   readonly commits: CommitProgress | null;
   /** The complete member list, with at least one voter. */
   readonly members: readonly ServerMember[] | null;
+  /**
+   * The DNS names or normalized IP addresses of the voters that are too far behind to help commit a
+   * write. Absent unless the server is a leader that reports its followers' progress.
+   */
+  readonly laggingVoters?: readonly string[] | undefined;
 }
 
 /**
@@ -114,10 +119,11 @@ export function createServerStatus(
  */
 export function listServerHostNames(evidence: TrackedServerStatus | null): string[] {
   if (evidence === null) return [];
-  const { members, leader } = evidence.status;
+  const { members, leader, laggingVoters = [] } = evidence.status;
   const hosts = [
     ...(members ?? []).flatMap((member) => member.hosts),
     ...(leader === null ? [] : [leader]),
+    ...laggingVoters,
   ];
   return hosts.filter((host) => !/^[\d.]+$|:/.test(host));
 }

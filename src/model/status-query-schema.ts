@@ -141,9 +141,15 @@ export const statusQuerySchema = z.discriminatedUnion(
   [
     httpQuery,
     z.strictObject({
-      protocol: z.enum(['zookeeper', 'clickhouse-keeper', 'redis-cluster', 'redis-sentinel']),
+      protocol: z.enum([
+        'zookeeper',
+        'clickhouse-keeper',
+        'redis-cluster',
+        'redis-sentinel',
+        'kafka',
+      ]),
       port,
     }),
   ],
-  'the status protocol must be one of: http, zookeeper, clickhouse-keeper, redis-cluster, redis-sentinel',
+  'the status protocol must be one of: http, zookeeper, clickhouse-keeper, redis-cluster, redis-sentinel, kafka',
 );

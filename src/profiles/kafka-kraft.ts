@@ -36,6 +36,7 @@ export const kafkaKraft: Profile = {
       'Kafka elects no partition leaders and accepts no new topics or brokers; existing leaders keep serving.',
   },
   ownWord: null,
+  status: { protocol: 'kafka', port: 'controller' },
   ready:
     'the node is the active controller and is connected to a majority of the controllers, or has a working connection to the active controller',
   checkedAgainst: 'real servers, 4.4.0 from Maven Central',

@@ -38,6 +38,8 @@ export async function loadStatusAdapter(
         ? createZooKeeperAdapter(options)
         : createSrvrAdapter();
     }
+    case 'kafka':
+      return (await import('../kafka/adapter.ts')).createKafkaAdapter(options);
     case 'redis-cluster':
       return (await import('../redis/cluster.ts')).createRedisClusterAdapter();
     case 'redis-sentinel':

@@ -10,6 +10,7 @@ import {
 } from '../conditions.ts';
 import { groupPortSocketsByPeer } from '../connections/peer-connections.ts';
 import type { PeerConnectionHistory, QuorumEvaluationInput } from '../input.ts';
+import { resolveLaggingVoters } from './lagging-voters.ts';
 import { getFreshServerStatus } from './server-faults.ts';
 
 /**
@@ -32,8 +33,8 @@ export function listPeerFaultTrackingKeys(observation: Observation): TrackedCond
 }
 
 /**
- * Finds the peers whose sidecars report a server fault, such as a hang. These peers do not count
- * toward the quorum.
+ * Finds the peers whose sidecars report a server fault, such as a hang, and those that the local
+ * server reports as lagging. These peers do not count toward the quorum.
  *
  * A peer's `inQuorum` field is ignored, because two sidecars could otherwise keep each other's pods
  * unready forever.
@@ -50,6 +51,9 @@ export function findFaultyPeers(
   const { quorum } = settings.profile;
   const faults = new Map(listReportedFaults(observation));
   const faulty = new Map<Address, 'syncing' | 'not-serving'>();
+  const lagging = getFreshServerStatus(observation)?.status.laggingVoters ?? [];
+  for (const address of resolveLaggingVoters(lagging, { observation, members }))
+    faulty.set(address, 'syncing');
   if (faults.size === 0 || !('port' in quorum) || !needsMajority(quorum)) return faulty;
   // A peer can vote even if it does not serve clients. Incoming data proves that the peer votes if:
   // - only synced followers answer heartbeats (quorum rule `hub`), or
@@ -61,6 +65,9 @@ export function findFaultyPeers(
     const fault = faults.get(name);
     if (fault === undefined || !hasConditionLasted(tracker, `peer-fault ${name}`, MIN_FAULT_MS))
       continue;
+    // With the rule `star`, a peer only repeats the leader's report that it is syncing. If the leader
+    // believed the peer in turn, the fault would never end.
+    if (fault === 'syncing' && quorum.kind === 'star') continue;
     const maySend = addresses
       .flatMap((address) => rowsByPeer.get(address) ?? [])
       .some((row) =>

@@ -5,6 +5,7 @@ import type { ServerFault } from '../../model/vocabulary.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import { doesLeaderServeClients, findMemberByAddress } from '../members/resolve-members.ts';
 import type { ListenerState, RoleAndQuorumMembership } from './in-quorum.ts';
+import { isSyncingAccordingToLeader } from './lagging-voters.ts';
 
 const STATUS_VALID_MS = 10_000;
 /**
@@ -67,16 +68,24 @@ export function isLeaderByServerStatus({
  * parsed is not a fault by itself.
  */
 export function detectServerFault(
-  { observation, settings, history }: QuorumEvaluationInput,
+  input: QuorumEvaluationInput,
   result: RoleAndQuorumMembership,
   servingPorts: ListenerState,
 ): ServerFault | null {
+  const { observation, settings, history } = input;
   if (result.role === 'absent') return 'not-running';
   if (servingPorts === 'closed') return 'port-closed';
   const server = getFreshServerStatus(observation);
   const state = server?.status.state;
   if (state === 'unresponsive' && (server?.consecutive ?? 0) >= MIN_TIMEOUTS) return 'hung';
   if (history.isServerHung && result.inQuorum.kind === 'out') return 'hung';
+  if (
+    settings.profile.quorum.kind === 'star' &&
+    result.inQuorum.kind === 'in' &&
+    isLeaderByServerStatus(input) !== true &&
+    isSyncingAccordingToLeader(input)
+  )
+    return 'syncing';
   if (state === 'serving')
     return (server?.stalledMs ?? 0) >= COMMIT_STALL_MS ? 'commits-stalled' : null;
   if (

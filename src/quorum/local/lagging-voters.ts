@@ -1,0 +1,38 @@
+/**
+ * In some systems only the leader knows which voters are still catching up. Its sidecar gives those
+ * peers the status `syncing`, and their own sidecars read that status from the leader's report.
+ */
+import { getFirstDnsLabel } from '../../model/member-names.ts';
+import type { Address } from '../../model/socket.ts';
+import type { QuorumEvaluationInput } from '../input.ts';
+
+/** Returns the addresses of the given hosts, which the local server reports as lagging. */
+export function resolveLaggingVoters(
+  hosts: readonly string[],
+  { observation, members }: Pick<QuorumEvaluationInput, 'observation' | 'members'>,
+): Address[] {
+  return hosts.flatMap((host) => {
+    const resolved = observation.names.get(host)?.addresses ?? [];
+    // The CLI cannot resolve the cluster's DNS names, so a host also matches by its pod name.
+    const samePod = members.filter(({ name }) => getFirstDnsLabel(name) === getFirstDnsLabel(host));
+    const byName = samePod.length === 1 ? samePod.flatMap(({ addresses }) => addresses) : [];
+    return [host, ...resolved, ...byName];
+  });
+}
+
+/** Returns true if the sidecar of the leader reports that the local member is still syncing. */
+export function isSyncingAccordingToLeader({
+  observation,
+  sockets,
+}: QuorumEvaluationInput): boolean {
+  return [...(observation.asked.peers?.answer.answers.values() ?? [])].some(
+    (response) =>
+      response.kind === 'answered' &&
+      response.report.schema === 'same' &&
+      response.report.leads === true &&
+      response.report.peers.entries.some(
+        ({ status, addresses }) =>
+          status === 'syncing' && addresses.some((one) => sockets.podAddresses.includes(one)),
+      ),
+  );
+}
