@@ -311,19 +311,25 @@ test('a leftover election link does not count while other peers are being dialed
 test('a follower that fetches stays ready while a connection attempt from the election is pending', () => {
   const pending = (peer: string): Socket =>
     row(`${POD}:45000`, `${peer}:9093`, undefined, { state: 'syn_sent', retransmits: 3 });
-  function listReadiness(attempts: readonly Socket[], lastHeardMs: number): boolean[] {
+  function listReadiness(
+    attempts: readonly Socket[],
+    lastHeardMs: number,
+    inboundIdleMs: number,
+  ): boolean[] {
     const scans = startScans({ profile: kafkaKraft, settleMs: 0 });
     const rows = [...listening(kafkaKraft), ...bothWays(SECOND, 9093)];
-    const open = withVitals(buildTable(rows, 4096, kafkaKraft), () => ({ lastHeardMs }));
+    const open = withVitals(buildTable(rows, 4096, kafkaKraft), ({ local }) => ({
+      lastHeardMs: local.port === 9093 ? inboundIdleMs : lastHeardMs,
+    }));
     const table = { ...open, connections: [...open.connections, ...attempts] };
     return Array.from({ length: 20 }, (_, second) => scans.scan(second * 1_000, table).ready);
   }
   // A survivor dials only the old leader, but the old leader has dialed both other members.
   for (const attempts of [[pending(FIRST)], [pending(FIRST), pending(SECOND)]])
-    assert.ok(listReadiness(attempts, 300).slice(2).every(Boolean));
+    assert.ok(listReadiness(attempts, 300, 4_000).slice(2).every(Boolean));
   assert.ok(
-    !listReadiness([pending(FIRST)], 1_500)
-      .slice(2)
+    !listReadiness([pending(FIRST)], 1_500, 30_000)
+      .slice(12)
       .some(Boolean),
   );
 });

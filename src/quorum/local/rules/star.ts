@@ -121,6 +121,13 @@ function appearsToLead(
   { withLeader, withFollowers, unansweredPeers }: LeaderFollowerLinks,
 ): boolean {
   if (isLocalMemberObserver(members)) return false;
+  // The connections that an election leaves behind count as active for a while. A member that
+  // fetches, and from which no peer fetches, is a follower regardless of those connections.
+  const onlyFetches =
+    rule.dials === 'followers' &&
+    withLeader.some(hasJustReceivedData) &&
+    !withFollowers.some(hasJustReceivedData);
+  if (onlyFetches) return false;
   // Non-voting nodes also replicate from the leader. Their connections therefore identify the local
   // server as the leader even if it has lost all voting followers.
   const servesNonVoters =
