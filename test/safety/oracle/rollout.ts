@@ -31,8 +31,7 @@ export function judgeEviction(world: World, circumstances: EvictionCircumstances
   if (isRacingWithoutPatch) return excuseAs('concurrent-rollouts-without-patch');
   // The pod list shows a replaced pod at once, so only the latest loss of a pod can be a surprise.
   const isLossRecent = world.members.some(({ podGoneMs }) => world.nowMs - podGoneMs <= TICK_MS);
-  if (isSpreading && !hasHiddenLaggard(world) && !(isLossRecent && isFaultRecent(world)))
-    return rejectAs('revision-spread');
+  if (isSpreading && !(isLossRecent && isFaultRecent(world))) return rejectAs('revision-spread');
   if (isFaultRecent(world)) return excuseAs('fault-just-before-stop');
   if (world.system.statusPort === null && isHarmlessOnceSynced(world, member, leaving))
     return excuseAs('syncing-without-status');
@@ -46,14 +45,6 @@ export function judgeEviction(world: World, circumstances: EvictionCircumstances
 
 function isFaultRecent(world: World): boolean {
   return world.nowMs < world.faultHiddenUntilMs + EVIDENCE_AGE_MS;
-}
-
-/** Returns true if a member is catching up and has no status request that could show it. */
-function hasHiddenLaggard(world: World): boolean {
-  return (
-    world.system.name === 'kafka-kraft' &&
-    world.members.some(({ server }) => server?.session && server.syncLeftMs > 0)
-  );
 }
 
 function isFirewall({ kind }: Fault): boolean {
@@ -95,5 +86,5 @@ export function judgeSuccess(world: World, selected: readonly Member[]): Verdict
   const out = selected.filter((member) => !working.includes(member));
   if (out.length === 0) return CORRECT;
   if (isFaultRecent(world)) return excuseAs('fault-just-before-stop');
-  return hasHiddenLaggard(world) ? excuseAs('syncing-without-status') : rejectAs('false-success');
+  return rejectAs('false-success');
 }

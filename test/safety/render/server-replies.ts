@@ -8,17 +8,20 @@ import {
   listSessionMembers,
   speaksProtocol,
 } from '../world/reach.ts';
+import type { ControllerReplies } from './kafka-wire.ts';
 import { listListeners } from './sockets.ts';
 
 export type ServerReplies =
   | { readonly protocol: 'refused' | 'silent' }
   | { readonly protocol: 'zookeeper'; readonly srvr: string; readonly configNode: string }
+  | ControllerReplies
   /** The response bodies by path. */
   | { readonly protocol: 'http'; readonly bodies: Readonly<Record<string, string>> }
   /** The replies by command. */
   | { readonly protocol: 'redis'; readonly replies: Readonly<Record<string, string>> };
 
 export function getStatusPort({ system, ports }: World, { server }: Member): number | null {
+  if (system.statusPort === 'peer') return system.peerPort + (server?.ports ?? ports).peerOffset;
   return system.statusPort === 'client' ? (server?.ports ?? ports).client : system.statusPort;
 }
 
@@ -30,6 +33,8 @@ export function describeServer(world: World, member: Member, port: number | null
   switch (world.system.name) {
     case 'etcd':
       return describeEtcd(world, member);
+    case 'kafka-kraft':
+      return describeKafka(world, member);
     case 'redis-cluster':
       return describeRedis(world, member);
     case 'nifi': {
@@ -87,6 +92,22 @@ export function formatServerLines(world: World, list: VoterList, { peerOffset }:
 
 export function listMembersOf({ members }: World, { voters, observers }: VoterList): Member[] {
   return members.filter(({ id }) => voters.includes(id) || observers.includes(id));
+}
+
+/** A controller names its leader even while it catches up. Only the leader knows who is behind. */
+function describeKafka(world: World, member: Member): ServerReplies {
+  const { leader } = world;
+  const inSession = listSessionMembers(world);
+  const voters = (leader?.server?.revision.list.voters ?? []).map((id) => ({
+    id,
+    isCaughtUp: inSession.some((one) => one.id === id && isSynced(one)),
+  }));
+  return {
+    protocol: 'kafka',
+    hosts: world.members.map(({ host }) => host),
+    leaderId: leader !== null && inSession.includes(member) ? leader.id : -1,
+    voters: member === leader ? voters : null,
+  };
 }
 
 function describeEtcd(world: World, member: Member): ServerReplies {

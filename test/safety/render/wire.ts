@@ -1,4 +1,5 @@
 /** Encodes a server's replies in its protocol, so that the product's own clients parse them. */
+import { encodeControllerResponse } from './kafka-wire.ts';
 import type { ServerReplies } from './server-replies.ts';
 
 export interface WireResponse {
@@ -16,6 +17,8 @@ export function encodeResponse(replies: ServerReplies, request: Buffer): WireRes
       return text.startsWith('srvr')
         ? { bytes: Buffer.from(replies.srvr), closesConnection: true }
         : { bytes: encodeZooKeeperReply(replies.configNode, request), closesConnection: false };
+    case 'kafka':
+      return { bytes: encodeControllerResponse(replies, request), closesConnection: false };
     case 'http': {
       const [, path] = /^(?:GET|POST) ([^ ?]+)/.exec(text) ?? [];
       if (path === undefined) return null;

@@ -24,7 +24,7 @@ export interface System {
   readonly peerPort: number;
   readonly electionPort: number | null;
   /** The port that answers status requests, or null if the system has no such request. */
-  readonly statusPort: 'client' | number | null;
+  readonly statusPort: 'client' | 'peer' | number | null;
 }
 
 const COMMON = { connectionsPerDial: 1, electionPort: null, statusPort: 'client' } as const;
@@ -48,7 +48,7 @@ export const SYSTEMS: Readonly<Record<SystemName, System>> = {
     dials: 'followers',
     clientPort: 9092,
     peerPort: 9093,
-    statusPort: null,
+    statusPort: 'peer',
   },
   'clickhouse-keeper': {
     ...COMMON,
