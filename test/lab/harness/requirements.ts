@@ -70,6 +70,7 @@ export const NEEDS = {
   etcdTls: [root, namespaces, iptables, setpriv, etcd, etcdctl, openssl, agent],
   newestEtcd: [root, namespaces, iptables, setpriv, go, etcdctl, agent],
   jvm: [root, namespaces, iptables, setpriv, java, maven, agent],
+  jvmTls: [root, namespaces, iptables, setpriv, java, maven, openssl, agent],
   hazelcast: [root, namespaces, iptables, setpriv, java, maven, curl, agent],
   nifi: [root, namespaces, iptables, setpriv, java, javac, maven, curl, agent],
   elasticsearch: [root, namespaces, iptables, setpriv, java, javac, maven, curl, agent],

@@ -1,27 +1,63 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../../../support/programs.ts';
 import { fetchPinnedJars } from '../../harness/jars.ts';
 import { type RunningProcess, start, UIDS } from '../../harness/processes.ts';
 import { type Place, runInPod, type System } from '../../harness/system.ts';
+import { getWorkspace } from '../../harness/workspace.ts';
 
 const VERSION = '4.4.0';
 /** An arbitrary UUID that all nodes share. */
 const CLUSTER_ID = 'cXVvcnVtLXByb2JlLWxhYg';
 const HEAP = ['-Xms48m', '-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
 
-/** Three controllers, which can also be brokers. */
-export async function fetchKafka(roles: 'controller' | 'broker,controller'): Promise<System> {
+export interface TlsFiles {
+  /** Distinguishes the ensembles of one test run. */
+  readonly label: string;
+  readonly certificate: string;
+  /** The key, followed by the certificate. */
+  readonly keyStore: string;
+  /** The value for the probe's `--server-client-config`. */
+  readonly clientConfig: string;
+}
+
+/** Creates one self-signed certificate that all servers and probes present and trust. */
+export async function createTlsFiles(label: string): Promise<TlsFiles> {
+  const directory = join(getWorkspace().directory, `${label}-tls`);
+  await mkdir(directory);
+  const key = join(directory, 'kafka.key');
+  const certificate = join(directory, 'kafka.crt');
+  const keyStore = join(directory, 'kafka.pem');
+  const clientConfig = join(directory, 'server.yaml');
+  await run('openssl', [
+    ...['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'],
+    ...['-keyout', key, '-out', certificate],
+    ...['-subj', '/CN=kafka', '-addext', 'subjectAltName=DNS:kafka'],
+  ]);
+  await writeFile(keyStore, Buffer.concat([await readFile(key), await readFile(certificate)]));
+  await writeFile(
+    clientConfig,
+    'tls_config: {ca_file: kafka.crt, cert_file: kafka.crt, key_file: kafka.key, server_name: kafka}\n',
+  );
+  await run('chmod', ['-R', 'a+rX', directory]);
+  return { label, certificate, keyStore, clientConfig };
+}
+
+/** Three controllers, which can also be brokers. With `tls`, the controllers require mutual TLS. */
+export async function fetchKafka(
+  roles: 'controller' | 'broker,controller',
+  tls: TlsFiles | null = null,
+): Promise<System> {
   const classPath = (await fetchPinnedJars('kafka', VERSION)).join(':');
   const label = roles === 'controller' ? 'kafka-controllers' : 'kafka-combined';
   return {
     profile: 'kafka-kraft',
-    label,
+    label: tls?.label ?? label,
     size: 3,
     observers: [],
     pollIntervalMs: 500,
     async prepare(place) {
-      await writeFile(join(place.directory, 'server.properties'), renderConfig(place, roles));
+      await writeFile(join(place.directory, 'server.properties'), renderConfig(place, roles, tls));
       const format = ['kafka.tools.StorageTool', 'format', '--cluster-id', CLUSTER_ID];
       await run('java', [
         '-Xmx128m',
@@ -70,7 +106,11 @@ function startKafka({ directory, pod }: Place, classPath: string): RunningProces
   });
 }
 
-function renderConfig({ directory, pod, fabric }: Place, roles: string): string {
+function renderConfig(
+  { directory, pod, fabric }: Place,
+  roles: string,
+  tls: TlsFiles | null,
+): string {
   const combined = roles !== 'controller';
   const voters = fabric.pods.map(({ index, address }) => `${index + 1}@${address}:9093`).join(',');
   const lines = [
@@ -79,12 +119,27 @@ function renderConfig({ directory, pod, fabric }: Place, roles: string): string 
     `controller.quorum.voters=${voters}`,
     'controller.listener.names=CONTROLLER',
     `listeners=${combined ? 'PLAINTEXT://:9092,' : ''}CONTROLLER://:9093`,
-    ...(combined ? [`advertised.listeners=PLAINTEXT://${pod.address}:9092`] : []),
-    'listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT',
+    `advertised.listeners=${combined ? `PLAINTEXT://${pod.address}:9092,` : ''}CONTROLLER://${pod.address}:9093`,
+    `listener.security.protocol.map=CONTROLLER:${tls === null ? 'PLAINTEXT' : 'SSL'},PLAINTEXT:PLAINTEXT`,
+    ...(tls === null ? [] : listTlsSettings(tls)),
+    // A fetch must finish within the request timeout of 2 s, even on a throttled link.
+    'controller.quorum.fetch.max.bytes=65536',
     `log.dirs=${join(directory, 'data')}`,
     'offsets.topic.replication.factor=3',
     // The default of 128 MiB would be most of the heap.
     'log.cleaner.dedupe.buffer.size=4194304',
   ];
   return `${lines.join('\n')}\n`;
+}
+
+function listTlsSettings({ certificate, keyStore }: TlsFiles): string[] {
+  return [
+    'ssl.client.auth=required',
+    'ssl.keystore.type=PEM',
+    `ssl.keystore.location=${keyStore}`,
+    'ssl.truststore.type=PEM',
+    `ssl.truststore.location=${certificate}`,
+    // The shared certificate does not name the pods' addresses.
+    'ssl.endpoint.identification.algorithm=',
+  ];
 }
