@@ -49,9 +49,14 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
     if (scan.at !== null || scan.error !== null) firstReportMs ??= clock();
   };
   let quorumSeenMs = clock();
+  let respondingPeers = 0;
   dependencies.onReport((report) => {
     noteFirstScan(report);
-    if (showsQuorum(report)) quorumSeenMs = clock();
+    const responses = [...(asked().peers?.answer.answers.values() ?? [])];
+    const responding = responses.filter(({ kind }) => kind === 'answered').length;
+    // The peers may have had a quorum while this sidecar could not reach them.
+    if (showsQuorum(report) || responding > respondingPeers) quorumSeenMs = clock();
+    respondingPeers = responding;
     listStopping(report.stopping?.state === 'held');
   });
 

@@ -67,7 +67,7 @@ const RESPONSE_VALID_MS = 3_000;
 
 /**
  * Decides whether a peer is reachable over the network. A peer is unreachable only after repeated
- * TCP retransmissions, or if its sidecar used to respond and has now timed out twice. The lack of a
+ * TCP retransmissions, or if its sidecar has timed out twice although it used to respond or another one does. The lack of a
  * connection is not enough, and neither is one stalled connection while another receives data from
  * the peer.
  */
@@ -85,7 +85,12 @@ export function evaluateReachability(
   const answer = asked?.answer.answers.get(name)?.kind;
   if (answer === 'answered' || answer === 'not-understood') return 'answered';
   if (rows.some((row) => detectTcpStall(row) === 'retransmission')) return 'data-unanswered';
-  if (asked === null || memory === undefined || memory.lastAnswerMs === null) return 'unknown';
+  if (asked === null || memory === undefined) return 'unknown';
+  if (memory.lastAnswerMs === null) {
+    // If another sidecar responds, no NetworkPolicy blocks the sidecars' port in general.
+    const isPortOpen = [...asked.answer.answers.values()].some(({ kind }) => kind === 'answered');
+    return isPortOpen && memory.timeouts >= MIN_TIMEOUTS ? 'probe-unanswered' : 'unknown';
+  }
   // Only timeouts indicate that the peer is unreachable. Other errors, such as a request that the
   // local sidecar failed to send, leave the result unknown.
   if (answer !== 'timeout' && answer !== 'not-asked') return 'unknown';

@@ -66,7 +66,8 @@ export function assessStop(
   { ahead = [], acceptedRisks = [] }: StopCircumstances = {},
 ): StopAssessment {
   const { rule, members, voterList } = facts;
-  const stopRisk = members.find((member) => member.name === name)?.stopRisk ?? null;
+  const self = members.find((member) => member.name === name);
+  const stopRisk = self?.stopRisk ?? null;
   if (stopRisk !== null) return { kind: 'wait', reason: stopRisk };
   const remaining = members.filter((one) => one.name !== name && !ahead.includes(one.name));
   const confirmed = remaining.filter(({ vote }) => vote === 'confirmed');
@@ -75,7 +76,9 @@ export function assessStop(
   // copies of one shard, and neither server's status shows the other stop in time.
   if (ahead.length > 0 && (!needsMajority(rule) || holdsShards(rule)))
     return { kind: 'wait', reason: 'the members of this system must stop one at a time' };
-  if (!needsMajority(rule)) return assessByAllMembers(stop);
+  // A server that does not serve may be unable to tell whether it holds the last copy of its shard.
+  if (!needsMajority(rule) || (holdsShards(rule) && self?.vote === 'guessed'))
+    return assessByAllMembers(stop);
   // The server notices a failing copy of its shard later than the connections and sidecars show it.
   const doubtful = holdsShards(rule) ? remaining.filter(({ vote }) => vote === 'guessed') : [];
   if (doubtful.length > 0) {

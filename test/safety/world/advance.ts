@@ -1,6 +1,9 @@
 /** Lets time pass: servers lose and elect leaders, rejoin, sync and fail over. */
 import {
+  type Fault,
   getVoterList,
+  HANG_HIDDEN_MS,
+  hasFault,
   type Member,
   PEER_TIMEOUT_MS,
   recordEvent,
@@ -25,9 +28,7 @@ import {
 
 export function advanceOneTick(world: World): void {
   world.nowMs += TICK_MS;
-  for (const { kind, member, untilMs } of world.faults) {
-    if (untilMs <= world.nowMs) recordEvent(world, `${kind} of ${member.name} ends`);
-  }
+  for (const fault of world.faults) if (fault.untilMs <= world.nowMs) endFault(world, fault);
   world.faults = world.faults.filter(({ untilMs }) => untilMs > world.nowMs);
   advancePods(world);
   if (world.system.agreement === 'leader') advanceLeadership(world);
@@ -36,6 +37,17 @@ export function advanceOneTick(world: World): void {
   for (const { server } of listWorking(world)) {
     if (server !== null) world.joinedRevisions.add(server.revision.name);
   }
+}
+
+function endFault(world: World, { kind, member }: Fault): void {
+  recordEvent(world, `${kind} of ${member.name} ends`);
+  if (kind !== 'partition') return;
+  // The peers can observe a hang only after the partition. Without a quorum, the member's return
+  // can also make its stop harmful.
+  const isHung = hasFault(world, 'hang', member);
+  if (!isHung && listWorking(world).length > 0) return;
+  const untilMs = world.nowMs + (isHung ? HANG_HIDDEN_MS : 0);
+  world.faultHiddenUntilMs = Math.max(world.faultHiddenUntilMs, untilMs);
 }
 
 /** Ends the sessions that are closed or have timed out. A leader without a quorum steps down. */

@@ -1,6 +1,6 @@
 /** Generates faults and applies them to the world. */
 import { dropBrokenSessions } from './advance.ts';
-import { type FaultKind, type Member, recordEvent, type World } from './model.ts';
+import { type FaultKind, HANG_HIDDEN_MS, type Member, recordEvent, type World } from './model.ts';
 import { removePod, stopServer } from './pods.ts';
 
 export interface PlannedFault {
@@ -22,7 +22,7 @@ const HIDDEN_FOR_MS: Readonly<Record<FaultKind, number>> = {
   'pod-lost': 0,
   'status-silent': 0,
   partition: 4_000,
-  hang: 12_000,
+  hang: HANG_HIDDEN_MS,
   'election-listener-closed': 3_000,
   'election-port-dropped': 3_000,
   'election-port-rejected': 3_000,

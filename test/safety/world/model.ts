@@ -5,6 +5,8 @@ import type { System } from './systems.ts';
 export const TICK_MS = 1_000;
 /** A server gives up on a peer that has been silent for this long. */
 export const PEER_TIMEOUT_MS = 10_000;
+/** A hang must outlast a garbage collection pause before it counts as evidence. */
+export const HANG_HIDDEN_MS = 12_000;
 export const SET_NAME = 'db';
 export const NAMESPACE = 'data';
 

@@ -87,7 +87,9 @@ function evaluateCustomQuorum(
   verifier: QuorumVerifier,
   votes: number,
 ): QuorumMembership {
-  if (verifier.kind === 'weights') return evaluateWeightedQuorum(input, verifier);
+  // If all voters are connected, it does not matter which connection has which weight.
+  if (verifier.kind === 'weights')
+    return votes === input.size ? IN_QUORUM : evaluateWeightedQuorum(input, verifier);
   return votes >= 2 ? IN_QUORUM : createUnknownMembership('oracle');
 }
 
