@@ -4,6 +4,7 @@ import {
   type ServerStatus,
 } from '../../model/server-status.ts';
 import { type ServerStatusAdapter, validateReportedMemberList } from '../server/adapter.ts';
+import { toRequestError } from '../server/connection.ts';
 import { extractHost } from '../server/hosts.ts';
 import {
   convertUnexpectedReplyToStatus,
@@ -28,15 +29,19 @@ export function createRedisClusterAdapter(): ServerStatusAdapter {
 }
 
 async function queryCluster(send: RedisCommandSender): Promise<ServerStatus> {
-  const [info, nodeList, replication] = await send([
+  const [info, replication, persistence] = await send([
     ['CLUSTER', 'INFO'],
-    ['CLUSTER', 'NODES'],
     ['INFO', 'replication'],
+    ['INFO', 'persistence'],
   ]);
   if (typeof info !== 'string' || !/^cluster_state:(?:ok|fail)$/m.test(info)) {
     return convertUnexpectedReplyToStatus('CLUSTER INFO', info);
   }
-  const nodes = typeof nodeList === 'string' ? nodeList.split('\n').flatMap(parseNode) : [];
+  // Valkey and Redis 8 answer `CLUSTER INFO` while they load their data, whereas older releases
+  // reply with the error LOADING.
+  if (typeof persistence === 'string' && /^loading:1$/m.test(persistence))
+    return createServerStatus('not-serving', { reason: 'the server is loading its data set' });
+  const nodes = await queryNodes(send);
   const members = validateReportedMemberList(nodes.map(({ member }) => member));
   const slotProblem = describeSlotProblem(info);
   const replicationInfo = typeof replication === 'string' ? replication : '';
@@ -64,6 +69,20 @@ async function queryCluster(send: RedisCommandSender): Promise<ServerStatus> {
   });
 }
 
+/**
+ * Returns the cluster's nodes, or an empty list if the reply exceeds the size limit. The command is
+ * sent separately, because an oversized reply discards all replies of its pipeline.
+ */
+async function queryNodes(send: RedisCommandSender): Promise<readonly ClusterNode[]> {
+  try {
+    const [nodeList] = await send([['CLUSTER', 'NODES']]);
+    return typeof nodeList === 'string' ? nodeList.split('\n').flatMap(parseNode) : [];
+  } catch (error) {
+    if (toRequestError(error).reason === 'too-long') return [];
+    throw error;
+  }
+}
+
 function describeSlotProblem(info: string): string | null {
   const unassigned = SLOT_COUNT - Number(/^cluster_slots_assigned:(\d+)/m.exec(info)?.[1]);
   if (unassigned > 0) return `no master owns ${unassigned} of the ${SLOT_COUNT} hash slots`;
@@ -73,6 +92,7 @@ function describeSlotProblem(info: string): string | null {
 
 /** Returns true for a replica whose master works, but whose replication link is not up. */
 function isCopyingFromMaster(nodes: readonly ClusterNode[], replication: string): boolean {
+  if (replication.includes('master_sync_in_progress:1')) return true;
   const masterId = nodes.find(({ member }) => member.self)?.masterId;
   return (
     replication.includes('master_link_status:down') &&
@@ -86,17 +106,22 @@ function isCopyingFromMaster(nodes: readonly ClusterNode[], replication: string)
  * would not make the shutdown safer.
  */
 function describeStopRisk(nodes: readonly ClusterNode[], replication: string): string | null {
+  // `INFO replication` is checked too, because `CLUSTER NODES` shows a restarted replica as healthy
+  // long before the replica has copied the master's data. The master lists a replica as online once
+  // it has sent the data, but the offset stays 0 until the replica has loaded and acknowledged it.
+  const lacksSyncedReplica =
+    replication.includes('role:master') && !/state=online(?!,offset=0\b)/.test(replication);
   const self = nodes.find(({ member }) => member.self);
-  if (self === undefined) return null;
+  if (self === undefined) {
+    return lacksSyncedReplica
+      ? 'this master has no synced replica, and its list of nodes could not be read'
+      : null;
+  }
   const masterId = self.member.voter ? self.id : self.masterId;
   const shardPeers = nodes.filter(
     (node) =>
       node !== self && masterId !== '-' && (node.id === masterId || node.masterId === masterId),
   );
-  // `INFO replication` is checked too, because `CLUSTER NODES` shows a restarted replica as healthy
-  // long before the replica has copied the master's data.
-  const lacksSyncedReplica =
-    replication.includes('role:master') && !replication.includes('state=online');
   // After a failover, the old master belongs to no shard until it returns as a replica. A master
   // without a replica may then be the node that took over from it.
   const isLastCopy =

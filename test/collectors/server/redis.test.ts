@@ -24,7 +24,7 @@ for (const [authorization, login] of [
     const status = await queryStatus('redis-cluster', port, {
       client: { tls: null, authorization },
     });
-    assert.deepEqual(commands, [login, 'CLUSTER INFO', 'CLUSTER NODES', 'INFO replication']);
+    assert.deepEqual(commands, [login, 'CLUSTER INFO', 'INFO replication', 'INFO persistence']);
     assert.equal(status.state, 'unauthorized');
     assert.doesNotMatch(JSON.stringify(status), /cret/);
   });
@@ -77,6 +77,8 @@ test('a sentinel that can still fail over one of two masters is serving, with a 
 
 for (const [state, mayStop] of [
   ['send_bulk', false],
+  ['online,offset=0,lag=3', false],
+  ['online,offset=14,lag=0', true],
   ['online', true],
 ] as const) {
   test(`a master whose only replica is in state ${state} ${mayStop ? 'may' : 'must not'} stop`, async (t) => {
@@ -115,5 +117,36 @@ for (const [situation, other, replica, mayStop] of [
     const { state, stopRisk } = await queryStatus('redis-cluster', port);
     assert.equal(state, 'serving');
     assert.equal(stopRisk === null, mayStop);
+  });
+}
+
+for (const [persistence, replication, state] of [
+  ['loading:1\r\nasync_loading:0', 'role:master', 'not-serving'],
+  ['loading:0', 'role:slave\r\nmaster_sync_in_progress:1', 'not-serving'],
+  ['loading:0\r\nasync_loading:0', 'role:slave\r\nmaster_sync_in_progress:0', 'serving'],
+] as const) {
+  test(`a node with cluster_state:ok and ${JSON.stringify([persistence, replication])} is ${state}`, async (t) => {
+    const replies: Record<string, string> = {
+      'CLUSTER INFO': 'cluster_state:ok\r\n',
+      'INFO persistence': `${persistence}\r\n`,
+      'INFO replication': `${replication}\r\n`,
+    };
+    const port = await serveRedis(t, (command) => replies[command] ?? '-ERR');
+    assert.equal((await queryStatus('redis-cluster', port)).state, state);
+  });
+}
+
+for (const [clusterState, expected] of [
+  ['fail', 'not-serving'],
+  ['ok', 'serving'],
+] as const) {
+  test(`an oversized node list does not hide cluster_state:${clusterState}`, async (t) => {
+    const replies: Record<string, string> = {
+      'CLUSTER INFO': `cluster_state:${clusterState}\r\n`,
+      'CLUSTER NODES': 'a :6379@16379 myself,master - 0 0 1 connected 0\n'.repeat(100),
+    };
+    const port = await serveRedis(t, (command) => replies[command] ?? '-ERR');
+    const { state, members } = await queryStatus('redis-cluster', port, { maxBytes: 1_000 });
+    assert.deepEqual([state, members], [expected, null]);
   });
 }
