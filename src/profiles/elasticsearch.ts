@@ -69,6 +69,14 @@ export const elasticsearch: Profile = {
         state: 'not-serving',
         reason: 'the node has not joined a cluster',
       },
+      // OpenSearch's security plugin rejects all requests until it has loaded its configuration
+      // (`BackendRegistry`). A node that has a cluster manager must stay ready in that state,
+      // because `securityadmin` needs to reach it.
+      {
+        when: { 'state.code': '503', 'state.text': '.*Cluster manager not present.*' },
+        state: 'not-serving',
+        reason: 'the node has not joined a cluster',
+      },
       {
         when: {
           'voting.json.metadata.cluster_coordination.voting_config_exclusions.0.node_id': '.+',

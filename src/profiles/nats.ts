@@ -48,6 +48,13 @@ export const nats: Profile = {
         state: 'not-serving',
         reason: 'JetStream has no metadata leader or is not in sync with it',
       },
+      // A full disk shuts JetStream down while the routes stay connected. A server whose
+      // configuration does not enable JetStream answers `ok` instead (`healthz` in `monitor.go`).
+      {
+        when: { 'health.json.error': 'JetStream not enabled.*' },
+        state: 'not-serving',
+        reason: 'JetStream has shut down, for example because its disk is full',
+      },
     ],
   },
   ready:

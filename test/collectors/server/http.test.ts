@@ -24,6 +24,13 @@ const CASES = [
     'not-serving',
   ],
   ['nats', '/healthz', '503 {"error":"JetStream stream metadata is not current"}', 'unknown'],
+  ['nats', '/healthz', '503 {"error":"JetStream not enabled (10076)"}', 'not-serving'],
+  [
+    'opensearch',
+    '/_cluster/state/master_node',
+    '503 OpenSearch Security not initialized. Cluster manager not present',
+    'not-serving',
+  ],
   ['vault', '/v1/sys/health', '429 {"sealed":false,"standby":true}', 'serving'],
   ['vault', '/v1/sys/health', '501 {"initialized":false}', 'not-serving'],
   ['vault', '/v1/sys/health', '400 Client sent an HTTP request to an HTTPS server.', 'unknown'],
