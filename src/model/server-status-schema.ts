@@ -27,4 +27,5 @@ export const serverStatusSchema = z.strictObject({
     })
     .nullable(),
   members: z.array(memberSchema).max(MAX_SERVER_MEMBERS).nullable(),
+  deniedRequest: printableTextSchema.optional(),
 });

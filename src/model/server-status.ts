@@ -74,6 +74,8 @@ export interface ServerStatus {
   readonly commits: CommitProgress | null;
   /** The complete member list, with at least one voter. */
   readonly members: readonly ServerMember[] | null;
+  /** The path of a request for details that the server denied, although it reported its state. */
+  readonly deniedRequest?: string | undefined;
 }
 
 /**

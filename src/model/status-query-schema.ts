@@ -38,14 +38,48 @@ const port = z
     "The port to query, either as a number or as the role of an entry in the profile's ports list, such as client.",
   );
 
+const path = z
+  .string('must be a URL path, such as /health')
+  .regex(/^\/[!-~]*$/, 'must be a URL path that starts with / and has no spaces');
+
+const conditions = z.record(
+  field,
+  pattern,
+  'must be a mapping whose keys have the form REQUEST.code, REQUEST.text or REQUEST.json.KEY',
+);
+
+const login = z.strictObject(
+  {
+    path,
+    usernameKey: text.describe('The JSON key for the user name in the login request.'),
+    passwordKey: text.describe('The JSON key for the password in the login request.'),
+    tokenKey: text.describe('The JSON key that holds the token in the response.'),
+    deniedText: pattern
+      .optional()
+      .describe(
+        'A regular expression for the whole body of an error response that means a denied request, although its HTTP status is not 401 or 403.',
+      ),
+  },
+  'must be a mapping with the keys path, usernameKey, passwordKey and tokenKey',
+);
+
 const request = z.strictObject(
   {
     name: text.describe(
       'The name of the request. Rules use it to refer to the response, as in health.json.state for a request named health.',
     ),
-    path: z
-      .string('must be a URL path, such as /health')
-      .regex(/^\/[!-~]*$/, 'must be a URL path that starts with / and has no spaces'),
+    path,
+    replacement: z
+      .strictObject({ onWarning: text, path }, 'must be a mapping with the keys onWarning and path')
+      .optional()
+      .describe(
+        'The path to use after a response had a Warning header that contains the text onWarning. It avoids a parameter that only some releases deprecate.',
+      ),
+    when: conditions
+      .optional()
+      .describe(
+        'The request is sent only if the responses to earlier requests match these regular expressions. The first request is always sent.',
+      ),
     body: text.optional().describe('A JSON body. If it is set, the method is POST instead of GET.'),
     intervalMs: z
       .int('must be a whole number of milliseconds')
@@ -60,12 +94,7 @@ const request = z.strictObject(
 
 const rule = z.strictObject(
   {
-    when: z
-      .record(
-        field,
-        pattern,
-        'must be a mapping whose keys have the form REQUEST.code, REQUEST.text or REQUEST.json.KEY',
-      )
+    when: conditions
       .describe(
         'Maps response fields, such as health.code, to regular expressions. The rule applies if each expression matches the whole value of its field.',
       ),
@@ -127,6 +156,11 @@ const httpQuery = z.strictObject({
     .min(1, 'must contain at least one rule')
     .describe(
       'The rules that derive the server status from the responses. Each of state, role, warning and stopRisk comes from the first matching rule that sets it.',
+    ),
+  login: login
+    .optional()
+    .describe(
+      'The request that exchanges the user name and password of basic_auth for a token. It is sent if the server denies an optional request.',
     ),
   clusterId: field.optional().describe("The field that holds the cluster's ID."),
   leader: field.optional().describe("The field that holds the leader's URL or HOST:PORT."),

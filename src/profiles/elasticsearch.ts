@@ -8,6 +8,13 @@ import {
 } from './system.ts';
 
 /**
+ * Elasticsearch 9.2 and later always read the local cluster state, and log a deprecation for the
+ * `local` parameter (`RestUtils.consumeDeprecatedLocalParameter`). Older releases and OpenSearch
+ * need the parameter, so it is dropped only after the server has sent this warning.
+ */
+const onWarning = '[?local] query parameter to this API has no effect';
+
+/**
  * An Elasticsearch node opens 13 connections to every other node: 2 for recovery, 3 for bulk
  * requests, 6 for regular requests, 1 for the cluster state and 1 for pings. Depending on its roles
  * and settings it opens fewer, but at least 3, and it closes them together (`TransportSettings`,
@@ -44,12 +51,13 @@ export const elasticsearch: Profile = {
     // The status requests use `local=true` to read the node's own copy of the cluster state. They
     // avoid /_cluster/health, which hangs if no master is elected.
     requests: [
-      { name: 'state', path: '/_cluster/state/master_node?local=true' },
-      { name: 'master', path: '/_cat/master?local=true&format=json&h=ip' },
+      { name: 'state', path: '/_cluster/state/master_node?local=true', replacement: { onWarning, path: '/_cluster/state/master_node' } },
+      { name: 'master', path: '/_cat/master?local=true&format=json&h=ip', replacement: { onWarning, path: '/_cat/master?format=json&h=ip' } },
       // The pattern *,-* selects no index, which keeps the request cheap in a large cluster.
       {
         name: 'voting',
         path: '/_cluster/state/metadata/*,-*?local=true&filter_path=metadata.cluster_coordination',
+        replacement: { onWarning, path: '/_cluster/state/metadata/*,-*?filter_path=metadata.cluster_coordination' },
         intervalMs: 30_000,
       },
     ],

@@ -7,6 +7,9 @@ import {
   HOST_PATTERN,
 } from './system.ts';
 
+const NOSPACE_WARNING =
+  'the database has reached its quota (alarm NOSPACE), so the server rejects writes';
+
 /**
  * An etcd member dials every other member for two streams, on which it receives messages
  * (`startPeer` and `streamReader` in `rafthttp`). A stream times out after 5 s (`ConnReadTimeout`),
@@ -43,7 +46,24 @@ export const etcd: Profile = {
       { name: 'health', path: '/health?exclude=NOSPACE' },
       { name: 'status', path: '/v3/maintenance/status', body: '{}' },
       { name: 'members', path: '/v3/cluster/member/list', body: '{}', intervalMs: 5_000 },
+      // If the status request is denied, the health endpoint still names the alarm without a login.
+      {
+        name: 'alarms',
+        path: '/health?serializable=true',
+        when: { 'status.code': '400|401|403' },
+        intervalMs: 10_000,
+      },
     ],
+    // With authentication enabled, current releases require a token for the status and the member
+    // list. They report several kinds of denial with HTTP status 400 (`rpctypes/error.go`).
+    login: {
+      path: '/v3/auth/authenticate',
+      usernameKey: 'name',
+      passwordKey: 'password',
+      tokenKey: 'token',
+      deniedText:
+        '.*(user name is empty|revision of auth store is old|invalid auth token|permission denied|CommonName of client).*',
+    },
     rules: [
       { when: { 'health.json.health': 'true' }, state: 'serving' },
       {
@@ -58,8 +78,9 @@ export const etcd: Profile = {
       },
       {
         when: { 'status.json.errors': '.*NOSPACE.*' },
-        warning: 'the database has reached its quota (alarm NOSPACE), so the server rejects writes',
+        warning: NOSPACE_WARNING,
       },
+      { when: { 'alarms.json.reason': 'ALARM NOSPACE' }, warning: NOSPACE_WARNING },
       { when: { 'status.json.isLearner': 'true' }, role: 'observer' },
     ],
     clusterId: 'status.json.header.cluster_id',

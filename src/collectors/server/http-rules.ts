@@ -90,7 +90,8 @@ function readMembers(
   return entries.every(({ member }) => member.self || member.hosts.length > 0) ? entries : [];
 }
 
-function matchesAll(root: unknown, patterns: Readonly<Record<string, string>>): boolean {
+/** Returns true if each regular expression matches the whole value at its path in `root`. */
+export function matchesAll(root: unknown, patterns: Readonly<Record<string, string>>): boolean {
   return Object.entries(patterns).every(([path, pattern]) =>
     new RegExp(`^(?:${pattern})$`, 's').test(readText(root, path).slice(0, MAX_MATCHED_LENGTH)),
   );

@@ -3,6 +3,7 @@ import type { HttpStatusQuery } from '../../model/profile.ts';
 import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
 import { http } from '../../util/node-http.ts';
 import { createBoundedBuffer, parseBoundedJson } from '../bounded.ts';
+import { getField } from '../json-fields.ts';
 import type { ServerStatusAdapter } from './adapter.ts';
 import {
   convertErrorToServerStatus,
@@ -13,9 +14,10 @@ import {
   type ServerTarget,
   startRequestTimeout,
 } from './connection.ts';
-import { deriveStatusFromHttpResponses, type HttpResponse } from './http-rules.ts';
+import { deriveStatusFromHttpResponses, type HttpResponse, matchesAll } from './http-rules.ts';
 
 type StatusRequest = HttpStatusQuery['requests'][number];
+type Login = NonNullable<HttpStatusQuery['login']>;
 
 const MAX_JSON_VALUES = 32_768;
 /**
@@ -31,6 +33,11 @@ interface Session {
   readonly target: ServerTarget;
   readonly agent: Agent;
   readonly cache: Map<string, { readonly response: HttpResponse; readonly expiresAtMs: number }>;
+  readonly login: Login | undefined;
+  /** The names of the requests whose original path the server has reported as deprecated. */
+  readonly deprecatedRequests: Set<string>;
+  /** The token from the latest login. It replaces the configured Authorization header. */
+  token: string | null;
 }
 
 /**
@@ -47,7 +54,7 @@ export function createHttpAdapter(
     const [first, ...optional] = query.requests;
     if (first === undefined) return createServerStatus('unknown');
     const response = await sendRequest(current, first);
-    if (isDenied(response)) {
+    if (isDenied(response, query.login)) {
       const reason = `the server denied the request with HTTP status ${response.code}`;
       return createServerStatus('unauthorized', { reason });
     }
@@ -56,40 +63,84 @@ export function createHttpAdapter(
     // skipped, because they can hang while the cluster has no leader.
     const early = deriveStatusFromHttpResponses(query, responses, response.code);
     if (early.state === 'not-serving') return early;
+    let deniedPath: string | undefined;
     for (const request of optional) {
+      if (!matchesAll(responses, request.when ?? {})) continue;
       const details = await sendCachedRequest(current, request, clock()).catch(() => null);
       if (details === null) break;
       responses[request.name] = details;
+      if (isDenied(details, query.login)) deniedPath ??= request.path;
     }
-    return deriveStatusFromHttpResponses(query, responses, response.code);
+    const status = deriveStatusFromHttpResponses(query, responses, response.code);
+    // A denial is reported only if the profile defines a login. The other profiles expect their
+    // optional requests to be denied unless the user has chosen to provide a privileged token.
+    return query.login === undefined || deniedPath === undefined
+      ? status
+      : { ...status, deniedRequest: deniedPath };
   }
 
   return {
     async query(target) {
       if (session === null || !isSameServerTarget(session.target, target)) {
         session?.agent.destroy();
-        session = openSession(target);
+        session = openSession(target, query.login);
       }
       return { status: await queryStatus(session).catch(convertErrorToServerStatus), srvr: null };
     },
     invalidate() {
       for (const [name, { response }] of session?.cache ?? []) {
-        if (!isDenied(response)) session?.cache.delete(name);
+        if (!isDenied(response, query.login)) session?.cache.delete(name);
       }
     },
     close: () => session?.agent.destroy(),
   };
 }
 
-function openSession(target: ServerTarget): Session {
+function openSession(target: ServerTarget, login: Login | undefined): Session {
   const agent = Object.assign(new http.Agent({ keepAlive: true }), {
     createConnection: () => openSocket(target),
   });
-  return { target, agent, cache: new Map() };
+  return { target, agent, cache: new Map(), login, deprecatedRequests: new Set(), token: null };
 }
 
-function isDenied({ code }: HttpResponse): boolean {
-  return code === 401 || code === 403;
+function isDenied(response: HttpResponse, login: Login | undefined): boolean {
+  if (response.code === 401 || response.code === 403) return true;
+  const text = login?.deniedText;
+  return response.code >= 400 && text !== undefined && matchesAll(response, { text });
+}
+
+/**
+ * Exchanges the configured user name and password for a token. Returns false if there is no
+ * password or the server rejects it. Throws if the server is temporarily unable to check it, so
+ * that the next poll tries again.
+ */
+async function logIn(session: Session, login: Login): Promise<boolean> {
+  const authorization = session.target.client?.authorization;
+  if (!authorization?.startsWith('Basic ')) return false;
+  const credentials = Buffer.from(authorization.slice('Basic '.length), 'base64').toString();
+  const [username = '', ...rest] = credentials.split(':');
+  const body = JSON.stringify({
+    [login.usernameKey]: username,
+    [login.passwordKey]: rest.join(':'),
+  });
+  session.token = null;
+  const { code, json } = await sendRequest(session, { name: 'login', path: login.path, body }, null);
+  if (code >= 500) throw new RequestError('not-understood', `the login failed with HTTP ${code}`);
+  const token = getField(json, login.tokenKey);
+  if (typeof token !== 'string' || !/^[!-~]{1,8192}$/.test(token)) return false;
+  session.token = token;
+  return true;
+}
+
+/**
+ * Sends a request, and repeats it after a login if the server denies it. The login waits for a
+ * denial because it is expensive for the server, and because a token expires without notice.
+ */
+async function sendRequestWithLogin(session: Session, request: StatusRequest): Promise<HttpResponse> {
+  const { login } = session;
+  const response = await sendRequest(session, request);
+  if (login === undefined || !isDenied(response, login)) return response;
+  return (await logIn(session, login)) ? await sendRequest(session, request) : response;
 }
 
 async function sendCachedRequest(
@@ -99,8 +150,8 @@ async function sendCachedRequest(
 ): Promise<HttpResponse> {
   const cached = session.cache.get(request.name);
   if (cached !== undefined && nowMs < cached.expiresAtMs) return cached.response;
-  const response = await sendRequest(session, request);
-  const intervalMs = isDenied(response) ? DENIED_RETRY_MS : (request.intervalMs ?? 0);
+  const response = await sendRequestWithLogin(session, request);
+  const intervalMs = isDenied(response, session.login) ? DENIED_RETRY_MS : (request.intervalMs ?? 0);
   session.cache.set(request.name, { response, expiresAtMs: nowMs + intervalMs });
   return response;
 }
@@ -110,14 +161,17 @@ async function sendCachedRequest(
  * error, and never follows a redirect.
  */
 function sendRequest(
-  { target, agent }: Session,
-  { path, body }: StatusRequest,
+  { target, agent, token, deprecatedRequests }: Session,
+  { name, path: originalPath, replacement, body }: StatusRequest,
+  authorization = token ?? target.client?.authorization ?? null,
 ): Promise<HttpResponse> {
-  const { host, port, client, timeoutMs, maxBytes } = target;
+  const { host, port, timeoutMs, maxBytes } = target;
+  const path =
+    replacement !== undefined && deprecatedRequests.has(name) ? replacement.path : originalPath;
   return new Promise((resolve, reject) => {
     const headers: Record<string, string> = { accept: 'application/json, */*' };
     if (body !== undefined) headers['content-type'] = 'application/json';
-    if (client?.authorization != null) headers['authorization'] = client.authorization;
+    if (authorization !== null) headers['authorization'] = authorization;
     const method = body === undefined ? 'GET' : 'POST';
     const request = http.request({ host, port, path, method, headers, agent });
     const deadline = startRequestTimeout(timeoutMs, fail);
@@ -133,6 +187,8 @@ function sendRequest(
       fail(new RequestError('not-understood', 'the server sent an unexpected HTTP 1xx response')),
     );
     request.on('response', (response) => {
+      if (replacement !== undefined && response.headers.warning?.includes(replacement.onWarning))
+        deprecatedRequests.add(name);
       const received = createBoundedBuffer(maxBytes);
       response.on('error', fail);
       response.on('data', (chunk: Buffer) => {

@@ -132,12 +132,15 @@ function detectRejectedWork({ observation }: Evaluation): FindingWithoutSeverity
 
 function detectRejectedLogin({ observation }: Evaluation): FindingWithoutSeverity | null {
   const status = getFreshServerStatus(observation)?.status;
-  if (status?.state !== 'unauthorized') return null;
+  if (status === undefined) return null;
+  if (status.state !== 'unauthorized' && status.deniedRequest === undefined) return null;
   return {
     code: 'server-login-rejected',
     certainty: 'confirmed',
     summary:
-      "The server rejects status requests as unauthorized, so quorum-probe checks only the server's connections.",
+      status.deniedRequest === undefined
+        ? "The server rejects status requests as unauthorized, so quorum-probe checks only the server's connections."
+        : `The server denies the request for ${status.deniedRequest}, so quorum-probe may not know the leader or the server's list of voters.`,
     evidence: [formatStatus(status)],
     cause:
       'The credentials are missing, wrong or expired, or they lack the permission to read the status.',
