@@ -44,6 +44,7 @@ export const FINDING_CODES = [
   { code: 'unread-bytes', severity: 'warning' },
   { code: 'client-connection-limit', severity: 'warning' },
   { code: 'server-login-rejected', severity: 'warning' },
+  { code: 'server-status-lost', severity: 'warning' },
   { code: 'srvr-disagrees', severity: 'warning' },
   { code: 'client-port-loopback', severity: 'warning' },
   { code: 'mixed-owners', severity: 'warning' },

@@ -89,6 +89,8 @@ export interface TrackedServerStatus {
   readonly consecutive: number;
   /** How long requests have been waiting without any progress, up to `atMs`. Zero if the server makes progress. */
   readonly stalledMs: number;
+  /** True if the server reported its state in an earlier poll, but not in the latest one. */
+  readonly wasReadable?: boolean | undefined;
 }
 
 /** Creates a status in which every field that `fields` omits is null. */
@@ -133,9 +135,13 @@ export function recordServerStatus(
   status: ServerStatus,
   atMs: number,
 ): TrackedServerStatus {
+  const wasReadable =
+    previous !== null && (previous.wasReadable === true || isReadable(previous.status));
+  const history = wasReadable && !isReadable(status) ? { wasReadable } : {};
   if (previous?.status.state !== status.state)
-    return { status, atMs, consecutive: 1, stalledMs: 0 };
+    return { ...history, status, atMs, consecutive: 1, stalledMs: 0 };
   return {
+    ...history,
     status,
     atMs,
     consecutive: previous.consecutive + 1,
@@ -143,6 +149,10 @@ export function recordServerStatus(
       ? previous.stalledMs + atMs - previous.atMs
       : 0,
   };
+}
+
+function isReadable({ state }: ServerStatus): boolean {
+  return state === 'serving' || state === 'not-serving';
 }
 
 /**

@@ -94,10 +94,9 @@ const request = z.strictObject(
 
 const rule = z.strictObject(
   {
-    when: conditions
-      .describe(
-        'Maps response fields, such as health.code, to regular expressions. The rule applies if each expression matches the whole value of its field.',
-      ),
+    when: conditions.describe(
+      'Maps response fields, such as health.code, to regular expressions. The rule applies if each expression matches the whole value of its field.',
+    ),
     state: z
       .enum(
         ['serving', 'not-serving', 'unauthorized', 'unknown'],

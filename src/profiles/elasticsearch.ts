@@ -51,13 +51,24 @@ export const elasticsearch: Profile = {
     // The status requests use `local=true` to read the node's own copy of the cluster state. They
     // avoid /_cluster/health, which hangs if no master is elected.
     requests: [
-      { name: 'state', path: '/_cluster/state/master_node?local=true', replacement: { onWarning, path: '/_cluster/state/master_node' } },
-      { name: 'master', path: '/_cat/master?local=true&format=json&h=ip', replacement: { onWarning, path: '/_cat/master?format=json&h=ip' } },
+      {
+        name: 'state',
+        path: '/_cluster/state/master_node?local=true',
+        replacement: { onWarning, path: '/_cluster/state/master_node' },
+      },
+      {
+        name: 'master',
+        path: '/_cat/master?local=true&format=json&h=ip',
+        replacement: { onWarning, path: '/_cat/master?format=json&h=ip' },
+      },
       // The pattern *,-* selects no index, which keeps the request cheap in a large cluster.
       {
         name: 'voting',
         path: '/_cluster/state/metadata/*,-*?local=true&filter_path=metadata.cluster_coordination',
-        replacement: { onWarning, path: '/_cluster/state/metadata/*,-*?filter_path=metadata.cluster_coordination' },
+        replacement: {
+          onWarning,
+          path: '/_cluster/state/metadata/*,-*?filter_path=metadata.cluster_coordination',
+        },
         intervalMs: 30_000,
       },
     ],

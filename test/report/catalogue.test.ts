@@ -262,6 +262,11 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'server-rejects-work': () =>
     scanWithStatus(createServerStatus('serving', { warning: 'the database is full' })),
   'server-login-rejected': () => scanWithStatus(createServerStatus('unauthorized')),
+  'server-status-lost': () => {
+    const status = createServerStatus('unknown');
+    const server = { status, atMs: 0, consecutive: 3, stalledMs: 0, wasReadable: true };
+    return scanSockets(LEADER, { asked: { server } });
+  },
   'server-status-unknown': () => scanWithStatus(createServerStatus('unknown')),
   'configured-voters-differ': () => {
     const members = [POD, PEER].map((host) => ({ hosts: [host], voter: true, self: false }));

@@ -124,7 +124,11 @@ async function logIn(session: Session, login: Login): Promise<boolean> {
     [login.passwordKey]: rest.join(':'),
   });
   session.token = null;
-  const { code, json } = await sendRequest(session, { name: 'login', path: login.path, body }, null);
+  const { code, json } = await sendRequest(
+    session,
+    { name: 'login', path: login.path, body },
+    null,
+  );
   if (code >= 500) throw new RequestError('not-understood', `the login failed with HTTP ${code}`);
   const token = getField(json, login.tokenKey);
   if (typeof token !== 'string' || !/^[!-~]{1,8192}$/.test(token)) return false;
@@ -136,7 +140,10 @@ async function logIn(session: Session, login: Login): Promise<boolean> {
  * Sends a request, and repeats it after a login if the server denies it. The login waits for a
  * denial because it is expensive for the server, and because a token expires without notice.
  */
-async function sendRequestWithLogin(session: Session, request: StatusRequest): Promise<HttpResponse> {
+async function sendRequestWithLogin(
+  session: Session,
+  request: StatusRequest,
+): Promise<HttpResponse> {
   const { login } = session;
   const response = await sendRequest(session, request);
   if (login === undefined || !isDenied(response, login)) return response;
@@ -151,7 +158,9 @@ async function sendCachedRequest(
   const cached = session.cache.get(request.name);
   if (cached !== undefined && nowMs < cached.expiresAtMs) return cached.response;
   const response = await sendRequestWithLogin(session, request);
-  const intervalMs = isDenied(response, session.login) ? DENIED_RETRY_MS : (request.intervalMs ?? 0);
+  const intervalMs = isDenied(response, session.login)
+    ? DENIED_RETRY_MS
+    : (request.intervalMs ?? 0);
   session.cache.set(request.name, { response, expiresAtMs: nowMs + intervalMs });
   return response;
 }

@@ -26,6 +26,7 @@ export const SERVER_STATUS_DETECTORS: readonly ProblemDetector[] = [
   detectServerNotServing,
   detectRejectedWork,
   detectRejectedLogin,
+  detectLostStatus,
   detectUnknownStatus,
   detectSrvrDisagreement,
 ];
@@ -149,6 +150,33 @@ function detectRejectedLogin({ observation }: Evaluation): FindingWithoutSeverit
   };
 }
 
+/** One failed request is normal, because a server may close an idle connection at any time. */
+const MIN_LOST_RESPONSES = 2;
+
+/**
+ * Detects a status that was readable and no longer is. The age of the latest result does not
+ * matter, because the status stays lost until a request succeeds.
+ */
+function detectLostStatus({
+  observation,
+  quorumStatus,
+}: Evaluation): FindingWithoutSeverity | null {
+  const { server } = observation.asked;
+  if (server?.status.state !== 'unknown' || server.wasReadable !== true) return null;
+  if (quorumStatus.fault !== null || server.consecutive < MIN_LOST_RESPONSES) return null;
+  return {
+    code: 'server-status-lost',
+    certainty: 'confirmed',
+    summary:
+      "quorum-probe can no longer read the server's status, so it checks only the server's connections.",
+    evidence: [formatStatus(server.status)],
+    cause:
+      'The status endpoint worked earlier. The server may now have an internal error, or its TLS settings or certificate may have changed.',
+    remedy:
+      "Check the server's log, and check with the system's own tools that the server works. If its TLS settings have changed, update --server-client-config.",
+  };
+}
+
 /**
  * The number of consecutive status requests that must fail before the server's status is reported
  * as unreadable. A server that is starting refuses the first few requests.
@@ -162,6 +190,7 @@ function detectUnknownStatus({
 }: Evaluation): FindingWithoutSeverity | null {
   const server = getFreshServerStatus(observation);
   if (server?.status.state !== 'unknown' || quorumStatus.fault !== null) return null;
+  if (server.wasReadable === true) return null;
   if (!isOneShotScan(history) && server.consecutive < MIN_UNKNOWN_RESPONSES) return null;
   return {
     code: 'server-status-unknown',

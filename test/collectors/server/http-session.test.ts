@@ -23,7 +23,8 @@ async function serveEtcd(t: TestContext) {
   const port = await serveHttp(t, async (request, response) => {
     const body = await text(request);
     const { url = '', headers } = request;
-    const reply = (code: number, json: unknown) => response.writeHead(code).end(JSON.stringify(json));
+    const reply = (code: number, json: unknown) =>
+      response.writeHead(code).end(JSON.stringify(json));
     if (url === '/health?exclude=NOSPACE') return reply(200, { health: 'true' });
     if (url.startsWith('/health')) return reply(503, { health: 'false', reason: 'ALARM NOSPACE' });
     if (url === '/v3/auth/authenticate') {
@@ -45,10 +46,17 @@ async function serveEtcd(t: TestContext) {
 test('the probe logs in to etcd once, and again after its token has expired', async (t) => {
   const { server, port } = await serveEtcd(t);
   const poll = createPoller(t, etcd, port, 'probe:se:cret');
-  for (const [token, logins] of [['first.1', 1], ['first.1', 1], ['second.2', 2]] as const) {
+  for (const [token, logins] of [
+    ['first.1', 1],
+    ['first.1', 1],
+    ['second.2', 2],
+  ] as const) {
     server.token = token;
     const status = await poll();
-    assert.deepEqual([status.role, status.deniedRequest, server.logins], ['leader', undefined, logins]);
+    assert.deepEqual(
+      [status.role, status.deniedRequest, server.logins],
+      ['leader', undefined, logins],
+    );
     assert.doesNotMatch(JSON.stringify(status), /cret|first|second/);
   }
 });
@@ -89,6 +97,9 @@ for (const [warning, isKept] of [
     await poll();
     paths.length = 0;
     assert.equal((await poll()).state, 'serving');
-    assert.deepEqual(paths.map((path) => path.includes('local=true')), [isKept, isKept]);
+    assert.deepEqual(
+      paths.map((path) => path.includes('local=true')),
+      [isKept, isKept],
+    );
   });
 }

@@ -182,3 +182,23 @@ test('an Elasticsearch node that reaches a majority is unready if it cannot reac
     assert.equal(ready, leader !== PEER, `the master is ${leader}`);
   }
 });
+
+test('an unreadable status degrades the verdict only if it was readable before', () => {
+  for (const [states, verdict] of [
+    [['unknown', 'unknown', 'unknown'], 'healthy'],
+    [['serving', 'unknown'], 'healthy'],
+    [['not-serving', 'unknown', 'unknown'], 'degraded'],
+    [['serving', 'unresponsive', 'unknown', 'unknown'], 'degraded'],
+    [['serving', 'unknown', 'unknown', 'serving'], 'healthy'],
+  ] as const) {
+    let server: TrackedServerStatus | null = null;
+    for (const state of states) server = recordServerStatus(server, createServerStatus(state), 0);
+    const report = scanOnce(LEADER, {}, { asked: { server } });
+    assert.deepEqual([report.ready, report.verdict], [true, verdict], states.join());
+  }
+});
+
+test('a denied request for details is reported, and the member stays ready', () => {
+  const { ready, findings } = scanOnce(LEADER, {}, withStatus('serving', { deniedRequest: '/a' }));
+  assert.deepEqual([ready, findings.map(({ code }) => code)], [true, ['server-login-rejected']]);
+});
