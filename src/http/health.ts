@@ -2,7 +2,7 @@ import { type Request, type Response, Router } from 'express';
 import type { SidecarStateReader } from '../model/agent-view.ts';
 import { formatPrimaryFinding, groupFindingsByCause, SYMPTOMS_HEADING } from '../model/findings.ts';
 import { describeReadiness } from '../model/readiness.ts';
-import type { Check, Report } from '../model/report.ts';
+import { type Check, isCheckNotApplicable, type Report } from '../model/report.ts';
 
 /** Responses echo the values of `?exclude`, so their length and number are limited. */
 const MAX_EXCLUDE_CHARS = 64;
@@ -187,8 +187,10 @@ function buildHealthJson(result: HealthResult, excluded: readonly string[]): unk
   };
 }
 
-function formatCheck({ name, status, reason }: Check, excluded: readonly string[]): string {
+function formatCheck(check: Check, excluded: readonly string[]): string {
+  const { name, status, reason } = check;
   if (excluded.includes(name)) return `[+]${name} excluded: ok`;
+  if (isCheckNotApplicable(check)) return `[+]${name} skipped, ${reason}`;
   switch (status) {
     case 'pass':
       return `[+]${name} ok`;

@@ -137,10 +137,12 @@ const FAULT_REASONS: Readonly<Partial<Record<ServerFault, string>>> = {
  * Checks that the local server is serving and is not hung, syncing or unable to commit. Separate
  * checks report closed ports.
  */
-function checkServer({ quorumStatus: { fault }, observation }: Evaluation): Result {
+function checkServer({ quorumStatus: { fault }, observation, settings }: Evaluation): Result {
   const failure = fault && FAULT_REASONS[fault];
   if (failure) return ['fail', failure];
   const status = getFreshServerStatus(observation)?.status;
+  if (observation.asked.server === null && settings.profile.status === undefined)
+    return ['pass', `${NOT_APPLICABLE_REASON_PREFIX}: the profile defines no status request`];
   if (observation.asked.server === null)
     return ['pass', `${NOT_APPLICABLE_REASON_PREFIX}: the server is not queried (--ask server)`];
   if (status?.state !== 'serving')

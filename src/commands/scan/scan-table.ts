@@ -1,5 +1,5 @@
 import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../model/findings.ts';
-import type { Report } from '../../model/report.ts';
+import { isCheckNotApplicable, type Report } from '../../model/report.ts';
 import { formatRole } from '../../model/vocabulary.ts';
 import { applyStyle, formatTable, type Style, type TerminalFormat } from '../../util/terminal.ts';
 import { wrapWithIndent } from '../../util/text-layout.ts';
@@ -25,7 +25,11 @@ export function formatScanTable(report: Report, form: TerminalFormat): string {
     '',
     ...formatTable(
       ['CHECK', 'STATUS', 'REASON'],
-      report.checks.map((check) => [check.name, check.status, check.reason]),
+      report.checks.map((check) => [
+        check.name,
+        isCheckNotApplicable(check) ? 'skipped' : check.status,
+        check.reason,
+      ]),
       form,
     ),
   ];
