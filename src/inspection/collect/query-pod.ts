@@ -4,6 +4,7 @@ import { sampleServerStatus } from '../../collectors/server/sample.ts';
 import type { PodObject } from '../../kubernetes/objects.ts';
 import type { EnvoyResponse, MemberReport } from '../../model/evidence.ts';
 import { listStatusPorts, type Profile } from '../../model/profile.ts';
+import { isServerFaultUnconfirmed } from '../../quorum/local/server-faults.ts';
 import type { CollectedPod } from './collection.ts';
 import { findMeshProxy, findQuorumProbeSidecarPort } from './detect-profile.ts';
 import { fetchSidecarReport, fetchSidecarReportViaApiServer } from './query-sidecar.ts';
@@ -149,7 +150,11 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
   const { srvr, server } = result.response;
   const { state, reason } = server.status;
   if (state === 'serving' || state === 'not-serving') return { srvr, server };
-  // Report a failed status request as missing data rather than as a server failure, because the
+  // A server that repeatedly accepts the request and never answers is not serving. For example, a
+  // member that belongs to another cluster has working peer connections but serves no client.
+  if (state === 'unresponsive' && !isServerFaultUnconfirmed({ ...server, atMs: 0 }))
+    return { srvr, server };
+  // Report any other failed request as missing data rather than as a server failure, because the
   // fault may be in `kubectl port-forward`.
   const hint = state === 'unauthorized' ? '; set --server-client-config' : '';
   reportGap(`the server returned no status on port ${port}: ${reason}${hint}`);
@@ -158,7 +163,7 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
 
 /**
  * Requests the status and member list of the server in a pod. If the server appears to have stopped
- * committing writes, the function keeps polling to confirm the stall.
+ * committing writes, or does not respond, the function keeps polling to confirm the fault.
  */
 async function pollServer({ profile, serverClient, clock, delay }: PodQuery, port: number) {
   const target = { host: '127.0.0.1', port, client: serverClient, timeoutMs: SERVER_TIMEOUT_MS };
@@ -167,7 +172,9 @@ async function pollServer({ profile, serverClient, clock, delay }: PodQuery, por
     delay,
     // A second response also shows whether a healthy server is committing writes.
     needsAnother: (latest) =>
-      latest.status.commits !== null && (latest.consecutive === 1 || latest.stalledMs > 0),
+      latest.status.state === 'unresponsive'
+        ? isServerFaultUnconfirmed(latest)
+        : latest.status.commits !== null && (latest.consecutive === 1 || latest.stalledMs > 0),
   });
   const { status, consecutive, stalledMs } = history;
   const isCommitting =
