@@ -14,6 +14,9 @@ export type TrackedConditionKey =
   /** The local server is trying to connect to this address and port. */
   | `connecting ${string} ${number}`
   | 'server-running'
+  /** A member of a gossip cluster has a working peer, or has lost the last one since it started. */
+  | 'has-peer'
+  | 'lost-peers'
   | `role ${MemberRole}`
   /**
    * The local member's connections form a quorum. The suffix identifies how the member joined, for

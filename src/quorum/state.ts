@@ -23,6 +23,7 @@ import type { ConnectFailure } from './local/connect-failures.ts';
 import { listPeerFaultTrackingKeys } from './local/faulty-peers.ts';
 import { countVotersWithUnknownAddress } from './local/in-quorum.ts';
 import { isServerFaultTheOnlyProblem } from './local/quorum-status.ts';
+import { listGossipConditions } from './local/rules/gossip.ts';
 import { listMemberAddresses, type Member, resolveMembers } from './members/resolve-members.ts';
 import type { ReadinessState } from './readiness/evaluate-readiness.ts';
 import { INITIAL_MISSING_POD_STATE } from './readiness/missing-pod.ts';
@@ -169,7 +170,7 @@ function listActiveConditions(evaluation: Evaluation): TrackedConditionKey[] {
     ...listEnsembleConditionKeys(evaluation),
     `role ${role}`,
   ];
-  if (role !== 'absent') active.push('server-running');
+  if (role !== 'absent') active.push('server-running', ...listGossipConditions(evaluation));
   if (inQuorum.kind === 'in' || isServerFaultTheOnlyProblem(evaluation.quorumStatus))
     active.push(`in-quorum ${basis}`);
   return active;

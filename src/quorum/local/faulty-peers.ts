@@ -50,7 +50,7 @@ export function findFaultyPeers(
   const { quorum } = settings.profile;
   const faults = new Map(listReportedFaults(observation));
   const faulty = new Map<Address, 'syncing' | 'not-serving'>();
-  if (faults.size === 0 || !('port' in quorum) || !needsMajority(quorum)) return faulty;
+  if (faults.size === 0 || !('port' in quorum)) return faulty;
   // A peer can vote even if it does not serve clients. Incoming data proves that the peer votes if:
   // - only synced followers answer heartbeats (quorum rule `hub`), or
   // - the local server confirms that the quorum works.
@@ -61,6 +61,9 @@ export function findFaultyPeers(
     const fault = faults.get(name);
     if (fault === undefined || !hasConditionLasted(tracker, `peer-fault ${name}`, MIN_FAULT_MS))
       continue;
+    // Without a majority, only a hang disqualifies a peer. A peer that is still joining has a closed
+    // client port, which must not make the first member unready.
+    if (!needsMajority(quorum) && fault !== 'hung') continue;
     const maySend = addresses
       .flatMap((address) => rowsByPeer.get(address) ?? [])
       .some((row) =>

@@ -1,0 +1,82 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { DnsAnswer } from '../../../src/model/names.ts';
+import { cassandra } from '../../../src/profiles/cassandra.ts';
+import { listens, PEERS, POD, row } from '../../links/rows.ts';
+import { answered } from '../../support/peer-responses.ts';
+import { peers } from '../asked-evidence.ts';
+import { published } from '../observation.ts';
+import { listByAddress, listByName, scanOnce, startScans } from '../scans.ts';
+
+const [PEER] = PEERS;
+const ALONE = [listens('*:9042'), listens('*:7000')];
+const JOINED = [...ALONE, row(`${POD}:40000`, `${PEER}:7000`), row(`${POD}:7000`, `${PEER}:50000`)];
+
+function startPair() {
+  return startScans({ profile: cassandra, ensemble: listByAddress(POD, PEER) });
+}
+
+test('the first node becomes ready although the other pod exists', () => {
+  const scans = startPair();
+  scans.scan(0, ALONE);
+  assert.equal(scans.scan(10_000, ALONE).ready, true);
+});
+
+test('a node that loses its last peer is unready until the peer returns', () => {
+  const scans = startPair();
+  scans.scan(0, JOINED);
+  assert.equal(scans.scan(10_000, JOINED).ready, true);
+  assert.equal(scans.scan(11_000, ALONE).ready, false);
+  assert.equal(scans.scan(60_000, ALONE).ready, false);
+  scans.scan(61_000, JOINED);
+  assert.equal(scans.scan(71_000, JOINED).ready, true);
+});
+
+test('a decommissioned peer whose pod remains does not block a scale-down forever', () => {
+  const scans = startPair();
+  for (const atMs of [0, 1_000]) scans.scan(atMs, JOINED);
+  for (const atMs of [2_000, 302_000]) scans.scan(atMs, ALONE);
+  const { ready, verdict } = scans.scan(312_000, ALONE);
+  assert.deepEqual([ready, verdict], [true, 'degraded']);
+});
+
+test('a restarted server counts as the first node again', () => {
+  const scans = startPair();
+  for (const atMs of [0, 1_000]) scans.scan(atMs, JOINED);
+  scans.scan(2_000, []);
+  scans.scan(3_000, ALONE);
+  assert.equal(scans.scan(13_000, ALONE).ready, true);
+});
+
+test("the last node is ready as soon as DNS no longer publishes its peer's pod", () => {
+  const scans = startScans({
+    profile: cassandra,
+    ensemble: listByName('db-0', 'db-1'),
+    podName: 'db-0',
+  });
+  const withPeer = (answer: DnsAnswer) => ({
+    names: new Map([
+      ['db-0', published(POD)],
+      ['db-1', answer],
+    ]),
+  });
+  for (const atMs of [0, 1_000]) scans.scan(atMs, JOINED, withPeer(published(PEER)));
+  assert.equal(scans.scan(2_000, ALONE, withPeer(published(PEER))).ready, false);
+  const gone = withPeer({ kind: 'unpublished', atMs: 3_000, sinceMs: 3_000, deniedSinceMs: 3_000 });
+  scans.scan(3_000, ALONE, gone);
+  assert.equal(scans.scan(13_000, ALONE, gone).ready, true);
+});
+
+for (const [fault, isReady] of [
+  ['hung', false],
+  ['port-closed', true],
+] as const) {
+  test(`a node whose only peer reports the fault ${fault} is ${isReady ? 'ready' : 'unready'}`, () => {
+    const scans = startPair();
+    const report = scanOnce(JOINED, { profile: cassandra, ensemble: listByAddress(POD, PEER) });
+    const response = answered({ ...report, quorum: { ...report.quorum, fault } });
+    const overrides = { asked: peers([], new Map([[PEER, response]])) };
+    for (const atMs of [0, 1_000]) scans.scan(atMs, JOINED, overrides);
+    assert.equal(scans.scan(10_000, JOINED, overrides).ready, isReady);
+  });
+}
