@@ -1,5 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type Credentials, PASSWORD } from '../../harness/credentials.ts';
 import { type RunningProcess, start, UIDS } from '../../harness/processes.ts';
 import { type Place, runInPod, type System, waitUntil } from '../../harness/system.ts';
 
@@ -15,9 +16,19 @@ export function defineRedisCluster(replicas: 0 | 1): System {
   return defineCluster(REDIS, replicas === 0 ? 'redis-cluster' : 'redis-replicas', replicas);
 }
 
-/** Defines a cluster of any Redis-compatible server program. */
-export function defineCluster(program: string, label: string, replicas: 0 | 1): System {
+/** Defines a cluster of any Redis-compatible server program. `credentials` enables TLS and a password. */
+export function defineCluster(
+  program: string,
+  label: string,
+  replicas: 0 | 1,
+  credentials?: Credentials,
+): System {
   const size = 3 * (1 + replicas);
+  const settings = credentials === undefined ? ['port 6379'] : listSecuredSettings(credentials);
+  const login =
+    credentials === undefined
+      ? []
+      : ['--tls', '--cacert', credentials.ca, '--no-auth-warning', '-a', PASSWORD];
   return {
     profile: 'redis-cluster',
     label,
@@ -27,22 +38,42 @@ export function defineCluster(program: string, label: string, replicas: 0 | 1): 
     prepare: ({ directory }) =>
       writeFile(
         join(directory, 'redis.conf'),
-        joinLines(...COMMON, 'port 6379', 'cluster-enabled yes', `dir ${directory}`),
+        joinLines(...COMMON, ...settings, 'cluster-enabled yes', `dir ${directory}`),
       ),
     start: (place) => startRedis(program, place, 'redis.conf', []),
     async form(places) {
       const [first] = places;
       if (first === undefined) return;
-      for (const place of places) await waitForPong(place, ['PING']);
+      for (const place of places) await waitForPong(place, [...login, 'PING']);
       const nodes = places.map(({ pod }) => `${pod.address}:6379`);
       const create = ['--cluster', 'create', ...nodes, '--cluster-replicas', String(replicas)];
-      if ((await runInPod(first, ['redis-cli', ...create, '--cluster-yes'], FORMING_S)) === null) {
+      if (
+        (await runInPod(first, ['redis-cli', ...login, ...create, '--cluster-yes'], FORMING_S)) ===
+        null
+      ) {
         throw new Error('redis-cli could not create the cluster');
       }
     },
     isServing: async (place) =>
-      /^cluster_state:ok\r?$/m.test((await runCli(place, ['CLUSTER', 'INFO'])) ?? ''),
+      /^cluster_state:ok\r?$/m.test((await runCli(place, [...login, 'CLUSTER', 'INFO'])) ?? ''),
   };
+}
+
+/** The settings of Bitnami's chart with `tls.enabled` and without `tls.authClients`. */
+function listSecuredSettings({ ca, cert, key }: Credentials): string[] {
+  return [
+    'port 0',
+    'tls-port 6379',
+    'tls-cluster yes',
+    'tls-replication yes',
+    'tls-auth-clients no',
+    `tls-ca-cert-file ${ca}`,
+    `tls-cert-file ${cert}`,
+    `tls-key-file ${key}`,
+    `requirepass ${PASSWORD}`,
+    `masterauth ${PASSWORD}`,
+    'appendonly yes',
+  ];
 }
 
 /** A master, two replicas and a sentinel beside each. */
