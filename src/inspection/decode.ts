@@ -8,6 +8,7 @@ import { recordServerStatus } from '../model/server-status.ts';
 import type { Ensemble, EvaluationSettings } from '../model/settings.ts';
 import { ONE_SHOT_SETTINGS } from '../model/settings.ts';
 import { countMalformedRows, detectKernel, formatFourTuple } from '../model/socket.ts';
+import { removeQuorumFromProfile } from '../model/without-quorum.ts';
 import { PROFILES } from '../profiles/index.ts';
 import { parseKernelTcpCounters, parseProcNetCounterGroup } from '../sockets/counters.ts';
 import type { ParsedEnsembleData } from './analyze/analyze.ts';
@@ -34,7 +35,9 @@ export function parseCollectedData(
     findPortDifferences(facts.name, reads[0], configured, detected, overrides),
   );
   const portChange = describePortChange(portDifferences);
-  const profile = addPorts(configured, portDifferences);
+  const withPorts = addPorts(configured, portDifferences);
+  const hasNoQuorum = collection.pods.some(({ server }) => server?.status.noQuorum !== undefined);
+  const profile = hasNoQuorum ? removeQuorumFromProfile(withPorts) : withPorts;
   const membership = resolveMembership(collection, profile, overrides);
   const { pods, size, ensemble } = membership;
   const settings = {

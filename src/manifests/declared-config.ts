@@ -11,6 +11,7 @@ import { readServerSettings } from '../kubernetes/server-settings.ts';
 import { stripDomain } from '../model/member-names.ts';
 import { type ContainerSummary, isContainerRunningSystem } from '../profiles/detect.ts';
 import {
+  explainMissingQuorum,
   findNonVoterSetting,
   readDeclaredPorts,
   readDeclaredVoters,
@@ -357,6 +358,18 @@ export function findNonVotingRoleSetting(
     );
   });
   return found.find((one) => one !== null) ?? null;
+}
+
+/** Explains why a StatefulSet's servers form no quorum. Returns `null` if they may form one. */
+export function explainMissingQuorumOfSet(
+  set: StatefulSet,
+  profile: string,
+  manifests: Manifests,
+): string | null {
+  const settings = listAppContainers(set).flatMap((server) =>
+    readSettings(set, server, manifests).flat(),
+  );
+  return explainMissingQuorum(profile, settings);
 }
 
 /** Lists the ConfigMaps that a StatefulSet uses but the input does not contain. */

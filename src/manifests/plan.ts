@@ -11,6 +11,7 @@ import type { StatusQueryTarget } from '../model/settings.ts';
 import { detectSystemFromContainers } from '../profiles/detect.ts';
 import { PROFILES } from '../profiles/index.ts';
 import {
+  explainMissingQuorumOfSet,
   findNonVotingRoleSetting,
   type Manifests,
   NO_ENV_OVERRIDES,
@@ -166,6 +167,12 @@ export function planInjection(
   manifests: Manifests,
 ): InjectionPlan {
   const title = formatObjectName(set);
+  const noQuorum = options.gate ? explainMissingQuorumOfSet(set, profile, manifests) : null;
+  if (noQuorum !== null) {
+    throw new UsageError(
+      `${title}: --gate: there is no quorum to watch, because ${noQuorum}; replace --gate with --ask=server to monitor the servers, and gate their storage instead`,
+    );
+  }
   if (options.hold) assertMeshProxyOutlivesPreStop(set, manifests.objects);
   const existing = findInjectedSidecar(set);
   const manual = {

@@ -54,6 +54,7 @@ export const FINDING_CODES = [
   { code: 'stale-peer-address', severity: 'warning' },
   { code: 'certificate-expiring', severity: 'warning' },
   { code: 'server-status-unknown', severity: 'info' },
+  { code: 'quorum-not-used', severity: 'info' },
   { code: 'slow-elections', severity: 'info' },
   { code: 'connection-churn', severity: 'info' },
   { code: 'idle-election-links', severity: 'info' },

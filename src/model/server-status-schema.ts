@@ -27,5 +27,6 @@ export const serverStatusSchema = z.strictObject({
     })
     .nullable(),
   members: z.array(memberSchema).max(MAX_SERVER_MEMBERS).nullable(),
+  noQuorum: printableTextSchema.optional(),
   deniedRequest: printableTextSchema.optional(),
 });

@@ -76,6 +76,8 @@ export interface ServerStatus {
   readonly members: readonly ServerMember[] | null;
   /** The path of a request for details that the server denied, although it reported its state. */
   readonly deniedRequest?: string | undefined;
+  /** Explains why the servers form no quorum in their configuration, as a clause. */
+  readonly noQuorum?: string | undefined;
 }
 
 /**
@@ -132,9 +134,12 @@ export function listServerHostNames(evidence: TrackedServerStatus | null): strin
  */
 export function recordServerStatus(
   previous: TrackedServerStatus | null,
-  status: ServerStatus,
+  latest: ServerStatus,
   atMs: number,
 ): TrackedServerStatus {
+  // A server that is not serving may not report its configuration, so the last known one is kept.
+  const noQuorum = latest.state === 'serving' ? undefined : previous?.status.noQuorum;
+  const status = noQuorum === undefined ? latest : { ...latest, noQuorum };
   const wasReadable =
     previous !== null && (previous.wasReadable === true || isReadable(previous.status));
   const history = wasReadable && !isReadable(status) ? { wasReadable } : {};

@@ -115,6 +115,11 @@ const rule = z.strictObject(
         'A message that explains why the server rejects some requests although it is serving, such as a full database.',
       ),
     stopRisk: text.optional().describe('Explains why the server must not be stopped now.'),
+    noQuorum: text
+      .optional()
+      .describe(
+        'A clause that explains why the servers form no quorum in this configuration, such as "the server uses external storage". The connections between members are then not checked.',
+      ),
   },
   'must be a mapping with keys such as "when" and "state"',
 );
@@ -154,7 +159,7 @@ const httpQuery = z.strictObject({
     .array(rule, 'must be a list of rules')
     .min(1, 'must contain at least one rule')
     .describe(
-      'The rules that derive the server status from the responses. Each of state, role, warning and stopRisk comes from the first matching rule that sets it.',
+      'The rules that derive the server status from the responses. Each of state, role, warning, stopRisk and noQuorum comes from the first matching rule that sets it.',
     ),
   login: login
     .optional()

@@ -224,6 +224,19 @@ export function findNonVoterSetting(
   return /^[\w.,: -]+$/.test(value) ? `${name} is ${value}` : `${name} is set`;
 }
 
+/** Explains why servers with these settings form no quorum. Returns null if they may form one. */
+export function explainMissingQuorum(
+  profile: string,
+  settings: readonly ServerConfigSetting[],
+): string | null {
+  const { noQuorum } = getDetectionRules(profile);
+  const hasSetting = (pattern: RegExp) =>
+    settings.some(({ key, value }) => pattern.test(`${key}.${value}`));
+  return noQuorum !== undefined && hasSetting(noQuorum.setting) && !hasSetting(noQuorum.unless)
+    ? noQuorum.reason
+    : null;
+}
+
 function parseMemberList(
   list: DetectionRules['voters'],
   settings: readonly ServerConfigSetting[],

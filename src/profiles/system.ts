@@ -68,6 +68,16 @@ export interface DetectionRules {
   readonly count?: RegExp;
   /** The settings that exclude a server from voting, such as ZooKeeper's `peerType=observer`. */
   readonly noVote?: readonly NonVoterSetting[];
+  /**
+   * The servers form no quorum if they have a setting that matches `setting` and none that matches
+   * `unless`. Both patterns apply to `KEY.VALUE`, because the label of a block is a key in JSON but
+   * a value in HCL. `reason` explains the result as a clause.
+   */
+  readonly noQuorum?: {
+    readonly setting: RegExp;
+    readonly unless: RegExp;
+    readonly reason: string;
+  };
 }
 
 /**

@@ -43,6 +43,7 @@ export const vault: Profile = {
     requests: [
       { name: 'health', path: '/v1/sys/health' },
       { name: 'leader', path: '/v1/sys/leader' },
+      { name: 'seal', path: '/v1/sys/seal-status', intervalMs: 60_000 },
       // Reading the Raft configuration requires a Vault token, and each request appears in Vault's
       // audit log.
       { name: 'raft', path: '/v1/sys/storage/raft/configuration', intervalMs: 10_000 },
@@ -90,6 +91,11 @@ export const vault: Profile = {
         state: 'serving',
         role: 'follower',
       },
+      // With any other storage, the servers compete for a lock in that storage and do not vote.
+      {
+        when: { 'seal.json.storage_type': '(?!raft$).+' },
+        noQuorum: 'the server does not use integrated (Raft) storage',
+      },
     ],
     clusterId: 'health.json.cluster_id',
     leader: 'leader.json.leader_cluster_address',
@@ -114,4 +120,10 @@ export const vaultDetectionRules: DetectionRules = {
     cluster: { name: /internal|cluster/, key: /^listener\.(?:tcp\.)?cluster\.address$/ },
   },
   seeds: { key: /retry\.join\.leader\.api\.addr$/, entry: `//${HOST_PATTERN}` },
+  noQuorum: {
+    setting:
+      /^(?:ha\.)?storage\.(?:azure|cassandra|cockroachdb|consul|dynamodb|etcd|file|gcs|inmem|mysql|postgresql|s3|spanner|zookeeper)\b/,
+    unless: /^(?:ha\.)?storage\.raft\b/,
+    reason: 'the servers do not use integrated (Raft) storage',
+  },
 };

@@ -3,6 +3,7 @@ import type { Observation } from '../model/observation.ts';
 import { getQuorumPort } from '../model/profile.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import type { SocketTable } from '../model/socket.ts';
+import { removeQuorumFromProfile } from '../model/without-quorum.ts';
 import { type ConditionTracker, isOneShotScan } from './conditions.ts';
 import {
   findPeersMissingHeartbeats,
@@ -53,7 +54,11 @@ export function evaluateQuorumAndReadiness(
 ): Evaluation {
   const { podName, serverUids } = configured;
   const ensemble = preferServerReportedMembers(configured.ensemble, podName, observation);
-  const settings = { ...configured, ensemble };
+  const profile =
+    observation.asked.server?.status.noQuorum === undefined
+      ? configured.profile
+      : removeQuorumFromProfile(configured.profile);
+  const settings = { ...configured, ensemble, profile };
   const { names, podAddresses } = observation;
   const folded = extractServerSockets(table, {
     profile: settings.profile,

@@ -63,10 +63,18 @@ export function listCheckNames(profile: Profile): string[] {
 }
 
 export function runChecks(evaluation: Evaluation, findings: readonly Finding[]): Check[] {
-  return defineChecks(evaluation.settings.profile).map(({ name, run }) => {
+  const checks = defineChecks(evaluation.settings.profile).map(({ name, run }): Check => {
     const [status, reason] = run(evaluation, findings);
     return { name, status, reason };
   });
+  const noQuorum = evaluation.observation.asked.server?.status.noQuorum;
+  if (noQuorum === undefined) return checks;
+  // The quorum checks stay in the report, because the health endpoints and metrics already list them.
+  const reason = `${NOT_APPLICABLE_REASON_PREFIX}: ${noQuorum}`;
+  return [
+    ...checks,
+    ...['quorum-link', 'majority'].map((name): Check => ({ name, status: 'pass', reason })),
+  ];
 }
 
 const PEER_FINDINGS: ReadonlySet<string> = new Set([

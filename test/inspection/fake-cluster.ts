@@ -24,7 +24,8 @@ export interface FakeCluster {
   readonly permissions?: readonly string[];
 }
 
-type PortResponse = string | ((request: string) => string);
+/** With `null`, the server accepts the request and never responds. */
+type PortResponse = string | null | ((request: string) => string);
 
 export interface RecordedPod {
   /** One copy of /proc for each read. */
@@ -357,7 +358,7 @@ function startFakeServer(response: PortResponse | undefined): Promise<PortForwar
       socket.on('error', () => {});
       socket.once('data', (request) => {
         if (response === undefined) socket.destroy();
-        else
+        else if (response !== null)
           socket.end(
             typeof response === 'string' ? response : response(request.toString('latin1')),
           );

@@ -642,3 +642,22 @@ test('updates derived values when the manifest changes', () => {
   const changed = runInject(text).text.replaceAll('12181', '22181');
   assert.match(readProbeEnv(runInject(changed).text).get('zk')?.['PORTS'] ?? '', /client=22181/);
 });
+
+for (const [storage, isRefused] of [
+  ['storage "consul" {\n  path = "vault"\n}', true],
+  ['storage "raft" {\n  path = "/v"\n}', false],
+  ['storage "s3" {\n  bucket = "b"\n}\nha_storage "raft" {\n  path = "/v"\n}', false],
+  ['ui = true', false],
+] as const) {
+  test(`--gate ${isRefused ? 'refuses' : 'accepts'} Vault with ${JSON.stringify(storage)}`, () => {
+    const server = `- name: vault
+  image: hashicorp/vault:1
+  args: [server]
+  volumeMounts: [{name: config, mountPath: /config}]`;
+    const volumes = '      volumes: [{name: config, configMap: {name: v}}]\n---\n';
+    const text = map('v', 'vault.hcl', storage) + set('v', 3, server).replace('---\n', volumes);
+    if (isRefused) assert.throws(() => runInject(text, '--gate'), /no quorum to watch/);
+    else runInject(text, '--gate');
+    runInject(text, '--ask=server');
+  });
+}

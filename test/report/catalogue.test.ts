@@ -267,6 +267,8 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
     const server = { status, atMs: 0, consecutive: 3, stalledMs: 0, wasReadable: true };
     return scanSockets(LEADER, { asked: { server } });
   },
+  'quorum-not-used': () =>
+    scanWithStatus(createServerStatus('serving', { noQuorum: 'the server uses external storage' })),
   'server-status-unknown': () => scanWithStatus(createServerStatus('unknown')),
   'configured-voters-differ': () => {
     const members = [POD, PEER].map((host) => ({ hosts: [host], voter: true, self: false }));

@@ -50,17 +50,18 @@ export function deriveStatusFromHttpResponses(
   const entries = readMembers(query, responses, selfId);
   const clusterId = readId(responses, query.clusterId);
   const members = validateReportedMemberList(entries.map(({ member }) => member));
+  const noQuorum = rules.find((rule) => rule.noQuorum !== undefined)?.noQuorum;
+  const common = { clusterId, members, ...(noQuorum !== undefined && { noQuorum }) };
   // The role and the leader are read only from a server that is serving, because a server that has
   // lost its quorum can still report its previous leader.
-  if (state !== 'serving') return createServerStatus(state, { reason, clusterId, members });
+  if (state !== 'serving') return createServerStatus(state, { ...common, reason });
   const leaderEntry = entries.find(({ id }) => id !== null && id === leaderId);
   return createServerStatus(state, {
     warning: rules.find((rule) => rule.warning !== undefined)?.warning ?? null,
     stopRisk: rules.find((rule) => rule.stopRisk !== undefined)?.stopRisk ?? null,
     role: rules.find((rule) => rule.role !== undefined)?.role ?? deriveRole(selfId, leaderId),
     leader: extractHost(readValue(responses, query.leader)) ?? leaderEntry?.member.hosts[0] ?? null,
-    clusterId,
-    members,
+    ...common,
   });
 }
 

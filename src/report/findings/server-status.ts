@@ -28,6 +28,7 @@ export const SERVER_STATUS_DETECTORS: readonly ProblemDetector[] = [
   detectRejectedLogin,
   detectLostStatus,
   detectUnknownStatus,
+  detectUnusedQuorum,
   detectSrvrDisagreement,
 ];
 
@@ -202,6 +203,21 @@ function detectUnknownStatus({
       'The status endpoint is disabled, uses another port, requires TLS, or returns a response that quorum-probe does not understand.',
     remedy:
       'Enable the status endpoint, set its port with --server-status-port, or configure TLS with --server-client-config.',
+  };
+}
+
+function detectUnusedQuorum({ observation }: Evaluation): FindingWithoutSeverity | null {
+  const status = observation.asked.server?.status;
+  if (status?.noQuorum === undefined) return null;
+  return {
+    code: 'quorum-not-used',
+    certainty: 'confirmed',
+    summary: `There is no quorum to watch, because ${status.noQuorum}.`,
+    evidence: [formatStatus(status)],
+    cause:
+      "The servers do not vote in this configuration, so quorum-probe checks only each server's ports and status.",
+    remedy:
+      'If the servers keep their data in a clustered store, run quorum-probe next to that store.',
   };
 }
 

@@ -19,7 +19,11 @@ function createPoller(t: TestContext, profile: Profile, port: number, login: str
 
 /** Imitates an etcd leader with authentication enabled and the NOSPACE alarm active. */
 async function serveEtcd(t: TestContext) {
-  const server = { token: 'first.1', logins: 0, canLogIn: true };
+  const server: { token: string; logins: number; canLogIn: boolean } = {
+    token: 'first.1',
+    logins: 0,
+    canLogIn: true,
+  };
   const port = await serveHttp(t, async (request, response) => {
     const body = await text(request);
     const { url = '', headers } = request;

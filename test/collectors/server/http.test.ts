@@ -166,3 +166,17 @@ test('an invalid status section is rejected with the name of the field', () => {
     assert.throws(() => readCustomProfile(changes), field);
   }
 });
+
+for (const [seal, hasQuorum] of [
+  ['200 {"storage_type":"consul"}', false],
+  ['200 {"storage_type":"raft"}', true],
+  ['200 {}', true],
+] as const) {
+  test(`Vault ${hasQuorum ? 'has a' : 'has no'} quorum if its seal status is ${seal}`, async (t) => {
+    const port = await serveResponses(t, {
+      '/v1/sys/health': '200 {"standby":false}',
+      '/v1/sys/seal-status': seal,
+    });
+    assert.equal((await queryStatus('vault', port)).noQuorum === undefined, hasQuorum);
+  });
+}

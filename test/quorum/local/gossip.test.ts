@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { DnsAnswer } from '../../../src/model/names.ts';
 import { cassandra } from '../../../src/profiles/cassandra.ts';
 import { listens, PEERS, POD, row } from '../../links/rows.ts';
-import { answered } from '../../support/peer-responses.ts';
+import { answered } from '../../report/captured-ensemble.ts';
 import { peers } from '../asked-evidence.ts';
 import { published } from '../observation.ts';
 import { listByAddress, listByName, scanOnce, startScans } from '../scans.ts';
@@ -28,7 +28,7 @@ test('a node that loses its last peer is unready until the peer returns', () => 
   assert.equal(scans.scan(10_000, JOINED).ready, true);
   assert.equal(scans.scan(11_000, ALONE).ready, false);
   assert.equal(scans.scan(60_000, ALONE).ready, false);
-  scans.scan(61_000, JOINED);
+  for (const atMs of [61_000, 62_000]) scans.scan(atMs, JOINED);
   assert.equal(scans.scan(71_000, JOINED).ready, true);
 });
 
@@ -56,13 +56,19 @@ test("the last node is ready as soon as DNS no longer publishes its peer's pod",
   });
   const withPeer = (answer: DnsAnswer) => ({
     names: new Map([
-      ['db-0', published(POD)],
+      ['db-0', published(0, POD)],
       ['db-1', answer],
     ]),
   });
-  for (const atMs of [0, 1_000]) scans.scan(atMs, JOINED, withPeer(published(PEER)));
-  assert.equal(scans.scan(2_000, ALONE, withPeer(published(PEER))).ready, false);
-  const gone = withPeer({ kind: 'unpublished', atMs: 3_000, sinceMs: 3_000, deniedSinceMs: 3_000 });
+  for (const atMs of [0, 1_000]) scans.scan(atMs, JOINED, withPeer(published(0, PEER)));
+  assert.equal(scans.scan(2_000, ALONE, withPeer(published(0, PEER))).ready, false);
+  const gone = withPeer({
+    kind: 'unpublished',
+    addresses: [],
+    atMs: 3_000,
+    sinceMs: 3_000,
+    deniedSinceMs: 3_000,
+  });
   scans.scan(3_000, ALONE, gone);
   assert.equal(scans.scan(13_000, ALONE, gone).ready, true);
 });

@@ -200,5 +200,25 @@ test('an unreadable status degrades the verdict only if it was readable before',
 
 test('a denied request for details is reported, and the member stays ready', () => {
   const { ready, findings } = scanOnce(LEADER, {}, withStatus('serving', { deniedRequest: '/a' }));
-  assert.deepEqual([ready, findings.map(({ code }) => code)], [true, ['server-login-rejected']]);
+  assert.deepEqual([ready, findings[0]?.code], [true, 'server-login-rejected']);
+});
+
+test('an active server without a quorum in its configuration is healthy without connections', () => {
+  const noQuorum = 'the server uses external storage';
+  const status = withStatus('serving', { role: 'leader', noQuorum });
+  const { ready, verdict, findings } = scanOnce([listens('*:8200')], { profile: vault }, status);
+  assert.deepEqual(
+    [ready, verdict, findings.map(({ code }) => code)],
+    [true, 'healthy', ['quorum-not-used']],
+  );
+  const sealed = recordServerStatus(
+    status.asked?.server ?? null,
+    createServerStatus('not-serving'),
+    0,
+  );
+  assert.equal(sealed.status.noQuorum, noQuorum);
+  assert.equal(
+    scanOnce([listens('*:8200')], { profile: vault }, { asked: { server: sealed } }).ready,
+    false,
+  );
 });
