@@ -29,4 +29,6 @@ export const serverStatusSchema = z.strictObject({
     .nullable(),
   members: z.array(memberSchema).max(MAX_SERVER_MEMBERS).nullable(),
   laggingVoters: z.array(printableTextSchema).max(MAX_SERVER_MEMBERS).optional(),
+  noQuorum: printableTextSchema.optional(),
+  deniedRequest: printableTextSchema.optional(),
 });

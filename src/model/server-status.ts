@@ -82,6 +82,10 @@ export interface ServerStatus {
    * write. Absent unless the server is a leader that reports its followers' progress.
    */
   readonly laggingVoters?: readonly string[] | undefined;
+  /** The path of a request for details that the server denied, although it reported its state. */
+  readonly deniedRequest?: string | undefined;
+  /** Explains why the servers form no quorum in their configuration, as a clause. */
+  readonly noQuorum?: string | undefined;
 }
 
 /**
@@ -97,6 +101,8 @@ export interface TrackedServerStatus {
   readonly stalledMs: number;
   /** Absent until the server has given the same reading twice in a row in its current state. */
   readonly data?: DataHistory | undefined;
+  /** True if the server reported its state in an earlier poll, but not in the latest one. */
+  readonly wasReadable?: boolean | undefined;
 }
 
 /** Creates a status in which every field that `fields` omits is null. */
@@ -139,14 +145,21 @@ export function listServerHostNames(evidence: TrackedServerStatus | null): strin
  */
 export function recordServerStatus(
   previous: TrackedServerStatus | null,
-  status: ServerStatus,
+  latest: ServerStatus,
   atMs: number,
 ): TrackedServerStatus {
+  // A server that is not serving may not report its configuration, so the last known one is kept.
+  const noQuorum = latest.state === 'serving' ? undefined : previous?.status.noQuorum;
+  const status = noQuorum === undefined ? latest : { ...latest, noQuorum };
+  const wasReadable =
+    previous !== null && (previous.wasReadable === true || isReadable(previous.status));
+  const history = wasReadable && !isReadable(status) ? { wasReadable } : {};
   if (previous?.status.state !== status.state)
-    return { status, atMs, consecutive: 1, stalledMs: 0 };
+    return { ...history, status, atMs, consecutive: 1, stalledMs: 0 };
   const before = readDataReading(previous.status);
   const data = recordDataReading(previous.data, before, readDataReading(status), atMs);
   return {
+    ...history,
     status,
     atMs,
     ...(data && { data }),
@@ -162,6 +175,10 @@ export function readDataReading({ commits, role }: ServerStatus): DataReading | 
   return commits?.entries === undefined || role === 'standalone'
     ? null
     : { position: commits.position, entries: commits.entries };
+}
+
+function isReadable({ state }: ServerStatus): boolean {
+  return state === 'serving' || state === 'not-serving';
 }
 
 /**

@@ -63,10 +63,18 @@ export function listCheckNames(profile: Profile): string[] {
 }
 
 export function runChecks(evaluation: Evaluation, findings: readonly Finding[]): Check[] {
-  return defineChecks(evaluation.settings.profile).map(({ name, run }) => {
+  const checks = defineChecks(evaluation.settings.profile).map(({ name, run }): Check => {
     const [status, reason] = run(evaluation, findings);
     return { name, status, reason };
   });
+  const noQuorum = evaluation.observation.asked.server?.status.noQuorum;
+  if (noQuorum === undefined) return checks;
+  // The quorum checks stay in the report, because the health endpoints and metrics already list them.
+  const reason = `${NOT_APPLICABLE_REASON_PREFIX}: ${noQuorum}`;
+  return [
+    ...checks,
+    ...['quorum-link', 'majority'].map((name): Check => ({ name, status: 'pass', reason })),
+  ];
 }
 
 const PEER_FINDINGS: ReadonlySet<string> = new Set([
@@ -137,10 +145,12 @@ const FAULT_REASONS: Readonly<Partial<Record<ServerFault, string>>> = {
  * Checks that the local server is serving and is not hung, syncing or unable to commit. Separate
  * checks report closed ports.
  */
-function checkServer({ quorumStatus: { fault }, observation }: Evaluation): Result {
+function checkServer({ quorumStatus: { fault }, observation, settings }: Evaluation): Result {
   const failure = fault && FAULT_REASONS[fault];
   if (failure) return ['fail', failure];
   const status = getFreshServerStatus(observation)?.status;
+  if (observation.asked.server === null && settings.profile.status === undefined)
+    return ['pass', `${NOT_APPLICABLE_REASON_PREFIX}: the profile defines no status request`];
   if (observation.asked.server === null)
     return ['pass', `${NOT_APPLICABLE_REASON_PREFIX}: the server is not queried (--ask server)`];
   if (status?.state !== 'serving')

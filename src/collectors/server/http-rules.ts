@@ -50,17 +50,18 @@ export function deriveStatusFromHttpResponses(
   const entries = readMembers(query, responses, selfId);
   const clusterId = readId(responses, query.clusterId);
   const members = validateReportedMemberList(entries.map(({ member }) => member));
+  const noQuorum = rules.find((rule) => rule.noQuorum !== undefined)?.noQuorum;
+  const common = { clusterId, members, ...(noQuorum !== undefined && { noQuorum }) };
   // The role and the leader are read only from a server that is serving, because a server that has
   // lost its quorum can still report its previous leader.
-  if (state !== 'serving') return createServerStatus(state, { reason, clusterId, members });
+  if (state !== 'serving') return createServerStatus(state, { ...common, reason });
   const leaderEntry = entries.find(({ id }) => id !== null && id === leaderId);
   return createServerStatus(state, {
     warning: rules.find((rule) => rule.warning !== undefined)?.warning ?? null,
     stopRisk: rules.find((rule) => rule.stopRisk !== undefined)?.stopRisk ?? null,
     role: rules.find((rule) => rule.role !== undefined)?.role ?? deriveRole(selfId, leaderId),
     leader: extractHost(readValue(responses, query.leader)) ?? leaderEntry?.member.hosts[0] ?? null,
-    clusterId,
-    members,
+    ...common,
   });
 }
 
@@ -90,7 +91,8 @@ function readMembers(
   return entries.every(({ member }) => member.self || member.hosts.length > 0) ? entries : [];
 }
 
-function matchesAll(root: unknown, patterns: Readonly<Record<string, string>>): boolean {
+/** Returns true if each regular expression matches the whole value at its path in `root`. */
+export function matchesAll(root: unknown, patterns: Readonly<Record<string, string>>): boolean {
   return Object.entries(patterns).every(([path, pattern]) =>
     new RegExp(`^(?:${pattern})$`, 's').test(readText(root, path).slice(0, MAX_MATCHED_LENGTH)),
   );

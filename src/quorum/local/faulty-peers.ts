@@ -54,7 +54,7 @@ export function findFaultyPeers(
   const lagging = getFreshServerStatus(observation)?.status.laggingVoters ?? [];
   for (const address of resolveLaggingVoters(lagging, { observation, members }))
     faulty.set(address, 'syncing');
-  if (faults.size === 0 || !('port' in quorum) || !needsMajority(quorum)) return faulty;
+  if (faults.size === 0 || !('port' in quorum)) return faulty;
   // A peer can vote even if it does not serve clients. Incoming data proves that the peer votes if:
   // - only synced followers answer heartbeats (quorum rule `hub`), or
   // - the local server confirms that the quorum works.
@@ -68,6 +68,9 @@ export function findFaultyPeers(
     // With the rule `star`, a peer only repeats the leader's report that it is syncing. If the leader
     // believed the peer in turn, the fault would never end.
     if (fault === 'syncing' && quorum.kind === 'star') continue;
+    // Without a majority, only a hang disqualifies a peer. A peer that is still joining has a closed
+    // client port, which must not make the first member unready.
+    if (!needsMajority(quorum) && fault !== 'hung') continue;
     const maySend = addresses
       .flatMap((address) => rowsByPeer.get(address) ?? [])
       .some((row) =>

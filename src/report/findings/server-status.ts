@@ -26,7 +26,9 @@ export const SERVER_STATUS_DETECTORS: readonly ProblemDetector[] = [
   detectServerNotServing,
   detectRejectedWork,
   detectRejectedLogin,
+  detectLostStatus,
   detectUnknownStatus,
+  detectUnusedQuorum,
   detectSrvrDisagreement,
 ];
 
@@ -132,17 +134,47 @@ function detectRejectedWork({ observation }: Evaluation): FindingWithoutSeverity
 
 function detectRejectedLogin({ observation }: Evaluation): FindingWithoutSeverity | null {
   const status = getFreshServerStatus(observation)?.status;
-  if (status?.state !== 'unauthorized') return null;
+  if (status === undefined) return null;
+  if (status.state !== 'unauthorized' && status.deniedRequest === undefined) return null;
   return {
     code: 'server-login-rejected',
     certainty: 'confirmed',
     summary:
-      "The server rejects status requests as unauthorized, so quorum-probe checks only the server's connections.",
+      status.deniedRequest === undefined
+        ? "The server rejects status requests as unauthorized, so quorum-probe checks only the server's connections."
+        : `The server denies the request for ${status.deniedRequest}, so quorum-probe may not know the leader or the server's list of voters.`,
     evidence: [formatStatus(status)],
     cause:
       'The credentials are missing, wrong or expired, or they lack the permission to read the status.',
     remedy:
       'Provide valid read-only credentials with --server-client-config. `inject --server-client-secret` mounts them from a Secret.',
+  };
+}
+
+/** One failed request is normal, because a server may close an idle connection at any time. */
+const MIN_LOST_RESPONSES = 2;
+
+/**
+ * Detects a status that was readable and no longer is. The age of the latest result does not
+ * matter, because the status stays lost until a request succeeds.
+ */
+function detectLostStatus({
+  observation,
+  quorumStatus,
+}: Evaluation): FindingWithoutSeverity | null {
+  const { server } = observation.asked;
+  if (server?.status.state !== 'unknown' || server.wasReadable !== true) return null;
+  if (quorumStatus.fault !== null || server.consecutive < MIN_LOST_RESPONSES) return null;
+  return {
+    code: 'server-status-lost',
+    certainty: 'confirmed',
+    summary:
+      "quorum-probe can no longer read the server's status, so it checks only the server's connections.",
+    evidence: [formatStatus(server.status)],
+    cause:
+      'The status endpoint worked earlier. The server may now have an internal error, or its TLS settings or certificate may have changed.',
+    remedy:
+      "Check the server's log, and check with the system's own tools that the server works. If its TLS settings have changed, update --server-client-config.",
   };
 }
 
@@ -159,6 +191,7 @@ function detectUnknownStatus({
 }: Evaluation): FindingWithoutSeverity | null {
   const server = getFreshServerStatus(observation);
   if (server?.status.state !== 'unknown' || quorumStatus.fault !== null) return null;
+  if (server.wasReadable === true) return null;
   if (!isOneShotScan(history) && server.consecutive < MIN_UNKNOWN_RESPONSES) return null;
   return {
     code: 'server-status-unknown',
@@ -170,6 +203,21 @@ function detectUnknownStatus({
       'The status endpoint is disabled, uses another port, requires TLS, or returns a response that quorum-probe does not understand.',
     remedy:
       'Enable the status endpoint, set its port with --server-status-port, or configure TLS with --server-client-config.',
+  };
+}
+
+function detectUnusedQuorum({ observation }: Evaluation): FindingWithoutSeverity | null {
+  const status = observation.asked.server?.status;
+  if (status?.noQuorum === undefined) return null;
+  return {
+    code: 'quorum-not-used',
+    certainty: 'confirmed',
+    summary: `There is no quorum to watch, because ${status.noQuorum}.`,
+    evidence: [formatStatus(status)],
+    cause:
+      "The servers do not vote in this configuration, so quorum-probe checks only each server's ports and status.",
+    remedy:
+      'If the servers keep their data in a clustered store, run quorum-probe next to that store.',
   };
 }
 

@@ -24,6 +24,13 @@ const CASES = [
     'not-serving',
   ],
   ['nats', '/healthz', '503 {"error":"JetStream stream metadata is not current"}', 'unknown'],
+  ['nats', '/healthz', '503 {"error":"JetStream not enabled (10076)"}', 'not-serving'],
+  [
+    'opensearch',
+    '/_cluster/state/master_node',
+    '503 OpenSearch Security not initialized. Cluster manager not present',
+    'not-serving',
+  ],
   ['vault', '/v1/sys/health', '429 {"sealed":false,"standby":true}', 'serving'],
   ['vault', '/v1/sys/health', '501 {"initialized":false}', 'not-serving'],
   ['vault', '/v1/sys/health', '400 Client sent an HTTP request to an HTTPS server.', 'unknown'],
@@ -159,3 +166,17 @@ test('an invalid status section is rejected with the name of the field', () => {
     assert.throws(() => readCustomProfile(changes), field);
   }
 });
+
+for (const [seal, hasQuorum] of [
+  ['200 {"storage_type":"consul"}', false],
+  ['200 {"storage_type":"raft"}', true],
+  ['200 {}', true],
+] as const) {
+  test(`Vault ${hasQuorum ? 'has a' : 'has no'} quorum if its seal status is ${seal}`, async (t) => {
+    const port = await serveResponses(t, {
+      '/v1/sys/health': '200 {"standby":false}',
+      '/v1/sys/seal-status': seal,
+    });
+    assert.equal((await queryStatus('vault', port)).noQuorum === undefined, hasQuorum);
+  });
+}
