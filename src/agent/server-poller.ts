@@ -26,6 +26,11 @@ const INTERVAL_MS = {
  * often, because it is likely to recover soon.
  */
 const RECOVERY_WINDOW_MS = 15_000;
+/**
+ * If the server has rejected the requests for `afterMs`, the interval grows to half of the time
+ * that this has lasted, up to `maxMs`. The maximum also limits how long new credentials stay unused.
+ */
+const BACKOFF = { afterMs: 60_000, maxMs: 120_000 };
 
 export interface ServerPollerDependencies {
   readonly clock: () => number;
@@ -59,6 +64,7 @@ export function createServerPoller({
   let isPolling = false;
   let isRefreshWanted = false;
   let isStopped = false;
+  let wasReadable = false;
 
   async function queryAndPublish(): Promise<number> {
     const { status, srvr } = await query();
@@ -69,7 +75,15 @@ export function createServerPoller({
     evidence = recordServerStatus(evidence, { ...status, members }, atMs);
     if (evidence.consecutive === 1) changedAtMs = atMs;
     onResponse({ server: evidence, srvr: srvr && { answer: srvr, atMs } });
-    return chooseInterval(status, atMs - changedAtMs < RECOVERY_WINDOW_MS);
+    wasReadable ||= status.state === 'serving' || status.state === 'not-serving';
+    // A server that expects TLS only closes the connection, which gives `unknown`. If the status was
+    // readable before, the settings are right and the failure may end at any time.
+    const isRejected =
+      status.state === 'unauthorized' || (status.state === 'unknown' && !wasReadable);
+    const unchangedMs = atMs - changedAtMs;
+    return isRejected && unchangedMs >= BACKOFF.afterMs
+      ? Math.min(unchangedMs / 2, BACKOFF.maxMs)
+      : chooseInterval(status, unchangedMs < RECOVERY_WINDOW_MS);
   }
 
   async function poll(): Promise<void> {

@@ -23,7 +23,10 @@ export function getFreshServerStatus({
   nowMs,
   asked: { server },
 }: Observation): TrackedServerStatus | null {
-  return server !== null && nowMs - server.atMs <= STATUS_VALID_MS ? server : null;
+  if (server === null) return null;
+  // A failed request does not expire, because it decides nothing and is repeated only rarely.
+  const hasFailed = server.status.state === 'unknown' || server.status.state === 'unauthorized';
+  return hasFailed || nowMs - server.atMs <= STATUS_VALID_MS ? server : null;
 }
 
 /** Returns true if the server may be hung or stalled, and only further responses can tell. */
