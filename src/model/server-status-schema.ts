@@ -27,4 +27,6 @@ export const serverStatusSchema = z.strictObject({
     })
     .nullable(),
   members: z.array(memberSchema).max(MAX_SERVER_MEMBERS).nullable(),
+  isMemberListDynamic: z.boolean().optional(),
+  heartbeatMs: countSchema.optional(),
 });

@@ -74,6 +74,10 @@ export interface ServerStatus {
   readonly commits: CommitProgress | null;
   /** The complete member list, with at least one voter. */
   readonly members: readonly ServerMember[] | null;
+  /** True if the servers agree on `members` through the quorum, instead of each reading its own file. */
+  readonly isMemberListDynamic?: boolean | undefined;
+  /** The interval between heartbeats, if the server reveals that it is longer than the profile assumes. */
+  readonly heartbeatMs?: number | undefined;
 }
 
 /**

@@ -2,17 +2,28 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ServingSrvrResponse } from '../../model/evidence.ts';
 import type { ServerResponse, ServerStatusAdapter } from '../server/adapter.ts';
 import { type ServerTarget, toRequestError } from '../server/connection.ts';
-import { readMembershipZnode, type ZooKeeperMembershipConfig } from './config-node.ts';
+import {
+  openSession,
+  type ZooKeeperMembershipConfig,
+  type ZooKeeperSession,
+} from './config-node.ts';
 import { convertSrvrToStatus, querySrvr } from './srvr.ts';
 
 /**
- * The intervals between reads of ZooKeeper's member list. Reads are infrequent because each one
- * costs ZooKeeper two transactions.
- * - `static`: the list changes only with a restart.
- * - `dynamic`: the list can change at any time. New members can be unready until it is read.
+ * The minimum intervals between new sessions, each of which costs ZooKeeper two transactions. No
+ * session is opened while the member list is known and up to date.
  * - `outdated`: the cached list may already be out of date.
+ * - `failed`: the server refused the last session, for example because it requires SASL.
  */
-const CONFIG_INTERVAL_MS = { static: 600_000, dynamic: 10_000, outdated: 5_000 };
+const SESSION_INTERVAL_MS = { outdated: 5_000, failed: 600_000 };
+/**
+ * The shortest session timeout that a server with the usual `tickTime` of 2 s grants. By default,
+ * ZooKeeper limits the timeout to between 2 and 20 ticks, and the leader sends a heartbeat every
+ * half tick.
+ */
+const USUAL_MIN_SESSION_MS = 4_000;
+const MAX_TO_MIN_SESSION_RATIO = 10;
+const HEARTBEATS_PER_MIN_SESSION = 4;
 /**
  * How long a status query waits for the member list. Reading the list opens a ZooKeeper session,
  * which needs a commit and can be slow. After this time the read continues in the background.
@@ -38,9 +49,11 @@ async function queryStatus(target: ServerTarget): Promise<ServerResponse> {
 export function createZooKeeperAdapter({
   clock,
   isOneShot,
+  waitMs = CONFIG_WAIT_MS,
 }: {
   readonly clock: () => number;
   readonly isOneShot: boolean;
+  readonly waitMs?: number;
 }): ServerStatusAdapter {
   let config: ZooKeeperMembershipConfig = { members: null, isDynamic: false };
   let readAtMs = Number.NEGATIVE_INFINITY;
@@ -51,23 +64,73 @@ export function createZooKeeperAdapter({
    * request for the member list timed out, and is null otherwise.
    */
   let blockedZxid: string | null = null;
+  let hasFailed = false;
+  let heartbeatMs: number | null = null;
+  /**
+   * With dynamic reconfiguration the list can change at any time. One session therefore stays open,
+   * because a read in an existing session is not a transaction.
+   */
+  let keptSession: ZooKeeperSession | null = null;
+  let isReading = false;
+
+  async function closeKeptSession(): Promise<void> {
+    const session = keptSession;
+    keptSession = null;
+    await session?.close();
+  }
+
+  async function readInNewSession(target: ServerTarget): Promise<void> {
+    await closeKeptSession();
+    const shortest = await openSession(target, USUAL_MIN_SESSION_MS);
+    config = await shortest.readConfig().finally(shortest.close);
+    const hasLongTick = shortest.timeoutMs > USUAL_MIN_SESSION_MS;
+    if (!hasLongTick) heartbeatMs = null;
+    if (isOneShot || !(config.isDynamic || hasLongTick)) return;
+    // The limits reveal the tick only if both have their defaults. The server grants exactly the
+    // expected maximum in response to a longer request only in that case.
+    const expectedMaxMs = MAX_TO_MIN_SESSION_RATIO * Math.min(shortest.timeoutMs, 600_000);
+    keptSession = await openSession(target, expectedMaxMs + 1);
+    heartbeatMs =
+      hasLongTick && keptSession.timeoutMs === expectedMaxMs
+        ? Math.floor(shortest.timeoutMs / HEARTBEATS_PER_MIN_SESSION)
+        : null;
+    if (!config.isDynamic) await closeKeptSession();
+  }
 
   async function refreshConfig(target: ServerTarget, zxid: string): Promise<void> {
     readAtMs = clock();
     isOutdated = false;
     try {
-      config = await readMembershipZnode(target);
+      await readInNewSession(target);
       blockedZxid = null;
+      hasFailed = false;
     } catch (error) {
       const hasTimedOut = toRequestError(error).reason === 'timeout';
       blockedZxid = hasTimedOut ? zxid : null;
-      isOutdated ||= hasTimedOut;
+      // A server that has reported a dynamic list accepts sessions, so the failure is temporary.
+      isOutdated ||= hasTimedOut || (config.isDynamic && !hasFailed);
+      hasFailed = true;
     }
   }
 
-  function isConfigDue(): boolean {
-    const regular = config.isDynamic ? 'dynamic' : 'static';
-    return clock() - readAtMs >= CONFIG_INTERVAL_MS[isOutdated ? 'outdated' : regular];
+  async function readInKeptSession(): Promise<void> {
+    try {
+      config = (await keptSession?.readConfig()) ?? config;
+    } catch {
+      isOutdated = true;
+      await closeKeptSession();
+    }
+  }
+
+  function isNewSessionDue(): boolean {
+    if (!isOutdated && !hasFailed) return false;
+    return clock() - readAtMs >= SESSION_INTERVAL_MS[isOutdated ? 'outdated' : 'failed'];
+  }
+
+  async function updateConfig(target: ServerTarget, zxid: string): Promise<void> {
+    isReading = true;
+    await (isNewSessionDue() ? refreshConfig(target, zxid) : readInKeptSession());
+    isReading = false;
   }
 
   return {
@@ -78,25 +141,35 @@ export function createZooKeeperAdapter({
         // During an election, the sidecar falls back to its configured members. Those have no
         // weights, so a weighted list stays in use.
         const isWeighted = config.members?.some(({ weight }) => weight !== undefined);
-        return { status: isWeighted ? { ...status, members: config.members } : status, srvr };
+        const known = {
+          ...(isWeighted && { members: config.members }),
+          ...(heartbeatMs !== null && { heartbeatMs }),
+        };
+        return { status: { ...status, ...known }, srvr };
       }
       // Read the member list again in two cases:
-      // 1. The server has just started to serve, so the list may have changed.
+      // 1. The server has just started to serve or has restarted, so the list may have changed.
       // 2. Requests are waiting, but nothing was committed. The read then tests for a stall,
       // because opening its session requires a commit.
       isOutdated ||=
         previous === null ||
+        srvr.received < previous.received ||
         (previous.zxid === srvr.zxid && previous.outstanding > 0 && srvr.outstanding > 0);
       previous = srvr;
-      if (isConfigDue()) {
-        const refresh = refreshConfig(target, srvr.zxid);
-        await (isOneShot ? refresh : Promise.race([refresh, sleep(CONFIG_WAIT_MS)]));
+      if (!isReading && (keptSession !== null || isNewSessionDue())) {
+        const refresh = updateConfig(target, srvr.zxid);
+        await (isOneShot ? refresh : Promise.race([refresh, sleep(waitMs, null, { ref: false })]));
       }
       const commits = { ...status.commits, isBlocked: blockedZxid === srvr.zxid };
-      return { status: { ...status, commits, members: config.members }, srvr };
+      const known = {
+        members: config.members,
+        ...(config.isDynamic && { isMemberListDynamic: true }),
+        ...(heartbeatMs !== null && { heartbeatMs }),
+      };
+      return { status: { ...status, commits, ...known }, srvr };
     },
     invalidate() {
-      isOutdated ||= config.isDynamic;
+      isOutdated ||= config.isDynamic && keptSession === null && !isReading;
     },
   };
 }

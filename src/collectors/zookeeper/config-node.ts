@@ -9,11 +9,12 @@ import { parseMembersFile } from './parse-members-file.ts';
 const CONFIG_PATH = '/zookeeper/config';
 const OP_GET_DATA = 4;
 const OP_CLOSE_SESSION = -11;
-const SESSION_TIMEOUT_MS = 10_000;
 const PASSWORD_BYTES = 16;
 /** A reply starts with a request ID (4 bytes), a zxid (8) and an error code (4). */
 const ERROR_OFFSET = 12;
 const REPLY_HEADER_BYTES = 16;
+/** The reply to a new session starts with the protocol version (4 bytes) and the session's timeout. */
+const TIMEOUT_OFFSET = 4;
 
 /**
  * A placeholder host name for a `server.N` line with a wildcard address such as 0.0.0.0. Container
@@ -28,38 +29,53 @@ export interface ZooKeeperMembershipConfig {
   readonly isDynamic: boolean;
 }
 
-/** Reads the member list from `/zookeeper/config` in a short session. Rejects if a request fails. */
-export async function readMembershipZnode(
+/** A ZooKeeper client session. Opening it and closing it are one transaction each. */
+export interface ZooKeeperSession {
+  /** The session timeout that the server granted. */
+  readonly timeoutMs: number;
+  /** Reads the member list, which also keeps the session alive. Rejects if the request fails. */
+  readConfig(): Promise<ZooKeeperMembershipConfig>;
+  /** Never rejects, because ZooKeeper expires a session that could not be closed. */
+  close(): Promise<void>;
+}
+
+/** Opens a session, and rejects if the server refuses it. Its requests must not overlap. */
+export async function openSession(
   target: ServerTarget,
-): Promise<ZooKeeperMembershipConfig> {
+  requestedTimeoutMs: number,
+): Promise<ZooKeeperSession> {
   const connection = openConnection(target);
   const send = (...parts: Buffer[]) =>
     connection.request(prefixLength(Buffer.concat(parts)), (received) =>
       parseRecord(received, target.maxBytes),
     );
-  try {
-    // The first request opens a ZooKeeper session. Its fields are the protocol version, last
-    // transaction ID (64 bits), timeout, session ID (64 bits), password and read-only flag.
-    await send(
-      encodeIntegers(0, 0, 0, SESSION_TIMEOUT_MS, 0, 0),
-      prefixLength(Buffer.alloc(PASSWORD_BYTES)),
-      Buffer.of(0),
-    );
-    const reply = await send(
-      encodeIntegers(1, OP_GET_DATA),
-      prefixLength(Buffer.from(CONFIG_PATH)),
-      Buffer.of(0),
-    );
-    // An error while closing the session is ignored, because ZooKeeper expires the session anyway.
-    await send(encodeIntegers(2, OP_CLOSE_SESSION)).catch(() => null);
-    const data =
-      reply.readInt32BE(ERROR_OFFSET) === 0
-        ? parseRecord(reply.subarray(REPLY_HEADER_BYTES), target.maxBytes)
-        : undefined;
-    return parseMembershipZnode(data?.toString() ?? '');
-  } finally {
-    connection.close();
-  }
+  // The fields of the first request are the protocol version, last transaction ID (64 bits),
+  // timeout, session ID (64 bits), password and read-only flag.
+  const greeting = await send(
+    encodeIntegers(0, 0, 0, requestedTimeoutMs, 0, 0),
+    prefixLength(Buffer.alloc(PASSWORD_BYTES)),
+    Buffer.of(0),
+  );
+  let requestId = 0;
+  return {
+    timeoutMs: greeting.length < TIMEOUT_OFFSET + 4 ? 0 : greeting.readInt32BE(TIMEOUT_OFFSET),
+    async readConfig() {
+      const reply = await send(
+        encodeIntegers(++requestId, OP_GET_DATA),
+        prefixLength(Buffer.from(CONFIG_PATH)),
+        Buffer.of(0),
+      );
+      const data =
+        reply.readInt32BE(ERROR_OFFSET) === 0
+          ? parseRecord(reply.subarray(REPLY_HEADER_BYTES), target.maxBytes)
+          : undefined;
+      return parseMembershipZnode(data?.toString() ?? '');
+    },
+    async close() {
+      await send(encodeIntegers(++requestId, OP_CLOSE_SESSION)).catch(() => null);
+      connection.close();
+    },
+  };
 }
 
 /**

@@ -14,6 +14,12 @@ import {
 } from '../server/connection.ts';
 
 /**
+ * The newline makes the request as long as a TLS record header. A server that expects TLS then
+ * rejects the request at once. It would otherwise wait for a fifth byte, and appear to hang.
+ */
+const SRVR_REQUEST = 'srvr\n';
+
+/**
  * Requests ZooKeeper's status with `srvr`, the only one of its "four-letter" admin commands that is
  * enabled by default. Never rejects.
  */
@@ -21,7 +27,7 @@ export async function querySrvr(target: ServerTarget): Promise<SrvrResponse> {
   try {
     const connection = openConnection(target);
     // The response is complete only when the server closes the connection.
-    const text = await connection.request('srvr', (received, hasEnded) =>
+    const text = await connection.request(SRVR_REQUEST, (received, hasEnded) =>
       hasEnded ? received.toString() : undefined,
     );
     connection.close();

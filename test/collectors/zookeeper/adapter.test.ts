@@ -13,20 +13,26 @@ function prefixLength(bytes: Buffer): Buffer {
 }
 
 /** Starts a fake server. If `config` is null, it closes every session, as one that requires SASL does. */
-async function startServer(t: TestContext, config: string | null) {
-  const server = { srvr: LEADER, reads: 0 };
-  const port = await serveTcp(t, (socket) =>
-    socket.on('data', (data) => {
-      if (String(data) === 'srvr') return socket.end(server.srvr);
-      if (config === null) return socket.end();
-      if (data.includes('/zookeeper/config')) server.reads += 1;
-      return socket.write(
-        prefixLength(Buffer.concat([Buffer.alloc(16), prefixLength(Buffer.from(config))])),
-      );
-    }),
-  );
+async function startServer(t: TestContext, config: string | null, limitsMs = [4_000, 40_000]) {
+  const server = { srvr: LEADER, config, reads: 0, sessions: 0 };
+  const [minMs = 0, maxMs = 0] = limitsMs;
+  const port = await serveTcp(t, (socket) => {
+    socket.once('data', (first) => {
+      if (String(first) === 'srvr\n') return socket.end(server.srvr);
+      if (server.config === null) return socket.end();
+      server.sessions += 1;
+      const greeting = Buffer.alloc(37);
+      greeting.writeInt32BE(Math.min(Math.max(first.readInt32BE(16), minMs), maxMs), 4);
+      socket.write(prefixLength(greeting));
+      return socket.on('data', (data) => {
+        if (data.includes('/zookeeper/config')) server.reads += 1;
+        const node = prefixLength(Buffer.from(server.config ?? ''));
+        socket.write(prefixLength(Buffer.concat([Buffer.alloc(16), node])));
+      });
+    });
+  });
   let nowMs = 0;
-  const adapter = createZooKeeperAdapter({ clock: () => nowMs, isOneShot: true });
+  const adapter = createZooKeeperAdapter({ clock: () => nowMs, isOneShot: false, waitMs: 30_000 });
   async function pollAt(seconds: number) {
     nowMs = seconds * 1_000;
     return (await adapter.query({ host: '127.0.0.1', port, timeoutMs: 30_000, maxBytes: 4_096 }))
@@ -39,25 +45,47 @@ test('a static member list is read once, and again after the server restarts', a
   const { server, adapter, pollAt } = await startServer(t, `${SERVERS}version=0`);
   await pollAt(0);
   adapter.invalidate?.();
-  assert.deepEqual((await pollAt(300)).members, [
+  assert.deepEqual((await pollAt(3_600)).members, [
     { hosts: [], voter: true, self: true },
     { hosts: ['zk-1'], voter: false, self: false },
   ]);
   server.srvr = '';
-  await pollAt(301);
+  await pollAt(3_601);
   assert.equal(server.reads, 1);
   server.srvr = LEADER;
-  await pollAt(302);
+  await pollAt(3_602);
   assert.equal(server.reads, 2);
 });
 
-test('a dynamic member list is read again after a change, at most every 5 s', async (t) => {
+test('a dynamic member list is followed without opening further sessions', async (t) => {
   const { server, adapter, pollAt } = await startServer(t, `${SERVERS}version=100000000`);
-  for (let second = 0; second <= 10; second += 1) {
+  await pollAt(0);
+  const { sessions } = server;
+  for (const second of [10, 20, 700]) {
     adapter.invalidate?.();
     await pollAt(second);
   }
-  assert.equal(server.reads, 3);
+  server.config = `${SERVERS}server.3=zk-2:2888:3888\nversion=100000005`;
+  const { members, isMemberListDynamic } = await pollAt(702);
+  assert.deepEqual([members?.length, isMemberListDynamic, server.sessions], [3, true, sessions]);
+});
+
+for (const [title, limitsMs, heartbeatMs] of [
+  ['the usual tick', [4_000, 40_000], undefined],
+  ['a tick of 6 s', [12_000, 120_000], 3_000],
+  ['a raised minSessionTimeout', [12_000, 40_000], undefined],
+] as const) {
+  test(`the session limits of ${title} give the heartbeat interval ${heartbeatMs}`, async (t) => {
+    const { pollAt } = await startServer(t, `${SERVERS}version=0`, [...limitsMs]);
+    assert.equal((await pollAt(0)).heartbeatMs, heartbeatMs);
+  });
+}
+
+test('a server that waits for a TLS record header does not count as hung', async (t) => {
+  const port = await serveTcp(t, (socket) =>
+    socket.on('data', () => socket.bytesRead >= 5 && socket.end()),
+  );
+  assert.equal((await queryStatus('zookeeper', port)).state, 'unknown');
 });
 
 test('a server that rejects the session is still serving', async (t) => {

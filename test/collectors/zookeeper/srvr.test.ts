@@ -23,7 +23,7 @@ async function serve(t: TestContext, behave: (socket: Socket) => void): Promise<
 const query = (port: number, timeoutMs = 2000): Promise<SrvrResponse> =>
   querySrvr({ host: '127.0.0.1', port, timeoutMs, maxBytes: 8192 });
 
-test("srvr is sent without a line break, and a leader's response is parsed", async (t) => {
+test("srvr is sent with a line break, and a leader's response is parsed", async (t) => {
   const requests: string[] = [];
   const server = await serve(t, (socket) => {
     socket.on('data', (data) => {
@@ -33,7 +33,7 @@ test("srvr is sent without a line break, and a leader's response is parsed", asy
   });
   const answer = await query(server.port);
   assert.equal(answer.kind === 'serving' && answer.mode, 'leader');
-  assert.deepEqual(requests, ['srvr']);
+  assert.deepEqual(requests, ['srvr\n']);
   await waitUntilClosed(server);
 });
 
