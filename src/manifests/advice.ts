@@ -6,7 +6,9 @@ import {
   requiresManualPodReplacement,
 } from '../kubernetes/stateful-set.ts';
 import { needsMajority } from '../model/profile.ts';
-import { listMissingConfigMaps, type Manifests } from './declared-config.ts';
+import { readDeclaredWeights } from '../profiles/from-settings.ts';
+import { listAccessRequirements } from '../profiles/status-access.ts';
+import { listMissingConfigMaps, listServerSettings, type Manifests } from './declared-config.ts';
 import {
   findServerContainer,
   formatObjectName,
@@ -49,6 +51,7 @@ export function listInjectionWarnings(
     adviseOnKustomizeNames(objects),
     adviseOnAutoscaler(set, objects),
     adviseOnNonVotingReplicas(plan),
+    ...adviseOnStatusRequests(set, plan, manifests),
     ...adviseOnPorts(set, plan),
     ...adviseOnUids(set, plan),
     ...adviseOnServerContainer(set, plan),
@@ -175,6 +178,28 @@ function adviseOnNonVotingReplicas({ profile, ask, overrides }: SidecarPlan): Ad
   return ask.includes('server')
     ? `only masters vote in ${title}, and replicas have no vote, so the sidecar queries the server for the current masters. If the server requires a password or TLS, add --server-client-secret. If the query fails, the sidecar counts every pod that is not listed in --observers as a voting member`
     : `only masters vote in ${title}, but the sidecar will count every pod toward the quorum. Add --ask=server so that the sidecar queries the server for the current masters, or list the non-voting replicas in --observers`;
+}
+
+/** Warns if the sidecar cannot read the server's status, or needs the status but does not request it. */
+function adviseOnStatusRequests(
+  set: StatefulSet,
+  { profile, ask, serverClientSecret }: SidecarPlan,
+  manifests: Manifests,
+): readonly Advice[] {
+  if (getBuiltInProfile(profile).status === undefined) return [];
+  const settings = listServerSettings(set, profile, manifests);
+  const needs = [...listAccessRequirements(profile, settings)].map(
+    ([requirement, name]) => `${requirement} (${name} is set)`,
+  );
+  return [
+    needs.length > 0 &&
+      serverClientSecret === null &&
+      (ask.includes('server') || ask.includes('srvr')) &&
+      `the sidecar needs ${needs.join(' and ')} to read the server's status. Without them, it judges the server mainly by its connections, and the server may log the rejected requests. Add --server-client-secret`,
+    !ask.includes('server') &&
+      readDeclaredWeights(profile, settings).size > 0 &&
+      'the server configuration has groups or weights, but the sidecar will count a simple majority. Add server to --ask so that the sidecar reads them from the server',
+  ];
 }
 
 function adviseOnPorts(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {

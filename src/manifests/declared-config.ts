@@ -117,6 +117,16 @@ export function readServerConfigFromManifests(
   };
 }
 
+/** Lists all settings of the monitored server that the manifests state. */
+export function listServerSettings(
+  set: StatefulSet,
+  profileName: string,
+  manifests: Manifests,
+): ServerConfigSetting[] {
+  const server = findServerContainer(set, profileName);
+  return server === null ? [] : readSettings(set, server, manifests).flat();
+}
+
 /**
  * Reads the configuration of the monitored server's container. Returns the settings from its
  * environment variables and arguments, and separately the settings from its ConfigMap files.

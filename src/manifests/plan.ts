@@ -9,9 +9,11 @@ import { CONTAINER_NAME, summarizeContainer } from '../kubernetes/pods.ts';
 import { isTestedAgainstRealServers } from '../model/profile.ts';
 import type { StatusQueryTarget } from '../model/settings.ts';
 import { detectSystemFromContainers } from '../profiles/detect.ts';
+import { declaresDedicatedLeader } from '../profiles/from-settings.ts';
 import { PROFILES } from '../profiles/index.ts';
 import {
   findNonVotingRoleSetting,
+  listServerSettings,
   type Manifests,
   NO_ENV_OVERRIDES,
   readServerConfigFromManifests,
@@ -175,7 +177,14 @@ export function planInjection(
   const found = readServerConfigFromManifests(set, profile, manifests);
   const ports = manual.QUORUM_PROBE_PORTS === undefined ? found.ports : NO_ENV_OVERRIDES;
   const members = manual.QUORUM_PROBE_MEMBERS === undefined ? found.members : NO_ENV_OVERRIDES;
-  const derived = { ...ports.overrides, ...members.overrides };
+  const hasDedicatedLeader =
+    manual.QUORUM_PROBE_LEADER_SERVES === undefined &&
+    declaresDedicatedLeader(profile, listServerSettings(set, profile, manifests));
+  const derived = {
+    ...ports.overrides,
+    ...members.overrides,
+    ...(hasDedicatedLeader && { QUORUM_PROBE_LEADER_SERVES: 'no' }),
+  };
   const { serviceName, replicas, ordinals } = set.spec;
   const membership = {
     service: serviceName || null,

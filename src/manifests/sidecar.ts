@@ -19,6 +19,7 @@ export const PORT_AND_MEMBER_ENV_NAMES = [
   'QUORUM_PROBE_PORTS',
   'QUORUM_PROBE_MEMBERS',
   'QUORUM_PROBE_OBSERVERS',
+  'QUORUM_PROBE_LEADER_SERVES',
 ] as const;
 export type EnvOverrides = Readonly<
   Partial<Record<(typeof PORT_AND_MEMBER_ENV_NAMES)[number], string>>
@@ -315,6 +316,7 @@ function buildEnv(plan: SidecarPlan): readonly JsonObject[] {
     QUORUM_PROBE_PORTS: overrides.QUORUM_PROBE_PORTS,
     QUORUM_PROBE_MEMBERS: overrides.QUORUM_PROBE_MEMBERS,
     QUORUM_PROBE_OBSERVERS: overrides.QUORUM_PROBE_OBSERVERS,
+    QUORUM_PROBE_LEADER_SERVES: overrides.QUORUM_PROBE_LEADER_SERVES,
     QUORUM_PROBE_FIRST_ORDINAL: byService && firstOrdinal !== 0 && String(firstOrdinal),
     QUORUM_PROBE_ASK: ask.length > 0 && ask.join(','),
     QUORUM_PROBE_LISTEN_HEALTH: healthPort !== null && String(healthPort),

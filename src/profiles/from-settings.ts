@@ -1,4 +1,5 @@
 import { listConfigurablePorts, type Profile } from '../model/profile.ts';
+import type { VoterWeight } from '../model/vote-weights.ts';
 import { DETECTION_RULES, type PortOverride } from './index.ts';
 import type { DetectionRules } from './system.ts';
 
@@ -222,6 +223,46 @@ export function findNonVoterSetting(
   const value = first.value.replace(/^[\s,[\]]+|[\s,[\]]+$/g, '');
   if (value === '') return `${name} is empty`;
   return /^[\w.,: -]+$/.test(value) ? `${name} is ${value}` : `${name} is set`;
+}
+
+/** Returns true if the settings state that the leader serves no clients. */
+export function declaresDedicatedLeader(
+  profile: string,
+  settings: readonly ServerConfigSetting[],
+): boolean {
+  const rule = getDetectionRules(profile).dedicatedLeader;
+  return settings.some(({ key, value }) => rule?.key.test(key) && rule.value.test(value));
+}
+
+/** Reads the group and weight of each voter, keyed by host. The result is empty if every voter has one vote. */
+export function readDeclaredWeights(
+  profile: string,
+  settings: readonly ServerConfigSetting[],
+): ReadonlyMap<string, VoterWeight> {
+  const { weights: rule, voters } = getDetectionRules(profile);
+  if (rule === undefined) return new Map();
+  const findById = (pattern: RegExp, id: string) =>
+    settings.filter(({ key }) => pattern.exec(key)?.[1] === id);
+  const getWeight = (id: string): number => {
+    const stated = findById(rule.weight, id).find(({ value }) => /^\d{1,9}$/.test(value));
+    return Number(stated?.value ?? 1);
+  };
+  // A setting can be found twice, so groups are identified by their names.
+  const groups = new Map(
+    settings
+      .filter(({ key, value }) => rule.group.test(key) && /^\d+(?::\d+)*$/.test(value))
+      .map(({ key, value }) => [key, value.split(':')]),
+  );
+  return new Map(
+    [...groups.values()].flatMap((ids, group) => {
+      const groupWeight = ids.reduce((sum, id) => sum + getWeight(id), 0);
+      return ids.flatMap((id) =>
+        parseMemberList(voters, findById(rule.id, id))
+          .filter(({ isObserver }) => !isObserver)
+          .map(({ host }) => [host, { group, weight: getWeight(id), groupWeight }] as const),
+      );
+    }),
+  );
 }
 
 function parseMemberList(

@@ -68,6 +68,14 @@ export interface DetectionRules {
   readonly count?: RegExp;
   /** The settings that exclude a server from voting, such as ZooKeeper's `peerType=observer`. */
   readonly noVote?: readonly NonVoterSetting[];
+  /** The setting with which the leader serves no clients, such as ZooKeeper's `leaderServes=no`. */
+  readonly dedicatedLeader?: { readonly key: RegExp; readonly value: RegExp };
+  /**
+   * The settings that divide the voters into groups and give them weights. `id` captures a server's
+   * ID from its entry in `voters`, and `weight` from the name of a weight setting. The value of a
+   * `group` setting lists such IDs.
+   */
+  readonly weights?: { readonly id: RegExp; readonly group: RegExp; readonly weight: RegExp };
 }
 
 /**

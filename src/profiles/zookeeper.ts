@@ -86,4 +86,6 @@ export const zookeeperDetectionRules: DetectionRules = {
   },
   count: /^servers$/,
   noVote: [{ key: /^peertype$/, value: /^observer$/i }],
+  dedicatedLeader: { key: /(?:^|\.)leader\.?serves$/, value: /^no$/ },
+  weights: { id: /^server\.(\d+)$/, group: /^group\.\d+$/, weight: /^weight\.(\d+)$/ },
 };

@@ -8,7 +8,7 @@ import {
 import { readServerSettings } from '../../kubernetes/server-settings.ts';
 import type { Profile } from '../../model/profile.ts';
 import { ADMIN_PORT_BY_MESH_CONTAINER, isContainerRunningSystem } from '../../profiles/detect.ts';
-import { readDeclaredVoters } from '../../profiles/from-settings.ts';
+import { readDeclaredVoters, readDeclaredWeights } from '../../profiles/from-settings.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
 import type {
   CollectedPod,
@@ -86,10 +86,12 @@ export function extractPodStatusAndConfig(
     mounted,
   ).flat();
   const { listed, isComplete } = readDeclaredVoters(profile.name, settings);
+  const weights = readDeclaredWeights(profile.name, settings);
   const members = listed.map(({ host, isObserver }) => ({
     hosts: [host],
     voter: !isObserver,
     self: false,
+    ...(weights.has(host) && { weight: weights.get(host) }),
   }));
   return {
     facts: summarizePodStatus(pod),
