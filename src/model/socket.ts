@@ -238,6 +238,8 @@ export type SocketScanCompleteness =
        * - `assumed`: the ports were inferred from the listed sockets.
        */
       readonly basis: 'stated' | 'assumed';
+      /** True if the table is complete, but mixes the connections of several members. */
+      readonly isSharedHost?: boolean;
     };
 
 export const COMPLETE_SOCKET_SCAN: SocketScanCompleteness = { kind: 'whole' };

@@ -3,6 +3,7 @@ import type { ProfileDetectionSettings, ScanCommandSettings } from '../../config
 import { describeFileError, UsageError } from '../../config/usage-error.ts';
 import { getBuiltInProfile } from '../../config/values.ts';
 import type { ScannedHost } from '../../listings/observe-listing.ts';
+import { markSharedHost } from '../../listings/shared-host.ts';
 import { buildEnsembleStatusDocument } from '../../model/ensemble.ts';
 import type { Observation } from '../../model/observation.ts';
 import type { HostReport, Report } from '../../model/report.ts';
@@ -50,10 +51,9 @@ export async function scan(
     return 2;
   }
   for (const reason of command.ignored) io.error(`quorum-probe: ${reason}\n`);
-  const { evaluation } = command;
   const reports = hosts.map(({ name, observation }) => ({
     name,
-    report: assessMemberHealth(observation, STATE_BEFORE_FIRST_SCAN, evaluation).report,
+    report: buildHostReport(command, observation),
   }));
   const [first] = reports;
   const [own] = hosts;
@@ -69,6 +69,18 @@ export async function scan(
   io.out(formatReports(command.output, reports, form));
   const codes = reports.map(({ report }) => getMemberExitCode(report));
   return codes.includes(1) ? 1 : Math.max(...codes);
+}
+
+function buildHostReport(
+  { evaluation, podAddresses }: ScanCommandSettings,
+  observation: Observation,
+): Report {
+  const assess = (observed: Observation) =>
+    assessMemberHealth(observed, STATE_BEFORE_FIRST_SCAN, evaluation).report;
+  const report = assess(observation);
+  // `--pod-ip` states which of the host's sockets belong to this member.
+  const shared = podAddresses ? null : markSharedHost(observation, evaluation.profile, report);
+  return shared === null ? report : assess(shared);
 }
 
 async function observeHosts(

@@ -15,6 +15,8 @@ const UNKNOWN_REASONS = {
     'the listening sockets and the connections with other members belong to different users: set --server-uid to the uid of the server',
   'ensemble-size': 'the ensemble size is unknown: set --members or --ensemble-size',
   'not-listed': 'the ss or netstat output omits sockets that this check needs',
+  'shared-host':
+    'this host connects to its own peer ports, so several members may run on it, and the socket table does not show which connection belongs to which member',
   waiting:
     'data is queued on the connections to other members, but the input has no TCP timers to show whether they are stalled: provide the output of `ss -tano`',
   truncated: 'the socket table exceeds --scan-row-cap, so relevant sockets may be missing',
@@ -133,6 +135,7 @@ export function isConnectionListComplete(
 }
 
 export function getIncompleteScanReason({ coverage }: ServerSockets): UnknownReason {
+  if (coverage.kind === 'listing' && coverage.isSharedHost) return 'shared-host';
   return coverage.kind === 'truncated' ? 'truncated' : 'not-listed';
 }
 
