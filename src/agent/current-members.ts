@@ -1,11 +1,14 @@
 import { memoizeLast } from '../model/collections.ts';
-import type { QueryableMember } from '../model/evidence.ts';
+import { NO_QUERY_RESULTS, type QueryableMember } from '../model/evidence.ts';
 import {
   listObserverNames,
   type Member,
   resolveMembers,
 } from '../quorum/members/resolve-members.ts';
-import { preferServerReportedMembers } from '../quorum/members/server-voters.ts';
+import {
+  isServerListedAlone,
+  preferServerReportedMembers,
+} from '../quorum/members/server-voters.ts';
 import type { PodEnvironmentSnapshot } from './loop.ts';
 
 export type MemberContext = Pick<
@@ -38,7 +41,9 @@ export function listObservers(podName: string, context: MemberContext): Readonly
  * only in the socket table is not included, so the sidecar never sends requests to an unknown host.
  */
 export function listOtherMembers(podName: string, context: MemberContext): QueryableMember[] {
-  return listMembers(podName, context)
+  // If the server lists only itself, the configured members may still have a quorum without it.
+  const asked = isServerListedAlone(context) ? NO_QUERY_RESULTS : context.asked;
+  return listMembers(podName, { ...context, asked })
     .filter(({ self }) => !self)
     .map(({ name, addresses, observer }) => ({ name, addresses, voter: !observer }));
 }

@@ -28,6 +28,7 @@ import { evaluateEnsemble } from './ensemble/evaluate-ensemble.ts';
 import type { Evaluation } from './evaluation.ts';
 import type { PeerConnectionHistory, QuorumEvaluationInput } from './input.ts';
 import { updateConnectFailures } from './local/connect-failures.ts';
+import { isDedicatedLeader } from './local/dedicated-leader.ts';
 import { findFaultyPeers } from './local/faulty-peers.ts';
 import { evaluateConfiguredPeers, evaluateQuorumStatus } from './local/quorum-status.ts';
 import {
@@ -68,7 +69,7 @@ export function evaluateQuorumAndReadiness(
   const scan = { settings, observation, sockets, members };
   const heartbeats = updateHeartbeats(previous.heartbeats, scan);
   const silences = findPeersMissingHeartbeats(heartbeats, scan);
-  const input: QuorumEvaluationInput = {
+  const stated: QuorumEvaluationInput = {
     ...scan,
     voterSource: ensemble === configured.ensemble ? 'configuration' : 'server',
     size: countVoters(ensemble),
@@ -78,6 +79,9 @@ export function evaluateQuorumAndReadiness(
     hadUnmatchedVotes: previous.hadUnmatchedVotes,
     confirmedAddresses: previous.confirmedAddresses,
   };
+  const input = isDedicatedLeader(stated, heartbeats)
+    ? { ...stated, settings: { ...settings, leaderServes: false } }
+    : stated;
   const ruleInput = { ...input, quorumPeers: findQuorumPeers(input) };
   const quorumStatus = evaluateQuorumStatus(ruleInput);
   const peers = evaluateConfiguredPeers(ruleInput, quorumStatus);

@@ -1,5 +1,4 @@
 import { getQuorumPort, type Heartbeat } from '../../model/profile.ts';
-import type { EvaluationSettings } from '../../model/settings.ts';
 import type { Address, Socket } from '../../model/socket.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import { findMemberByAddress } from '../members/resolve-members.ts';
@@ -21,6 +20,10 @@ export interface HeartbeatState {
   readonly steadySinceMs: number | null;
   /** The number of consecutive scans in which the heartbeat was late. */
   readonly lateReadings: number;
+  /** The latest pause between arrivals, and how many pauses in a row had that length. */
+  readonly pause?: { readonly lengthMs: number; readonly count: number };
+  /** The heartbeat interval that the traffic has shown, if it is longer than the assumed one. */
+  readonly observedEveryMs?: number;
 }
 
 /** One measurement of the time since data last arrived from a peer. */
@@ -161,9 +164,9 @@ const ANY_PEER = '*';
 
 /**
  * Additional evidence that a peer without heartbeats is unreachable: the peer does not acknowledge
- * TCP data, or requests to its quorum-probe sidecar time out.
+ * TCP data, requests to its quorum-probe sidecar time out, or that sidecar reports a hung server.
  */
-type Corroboration = 'unacknowledged' | 'probe-silent';
+type Corroboration = 'unacknowledged' | 'probe-silent' | 'server-hung';
 
 /** Describes one peer, or all peers together, whose heartbeats have stopped. */
 export interface PeerHeartbeatOutage {
@@ -182,7 +185,10 @@ export interface PeerHeartbeatOutage {
  * Returns the heartbeat interval and timeout, and the name of the port that carries the heartbeats.
  * Returns null if the monitored system sends no heartbeats.
  */
-export function getHeartbeatSettings({ profile, ensemble }: EvaluationSettings) {
+export function getHeartbeatSettings({
+  settings: { profile, ensemble },
+  observation,
+}: Pick<HeartbeatInput, 'settings' | 'observation'>) {
   const port = getQuorumPort(profile);
   if (port === null || port.heartbeat === null) return null;
   // The server configuration file given with `--members-file` can override the default heartbeat
@@ -190,7 +196,54 @@ export function getHeartbeatSettings({ profile, ensemble }: EvaluationSettings) 
   // (`hub`).
   const given =
     ensemble.kind === 'members' && profile.quorum.kind === 'hub' ? ensemble.heartbeat : undefined;
-  return { role: port.role, heartbeat: { ...port.heartbeat, ...given } };
+  const reportedMs = observation.asked.server?.status.heartbeatMs;
+  return {
+    role: port.role,
+    heartbeat: { ...lengthenInterval(port.heartbeat, reportedMs), ...given },
+    isAssumed: profile.quorum.kind === 'hub' && given === undefined && reportedMs === undefined,
+  };
+}
+
+/**
+ * The server's own timeout is unknown if only its interval was learned. This many intervals are
+ * assumed, so that a frozen peer is still detected soon.
+ */
+const ASSUMED_INTERVALS_UNTIL_TIMEOUT = 5;
+
+function lengthenInterval(heartbeat: Heartbeat, everyMs: number | undefined): Heartbeat {
+  if (everyMs === undefined || everyMs <= heartbeat.everyMs) return heartbeat;
+  const bearsMs = Math.max(heartbeat.bearsMs, ASSUMED_INTERVALS_UNTIL_TIMEOUT * everyMs);
+  return { ...heartbeat, everyMs, bearsMs };
+}
+
+/**
+ * This many equally long pauses in a row show the heartbeat interval. Pauses that garbage
+ * collection or packet loss cause differ in length, and normal heartbeats arrive between them.
+ */
+const MIN_EQUAL_PAUSES = 3;
+
+/** Learns a heartbeat interval that is longer than the assumed one from the pauses on an idle connection. */
+function observeInterval(
+  before: HeartbeatState | null,
+  after: HeartbeatState,
+  assumed: Heartbeat,
+): HeartbeatState {
+  if (before === null) return after;
+  const kept = { ...before, ...after };
+  const lengthMs = after.lastReceivedAtMs - before.lastReceivedAtMs;
+  if (lengthMs <= CLOCK_TOLERANCE_MS) return kept;
+  // The difference between two arrival times is one pause only if a scan saw that pause. On a busy
+  // connection, it is just the time between two scans.
+  const isPause =
+    before.lateReadings > 0 && lengthMs > HEARTBEAT_INTERVALS_UNTIL_LATE * assumed.everyMs;
+  const { pause = { lengthMs, count: 0 } } = before;
+  const isEqual = Math.abs(pause.lengthMs - lengthMs) <= CLOCK_TOLERANCE_MS;
+  const count = isPause ? 1 + (isEqual ? pause.count : 0) : 0;
+  return {
+    ...kept,
+    pause: { lengthMs, count },
+    ...(count >= MIN_EQUAL_PAUSES && { observedEveryMs: lengthMs }),
+  };
 }
 
 /**
@@ -203,7 +256,7 @@ export function updateHeartbeats(
   { settings, observation, sockets }: HeartbeatInput,
 ): HeartbeatsByPeer {
   const { nowMs, awakeSinceMs } = observation;
-  const beat = getHeartbeatSettings(settings);
+  const beat = getHeartbeatSettings({ settings, observation });
   if (beat === null || awakeSinceMs === null) return new Map();
   const { role, heartbeat } = beat;
   const ages = [...groupPortSocketsByPeer(sockets, role)].flatMap(
@@ -218,10 +271,12 @@ export function updateHeartbeats(
   const least = Math.min(...ages.map(([, ageMs]) => ageMs));
   const isTogether = heartbeat.from === 'some-peer' && ages.length > 0;
   return new Map(
-    (isTogether ? [[ANY_PEER, least] as const] : ages).map(([peer, ageMs]) => [
-      peer,
-      updateHeartbeat(before.get(peer) ?? null, { ageMs, nowMs, awakeSinceMs }, heartbeat),
-    ]),
+    (isTogether ? [[ANY_PEER, least] as const] : ages).map(([peer, ageMs]) => {
+      const last = before.get(peer) ?? null;
+      const age = { ageMs, nowMs, awakeSinceMs };
+      const state = updateHeartbeat(last, age, lengthenInterval(heartbeat, last?.observedEveryMs));
+      return [peer, beat.isAssumed ? observeInterval(last, state, heartbeat) : state];
+    }),
   );
 }
 
@@ -230,10 +285,12 @@ export function findPeersMissingHeartbeats(
   input: HeartbeatInput,
 ): readonly PeerHeartbeatOutage[] {
   const { nowMs, awakeSinceMs } = input.observation;
-  const beat = getHeartbeatSettings(input.settings);
+  const beat = getHeartbeatSettings(input);
   if (beat === null || awakeSinceMs === null) return [];
-  const thresholds = getMissedHeartbeatThresholds(beat.heartbeat);
   return [...heartbeats].flatMap(([peer, state]): PeerHeartbeatOutage[] => {
+    const thresholds = getMissedHeartbeatThresholds(
+      lengthenInterval(beat.heartbeat, state.observedEveryMs),
+    );
     const silentMs = measureSilenceMs({
       ageMs: nowMs - state.lastReceivedAtMs,
       nowMs,
@@ -260,6 +317,8 @@ function findCorroboration(
     state === 'established' && timer === 'retransmit' && txQueueBytes > 0 && retransmits > 0;
   if (groupSocketsByPeer(sockets).get(peer)?.some(isUnacknowledged)) return 'unacknowledged';
   const name = findMemberByAddress(members, peer)?.name ?? '';
+  const response = observation.asked.peers?.answer.answers.get(name);
+  if (response?.kind === 'answered' && response.report.fault === 'hung') return 'server-hung';
   const history = observation.asked.peers?.answer.history.get(name);
   return history !== undefined && history.silentSinceMs !== null ? 'probe-silent' : null;
 }

@@ -24,9 +24,10 @@ const MIN_MISSED_HEARTBEATS = 2;
  */
 export function findSnapshotTransferConnections({
   settings,
+  observation,
   sockets,
-}: Pick<QuorumEvaluationInput, 'settings' | 'sockets'>): ReadonlySet<Link> {
-  const port = getHeartbeatSettings(settings);
+}: Pick<QuorumEvaluationInput, 'settings' | 'observation' | 'sockets'>): ReadonlySet<Link> {
+  const port = getHeartbeatSettings({ settings, observation });
   if (port === null || settings.profile.quorum.kind !== 'hub') return new Set();
   const minSilenceMs = MIN_MISSED_HEARTBEATS * port.heartbeat.everyMs;
   return new Set(

@@ -70,7 +70,8 @@ export function evaluateNetworkIsolation(
   const { observation, settings, members } = input;
   const { asked, nowMs } = observation;
   const { profile, ensemble } = settings;
-  if (asked.peers === null) return { kind: 'connected' };
+  // A server that lists only itself needs no peer, although its former peers are still queried.
+  if (asked.peers === null || members.length === 1) return { kind: 'connected' };
   const { history } = asked.peers.answer;
   const leader =
     result.role === 'learner' ? findMemberByAddress(members, result.leader?.peer ?? '') : undefined;
@@ -99,7 +100,8 @@ function receivesDespiteTimeouts(
   const spec = getQuorumPort(settings.profile);
   if (spec === null) return false;
   const lateMs =
-    HEARTBEAT_INTERVALS_UNTIL_LATE * (getHeartbeatSettings(settings)?.heartbeat.everyMs ?? 0);
+    HEARTBEAT_INTERVALS_UNTIL_LATE *
+    (getHeartbeatSettings({ settings, observation })?.heartbeat.everyMs ?? 0);
   const sinceTimeoutsMs = Math.min(
     observation.nowMs - sinceMs,
     Math.max(MAX_RECENT_DATA_AGE_MS, lateMs),

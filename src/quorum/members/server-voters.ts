@@ -30,14 +30,19 @@ export interface VoterListDifference {
 /**
  * Replaces the sidecar's configured members with the member list that the local server reports. A
  * member that is in both lists keeps its configured name. Returns `configured` unchanged if the
- * server reports no list, or if its entries cannot be matched reliably to the configured members.
+ * server reports no list, if its entries cannot be matched reliably to the configured members, or
+ * if it lists only itself while another configured member leads a quorum.
  */
 export function preferServerReportedMembers(
   configured: Ensemble,
   podName: string,
   observation: Pick<Observation, 'asked' | 'names' | 'podAddresses'>,
 ): Ensemble {
-  const entries = observation.asked.server?.status.members ?? null;
+  const status = observation.asked.server?.status;
+  const entries = status?.members ?? null;
+  if (configured.kind === 'unset' && entries === null && status?.role === 'standalone')
+    return SINGLE_SERVER;
+  if (isServerListedAlone(observation) && doesAnotherMemberLead(observation)) return configured;
   // Keep the configured members if they have a custom quorum definition that the server's member
   // list does not include, such as an external tiebreaker.
   const isWeighted = entries?.some(({ weight }) => weight !== undefined) === true;
@@ -51,6 +56,25 @@ export function preferServerReportedMembers(
     observation.names,
     observation.podAddresses,
   );
+}
+
+const SINGLE_SERVER: Ensemble = { kind: 'size', voters: 1, observers: 0 };
+
+/** Returns true if the local server's member list has only one entry. */
+export function isServerListedAlone({ asked }: Pick<Observation, 'asked'>): boolean {
+  return asked.server?.status.members?.length === 1;
+}
+
+/**
+ * Returns true if another member leads a quorum of several voters. A server that lists only itself
+ * has then left its ensemble, as opposed to being the last member after a scale-down.
+ */
+function doesAnotherMemberLead({ asked }: Pick<Observation, 'asked'>): boolean {
+  return [...(asked.peers?.answer.answers.values() ?? [])].some((response) => {
+    if (response.kind !== 'answered') return false;
+    const { role, inQuorum, quorum } = response.report;
+    return role === 'leader' && inQuorum === true && (quorum.size ?? 0) > 1;
+  });
 }
 
 const mergeMemberListsCached = memoizeLast(mergeMemberLists);

@@ -72,11 +72,24 @@ export function evaluateReadiness(
   else if (pod !== null) result = { kind: 'ready', by: 'missing-pod', pod };
   // Keep a newly added pod unready if its voter list risks a split brain. This stops the rollout
   // before the StatefulSet controller replaces any original member.
-  if (isNewVoterRiskingSplitBrain(listOwnVoterLists(input.model.members), settings.podName))
+  if (
+    !hasJoinedByReconfiguration(input) &&
+    isNewVoterRiskingSplitBrain(listOwnVoterLists(input.model.members), settings.podName)
+  )
     result = { kind: 'out' };
   const isSame = result.kind === before.readiness.kind;
   const sinceMs = isSame ? before.readiness.sinceMs : nowMs;
   return { readiness: { ...result, sinceMs }, bootstrap, missingPods };
+}
+
+/**
+ * Returns true if the local server serves with a member list that the quorum has committed, and no
+ * second leader exists. A shorter list in a peer's report is then only the outdated configuration
+ * of that peer's sidecar.
+ */
+function hasJoinedByReconfiguration({ observation, view }: ReadinessInput): boolean {
+  const status = getFreshServerStatus(observation)?.status;
+  return status?.isMemberListDynamic === true && view.leaders.length <= 1;
 }
 
 /**

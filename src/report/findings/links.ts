@@ -159,6 +159,7 @@ function describeSilence({
   const details = {
     unacknowledged: ', and data to the peer is being retransmitted',
     'probe-silent': ", and the peer's quorum-probe sidecar does not respond",
+    'server-hung': ", and the peer's quorum-probe sidecar reports that its server hangs",
   };
   const deadline = hasTimedOut ? '' : ` after at most ${formatSeconds(thresholds.timeoutMs)}`;
   return `data last arrived ${formatSeconds(silentMs)} ago${corroboration === null ? '' : details[corroboration]}; the connection is considered broken${deadline}`;

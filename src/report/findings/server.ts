@@ -90,13 +90,14 @@ function detectClosedPeerPorts(evaluation: Evaluation): FindingWithoutSeverity[]
     const cause = isIn
       ? 'The server closed the port after an error, could not bind it, or uses another port number.'
       : `The server ${sockets.listeners.length > 0 ? '' : 'is not running, '}runs standalone because its configuration lists no other members, could not bind the port, or uses another port number.`;
+    const mayBeAlone = size === null && quorumStatus.role === 'unknown';
     const finding: FindingWithoutSeverity = {
       code: 'peer-port-closed',
-      certainty: getCertaintyThatSocketIsAbsent(evaluation),
+      certainty: mayBeAlone ? 'suspected' : getCertaintyThatSocketIsAbsent(evaluation),
       summary: `This server is not listening on its ${port}, so other members cannot connect to it.`,
       evidence: formatListeners(evaluation),
       cause: spec.closedWhile === undefined ? cause : `${spec.closedWhile} Otherwise: ${cause}`,
-      remedy: `Check that the configuration lists every member (${settings.profile.advice.memberList}), and look for a failed bind in the server's log. If it uses another port, set --ports ${spec.role}=PORT.`,
+      remedy: `${mayBeAlone ? 'If this server is meant to run alone, set --ensemble-size 1. ' : ''}Check that the configuration lists every member (${settings.profile.advice.memberList}), and look for a failed bind in the server's log. If it uses another port, set --ports ${spec.role}=PORT.`,
     };
     const risk = `This member is still in the quorum, but it may not rejoin after the next election because its ${port} is closed.`;
     return isIn ? [finding, { ...finding, code: 'quorum-at-risk', summary: risk }] : [finding];

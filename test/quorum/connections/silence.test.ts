@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { QueryResults } from '../../../src/model/evidence.ts';
+import { createMemberReport } from '../../../src/model/member-report.ts';
 import type { Report } from '../../../src/model/report.ts';
+import {
+  createServerStatus,
+  recordServerStatus,
+  type ServerStatus,
+} from '../../../src/model/server-status.ts';
 import type { EvaluationSettings } from '../../../src/model/settings.ts';
 import type { Socket, TcpInfo } from '../../../src/model/socket.ts';
 import { elasticsearch } from '../../../src/profiles/elasticsearch.ts';
@@ -335,4 +341,40 @@ test('a silence persists after the connections of the silent leader close', () =
     findFirstMatchMs(scans, [44_250, 80_000], (report) => report.ready, given),
     null,
   );
+});
+
+const everyThreeSeconds: LastHeard = (nowMs) => nowMs - (nowMs % 3_000);
+
+/** Returns query results in which the status stays fresh. */
+function withStatus(status: ServerStatus): Partial<QueryResults> {
+  return { server: recordServerStatus(null, status, Number.MAX_SAFE_INTEGER) };
+}
+
+test('a longer interval that the server reveals prevents a warning when the load ends', () => {
+  const asked = withStatus(createServerStatus('serving', { heartbeatMs: 3_000 }));
+  const scans = ready({}, { asked, heard: (nowMs) => nowMs });
+  const idle = { asked, heard: everyThreeSeconds };
+  assert.equal(findFirstMatchMs(scans, [21_000, 60_000], isFound, idle), null);
+});
+
+test('a longer interval is learned from an idle connection, so a frozen leader is detected', () => {
+  const scans = startScans();
+  const idle = { heard: everyThreeSeconds };
+  assert.equal(findFirstMatchMs(scans, [0, 60_000], isFound, idle), null);
+  assert.equal(findFirstMatchMs(scans, [60_250, 90_000], isOut, { heard: () => 60_000 }), 72_000);
+});
+
+test('a silent leader counts as lost at once if its sidecar reports a hang', () => {
+  const report = createMemberReport({ role: 'leader', inQuorum: false, fault: 'hung' });
+  const asked = peers([], new Map([[PEER, { kind: 'answered', rttMs: 1, report }]]));
+  const frozen = { asked, heard: until(20_000) };
+  assert.equal(findFirstMatchMs(ready(), [20_250, 40_000], isOut, frozen), 22_500);
+});
+
+test('a leader that serves no clients is ready once its followers answer heartbeats', () => {
+  const seen = { rows: LEADER, asked: withStatus(createServerStatus('not-serving')) };
+  const working = watch(startScans(), 0, 20_000, seen);
+  assert.deepEqual([working.ready, working.verdict], [true, 'healthy']);
+  assert.equal(watch(startScans(), 0, 20_000, { ...seen, heard: () => 0 }).ready, false);
+  assert.equal(watch(startScans({ leaderServes: true }), 0, 20_000, seen).ready, false);
 });

@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { listOtherMembers } from '../../../src/agent/current-members.ts';
+import { type MemberReport, NO_QUERY_RESULTS } from '../../../src/model/evidence.ts';
+import { createMemberReport } from '../../../src/model/member-report.ts';
+import {
+  createServerStatus,
+  recordServerStatus,
+  type ServerStatus,
+} from '../../../src/model/server-status.ts';
+import { listens, member, POD } from '../../links/rows.ts';
+import { peers, silent } from '../asked-evidence.ts';
+import { getFinding, listByAddress, listCodes, ONE_SHOT, scanOnce } from '../scans.ts';
+import { LEARNER, OTHER, PEER } from '../zookeeper-rows.ts';
+
+function ask(fields: Partial<ServerStatus>, peerReport?: Partial<MemberReport>) {
+  const report = createMemberReport(peerReport ?? {});
+  return {
+    ...NO_QUERY_RESULTS,
+    server: recordServerStatus(null, createServerStatus('serving', fields), 0),
+    ...(peerReport && peers([], new Map([[PEER, { kind: 'answered', rttMs: 1, report }]]))),
+  };
+}
+
+const ALONE = { role: 'leader', members: [{ hosts: [POD], voter: true, self: true }] } as const;
+const LEADS_THREE = { role: 'leader', inQuorum: true, quorum: { size: 3, votes: 2 } } as const;
+
+test('a server that lists only itself is unready while another member leads a quorum', () => {
+  const asked = ask(ALONE, LEADS_THREE);
+  const report = scanOnce(member(POD, 'leader'), {}, { asked });
+  // The other sidecars would take a shorter list for the list before a scale-up.
+  assert.deepEqual([report.ready, report.quorum.size], [false, 3]);
+});
+
+test('the last member after a scale-down is ready, and keeps asking the configured members', () => {
+  const asked = { ...ask(ALONE), ...peers([silent(0, 9), silent(0, 9)]) };
+  assert.equal(scanOnce(member(POD, 'leader'), {}, { asked }).ready, true);
+  const context = { asked, ensemble: ONE_SHOT.ensemble, names: new Map(), podAddresses: [POD] };
+  assert.deepEqual(
+    listOtherMembers('pod', context).map(({ name }) => name),
+    [PEER, OTHER],
+  );
+});
+
+test('a voter that a reconfiguration added is ready although a sidecar has the old list', () => {
+  const old = [PEER, OTHER, '10.9.9.3'];
+  const ensemble = listByAddress(...old, '10.9.9.4', POD);
+  const entries = old
+    .slice(1)
+    .map((name) => ({ name, status: 'linked' as const, reach: null, addresses: [name] }));
+  const leader = { ...LEADS_THREE, voters: old, peers: { entries, isWhole: true } };
+  const isReady = (isMemberListDynamic: boolean) =>
+    scanOnce(LEARNER, { ensemble }, { asked: ask({ isMemberListDynamic }, leader) }).ready;
+  assert.deepEqual([isReady(true), isReady(false)], [true, false]);
+});
+
+test('a standalone server is ready if it says so, and otherwise the remedy names the option', () => {
+  const settings = { ensemble: { kind: 'unset' } } as const;
+  const asked = scanOnce([listens('*:2181')], settings, { asked: ask({ role: 'standalone' }) });
+  assert.deepEqual([asked.ready, listCodes(asked)], [true, []]);
+  const { certainty, remedy } = getFinding(
+    scanOnce([listens('*:2181')], settings),
+    'peer-port-closed',
+  );
+  assert.equal(certainty, 'suspected');
+  assert.match(remedy, /--ensemble-size 1/);
+});
