@@ -31,4 +31,6 @@ export const serverStatusSchema = z.strictObject({
   laggingVoters: z.array(printableTextSchema).max(MAX_SERVER_MEMBERS).optional(),
   noQuorum: printableTextSchema.optional(),
   deniedRequest: printableTextSchema.optional(),
+  isMemberListDynamic: z.boolean().optional(),
+  heartbeatMs: countSchema.optional(),
 });

@@ -86,6 +86,10 @@ export interface ServerStatus {
   readonly deniedRequest?: string | undefined;
   /** Explains why the servers form no quorum in their configuration, as a clause. */
   readonly noQuorum?: string | undefined;
+  /** True if the servers agree on `members` through the quorum, instead of each reading its own file. */
+  readonly isMemberListDynamic?: boolean | undefined;
+  /** The interval between heartbeats, if the server reveals that it is longer than the profile assumes. */
+  readonly heartbeatMs?: number | undefined;
 }
 
 /**

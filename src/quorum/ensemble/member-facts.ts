@@ -215,6 +215,7 @@ function evaluateVoteWithoutService(
   const mayHideQuorum =
     fault === 'port-closed' ||
     fault === 'commits-stalled' ||
+    fault === 'hung' ||
     (fault === 'not-serving' && holdsShards(rule));
   return isQuorumReported || (mayHideQuorum && reachesQuorum) ? 'guessed' : 'none';
 }
