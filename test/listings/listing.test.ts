@@ -6,7 +6,7 @@ import type { Socket } from '../../src/model/socket.ts';
 import { read } from './reading.ts';
 
 const fixture = (name: string): string =>
-  readFileSync(new URL(`../../../fixtures/${name}`, import.meta.url), 'utf8');
+  readFileSync(new URL(`../fixtures/${name}`, import.meta.url), 'utf8');
 
 /** The fields of a socket that every tool prints. */
 const formatSocket = ({ local, remote, state, rxQueueBytes, txQueueBytes }: Socket): string =>

@@ -35,7 +35,7 @@ for (const [index, [name, original]] of [...FIXTURES].entries()) {
 
 for (const release of ['e45587d', '6d21a2e7']) {
   test(`removes and upgrades what release ${release} injected`, () => {
-    const file = join(import.meta.dirname, `../../fixtures/injected-by-${release}.json`);
+    const file = join(import.meta.dirname, `../fixtures/injected-by-${release}.json`);
     const cases = z
       .array(z.object({ words: z.array(z.string()), before: z.string(), after: z.string() }))
       .parse(JSON.parse(readFileSync(file, 'utf8')));

@@ -157,13 +157,12 @@ test('a missing publishNotReadyAddresses is the cause of DNS errors, but not of 
   }
 });
 
-test('a log never decides the verdict', async () => {
+test('an error in a log does not decide the verdict', async () => {
   const cluster = withPod(loadCapturedCluster('none-basic', 'healthy', 'healthy'), NAME, {
     log: readLogFixture('duplicate-myid'),
   });
   const withSockets = await diagnoseAsJson(cluster);
   assert.deepEqual([withSockets.health, withSockets.codes], ['healthy', []]);
-  assert.ok(!withSockets.calls.some((call) => call.startsWith('logs')));
   const withoutSockets = await diagnoseAsJson({ ...cluster, permissions: VIEW });
   assert.deepEqual([withoutSockets.health, withoutSockets.codes], ['unknown', ['duplicate-myid']]);
 });

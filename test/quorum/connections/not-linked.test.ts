@@ -96,7 +96,7 @@ test('an unread link makes a peer stalled despite its idle links', () => {
   assert.ok(listCodes(last).includes('unread-bytes'));
 });
 
-test('a gossip member is out while a short connection attempt is unanswered', () => {
+test('a gossip member is out after it has lost its peers, also while a short connection attempt is unanswered', () => {
   const linked = [...OPEN, ...to(SECOND), ...from(SECOND)];
   const reports = scanAtTimes([
     [0, linked],
@@ -107,7 +107,7 @@ test('a gossip member is out while a short connection attempt is unanswered', ()
   ]);
   assert.deepEqual(
     reports.map(({ inQuorum }) => inQuorum),
-    [true, true, true, false, false],
+    [true, true, false, false, false],
   );
 });
 

@@ -216,13 +216,13 @@ test('a longer tick in the members file extends the thresholds', () => {
   assert.equal(findFirstMatchMs(scans, [26_000, 80_000], isOut, { heard }), 42_000);
 });
 
-test('silence is ignored if heartbeats are less frequent than the profile states', () => {
+test('silence is measured against the observed interval if heartbeats are less frequent than assumed', () => {
   const every4 = (nowMs: number): number => nowMs - (nowMs % 4_000);
   const scans = startScans();
   assert.equal(watch(scans, 0, 60_000, { heard: every4 }).ready, true);
   assert.equal(findFirstMatchMs(scans, [60_250, 100_000], isFound, { heard: every4 }), null);
   const heard: LastHeard = (nowMs) => Math.min(every4(nowMs), 100_000);
-  assert.equal(findFirstMatchMs(scans, [100_250, 140_000], isFound, { heard }), null);
+  assert.equal(findFirstMatchMs(scans, [100_250, 140_000], isFound, { heard }), 110_000);
 });
 
 test('a long pause does not delay the detection of the next silence', () => {
