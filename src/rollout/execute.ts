@@ -209,7 +209,7 @@ function createConditionTimer(
 /**
  * Returns a function that delays evictions that depend on a possibly transient condition, such as a
  * member being out of the quorum. The function returns a `wait` step until the same pod has been
- * proposed for the same reason for long enough.
+ * proposed for the same reason for long enough. It delays the refusal `quorum-at-risk` in the same way.
  */
 function createDebouncer(
   clock: () => number,
@@ -218,6 +218,12 @@ function createDebouncer(
   return (step, { hasMesh, facts }) => {
     const durationMs =
       hasMesh && !mayHaveQuorum(facts) ? MESH_ELECTION_DURATION_MS : PRECONDITION_DURATION_MS;
+    // A new server can join before it has resolved its own name and opened its election port.
+    if (step.kind === 'refuse' && step.risk === 'quorum-at-risk') {
+      return hasLasted(step.risk, PRECONDITION_DURATION_MS)
+        ? step
+        : { kind: 'wait', reason: 'a member cannot take part in an election yet' };
+    }
     if (step.kind !== 'evict' || step.precondition === null) {
       hasLasted(null, durationMs);
       return step;

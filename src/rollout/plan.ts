@@ -2,9 +2,20 @@
 import { getVoterState } from '../quorum/ensemble/member-facts.ts';
 import { mayHaveQuorum } from '../quorum/ensemble/quorum-model.ts';
 import { assessStop } from '../quorum/stop/assess-stop.ts';
-import { explainUnsafeStop, explainUnseenVoters, findRefusal, type Refusal } from './refusals.ts';
+import {
+  explainElectionRisk,
+  explainUnsafeStop,
+  explainUnseenVoters,
+  findRefusal,
+  type Refusal,
+} from './refusals.ts';
 import { findCreationBlocker, findUnprovenReplacement } from './revision-guard.ts';
-import { isLeftOut, listPodsToReplace, type RolloutPodSelection } from './selection.ts';
+import {
+  isLeftOut,
+  isPodSelected,
+  listPodsToReplace,
+  type RolloutPodSelection,
+} from './selection.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 
 export type RolloutStep =
@@ -42,7 +53,7 @@ export function chooseNextStep(state: RolloutState, selection: RolloutPodSelecti
     .filter((pod) => !pending.includes(pod) && !isLeftOut(pod, selection))
     .flatMap((pod) => describeBlockingPod(pod) ?? []);
   if (unfinished.length > 0) return wait(unfinished.join('; '));
-  if (next === undefined) return { kind: 'done' };
+  if (next === undefined) return finishRollout(state, selection);
   if (!state.areReadyPodsAvailable) return wait('a pod has not been ready for minReadySeconds yet');
   const blocker = findCreationBlocker(state, next);
   if (blocker !== undefined)
@@ -52,6 +63,15 @@ export function chooseNextStep(state: RolloutState, selection: RolloutPodSelecti
       ? null
       : `${next.name} is not ready, so the controller would not recreate ${pending[0]?.name}`;
   return replaceVotingMember(state, selection, next, precondition);
+}
+
+/** A rollout that has replaced pods is complete only if they can take part in the next election. */
+function finishRollout(state: RolloutState, selection: RolloutPodSelection): RolloutStep {
+  const unable = state.pods.find((pod) => !pod.canElect && isPodSelected(pod, selection));
+  const hasEvicted = state.record?.revision === state.revision;
+  return unable === undefined || !hasEvicted || selection.acceptedRisks.includes('quorum-at-risk')
+    ? { kind: 'done' }
+    : { kind: 'refuse', ...explainElectionRisk(state, unable) };
 }
 
 /** Returns the first pending pod, or a pending pod that keeps the controller from creating pods. */
@@ -115,7 +135,8 @@ function replaceFailedMember(
   // Only a member that itself shows that it has no vote is replaced without a quorum check.
   if (pod.vote !== 'none' || pod.running === null || pod.stopRisk !== null)
     return replaceVotingMember(state, selection, pod, null);
-  const isSafe = assessStop(state.facts, pod.name).kind === 'safe';
+  const mayBeStarting = selection.isResuming && !pod.isOutdated;
+  const isSafe = !mayBeStarting && assessStop(state.facts, pod.name).kind === 'safe';
   return evict(state, pod, isSafe ? null : `${pod.name} is not in a quorum`);
 }
 

@@ -49,10 +49,24 @@ export function formatRefusal({ risk, text }: Refusal): string {
 
 /** Explains a stop that the assessment refused, with the cause that `diagnose` found for it. */
 export function explainUnsafeStop(
-  { causes, pods }: RolloutState,
+  state: RolloutState,
   pod: RolloutPod,
   { risk, reason }: { readonly risk: StopRisk; readonly reason: string },
 ): Refusal {
+  return { risk, text: `${pod.name} cannot stop, because ${reason}. ${describeRisk(state, risk)}` };
+}
+
+export function explainElectionRisk(state: RolloutState, { name }: RolloutPod): Refusal {
+  const risk = 'quorum-at-risk';
+  return {
+    risk,
+    text: `All pods are up to date, but ${name} cannot take part in an election. ${describeRisk(state, risk)}`,
+  };
+}
+
+function describeRisk({ causes, pods }: RolloutState, risk: StopRisk): string {
+  if (risk === 'too-few-voters')
+    return 'Add voters first, or choose a time at which writes may pause during each restart.';
   const unable = pods.filter(({ canElect }) => !canElect && risk === 'quorum-at-risk');
   const cause =
     causes.find(({ code }) => code === risk) ??
@@ -60,14 +74,7 @@ export function explainUnsafeStop(
       ({ severity, members }) =>
         severity !== 'info' && unable.some(({ name }) => members.includes(name)),
     );
-  const advice =
-    risk === 'too-few-voters'
-      ? 'Add voters first, or choose a time at which writes may pause during each restart.'
-      : 'Run diagnose to find the cause.';
-  return {
-    risk,
-    text: `${pod.name} cannot stop, because ${reason}. ${cause === undefined ? advice : describeCause(cause)}`,
-  };
+  return cause === undefined ? 'Run diagnose to find the cause.' : describeCause(cause);
 }
 
 export function explainUnseenVoters(pod: RolloutPod): Refusal {

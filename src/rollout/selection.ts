@@ -68,8 +68,13 @@ export function listPodsToReplace(
 ): RolloutPod[] {
   return pods
     .filter((pod) => isPodSelected(pod, selection) && pod.lifecycle === 'present')
-    .filter(({ isOutdated, uid }) => isOutdated || selection.restartUids.has(uid))
+    .filter((pod) => pod.isOutdated || needsRestart(pod, selection))
     .sort((a, b) => rankPod(a) - rankPod(b));
+}
+
+/** A pod that a resumed restart would repeat may only have been starting, so it can still join. */
+function needsRestart(pod: RolloutPod, { restartUids, isResuming }: RolloutPodSelection): boolean {
+  return restartUids.has(pod.uid) && (!isResuming || hasFailedToJoin(pod));
 }
 
 /** Returns the position of the first rule that applies to the pod. */

@@ -28,6 +28,8 @@ export interface FakeMember extends RecordedPod {
 export interface RolloutScenario {
   /** Returns the members in ordinal order, given the names of the pods that have been replaced. */
   readonly listMembers: (replaced: readonly string[]) => readonly FakeMember[];
+  /** If set, it replaces `listMembers` from 15 s after each eviction. */
+  readonly listSettledMembers?: RolloutScenario['listMembers'];
   readonly configMaps?: readonly object[];
 }
 
@@ -98,10 +100,16 @@ export async function runRollout(
   const evicted: string[] = [];
   const cluster = { ...buildCluster(scenario) };
   const dependencies = createFakeDependencies(cluster, [], []);
+  let settlesMs = Number.POSITIVE_INFINITY;
   const run: Kubectl['run'] = (command, limits) => {
+    if (scenario.listSettledMembers && dependencies.clock() >= settlesMs) {
+      settlesMs = Number.POSITIVE_INFINITY;
+      Object.assign(cluster, buildCluster({ listMembers: scenario.listSettledMembers }, evicted));
+    }
     if (command[0] !== 'create') return dependencies.kubectl.run(command, limits);
     evicted.push(labeledObjectSchema.parse(JSON.parse(limits.input ?? '')).metadata.name);
     Object.assign(cluster, buildCluster(scenario, evicted));
+    settlesMs = dependencies.clock() + 15_000;
     return Promise.resolve({ kind: 'ok', out: Buffer.alloc(0) });
   };
   const settings = await readRolloutArguments(['sts/zookeeper', '--yes', '--timeout=1m', ...args]);

@@ -254,3 +254,14 @@ for (const [later, expected] of [
     assert.equal(causes.find(({ code }) => code === 'data-diverged')?.certainty, expected);
   });
 }
+
+test('a replaced member whose election port opens late delays the rollout but does not stop it', async (t) => {
+  const late = createEnsemble(t, (name, replaced) =>
+    name === replaced.at(-1) ? { election: null } : {},
+  );
+  const settled = createEnsemble(t);
+  assert.deepEqual(
+    await runRollout({ ...late, listSettledMembers: settled.listMembers }),
+    COMPLETE,
+  );
+});

@@ -103,12 +103,12 @@ export function decideIfServerMayStop(input: StopDecisionInput): StopDecision {
 
 /**
  * Returns false if no evidence about the other members can be expected. A follower connects only to
- * its leader, whereas a member in another role would see the others if they worked.
+ * its leader, whereas a leader, or a member that connects to everyone, would see the others if they worked.
  */
 function canStateBecomeKnown({ facts, role, hasPeerReports }: StopDecisionInput): boolean {
   const { rule, voterList } = facts;
   if (voterList === null) return false;
-  const expectsConnections = 'port' in rule && role !== 'learner' && role !== 'unknown';
+  const expectsConnections = 'port' in rule && (role === 'leader' || role === 'member');
   return hasPeerReports || (expectsConnections && voterList.unnamed === 0);
 }
 
