@@ -54,6 +54,7 @@ const ENSEMBLES: Readonly<Record<string, readonly Shown[]>> = {
         'srvr-disagrees',
         'quorum-at-risk',
         'split-brain-risk',
+        'data-diverged',
         'commits-stalled',
         'server-rejects-work',
         'server-login-rejected',

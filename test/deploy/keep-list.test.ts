@@ -40,7 +40,7 @@ for (const [size, series] of [
 ] as const) {
   test(`the keep-list drops about half of the series of a member of ${size}`, () => {
     const kept = series.filter(({ name, labels }) => isKept(buildDefaultKeepList(), name, labels));
-    assert.ok(kept.length < 0.53 * series.length, `${kept.length} of ${series.length}`);
+    assert.ok(kept.length < 0.55 * series.length, `${kept.length} of ${series.length}`);
   });
 }
 
