@@ -38,11 +38,16 @@ export function describeRolloutMembers(
   const { collection, diagnosis, parsed } = inspection;
   const onUnknownPorts = trustsKnownPorts ? [] : listFailedMembersOnUnknownPorts(inspection);
   const withStatus = collection.pods.flatMap(({ facts, server }) => (server ? facts.name : []));
+  // Without a status request, connections that nobody accepts may be the only sign of a hang.
+  const backlogged = diagnosis.members
+    .filter(({ report }) => report?.findings.some(({ code }) => code === 'accept-queue-backlog'))
+    .map(({ name }) => name);
   const facts = reviseMembers(inspection.facts, (member) => {
     const { name, serving } = member;
     if (onUnknownPorts.includes(name))
       return { ...member, running: true, vote: 'guessed', serving: null, reason: null };
-    return serving && hasServerStatus && !withStatus.includes(name) ? doubtMember(member) : member;
+    const isDoubted = hasServerStatus ? !withStatus.includes(name) : backlogged.includes(name);
+    return serving && isDoubted ? doubtMember(member) : member;
   });
   const members = collection.pods.flatMap(({ facts: { name } }): RolloutMember[] => {
     const member = facts.members.find((each) => each.name === name);

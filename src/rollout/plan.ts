@@ -54,6 +54,8 @@ export function chooseNextStep(state: RolloutState, selection: RolloutPodSelecti
     .flatMap((pod) => describeBlockingPod(pod) ?? []);
   if (unfinished.length > 0) return wait(unfinished.join('; '));
   if (next === undefined) return finishRollout(state, selection);
+  const indispensable = findIndispensablePod(state, selection, pending);
+  if (indispensable !== null) return { kind: 'refuse', ...indispensable };
   if (!state.areReadyPodsAvailable) return wait('a pod has not been ready for minReadySeconds yet');
   const blocker = findCreationBlocker(state, next);
   if (blocker !== undefined)
@@ -63,6 +65,20 @@ export function chooseNextStep(state: RolloutState, selection: RolloutPodSelecti
       ? null
       : `${next.name} is not ready, so the controller would not recreate ${pending[0]?.name}`;
   return replaceVotingMember(state, selection, next, precondition);
+}
+
+/** Finds a pending voter that can never stop, so that the rollout refuses before it replaces the others. */
+function findIndispensablePod(
+  state: RolloutState,
+  { acceptedRisks }: RolloutPodSelection,
+  pending: readonly RolloutPod[],
+): Refusal | null {
+  for (const pod of pending) {
+    const assessment = assessStop(state.facts, pod.name, { acceptedRisks });
+    if (assessment.kind === 'refuse' && assessment.risk === 'too-few-voters')
+      return explainUnsafeStop(state, pod, assessment);
+  }
+  return null;
 }
 
 /** A rollout that has replaced pods is complete only if they can take part in the next election. */

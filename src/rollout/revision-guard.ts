@@ -60,18 +60,15 @@ export function findUnprovenReplacement(
     (pod) => (hasEvicted && !isRepair) || findCreationBlocker(state, pod) !== candidate,
   );
   const { voterList } = state.facts;
-  // After a revert, the pods that were never replaced run the revision too.
-  const upToDate = state.pods.filter(
-    (pod) => candidate.isOutdated && !pod.isOutdated && pod.running,
-  );
-  const names = new Set([...unjoined, ...upToDate].map(({ name }) => name));
+  const names = new Set(unjoined.map(({ name }) => name));
   const needsMorePods = isRepair && !(voterList && isQuorum(voterList, { names, unnamed: 0 }));
   return unjoined.find(({ running }) => !needsMorePods || !running) ?? awaited[0];
 }
 
-/** A member that holds shards serves only if all shards do, so its connections must show that it has joined. */
-function hasJoined({ facts }: RolloutState, { serving, vote }: RolloutPod): boolean {
-  return serving === true || (holdsShards(facts.rule) && serving === false && vote === 'guessed');
+/** A member that holds shards serves only if all shards do, so in a repair its connections must suffice. */
+function hasJoined(state: RolloutState, { serving, vote }: RolloutPod): boolean {
+  const isConnected = serving === false && vote === 'guessed';
+  return serving === true || (isConnected && holdsShards(state.facts.rule) && isRepairing(state));
 }
 
 /**

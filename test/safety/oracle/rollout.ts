@@ -11,7 +11,9 @@ export interface EvictionCircumstances {
   readonly member: Member;
   /** True if the ensemble had no quorum before the first eviction for the current template. */
   readonly isRepair: boolean;
-  /** True if the operator has accepted that a revision spreads before it has joined. */
+  /** The members that the operator has excluded with `--skip`. */
+  readonly skipped: readonly Member[];
+  /** True if the operator has accepted that a revision spreads before it has joined, or has reverted the template. */
   readonly acceptsSpread: boolean;
   /** True if another rollout has just evicted a pod, and neither may patch the StatefulSet. */
   readonly isRacingWithoutPatch: boolean;
@@ -59,14 +61,17 @@ function isOnIdlePath({ system, leader }: World, { kind, member, peer }: Fault):
 /** Returns true if the eviction gives a second pod a revision with which no member has worked. */
 function spreadsUntriedRevision(
   world: World,
-  { member, isRepair }: EvictionCircumstances,
+  { member, isRepair, skipped }: EvictionCircumstances,
 ): boolean {
   const { template, joinedRevisions } = world;
   if (joinedRevisions.has(template.name) || member.pod?.revision.name === template.name)
     return false;
-  const replaced = listLocalMembers(world).filter(
-    ({ pod }) => pod === null || pod.shutdown !== null || pod.revision.name === template.name,
-  );
+  // A skipped member is dead with any revision, so it says nothing about this one.
+  const replaced = listLocalMembers(world)
+    .filter((one) => !skipped.includes(one))
+    .filter(
+      ({ pod }) => pod === null || pod.shutdown !== null || pod.revision.name === template.name,
+    );
   if (!isRepair) return replaced.length > 0;
   // A repair cannot show that its revision works until enough pods run it to form a quorum.
   const running = replaced.filter(

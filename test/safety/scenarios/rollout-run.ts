@@ -114,8 +114,17 @@ export async function runRolloutScenario(
     const step = `${command.label} evicts ${member.name} (working: ${working.join(' ') || 'none'})`;
     recordEvent(world, step);
     addCount(outcome.counts, 'evictions');
-    const acceptsSpread = command.flags?.includes(ACCEPT_SPREAD_FLAG) === true;
-    const verdict = judgeEviction(world, { member, isRepair, acceptsSpread, isRacingWithoutPatch });
+    const acceptsSpread =
+      command.flags?.includes(ACCEPT_SPREAD_FLAG) === true ||
+      world.template.name === previousTemplate.name;
+    const skipped = plan.skipped === null ? [] : [plan.skipped];
+    const verdict = judgeEviction(world, {
+      member,
+      isRepair,
+      skipped,
+      acceptsSpread,
+      isRacingWithoutPatch,
+    });
     recordVerdict(world, outcome, verdict, step);
     lastEviction = { command, atMs: world.nowMs };
   }
