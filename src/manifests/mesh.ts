@@ -1,6 +1,7 @@
 import { UsageError } from '../config/usage-error.ts';
 import { portOverrideOptionType } from '../config/values.ts';
 import { parseEnvoyFilters, parseNamespaces } from '../kubernetes/objects.ts';
+import { quoteShellArgument } from '../model/shell.ts';
 import { overridePorts, PROFILES } from '../profiles/index.ts';
 import { buildConnectRetryEnvoyFilter } from '../report/findings/mesh-remedies.ts';
 import { formatObjectName, isSameNamespace, type StatefulSet } from './manifest.ts';
@@ -85,5 +86,5 @@ export function suggestConnectRetryEnvoyFilter(
     namespace: set.metadata.namespace || null,
     labels: set.spec.selector?.matchLabels ?? null,
   });
-  return `the pods are in a service mesh, where a leader election takes 20 to 60 s instead of 1 s. With Istio 1.26 or later, an EnvoyFilter removes the delay. Applying the filter causes one short election. To apply it, run: echo '${JSON.stringify(filter)}' | kubectl apply -f -`;
+  return `the pods are in a service mesh, where a leader election takes 20 to 60 s instead of 1 s. With Istio 1.26 or later, an EnvoyFilter removes the delay. Applying the filter causes one short election. To apply it, run: echo ${quoteShellArgument(JSON.stringify(filter))} | kubectl apply -f -`;
 }

@@ -2,9 +2,11 @@
  * Finds NetworkPolicies in the input manifests that block the HTTP port of the quorum-probe
  * sidecar.
  */
+
 import * as z from 'zod';
 import { labelSelectorSchema, matchesLabelSelector } from '../kubernetes/label-selector.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
+import { quoteShellArgument } from '../model/shell.ts';
 import { isSameNamespace, type StatefulSet } from './manifest.ts';
 import { SIDECAR_HTTP_PORT, SIDECAR_POD_LABEL, type SidecarPlan } from './sidecar.ts';
 
@@ -77,7 +79,7 @@ export function warnAboutBlockingNetworkPolicies(
   return [
     plan.ask.includes('peers') &&
       directions.length > 0 &&
-      `NetworkPolicy ${formatNames(directions.flatMap(findBlockingPeers))} blocks port ${SIDECAR_HTTP_PORT} between the members, so their quorum-probe sidecars cannot query each other. To allow that, run: echo '${JSON.stringify(buildPeerPolicy(set, directions))}' | kubectl apply -f -`,
+      `NetworkPolicy ${formatNames(directions.flatMap(findBlockingPeers))} blocks port ${SIDECAR_HTTP_PORT} between the members, so their quorum-probe sidecars cannot query each other. To allow that, run: echo ${quoteShellArgument(JSON.stringify(buildPeerPolicy(set, directions)))} | kubectl apply -f -`,
     blockingScrapes.length > 0 &&
       `NetworkPolicy ${formatNames(blockingScrapes)} does not open port ${SIDECAR_HTTP_PORT}, so Prometheus cannot scrape the quorum-probe sidecar. Add the port to the ingress rules, or set networkPolicy.enabled in the quorum-probe chart`,
   ].filter((line) => line !== false);

@@ -8,6 +8,7 @@ import {
 import { CONTAINER_NAME, summarizeContainer } from '../kubernetes/pods.ts';
 import { isTestedAgainstRealServers } from '../model/profile.ts';
 import type { StatusQueryTarget } from '../model/settings.ts';
+import { quoteShellArgument } from '../model/shell.ts';
 import { detectSystemFromContainers } from '../profiles/detect.ts';
 import { declaresDedicatedLeader } from '../profiles/from-settings.ts';
 import { PROFILES } from '../profiles/index.ts';
@@ -123,7 +124,7 @@ export function chooseProfileForStatefulSet(
   // A ConfigMap alone cannot identify the system, because configuration files often mention other
   // systems. The container image must match too.
   const found = byFiles.kind === 'known' && byFiles.isImageMatch ? byFiles : direct;
-  const name = `--statefulset=${set.metadata.name}`;
+  const name = `--statefulset=${quoteShellArgument(set.metadata.name)}`;
   const why = findNonVotingRoleSetting(
     set,
     found.kind === 'known' ? found.profile : null,

@@ -2,6 +2,7 @@ import { Document } from 'yaml';
 import * as z from 'zod';
 import { UsageError } from '../config/usage-error.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
+import { quoteShellArgument } from '../model/shell.ts';
 import { formatPorts } from '../profiles/index.ts';
 import {
   type CustomResource,
@@ -220,7 +221,7 @@ function formatPolicy(
   const first = new Document(policy);
   first.commentBefore = [
     ` Adds the probe to each new pod of ${kind} ${name} (Kubernetes 1.36 and newer). To remove the policy:`,
-    ` kubectl delete mutatingadmissionpolicybinding,mutatingadmissionpolicy ${title}`,
+    ` kubectl delete mutatingadmissionpolicybinding,mutatingadmissionpolicy ${quoteShellArgument(title)}`,
     ' Existing pods keep the probe until they are replaced.',
   ].join('\n');
   return [first, new Document(binding)]

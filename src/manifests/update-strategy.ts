@@ -5,6 +5,7 @@ import {
   requiresManualPodReplacement,
   usesOnDeleteStrategy,
 } from '../kubernetes/stateful-set.ts';
+import { quoteShellArgument } from '../model/shell.ts';
 import { formatObjectName, type StatefulSet } from './manifest.ts';
 import type { AddSidecarOptions } from './options.ts';
 import type { FieldChange } from './sidecar.ts';
@@ -46,7 +47,8 @@ export function listChangesForOnDeleteStrategy(): readonly FieldChange[] {
 }
 
 function formatTarget({ metadata: { name, namespace } }: StatefulSetObject): string {
-  return namespace ? `statefulset/${name} -n ${namespace}` : `statefulset/${name}`;
+  const target = quoteShellArgument(`statefulset/${name}`);
+  return namespace ? `${target} -n ${quoteShellArgument(namespace)}` : target;
 }
 
 export function formatRolloutCommand(set: StatefulSetObject): string {
@@ -55,7 +57,7 @@ export function formatRolloutCommand(set: StatefulSetObject): string {
 
 function formatPatchCommand(set: StatefulSetObject, updateStrategy: object): string {
   const patch = JSON.stringify({ spec: { updateStrategy } });
-  return `kubectl patch ${formatTarget(set)} --type=merge -p '${patch}'`;
+  return `kubectl patch ${formatTarget(set)} --type=merge -p ${quoteShellArgument(patch)}`;
 }
 
 /**

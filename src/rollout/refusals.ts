@@ -2,6 +2,7 @@
 
 import type { DiagnosedProblem } from '../inspection/analyze/schema.ts';
 import type { RolloutRisk } from '../model/rollout-risks.ts';
+import { quoteShellArgument } from '../model/shell.ts';
 import type { StopRisk } from '../quorum/stop/assess-stop.ts';
 import { joinWithAnd } from '../util/terminal.ts';
 import { findCreationBlocker } from './revision-guard.ts';
@@ -113,7 +114,7 @@ function checkStandalone(
       : `${name} may run standalone, because it listens for clients but not for the other members. Its log shows whether it does.`;
   return {
     risk: 'ran-standalone',
-    text: `${finding} If it rejoined with that data, it would silently differ from them. Correct its member list first, and check that the other members have a quorum and the data that you want to keep. Only then, in ${name}, ${discardData}. Then run kubectl delete pod ${name}, and run rollout again.`,
+    text: `${finding} If it rejoined with that data, it would silently differ from them. Correct its member list first, and check that the other members have a quorum and the data that you want to keep. Only then, in ${name}, ${discardData}. Then run kubectl delete pod ${quoteShellArgument(name)}, and run rollout again.`,
   };
 }
 
@@ -139,8 +140,9 @@ function checkVoterRemoval(
   { departing, only }: RolloutPodSelection,
   pending: readonly RolloutPod[],
 ): Refusal | null {
-  if (pending.length > 0 && pods.some(({ name, isLeader }) => name === departing && isLeader)) {
-    const text = `the departing member ${departing} is the leader, and members with the new voter list cannot follow it. Apply the previous manifest, run rollout with --restart --only ${departing}, and then apply the new manifest again`;
+  const leader = pods.find(({ name, isLeader }) => name === departing && isLeader);
+  if (pending.length > 0 && leader !== undefined) {
+    const text = `the departing member ${leader.name} is the leader, and members with the new voter list cannot follow it. Apply the previous manifest, run rollout with --restart --only ${quoteShellArgument(leader.name)}, and then apply the new manifest again`;
     return { risk: null, text };
   }
   const newVoters = pods.find(({ isOutdated, voters }) => !isOutdated && voters !== null)?.voters;
@@ -148,7 +150,7 @@ function checkVoterRemoval(
     ({ name, voters }) => voters?.includes(name) === true && newVoters?.includes(name) === false,
   );
   if (removed === undefined || only !== null) return null;
-  const text = `${removed.name} is not a voter in the new configuration. Add --departing ${removed.name} to keep it running until the other members have the new voter list`;
+  const text = `${removed.name} is not a voter in the new configuration. Add --departing ${quoteShellArgument(removed.name)} to keep it running until the other members have the new voter list`;
   return { risk: null, text };
 }
 

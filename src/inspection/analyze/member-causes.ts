@@ -1,4 +1,5 @@
 import { groupBy } from '../../model/collections.ts';
+import { quoteShellArgument } from '../../model/shell.ts';
 import { formatSockets } from '../../report/format.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import {
@@ -30,7 +31,7 @@ export function findDownMembers({ members, profile }: AnalysisContext): Diagnose
         : 'The server has exited, is restarting, or has not started yet.',
       remedy: isMissing
         ? 'Repair the unready pod with the lowest ordinal first. If there is none, check kubectl describe statefulset.'
-        : `Check kubectl describe pod ${first.name} and kubectl logs ${first.name} --previous, and restart the server.`,
+        : `Check kubectl describe pod ${quoteShellArgument(first.name)} and kubectl logs ${quoteShellArgument(first.name)} --previous, and restart the server.`,
     }),
   ];
 }
@@ -153,7 +154,7 @@ export function findFailuresReportedBySidecars(
       ),
       cause:
         'The quorum-probe sidecar watches continuously and may have detected a fault that the two socket snapshots of diagnose miss, such as a silent peer. Its report may also be a few seconds old.',
-      remedy: `Run kubectl port-forward pod/${names[0]} 4888 and read the findings at http://localhost:4888. Run diagnose again after ten seconds.`,
+      remedy: `Run kubectl port-forward pod/${quoteShellArgument(names[0] ?? 'POD')} 4888 and read the findings at http://localhost:4888. Run diagnose again after ten seconds.`,
     }),
   ];
 }

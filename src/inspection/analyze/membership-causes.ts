@@ -1,5 +1,6 @@
 import { groupBy } from '../../model/collections.ts';
 import { getQuorumPort } from '../../model/profile.ts';
+import { quoteShellArgument } from '../../model/shell.ts';
 import { findSplitBrainRisk } from '../../quorum/ensemble/split-brain.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import { formatVoters, includesMember, type MemberList } from '../collect/member-lists.ts';
@@ -135,7 +136,7 @@ export function findScaledDownVoters({ members }: AnalysisContext): DiagnosedPro
         'The StatefulSet was scaled to fewer replicas than there are configured voters, so the removed pods count as failed voters.',
       cause:
         "kubectl scale does not change the servers' voter list. Pods whose readiness comes from quorum-probe may also stay ready without a quorum, because the sidecar expects the missing pods to return.",
-      remedy: `Run kubectl scale statefulset/${first.replace(/-\d+$/, '')} --replicas=${replicas + removed.length} before any rollout. Then remove one voter at a time (${RESIZE_GUIDE}).`,
+      remedy: `Run kubectl scale statefulset/${quoteShellArgument(first.replace(/-\d+$/, ''))} --replicas=${replicas + removed.length} before any rollout. Then remove one voter at a time (${RESIZE_GUIDE}).`,
       evidence: [...new Set(lists.map((list) => `voters: ${formatVoters(list)}`))],
     }),
   ];
@@ -175,7 +176,7 @@ export function findDifferingVoterLists(context: AnalysisContext): DiagnosedProb
       headline: `the resize is stuck: ${joinWithAnd(listNames(blocked))} cannot join a leader that has the old voter list`,
       cause:
         'The leader and its followers are not a majority of the new voter list, so the updated members do not accept the leader. If pod readiness depends on the quorum, a rolling update waits for those members indefinitely.',
-      remedy: `If the resize stays stuck for more than a minute, run kubectl delete pod ${follower.name}, so that this follower restarts with the new voter list. Writes pause until the next election is over. For future resizes, follow ${RESIZE_GUIDE}.`,
+      remedy: `If the resize stays stuck for more than a minute, run kubectl delete pod ${quoteShellArgument(follower.name)}, so that this follower restarts with the new voter list. Writes pause until the next election is over. For future resizes, follow ${RESIZE_GUIDE}.`,
     },
   ];
 }

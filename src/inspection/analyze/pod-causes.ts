@@ -1,3 +1,4 @@
+import { quoteShellArgument } from '../../model/shell.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import type { ContainerState, PodFailureDetails } from '../collect/collection.ts';
 import {
@@ -257,7 +258,7 @@ function describeCrash(member: string, container: ContainerState): MemberFailure
     title: `container ${container.name} keeps exiting`,
     summary: `In ${member}, ${describeContainerState(container)}.`,
     cause: 'The server starts only after all init containers have succeeded.',
-    remedy: `Fix the error that kubectl logs ${member} -c ${container.name} --previous shows. ${REPLACE_POD_ADVICE}`,
+    remedy: `Fix the error that kubectl logs ${quoteShellArgument(member)} -c ${quoteShellArgument(container.name)} --previous shows. ${REPLACE_POD_ADVICE}`,
     evidence: [],
   };
 }
@@ -305,7 +306,7 @@ export function findUnreadyPods({ members }: AnalysisContext): DiagnosedProblem[
       headline: `${joinWithAnd(names)}: the readiness check fails${impact}`,
       summary: `The server in ${joinWithAnd(names)} is in the quorum, but its pod is not Ready.`,
       cause: 'A readiness probe or a readiness gate fails for a reason other than the quorum.',
-      remedy: `Correct the check that kubectl describe pod ${names[0]} shows as failing.`,
+      remedy: `Correct the check that kubectl describe pod ${quoteShellArgument(names[0] ?? 'POD')} shows as failing.`,
       evidence: [],
     }),
   ];

@@ -19,6 +19,7 @@ import {
   requiresManualPodReplacement,
 } from '../../kubernetes/stateful-set.ts';
 import type { Profile } from '../../model/profile.ts';
+import { quoteShellArgument } from '../../model/shell.ts';
 import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../profiles/detect.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import { type ClusterResources, createResourceFinding } from './cluster-resources.ts';
@@ -128,7 +129,7 @@ function checkParallelPodManagement({
     cause: deletesAll
       ? 'During a rolling update of a Parallel StatefulSet, this Kubernetes version deletes all unavailable old pods at once.'
       : 'During a rolling update of a Parallel StatefulSet, the controller deletes a healthy member while another one is outside the quorum. From Kubernetes 1.37, the controller deletes all unavailable members at once.',
-    remedy: `Turn off automatic updates: kubectl patch statefulset ${name} -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'. Then replace the pods with quorum-probe rollout statefulset/${name} (see deploy/ROLLOUT.md).`,
+    remedy: `Turn off automatic updates: kubectl patch statefulset ${quoteShellArgument(name)} -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'. Then replace the pods with quorum-probe rollout statefulset/${quoteShellArgument(name)} (see deploy/ROLLOUT.md).`,
   });
 }
 
@@ -179,7 +180,7 @@ function checkPublishNotReadyAddresses({
     evidence: [`service/${name}: publishNotReadyAddresses is not true`],
     cause:
       'DNS publishes only ready pods, but a member cannot become ready until the members can resolve each other.',
-    remedy: `Run kubectl patch service ${name} -p '{"spec":{"publishNotReadyAddresses":true}}', and add the field to your manifest.`,
+    remedy: `Run kubectl patch service ${quoteShellArgument(name)} -p '{"spec":{"publishNotReadyAddresses":true}}', and add the field to your manifest.`,
   });
 }
 

@@ -3,6 +3,7 @@ import { formatNameList, truncateList } from '../../model/lists.ts';
 import { formatPodFqdn, isLocalPodService } from '../../model/names.ts';
 import { getQuorumPort } from '../../model/profile.ts';
 import { getReadinessOverride } from '../../model/readiness.ts';
+import { quoteShellArgument } from '../../model/shell.ts';
 import type { Address } from '../../model/socket.ts';
 import {
   hasConditionLasted,
@@ -95,7 +96,7 @@ function detectServiceMismatch({
     evidence: [`/etc/hosts: ${formatPodFqdn(identity)}`, `--service: ${service.name}`],
     cause:
       "--service is not the StatefulSet's serviceName, so DNS does not publish the members under the names that quorum-probe looks up.",
-    remedy: `Set --service=${identity.service}, or omit it: with only --replicas, quorum-probe reads the Service name from /etc/hosts. If ${identity.service} is not the intended headless Service, correct the StatefulSet's serviceName.`,
+    remedy: `Set --service=${quoteShellArgument(identity.service)}, or omit it: with only --replicas, quorum-probe reads the Service name from /etc/hosts. If ${identity.service} is not the intended headless Service, correct the StatefulSet's serviceName.`,
   };
 }
 
