@@ -4,6 +4,7 @@ import {
   type ParsedCliCommand,
   parseCliCommand,
 } from '../config/invocation.ts';
+import { escapeControlCharacters, replaceControlCharacters } from '../util/terminal.ts';
 import { chooseLineWidth } from '../util/text-layout.ts';
 
 /** The output streams, signals and file access that commands use. Tests pass in fakes. */
@@ -30,9 +31,10 @@ interface ProgramIo extends Omit<CliArgsAndEnvironment, 'argv' | 'environment'> 
 export async function dispatchCommand(
   argv: readonly string[],
   environment: CliArgsAndEnvironment['environment'],
-  io: ProgramIo,
+  unfiltered: ProgramIo,
 ): Promise<number> {
-  const invocation = await parseCliCommand({ argv, environment, ...io });
+  const invocation = await parseCliCommand({ argv, environment, ...unfiltered });
+  const io = filterOutput(unfiltered, invocation.kind);
   const width = () => chooseLineWidth(environment['COLUMNS'], io.columns?.());
   switch (invocation.kind) {
     case 'serve': {
@@ -66,6 +68,23 @@ export async function dispatchCommand(
       io.out(await renderStaticOutput(invocation, width()));
       return 0;
   }
+}
+
+/**
+ * Passes everything that a command prints through the filter for control characters. The only
+ * exception is the manifest that `inject` writes to a file or a pipe, because `inject` must
+ * preserve the text that it does not edit.
+ */
+function filterOutput(io: ProgramIo, command: ParsedCliCommand['kind']): ProgramIo {
+  const { progress } = io;
+  const colour = command === 'scan' || command === 'scan-auto' || command === 'diagnose';
+  const isVerbatim = command === 'inject' && io.columns?.() === undefined;
+  return {
+    ...io,
+    out: isVerbatim ? io.out : (text) => io.out(escapeControlCharacters(text, { colour })),
+    error: (text) => io.error(escapeControlCharacters(text)),
+    progress: progress ? (line) => progress(replaceControlCharacters(line)) : null,
+  };
 }
 
 /** Returns the output of the commands that only print static information. */

@@ -3,6 +3,7 @@ import type { SidecarStateReader } from '../model/agent-view.ts';
 import { formatPrimaryFinding, groupFindingsByCause, SYMPTOMS_HEADING } from '../model/findings.ts';
 import { describeReadiness } from '../model/readiness.ts';
 import { type Check, isCheckNotApplicable, type Report } from '../model/report.ts';
+import { replaceControlCharacters } from '../util/terminal.ts';
 
 /** Responses echo the values of `?exclude`, so their length and number are limited. */
 const MAX_EXCLUDE_CHARS = 64;
@@ -174,16 +175,20 @@ export function formatHealthText(
     ...listWarnings(result, excluded),
     `${result.endpoint} check ${result.passed ? 'passed' : 'failed'}`,
   ];
-  return lines.map((line) => `${sanitizeLine(line)}\n`).join('');
+  return lines.map((line) => `${replaceControlCharacters(line)}\n`).join('');
 }
 
 /** Builds the body for `Accept: application/json`. */
 function buildHealthJson(result: HealthResult, excluded: readonly string[]): unknown {
   return {
     status: result.passed ? 'passed' : 'failed',
-    reason: result.reason,
-    checks: result.checks.map((check) => ({ ...check, excluded: excluded.includes(check.name) })),
-    warnings: listWarnings(result, excluded),
+    reason: result.reason === null ? null : replaceControlCharacters(result.reason),
+    checks: result.checks.map((check) => ({
+      ...check,
+      reason: replaceControlCharacters(check.reason),
+      excluded: excluded.includes(check.name),
+    })),
+    warnings: listWarnings(result, excluded).map(replaceControlCharacters),
   };
 }
 
@@ -214,11 +219,6 @@ function listWarnings({ passed, checks }: HealthResult, excluded: readonly strin
     lines.push('warn: ?exclude only hides the output of a check; it does not change the result');
   }
   return lines;
-}
-
-/** Replaces control characters, so that text from the network cannot start a new line. */
-function sanitizeLine(text: string): string {
-  return text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, ' ');
 }
 
 /**

@@ -1,4 +1,5 @@
 import { type Request, type Response, Router } from 'express';
+import { replaceControlCharacters } from '../util/terminal.ts';
 import { keepConnectionOpen } from './server.ts';
 
 /** The result of a request to `/stop-allowed`. */
@@ -119,5 +120,5 @@ function parseWaitMs(value: unknown): number | null {
 
 function sendDecision(response: Response, { kind, reason }: StopAllowedResponse): void {
   response.status(kind === 'allowed' ? 200 : 503).type('text/plain');
-  response.send(`${kind}: ${reason}\n`);
+  response.send(`${kind}: ${replaceControlCharacters(reason)}\n`);
 }

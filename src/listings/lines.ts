@@ -1,4 +1,4 @@
-import { stripVTControlCharacters } from 'node:util';
+import { stripEscapeSequences } from '../util/terminal.ts';
 
 /** The maximum length of a line of pasted text. The rest of a longer line is ignored. */
 const MAX_LINE_CHARS = 65_536;
@@ -47,8 +47,8 @@ export function* readLinesWithoutMarkup(text: string): Generator<string> {
 }
 
 function stripDecoration(line: string): string {
-  const bare = stripVTControlCharacters(line)
-    .replace(/\u200b|\u200c|\u200d|\u2060|\ufeff|\0/g, '')
+  // Invisible characters are removed first, because their removal can complete an escape sequence.
+  const bare = stripEscapeSequences(line.replace(/\u200b|\u200c|\u200d|\u2060|\ufeff|\0/g, ''))
     .replace(/\\t/g, '\t')
     .replace(/\\([*_[\]])/g, '$1')
     .replace(/^(?:\s{0,8}>)+(?=\s)/, '');

@@ -1,6 +1,7 @@
-import { stripVTControlCharacters, TextDecoder } from 'node:util';
+import { TextDecoder } from 'node:util';
 import { tryParseJson } from '../kubernetes/objects.ts';
 import { detectEncoding } from '../util/regular-file.ts';
+import { stripEscapeSequences } from '../util/terminal.ts';
 
 /**
  * The length at which a log line is truncated. The limit is large enough for a JSON entry with a
@@ -36,7 +37,7 @@ export async function readLogLines(
 }
 
 function unpackLine(raw: string, onLine: LineHandler): void {
-  const plain = raw.includes('\u001b') ? stripVTControlCharacters(raw) : raw;
+  const plain = raw.includes('\u001b') ? stripEscapeSequences(raw) : raw;
   const [prefix = '', pod, service] = SOURCE_PREFIX.exec(plain) ?? [];
   const source = pod ?? service ?? '';
   const text = plain.slice(prefix.length).replace(TIMESTAMP_PREFIX, '');
@@ -57,4 +58,12 @@ function joinStrings(value: unknown, depth: number): string {
     .map((inner) => joinStrings(inner, depth + 1))
     .filter((text) => text !== '')
     .join(': ');
+}
+
+/**
+ * Copies a part of a line that is kept for later. V8 represents a substring as a reference to the
+ * original string, which would keep a whole chunk of the log in memory.
+ */
+export function copyText(text: string): string {
+  return Buffer.from(text, 'utf16le').toString('utf16le');
 }

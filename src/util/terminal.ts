@@ -1,4 +1,5 @@
 import { wrapTextToWidth, wrapWithIndent } from './text-layout.ts';
+import { maskUrlPasswords } from './url-passwords.ts';
 
 export interface TerminalFormat {
   readonly colour: boolean;
@@ -24,11 +25,66 @@ export function applyStyle(
   return `\u001b[${styles.map((style) => STYLES[style]).join(';')}m${text}\u001b[0m`;
 }
 
+/** Matches the characters that control a terminal, break a line or reorder the displayed text. */
+const CONTROL_CHARACTER = /[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu;
+
+const ESCAPE = '\u001b';
+const STYLE_CODE = `(?:0|${Object.values(STYLES).join('|')})`;
+/** Matches what follows the escape character in a sequence that `applyStyle` writes. */
+const STYLE_PARAMETERS = new RegExp(String.raw`^\[${STYLE_CODE}(?:;${STYLE_CODE}){0,4}m`);
+const MAX_STYLE_CHARS = 20;
+
+/**
+ * Makes text safe for a terminal. Each control character except a tab or a line ending is replaced
+ * with an escape such as `\u001b`, which leaves the value of a JSON document unchanged. If `colour`
+ * is true, the sequences that `applyStyle` writes are kept.
+ */
+export function escapeControlCharacters(
+  text: string,
+  { colour }: Pick<TerminalFormat, 'colour'> = { colour: false },
+): string {
+  return text.replace(CONTROL_CHARACTER, (character: string, at: number) => {
+    if (character === '\n' || character === '\t' || text.startsWith('\r\n', at)) return character;
+    const isStyle =
+      character === ESCAPE && STYLE_PARAMETERS.test(text.slice(at + 1, at + MAX_STYLE_CHARS));
+    if (colour && isStyle) return character;
+    return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  });
+}
+
+/** Replaces each run of control characters with a space, so that the text stays on one line. */
+export function replaceControlCharacters(text: string): string {
+  return text.replace(new RegExp(`${CONTROL_CHARACTER.source}+`, 'gu'), ' ');
+}
+
+/**
+ * Matches an operating system command, a control sequence or a short escape sequence (ECMA-48). No
+ * alternative can read past the next escape character, so unterminated sequences take linear time.
+ * Node.js's `stripVTControlCharacters` takes quadratic time for them.
+ */
+const ESCAPE_SEQUENCE = new RegExp(
+  [
+    `${ESCAPE}\\][^\u0007\u009c${ESCAPE}]*(?:[\u0007\u009c]|${ESCAPE}\\\\)`,
+    `(?:${ESCAPE}\\[|\u009b)[0-?]*[!-/]*[@-~]`,
+    `${ESCAPE}(?:[()#][0-9A-Z]|[78<=>A-Zc])`,
+  ].join('|'),
+  'g',
+);
+
+/** Removes colours and other complete escape sequences from captured terminal output. */
+export function stripEscapeSequences(text: string): string {
+  return text.replace(ESCAPE_SEQUENCE, '');
+}
+
 const MAX_LINE_CHARS = 300;
 
-/** Converts untrusted text to a single line of bounded length without control characters. */
+/**
+ * Converts untrusted text to a single line of bounded length, without control characters and
+ * without the passwords of URLs. Passwords are masked first, because a truncated URL may no longer
+ * be recognizable.
+ */
 export function sanitizeLine(text: string, maxChars = MAX_LINE_CHARS): string {
-  const line = text
+  const line = maskUrlPasswords(text)
     .slice(0, maxChars * 2)
     .replace(/\s+/g, ' ')
     .replace(/[^\P{C}]/gu, '?')

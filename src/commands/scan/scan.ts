@@ -26,6 +26,7 @@ import {
 import { createCpuMeter } from '../../sockets/timing.ts';
 import { readInput } from '../../util/regular-file.ts';
 import type { TerminalFormat, TerminalOutput } from '../../util/terminal.ts';
+import { escapeControlCharacters } from '../../util/terminal.ts';
 import { applyMembersFile } from '../shared/apply-members-file.ts';
 import { formatEnsembleTable } from '../shared/ensemble-table.ts';
 import { scanProcFilesystem } from './scan-sources.ts';
@@ -62,11 +63,13 @@ export async function scan(
     colour: command.color === 'auto' ? io.colour : command.color === 'always',
     width: io.width,
   };
+  // Only `scan` knows the value of `--color`, which decides whether style sequences may pass.
+  const print = (text: string): void => io.out(escapeControlCharacters(text, form));
   if (command.ensemble) {
-    io.out(formatEnsemble(command, own.observation, first.report, form));
+    print(formatEnsemble(command, own.observation, first.report, form));
     return getEnsembleExitCode(first.report, command);
   }
-  io.out(formatReports(command.output, reports, form));
+  print(formatReports(command.output, reports, form));
   const codes = reports.map(({ report }) => getMemberExitCode(report));
   return codes.includes(1) ? 1 : Math.max(...codes);
 }

@@ -6,6 +6,7 @@ import { quote, UsageError } from '../../config/usage-error.ts';
 import { getErrorMessage } from '../../model/errors.ts';
 import { readBytes } from '../../util/regular-file.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
+import { maskUrlPasswords } from '../../util/url-passwords.ts';
 import {
   type CollectedEnsembleData,
   type PodProcSnapshot,
@@ -51,12 +52,17 @@ export async function saveCollectedData(
     // The index is written last, so that an interrupted save cannot be mistaken for a complete one.
     await writeFile(
       join(folder, INDEX_FILE_NAME),
-      `${JSON.stringify(serializeCollection(collection), null, 2)}\n`,
+      `${JSON.stringify(serializeCollection(collection), maskSavedText, 2)}\n`,
     );
   } catch (error) {
     if (error instanceof UsageError) throw error;
     throw new UsageError(`--save: cannot write to ${quote(folder)} (${describeFileError(error)})`);
   }
+}
+
+/** Masks the passwords of URLs in every saved string, whichever source it came from. */
+function maskSavedText(_key: string, value: unknown): unknown {
+  return typeof value === 'string' ? maskUrlPasswords(value) : value;
 }
 
 function buildFilePath(pod: string, read: number, file: ProcFile): string {

@@ -126,6 +126,20 @@ test("the StatefulSet's events explain a pod that cannot be created", async () =
   assert.equal(codes[0], 'pod-creation-failed');
 });
 
+test('a password in the URL of an event is neither printed nor saved', async (t) => {
+  const event = { reason: 'FailedMount', message: 'cannot mount smb://user:hunter2@files/data' };
+  const folder = createTempFolder(t);
+  const { out } = await runDiagnose(stopFirstServer({ status: CREATING, event }), [
+    'statefulset/zookeeper',
+    '--save',
+    folder,
+  ]);
+  for (const text of [out, readFileSync(join(folder, 'collection.json'), 'utf8')]) {
+    assert.ok(text.includes('smb://user:***@files'));
+    assert.doesNotMatch(text, /hunter2/);
+  }
+});
+
 test('an event explains a pod whose node is unreachable', async () => {
   const event = { reason: 'NodeNotReady', message: 'Node is not ready' };
   const cluster = changeFirstPod('follower-down-3s', {
