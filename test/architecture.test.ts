@@ -22,7 +22,7 @@ const MAY_IMPORT = new Map<string, readonly string[]>([
   ['agent', ['model', 'sockets', 'links', 'collectors', 'quorum', 'report']],
   ['http', ['model', 'util', 'quorum', 'report']],
   ['kubernetes', ['model', 'util', 'profiles', 'collectors']],
-  ['logs', ['model', 'util', 'kubernetes']],
+  ['logs', ['model', 'util', 'profiles', 'kubernetes']],
   ['listings', ['model', 'util', 'config', 'sockets', 'links', 'agent']],
   ['manifests', ['model', 'profiles', 'config', 'report', 'kubernetes']],
   [

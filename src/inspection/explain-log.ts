@@ -1,5 +1,5 @@
 import { describeFileError, UsageError } from '../config/usage-error.ts';
-import { readLogLines } from '../logs/lines.ts';
+import { copyText, readLogLines } from '../logs/lines.ts';
 import { createLogScanner, type LogScanner, type LogScanResult } from '../logs/scanner.ts';
 import type { Profile } from '../model/profile.ts';
 import { openInput } from '../util/regular-file.ts';
@@ -64,8 +64,11 @@ async function scanLog(
   const scanners = new Map<string, LogScanner>();
   try {
     await readLogLines(await openInput(path), (line, source) => {
+      // The empty line at the end of a log has no prefix, and must not count as another pod.
+      if (line === '') return;
       const scanner = scanners.get(source) ?? createLogScanner(logs);
-      if (scanners.set(source, scanner).size > MAX_LOG_SOURCES) {
+      if (!scanners.has(source)) scanners.set(copyText(source), scanner);
+      if (scanners.size > MAX_LOG_SOURCES) {
         throw new Error(
           `the log contains lines from more than ${MAX_LOG_SOURCES} pods; limit the log to the pods of one ensemble`,
         );

@@ -4,6 +4,7 @@ import { readLogLines } from '../logs/lines.ts';
 import { createLogScanner, type LogScanResult } from '../logs/scanner.ts';
 import type { LogRules } from '../model/log-schema.ts';
 import type { Profile } from '../model/profile.ts';
+import { PatternTimeoutError } from '../util/profile-pattern.ts';
 import { sanitizeLine } from '../util/terminal.ts';
 import { isPodFailureEvent } from './analyze/pod-causes.ts';
 import type {
@@ -101,8 +102,14 @@ async function scanServerLog(
     if (server.isRunning) return null;
   }
   const scanner = createLogScanner(rules);
-  for (const result of [previous, current]) {
-    if (result?.kind === 'ok') await readLogLines([result.out], scanner.push);
+  try {
+    for (const result of [previous, current]) {
+      if (result?.kind === 'ok') await readLogLines([result.out], scanner.push);
+    }
+  } catch (error) {
+    if (!(error instanceof PatternTimeoutError)) throw error;
+    gaps.add(`${pod}: the log cannot be searched: ${error.message}`);
+    return null;
   }
   return scanner.getResult();
 }

@@ -1,5 +1,13 @@
 import type { LogRules, LogSignature } from '../model/log-schema.ts';
+import { isBuiltInLogPattern } from '../profiles/patterns.ts';
+import {
+  type BacktrackingBudget,
+  compileProfilePattern,
+  type ProfilePattern,
+} from '../util/profile-pattern.ts';
 import { sanitizeLine } from '../util/terminal.ts';
+import { maskUrlPasswords } from '../util/url-passwords.ts';
+import { copyText } from './lines.ts';
 
 /** Whether the member was in the cluster at the end of its log. */
 export const LOGGED_MEMBERSHIP_STATES = ['joined', 'out', 'unknown'] as const;
@@ -45,8 +53,19 @@ const MAX_QUOTE_LENGTH = 280;
 const STACK_FRAME = /^\s+at /;
 
 /**
+ * The CPU time that backtracking patterns may use on one line. Each line restores a small part of
+ * the budget, so that the total time is linear in the length of the log.
+ */
+const MAX_BACKTRACKING_MS = 1_000;
+const BACKTRACKING_MS_PER_LINE = 2;
+
+/** The compiled patterns by source, which the scanners of all pods share. */
+const compiledPatterns = new Map<string, ProfilePattern>();
+
+/**
  * Creates a scanner that searches one server's log for known errors, line by line. The scanner's
- * memory use does not depend on the length of the log.
+ * memory use depends neither on the length of the log nor on the length of its lines. `push` throws
+ * a `PatternTimeoutError` if a custom pattern takes too long.
  */
 export function createLogScanner(rules: LogRules): LogScanner {
   const [started, joined, left, reachedLeader] = [
@@ -58,11 +77,15 @@ export function createLogScanner(rules: LogRules): LogScanner {
   const matchers = rules.signatures.map((signature, rank) => ({
     signature,
     rank,
-    pattern: new RegExp(signature.pattern),
+    pattern: getPattern(signature.pattern),
     context: compile(signature.context),
   }));
   let state: LogScanResult['state'] = 'unknown';
-  let previousLine = '';
+  const contexts = new Set(matchers.flatMap(({ context }) => context ?? []));
+  const budget = { remainingMs: MAX_BACKTRACKING_MS };
+  // An excerpt of the previous line for each context pattern that matched it. The line itself is
+  // not kept, because it can be long and there is one scanner for each pod.
+  const previousExcerpts = new Map<ProfilePattern, string>();
   let cause: RankedMatch | null = null;
   let symptoms: RankedMatch[] = [];
   // The error that was logged before the server last restarted. It is kept as a fallback because a
@@ -72,25 +95,34 @@ export function createLogScanner(rules: LogRules): LogScanner {
   function findMatch(line: string): RankedMatch | null {
     for (const { signature, rank, pattern, context } of matchers) {
       if (signature.onlyWhileOut && state === 'joined') continue;
-      if (!pattern.test(line)) continue;
-      const quoted = quoteLine(line, pattern);
-      if (context === null || context.test(line)) return { signature, rank, lines: [quoted] };
-      if (context.test(previousLine))
-        return { signature, rank, lines: [quoteLine(previousLine, context), quoted] };
+      if (!pattern.test(line, budget)) continue;
+      const quoted = quoteLine(line, pattern, budget);
+      if (context === null || context.test(line, budget))
+        return { signature, rank, lines: [quoted] };
+      const previous = previousExcerpts.get(context);
+      if (previous !== undefined) return { signature, rank, lines: [previous, quoted] };
     }
     return null;
   }
 
+  function rememberContexts(line: string): void {
+    for (const context of contexts) {
+      if (context.test(line, budget))
+        previousExcerpts.set(context, quoteLine(line, context, budget));
+      else previousExcerpts.delete(context);
+    }
+  }
+
   function updateState(line: string): void {
-    const hasJoined = joined?.test(line);
-    if (hasJoined || started?.test(line)) {
+    const hasJoined = joined?.test(line, budget);
+    if (hasJoined || started?.test(line, budget)) {
       state = hasJoined ? 'joined' : 'out';
       previousRunCause = hasJoined ? null : (cause ?? previousRunCause);
       cause = null;
       symptoms = [];
-    } else if (left?.test(line)) {
+    } else if (left?.test(line, budget)) {
       state = 'out';
-    } else if (reachedLeader?.test(line)) {
+    } else if (reachedLeader?.test(line, budget)) {
       symptoms = [];
     }
   }
@@ -98,9 +130,10 @@ export function createLogScanner(rules: LogRules): LogScanner {
   return {
     push(line) {
       if (line === '' || STACK_FRAME.test(line)) return;
+      replenishBudget(budget);
       updateState(line);
       const match = findMatch(line);
-      previousLine = line;
+      rememberContexts(line);
       if (match === null) return;
       if (match.signature.symptom) symptoms = [match, ...symptoms].slice(0, MAX_RECENT_SYMPTOMS);
       else if (cause === null || match.rank < cause.rank) cause = match;
@@ -119,25 +152,47 @@ export function createDivergenceScanner(rules: LogRules): {
   getLine(): string | null;
 } {
   const [started, diverged] = [rules.started, rules.diverged].map(compile);
+  const budget = { remainingMs: MAX_BACKTRACKING_MS };
   let found: string | null = null;
   return {
     push(line) {
-      if (started?.test(line)) found = null;
-      else if (diverged?.test(line)) found ??= quoteLine(line, diverged);
+      replenishBudget(budget);
+      if (started?.test(line, budget)) found = null;
+      else if (diverged?.test(line, budget)) found ??= quoteLine(line, diverged, budget);
     },
     getLine: () => found,
   };
 }
 
-function compile(source: string | undefined): RegExp | null {
-  return source === undefined ? null : new RegExp(source);
+function compile(source: string | undefined): ProfilePattern | null {
+  return source === undefined ? null : getPattern(source);
 }
 
-/** Shortens a long log line to an excerpt that includes the text that matches `pattern`. */
-function quoteLine(line: string, pattern: RegExp): string {
-  const start = Math.min(
-    line.search(pattern) - MAX_QUOTE_LENGTH / 4,
-    line.length - MAX_QUOTE_LENGTH,
-  );
-  return sanitizeLine(start > 0 ? `…${line.slice(start + 1)}` : line, MAX_QUOTE_LENGTH);
+function getPattern(source: string): ProfilePattern {
+  const pattern =
+    compiledPatterns.get(source) ??
+    compileProfilePattern(source, { matchesWhole: false, isBuiltIn: isBuiltInLogPattern(source) });
+  compiledPatterns.set(source, pattern);
+  return pattern;
+}
+
+function replenishBudget(budget: BacktrackingBudget): void {
+  budget.remainingMs = Math.min(budget.remainingMs + BACKTRACKING_MS_PER_LINE, MAX_BACKTRACKING_MS);
+}
+
+/**
+ * Shortens a long log line to an excerpt that includes the text that matches `pattern`. Passwords
+ * are masked first, because the excerpt may start in the middle of a URL.
+ */
+function quoteLine(line: string, pattern: ProfilePattern, budget: BacktrackingBudget): string {
+  const masked = maskUrlPasswords(line);
+  const start =
+    masked.length <= MAX_QUOTE_LENGTH
+      ? 0
+      : Math.min(
+          pattern.search(masked, budget) - MAX_QUOTE_LENGTH / 4,
+          masked.length - MAX_QUOTE_LENGTH,
+        );
+  const excerpt = start > 0 ? `…${masked.slice(start + 1)}` : masked;
+  return copyText(sanitizeLine(excerpt, MAX_QUOTE_LENGTH));
 }

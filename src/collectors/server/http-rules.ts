@@ -5,6 +5,12 @@ import {
   type ServerRole,
   type ServerStatus,
 } from '../../model/server-status.ts';
+import { isBuiltInStatusPattern } from '../../profiles/patterns.ts';
+import {
+  type BacktrackingBudget,
+  compileProfilePattern,
+  type ProfilePattern,
+} from '../../util/profile-pattern.ts';
 import { getField } from '../json-fields.ts';
 import { validateReportedMemberList } from './adapter.ts';
 import { extractHost } from './hosts.ts';
@@ -32,6 +38,11 @@ const MAX_HOSTS_PER_MEMBER = 8;
  * it, which limits the time that the match can take.
  */
 const MAX_MATCHED_LENGTH = 4_096;
+/** The CPU time that backtracking patterns may use on one set of responses. */
+const MAX_BACKTRACKING_MS = 100;
+
+/** The compiled patterns by source. The profile's size limits the number of entries. */
+const compiledPatterns = new Map<string, ProfilePattern>();
 
 /**
  * Derives the server's state, role and member list from its HTTP responses, using the matching
@@ -42,12 +53,13 @@ export function deriveStatusFromHttpResponses(
   responses: HttpResponses,
   code: number,
 ): ServerStatus {
-  const rules = query.rules.filter(({ when }) => matchesAll(responses, when));
+  const budget = { remainingMs: MAX_BACKTRACKING_MS };
+  const rules = query.rules.filter(({ when }) => matchesAll(responses, when, budget));
   const { state = 'unknown', reason = `the server responded with HTTP status ${code}` } =
     rules.find((rule) => rule.state !== undefined) ?? {};
   const selfId = readId(responses, query.selfId);
   const leaderId = readId(responses, query.leaderId);
-  const entries = readMembers(query, responses, selfId);
+  const entries = readMembers(query, responses, selfId, budget);
   const clusterId = readId(responses, query.clusterId);
   const members = validateReportedMemberList(entries.map(({ member }) => member));
   const noQuorum = rules.find((rule) => rule.noQuorum !== undefined)?.noQuorum;
@@ -78,6 +90,7 @@ function readMembers(
   { members }: HttpStatusQuery,
   responses: HttpResponses,
   selfId: string | null,
+  budget: BacktrackingBudget,
 ): readonly { readonly id: string | null; readonly member: ServerMember }[] {
   const list = readValue(responses, members?.list);
   if (members === undefined || !Array.isArray(list)) return [];
@@ -85,17 +98,36 @@ function readMembers(
     const id = readId(entry, members.id);
     const endpoints = [readValue(entry, members.address)].flat().slice(0, MAX_HOSTS_PER_MEMBER);
     const hosts = [...new Set(endpoints.flatMap((endpoint) => extractHost(endpoint) ?? []))];
-    const voter = members.nonVoterWhen === undefined || !matchesAll(entry, members.nonVoterWhen);
+    const voter =
+      members.nonVoterWhen === undefined || !matchesAll(entry, members.nonVoterWhen, budget);
     return { id, member: { hosts, voter, self: id !== null && id === selfId } };
   });
   return entries.every(({ member }) => member.self || member.hosts.length > 0) ? entries : [];
 }
 
-/** Returns true if each regular expression matches the whole value at its path in `root`. */
-export function matchesAll(root: unknown, patterns: Readonly<Record<string, string>>): boolean {
-  return Object.entries(patterns).every(([path, pattern]) =>
-    new RegExp(`^(?:${pattern})$`, 's').test(readText(root, path).slice(0, MAX_MATCHED_LENGTH)),
+/**
+ * Returns true if each regular expression matches the whole value at its path in `root`. Throws a
+ * `PatternTimeoutError` if a custom pattern uses up the budget.
+ */
+export function matchesAll(
+  root: unknown,
+  patterns: Readonly<Record<string, string>>,
+  budget: BacktrackingBudget = { remainingMs: MAX_BACKTRACKING_MS },
+): boolean {
+  return Object.entries(patterns).every(([path, source]) =>
+    getPattern(source).test(readText(root, path).slice(0, MAX_MATCHED_LENGTH), budget),
   );
+}
+
+function getPattern(source: string): ProfilePattern {
+  const pattern =
+    compiledPatterns.get(source) ??
+    compileProfilePattern(source, {
+      matchesWhole: true,
+      isBuiltIn: isBuiltInStatusPattern(source),
+    });
+  compiledPatterns.set(source, pattern);
+  return pattern;
 }
 
 function readValue(root: unknown, path: string | undefined): unknown {

@@ -2,6 +2,7 @@ import type { Agent } from 'node:http';
 import type { HttpStatusQuery } from '../../model/profile.ts';
 import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
 import { http } from '../../util/node-http.ts';
+import { PatternTimeoutError } from '../../util/profile-pattern.ts';
 import { createBoundedBuffer, parseBoundedJson } from '../bounded.ts';
 import { getField } from '../json-fields.ts';
 import type { ServerStatusAdapter } from './adapter.ts';
@@ -85,7 +86,7 @@ export function createHttpAdapter(
         session?.agent.destroy();
         session = openSession(target, query.login);
       }
-      return { status: await queryStatus(session).catch(convertErrorToServerStatus), srvr: null };
+      return { status: await queryStatus(session).catch(convertQueryError), srvr: null };
     },
     invalidate() {
       for (const [name, { response }] of session?.cache ?? []) {
@@ -94,6 +95,14 @@ export function createHttpAdapter(
     },
     close: () => session?.agent.destroy(),
   };
+}
+
+function convertQueryError(error: unknown): ServerStatus {
+  return convertErrorToServerStatus(
+    error instanceof PatternTimeoutError
+      ? new RequestError('not-understood', error.message)
+      : error,
+  );
 }
 
 function openSession(target: ServerTarget, login: Login | undefined): Session {

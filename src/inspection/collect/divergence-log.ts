@@ -3,6 +3,7 @@ import type { PodObject } from '../../kubernetes/objects.ts';
 import { readLogLines } from '../../logs/lines.ts';
 import { createDivergenceScanner } from '../../logs/scanner.ts';
 import type { Profile } from '../../model/profile.ts';
+import { PatternTimeoutError } from '../../util/profile-pattern.ts';
 import { findServerContainer } from './pod-details.ts';
 
 export const LOG_TAIL_FLAG = '--tail=5000';
@@ -23,6 +24,12 @@ export async function findLoggedDivergence(
   const result = await kubectl.run(args, LOG_LIMITS);
   if (result.kind !== 'ok') return null;
   const scanner = createDivergenceScanner(logs);
-  await readLogLines([result.out], scanner.push);
+  try {
+    await readLogLines([result.out], scanner.push);
+  } catch (error) {
+    // A log that cannot be searched to its end is treated like a log that cannot be read.
+    if (error instanceof PatternTimeoutError) return null;
+    throw error;
+  }
   return scanner.getLine();
 }

@@ -1,0 +1,35 @@
+import type { Profile } from '../model/profile.ts';
+import { PROFILES } from './index.ts';
+
+function listStatusPatterns({ status }: Profile): readonly (string | undefined)[] {
+  if (status?.protocol !== 'http') return [];
+  const conditions = [...status.rules, ...status.requests].map(({ when }) => when);
+  return [
+    ...[...conditions, status.members?.nonVoterWhen].flatMap((when) => Object.values(when ?? {})),
+    status.login?.deniedText,
+  ];
+}
+
+function listLogPatterns({ logs }: Profile): readonly (string | undefined)[] {
+  if (logs === undefined) return [];
+  const { signatures, ...events } = logs;
+  return [
+    ...Object.values(events),
+    ...signatures.flatMap(({ pattern, context }) => [pattern, context]),
+  ];
+}
+
+// The sets are separate because a pattern that is fast on a whole value, such as `.*x.*`, can take
+// quadratic time in a search.
+const STATUS_PATTERNS = new Set([...PROFILES.values()].flatMap(listStatusPatterns));
+const LOG_PATTERNS = new Set([...PROFILES.values()].flatMap(listLogPatterns));
+
+/** Returns true if a built-in profile applies this pattern to a server's status response. */
+export function isBuiltInStatusPattern(source: string): boolean {
+  return STATUS_PATTERNS.has(source);
+}
+
+/** Returns true if a built-in profile applies this pattern to a server's log. */
+export function isBuiltInLogPattern(source: string): boolean {
+  return LOG_PATTERNS.has(source);
+}
