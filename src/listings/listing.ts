@@ -18,6 +18,7 @@ import {
   type SocketCommandOutput,
   type SocketTableHeader,
 } from './section.ts';
+import { ListingTooLargeError } from './size-limit.ts';
 
 /** The state that the parser keeps between lines. */
 interface ParserState {
@@ -31,6 +32,9 @@ interface ParserState {
   previous: 'listing' | 'blank' | 'other';
   /** The layout of the current table of sockets, according to its header line. */
   layout: SocketTableLayout;
+  /** The number of socket rows in all sections, including those that could not be parsed. */
+  rowCount: number;
+  readonly maxRows: number;
 }
 
 const NO_HEADER: SocketTableLayout = { datagrams: false, stateless: false, edge: null };
@@ -51,15 +55,21 @@ const MAX_FILTERED_LINE_CHARS = 1_000;
 /**
  * Parses the terminal output that was passed to `scan --input`, and returns the TCP sockets of each
  * command in input order. The text may mix `netstat`, `ss`, `lsof` and `/proc/net/tcp` output with
- * prompts, log prefixes and other lines. Parsing takes linear time.
+ * prompts, log prefixes and other lines. Parsing takes linear time. Throws if the text has more
+ * than `maxRows` socket rows.
  */
-export function parseSocketToolOutput(text: string): readonly SocketCommandOutput[] {
+export function parseSocketToolOutput(
+  text: string,
+  maxRows = Number.POSITIVE_INFINITY,
+): readonly SocketCommandOutput[] {
   const first = createCommandOutput(null, null);
   const parser: ParserState = {
     sections: [first],
     section: first,
     previous: 'other',
     layout: NO_HEADER,
+    rowCount: 0,
+    maxRows,
   };
   let row = '';
   for (const line of readLinesWithoutMarkup(text)) {
@@ -94,6 +104,7 @@ function readLine(parser: ParserState, line: string): void {
   const { layout, section } = parser;
   const found = parseSocketsInLine(line, layout, section.command?.onlyState ?? null);
   if (found.rows.length > 0) {
+    countRows(parser, found.rows.length);
     applyCommandAndHost(parser, found.before, true);
     parser.previous = 'listing';
     // If the line fills the terminal width and ends in a digit, its last port number may be
@@ -112,9 +123,16 @@ function readLine(parser: ParserState, line: string): void {
   applyCommandAndHost(parser, line, false);
   if (header === null) applyOmission(parser, line);
   const text = line.slice(0, 160);
-  if (isIncompleteSocketLine(line)) parser.section.unread.push({ reason: 'short', text });
-  else if (!layout.datagrams && looksLikeSocketRow(line))
-    parser.section.unread.push({ reason: 'unknown-form', text });
+  const isShort = isIncompleteSocketLine(line);
+  if (!isShort && (layout.datagrams || !looksLikeSocketRow(line))) return;
+  countRows(parser, 1);
+  parser.section.unread.push({ reason: isShort ? 'short' : 'unknown-form', text });
+}
+
+function countRows(parser: ParserState, count: number): void {
+  parser.rowCount += count;
+  if (parser.rowCount > parser.maxRows)
+    throw new ListingTooLargeError(`${parser.maxRows} socket rows`);
 }
 
 function applyHeader(parser: ParserState, header: SocketTableHeader, line: string): void {

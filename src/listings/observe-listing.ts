@@ -1,3 +1,4 @@
+import { getHeapStatistics } from 'node:v8';
 import { getWatchedPorts, summarizeSocketScan } from '../agent/socket-poller.ts';
 import type { ScanCommandSettings } from '../config/settings.ts';
 import type { Observation } from '../model/observation.ts';
@@ -20,6 +21,7 @@ import { groupOutputsByHost, type HostSocketList } from './hosts.ts';
 import { detectBinaryFormat } from './lines.ts';
 import { parseSocketToolOutput } from './listing.ts';
 import { buildInputCompletenessReport } from './notes.ts';
+import { computeRowLimit } from './size-limit.ts';
 
 /** The name and the sockets of one host, in the form that the quorum evaluation takes as input. */
 export interface ScannedHost {
@@ -65,8 +67,9 @@ function parseHosts(path: string, bytes: Uint8Array): readonly HostSocketList[] 
       `${where} is ${binary}, but scan --input requires the plain text output of netstat, ss or lsof`,
     );
   }
+  const maxRows = computeRowLimit(bytes.length, getHeapStatistics().heap_size_limit);
   const text = decodeText(bytes);
-  const hosts = groupOutputsByHost(parseSocketToolOutput(text));
+  const hosts = groupOutputsByHost(parseSocketToolOutput(text, maxRows));
   if (hosts.every(({ sockets }) => sockets.length === 0)) {
     throw new Error(`${where} ${explainEmptyListing(hosts, text)}`);
   }

@@ -8,6 +8,7 @@ import {
 } from '../kubernetes/objects.ts';
 import { listConfigMapNames, listDeclaredPorts, summarizeContainer } from '../kubernetes/pods.ts';
 import { readServerSettings } from '../kubernetes/server-settings.ts';
+import { MAX_REPLICAS, TooManyReplicasError } from '../model/input-limits.ts';
 import { stripDomain } from '../model/member-names.ts';
 import { type ContainerSummary, isContainerRunningSystem } from '../profiles/detect.ts';
 import {
@@ -20,6 +21,7 @@ import {
 import { formatPorts, PROFILES } from '../profiles/index.ts';
 import {
   findServerContainer,
+  formatObjectName,
   isSameNamespace,
   listAppContainers,
   type StatefulSet,
@@ -165,7 +167,9 @@ function listPods(set: StatefulSet): Pod[] {
   const { replicas, ordinals, serviceName } = set.spec;
   const first = ordinals?.start ?? 0;
   const domain = serviceName ? `.${serviceName}` : '';
-  return Array.from({ length: Math.max(replicas ?? 1, 1) }, (_, index) => ({
+  const count = Math.max(replicas ?? 1, 1);
+  if (count > MAX_REPLICAS) throw new TooManyReplicasError(formatObjectName(set), count);
+  return Array.from({ length: count }, (_, index) => ({
     name: `${set.metadata.name}-${first + index}${domain}`,
     isObserver: false,
     set,

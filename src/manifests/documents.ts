@@ -32,7 +32,13 @@ export function parseManifests(
 ): readonly ManifestDocument[] {
   checkInputSize(text, source, heapBytes);
   return splitDocuments(text).map(({ text: documentText, line }) => {
-    const objects = flattenLists(parseValue(documentText, line, text, source), []);
+    const parsed = parseValue(documentText, line, text, source);
+    if (isNestedTooDeeply(parsed, 0, new Map())) {
+      throw new UsageError(
+        `${source}: the document at line ${line} contains itself through a YAML alias, or has more than ${MAX_NESTING_DEPTH} levels of nesting; remove the alias or flatten the document`,
+      );
+    }
+    const objects = flattenLists(parsed, []);
     return {
       text: documentText,
       sets: objects.flatMap(({ path, value }) => {
@@ -80,6 +86,25 @@ function parseValue(documentText: string, line: number, stream: string, source: 
       `${source} cannot be read as YAML: ${reason}; inject needs rendered manifests, such as the output of helm template`,
     );
   }
+}
+
+/** The limit is far above the depth of real manifests, including CustomResourceDefinitions. */
+const MAX_NESTING_DEPTH = 200;
+
+/**
+ * Returns true if a value is nested too deeply for recursive code, which includes every value that
+ * contains itself. `checkedDepths` avoids repeated visits to a value that aliases share.
+ */
+function isNestedTooDeeply(
+  value: unknown,
+  depth: number,
+  checkedDepths: Map<object, number>,
+): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  if (depth >= MAX_NESTING_DEPTH) return true;
+  if (depth <= (checkedDepths.get(value) ?? -1)) return false;
+  checkedDepths.set(value, depth);
+  return Object.values(value).some((inner) => isNestedTooDeeply(inner, depth + 1, checkedDepths));
 }
 
 const list = z.object({ kind: z.string().endsWith('List'), items: z.array(z.unknown()) });

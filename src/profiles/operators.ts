@@ -1,3 +1,4 @@
+import { MAX_REPLICAS, TooManyReplicasError } from '../model/input-limits.ts';
 import type { PortOverride } from './index.ts';
 
 /** A Kubernetes custom resource. */
@@ -63,10 +64,9 @@ function getList(value: unknown, ...path: readonly string[]): readonly unknown[]
 }
 
 function listOrdinals(count: unknown, defaultCount: number): number[] {
-  return Array.from(
-    { length: typeof count === 'number' ? count : defaultCount },
-    (_, index) => index,
-  );
+  const length = typeof count === 'number' ? count : defaultCount;
+  if (length > MAX_REPLICAS) throw new TooManyReplicasError('a custom resource', length);
+  return Array.from({ length }, (_, index) => index);
 }
 
 /**

@@ -11,6 +11,7 @@ import {
   warnAboutUneditableCustomResources,
 } from '../../manifests/policy.ts';
 import { addSidecars, type InjectResult, removeSidecars } from '../../manifests/transform.ts';
+import { TooManyReplicasError } from '../../model/input-limits.ts';
 import { decodeText, detectEncoding, readInput } from '../../util/regular-file.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
 import { readPackageVersion } from '../../util/version.ts';
@@ -65,7 +66,7 @@ export async function inject(args: readonly string[], io: InjectIo): Promise<num
     for (const line of report) printMessage(line);
     return 0;
   } catch (error) {
-    if (!(error instanceof UsageError)) throw error;
+    if (!(error instanceof UsageError || error instanceof TooManyReplicasError)) throw error;
     printMessage(error.message);
     return 2;
   }
