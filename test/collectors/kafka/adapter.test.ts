@@ -100,6 +100,22 @@ test('version 2 of DescribeQuorum supplies the hosts of the voters', async (t) =
   assert.deepEqual([status.role, status.leader], ['leader', '10.77.0.10']);
 });
 
+test('repeated polls use one connection and only the three documented requests', async (t) => {
+  const received: number[] = [];
+  let connections = 0;
+  const port = await serveTcp(t, (socket) => {
+    connections += 1;
+    answerWith(getBodies('healthy/m2'), received)(socket);
+  });
+  const adapter = createKafkaAdapter({ clock: () => 0, isOneShot: false });
+  t.after(() => adapter.close?.());
+  const target = { host: '127.0.0.1', port, client: undefined, timeoutMs: 30_000 };
+  for (let poll = 0; poll < 3; poll += 1) await adapter.query({ ...target, maxBytes: MAX_BYTES });
+  assert.equal(connections, 1);
+  // These are the API keys of ApiVersions, DescribeQuorum and DescribeCluster.
+  assert.deepEqual(new Set(received), new Set([18, 55, 60]));
+});
+
 test('a broker or an old controller is sent only ApiVersions', async (t) => {
   for (const versions of [listVersions([0, 11], [55, 2], [60, 2]), listVersions([55, 1])]) {
     const received: number[] = [];
