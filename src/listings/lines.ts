@@ -29,20 +29,17 @@ const ENTITIES: ReadonlyMap<string, string> = new Map([
  * become `''`, so that the parser does not join the lines around them.
  */
 export function* readLinesWithoutMarkup(text: string): Generator<string> {
+  const plain = HTML.test(text.slice(0, 1_000_000)) ? convertHtmlToText(text) : text;
   // Some editors and terminals end a line with one or two carriage returns.
-  const plain = (HTML.test(text.slice(0, 1_000_000)) ? convertHtmlToText(text) : text).replace(
-    /\r+\n?/g,
-    '\n',
-  );
+  const lineEnding = /\r+\n?|\n/g;
   let start = 0;
   while (start < plain.length) {
-    const newline = plain.indexOf('\n', start);
-    const end = newline === -1 ? plain.length : newline;
+    const end = lineEnding.exec(plain)?.index ?? plain.length;
     const line = plain.slice(start, Math.min(end, start + MAX_LINE_CHARS));
     // Logs and JSON escape a line break as a backslash followed by `n`.
     const parts = line.includes('\\n') ? line.split(/(?:\\r)?\\n/) : [line];
     for (const part of parts) yield stripDecoration(part);
-    start = end + 1;
+    start = Math.max(lineEnding.lastIndex, end + 1);
   }
 }
 
@@ -60,7 +57,24 @@ function stripDecoration(line: string): string {
   return (bordered ? plain.replace(/[|│┃║]/g, ' ') : plain).trimEnd();
 }
 
+const HTML_PIECE_CHARS = 65_536;
+
+/** Converts HTML in pieces, because a replacement needs memory for each of its matches. */
 function convertHtmlToText(text: string): string {
+  // A piece ends before a tag, or before an entity that is too far from a tag to be part of it.
+  const boundary = /<|&(?<=[^<]{600})/g;
+  const pieces: string[] = [];
+  let start = 0;
+  while (start < text.length) {
+    boundary.lastIndex = start + HTML_PIECE_CHARS;
+    const end = boundary.exec(text)?.index ?? text.length;
+    pieces.push(convertHtmlPiece(text.slice(start, end)));
+    start = end;
+  }
+  return pieces.join('');
+}
+
+function convertHtmlPiece(text: string): string {
   return text
     .replace(/<(?:br|p|div|tr|li|pre)(?:\s[^<>]{0,500})?\/?>|<\/(?:p|div|tr|li|pre)>/gi, '\n')
     .replace(/<\/t[dh]>/gi, ' ')

@@ -56,6 +56,13 @@ test('scan evaluates 30,000 rows, and refuses a listing that does not fit into t
   assertRefused(SCAN, 'x'.repeat(60_000_000), /more than \d+ bytes/);
 });
 
+test('scan reads a million line endings or entities within the heap of the image', () => {
+  for (const input of ['\r\n'.repeat(1_500_000), '&nbsp;'.repeat(1_000_000)]) {
+    const { status, stderr } = runWithInput(SCAN, input);
+    assert.equal(status, 2, stderr);
+  }
+});
+
 test('scan prints no control characters from a listing or an argument', () => {
   const name = 'a\u001b\0[2J\u0007\u009b\u202eb';
   const listing = `LISTEN 0 50 *:2181 *:* users:(("${name}",pid=1,fd=3))\nESTAB 0 0 ${name}:x y:z\n`;
