@@ -115,12 +115,18 @@ export interface Connection {
   readonly target: ServerTarget;
   /**
    * Sends `data` and resolves to the parsed response. On any failure, it rejects and closes the
-   * connection.
+   * connection. `padding` is sent too if the server has not begun to respond after a moment.
    */
-  request<Value>(data: string | Buffer, parse: ResponseParser<Value>): Promise<Value>;
+  request<Value>(
+    data: string | Buffer,
+    parse: ResponseParser<Value>,
+    padding?: string,
+  ): Promise<Value>;
   isOpen(): boolean;
   close(): void;
 }
+
+const PADDING_DELAY_MS = 250;
 
 export function openConnection(target: ServerTarget): Connection {
   const { timeoutMs, maxBytes } = target;
@@ -145,7 +151,11 @@ export function openConnection(target: ServerTarget): Connection {
     pending?.reject(new RequestError('reset', 'the server closed the connection')),
   );
 
-  async function request<Value>(data: string | Buffer, parse: ResponseParser<Value>) {
+  async function request<Value>(
+    data: string | Buffer,
+    parse: ResponseParser<Value>,
+    padding?: string,
+  ) {
     if (!socket.writable) throw new RequestError('reset', 'the server closed the connection');
     const received = createBoundedBuffer(maxBytes);
     // A TLS handshake timeout must not make the pod unready, because the server may be healthy and
@@ -153,6 +163,11 @@ export function openConnection(target: ServerTarget): Connection {
     const deadline = startRequestTimeout(timeoutMs, (error) =>
       fail(isHandshaking ? new RequestError('unreachable', 'the TLS handshake timed out') : error),
     );
+    const sendPadding = (text: string): void => {
+      if (received.size() === 0 && socket.writable) socket.write(text);
+    };
+    const paddingTimer =
+      padding === undefined ? undefined : setTimeout(sendPadding, PADDING_DELAY_MS, padding);
     try {
       return await new Promise<Value>((resolve, reject) => {
         function receive(chunk: Buffer | null): void {
@@ -170,6 +185,7 @@ export function openConnection(target: ServerTarget): Connection {
     } finally {
       pending = null;
       clearTimeout(deadline);
+      clearTimeout(paddingTimer);
     }
   }
 

@@ -14,10 +14,11 @@ import {
 } from '../server/connection.ts';
 
 /**
- * The newline makes the request as long as a TLS record header. A server that expects TLS then
- * rejects the request at once. It would otherwise wait for a fifth byte, and appear to hang.
+ * A server that expects TLS waits for the fifth byte of a record header, and would appear to hang.
+ * Only a silent server gets that byte, because a server that closes a connection with unread data
+ * resets it.
  */
-const SRVR_REQUEST = 'srvr\n';
+const TLS_HEADER_PADDING = '\n';
 
 /**
  * Requests ZooKeeper's status with `srvr`, the only one of its "four-letter" admin commands that is
@@ -27,8 +28,10 @@ export async function querySrvr(target: ServerTarget): Promise<SrvrResponse> {
   try {
     const connection = openConnection(target);
     // The response is complete only when the server closes the connection.
-    const text = await connection.request(SRVR_REQUEST, (received, hasEnded) =>
-      hasEnded ? received.toString() : undefined,
+    const text = await connection.request(
+      'srvr',
+      (received, hasEnded) => (hasEnded ? received.toString() : undefined),
+      TLS_HEADER_PADDING,
     );
     connection.close();
     if (text === '')

@@ -84,8 +84,13 @@ export function hasPeerReports({ reports }: EnsembleView): boolean {
 
 /** Returns the vote weights in a member's report, under the names that the local member uses. */
 export function readVoteWeights(view: EnsembleView, name: string): VoteWeights | null {
-  const weights = view.reports.get(name)?.weights ?? [];
-  return groupVoterWeights(weights.map((one) => ({ ...one, name: view.resolveName(one.name) })));
+  const report = view.reports.get(name);
+  // Members outside Kubernetes may all have the same host name.
+  const resolve = (voter: string) =>
+    voter === report?.member.name ? name : view.resolveName(voter);
+  return groupVoterWeights(
+    (report?.weights ?? []).map((one) => ({ ...one, name: resolve(one.name) })),
+  );
 }
 
 type Participation = Pick<MemberFacts, 'vote' | 'serving' | 'reason'>;

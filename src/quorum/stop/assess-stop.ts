@@ -136,7 +136,8 @@ function collectVotes(facts: EnsembleFacts, members: readonly MemberFacts[]): Vo
   return { names: selectConnectedVoters(facts, members), unnamed: facts.unnamedVotes };
 }
 
-function isIndispensable(list: VoterList, name: string): boolean {
+/** Returns true if the list allows no quorum without the member, even if all other voters work. */
+export function isIndispensable(list: VoterList, name: string): boolean {
   const names = new Set(list.voters.filter((voter) => voter !== name));
   return !isQuorum(list, { names, unnamed: list.unnamed });
 }

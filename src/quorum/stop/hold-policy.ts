@@ -10,7 +10,7 @@ import { doubtMember, type MemberFacts } from '../ensemble/member-facts.ts';
 import { type EnsembleFacts, mayHaveQuorum, reviseMembers } from '../ensemble/quorum-model.ts';
 import { isQuorum, type VoterList } from '../ensemble/voter-list.ts';
 import { computeMajorityThreshold } from '../members/resolve-members.ts';
-import { assessStop, type StopAssessment } from './assess-stop.ts';
+import { assessStop, isIndispensable, type StopAssessment } from './assess-stop.ts';
 
 /** Another member whose sidecar has announced that its server is about to stop. */
 export interface StoppingPeer {
@@ -88,7 +88,9 @@ export function decideIfServerMayStop(input: StopDecisionInput): StopDecision {
     ({ pod, state }) => state !== 'held' || compareNames(pod, name) < 0,
   );
   const assessment = assessWithDoubts(input, ahead);
-  if (assessment.kind === 'refuse' && assessment.risk === 'too-few-voters')
+  // Only the member's own list can release it, because a peer's list may be wrong or outdated.
+  const isNeeded = facts.voterList !== null && isIndispensable(facts.voterList, name);
+  if (isNeeded && assessment.kind === 'refuse' && assessment.risk === 'too-few-voters')
     return decideForIndispensableMember(input, assessment.reason);
   if (rounds !== null && rounds < MIN_ROUNDS)
     return hold('quorum-probe is still checking whether other members are also stopping');

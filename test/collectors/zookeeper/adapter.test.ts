@@ -18,7 +18,7 @@ async function startServer(t: TestContext, config: string | null, limitsMs = [4_
   const [minMs = 0, maxMs = 0] = limitsMs;
   const port = await serveTcp(t, (socket) => {
     socket.once('data', (first) => {
-      if (String(first) === 'srvr\n') return socket.end(server.srvr);
+      if (String(first) === 'srvr') return socket.end(server.srvr);
       if (server.config === null) return socket.end();
       server.sessions += 1;
       const greeting = Buffer.alloc(37);

@@ -23,7 +23,7 @@ async function serve(t: TestContext, behave: (socket: Socket) => void): Promise<
 const query = (port: number, timeoutMs = 2000): Promise<SrvrResponse> =>
   querySrvr({ host: '127.0.0.1', port, timeoutMs, maxBytes: 8192 });
 
-test("srvr is sent with a line break, and a leader's response is parsed", async (t) => {
+test("srvr is sent without a line break, and a leader's response is parsed", async (t) => {
   const requests: string[] = [];
   const server = await serve(t, (socket) => {
     socket.on('data', (data) => {
@@ -33,7 +33,7 @@ test("srvr is sent with a line break, and a leader's response is parsed", async 
   });
   const answer = await query(server.port);
   assert.equal(answer.kind === 'serving' && answer.mode, 'leader');
-  assert.deepEqual(requests, ['srvr\n']);
+  assert.deepEqual(requests, ['srvr']);
   await waitUntilClosed(server);
 });
 
@@ -116,4 +116,16 @@ test('a closed port is reported as refused', async () => {
   await server.close();
   const answer = await query(server.port);
   assert.equal(answer.kind === 'failed' && answer.reason, 'refused');
+});
+
+test('a server that waits for a whole TLS record header does not appear to hang', async (t) => {
+  const server = await serve(t, (socket) => {
+    let bytes = 0;
+    socket.on('data', ({ length }) => {
+      bytes += length;
+      if (bytes >= 5) socket.end();
+    });
+  });
+  const answer = await query(server.port, 10_000);
+  assert.equal(answer.kind === 'failed' && answer.reason, 'empty');
 });

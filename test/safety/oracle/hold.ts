@@ -1,7 +1,13 @@
 /** Judges the answers of `/stop-allowed`. */
 import { CORRECT, excuseAs, rejectAs, type Verdict } from '../verdict.ts';
 import { findPartition, getVoterList, type Member, type World } from '../world/model.ts';
-import { areCompatible, isQuorum, listSessionMembers, listWorking } from '../world/reach.ts';
+import {
+  areCompatible,
+  isQuorum,
+  isSynced,
+  listSessionMembers,
+  listWorking,
+} from '../world/reach.ts';
 import { findHarm, isHarmlessOnceSynced, isIndispensable, omitFaults } from './harm.ts';
 
 /** A sidecar's evidence can be this old, because it passes through a peer's scan and a poll. */
@@ -40,7 +46,10 @@ export function judgeApproval(world: World, circumstances: StopCircumstances): V
     return excuseAs('shards-without-status');
   if (!hasPeerReports && !doOwnConnectionsShowHarm(world, member))
     return excuseAs('no-peer-reports');
-  if (!hasServerStatus && isHarmlessOnceSynced(world, member, leaving))
+  // No sidecar asks the server of a voter outside the StatefulSet.
+  const isUnasked =
+    !hasServerStatus || world.members.some((one) => one.isExternal && !isSynced(one));
+  if (isUnasked && isHarmlessOnceSynced(world, member, leaving))
     return excuseAs('syncing-without-status');
   const withoutRejects = omitFaults(world, ({ kind }) => kind === 'election-port-rejected');
   if (world.hasMesh && findHarm(withoutRejects, member, leaving) === null)
@@ -67,6 +76,8 @@ function isWaitingUseless(world: World, circumstances: StopCircumstances): boole
   const { voters } = getVoterList(world, member);
   if (voters.length <= 2 || isIndispensable(world, member)) return true;
   if (withoutQuorumMs >= GIVE_UP_AFTER_MS) return true;
+  const areAllStopping = world.members.every((one) => one === member || stopping.includes(one));
+  if (areAllStopping && world.members.some(({ server }) => server === null)) return true;
   const stoppingVoters = world.members.filter(
     (one) =>
       (one === member || stopping.includes(one)) &&
