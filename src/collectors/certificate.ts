@@ -2,9 +2,10 @@ import { X509Certificate } from 'node:crypto';
 import { getErrorMessage } from '../model/errors.ts';
 import type { Certificate } from '../model/report.ts';
 import { MAX_CONFIG_BYTES, readRegularFile } from '../util/regular-file.ts';
+import { type TextFileReader, watchFiles } from './file-watcher.ts';
 
 /**
- * How often the certificate file is read again. A shorter interval would gain little, because the
+ * How often the certificate file is checked for changes. A shorter interval would gain little, because the
  * kubelet takes a minute or two to update a mounted Secret.
  */
 const RELOAD_INTERVAL_MS = 60_000;
@@ -16,7 +17,7 @@ const MAX_SUBJECT_LENGTH = 200;
 export interface CertificateWatcherDependencies {
   /** A monotonic clock in milliseconds. */
   readonly clock: () => number;
-  /** Called each time that the certificate file cannot be read or parsed. */
+  /** Called once for each change to the certificate file that cannot be read or parsed. */
   readonly onError: (reason: string) => void;
 }
 
@@ -24,8 +25,11 @@ export interface CertificateWatcherDependencies {
  * Reads a PEM file and returns the certificate that expires first. Rejects if the file has no
  * certificate, or if it contains a private key, to which the sidecar should not have access.
  */
-export async function readCertificate(path: string): Promise<Certificate> {
-  const text = await readRegularFile(path, MAX_CONFIG_BYTES).catch((error: unknown) => {
+export async function readCertificate(
+  path: string,
+  read: TextFileReader = readRegularFile,
+): Promise<Certificate> {
+  const text = await read(path, MAX_CONFIG_BYTES).catch((error: unknown) => {
     const reason = getErrorMessage(error);
     throw new Error(
       `certificate file ${path} cannot be read: ${reason}; is it mounted in this container?`,
@@ -68,23 +72,19 @@ export async function watchCertificate(
   path: string,
   { clock, onError }: CertificateWatcherDependencies,
 ) {
-  let current: Certificate | null = await readCertificate(path);
-  let readMs = clock();
+  const file = await watchFiles((read) => readCertificate(path, read), { error: onError, clock });
+  let checkedMs = clock();
   return {
-    /** Returns the certificate that expires first, or null while the file is unreadable. */
-    certificate: () => current,
-    /** Reads the certificate file again if `RELOAD_INTERVAL_MS` has passed. Never rejects. */
+    /**
+     * Returns the certificate that expires first. If the file becomes invalid, the last valid version
+     * is kept, so that a broken renewal does not silence the alert about the expiry.
+     */
+    certificate: file.value,
+    /** Checks the certificate file again if `RELOAD_INTERVAL_MS` has passed. Never rejects. */
     async poll(): Promise<void> {
-      if (clock() - readMs < RELOAD_INTERVAL_MS) return;
-      readMs = clock();
-      try {
-        current = await readCertificate(path);
-      } catch (error) {
-        // The last certificate is discarded if the file is unreadable. It may have been renewed
-        // since, and reporting its old expiry time would raise a false alert.
-        current = null;
-        onError(getErrorMessage(error));
-      }
+      if (clock() - checkedMs < RELOAD_INTERVAL_MS) return;
+      checkedMs = clock();
+      await file.poll();
     },
   };
 }

@@ -1,26 +1,87 @@
 import { readClientConfig } from '../config/web-config.ts';
-import { MAX_CONFIG_BYTES, readRegularFile } from '../util/regular-file.ts';
+import { getErrorMessage } from '../model/errors.ts';
+import type { InlineOrFileSecret } from '../model/web-config.ts';
+import { readRegularFile } from '../util/regular-file.ts';
 import type { HttpClientConfig } from './client-connection.ts';
-import { readSecretText, type TextFileReader, watchFiles } from './file-watcher.ts';
+import { type TextFileReader, watchFiles } from './file-watcher.ts';
+import { readSecretConfigText, readSecretText, validatePemTexts } from './secret-files.ts';
+
+interface LoadedClientConfig {
+  readonly config: HttpClientConfig;
+  /** True if the file that should contain the password or token is empty. */
+  readonly isSecretEmpty: boolean;
+}
 
 /**
  * Loads TLS settings and credentials from a file in Prometheus' HTTP client format, and reloads it
  * when it changes. Rejects if the file is unreadable or invalid.
  */
-export function watchClientConfig(path: string, onError: (reason: string) => void) {
-  return watchFiles((read) => loadClientConfig(path, read), { change() {}, error: onError });
+export async function watchClientConfig(path: string, onError: (reason: string) => void) {
+  const files = await watchFiles((read) => readClientFiles(path, read), {
+    async reload({ current, load }) {
+      const next = await load();
+      validateCredentials(path, next);
+      rejectRemovedSettings(path, current.config, next.config);
+      return next;
+    },
+    error: (reason) => onError(`${reason}; the last valid configuration remains in use`),
+  });
+  // Unusable credentials do not prevent the start, because another container may still write them.
+  try {
+    validateCredentials(path, files.value());
+  } catch (error) {
+    onError(getErrorMessage(error));
+  }
+  return { value: () => files.value().config, poll: files.poll };
+}
+
+function validateCredentials(path: string, { config, isSecretEmpty }: LoadedClientConfig): void {
+  if (isSecretEmpty) throw new Error(`${path}: the password or token is empty`);
+  if (config.tls !== null) validatePemTexts(config.tls, `${path}: tls_config`);
+}
+
+/**
+ * Throws if a reloaded configuration lacks a protection that the current one has, because an empty or
+ * half-written file is valid YAML too.
+ */
+function rejectRemovedSettings(
+  path: string,
+  current: HttpClientConfig,
+  next: HttpClientConfig,
+): void {
+  const kept = listProtections(next);
+  const removed = listProtections(current).find((name) => !kept.includes(name));
+  if (removed === undefined) return;
+  throw new Error(
+    `${path}: the file no longer sets ${removed}, so it may be half-written; restart the sidecar if the change is intended`,
+  );
+}
+
+function listProtections({ tls, authorization }: HttpClientConfig): string[] {
+  return [
+    ...(tls === null ? [] : ['tls_config']),
+    ...(tls?.ca === undefined ? [] : ['a CA bundle']),
+    ...(tls?.cert === undefined ? [] : ['a client certificate']),
+    ...(authorization === null ? [] : ['basic_auth or authorization']),
+  ];
 }
 
 /** Reads a client configuration file and the certificates and password that it references. */
-export async function loadClientConfig(
-  path: string,
-  read: TextFileReader = readRegularFile,
-): Promise<HttpClientConfig> {
-  const { tls, basicAuth, token } = readClientConfig(path, await read(path, MAX_CONFIG_BYTES));
-  const pems = [tls?.ca, tls?.cert, tls?.key, basicAuth?.password ?? token?.credentials];
-  const [ca, cert, key, secret = ''] = await Promise.all(
-    pems.map((pem) => (pem == null ? undefined : readSecretText(pem, read))),
-  );
+export async function loadClientConfig(path: string): Promise<HttpClientConfig> {
+  return (await readClientFiles(path, readRegularFile)).config;
+}
+
+async function readClientFiles(path: string, read: TextFileReader): Promise<LoadedClientConfig> {
+  const { tls, basicAuth, token } = readClientConfig(path, await readSecretConfigText(path, read));
+  const readSetting = async (name: string, value: InlineOrFileSecret | null = null) =>
+    value === null ? undefined : await readSecretText(value, read, `${path}: ${name}`);
+  const ca = await readSetting('tls_config.ca_file', tls?.ca);
+  const cert = await readSetting('tls_config.cert_file', tls?.cert);
+  const key = await readSetting('tls_config.key_file', tls?.key);
+  const secret =
+    (await readSetting('basic_auth.password_file', basicAuth?.password)) ??
+    (await readSetting('authorization.credentials_file', token?.credentials)) ??
+    '';
   const authorization =
     token === null
       ? basicAuth && encodeBasicAuth(basicAuth.username, secret.trimEnd())
@@ -31,8 +92,11 @@ export async function loadClientConfig(
     );
   }
   return {
-    tls: tls && { ca, cert, key, serverName: tls.serverName, isUnverified: tls.isUnverified },
-    authorization,
+    config: {
+      tls: tls && { ca, cert, key, serverName: tls.serverName, isUnverified: tls.isUnverified },
+      authorization,
+    },
+    isSecretEmpty: authorization !== null && secret.trim() === '',
   };
 }
 

@@ -1,4 +1,4 @@
-import { Lexer, LineCounter, parseDocument } from 'yaml';
+import { isMap, isNode, isScalar, Lexer, LineCounter, parseDocument, type YAMLError } from 'yaml';
 import { SERVE_AND_SCAN_OPTIONS } from './options.ts';
 import type { RawSetting, RawSettings } from './sources.ts';
 import { formatTypoSuggestion, quote, UsageError } from './usage-error.ts';
@@ -68,6 +68,31 @@ export function isRecord(value: unknown): value is Readonly<Record<string, unkno
 
 /** Parses a YAML file. Throws a UsageError that names the file if it is invalid. */
 export function parseYamlFile(file: string, text: string): unknown {
+  return parseYaml(file, text, ({ message }) => message).value;
+}
+
+interface ParsedYaml {
+  readonly value: unknown;
+  /**
+   * Describes the position of `key` in the top-level mapping `section`, or at the top level if
+   * `section` is empty.
+   */
+  locateKey(section: string, key: string): string;
+}
+
+/**
+ * Parses a YAML file that may contain passwords or keys. An error gives only its position and kind,
+ * because the parser's own messages quote the text.
+ */
+export function parseSecretYamlFile(file: string, text: string): ParsedYaml {
+  return parseYaml(file, text, ({ code }) => code.toLowerCase().replaceAll('_', ' '));
+}
+
+function parseYaml(
+  file: string,
+  text: string,
+  describeError: (error: YAMLError) => string,
+): ParsedYaml {
   checkNestingDepth(file, text);
   const lines = new LineCounter();
   // `prettyErrors` is disabled because it builds a source excerpt for every syntax error, which
@@ -80,15 +105,25 @@ export function parseYamlFile(file: string, text: string): unknown {
       logLevel: 'error',
     }),
   );
+  const formatPosition = (offset: number): string => {
+    const { line, col } = lines.linePos(offset);
+    return `line ${line}, column ${col}`;
+  };
   const [error] = document.errors;
   if (error !== undefined) {
-    const { line, col } = lines.linePos(error.pos[0]);
     throw new UsageError(
-      `${file}: ${describeCopyPasteError(text) ?? `not valid YAML: ${error.message} at line ${line}, column ${col}`}`,
+      `${file}: ${describeCopyPasteError(text) ?? `not valid YAML: ${describeError(error)} at ${formatPosition(error.pos[0])}`}`,
     );
   }
+  const locateKey = (section: string, key: string): string => {
+    const mapping = section === '' ? document.contents : document.get(section, true);
+    const keys = isMap(mapping) ? mapping.items.map((pair) => pair.key) : [];
+    // If the key is an alias or a collection, the position of its mapping is used instead.
+    const node = keys.find((one) => isScalar(one) && String(one.value ?? '') === key) ?? mapping;
+    return formatPosition((isNode(node) ? node.range?.[0] : undefined) ?? 0);
+  };
   try {
-    return document.toJS();
+    return { value: document.toJS(), locateKey };
   } catch {
     throw new UsageError(
       `${file}: the file has YAML aliases that cannot be resolved; replace them with their values`,

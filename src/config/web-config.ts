@@ -5,14 +5,24 @@ import {
   type TlsServerConfig,
   type WebConfig,
 } from '../model/web-config.ts';
-import { isRecord, parseYamlFile } from './config-file.ts';
-import { formatTypoSuggestion, quote, UsageError } from './usage-error.ts';
+import { isRecord, parseSecretYamlFile } from './config-file.ts';
+import { formatTypoSuggestion, UsageError } from './usage-error.ts';
 
 /** Maps Go's names of TLS versions to those of Node.js. RFC 8996 deprecates the older versions. */
 const VERSIONS = { TLS12: 'TLSv1.2', TLS13: 'TLSv1.3' } as const;
 const VERSION_NAMES = ['TLS12', 'TLS13'] as const;
 
 type Mapping = Readonly<Record<string, unknown>>;
+
+/**
+ * A parsed configuration file. Error messages give positions instead of the file's keys and values,
+ * because a YAML mistake can turn a part of a password into either of them.
+ */
+interface ConfigSource {
+  readonly file: string;
+  readonly root: Mapping;
+  locateKey(section: string, key: string): string;
+}
 
 const TLS_KEYS = [
   'cert',
@@ -53,17 +63,18 @@ const MAX_BCRYPT_COST = 14;
  */
 export function readWebConfig(file: string, text: string): WebConfig {
   const known = ['tls_server_config', 'basic_auth_users'];
-  const fields = createFieldReader(parseRootMapping(file, text), { file, at: '' }, known);
+  const source = parseSource(file, text);
+  const fields = createFieldReader(source.root, { source, at: '' }, known);
   const tls = fields.mapping('tls_server_config');
   const users = fields.mapping('basic_auth_users');
   return {
-    tls: tls === null ? null : parseTlsServerConfig(file, tls),
-    users: users === null ? new Map() : parseUsers(file, users),
+    tls: tls === null ? null : parseTlsServerConfig(source, tls),
+    users: users === null ? new Map() : parseUsers(source, users),
   };
 }
 
-function parseTlsServerConfig(file: string, mapping: Mapping): TlsServerConfig {
-  const place = { file, at: 'tls_server_config' };
+function parseTlsServerConfig(source: ConfigSource, mapping: Mapping): TlsServerConfig {
+  const place = { source, at: 'tls_server_config' };
   const fields = createFieldReader(mapping, place, TLS_KEYS);
   const cert = fields.pem('cert') ?? fields.fail('cert_file', 'is missing');
   const key = fields.pem('key') ?? fields.fail('key_file', 'is missing');
@@ -86,10 +97,10 @@ function parseTlsServerConfig(file: string, mapping: Mapping): TlsServerConfig {
   return { cert, key, clientAuth, clientCa, minVersion, maxVersion };
 }
 
-function parseUsers(file: string, mapping: Mapping): ReadonlyMap<string, string> {
+function parseUsers(source: ConfigSource, mapping: Mapping): ReadonlyMap<string, string> {
   const users = new Map<string, string>();
   for (const [name, hash] of Object.entries(mapping)) {
-    const where = `${file}: basic_auth_users, ${quote(name)}`;
+    const where = `${source.file}: basic_auth_users, ${source.locateKey('basic_auth_users', name)}`;
     if (name === '' || name.includes(':'))
       throw new UsageError(`${where}: a user name must not be empty or contain a colon`);
     const cost = typeof hash === 'string' ? BCRYPT.exec(hash)?.[1] : undefined;
@@ -114,21 +125,22 @@ function parseUsers(file: string, mapping: Mapping): ReadonlyMap<string, string>
  */
 export function readClientConfig(file: string, text: string) {
   const known = ['tls_config', 'basic_auth', 'authorization'];
-  const fields = createFieldReader(parseRootMapping(file, text), { file, at: '' }, known);
+  const source = parseSource(file, text);
+  const fields = createFieldReader(source.root, { source, at: '' }, known);
   const [tls, auth] = [fields.mapping('tls_config'), fields.mapping('basic_auth')];
   const token = fields.mapping('authorization');
   if (auth !== null && token !== null)
     fields.fail('authorization', 'and basic_auth are both set; remove one');
   return {
     /** The client's TLS settings, or `null` to connect without TLS. */
-    tls: tls === null ? null : parseClientTls(file, tls),
-    basicAuth: auth === null ? null : parseBasicAuth(file, auth),
-    token: token === null ? null : parseAuthorization(file, token),
+    tls: tls === null ? null : parseClientTls(source, tls),
+    basicAuth: auth === null ? null : parseBasicAuth(source, auth),
+    token: token === null ? null : parseAuthorization(source, token),
   };
 }
 
-function parseClientTls(file: string, mapping: Mapping) {
-  const fields = createFieldReader(mapping, { file, at: 'tls_config' }, [
+function parseClientTls(source: ConfigSource, mapping: Mapping) {
+  const fields = createFieldReader(mapping, { source, at: 'tls_config' }, [
     'ca',
     'ca_file',
     'cert',
@@ -155,27 +167,28 @@ function parseClientTls(file: string, mapping: Mapping) {
   };
 }
 
-function parseBasicAuth(file: string, mapping: Mapping) {
+function parseBasicAuth(source: ConfigSource, mapping: Mapping) {
   const known = ['username', 'password', 'password_file'];
-  const fields = createFieldReader(mapping, { file, at: 'basic_auth' }, known);
+  const fields = createFieldReader(mapping, { source, at: 'basic_auth' }, known);
   return {
     username: fields.text('username') ?? fields.fail('username', 'is missing'),
     password: fields.pem('password') ?? fields.fail('password_file', 'is missing'),
   };
 }
 
-function parseAuthorization(file: string, mapping: Mapping) {
+function parseAuthorization(source: ConfigSource, mapping: Mapping) {
   const known = ['type', 'credentials', 'credentials_file'];
-  const fields = createFieldReader(mapping, { file, at: 'authorization' }, known);
+  const fields = createFieldReader(mapping, { source, at: 'authorization' }, known);
   return {
     type: fields.text('type') ?? 'Bearer',
     credentials: fields.pem('credentials') ?? fields.fail('credentials_file', 'is missing'),
   };
 }
 
-function parseRootMapping(file: string, text: string): Mapping {
-  const root = parseYamlFile(file, text) ?? {};
-  if (isRecord(root)) return root;
+function parseSource(file: string, text: string): ConfigSource {
+  const { value, locateKey } = parseSecretYamlFile(file, text);
+  const root = value ?? {};
+  if (isRecord(root)) return { file, root, locateKey };
   throw new UsageError(
     `${file}: the file is not a mapping; use YAML with top-level keys, as in a Prometheus configuration`,
   );
@@ -188,9 +201,10 @@ function parseRootMapping(file: string, text: string): Mapping {
  */
 function createFieldReader(
   mapping: Mapping,
-  { file, at }: { readonly file: string; readonly at: string },
+  { source, at }: { readonly source: ConfigSource; readonly at: string },
   known: readonly string[],
 ) {
+  const { file, locateKey } = source;
   const qualifyKey = (key: string): string => (at === '' ? key : `${at}.${key}`);
   const fail = (key: string, problem: string): never => {
     throw new UsageError(`${file}: ${qualifyKey(key)} ${problem}`);
@@ -200,7 +214,7 @@ function createFieldReader(
     if (why !== undefined) fail(name, `is not supported: ${why}; remove it`);
     if (!known.includes(name)) {
       const remedy = formatTypoSuggestion(name, known, `valid keys are ${known.join(', ')}`);
-      throw new UsageError(`${file}: unknown key ${quote(qualifyKey(name))}; ${remedy}`);
+      throw new UsageError(`${file}: unknown key at ${locateKey(at, name)}; ${remedy}`);
     }
   }
 
@@ -222,7 +236,7 @@ function createFieldReader(
       const given = text(key);
       if (given === null) return null;
       const found = words.find((word) => word === given);
-      return found ?? fail(key, `is ${quote(given)}; valid values are ${words.join(', ')}`);
+      return found ?? fail(key, `has an unknown value; valid values are ${words.join(', ')}`);
     },
     mapping(key: string): Mapping | null {
       const value = mapping[key] ?? null;

@@ -87,7 +87,7 @@ test('any text is either parsed or rejected with a one-line error', async (t) =>
   );
 });
 
-test('a renewed file is reloaded after a minute, and an invalid file clears the certificate', async (t) => {
+test('a renewed file is reloaded after a minute, and an invalid file keeps the last certificate', async (t) => {
   const path = writeTemporaryFile(t, leaf);
   let nowMs = 0;
   const errors: string[] = [];
@@ -104,8 +104,8 @@ test('a renewed file is reloaded after a minute, and an invalid file clears the 
   assert.equal(watch.certificate()?.subject, LEAF.subject);
   assert.equal(await pollAfter(59_000, authority), LEAF.subject);
   assert.equal(await pollAfter(1_000, authority), 'O=Lab, CN=quorum CA');
-  assert.equal(await pollAfter(60_000, 'nothing'), null);
-  assert.equal(await pollAfter(60_000, 'nothing'), null);
+  assert.equal(await pollAfter(60_000, 'nothing'), 'O=Lab, CN=quorum CA');
+  assert.equal(await pollAfter(60_000, 'still nothing'), 'O=Lab, CN=quorum CA');
   assert.equal(errors.length, 2);
   assert.equal(await pollAfter(60_000, leaf), LEAF.subject);
 });

@@ -49,3 +49,24 @@ test('an invalid change is reported once, and the previous value stays', async (
   await file.poll();
   assert.equal(file.value(), 'old another');
 });
+
+test('a failed reload is retried although the file does not change again', async (t) => {
+  const { settings } = writeTwoFiles(t);
+  const errors: string[] = [];
+  let failures = 0;
+  const file = await watchFiles(
+    async (read) => {
+      const text = await read(settings, 99);
+      if (text === 'old' || failures >= 2) return text;
+      failures += 1;
+      throw new Error('EMFILE');
+    },
+    { error: (reason) => errors.push(reason) },
+  );
+  writeFileSync(settings, 'another');
+  await file.poll();
+  await file.poll();
+  assert.deepEqual([file.value(), errors], ['old', ['EMFILE']]);
+  await file.poll();
+  assert.equal(file.value(), 'another');
+});

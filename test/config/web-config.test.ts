@@ -44,21 +44,27 @@ test('reads inline certificates and client certificate settings', () => {
 });
 
 const WRONG: readonly (readonly [string, RegExp])[] = [
-  ['tls_server: {}', /^web\.yaml: unknown key "tls_server"; did you mean tls_server_config\?$/],
+  [
+    'tls_server: {}',
+    /^web\.yaml: unknown key at line 1, column 1; did you mean tls_server_config\?$/,
+  ],
   ['http_server_config:\n  http2: false', /http_server_config is not supported: .*; remove it$/],
   ['rate_limit: {interval: 1s}', /rate_limit is not supported/],
   [`${TLS}  cipher_suites: [A]`, /tls_server_config\.cipher_suites is not supported/],
   [`${TLS}  client_allowed_sans: [A]`, /client_allowed_sans is not supported/],
-  [`${TLS}  certfile: a`, /unknown key "tls_server_config\.certfile"; did you mean cert_file\?/],
+  [`${TLS}  certfile: a`, /unknown key at line 4, column 3; did you mean cert_file\?/],
   ['tls_server_config: {key_file: a}', /tls_server_config\.cert_file is missing/],
   ['tls_server_config: {cert_file: a}', /tls_server_config\.key_file is missing/],
   [`${TLS}  cert: a`, /cert and tls_server_config\.cert_file are both given/],
-  [`${TLS}  min_version: TLS10`, /min_version is "TLS10"; valid values are TLS12, TLS13/],
+  [`${TLS}  min_version: TLS10`, /min_version has an unknown value; valid values are TLS12, TLS13/],
   [
     `${TLS}  min_version: TLS13\n  max_version: TLS12`,
     /min_version must not be higher than max_version/,
   ],
-  [`${TLS}  client_auth_type: yes`, /client_auth_type is "yes"; valid values are NoClientCert/],
+  [
+    `${TLS}  client_auth_type: yes`,
+    /client_auth_type has an unknown value; valid values are NoClientCert/,
+  ],
   [`${TLS}  client_auth_type: VerifyClientCertIfGiven`, /client_ca_file is missing/],
   [
     `${TLS}  client_ca_file: a`,
@@ -66,9 +72,15 @@ const WRONG: readonly (readonly [string, RegExp])[] = [
   ],
   ['tls_server_config: {cert_file: 1}', /cert_file must be a string/],
   ['tls_server_config: []', /tls_server_config must be a mapping/],
-  ['basic_auth_users: {a: plain}', /basic_auth_users, "a": the password is not a bcrypt hash/],
+  [
+    'basic_auth_users: {a: plain}',
+    /basic_auth_users, line 1, column 20: the password is not a bcrypt hash/,
+  ],
   [`basic_auth_users: {"": ${HASH}}`, /a user name must not be empty or contain a colon/],
-  [`basic_auth_users: {"a:b": ${HASH}}`, /"a:b": a user name must not be empty or contain a colon/],
+  [
+    `basic_auth_users: {"a:b": ${HASH}}`,
+    /column 20: a user name must not be empty or contain a colon/,
+  ],
   [
     `basic_auth_users: {a: ${HASH.replace('$10$', '$18$')}}`,
     /unsupported bcrypt cost 18; use a cost from 4 to 14/,
@@ -109,7 +121,7 @@ basic_auth:
 });
 
 const WRONG_CLIENTS: readonly (readonly [string, RegExp])[] = [
-  ['scheme: https', /unknown key "scheme"; valid keys are tls_config, basic_auth/],
+  ['scheme: https', /unknown key at line 1, column 1; valid keys are tls_config, basic_auth/],
   ['tls_config: {cert_file: a}', /tls_config\.key_file is missing/],
   ['tls_config: {key_file: a}', /tls_config\.cert_file is missing/],
   ['tls_config: {insecure_skip_verify: no way}', /must be true or false/],
@@ -125,3 +137,19 @@ for (const [text, message] of WRONG_CLIENTS) {
     );
   });
 }
+
+test('an error in a web configuration quotes neither keys nor values', () => {
+  const secret = 'Zq81invented';
+  for (const text of [
+    `basic_auth_users: {alice:${secret}}`,
+    `basic_auth_users: {alice: ${HASH},${secret}}`,
+    `basic_auth_users:\n  alice: >${secret}`,
+    `${TLS}  min_version: ${secret}`,
+    `${TLS}  ${secret}:`,
+  ]) {
+    assert.throws(
+      () => readWebConfig('web.yaml', text),
+      (error: Error) => !error.message.includes(secret),
+    );
+  }
+});

@@ -1,11 +1,10 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
 import { quote } from '../../config/usage-error.ts';
-import { getErrorMessage } from '../../model/errors.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { Ensemble } from '../../model/settings.ts';
 import { MAX_CONFIG_BYTES, readRegularFile } from '../../util/regular-file.ts';
-import { type FileVersion, readFileVersion, skipOverlappingCalls } from '../file-watcher.ts';
+import { type FileChange, watchFiles } from '../file-watcher.ts';
 import {
   getUnmonitoredPortError,
   type MembersFileParseResult,
@@ -125,32 +124,21 @@ export async function watchMembersFile(
   podName: string,
   { clock, onError, profile, givenPorts }: MembersFileDependencies,
 ) {
-  /**
-   * The modification time, inode and size of each configuration file, by path, for detecting
-   * changes.
-   */
-  let versions = new Map<string, FileVersion>();
-  let current = await load();
-  let pending: { readonly sinceMs: number; readonly isInPlace: boolean } | null = null;
-
-  function load(): Promise<LoadedMembers> {
-    versions = new Map();
-    return readMembersFile(path, podName, async (file) => {
-      // The file's metadata is read before its contents. If the file is modified between the two
-      // reads, the next poll sees different metadata and reloads it.
-      versions.set(file, await readFileVersion(file));
-      return await readConfigFile(file);
-    });
-  }
+  const files = await watchFiles(
+    (read) => readMembersFile(path, podName, (file) => read(file, MAX_CONFIG_BYTES)),
+    { reload: loadChange, error: onError, clock },
+  );
 
   /**
    * Reloads the member list after the file has changed. Returns null if the file may still be
    * half-written, so that the caller retries later. Rejects if the new list cannot be used.
    */
-  async function loadChange(
-    unchangedMs: number,
-    isInPlace: boolean,
-  ): Promise<LoadedMembers | null> {
+  async function loadChange({
+    current,
+    unchangedMs,
+    isInPlace,
+    load,
+  }: FileChange<LoadedMembers>): Promise<LoadedMembers | null> {
     if (isInPlace && unchangedMs < IN_PLACE_DELAY_MS) return null;
     const next = await load();
     const names = new Set(next.ensemble.members.map(({ name }) => name));
@@ -172,31 +160,13 @@ export async function watchMembersFile(
     return next;
   }
 
-  async function poll(): Promise<void> {
-    for (const [file, known] of versions) {
-      const version = await readFileVersion(file);
-      if (version.text === known.text) continue;
-      versions.set(file, version);
-      pending = { sinceMs: clock(), isInPlace: version.inode === known.inode };
-    }
-    if (pending === null) return;
-    try {
-      const next = await loadChange(clock() - pending.sinceMs, pending.isInPlace);
-      if (next === null) return;
-      current = next;
-    } catch (error) {
-      onError(getErrorMessage(error));
-    }
-    pending = null;
-  }
-
   return {
-    ensemble: (): Ensemble => current.ensemble,
+    ensemble: (): Ensemble => files.value().ensemble,
     /**
      * Reloads the member list if a configuration file has changed. If the new contents are invalid,
      * the previous list is kept. Never rejects.
      */
-    poll: skipOverlappingCalls(poll),
+    poll: files.poll,
   };
 }
 

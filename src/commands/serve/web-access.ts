@@ -1,11 +1,10 @@
 import type { RequestHandler } from 'express';
-import { readSecretText, type TextFileReader, watchFiles } from '../../collectors/file-watcher.ts';
+import { type TextFileReader, watchFiles } from '../../collectors/file-watcher.ts';
 import type { ServeCommandSettings } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import type { TlsMaterial, TlsServerFactory } from '../../http/tls.ts';
 import { getErrorMessage } from '../../model/errors.ts';
 import type { TlsServerConfig, WebConfig } from '../../model/web-config.ts';
-import { MAX_CONFIG_BYTES } from '../../util/regular-file.ts';
 
 /**
  * How often the `--web-config` file and the certificates that it references are checked for
@@ -44,12 +43,10 @@ export async function loadListenerSecurity(
 ): Promise<ListenerSecurity> {
   const { webConfig: path } = command;
   if (path === null) return NO_SECURITY;
-  let first: LoadedWebConfig | null = null;
   let maker: TlsServerFactory | null = null;
   const read = async (text: TextFileReader) => {
     const loaded = await loadWebConfig(path, text);
     rejectLockout(command, path, loaded.config);
-    if (first !== null) rejectTlsModeChange(path, first, loaded);
     return loaded;
   };
   const change = ({ tls }: LoadedWebConfig): void => {
@@ -57,11 +54,21 @@ export async function loadListenerSecurity(
     onChange();
   };
   const file = await watchFiles(read, {
+    async reload({ current, load }) {
+      const next = await load();
+      rejectTlsModeChange(path, current, next);
+      rejectWeakerSettings(path, current.config, next.config);
+      if (next.tls !== null) {
+        const { validatePemTexts } = await import('../../collectors/secret-files.ts');
+        validatePemTexts(next.tls, `${path}: tls_server_config`);
+      }
+      return next;
+    },
     change,
     error: (reason) =>
       onReloadError(`web configuration: ${reason}; the last valid configuration remains in use`),
   });
-  first = file.value();
+  const first = file.value();
   if (first.tls !== null)
     maker = (await import('../../http/tls.ts')).createTlsServerFactory(first.tls);
   const timer = setInterval(() => void file.poll(), RELOAD_INTERVAL_MS).unref();
@@ -108,6 +115,18 @@ function rejectTlsModeChange(path: string, { tls }: LoadedWebConfig, next: Loade
   );
 }
 
+/**
+ * Throws a UsageError if a reloaded configuration turns passwords off or allows an older TLS version,
+ * because an empty or half-written file would have the same effect.
+ */
+function rejectWeakerSettings(path: string, current: WebConfig, next: WebConfig): void {
+  const remedy = 'so the file may be half-written; restart the sidecar if the change is intended';
+  if (current.users.size > 0 && next.users.size === 0)
+    throw new UsageError(`${path}: basic_auth_users no longer lists any user, ${remedy}`);
+  if (current.tls !== null && next.tls !== null && next.tls.minVersion < current.tls.minVersion)
+    throw new UsageError(`${path}: tls_server_config.min_version is lower than before, ${remedy}`);
+}
+
 async function createAuthenticator(
   users: () => ReadonlyMap<string, string>,
   onError: (error: unknown) => void,
@@ -138,7 +157,8 @@ interface LoadedWebConfig {
  */
 async function loadWebConfig(path: string, read: TextFileReader): Promise<LoadedWebConfig> {
   const { readWebConfig } = await import('../../config/web-config.ts');
-  const config = readWebConfig(path, await read(path, MAX_CONFIG_BYTES));
+  const { readSecretConfigText } = await import('../../collectors/secret-files.ts');
+  const config = readWebConfig(path, await readSecretConfigText(path, read));
   return {
     config,
     tls: config.tls === null ? null : await readTlsMaterial(path, config.tls, read),
@@ -151,11 +171,13 @@ async function readTlsMaterial(
   read: TextFileReader,
 ): Promise<TlsMaterial> {
   const { cert, key, clientCa } = config;
+  const { readSecretText } = await import('../../collectors/secret-files.ts');
+  const where = `${path}: tls_server_config`;
   const material: TlsMaterial = {
     config,
-    cert: await readSecretText(cert, read),
-    key: await readSecretText(key, read),
-    ca: clientCa === null ? null : await readSecretText(clientCa, read),
+    cert: await readSecretText(cert, read, `${where}.cert_file`),
+    key: await readSecretText(key, read, `${where}.key_file`),
+    ca: clientCa === null ? null : await readSecretText(clientCa, read, `${where}.client_ca_file`),
   };
   const { validateTlsMaterial } = await import('../../http/tls.ts');
   try {

@@ -149,6 +149,24 @@ test('certificates and passwords are reloaded, and invalid updates are ignored',
   assert.equal((await curl('/metrics', ...before)).status, 401);
 });
 
+test('a half-written web configuration does not turn passwords off', { skip }, async (t) => {
+  const { by, server, file } = createTlsFixture(t);
+  const tls = formatTlsConfig(server, '  min_version: TLS13\n');
+  const config = file('web.yaml', tls + USERS);
+  const { curl } = await startSidecar(t, ['--web-config', config]);
+  const trusts = ['--cacert', by.ca];
+  const countErrors = async () => {
+    const { body } = await curl('/metrics', ...trusts, '-u', `alice:${PASSWORD}`);
+    return Number(/web-config-unreadable"\} (\d+)/.exec(body)?.[1]);
+  };
+  for (const text of [`${tls}basic_auth_users:\n`, USERS + formatTlsConfig(server)]) {
+    const before = await countErrors();
+    writeFileSync(config, text);
+    while ((await countErrors()) === before) await delay(100);
+    assert.equal((await curl('/metrics', ...trusts)).status, 401);
+  }
+});
+
 test('sidecars query each other with TLS and a password, and reject an untrusted certificate', {
   skip,
 }, async (t) => {
@@ -241,7 +259,7 @@ const REFUSED: readonly (readonly [string, (fixture: TlsFixture) => readonly str
     [
       'an unknown key',
       ({ file }) => ['--web-config', file('web.yaml', 'tls: {}')],
-      /web\.yaml: unknown key "tls"/,
+      /web\.yaml: unknown key at line 1, column 1/,
     ],
     [
       'a missing certificate file',
@@ -249,7 +267,7 @@ const REFUSED: readonly (readonly [string, (fixture: TlsFixture) => readonly str
         '--web-config',
         file('web.yaml', formatTlsConfig({ ...server, cert: 'none.crt' })),
       ],
-      /none\.crt/,
+      /tls_server_config\.cert_file names a file that cannot be read: ENOENT/,
     ],
     [
       'a key of another certificate',
