@@ -5,6 +5,7 @@ import {
   type EnvoyPollerDependencies,
   type EnvoyQueries,
 } from './envoy-poller.ts';
+import { expireQueryResults } from './expire-results.ts';
 import { choosePeerPollIntervalMs, type PeerPollerDependencies, pollPeers } from './peer-poller.ts';
 import { createServerPoller, type ServerPollerDependencies } from './server-poller.ts';
 
@@ -26,7 +27,7 @@ export interface StatusPollerDependencies
 export interface StatusPollers {
   /**
    * Returns the latest responses of the local server, Envoy and the peers' sidecars. The result is
-   * a new object after each response.
+   * a new object after each response, and after a response has expired.
    */
   getResults(): QueryResults;
   /**
@@ -68,7 +69,10 @@ export function createStatusPollers(dependencies: StatusPollerDependencies): Sta
   }
 
   return {
-    getResults: () => results,
+    getResults() {
+      results = expireQueryResults(results, clock());
+      return results;
+    },
     refreshServer: () => serverPoller?.refresh(),
     start(probePort, onServerChange) {
       notify = onServerChange;

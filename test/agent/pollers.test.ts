@@ -334,3 +334,34 @@ function getIsolation(asked: StatusPollers, time: FakeClock): string {
   assert.ok(history);
   return detectIsolationFromPeerTimeouts(history, time.clock(), 'hub', null).kind;
 }
+
+for (const [how, fail] of [
+  ['throw', () => Promise.reject(new Error('key values mismatch'))],
+  ['never end', () => new Promise<never>(() => {})],
+] as const) {
+  test(`responses expire if the following polls ${how}`, async () => {
+    const time = createFakeClock();
+    const startMs = time.clock();
+    const isBroken = () => time.clock() - startMs > 4_000;
+    const pollers = createTestPollers(time, {
+      onFault() {},
+      server: createServerQuery(async () => (isBroken() ? fail() : SERVING)),
+      envoy: createEnvoyQueries(async () => (isBroken() ? fail() : createEnvoyResponse('unknown'))),
+      peers: async () => (isBroken() ? fail() : respondFromBoth(createPeerResponse())),
+    });
+    pollers.start(4888);
+    await time.pass(9_000);
+    const before = pollers.getResults();
+    assert.equal(before.server?.status.state, 'serving');
+    assert.equal(before.peers?.answer.answers.size, 2);
+    assert.notEqual(before.envoy, null);
+    await time.pass(60_000);
+    const after = pollers.getResults();
+    assert.equal(after.server?.status.state, 'unknown');
+    assert.equal(after.server?.wasReadable, true);
+    assert.equal(after.peers?.answer.answers.size, 0);
+    assert.equal(after.peers?.atMs, before.peers?.atMs);
+    assert.deepEqual([after.srvr, after.envoy], [null, null]);
+    assert.equal(pollers.getResults(), after);
+  });
+}
