@@ -19,6 +19,13 @@ const MIN_SILENCE_MS = 500;
 const TIMEOUT_FACTOR = 2;
 
 /**
+ * With this many connections, one evaluation takes about a tenth of a second. Unchanged input is then
+ * evaluated only at the following interval. A change is still evaluated at once.
+ */
+export const MANY_CONNECTIONS = 1_000;
+const MANY_CONNECTIONS_INTERVAL_MS = 4_000;
+
+/**
  * Creates a function that returns true if the latest sockets and query results could change the
  * member's health report. The agent saves CPU by skipping the evaluation otherwise.
  */
@@ -34,6 +41,7 @@ export function createHealthInputChangeDetector({
   };
   let previous: readonly unknown[] = [];
   let changedMs = 0;
+  let requestedMs = 0;
   let hadQueuedBytes = false;
   return ({ table, asked, nowMs }) => {
     const sockets = [...(table?.listeners ?? []), ...(table?.connections ?? [])];
@@ -42,6 +50,9 @@ export function createHealthInputChangeDetector({
       current.length === previous.length && current.every((value, at) => value === previous[at]);
     if (!isSame) changedMs = nowMs;
     previous = current;
+    const isLarge = (table?.connections.length ?? 0) >= MANY_CONNECTIONS;
+    if (isSame && isLarge && nowMs - requestedMs < MANY_CONNECTIONS_INTERVAL_MS) return false;
+    requestedMs = nowMs;
     // Evaluate health while a socket has queued bytes, but stop as soon as the queue is empty.
     // Queued bytes are usually just a heartbeat in transit.
     const hasQueuedBytes = sockets.some((socket) => socket.txQueueBytes + socket.rxQueueBytes > 0);

@@ -27,6 +27,8 @@ export interface PeerPollerDependencies {
   readonly clientPort: number | null;
   /** Lists the other members with their known addresses. */
   readonly members: () => readonly QueryableMember[];
+  /** Selects the members to poll. By default, all members are polled. */
+  readonly selectPeers?: (members: readonly QueryableMember[]) => readonly QueryableMember[];
 }
 
 export function choosePeerPollIntervalMs({ history }: PeerQueryResults): number {
@@ -36,7 +38,7 @@ export function choosePeerPollIntervalMs({ history }: PeerQueryResults): number 
 }
 
 /**
- * Requests the report of every other member's sidecar once, and updates each voter's history of
+ * Requests the report of each selected member's sidecar once, and updates each voter's history of
  * responses and timeouts. `before` is the previous result, or null for the first poll.
  */
 export async function pollPeers(
@@ -46,18 +48,22 @@ export async function pollPeers(
   before: PeerQueryResults | null,
 ): Promise<PeerQueryResults> {
   const members = dependencies.members();
-  const targets = members.flatMap(({ name, addresses: [address] }) =>
+  const polled = dependencies.selectPeers?.(members) ?? members;
+  const targets = polled.flatMap(({ name, addresses: [address] }) =>
     address === undefined ? [] : [{ name, address, port }],
   );
   const askedMs = dependencies.clock();
   const known: RequestHistoryByPeer = before?.history ?? new Map();
-  const silent = members.filter(({ name }) => (known.get(name)?.timeouts ?? 0) > 0);
+  const silent = polled.filter(({ name }) => (known.get(name)?.timeouts ?? 0) > 0);
   const [answers, reachable] = await Promise.all([
     query(targets),
     findReachableMembers(dependencies, silent),
   ]);
   const history = new Map<string, PeerQueryHistory>();
-  for (const { name, voter } of members) {
+  // A voter that is not polled has an empty history. It is therefore never silent, but it still counts
+  // when the silent voters are compared with a majority.
+  for (const { name, voter } of members) if (voter) history.set(name, EMPTY_PEER_HISTORY);
+  for (const { name, voter } of polled) {
     if (!voter) continue;
     const answer = answers.get(name);
     const memory = known.get(name) ?? EMPTY_PEER_HISTORY;
@@ -70,7 +76,8 @@ export async function pollPeers(
     askedMs,
     dependencies.clock(),
   );
-  return { answers, history, reportTimings: reportTimings };
+  const unpolled = members.length - polled.length;
+  return { answers, history, reportTimings, ...(unpolled > 0 && { unpolled }) };
 }
 
 /**

@@ -136,6 +136,11 @@ export interface PeerQueryResults {
   readonly answers: ReadonlyMap<string, PeerResponse>;
   readonly history: ReadonlyMap<string, PeerQueryHistory>;
   readonly reportTimings: ReadonlyMap<string, PeerReportTiming>;
+  /**
+   * The number of peers that were left out because the cluster is too large. It is absent if there are
+   * none. These peers have no entry in `answers`, so their announcements of a stop are not seen.
+   */
+  readonly unpolled?: number;
 }
 
 /**

@@ -4,6 +4,7 @@ import {
   type MemberContext,
 } from '../../agent/current-members.ts';
 import type { PodEnvironmentProvider, SocketScanOutcome } from '../../agent/loop.ts';
+import { selectPeersToPoll } from '../../agent/peer-selection.ts';
 import { createStatusPollers } from '../../agent/pollers.ts';
 import type { CertificateWatcherDependencies } from '../../collectors/certificate.ts';
 import {
@@ -141,6 +142,7 @@ export async function createCollectors(
     peerPorts: listPeerPorts(profile),
     needsConnectFailures: () => last !== null && needsConnectFailures(last),
     members: () => listOtherMembers(podName, getMembership()),
+    selectPeers: (peers) => selectPeersToPoll(peers, podName),
   });
 
   function read(): void {

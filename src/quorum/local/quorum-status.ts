@@ -1,3 +1,4 @@
+import { groupBy } from '../../model/collections.ts';
 import type { Link } from '../../model/link.ts';
 import {
   getElectionPort,
@@ -258,8 +259,9 @@ function createStatusReader(
   const hasUnknownSource = links.some(
     ({ peer }) => findMemberByAddress(input.members, peer ?? '') === undefined,
   );
+  const linksByPeer = groupBy(links, ({ peer }) => peer);
   return ({ name, addresses, literal, observer }) => {
-    const own = links.filter(({ peer }) => peer !== null && addresses.includes(peer));
+    const own = [...new Set(addresses)].flatMap((address) => linksByPeer.get(address) ?? []);
     if (own.length > 0) {
       const status = getPeerStatusFromConnections(input, own, spec);
       return status === 'missing' ? missing : status;

@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import {
+  createHealthInputChangeDetector,
+  MANY_CONNECTIONS,
+} from '../../src/agent/change-detector.ts';
+import { zookeeper } from '../../src/profiles/zookeeper.ts';
+import { buildTable, POD, row } from '../links/rows.ts';
+import { observe } from '../quorum/observation.ts';
+
+function buildTableWithConnections(count: number) {
+  const connections = Array.from({ length: count }, (_, index) =>
+    row(`${POD}:2888`, `10.97.${index >> 8}.${index & 255}:40000`),
+  );
+  return { ...buildTable([]), connections };
+}
+
+test('many unchanged connections are evaluated less often, but a change is evaluated at once', () => {
+  const listDecisions = (count: number) => {
+    const hasChanged = createHealthInputChangeDetector(zookeeper);
+    return [count, count, count, count, count, count + 1].map((connections, second) =>
+      hasChanged(observe(buildTableWithConnections(connections), { nowMs: second * 1_000 })),
+    );
+  };
+  assert.deepEqual(listDecisions(2), [true, true, true, true, true, true]);
+  assert.deepEqual(listDecisions(MANY_CONNECTIONS), [true, false, false, false, true, true]);
+});
