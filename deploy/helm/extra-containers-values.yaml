@@ -29,8 +29,7 @@ extraContainers:
       - name: QUORUM_PROBE_REPLICAS
         value: "3"
     startupProbe:
-      httpGet:
-        path: /livez
+      tcpSocket:
         port: quorum-probe
       initialDelaySeconds: 2
       periodSeconds: 1

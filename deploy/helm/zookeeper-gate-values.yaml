@@ -43,8 +43,7 @@ sidecars:
       timeoutSeconds: 2
       failureThreshold: 2
     startupProbe:
-      httpGet:
-        path: /livez
+      tcpSocket:
         port: quorum-probe
       initialDelaySeconds: 2
       periodSeconds: 1

@@ -237,12 +237,13 @@ export function buildReadinessProbe(port: number | string): JsonObject {
 function buildStartupProbe(plan: SidecarPlan, portName: string): JsonObject {
   // A native sidecar uses an exec probe to avoid a deadlock with Istio. Istio routes HTTP and TCP
   // probes through its proxy. If the proxy is a regular container, it cannot start until this
-  // startupProbe succeeds.
+  // startupProbe succeeds. A regular container uses a TCP probe, because an overlay may enable TLS
+  // on the port, and an HTTP probe would then fail.
   const connect = `net.connect(${getHealthCheckPort(plan)}, 'localhost', process.exit)`;
   const handler: JsonObject =
     plan.placement === 'native-sidecar'
       ? { exec: { command: ['/nodejs/bin/node', '--eval', connect] } }
-      : { httpGet: { path: '/livez', port: portName } };
+      : { tcpSocket: { port: portName } };
   return {
     ...handler,
     initialDelaySeconds: 2,

@@ -51,7 +51,7 @@ for (const { title, tool, render } of OVERLAYS) {
   }, () => {
     for (const probe of probesOf(getStatefulSet(render()))) {
       assert.equal(probe.livenessProbe?.httpGet.path, '/livez');
-      assert.match(JSON.stringify(probe.startupProbe), /\/livez|"exec"/);
+      assert.match(JSON.stringify(probe.startupProbe), /"tcpSocket"|"exec"/);
       assert.ok(probe.ports.some(({ name }) => name === probe.livenessProbe?.httpGet.port));
     }
   });

@@ -168,7 +168,10 @@ test('the sidecar has a startupProbe, which for a native sidecar does not go thr
     JSON.stringify(
       getContainer(parseSet(runInject(zookeeper(), ...args).text), 'quorum-probe').startupProbe,
     );
-  assert.match(getStartupProbe(), /"httpGet":{"path":"\/livez"/);
+  // An HTTP probe would fail if an overlay enables TLS and patches only the livenessProbe.
+  assert.match(getStartupProbe(), /"tcpSocket":{"port":"quorum-probe"}/);
+  assert.doesNotMatch(getStartupProbe(), /httpGet/);
+  assert.match(getStartupProbe('--listen-health=4890'), /"tcpSocket":{"port":"quorum-health"}/);
   assert.match(getStartupProbe('--native-sidecar', '--listen-health=4890'), /"exec":.*4890/);
 });
 
