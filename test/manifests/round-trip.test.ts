@@ -33,7 +33,7 @@ for (const [index, [name, original]] of [...FIXTURES].entries()) {
   });
 }
 
-for (const release of ['e45587d', '6d21a2e7']) {
+for (const release of ['e45587d', '6d21a2e7', 'e5a6a741']) {
   test(`removes and upgrades what release ${release} injected`, () => {
     const file = join(import.meta.dirname, `../fixtures/injected-by-${release}.json`);
     const cases = z

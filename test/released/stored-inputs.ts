@@ -59,6 +59,7 @@ export async function openStoredInputs(
     'config.yaml as flags': await runScan(release, [...pod, ...flags]),
     ...(await openProfileFiles(release)),
     ...(await openCliOutputs(release)),
+    'saved-by-e5a6a741': await openSavedFolder(release, 'saved-by-e5a6a741'),
     'zoo.cfg': await runScan(release, [...pod, '--members-file', join(INPUTS, 'zoo.cfg')]),
   };
 }
@@ -96,6 +97,15 @@ async function openCliOutputs(release: Release): Promise<Record<string, Contract
     'injected.yaml': { removed: stdout === before ? 'as before' : 'changed' },
     saved: { exit: String(saved.status), health, cause: causes[0].code },
   };
+}
+
+/** Opens a folder that `diagnose --save` wrote. Releases before the one that wrote it may fail. */
+async function openSavedFolder(release: Release, name: string): Promise<Contract> {
+  const argv = ['diagnose', '--from', join(INPUTS, name), '-o', 'json'];
+  const { status, stdout, stderr } = await runRelease(release, argv);
+  if (stdout === '') return `exit ${status}: ${stderr.trim()}`;
+  const { health, causes } = JSON.parse(stdout);
+  return { exit: String(status), health, cause: causes[0]?.code ?? 'none' };
 }
 
 async function runScan(
