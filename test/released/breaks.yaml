@@ -1,5 +1,9 @@
 # Incompatible changes. `gone` lists the affected paths in the release records in this folder.
 # `npm run docs` copies the list into CHANGELOG.md.
+- what: A reload no longer removes passwords, credentials or TLS settings.
+  why: An empty or half-written file had the same effect.
+  do: Restart the probe after you remove them from a web or client configuration, or after you lower `min_version`.
+  gone: []
 - what: The gate, the hold component and the examples now set `--ask server` instead of `--ask srvr`.
   why: The value `server` includes `srvr`, and also queries the other supported systems. The value `srvr` still works.
   do: Update the image together with these manifests, because earlier images reject the new value.
