@@ -29,8 +29,7 @@
       - name: QUORUM_PROBE_REPLICAS
         value: "1"
     startupProbe:
-      httpGet:
-        path: /livez
+      tcpSocket:
         port: quorum-probe-zk
       initialDelaySeconds: 2
       periodSeconds: 1
