@@ -297,7 +297,7 @@ const REFUSED: readonly (readonly [string, (fixture: TlsFixture) => readonly str
     [
       'an invalid client configuration',
       ({ file }) => [...['--peer-client-config', file('client.yaml', 'tls: {}'), '--ask', 'peers']],
-      /client\.yaml: unknown key "tls"/,
+      /client\.yaml: unknown key at line 1, column 1/,
     ],
   ];
 
