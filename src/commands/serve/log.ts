@@ -10,6 +10,7 @@ import {
   isNotableTransition,
   type Transition,
 } from '../../model/transition.ts';
+import { escapeControlCharacters } from '../../util/terminal.ts';
 
 export type Log = Logger;
 
@@ -35,6 +36,8 @@ export function createLog(level: ServeCommandSettings['logLevel']): SidecarLogge
     {
       level,
       base: null,
+      // JSON leaves C1 controls and bidirectional overrides as they are, and a terminal obeys them.
+      hooks: { streamWrite: (line) => escapeControlCharacters(line) },
       formatters: { level: (name) => ({ level: name }) },
       timestamp: () => `,"time":"${new Date().toISOString()}"`,
     },
