@@ -25,7 +25,7 @@ import {
   type WatchedPorts,
 } from '../sockets/table.ts';
 import type { CpuMeter } from '../sockets/timing.ts';
-import { createHealthInputChangeDetector } from './change-detector.ts';
+import { createHealthInputChangeDetector, MANY_CONNECTIONS } from './change-detector.ts';
 import type { SidecarConnectionCounts } from './outbound-connections.ts';
 import type { MetricCounterRecorder } from './totals.ts';
 
@@ -193,6 +193,9 @@ interface PollRequest {
   readonly confirms: boolean;
 }
 
+/** Each known connection costs one netlink request, so many connections are reread less often. */
+const MANY_CONNECTIONS_REFRESH_MS = 2_500;
+
 /**
  * Creates a function that polls the pod's sockets and returns `null` if nothing relevant has
  * changed. The function reads the whole socket table periodically and whenever the kernel's TCP
@@ -215,6 +218,7 @@ export function createSocketPoller(
   let costsMs: readonly number[] = [0];
   let wasFullScan = true;
   let evaluatedMs = 0;
+  let nextRefreshMs = 0;
 
   function chooseScanReason(
     { confirms, expectsMore, context: { asked } }: PollRequest,
@@ -251,6 +255,8 @@ export function createSocketPoller(
     const reason = chooseScanReason(before, fingerprint);
     wasFullScan = reason !== 'tick';
     if (!wasFullScan && !sockets.canRefresh()) return null;
+    const isUrgent = wasFullScan || before.expectsMore || before.confirms;
+    if (!isUrgent && clock() < nextRefreshMs) return null;
     if (last === null || wasFullScan) {
       last = { atMs: clock(), fingerprint, moved: false };
       if (deps.isLiveProc) files = listNonEmptySocketTables(procRoot);
@@ -258,15 +264,16 @@ export function createSocketPoller(
     const request = { profile, scan, reason, counters, files, ...before };
     const { observation, moved } = await scanPodSockets(deps, request);
     last.moved ||= moved;
+    const isLarge = (observation.table?.connections.length ?? 0) >= MANY_CONNECTIONS;
+    nextRefreshMs = isLarge ? observation.nowMs + MANY_CONNECTIONS_REFRESH_MS : 0;
     if (reason !== 'tick') {
       totals.countScan(reason);
       countScanErrors(observation, totals);
       // The CPU time of the first scan is not recorded, because JIT compilation inflates it.
       if (reason !== 'start') costsMs = [...costsMs, observation.scan.cpuMs].slice(-2);
     }
-    const isDue = wasFullScan || before.expectsMore || before.confirms;
     const isStale = observation.nowMs - evaluatedMs >= scan.maxIntervalMs;
-    if (!hasChanged(observation) && !isDue && !isStale) return null;
+    if (!hasChanged(observation) && !isUrgent && !isStale) return null;
     evaluatedMs = observation.nowMs;
     return { ...observation, counters: readKernelTcpCounters(procRoot) };
   };

@@ -179,3 +179,14 @@ function getLastReceivedMs({ agent }: AgentHarness): number | null {
   const link = agent.report().links.find(({ role }) => role === 'quorum');
   return link?.vitals?.lastHeardMs ?? null;
 }
+
+test('a thousand connections are reread less often, and a lost one is still noticed', async (t) => {
+  const many = Array.from({ length: 1_000 }, (_, at) => row(`${POD}:3888`, `${OTHER}:${at + 10}`));
+  const { harness, setSockets } = await createNetlinkHarness(t, [...LEARNER, ...many]);
+  await harness.agent.start();
+  await harness.pass(12_000);
+  assert.equal(harness.agent.report().ready, true);
+  setSockets([...LISTENERS, ...ELECTION, ...many]);
+  const unreadyMs = await measureMsUntilUnready(harness);
+  assert.ok(unreadyMs <= 4_000, `${unreadyMs}`);
+});
