@@ -217,7 +217,7 @@ function createDebouncer(
   clock: () => number,
 ): (step: RolloutStep, state: RolloutState) => RolloutStep {
   const hasLasted = createConditionTimer(clock);
-  return (step, { hasMesh, facts }) => {
+  return (step, { hasMesh, facts, pods }) => {
     const durationMs =
       hasMesh && !mayHaveQuorum(facts) ? MESH_ELECTION_DURATION_MS : PRECONDITION_DURATION_MS;
     // A new server can join before it has resolved its own name and opened its election port.
@@ -230,7 +230,9 @@ function createDebouncer(
       hasLasted(null, durationMs);
       return step;
     }
-    if (hasLasted(`${step.pod.uid} ${step.precondition}`, durationMs)) return step;
+    // The time starts again if a hung member recovers, because an election can then succeed.
+    const hung = pods.filter(({ isHung }) => isHung).map(({ name }) => name);
+    if (hasLasted(`${step.pod.uid} ${step.precondition} ${hung}`, durationMs)) return step;
     const reason = `${step.precondition}; ${step.pod.name} will be evicted if this condition lasts for ${formatDuration(durationMs)}`;
     return { kind: 'wait', reason };
   };

@@ -13,6 +13,7 @@ import { type EnsembleFacts, reviseMembers } from '../quorum/ensemble/quorum-mod
 export interface RolloutMember extends MemberFacts {
   /** The pod names of the voting members according to this member, or `null` if they are unknown. */
   readonly voters: readonly string[] | null;
+  readonly isHung: boolean;
   /** A short description of what is wrong with the member. */
   readonly problem: string | null;
   /** Whether the server accepts writes on its own, although the StatefulSet has other members. */
@@ -60,6 +61,9 @@ export function describeRolloutMembers(
       {
         ...member,
         voters: diagnosed.voters,
+        isHung:
+          diagnosed.report?.quorum.fault === 'hung' ||
+          diagnosis.causes.some(({ code, members }) => code === 'hung' && members.includes(name)),
         problem: describeProblem(diagnosed, diagnosis),
         standalone: collection.pods.length > 1 ? detectStandalone(diagnosed, inspection) : null,
         usesUnknownPorts: votesWithClosedPort || onUnknownPorts.includes(name),

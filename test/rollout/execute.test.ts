@@ -59,6 +59,7 @@ function createPod(fields: PodFields, ordinal: number): RolloutPod {
     stopRisk: null,
     standalone: null,
     usesUnknownPorts: false,
+    isHung: false,
     hasOtherPeerPorts: false,
     ...fields,
   };

@@ -15,6 +15,8 @@ export const LIMITS = {
     'A sidecar that does not ask its Redis server cannot know which nodes are masters or hold the same shard.',
   'weights-not-readable':
     'A sidecar without --members-file knows the weights and groups only after its server has served.',
+  'voters-not-readable':
+    'While no server serves, rollout may not know which members vote, so a repair can replace more pods than a quorum needs.',
   'election-port-firewall':
     'rollout cannot see a firewall on the election port, because the servers send nothing there between elections.',
   'election-port-rejected-in-mesh':

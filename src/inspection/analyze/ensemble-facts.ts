@@ -31,14 +31,17 @@ export function completeEnsembleFacts(
   });
 }
 
-function addStatusResponses(facts: MemberFacts, { server, probe }: EvaluatedMember): MemberFacts {
+function addStatusResponses(
+  facts: MemberFacts,
+  { server, probe, report }: EvaluatedMember,
+): MemberFacts {
   // If a server says that it is in a quorum, the sockets must have been misread.
   const isDisputed =
     facts.vote === 'none' && server?.state === 'serving' && server.role !== 'standalone';
   return {
     ...facts,
     // A sidecar also sees faults of the cluster's DNS.
-    canElect: facts.canElect && probe?.atRisk !== true,
+    canElect: facts.canElect && probe?.atRisk !== true && report?.quorum.atRisk !== true,
     stopRisk: server?.stopRisk ?? null,
     ...(isDisputed && { running: true, vote: 'guessed', serving: null, reason: null }),
   };

@@ -203,8 +203,8 @@ function evaluateVoteWithoutService(
   rule: QuorumRule,
   isQuorumReported: boolean,
 ): MemberFacts['vote'] {
-  // Without lasting connections, nothing shows whether a server that ignores status requests works.
-  if (!('port' in rule)) return fault === 'hung' ? 'guessed' : 'none';
+  // Without lasting connections to peers, nothing shows whether a server that ignores status requests works.
+  if (!('port' in rule) || quorum.size === 1) return fault === 'hung' ? 'guessed' : 'none';
   const peers = links.entries
     .filter((link) => link.role === rule.port && link.state === 'up')
     .map(({ peer }, index) => peer ?? index);

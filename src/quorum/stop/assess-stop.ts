@@ -127,9 +127,22 @@ function assessByQuorum(stop: Stop, local: VoterList): StopAssessment {
   }
   const votes = collectVotes(facts, confirmed);
   const unmet = lists.find((list) => !isQuorum(list, votes));
-  if (unmet !== undefined) return assessShortfall(stop, lists, unmet);
-  const risk = acceptedRisks.includes('quorum-at-risk') ? null : assessElection(stop, lists);
-  return risk ?? { kind: 'safe', reason: describeVotes(lists[0] ?? local, votes) };
+  if (unmet !== undefined) {
+    // Waiting cannot help if the election would fail even with every remaining member.
+    const mayAllVote =
+      isQuorum(unmet, collectVotes(facts, remaining)) &&
+      remaining.every(({ vote }) => vote !== 'none');
+    return (
+      (mayAllVote ? assessElection(stop, lists, remaining) : null) ??
+      assessShortfall(stop, lists, unmet)
+    );
+  }
+  return (
+    assessElection(stop, lists, confirmed) ?? {
+      kind: 'safe',
+      reason: describeVotes(lists[0] ?? local, votes),
+    }
+  );
 }
 
 function collectVotes(facts: EnsembleFacts, members: readonly MemberFacts[]): Votes {
@@ -142,13 +155,17 @@ export function isIndispensable(list: VoterList, name: string): boolean {
   return !isQuorum(list, { names, unnamed: list.unnamed });
 }
 
-/** Returns a refusal if the remaining voters are a quorum now, but would not be one after an election. */
-function assessElection(stop: Stop, lists: readonly VoterList[]): StopAssessment | null {
-  const { facts, confirmed } = stop;
-  const unable = confirmed.filter(({ canElect }) => !canElect);
+/** Returns a refusal if `voters` would be no quorum after an election. */
+function assessElection(
+  { facts, acceptedRisks }: Stop,
+  lists: readonly VoterList[],
+  voters: readonly MemberFacts[],
+): StopAssessment | null {
+  const unable = voters.filter(({ canElect }) => !canElect);
+  if (unable.length === 0 || acceptedRisks.includes('quorum-at-risk')) return null;
   const votes = collectVotes(
     facts,
-    confirmed.filter(({ canElect }) => canElect),
+    voters.filter(({ canElect }) => canElect),
   );
   // A restarted member joins through an election too, in which it must hear from the leader.
   if (lists.every((list) => isQuorum(list, votes)) && !unable.some(({ isLeader }) => isLeader))

@@ -31,6 +31,16 @@ export function judgeEviction(world: World, circumstances: EvictionCircumstances
   const harm = findHarm(world, member, leaving) ?? (isSpreading ? 'revision-spread' : null);
   if (harm === null) return CORRECT;
   if (isRacingWithoutPatch) return excuseAs('concurrent-rollouts-without-patch');
+  // Only ZooKeeper's configuration names the members without a vote.
+  const hasHiddenObservers =
+    world.system.name !== 'zookeeper' && world.template.list.observers.length > 0;
+  if (
+    harm === 'revision-spread' &&
+    circumstances.isRepair &&
+    hasHiddenObservers &&
+    listWorking(world).length === 0
+  )
+    return excuseAs('voters-not-readable');
   // The pod list shows a replaced pod at once, so only the latest loss of a pod can be a surprise.
   const isLossRecent = world.members.some(({ podGoneMs }) => world.nowMs - podGoneMs <= TICK_MS);
   if (isSpreading && !(isLossRecent && isFaultRecent(world))) return rejectAs('revision-spread');
