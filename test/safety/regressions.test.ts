@@ -1,0 +1,40 @@
+// Each seed once found a fault of the product. A change of the generators gives it another history.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runRollout } from './drivers/rollout.ts';
+import { startSidecar } from './drivers/sidecar.ts';
+import { SUBJECTS, simulate } from './simulate.ts';
+import { formatExamples } from './summary.ts';
+
+const SEEDS = {
+  stops: {
+    'a hung voter looks like a candidate': 1944206779,
+    'a leader with a silent status port is out for a minute': 1841890333,
+    'a Redis replica is partitioned': 1792482499,
+    'a Redis node with an unreadable status is the last copy': 2038092705,
+    'observers stop too': 1717363043,
+    'two new sidecars cannot reach each other': 2409646609,
+    'a member returns from a partition during an election': 1873287161,
+    'a Cassandra node has lost a peer': 661276952,
+    'a mesh hides the followers of a weighted leader': 3489820565,
+  },
+  rollouts: {
+    'the last Redis replica is still syncing': 3086891946,
+    'a lost shard makes all Redis nodes refuse clients': 3878054440,
+    'a lost pod is recreated before the first eviction of a repair': 3392824172,
+    'a hung Cassandra node is behind a mesh': 2610705581,
+    'only the last pod can never stop': 1352050235,
+    'a single server ignores status requests': 2818427222,
+    'a hung member recovers just before an eviction': 2514818988,
+    'all election ports are closed': 987247216,
+  },
+};
+
+for (const subject of SUBJECTS) {
+  for (const [situation, seed] of Object.entries(SEEDS[subject])) {
+    test(`${subject} violate no property if ${situation}`, async () => {
+      const result = await simulate({ startSidecar, runRollout }, { subject, seed, runs: 1 });
+      assert.equal(result.failures.length, 0, formatExamples(result));
+    });
+  }
+}
