@@ -63,6 +63,17 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   });
 }
 
+/** The failures of each file's latest run. They are repeated last, because CI may keep only the end of the log. */
+const failureReports = new Map<string, string>();
+const MAX_FAILURE_REPORT_LINES = 30;
+
+function extractFailureReport(printed: string): string {
+  const lines = printed.trimEnd().split('\n');
+  const start = lines.findIndex((line) => line.includes('failing tests:'));
+  const report = start < 0 ? lines.slice(-MAX_FAILURE_REPORT_LINES) : lines.slice(start);
+  return report.slice(0, MAX_FAILURE_REPORT_LINES).join('\n');
+}
+
 /** Runs the files, `atOnce` at a time, and returns the result of each. */
 async function runFiles(
   names: readonly string[],
@@ -106,6 +117,7 @@ async function runFile(name: string): Promise<FileResult> {
   children.delete(child);
   console.log(`\n== ${name}\n${printed.trimEnd()}`);
   if (code === 0) return 'passed';
+  failureReports.set(name, extractFailureReport(printed));
   // A process that crashed has written no result.
   const isLate = existsSync(resultFile) && readFileSync(resultFile, 'utf8') === 'late';
   return isLate && !interrupted ? 'late' : 'failed';
@@ -125,5 +137,5 @@ for (const [name, result] of [
 const outcomes = files.flatMap((name) => readResults(join(results, name)));
 if (outcomes.length > 0) console.log(`\n${formatOutcomes(outcomes)}`);
 rmSync(results, { recursive: true, force: true });
-if (failed.length > 0) console.log(`\nfailed: ${failed.join(', ')}`);
+for (const name of failed) console.log(`\nfailed: ${name}\n${failureReports.get(name) ?? ''}`);
 process.exitCode = failed.length === 0 && !interrupted ? 0 : 1;
