@@ -232,7 +232,7 @@ function parseVerifier(
 function explainMissingServers(properties: readonly Property[]): string {
   const dynamic = getProperty(properties, 'dynamicConfigFile');
   return dynamic === null
-    ? 'the file has no server.N= lines; use a zoo.cfg or dynamic configuration file that lists the ZooKeeper servers'
+    ? 'the file has no server.N= lines; use a zoo.cfg or dynamic configuration file that lists the ZooKeeper servers, or --ensemble-size 1 for a standalone server'
     : `the file has no server.N= lines, and its dynamicConfigFile ${quote(dynamic)} cannot be read; mount that file's directory in this container`;
 }
 

@@ -71,7 +71,7 @@ test('a server at the wildcard address is this member itself', () => {
 for (const [text, problem] of [
   [
     '',
-    'the file has no server.N= lines; use a zoo.cfg or dynamic configuration file that lists the ZooKeeper servers',
+    'the file has no server.N= lines; use a zoo.cfg or dynamic configuration file that lists the ZooKeeper servers, or --ensemble-size 1 for a standalone server',
   ],
   [
     'tickTime=2000\ndynamicConfigFile=/conf/zoo.cfg.dynamic.100000000\n',
