@@ -26,6 +26,7 @@ export const MEMBERSHIP_SCENARIOS: Readonly<Record<string, Scenario>> = {
       configuration: ['observerMasterPort=2191'],
       buildProbeArguments: useConfigFile,
     }),
+  'reconfig-members': (lab) => replaceFollowers(lab, () => []),
   'reconfig-file': (lab) => replaceFollowers(lab, useConfigFile),
   'reconfig-dynamic': (lab) =>
     replaceFollowers(lab, (member) => [`--members-file=${findDynamicFile(member)}`]),
