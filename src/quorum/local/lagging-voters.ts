@@ -3,6 +3,7 @@
  * peers the status `syncing`, and their own sidecars read that status from the leader's report.
  */
 import { getFirstDnsLabel } from '../../model/member-names.ts';
+import type { PeerReport } from '../../model/report.ts';
 import type { Address } from '../../model/socket.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 
@@ -21,10 +22,25 @@ export function resolveLaggingVoters(
 }
 
 /** Returns true if the sidecar of the leader reports that the local member is still syncing. */
-export function isSyncingAccordingToLeader({
-  observation,
-  sockets,
-}: QuorumEvaluationInput): boolean {
+export function isSyncingAccordingToLeader(input: QuorumEvaluationInput): boolean {
+  return hasStatusInLeaderReport(input, 'syncing');
+}
+
+/**
+ * Returns true if the local member fetches from a leader whose sidecar has not yet reported it as
+ * connected. The member's own server names a leader even while it is far behind.
+ */
+export function isAwaitingLeaderReport(input: QuorumEvaluationInput): boolean {
+  const { settings, observation } = input;
+  const { quorum } = settings.profile;
+  const fetches = quorum.kind === 'star' && quorum.dials === 'followers';
+  return fetches && observation.asked.peers !== null && !hasStatusInLeaderReport(input, 'linked');
+}
+
+function hasStatusInLeaderReport(
+  { observation, sockets }: QuorumEvaluationInput,
+  wanted: PeerReport['status'],
+): boolean {
   return [...(observation.asked.peers?.answer.answers.values() ?? [])].some(
     (response) =>
       response.kind === 'answered' &&
@@ -32,7 +48,7 @@ export function isSyncingAccordingToLeader({
       response.report.leads === true &&
       response.report.peers.entries.some(
         ({ status, addresses }) =>
-          status === 'syncing' && addresses.some((one) => sockets.podAddresses.includes(one)),
+          status === wanted && addresses.some((one) => sockets.podAddresses.includes(one)),
       ),
   );
 }

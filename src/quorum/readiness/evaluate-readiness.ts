@@ -9,6 +9,7 @@ import type { EnsembleEvaluation } from '../ensemble/evaluate-ensemble.ts';
 import { listOwnVoterLists } from '../ensemble/quorum-model.ts';
 import { isNewVoterRiskingSplitBrain } from '../ensemble/split-brain.ts';
 import { isListening } from '../local/in-quorum.ts';
+import { isAwaitingLeaderReport } from '../local/lagging-voters.ts';
 import type { QuorumStatus } from '../local/quorum-status.ts';
 import { isServerFaultTheOnlyProblem } from '../local/quorum-status.ts';
 import { getFreshServerStatus } from '../local/server-faults.ts';
@@ -120,7 +121,8 @@ function evaluateQuorumReadiness(input: ReadinessInput, before: Readiness): Read
   // Ignore a server status from before the member joined, because it may describe an earlier
   // quorum.
   const serves = server?.status.state === 'serving' && server.atMs >= joined.sinceMs;
-  if (serves) return { kind: 'ready', by: 'server' };
+  const mayLag = quorumStatus.role === 'learner' && isAwaitingLeaderReport(input);
+  if (serves && !mayLag) return { kind: 'ready', by: 'server' };
   const untilMs = joined.sinceMs + settings.settleMs;
   return nowMs >= untilMs ? { kind: 'ready', by: 'settled' } : { kind: 'settling', untilMs };
 }

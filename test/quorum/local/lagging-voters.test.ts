@@ -21,6 +21,7 @@ function scanController(
   rows: readonly Socket[],
   fields: Partial<ServerStatus>,
   reports: Readonly<Record<string, MemberReport>>,
+  settleMs = 0,
 ): Report {
   const server = recordServerStatus(null, createServerStatus('serving', fields), 0);
   const answers = new Map(
@@ -33,7 +34,7 @@ function scanController(
   const own = [row('127.0.0.1:9093', '127.0.0.1:41000'), row('127.0.0.1:41000', '127.0.0.1:9093')];
   return scanOnce(
     [listens('*:9093'), ...own, ...rows],
-    { profile: kafkaKraft, podName: address },
+    { profile: kafkaKraft, podName: address, settleMs },
     { podAddresses: [address], asked: { server, ...peers([], answers) } },
   );
 }
@@ -72,4 +73,24 @@ test('a follower that has caught up becomes ready although it last reported a fa
   const lagging = toMemberReport(scanFollower(LAGGING, toMemberReport(scanLeader([LAGGING]))));
   const leader = toMemberReport(scanLeader([], { [LAGGING]: lagging }));
   assert.equal(scanFollower(LAGGING, leader).ready, true);
+});
+
+test("a follower is unready until its own connection to the server's leader is open", () => {
+  const leader = toMemberReport(scanLeader([]));
+  const announcement = row(`${LAGGING}:9093`, `${POD}:50001`);
+  const fetch = (state: Socket['state']): Socket =>
+    row(`${LAGGING}:50000`, `${POD}:9093`, undefined, { state });
+  const isReady = (rows: Socket[]): boolean =>
+    scanController(LAGGING, rows, { role: 'follower', leader: POD }, { [POD]: leader }).ready;
+  assert.equal(isReady([announcement]), false);
+  assert.equal(isReady([announcement, fetch('syn_sent')]), false);
+  assert.equal(isReady([announcement, fetch('established')]), true);
+});
+
+test("a follower skips the settling time only if the leader's probe reports it as connected", () => {
+  const rows = [row(`${LAGGING}:50000`, `${POD}:9093`)];
+  const isReady = (reports: Record<string, MemberReport>): boolean =>
+    scanController(LAGGING, rows, { role: 'follower', leader: POD }, reports, 5_000).ready;
+  assert.equal(isReady({}), false);
+  assert.equal(isReady({ [POD]: toMemberReport(scanLeader([])) }), true);
 });

@@ -364,6 +364,24 @@ test('a leader that also dials its followers is recognized, even if one follower
   assert.deepEqual([alone.role, alone.ready, alone.quorum.votes], ['leader', true, 2]);
 });
 
+test('a new leader stays the leader while its connections with the old one become idle', () => {
+  const gone = row(`${POD}:45000`, `${FIRST}:9093`, undefined, {
+    state: 'syn_sent',
+    retransmits: 2,
+  });
+  const rows = [...listening(kafkaKraft), ...bothWays(FIRST, 9093), ...bothWays(SECOND, 9093)];
+  const table = withVitals(buildTable(rows, 4096, kafkaKraft), ({ local, remote }) => {
+    const isInbound = local.port === 9093;
+    if (remote.address === FIRST) return { lastHeardMs: isInbound ? 12_000 : 7_000 };
+    return { lastHeardMs: isInbound ? 400 : 5_000 };
+  });
+  const { role, ready } = scanOnce(
+    { ...table, connections: [...table.connections, gone] },
+    { profile: kafkaKraft, ensemble: listByAddress(...THREE) },
+  );
+  assert.deepEqual([role, ready], ['leader', true]);
+});
+
 test('leftover election links do not turn a hung leader into a follower', () => {
   // The connection of a vote request stays open for ten minutes.
   const table = withVitals(

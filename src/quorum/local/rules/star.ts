@@ -81,7 +81,7 @@ export function evaluateLeaderFollowerQuorum(
   };
   const isReportedLeader = isLeaderByServerStatus(input);
   if (!(isReportedLeader ?? appearsToLead(input, rule, star))) {
-    return followReportedLeader(input) ?? evaluateFollower(input, rule, star);
+    return followReportedLeader(input, rule) ?? evaluateFollower(input, rule, star);
   }
   const result = evaluateLeader(input, rule, star);
   if (isReportedLeader || rule.dials === 'followers' || result.role !== 'leader') return result;
@@ -98,14 +98,19 @@ export function evaluateLeaderFollowerQuorum(
  * local server reports. Returns null if the server reports no leader or no active connection to
  * that leader is visible.
  */
-function followReportedLeader({
-  observation,
-  quorumPeers,
-  history,
-}: QuorumRuleInput): RoleAndQuorumMembership | null {
+function followReportedLeader(
+  { observation, quorumPeers, history }: QuorumRuleInput,
+  rule: StarRule,
+): RoleAndQuorumMembership | null {
   const addresses = listReportedLeaderAddresses(observation);
   const peer = quorumPeers.members.find(({ address }) => addresses.includes(address ?? ''));
-  const leader = peer?.links.find((link) => isPeerConnectionUsable(link, history) && !isIdle(link));
+  // A follower that must fetch receives no data on a connection that the leader has opened. After a
+  // network partition, that connection can work for seconds before the follower's own one does.
+  const canReplicate = (link: Link): boolean =>
+    rule.dials === 'leader' || link.direction === 'outbound';
+  const leader = peer?.links.find(
+    (link) => canReplicate(link) && isPeerConnectionUsable(link, history) && !isIdle(link),
+  );
   if (peer === undefined || leader === undefined) return null;
   return {
     role: 'learner',
@@ -139,7 +144,10 @@ function appearsToLead(
   // peers.
   const followers = new Set(withFollowers.filter(isActive).map(({ peer }) => peer));
   const hasSeveralPeers = followers.size > 0 && followers.size + unansweredPeers.size > 1;
-  const surplus = withFollowers.length - withLeader.length;
+  // The connections with an unreachable peer are left over, and they become idle at different times.
+  const countLive = (links: readonly Link[]): number =>
+    links.filter(({ peer }) => rule.dials === 'leader' || !unansweredPeers.has(peer)).length;
+  const surplus = countLive(withFollowers) - countLive(withLeader);
   return surplus > 0 || (surplus === 0 && hasSeveralPeers) || servesNonVoters || size === 1;
 }
 
