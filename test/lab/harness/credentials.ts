@@ -6,6 +6,9 @@ import { getWorkspace } from './workspace.ts';
 
 export const PASSWORD = 'lab-password';
 
+/** The DNS name in the certificate. Consul requires this name for its servers. */
+export const SERVER_NAME = 'server.dc1.consul';
+
 /** The paths of the files that servers, tools and probes need for TLS and a login. */
 export interface Credentials {
   readonly ca: string;
@@ -13,16 +16,21 @@ export interface Credentials {
   readonly key: string;
   /** The file for `--server-client-config`. */
   readonly clientConfig: string;
+  /** Adds a bearer token to `clientConfig`, as an operator does once the server has issued one. */
+  readonly setToken: (token: string) => Promise<void>;
 }
 
-/** Writes a certificate for 127.0.0.1 and a client configuration that every lab user can read. */
+/**
+ * Writes a certificate for 127.0.0.1 and a client configuration that every lab user can read. If
+ * `username` is null, the configuration has only TLS settings.
+ */
 export async function writeCredentials(
   t: Pick<TestContext, 'after'>,
   label: string,
-  username: string,
+  username: string | null,
 ): Promise<Credentials> {
   const authority = createCertificateAuthority(t);
-  const pair = authority.issue('server', 'IP:127.0.0.1');
+  const pair = authority.issue('server', 'IP:127.0.0.1', `DNS:${SERVER_NAME}`);
   const directory = join(getWorkspace().directory, `${label}-credentials`);
   await mkdir(directory);
   await chmod(directory, 0o755);
@@ -33,14 +41,18 @@ export async function writeCredentials(
     return path;
   }
   await write('password', PASSWORD);
-  const config = {
-    tls_config: { ca_file: 'ca.crt' },
-    basic_auth: { username, password_file: 'password' },
-  };
+  const writeConfig = (login: object) =>
+    write('server.yaml', JSON.stringify({ tls_config: { ca_file: 'ca.crt' }, ...login }));
   return {
     ca: await write('ca.crt', authority.textOf(authority.ca)),
     cert: await write('tls.crt', authority.textOf(pair.cert)),
     key: await write('tls.key', authority.textOf(pair.key)),
-    clientConfig: await write('server.yaml', JSON.stringify(config)),
+    clientConfig: await writeConfig(
+      username === null ? {} : { basic_auth: { username, password_file: 'password' } },
+    ),
+    async setToken(token) {
+      await write('token', token);
+      await writeConfig({ authorization: { credentials_file: 'token' } });
+    },
   };
 }

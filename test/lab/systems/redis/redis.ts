@@ -24,11 +24,11 @@ export function defineCluster(
   credentials?: Credentials,
 ): System {
   const size = 3 * (1 + replicas);
-  const settings = credentials === undefined ? ['port 6379'] : listSecuredSettings(credentials);
-  const login =
-    credentials === undefined
-      ? []
-      : ['--tls', '--cacert', credentials.ca, '--no-auth-warning', '-a', PASSWORD];
+  const settings = [
+    ...listServerSettings(credentials),
+    ...(credentials ? ['tls-cluster yes'] : []),
+  ];
+  const login = listLoginArguments(credentials);
   return {
     profile: 'redis-cluster',
     label,
@@ -59,28 +59,44 @@ export function defineCluster(
   };
 }
 
-/** The settings of Bitnami's chart with `tls.enabled` and without `tls.authClients`. */
-function listSecuredSettings({ ca, cert, key }: Credentials): string[] {
+function listLoginArguments(credentials: Credentials | undefined): string[] {
+  return credentials === undefined
+    ? []
+    : ['--tls', '--cacert', credentials.ca, '--no-auth-warning', '-a', PASSWORD];
+}
+
+function listServerSettings(credentials: Credentials | undefined): string[] {
+  return [
+    ...listListenerSettings(6379, credentials),
+    ...(credentials ? [`masterauth ${PASSWORD}`, 'appendonly yes'] : []),
+  ];
+}
+
+/**
+ * With `credentials`, returns the settings of Bitnami's charts with `tls.enabled` and without
+ * `tls.authClients`.
+ */
+function listListenerSettings(port: number, credentials: Credentials | undefined): string[] {
+  if (credentials === undefined) return [`port ${port}`];
+  const { ca, cert, key } = credentials;
   return [
     'port 0',
-    'tls-port 6379',
-    'tls-cluster yes',
+    `tls-port ${port}`,
     'tls-replication yes',
     'tls-auth-clients no',
     `tls-ca-cert-file ${ca}`,
     `tls-cert-file ${cert}`,
     `tls-key-file ${key}`,
     `requirepass ${PASSWORD}`,
-    `masterauth ${PASSWORD}`,
-    'appendonly yes',
   ];
 }
 
 /** A master, two replicas and a sentinel beside each. */
 export const redisSentinel: System = defineSentinels(REDIS, 'redis-sentinel');
 
-/** Defines the Sentinel ensemble for any Redis-compatible server program. */
-export function defineSentinels(program: string, label: string): System {
+/** Defines the Sentinel ensemble for any Redis-compatible server program. `credentials` enables TLS and a password. */
+export function defineSentinels(program: string, label: string, credentials?: Credentials): System {
+  const sentinelArguments = [...listLoginArguments(credentials), '-p', '26379'];
   return {
     profile: 'redis-sentinel',
     label,
@@ -92,15 +108,16 @@ export function defineSentinels(program: string, label: string): System {
       const following = pod.index === 0 ? [] : [`replicaof ${master?.address} 6379`];
       await writeFile(
         join(directory, 'redis.conf'),
-        joinLines(...COMMON, 'port 6379', `dir ${directory}`, ...following),
+        joinLines(...COMMON, ...listServerSettings(credentials), `dir ${directory}`, ...following),
       );
       await writeFile(
         join(directory, 'sentinel.conf'),
         joinLines(
-          'port 26379',
+          ...listListenerSettings(26379, credentials),
           'protected-mode no',
           `dir ${directory}`,
           `sentinel monitor lab ${master?.address} 6379 2`,
+          ...(credentials ? [`sentinel auth-pass lab ${PASSWORD}`] : []),
           // A third of the default, so that a scenario takes a third of the time.
           'sentinel down-after-milliseconds lab 10000',
         ),
@@ -122,11 +139,12 @@ export function defineSentinels(program: string, label: string): System {
       };
     },
     async form(places) {
-      for (const place of places) await waitForPong(place, ['-p', '26379', 'PING']);
+      for (const place of places) await waitForPong(place, [...sentinelArguments, 'PING']);
     },
     isServing: async (place) =>
-      (await runCli(place, ['-p', '26379', 'SENTINEL', 'CKQUORUM', 'lab']))?.startsWith('OK 3') ??
-      false,
+      (await runCli(place, [...sentinelArguments, 'SENTINEL', 'CKQUORUM', 'lab']))?.startsWith(
+        'OK 3',
+      ) ?? false,
   };
 }
 
@@ -145,7 +163,7 @@ function startRedis(
   });
 }
 
-function runCli(place: Place, command: readonly string[]): Promise<string | null> {
+export function runCli(place: Place, command: readonly string[]): Promise<string | null> {
   return runInPod(place, ['redis-cli', ...command]);
 }
 
