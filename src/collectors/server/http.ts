@@ -22,10 +22,23 @@ type Login = NonNullable<HttpStatusQuery['login']>;
 
 const MAX_JSON_VALUES = 32_768;
 /**
- * How long to wait before repeating an optional status request that got HTTP 401 or 403. The delay
+ * The longest wait before repeating an optional status request that the server denied. The delay
  * is long because the monitored server may log every denied request.
  */
-const DENIED_RETRY_MS = 300_000;
+const MAX_DENIED_RETRY_MS = 300_000;
+/**
+ * The first wait after the server has denied configured credentials. It doubles with each denial.
+ * A server that has just started may reject valid credentials: Consul answers "ACL not found" until
+ * it has replayed its log.
+ */
+const MIN_DENIED_RETRY_MS = 5_000;
+
+interface CachedResponse {
+  readonly response: HttpResponse;
+  readonly expiresAtMs: number;
+  /** The number of consecutive responses that denied the request, including this one. */
+  readonly denials: number;
+}
 
 /**
  * A persistent HTTP connection to the monitored server, with its cached responses by request name.
@@ -33,7 +46,7 @@ const DENIED_RETRY_MS = 300_000;
 interface Session {
   readonly target: ServerTarget;
   readonly agent: Agent;
-  readonly cache: Map<string, { readonly response: HttpResponse; readonly expiresAtMs: number }>;
+  readonly cache: Map<string, CachedResponse>;
   readonly login: Login | undefined;
   /** The names of the requests whose original path the server has reported as deprecated. */
   readonly deprecatedRequests: Set<string>;
@@ -89,8 +102,8 @@ export function createHttpAdapter(
       return { status: await queryStatus(session).catch(convertQueryError), srvr: null };
     },
     invalidate() {
-      for (const [name, { response }] of session?.cache ?? []) {
-        if (!isDenied(response, query.login)) session?.cache.delete(name);
+      for (const [name, { denials }] of session?.cache ?? []) {
+        if (denials === 0) session?.cache.delete(name);
       }
     },
     close: () => session?.agent.destroy(),
@@ -167,11 +180,17 @@ async function sendCachedRequest(
   const cached = session.cache.get(request.name);
   if (cached !== undefined && nowMs < cached.expiresAtMs) return cached.response;
   const response = await sendRequestWithLogin(session, request);
-  const intervalMs = isDenied(response, session.login)
-    ? DENIED_RETRY_MS
-    : (request.intervalMs ?? 0);
-  session.cache.set(request.name, { response, expiresAtMs: nowMs + intervalMs });
+  const denials = isDenied(response, session.login) ? (cached?.denials ?? 0) + 1 : 0;
+  const intervalMs =
+    denials > 0 ? computeDeniedRetryMs(session.target, denials) : (request.intervalMs ?? 0);
+  session.cache.set(request.name, { response, expiresAtMs: nowMs + intervalMs, denials });
   return response;
+}
+
+function computeDeniedRetryMs({ client }: ServerTarget, denials: number): number {
+  // Without credentials, an early retry cannot succeed.
+  if (client?.authorization == null) return MAX_DENIED_RETRY_MS;
+  return Math.min(MIN_DENIED_RETRY_MS * 2 ** (denials - 1), MAX_DENIED_RETRY_MS);
 }
 
 /**

@@ -95,6 +95,37 @@ test('polls share one connection, and a denied optional request is not repeated'
   assert.deepEqual([clientPorts.length, new Set(clientPorts).size], [4, 1]);
 });
 
+for (const [title, authorization, deniedUntilSeconds, expectedSeconds] of [
+  ['a token that a starting server denied is tried again soon', 'Bearer a', 30, [0, 5, 15, 35]],
+  [
+    'a token that stays denied is tried less and less often',
+    'Bearer a',
+    900,
+    [0, 5, 15, 35, 75, 155, 315, 615, 915],
+  ],
+  ['a denied request without credentials waits five minutes', null, 30, [0, 300]],
+] as const) {
+  test(title, async (t) => {
+    let nowSeconds = 0;
+    const requestSeconds: number[] = [];
+    const port = await serveHttp(t, ({ url }, response) => {
+      if (url === '/v1/status/leader') return void response.end('"a:8300"');
+      requestSeconds.push(nowSeconds);
+      if (nowSeconds < deniedUntilSeconds) response.writeHead(403).end('ACL not found');
+      else response.end('{"Servers":[{"Address":"a:8300","Voter":true}]}');
+    });
+    assert.equal(consul.status?.protocol, 'http');
+    const adapter = createHttpAdapter(consul.status, () => nowSeconds * 1_000);
+    t.after(() => adapter.close?.());
+    const client = { tls: null, authorization };
+    const target = { host: '127.0.0.1', port, timeoutMs: 30_000, maxBytes: 100, client };
+    for (; nowSeconds < 1_000; nowSeconds += 5) {
+      if ((await adapter.query(target)).status.members !== null) break;
+    }
+    assert.deepEqual(requestSeconds, expectedSeconds);
+  });
+}
+
 test('TLS settings and a token are read from files, and a misconfiguration never gives not-serving', async (t) => {
   const { folder, ca, issue, textOf } = createCertificateAuthority(t);
   const { cert, key } = issue('server');

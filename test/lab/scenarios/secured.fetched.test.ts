@@ -1,14 +1,19 @@
+import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Credentials, writeCredentials } from '../harness/credentials.ts';
 import { checkRequirements, NEEDS, type Requirement } from '../harness/requirements.ts';
 import { type System, startSystem } from '../harness/system.ts';
+import type { PodState } from '../harness/watch.ts';
 import { fetchSecuredConsul } from '../systems/consul/consul.ts';
 import { buildSecuredEtcd } from '../systems/etcd/etcd.ts';
 import { buildNats } from '../systems/nats/nats.ts';
 import { defineCluster, defineSentinels } from '../systems/redis/redis.ts';
 import { fetchValkey } from '../systems/valkey/valkey.ts';
 import { fetchVault } from '../systems/vault/vault.ts';
-import { findFollower, testKilledMember } from './shared/system-scenarios.ts';
+import { findFollower, getMember, testKilledMember } from './shared/system-scenarios.ts';
+
+/** Consul remembers for 30 s that it did not know a token while it was starting. */
+const STATUS_TIMEOUT_MS = 90_000;
 
 interface SecuredCase {
   readonly name: string;
@@ -77,20 +82,31 @@ for (const { name, needs, username, listsVoters, define } of CASES) {
       `--server-client-config=${credentials.clientConfig}`,
     ]);
     t.after(() => ensemble.stop());
+    const hasStatus = ({ report }: PodState) =>
+      report?.verdict === 'healthy' &&
+      report.asked?.server?.state === 'serving' &&
+      (report.quorum.source === 'server') === listsVoters;
     const waitForStatus = () =>
-      ensemble.watch.until('every probe has read the status of its server', 30_000, (states) =>
-        states.every(
-          ({ report }) =>
-            report?.verdict === 'healthy' &&
-            report.asked?.server?.state === 'serving' &&
-            (report.quorum.source === 'server') === listsVoters,
-        ),
+      ensemble.watch.until(
+        'every probe has read the status of its server',
+        STATUS_TIMEOUT_MS,
+        (states) => states.every(hasStatus),
       );
     await waitForStatus();
-    await testKilledMember(ensemble, findFollower(ensemble), {
-      notReadyWithinMs: 3000,
-      timeoutMs: 3000,
-    });
+    const follower = findFollower(ensemble);
+    await testKilledMember(ensemble, follower, { notReadyWithinMs: 3000, timeoutMs: 3000 });
     await waitForStatus();
+
+    // In a new pod, the probe sends its credentials while the server is still starting.
+    const { server, agent } = getMember(ensemble, follower);
+    await Promise.all([server.stop('SIGKILL'), agent.stop()]);
+    const recovered = ensemble.watch.when(follower, STATUS_TIMEOUT_MS, hasStatus);
+    await agent.start();
+    assert.notEqual(
+      await ensemble.watch.when(follower, STATUS_TIMEOUT_MS, ({ report }) => report !== null),
+      null,
+    );
+    await server.start();
+    assert.notEqual(await recovered, null, 'the new probe reads the status of its server');
   });
 }

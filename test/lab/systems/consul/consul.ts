@@ -66,7 +66,10 @@ export async function fetchSecuredConsul(credentials: Credentials): Promise<Syst
       await waitUntil('all servers vote', () => isServing(first));
       const policy = { Name: 'probe', Rules: 'operator = "read"' };
       // This release starts in its legacy ACL mode, and accepts policies only after it has left it.
-      await waitUntil('Consul accepts the policy', async () => (await callApi(first, 'acl/policy', credentials, policy)) !== null);
+      await waitUntil(
+        'Consul accepts the policy',
+        async () => (await callApi(first, 'acl/policy', credentials, policy)) !== null,
+      );
       const token = await callApi(first, 'acl/token', credentials, {
         Policies: [{ Name: 'probe' }],
       });
