@@ -28,8 +28,8 @@ const MAX_JSON_VALUES = 32_768;
 const MAX_DENIED_RETRY_MS = 300_000;
 /**
  * The first wait after the server has denied configured credentials. It doubles with each denial.
- * A server that has just started may reject valid credentials: Consul answers "ACL not found" until
- * it has replayed its log.
+ * A server that has just started may reject a valid token until it has replayed the log entry that
+ * created the token.
  */
 const MIN_DENIED_RETRY_MS = 5_000;
 
