@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Credentials, writeCredentials } from '../harness/credentials.ts';
 import { checkRequirements, NEEDS, type Requirement } from '../harness/requirements.ts';
-import { type System, startSystem } from '../harness/system.ts';
+import { type Place, type System, startSystem } from '../harness/system.ts';
 import type { PodState } from '../harness/watch.ts';
 import { fetchSecuredConsul } from '../systems/consul/consul.ts';
 import { buildSecuredEtcd } from '../systems/etcd/etcd.ts';
-import { buildNats } from '../systems/nats/nats.ts';
+import { buildNats, findMetaFollower } from '../systems/nats/nats.ts';
 import { defineCluster, defineSentinels } from '../systems/redis/redis.ts';
 import { fetchValkey } from '../systems/valkey/valkey.ts';
 import { fetchVault } from '../systems/vault/vault.ts';
@@ -23,6 +23,8 @@ interface SecuredCase {
   /** Whether the system's status includes its voters. */
   readonly listsVoters: boolean;
   readonly define: (credentials: Credentials) => Promise<System>;
+  /** Finds a member whose loss causes no election, if the probes cannot tell which one leads. */
+  readonly askForFollower?: (places: readonly Place[], credentials: Credentials) => Promise<number>;
 }
 
 const CASES: readonly SecuredCase[] = [
@@ -55,6 +57,7 @@ const CASES: readonly SecuredCase[] = [
     username: null,
     listsVoters: false,
     define: (credentials) => buildNats({ credentials }),
+    askForFollower: findMetaFollower,
   },
   {
     name: 'vault',
@@ -72,7 +75,7 @@ const CASES: readonly SecuredCase[] = [
   },
 ];
 
-for (const { name, needs, username, listsVoters, define } of CASES) {
+for (const { name, needs, username, listsVoters, define, askForFollower } of CASES) {
   const skip = await checkRequirements(needs);
 
   test(`the probes read the status of ${name} with TLS and a login`, { skip }, async (t) => {
@@ -93,7 +96,8 @@ for (const { name, needs, username, listsVoters, define } of CASES) {
         (states) => states.every(hasStatus),
       );
     await waitForStatus();
-    const follower = findFollower(ensemble);
+    const follower =
+      (await askForFollower?.(ensemble.members, credentials)) ?? findFollower(ensemble);
     await testKilledMember(ensemble, follower, { notReadyWithinMs: 3000, timeoutMs: 3000 });
     await waitForStatus();
 

@@ -79,6 +79,28 @@ export async function fillVolume(place: Place): Promise<void> {
   });
 }
 
+/** Returns the index of a server that is not the meta leader. The probe does not know NATS roles. */
+export async function findMetaFollower(
+  places: readonly Place[],
+  { ca }: Credentials,
+): Promise<number> {
+  const [first] = places;
+  assert.ok(first);
+  const response = await runInPod(first, [
+    'curl',
+    '--silent',
+    '--cacert',
+    ca,
+    'https://127.0.0.1:8222/jsz',
+  ]);
+  const { leader } = JSON.parse(response ?? '').meta_cluster;
+  assert.ok(
+    places.some(({ pod }) => pod.name === leader),
+    `unknown meta leader ${leader}`,
+  );
+  return places.findIndex(({ pod }) => pod.name !== leader);
+}
+
 function getStoreDirectory(directory: string): string {
   return join(directory, 'jetstream');
 }
