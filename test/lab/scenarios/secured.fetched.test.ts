@@ -1,24 +1,81 @@
+import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Credentials, writeCredentials } from '../harness/credentials.ts';
-import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { type System, startSystem } from '../harness/system.ts';
+import { checkRequirements, NEEDS, type Requirement } from '../harness/requirements.ts';
+import { type Place, type System, startSystem } from '../harness/system.ts';
+import type { PodState } from '../harness/watch.ts';
+import { fetchSecuredConsul } from '../systems/consul/consul.ts';
 import { buildSecuredEtcd } from '../systems/etcd/etcd.ts';
-import { defineCluster } from '../systems/redis/redis.ts';
+import { buildNats, findMetaFollower } from '../systems/nats/nats.ts';
+import { defineCluster, defineSentinels } from '../systems/redis/redis.ts';
 import { fetchValkey } from '../systems/valkey/valkey.ts';
-import { testKilledMember } from './shared/system-scenarios.ts';
+import { fetchVault } from '../systems/vault/vault.ts';
+import { findFollower, getMember, testKilledMember } from './shared/system-scenarios.ts';
 
-const CASES = [
-  { name: 'etcd', needs: NEEDS.newestEtcd, username: 'probe', define: buildSecuredEtcd },
+/** Consul remembers for 30 s that it did not know a token while it was starting. */
+const STATUS_TIMEOUT_MS = 90_000;
+
+interface SecuredCase {
+  readonly name: string;
+  readonly needs: readonly Requirement[];
+  /** Null if the probes use a token, or if the status endpoint has no login. */
+  readonly username: string | null;
+  /** Whether the system's status includes its voters. */
+  readonly listsVoters: boolean;
+  readonly define: (credentials: Credentials) => Promise<System>;
+  /** Finds a member whose loss causes no election, if the probes cannot tell which one leads. */
+  readonly askForFollower?: (places: readonly Place[], credentials: Credentials) => Promise<number>;
+}
+
+const CASES: readonly SecuredCase[] = [
   {
-    name: 'valkey',
+    name: 'etcd',
+    needs: NEEDS.newestEtcd,
+    username: 'probe',
+    listsVoters: true,
+    define: buildSecuredEtcd,
+  },
+  {
+    name: 'valkey-cluster',
     needs: NEEDS.valkey,
     username: 'default',
-    define: async (credentials: Credentials): Promise<System> =>
+    listsVoters: true,
+    define: async (credentials) =>
       defineCluster(await fetchValkey(), 'valkey-secured', 0, credentials),
+  },
+  {
+    name: 'valkey-sentinel',
+    needs: NEEDS.valkey,
+    username: 'default',
+    listsVoters: false,
+    define: async (credentials) =>
+      defineSentinels(await fetchValkey(), 'sentinel-secured', credentials),
+  },
+  {
+    name: 'nats',
+    needs: NEEDS.nats,
+    username: null,
+    listsVoters: false,
+    define: (credentials) => buildNats({ credentials }),
+    askForFollower: findMetaFollower,
+  },
+  {
+    name: 'vault',
+    needs: NEEDS.conda,
+    username: null,
+    listsVoters: true,
+    define: (credentials) => fetchVault({ credentials }),
+  },
+  {
+    name: 'consul',
+    needs: NEEDS.conda,
+    username: null,
+    listsVoters: true,
+    define: fetchSecuredConsul,
   },
 ];
 
-for (const { name, needs, username, define } of CASES) {
+for (const { name, needs, username, listsVoters, define, askForFollower } of CASES) {
   const skip = await checkRequirements(needs);
 
   test(`the probes read the status of ${name} with TLS and a login`, { skip }, async (t) => {
@@ -28,14 +85,32 @@ for (const { name, needs, username, define } of CASES) {
       `--server-client-config=${credentials.clientConfig}`,
     ]);
     t.after(() => ensemble.stop());
+    const hasStatus = ({ report }: PodState) =>
+      report?.verdict === 'healthy' &&
+      report.asked?.server?.state === 'serving' &&
+      (report.quorum.source === 'server') === listsVoters;
     const waitForStatus = () =>
-      ensemble.watch.until('every probe has read the voters from its server', 30_000, (states) =>
-        states.every(
-          ({ report }) => report?.verdict === 'healthy' && report.quorum.source === 'server',
-        ),
+      ensemble.watch.until(
+        'every probe has read the status of its server',
+        STATUS_TIMEOUT_MS,
+        (states) => states.every(hasStatus),
       );
     await waitForStatus();
-    await testKilledMember(ensemble, 1, { notReadyWithinMs: 1500, timeoutMs: 3000 });
+    const follower =
+      (await askForFollower?.(ensemble.members, credentials)) ?? findFollower(ensemble);
+    await testKilledMember(ensemble, follower, { notReadyWithinMs: 3000, timeoutMs: 3000 });
     await waitForStatus();
+
+    // In a new pod, the probe sends its credentials while the server is still starting.
+    const { server, agent } = getMember(ensemble, follower);
+    await Promise.all([server.stop('SIGKILL'), agent.stop()]);
+    const recovered = ensemble.watch.when(follower, STATUS_TIMEOUT_MS, hasStatus);
+    await agent.start();
+    assert.notEqual(
+      await ensemble.watch.when(follower, STATUS_TIMEOUT_MS, ({ report }) => report !== null),
+      null,
+    );
+    await server.start();
+    assert.notEqual(await recovered, null, 'the new probe reads the status of its server');
   });
 }
