@@ -40,6 +40,7 @@ const rabbitmq = requireFile(
 const mariadb = requireProgram('mariadbd', 'mariadb-server', ['--version']);
 const go = requireProgram('go', 'golang-go', ['version']);
 const micromamba = requireProgram('micromamba', 'micromamba of conda-forge', ['--version']);
+const unzip = requireProgram('unzip', 'unzip', ['-v']);
 const rsync = requireProgram('rsync', 'rsync', ['--version']);
 const galera = requireFile('Galera (package galera-4)', '/usr/lib/galera/libgalera_smm.so');
 const zookeeper = requireFile('ZooKeeper (package zookeeper)', '/usr/share/java/zookeeper.jar');
@@ -74,6 +75,19 @@ export const NEEDS = {
   hazelcast: [root, namespaces, iptables, setpriv, java, maven, curl, agent],
   nifi: [root, namespaces, iptables, setpriv, java, javac, maven, curl, agent],
   elasticsearch: [root, namespaces, iptables, setpriv, java, javac, maven, curl, agent],
+  newestNifi: [root, namespaces, iptables, setpriv, micromamba, maven, curl, agent],
+  securedSearch: [
+    root,
+    namespaces,
+    iptables,
+    setpriv,
+    micromamba,
+    maven,
+    openssl,
+    unzip,
+    curl,
+    agent,
+  ],
   valkey: [root, namespaces, iptables, setpriv, redis, micromamba, agent],
   nats: [root, namespaces, iptables, setpriv, go, curl, agent],
   conda: [root, namespaces, iptables, setpriv, micromamba, curl, agent],

@@ -1,0 +1,24 @@
+import { dirname, join } from 'node:path';
+import { fetchCondaProgram } from '../../harness/conda.ts';
+
+const VERSION = '25.0.2';
+
+export interface Jdk {
+  readonly java: string;
+  readonly javac: string;
+}
+
+let jdk: Promise<Jdk> | undefined;
+
+/**
+ * Returns a JDK for the servers that need Java 21 or later, because Debian 12 has only Java 17. The
+ * JDK is copied once, because a second copy would overwrite the files of running servers.
+ * `lib/modules` has no checksum, because micromamba writes the installation path into it.
+ */
+export function fetchJdk(): Promise<Jdk> {
+  jdk ??= fetchCondaProgram('openjdk', VERSION).then((java) => ({
+    java,
+    javac: join(dirname(java), 'javac'),
+  }));
+  return jdk;
+}
