@@ -1,6 +1,9 @@
 import java.nio.file.Path;
 import java.util.Map;
+import org.apache.logging.log4j.LogManager;
+import org.elasticsearch.common.logging.HeaderWarningAppender;
 import org.elasticsearch.common.logging.LogConfigurator;
+import org.elasticsearch.common.logging.Loggers;
 import org.elasticsearch.common.settings.Settings;
 import org.elasticsearch.env.Environment;
 import org.elasticsearch.node.InternalSettingsPreparer;
@@ -15,6 +18,10 @@ class SecuredNode {
   public static void main(String[] arguments) throws Exception {
     LogConfigurator.configureESLogging();
     LogConfigurator.configureWithoutConfig(Settings.builder().put("logger.level", "INFO").build());
+    // The log4j2.properties of the distribution adds this appender, which sends the Warning header.
+    var warnings = HeaderWarningAppender.createAppender("header_warning", null);
+    warnings.start();
+    Loggers.addAppender(LogManager.getLogger("org.elasticsearch.deprecation"), warnings);
     Settings settings = Settings.builder().put("path.home", Path.of(arguments[0])).build();
     Environment environment =
         InternalSettingsPreparer.prepareEnvironment(settings, Map.of(), null, () -> "unnamed");
