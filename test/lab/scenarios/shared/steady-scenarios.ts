@@ -11,6 +11,7 @@ import type { ScenarioContext } from './core-scenarios.ts';
 const STORM = 1000;
 const STORM_OPENS_MS = 30_000;
 const STORM_LASTS_MS = 10_000;
+const WARNINGS_END_MS = 30_000;
 
 /** A thousand client connections must not change a follower's verdict. */
 export async function testClientStorm({
@@ -19,6 +20,10 @@ export async function testClientStorm({
   agreement,
 }: ScenarioContext): Promise<void> {
   await waitUntilSettled(ensemble);
+  // A member can be ready while a warning about the previous test's fault is still active.
+  await ensemble.watch.until('no member has a warning', WARNINGS_END_MS, (states) =>
+    states.every(({ report }) => report?.findings.every(({ severity }) => severity === 'info')),
+  );
   const [follower] = groupByRole(ensemble).followers;
   const alarms = collectAlarms(ensemble);
   const opened: string[] = [];
@@ -32,10 +37,12 @@ export async function testClientStorm({
     const report = ensemble.watch.states[follower.pod.index]?.report;
     return report?.ports.find(({ role }) => role === 'client')?.links.inbound ?? 0;
   };
+  // The agent's count includes the poller's connection, so it can reach the total while the last
+  // client still waits for a retransmission.
   await ensemble.watch.until(
-    'the agent counts every client',
+    'the server has answered every client, and the agent counts them',
     STORM_OPENS_MS,
-    () => clients() >= STORM,
+    () => opened.length > 0 && clients() >= STORM,
   );
   await sleep(STORM_LASTS_MS);
   await storm.stop();
