@@ -110,7 +110,7 @@ export const elasticsearch: Profile = {
   logs: ELASTICSEARCH_LOG_RULES,
   ready:
     'the node is connected in both directions to a majority of the master-eligible nodes, and its HTTP port is open',
-  checkedAgainst: 'real servers, 8.19.21 from Maven Central',
+  checkedAgainst: 'real servers, 8.19.21 and 9.5.3 from Maven Central',
 };
 
 export const elasticsearchDetectionRules: DetectionRules = {

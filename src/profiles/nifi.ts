@@ -39,7 +39,9 @@ export const nifi: Profile = {
     rules: [
       { when: { 'health.text': 'Cluster Status: CONNECTED' }, state: 'serving' },
       {
-        when: { 'health.text': 'Cluster Status: (CONNECTING|DISCONNECT(ING|ED)|OFFLOAD(ING|ED))' },
+        when: {
+          'health.text': 'Cluster Status: (CONNECTING|DISCONNECT(ING|ED)|OFFLOAD(ING|ED)|REMOVED)',
+        },
         state: 'not-serving',
         reason: 'the node is not connected to its cluster',
       },

@@ -20,7 +20,7 @@ export const opensearch: Profile = {
   },
   ready:
     'the node is connected in both directions to a majority of the cluster-manager-eligible nodes, and its HTTP port is open',
-  checkedAgainst: 'real servers, 2.19.6 from Maven Central',
+  checkedAgainst: 'real servers, 2.19.6 and 3.4.0 from Maven Central',
 };
 
 export const opensearchDetectionRules: DetectionRules = {

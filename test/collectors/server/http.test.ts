@@ -15,6 +15,7 @@ import { queryStatus, serveHttp, serveResponses } from './fake-servers.ts';
 const CASES = [
   ['nifi', '/health/cluster', '200 Cluster Status: CONNECTED\n', 'serving'],
   ['nifi', '/health/cluster', '200 Cluster Status: CONNECTING\n', 'not-serving'],
+  ['nifi', '/health/cluster', '503 Cluster Status: REMOVED\n', 'not-serving'],
   ['nifi', '/health/cluster', '503 Cluster Status: NOT_CLUSTERED\n', 'unknown'],
   ['nats', '/healthz', '200 {"status":"ok"}', 'serving'],
   [

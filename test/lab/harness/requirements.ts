@@ -75,7 +75,6 @@ export const NEEDS = {
   hazelcast: [root, namespaces, iptables, setpriv, java, maven, curl, agent],
   nifi: [root, namespaces, iptables, setpriv, java, javac, maven, curl, agent],
   elasticsearch: [root, namespaces, iptables, setpriv, java, javac, maven, curl, agent],
-  newestNifi: [root, namespaces, iptables, setpriv, micromamba, maven, curl, agent],
   securedSearch: [
     root,
     namespaces,

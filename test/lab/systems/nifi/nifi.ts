@@ -1,4 +1,4 @@
-import { cp, mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -7,42 +7,30 @@ import { fetchPinnedJars } from '../../harness/jars.ts';
 import { type RunningProcess, start, UIDS } from '../../harness/processes.ts';
 import { type Place, runInPod, type System, type SystemEnsemble } from '../../harness/system.ts';
 import { getWorkspace } from '../../harness/workspace.ts';
-import { fetchJdk, type Jdk } from '../openjdk/openjdk.ts';
 
+const VERSION = '1.28.1';
 const HEAP = ['-Xms48m', '-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
 const PORTS = { web: 8080, protocol: 11443, zookeeper: 2181 } as const;
 const PROVIDERS = 'org.apache.nifi.controller.state.providers';
 
-/** Defines three nodes of NiFi 1, which has no management server. */
-export function fetchNifi(): Promise<System> {
-  return defineCluster('nifi', '1.28.1', { java: 'java', javac: 'javac' });
-}
-
-/** Defines three nodes of NiFi 2, in the newest release whose framework could be downloaded. */
-export async function fetchNewestNifi(): Promise<System> {
-  return await defineCluster('nifi/newest', '2.3.0', await fetchJdk());
-}
-
 /**
- * Defines three nodes of the real NiFi framework, with the default timeouts and embedded ZooKeeper.
- * The web application is not on Maven Central, so the folder's `Node.java` opens the web port instead.
+ * Three nodes of the real NiFi framework, with the default timeouts and embedded ZooKeeper. The web
+ * application is not on Maven Central, so `nifi/Node.java` opens the web port instead.
  */
-async function defineCluster(folder: string, version: string, jdk: Jdk): Promise<System> {
-  const jars = await fetchPinnedJars(folder, version);
-  const label = folder.replace('/', '-');
-  const compiled = join(getWorkspace().directory, `${label}-node`);
-  // The class path needs the folder's `META-INF/services`, which registers the lab's extensions.
-  await cp(fileURLToPath(new URL(`../${folder}`, import.meta.url)), compiled, { recursive: true });
-  await run(jdk.javac, ['-cp', jars.join(':'), join(compiled, 'Node.java')]);
+export async function fetchNifi(): Promise<System> {
+  const jars = await fetchPinnedJars('nifi', VERSION);
+  const compiled = join(getWorkspace().directory, 'nifi-node');
+  const source = fileURLToPath(new URL('./Node.java', import.meta.url));
+  await run('javac', ['-cp', jars.join(':'), '-d', compiled, source]);
   const classPath = [compiled, ...jars].join(':');
   return {
     profile: 'nifi',
-    label,
+    label: 'nifi',
     size: 3,
     observers: [],
     pollIntervalMs: 1000,
-    prepare: (place) => prepare(place, version),
-    start: (place) => startNiFi(place, jdk.java, classPath),
+    prepare,
+    start: (place) => startNiFi(place, classPath),
     form: async () => {},
     isServing: async (place) =>
       (await readWebStatus(place))[0] === `CONNECTED ${place.fabric.pods.length}`,
@@ -75,14 +63,14 @@ async function readWebStatus(place: Place): Promise<string[]> {
   return (await runInPod(place, ['curl', '--silent', url]))?.split('\n') ?? [];
 }
 
-function startNiFi({ directory, pod }: Place, java: string, classPath: string): RunningProcess {
+function startNiFi({ directory, pod }: Place, classPath: string): RunningProcess {
   return start({
     namespace: pod.namespace,
     uid: UIDS.application,
     workingDirectory: directory,
     logFile: join(directory, 'nifi.log'),
     command: [
-      java,
+      'java',
       ...HEAP,
       '-Dorg.slf4j.simpleLogger.showDateTime=true',
       '-cp',
@@ -93,7 +81,7 @@ function startNiFi({ directory, pod }: Place, java: string, classPath: string): 
   });
 }
 
-async function prepare({ directory, pod, fabric }: Place, version: string): Promise<void> {
+async function prepare({ directory, pod, fabric }: Place): Promise<void> {
   const zookeepers = fabric.pods.map(({ address }) => `${address}:${PORTS.zookeeper}`).join(',');
   await mkdir(join(directory, 'zookeeper'));
   await writeFile(join(directory, 'zookeeper', 'myid'), `${pod.index + 1}\n`);
@@ -126,20 +114,14 @@ async function prepare({ directory, pod, fabric }: Place, version: string): Prom
       'Manifest-Version: 1.0',
       'Nar-Group: org.apache.nifi',
       'Nar-Id: nifi-framework-nar',
-      `Nar-Version: ${version}`,
+      `Nar-Version: ${VERSION}`,
     ),
   );
   await writeFile(
     join(directory, 'nifi.properties'),
     joinLines(
-      ...(version.startsWith('1.')
-        ? ['flow.configuration.file=./flow.xml.gz', 'flow.configuration.json.file=./flow.json.gz']
-        : [
-            'flow.configuration.file=./flow.json.gz',
-            'cluster.leader.election.implementation=FixedLeader',
-            'provenance.repository.implementation=Node$Provenance',
-            'nar.persistence.provider.properties.directory=nars',
-          ]),
+      'flow.configuration.file=./flow.xml.gz',
+      'flow.configuration.json.file=./flow.json.gz',
       'nar.library.directory=.',
       'nar.working.directory=work',
       'database.directory=database',
