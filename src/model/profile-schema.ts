@@ -188,6 +188,16 @@ const advice = z
         .describe(
           "How to move a member's data aside so that it copies the data from the others, as a phrase that starts with a verb.",
         ),
+      acceptWorkAgain: sentence
+        .optional()
+        .describe(
+          'Sentences that say how to make a server accept work again after its status has reported a warning.',
+        ),
+      readinessCheck: sentence
+        .optional()
+        .describe(
+          'A sentence about the usual reason why a readiness check of a working server fails.',
+        ),
       withoutQuorum: sentence
         .default('Writes and consistent reads fail.')
         .describe('What the loss of the quorum means for clients, in a sentence.'),

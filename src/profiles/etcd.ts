@@ -34,6 +34,8 @@ export const etcd: Profile = {
     staleAddress:
       'If a peer URL contains an IP address, replace it with a DNS name: etcdctl member update ID --peer-urls=https://NAME:2380.',
     givesUp: 'after its election timeout (--election-timeout, 1 s by default)',
+    acceptWorkAgain:
+      'Save a snapshot, and run etcdctl compact with the current revision. Run etcdctl defrag on one member at a time, and then etcdctl alarm disarm. If the data still needs the space, raise --quota-backend-bytes.',
     withoutQuorum: 'etcd refuses writes and linearizable reads.',
   },
   ownWord: null,

@@ -38,6 +38,8 @@ export const zookeeper: Profile = {
     staleAddress: 'Java caches the old address for networkaddress.cache.ttl (30 s by default).',
     givesUp: 'after syncLimit ticks',
     discardData: 'move version-2 in its dataDir and dataLogDir to a backup folder, and keep myid',
+    readinessCheck:
+      'If the check sends ruok, add ruok to 4lw.commands.whitelist, which allows only srvr by default.',
     withoutQuorum: 'ZooKeeper serves no clients until a majority is back.',
   },
   ownWord: 'srvr',

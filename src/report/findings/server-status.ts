@@ -117,7 +117,7 @@ function formatStatus({ state, reason }: ServerStatus): string {
   return `server status: ${state}${reason === null ? '' : ` (${reason})`}`;
 }
 
-function detectRejectedWork({ observation }: Evaluation): FindingWithoutSeverity | null {
+function detectRejectedWork({ observation, settings }: Evaluation): FindingWithoutSeverity | null {
   const status = getFreshServerStatus(observation)?.status;
   if (status === undefined || status.warning === null) return null;
   return {
@@ -128,6 +128,7 @@ function detectRejectedWork({ observation }: Evaluation): FindingWithoutSeverity
     cause:
       'The server deliberately rejects requests to protect itself, typically after it reaches a storage or memory limit. This does not affect its vote or its readiness.',
     remedy:
+      settings.profile.advice.acceptWorkAgain ??
       "Resolve the reported condition, and then clear any alarm with the system's own tools. A restart usually does not help.",
   };
 }
