@@ -1,4 +1,3 @@
-import type { LogScanResult } from '../../logs/scanner.ts';
 import type { DataReading } from '../../model/data-readings.ts';
 import type { MemberReport, QueryResults } from '../../model/evidence.ts';
 import type { Observation } from '../../model/observation.ts';
@@ -12,6 +11,7 @@ import { leadsQuorum } from '../../quorum/ensemble/leaders.ts';
 import { STATE_BEFORE_FIRST_SCAN } from '../../quorum/state.ts';
 import { assessMemberHealth } from '../../report/assess.ts';
 import type {
+  CollectedPod,
   ContainerState,
   KubernetesResourceProblem,
   PodFailureDetails,
@@ -69,7 +69,7 @@ export interface ParsedMemberData extends PodStatusSummary {
    */
   readonly ensemble: Ensemble;
   /** The result of searching the server's log for known errors. Null if the log was not read. */
-  readonly log: LogScanResult | null;
+  readonly log: CollectedPod['log'];
 }
 
 /** The collected data of a member, together with the role and quorum state derived from it. */

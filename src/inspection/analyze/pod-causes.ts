@@ -9,11 +9,8 @@ import {
   isInQuorum,
   isMemberDown,
 } from './evaluate-member.ts';
-import {
-  explainLoggedError,
-  type MemberFailureExplanation,
-  mergeFailureExplanationsByCode,
-} from './explanations.ts';
+import { type MemberFailureExplanation, mergeFailureExplanationsByCode } from './explanations.ts';
+import { explainLog } from './log-causes.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 type PodEvent = PodFailureDetails['events'][number];
@@ -137,21 +134,6 @@ export function findPodFailureCauses({ members }: AnalysisContext): DiagnosedPro
     );
   });
   return mergeFailureExplanationsByCode(explanations);
-}
-
-function explainLog(
-  member: EvaluatedMember,
-  ensembleSize: number,
-): MemberFailureExplanation | null {
-  const { name, log } = member;
-  if (!log?.match) return null;
-  const explanation = explainLoggedError(name, log.match);
-  if (isInQuorum(member) === false) return explanation;
-  // It is unknown whether this member is in the quorum. Report the logged error only if the log or
-  // an unready pod suggests an ongoing failure. Skip a single-member ensemble, because its server
-  // has no cluster to join.
-  const seemsOut = log.state === 'out' || (member.ready === false && !explanation.follows);
-  return seemsOut && ensembleSize > 1 ? { ...explanation, certainty: 'suspected' } : null;
 }
 
 function explainEvents(member: EvaluatedMember): MemberFailureExplanation | null {

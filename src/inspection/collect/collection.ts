@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { LOGGED_MEMBERSHIP_STATES } from '../../logs/scanner.ts';
 import {
   addressSchema,
   countSchema,
@@ -9,9 +8,9 @@ import {
   printableTextSchema,
   srvrResponseSchema,
 } from '../../model/evidence-schema.ts';
-import { logSignatureSchema } from '../../model/log-schema.ts';
 import { serverStatusSchema } from '../../model/server-status-schema.ts';
 import { type Immutable, SEVERITIES } from '../../model/vocabulary.ts';
+import { logResultSchema } from './log-result.ts';
 
 /**
  * The format version of the folders that `diagnose --save` writes. The version increases only if
@@ -123,16 +122,6 @@ const polledStatus = z.strictObject({
   isCommitting: z.boolean(),
 });
 
-/**
- * The result of searching a server's log for known errors. `lines` holds the matching log lines.
- * `signature` holds a copy of the error's definition, because a later release may change that
- * definition.
- */
-const logResult = z.strictObject({
-  state: z.enum(LOGGED_MEMBERSHIP_STATES),
-  match: z.strictObject({ signature: logSignatureSchema, lines: printableLinesSchema }).nullable(),
-});
-
 const pod = z.strictObject({
   facts,
   /**
@@ -140,7 +129,7 @@ const pod = z.strictObject({
    * did not collect them.
    */
   details: podDetails.nullable().default(null),
-  log: logResult.nullable().default(null),
+  log: logResultSchema.nullable().default(null),
   /** The line in which the running server logged that its data differs from the leader's. */
   divergenceLine: printableTextSchema.optional(),
   server: polledStatus.nullable().default(null),

@@ -1,0 +1,14 @@
+import * as z from 'zod';
+import { LOGGED_MEMBERSHIP_STATES } from '../../logs/scanner.ts';
+import { printableLinesSchema } from '../../model/evidence-schema.ts';
+import { logSignatureSchema } from '../../model/log-schema.ts';
+
+/**
+ * The result of searching a server's log for known errors. `lines` holds the matching log lines.
+ * `signature` holds a copy of the error's definition, because a later release may change that
+ * definition.
+ */
+export const logResultSchema = z.strictObject({
+  state: z.enum(LOGGED_MEMBERSHIP_STATES),
+  match: z.strictObject({ signature: logSignatureSchema, lines: printableLinesSchema }).nullable(),
+});

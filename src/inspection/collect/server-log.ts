@@ -1,0 +1,44 @@
+import { readLogLines } from '../../logs/lines.ts';
+import { createLogScanner, type LogScanResult } from '../../logs/scanner.ts';
+import type { Profile } from '../../model/profile.ts';
+import { PatternTimeoutError } from '../../util/profile-pattern.ts';
+import type { PodFailureDetails } from './collection.ts';
+import { LOG_LIMITS, LOG_TAIL_FLAG } from './divergence-log.ts';
+import type { EvidenceReader } from './pod-events.ts';
+
+/**
+ * Searches the end of the server container's log for known errors. If the container exited
+ * recently, the output of `kubectl logs --previous` is searched first.
+ */
+export async function scanServerLog(
+  { kubectl, gaps }: EvidenceReader,
+  pod: string,
+  { containers }: PodFailureDetails,
+  { logs: rules }: Profile,
+): Promise<LogScanResult | null> {
+  if (rules === undefined) return null;
+  const server = containers.find(({ role }) => role === 'server');
+  if (server === undefined || (!server.isRunning && server.lastExit === null)) return null;
+  const args = ['logs', pod, '-c', server.name, LOG_TAIL_FLAG];
+  const [previous, current] = await Promise.all([
+    server.lastExit === null ? null : kubectl.run([...args, '--previous'], LOG_LIMITS),
+    kubectl.run(args, LOG_LIMITS),
+  ]);
+  if (current.kind === 'failed') {
+    gaps.add(`${pod}: the log cannot be read: ${current.reason}`);
+    // The previous log is not used alone, because the current log may show that the running server
+    // has since rejoined the cluster.
+    if (server.isRunning) return null;
+  }
+  const scanner = createLogScanner(rules);
+  try {
+    for (const result of [previous, current]) {
+      if (result?.kind === 'ok') await readLogLines([result.out], scanner.push);
+    }
+  } catch (error) {
+    if (!(error instanceof PatternTimeoutError)) throw error;
+    gaps.add(`${pod}: the log cannot be searched: ${error.message}`);
+    return null;
+  }
+  return scanner.getResult();
+}
