@@ -53,16 +53,8 @@ export async function inspectEnsemble(
   const { diagnosis } = inspection;
   if (!request.explain || diagnosis.health === 'healthy') return inspection;
   dependencies.onProgress('reading logs and events');
-  const suspects = diagnosis.members
-    .filter(({ report }) => report?.inQuorum !== true || report.verdict === 'broken')
-    .map(({ name }) => name);
   const profile = resolveProfile(collection.profile, overrides);
-  const explained = await addLogsAndEvents(
-    dependencies.kubectl,
-    inspection,
-    profile,
-    new Set(suspects),
-  );
+  const explained = await addLogsAndEvents(dependencies.kubectl, inspection, profile);
   return { located, collection: explained, ...analyzeCollectedData(explained, overrides) };
 }
 

@@ -22,6 +22,7 @@ const metadata = z.looseObject({
   resourceVersion: text,
   creationTimestamp: text,
   deletionTimestamp: text,
+  finalizers: list(z.string()),
   labels,
   annotations: anyValues,
   ownerReferences: list(
@@ -36,7 +37,9 @@ const container = z.looseObject({
   name: z.string().catch(''),
   image: z.string().catch(''),
   restartPolicy: text,
-  resources: maybe(z.looseObject({ limits: maybe(z.looseObject({ memory: numberOrText })) })),
+  resources: maybe(
+    z.looseObject({ limits: maybe(z.looseObject({ memory: numberOrText, cpu: numberOrText })) }),
+  ),
   command: list(z.coerce.string()),
   args: list(z.coerce.string()),
   env: list(
@@ -66,6 +69,7 @@ const podSpec = z.looseObject({
   volumes: list(
     z.looseObject({
       configMap: configMapRef,
+      persistentVolumeClaim: maybe(z.looseObject({ claimName: text })),
       projected: maybe(
         z.looseObject({ sources: list(z.looseObject({ configMap: configMapRef })) }),
       ),
@@ -93,7 +97,7 @@ const containerStatus = z.looseObject({
 
 const event = z.looseObject({
   kind: z.literal('Event'),
-  involvedObject: z.looseObject({ name: text, uid: text }),
+  involvedObject: z.looseObject({ kind: text, name: text, uid: text }),
   reason: z.string(),
   message: z.string(),
   lastTimestamp: text,
@@ -135,7 +139,12 @@ const statefulSet = z.looseObject({
     replicas: z.int().min(0).nullish(),
     podManagementPolicy: text,
     minReadySeconds: number,
-    template: maybe(z.looseObject({ metadata: maybe(z.looseObject({ annotations: anyValues })) })),
+    template: maybe(
+      z.looseObject({
+        metadata: maybe(z.looseObject({ annotations: anyValues })),
+        spec: maybe(podSpec),
+      }),
+    ),
     updateStrategy: maybe(
       z.object({
         type: text,
@@ -163,7 +172,12 @@ const statefulSetManifest = statefulSet.extend({
 const service = z.looseObject({
   kind: z.literal('Service'),
   metadata,
-  spec: z.looseObject({ clusterIP: text, publishNotReadyAddresses: flag, selector: labels }),
+  spec: z.looseObject({
+    clusterIP: text,
+    publishNotReadyAddresses: flag,
+    selector: labels,
+    ports: list(z.looseObject({ port: numberOrText, targetPort: numberOrText })),
+  }),
 });
 
 const disruptionBudget = z.looseObject({
@@ -243,6 +257,7 @@ export const parsePeerAuthentications = createSelector(peerAuthentication);
 export const parseNamespaces = createSelector(
   z.looseObject({ kind: z.literal('Namespace'), metadata }),
 );
+export const parseNodes = createSelector(z.looseObject({ kind: z.literal('Node'), metadata }));
 export const parseEnvoyFilters = createSelector(
   z.looseObject({ kind: z.literal('EnvoyFilter'), metadata }),
 );

@@ -3,7 +3,7 @@ import type { DeclaredPort } from '../profiles/from-settings.ts';
 import type { ContainerObject, PodObject } from './objects.ts';
 
 /** Returns the regular containers and the native sidecars of a pod. */
-export function listLongRunningContainers({ spec }: PodObject): ContainerObject[] {
+export function listLongRunningContainers({ spec }: Pick<PodObject, 'spec'>): ContainerObject[] {
   const sidecars = (spec.initContainers ?? []).filter(
     ({ restartPolicy }) => restartPolicy === 'Always',
   );

@@ -34,6 +34,8 @@ export interface RecordedPod {
   readonly containers?: readonly string[];
   /** If set, kubectl exec fails with this error. */
   readonly exec?: string;
+  /** The contents of the container's cpu.stat. */
+  readonly cpuStat?: string;
   readonly log?: string;
   readonly previousLog?: string;
   /** Returns the output of `pilot-agent request` for an admin path. */
@@ -314,6 +316,8 @@ function exec(
   const isProbe = container.startsWith('quorum-probe');
   const has = program === 'cat' ? (one.containers?.includes(container) ?? !isProbe) : isProbe;
   if (!has) return parseKubectlError(formatMissingProgramError(program), 126, EMPTY_OUTPUT);
+  if (args.some((arg) => arg.endsWith('/cpu.stat')))
+    return { kind: 'ok', out: Buffer.from(one.cpuStat ?? '') };
   const files = args.filter((arg) => arg.startsWith('/proc/'));
   const read = reads.get(name) ?? 0;
   reads.set(name, read + 1);

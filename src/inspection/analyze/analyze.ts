@@ -73,7 +73,8 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
   );
   const { ensemble = null, facts = null } = mergeReports(members, evidence) ?? {};
   const hasQuorum = ensemble?.verdict === 'healthy' || ensemble?.verdict === 'degraded';
-  const context = { members, paths, surroundings, profile, hasQuorum };
+  const voterList = facts?.voterList ?? null;
+  const context = { members, paths, surroundings, profile, hasQuorum, voterList };
   // Determine the health without logs and Kubernetes events, because these sources can explain a
   // failure but cannot prove one.
   const health = determineHealth(evidence, members, ensemble, findRankedFailureCauses(context, []));

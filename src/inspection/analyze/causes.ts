@@ -10,10 +10,12 @@ import {
 } from './member-causes.ts';
 import {
   findDifferingVoterLists,
+  findMembersWithWrongList,
   findScaledDownVoters,
   findSplitBrain,
 } from './membership-causes.ts';
 import { findNetworkFailureCauses } from './network-causes.ts';
+import { findPlacementRisks } from './placement-causes.ts';
 import { findUnreadyPods } from './pod-causes.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
@@ -43,8 +45,10 @@ export function findRankedFailureCauses(
   const podRoots = podCauses.filter(({ follows }) => !follows);
   const splitBrain = findSplitBrain(context);
   const scaledDown = findScaledDownVoters(context);
-  const differing = splitBrain.length > 0 ? [] : findDifferingVoterLists(context);
-  const explained = collectMembers([...podRoots, ...scaledDown]);
+  const wrongList = splitBrain.length > 0 ? [] : findMembersWithWrongList(context);
+  const differing =
+    splitBrain.length + wrongList.length > 0 ? [] : findDifferingVoterLists(context);
+  const explained = collectMembers([...podRoots, ...scaledDown, ...wrongList]);
   const isUnexplained = ({ members }: DiagnosedProblem) =>
     members.some((name) => !explained.has(name));
   const outages = [
@@ -57,24 +61,33 @@ export function findRankedFailureCauses(
   );
   const observed = [...outages, ...failures].filter((cause) => !down.includes(cause));
   // A misconfigured Kubernetes object, such as a Service, is considered a possible root cause only
-  // if the ensemble has no known quorum.
+  // if the ensemble has no known quorum, or if it explains the DNS errors in a member's log.
   const suspects = !context.hasQuorum ? resources.filter(isWarningOrCritical) : [];
-  const naming = suspects.filter(({ code }) => DNS_MISCONFIGURATION_CODES.has(code));
+  const dnsErrors = podCauses.filter(isDnsError);
+  const naming =
+    dnsErrors.length > 0
+      ? resources
+          .filter(
+            ({ code }) => DNS_MISCONFIGURATION_CODES.has(code) || code === 'service-without-member',
+          )
+          .map((cause) => addEvidenceOfDnsErrors(cause, dnsErrors))
+      : suspects.filter(({ code }) => DNS_MISCONFIGURATION_CODES.has(code));
   const roots = [
     ...splitBrain,
     ...findDivergedData(context),
     ...podRoots.filter((cause) => !isDnsError(cause)),
     ...scaledDown,
+    ...wrongList,
     ...naming,
     ...findMembersMissingFromDns(context, resources, podCauses, [
       ...podRoots,
       ...naming,
       ...observed,
     ]),
-    ...podRoots.filter(isDnsError),
+    ...(naming.length > 0 ? [] : podRoots.filter(isDnsError)),
     ...[...outages, ...differing, ...failures].filter(isUnexplained),
     ...findUnreadyPods(context),
-    ...suspects.filter((cause) => !naming.includes(cause)),
+    ...suspects.filter((cause) => !naming.some(({ code }) => code === cause.code)),
   ];
   const symptoms = [
     ...podCauses,
@@ -95,6 +108,7 @@ export function findRankedFailureCauses(
     ...ranked,
     ...findFailuresReportedBySidecars(context.members, collectMembers(ranked)),
     ...rest.filter(isWarningOrCritical),
+    ...findPlacementRisks(context),
     ...rest.filter((cause) => !isWarningOrCritical(cause)),
   ];
 }
@@ -134,6 +148,18 @@ function findMembersMissingFromDns(
       evidence: [...note.evidence, ...dnsErrors.flatMap(({ evidence }) => evidence)],
     },
   ];
+}
+
+function addEvidenceOfDnsErrors(
+  cause: DiagnosedProblem,
+  dnsErrors: readonly DiagnosedProblem[],
+): DiagnosedProblem {
+  return {
+    ...cause,
+    severity: 'critical',
+    members: [...collectMembers(dnsErrors)],
+    evidence: [...cause.evidence, ...dnsErrors.flatMap(({ evidence }) => evidence)],
+  };
 }
 
 function isDnsError({ code }: DiagnosedProblem): boolean {

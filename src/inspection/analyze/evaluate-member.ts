@@ -8,6 +8,7 @@ import type { ServerStatus } from '../../model/server-status.ts';
 import type { Ensemble, EvaluationSettings } from '../../model/settings.ts';
 import { formatFourTuple, type Socket } from '../../model/socket.ts';
 import { leadsQuorum } from '../../quorum/ensemble/leaders.ts';
+import type { VoterList } from '../../quorum/ensemble/voter-list.ts';
 import { STATE_BEFORE_FIRST_SCAN } from '../../quorum/state.ts';
 import { assessMemberHealth } from '../../report/assess.ts';
 import type {
@@ -194,6 +195,8 @@ export interface AnalysisContext {
   readonly profile: Profile;
   /** True if a majority of the voters is known to be working. */
   readonly hasQuorum: boolean;
+  /** The list that defines the quorum. Null if it is unknown. */
+  readonly voterList: VoterList | null;
 }
 
 /**

@@ -106,10 +106,12 @@ export function groupMemberProblemsByCode(
     if (first === undefined) return [];
     const names = [...new Set(group.map(({ name }) => name))];
     const { severity, summary, cause, remedy } = first.finding;
+    // One sidecar cannot know that every other member rejects work too.
+    const isOutage = code === 'server-rejects-work' && names.length === members.length;
     const others = names.length === 1 ? '' : ` The same applies to ${joinWithAnd(names.slice(1))}.`;
     return createDiagnosedProblem({
       code,
-      severity,
+      severity: isOutage ? 'critical' : severity,
       certainty: group.every(({ finding }) => finding.certainty === 'confirmed')
         ? 'confirmed'
         : 'suspected',

@@ -114,17 +114,16 @@ function findUnsafeVoterLists(context: AnalysisContext): DiagnosedProblem[] {
  * removes their pods.
  */
 export function findScaledDownVoters({ members }: AnalysisContext): DiagnosedProblem[] {
-  const lists = members.flatMap(({ list, isSurplus }) =>
-    list === null || isSurplus ? [] : [list],
-  );
-  const removed = listNames(
-    members.filter(
-      ({ name, isSurplus }) => isSurplus && lists.some(({ voters }) => voters.includes(name)),
-    ),
-  );
+  const remaining = members.filter(({ isSurplus }) => !isSurplus);
+  const lists = remaining.flatMap(({ list }) => list ?? []);
+  // The list of a single follower may be wrong, so it does not prove a scale-down.
+  const isVoter = (name: string): boolean =>
+    remaining.some((member) => isLeader(member) && member.list?.voters.includes(name)) ||
+    lists.filter(({ voters }) => voters.includes(name)).length * 2 > lists.length;
+  const removed = listNames(members.filter(({ name, isSurplus }) => isSurplus && isVoter(name)));
   const [first] = removed;
   if (first === undefined) return [];
-  const replicas = members.filter(({ isSurplus }) => !isSurplus).length;
+  const replicas = remaining.length;
   return [
     createDiagnosedProblem({
       code: 'scaled-below-voters',
@@ -138,6 +137,36 @@ export function findScaledDownVoters({ members }: AnalysisContext): DiagnosedPro
         "kubectl scale does not change the servers' voter list. Pods whose readiness comes from quorum-probe may also stay ready without a quorum, because the sidecar expects the missing pods to return.",
       remedy: `Run kubectl scale statefulset/${quoteShellArgument(first.replace(/-\d+$/, ''))} --replicas=${replicas + removed.length} before any rollout. Then remove one voter at a time (${RESIZE_GUIDE}).`,
       evidence: [...new Set(lists.map((list) => `voters: ${formatVoters(list)}`))],
+    }),
+  ];
+}
+
+/**
+ * Reports members that are out of the quorum and have another voter list than the working majority,
+ * if the majority's list matches the StatefulSet's pods. In a resize, it is the other way around.
+ */
+export function findMembersWithWrongList(context: AnalysisContext): DiagnosedProblem[] {
+  const members = listMembersWithOwnList(context);
+  const pods = listNames(context.members.filter(({ isSurplus }) => !isSurplus));
+  const isRight = ({ list }: MemberWithList): boolean =>
+    list.externalVoters === 0 &&
+    list.voters.length + list.observers.length === pods.length &&
+    pods.every((name) => includesMember(list, name));
+  const wrong = members.filter((member) => !isRight(member));
+  if (!context.hasQuorum || wrong.length === 0 || wrong.some((one) => isInQuorum(one) !== false))
+    return [];
+  const names = joinWithAnd(listNames(wrong));
+  const unknownVoters = listNames(context.members.filter(({ isSurplus }) => isSurplus));
+  return [
+    createDiagnosedProblem({
+      code: 'voter-lists-differ',
+      certainty: wrong.every(({ list }) => list.source === 'server') ? 'confirmed' : 'suspected',
+      members: [...listNames(wrong), ...unknownVoters],
+      headline: `the voter list of ${names} differs from the majority's`,
+      summary: `The working members agree on the voters, but the list of ${names} differs.`,
+      cause: 'A member cannot join a leader whose followers are no majority by its own list.',
+      remedy: `Correct ${context.profile.advice.memberList} for ${names}, and restart only ${names}. Do not scale the StatefulSet or roll this list out to the other members.`,
+      evidence: describeVoterLists(members),
     }),
   ];
 }

@@ -1,6 +1,6 @@
 import { quoteShellArgument } from '../../model/shell.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
-import type { ContainerState, PodFailureDetails } from '../collect/collection.ts';
+import type { ContainerState } from '../collect/collection.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,
@@ -9,110 +9,10 @@ import {
   isInQuorum,
   isMemberDown,
 } from './evaluate-member.ts';
+import { explainEvents, findReadinessFailure } from './event-causes.ts';
 import { type MemberFailureExplanation, mergeFailureExplanationsByCode } from './explanations.ts';
 import { explainLog } from './log-causes.ts';
 import type { DiagnosedProblem } from './schema.ts';
-
-type PodEvent = PodFailureDetails['events'][number];
-
-interface EventRule extends Pick<MemberFailureExplanation, 'code' | 'title' | 'cause' | 'remedy'> {
-  /** The pattern is tested against a Kubernetes event in the form `REASON: MESSAGE`. */
-  readonly pattern: RegExp;
-  /**
-   * Returns true if the pod is still in the state that the event describes. This check is needed
-   * because Kubernetes keeps an event after the problem is resolved.
-   */
-  readonly appliesTo: (member: EvaluatedMember) => boolean;
-}
-
-function isBeingCreated({ phase, addresses }: EvaluatedMember): boolean {
-  return phase === 'Pending' && addresses.length === 0;
-}
-
-const EVENT_RULES: readonly EventRule[] = [
-  {
-    code: 'pod-creation-failed',
-    pattern: /^FailedCreate:/,
-    appliesTo: ({ phase }) => phase === 'Absent',
-    title: 'the pod cannot be created',
-    cause: 'A quota, a Pod Security level or an admission webhook rejects the pod.',
-    remedy:
-      'Change the pod template, or the quota or policy that the FailedCreate event names. The StatefulSet controller retries automatically.',
-  },
-  {
-    code: 'pod-unschedulable',
-    pattern: /^FailedScheduling:/,
-    appliesTo: ({ node }) => node === null,
-    title: 'the pod cannot be scheduled',
-    cause: "No node satisfies the pod's resource requests, placement rules and volumes.",
-    remedy:
-      'Fix the constraint that the scheduler names: add or uncordon a node, lower the requests, correct the affinity or tolerations, or provision the volume (kubectl describe pvc).',
-  },
-  {
-    code: 'pod-evicted',
-    pattern: /^Evicted:/,
-    appliesTo: isMemberDown,
-    title: 'the kubelet evicted the pod',
-    cause: 'The node ran short of a resource, or the pod exceeded its ephemeral storage limit.',
-    remedy:
-      "Free the resource that the eviction message names on the node, or raise the pod's request and limit for that resource.",
-  },
-  {
-    code: 'volume-mount-failed',
-    pattern: /^Failed(?:Mount|AttachVolume):/,
-    appliesTo: isBeingCreated,
-    title: 'a volume cannot be mounted',
-    cause: 'A ConfigMap or Secret is missing, or the storage driver cannot attach the volume.',
-    remedy:
-      'Create the missing ConfigMap or Secret. For a persistent volume, check with kubectl get volumeattachments whether it is still attached to another node.',
-  },
-  {
-    code: 'pod-sandbox-failed',
-    pattern: /^FailedCreatePodSandBox:/,
-    appliesTo: isBeingCreated,
-    title: 'the pod sandbox cannot be created',
-    cause: 'The container runtime or the network plugin of the node is failing.',
-    remedy: "Check the node's CNI pods and its free IP addresses.",
-  },
-  {
-    code: 'node-not-ready',
-    pattern: /^Node(?:NotReady|Lost):/,
-    // If a node is unreachable, the control plane marks its pods as unready. The containers still
-    // appear ready, because only the kubelet updates container states.
-    appliesTo: (member) =>
-      member.ready === false && member.details.containers.every(({ isReady }) => isReady),
-    title: "the pod's node is not ready",
-    cause: 'The node is down, or its kubelet cannot reach the API server.',
-    remedy:
-      'Restore the node. Force-delete the pod only after the node is powered off, because otherwise two servers can run with one identity.',
-  },
-  {
-    code: 'liveness-probe-failed',
-    pattern: /^Killing: .*failed (?:liveness|startup) probe/,
-    appliesTo: (member) =>
-      KUBELET_KILL_EXIT_CODES.includes(findServerContainerState(member)?.lastExit?.code ?? -1),
-    title: 'the kubelet restarts the server because a liveness or startup probe fails',
-    cause:
-      'The liveness or startup probe is misconfigured, depends on the quorum, or gives the server too little time to load its data.',
-    remedy:
-      'Use a liveness probe that works without a quorum, and a startupProbe that allows for the slowest start.',
-  },
-];
-
-/**
- * The exit codes of a container that the kubelet has stopped: 0 for a clean shutdown, 137 for
- * SIGKILL, and 143 for SIGTERM.
- */
-const KUBELET_KILL_EXIT_CODES = [0, 137, 143];
-
-function formatEvent({ reason, message }: PodEvent): string {
-  return `${reason}: ${message}`;
-}
-
-/** Returns true if an event can explain a failing pod. Other events are not collected. */
-export function isPodFailureEvent(event: PodEvent): boolean {
-  return EVENT_RULES.some(({ pattern }) => pattern.test(formatEvent(event)));
-}
 
 /**
  * Searches the container states, server logs and Kubernetes events for the reasons why members are
@@ -128,22 +28,67 @@ export function findPodFailureCauses({ members }: AnalysisContext): DiagnosedPro
       member.log?.state === 'joined' || (member.ready === true && isInQuorum(member) === null);
     const fromContainers = !isMemberDown(member) && hasRecovered ? null : explainContainers(member);
     const fromEvents = member.ready === true ? null : explainEvents(member);
+    // A pod on a lost node also stays Terminating, and the node is then the cause.
+    if (member.details.isTerminating)
+      return fromEvents?.code === 'node-not-ready' ? fromEvents : explainTermination(member);
     const fromLog = explainLog(member, members.length);
-    return (
-      fromContainers ?? (fromLog?.follows ? (fromEvents ?? fromLog) : (fromLog ?? fromEvents)) ?? []
-    );
+    const fromKubernetes = explainCpuThrottling(member) ?? fromEvents;
+    const isLogConclusive = fromLog?.follows === false && fromLog.code !== 'unrecognized-error';
+    return fromContainers ?? (isLogConclusive ? fromLog : (fromKubernetes ?? fromLog)) ?? [];
   });
   return mergeFailureExplanationsByCode(explanations);
 }
 
-function explainEvents(member: EvaluatedMember): MemberFailureExplanation | null {
-  const events = member.details.events.map(formatEvent);
-  for (const { pattern, appliesTo, ...texts } of EVENT_RULES) {
-    const summary = events.find((event) => pattern.test(event));
-    if (summary !== undefined && appliesTo(member))
-      return { ...texts, member: member.name, summary, evidence: [] };
+function explainTermination(member: EvaluatedMember): MemberFailureExplanation {
+  const { name, details } = member;
+  const common = { member: name, code: 'pod-terminating', evidence: [] };
+  const pod = quoteShellArgument(name);
+  const finalizers = joinWithAnd(details.finalizers ?? []);
+  const hasExited = details.containers.every(({ isRunning }) => !isRunning);
+  if (hasExited && finalizers !== '') {
+    return {
+      ...common,
+      title: `the pod stays Terminating because of the finalizer ${finalizers}`,
+      summary: `The containers of ${name} have exited, but the pod still has the finalizer ${finalizers}.`,
+      cause: 'The StatefulSet cannot replace the pod until the finalizer has been removed.',
+      remedy: `Repair the controller that owns the finalizer. If that controller no longer exists, remove the finalizer with kubectl edit pod ${pod}.`,
+    };
   }
-  return null;
+  return {
+    ...common,
+    certainty: 'suspected',
+    title: 'the pod is Terminating',
+    summary: `${name} was deleted, and the StatefulSet cannot replace it until it is gone.`,
+    cause: hasExited
+      ? 'The containers have exited. A finalizer, or a volume that cannot be unmounted, may keep the pod.'
+      : 'The server is shutting down, a preStop hook delays it, or it is blocked by a stalled disk.',
+    remedy: `If this outlasts the grace period, check the finalizers in kubectl get pod ${pod} -o yaml, and the node's kubelet and disks. Force-delete the pod only after its process is gone, because otherwise two servers can run with one identity.`,
+  };
+}
+
+/**
+ * A server counts as starved if it has reached its CPU limit in this share of the periods in which it
+ * ran. A normal start can do that too, but not for 200 periods, which are 20 s by default.
+ */
+const STARVATION = { minShare: 0.8, minThrottledPeriods: 200 };
+
+function explainCpuThrottling({
+  name,
+  details: { cpu },
+}: EvaluatedMember): MemberFailureExplanation | null {
+  if (cpu === undefined || cpu.throttledPeriods < STARVATION.minThrottledPeriods) return null;
+  const share = cpu.throttledPeriods / cpu.periods;
+  if (share < STARVATION.minShare) return null;
+  return {
+    member: name,
+    code: 'cpu-throttled',
+    certainty: 'suspected',
+    title: `the CPU limit of ${cpu.limit} starves the server`,
+    summary: `The server in ${name} has reached its CPU limit of ${cpu.limit} in ${Math.round(share * 100)} % of the periods in which it ran.`,
+    cause: 'A throttled server starts slowly and misses the timeouts of its peers.',
+    remedy: `Raise or remove resources.limits.cpu. ${REPLACE_POD_ADVICE}`,
+    evidence: [`cpu.stat: nr_periods ${cpu.periods}, nr_throttled ${cpu.throttledPeriods}`],
+  };
 }
 
 /**
@@ -252,7 +197,7 @@ function describeCrash(member: string, container: ContainerState): MemberFailure
 const UNREADY_GRACE_MS = 90_000;
 
 /** Reports pods that Services do not route to although their server is running. */
-export function findUnreadyPods({ members }: AnalysisContext): DiagnosedProblem[] {
+export function findUnreadyPods({ members, profile }: AnalysisContext): DiagnosedProblem[] {
   const unready = members.filter(
     (member) => member.ready === false && !isMemberDown(member) && !member.details.isTerminating,
   );
@@ -288,8 +233,14 @@ export function findUnreadyPods({ members }: AnalysisContext): DiagnosedProblem[
       headline: `${joinWithAnd(names)}: the readiness check fails${impact}`,
       summary: `The server in ${joinWithAnd(names)} is in the quorum, but its pod is not Ready.`,
       cause: 'A readiness probe or a readiness gate fails for a reason other than the quorum.',
-      remedy: `Correct the check that kubectl describe pod ${quoteShellArgument(names[0] ?? 'POD')} shows as failing.`,
-      evidence: [],
+      remedy: [
+        `Correct the check that kubectl describe pod ${quoteShellArgument(names[0] ?? 'POD')} shows as failing.`,
+        ...(profile.advice.readinessCheck === undefined ? [] : [profile.advice.readinessCheck]),
+      ].join(' '),
+      evidence: unready.flatMap((member) => {
+        const failure = names.includes(member.name) ? findReadinessFailure(member) : null;
+        return failure === null ? [] : `${member.name}: ${failure}`;
+      }),
     }),
   ];
 }

@@ -1,6 +1,7 @@
 import { type EnsembleStatusDocument, formatEnsembleHealthLine } from '../../model/ensemble.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
+import { describeMissingProgram } from '../collect/read-pod.ts';
 import { isWarningOrCritical } from './causes.ts';
 import { type EvaluatedMember, isMemberDown } from './evaluate-member.ts';
 import type { DiagnosedProblem, Health } from './schema.ts';
@@ -94,6 +95,13 @@ function describeQuorum(
   return inQuorum === size ? `all ${size} voters are still counted in the quorum` : summary;
 }
 
+/** Suggests the option that helps if no container has `cat`. Saved folders record that only as text. */
+function suggestDebugImage(members: readonly EvaluatedMember[]): string[] {
+  return members.some(({ unread }) => unread?.includes(describeMissingProgram('cat')))
+    ? ['set --debug-image busybox to read the sockets in an ephemeral container']
+    : [];
+}
+
 function describeMissingData({ size, members }: SummaryInput): string[] {
   const unread = members.filter((member) => member.unread !== null);
   const isForbidden = unread.every(({ failure }) => failure === 'forbidden');
@@ -102,6 +110,7 @@ function describeMissingData({ size, members }: SummaryInput): string[] {
     ...(unread.length === 0
       ? []
       : [`${joinWithAnd(unread.map(({ name }) => name))} could not be read ${reason}`]),
+    ...suggestDebugImage(unread),
     ...(size.kind === 'unknown' ? ['the number of members is unknown; set --ensemble-size'] : []),
   ];
 }
@@ -125,5 +134,6 @@ function summarizeWithoutSockets(
       : []),
     ...headlines,
     `no socket table could be read: ${reason}`,
+    ...suggestDebugImage(members),
   ].join('; ');
 }

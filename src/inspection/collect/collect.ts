@@ -22,6 +22,7 @@ import {
   isPodRunning,
 } from './read-pod.ts';
 import { findKubernetesMisconfigurations } from './resource-checks.ts';
+import { fetchZonesByNode } from './zones.ts';
 
 export interface DataCollectionOptions {
   readonly target: DiagnoseTarget;
@@ -116,11 +117,12 @@ export async function collectEnsembleData(
     if (list !== undefined) return list.voters.length + list.externalVoters;
     return located.size.kind === 'known' ? located.size.members - overrides.observers.length : null;
   };
-  const [pods, resources] = await Promise.all([
+  const [pods, resources, zones] = await Promise.all([
     collecting,
     explain
       ? findKubernetesMisconfigurations(kubectl, located, profile, countVoters())
       : { surroundings: [], gaps: [] },
+    explain ? fetchZonesByNode(kubectl, located.pods) : null,
   ]);
   return {
     at,
@@ -131,7 +133,10 @@ export async function collectEnsembleData(
       overrides.members === null
         ? located.size
         : { kind: 'known', members: overrides.members.length, by: SIZE_OVERRIDES.members },
-    pods: pods.map(({ collected }) => collected),
+    pods: pods.map(({ collected }) => {
+      const zone = zones?.get(collected.facts.node ?? '');
+      return zone === undefined ? collected : { ...collected, facts: { ...collected.facts, zone } };
+    }),
     surroundings: resources.surroundings,
     gaps: [...located.gaps, ...pods.flatMap(({ gaps }) => gaps), ...resources.gaps],
     damage: [],

@@ -74,6 +74,8 @@ const facts = z.strictObject({
   name: podName,
   addresses: z.array(addressSchema).max(8),
   node: printableTextSchema.nullable(),
+  /** The zone of the pod's node. It is missing if it is unknown. */
+  zone: printableTextSchema.optional(),
   hostNetwork: z.boolean(),
   /** The pod phase, or `Absent` if the pod does not exist. */
   phase: printableTextSchema,
@@ -103,6 +105,16 @@ export type ContainerState = Immutable<z.infer<typeof containerState>>;
 const podDetails = z.strictObject({
   containers: z.array(containerState),
   isTerminating: z.boolean(),
+  /** The finalizers of a terminating pod. */
+  finalizers: printableLinesSchema.optional(),
+  /** How many CFS periods the server's container has run in, and in how many it reached its CPU limit. */
+  cpu: z
+    .strictObject({
+      limit: printableTextSchema,
+      periods: countSchema,
+      throttledPeriods: countSchema,
+    })
+    .optional(),
   /** How long the pod has been unready. Zero if it is ready. */
   unreadyMs: z.number(),
   /** The relevant events and pod conditions, newest first. */

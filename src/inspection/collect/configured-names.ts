@@ -1,6 +1,7 @@
 import { isIP } from 'node:net';
 import { listLongRunningContainers, summarizeContainer } from '../../kubernetes/pods.ts';
 import { listPeerPorts } from '../../model/profile.ts';
+import { quoteShellArgument } from '../../model/shell.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
 import { type ClusterResources, createResourceFinding } from './cluster-resources.ts';
 import type { KubernetesResourceProblem } from './collection.ts';
@@ -54,14 +55,42 @@ export function checkConfiguredNames(
   const shown =
     unknownNames.slice(0, MAX_NAMES_SHOWN).join(', ') + (more > 0 ? ` and ${more} more` : '');
   const service = set?.spec.serviceName;
+  const evidence = [...new Set(found.map(({ row }) => row))].slice(0, MAX_EVIDENCE_ROWS);
+  const intended = findIntendedService(unknownNames, resources);
+  if (set !== null && intended !== null) {
+    return createResourceFinding({
+      code: 'names-of-no-pod',
+      headline: `the StatefulSet's serviceName is ${service}, but the servers look for each other under the headless Service ${intended}`,
+      evidence,
+      cause: `DNS publishes the pods' names only under serviceName, and ${service} is not a headless Service.`,
+      remedy: `Set serviceName: ${intended}. Because the field is immutable, run kubectl delete statefulset ${quoteShellArgument(set.metadata.name)} --cascade=orphan before you apply it. Then replace the pods, whose volumes are kept.`,
+    });
+  }
   return createResourceFinding({
     code: 'names-of-no-pod',
     headline: `the server configuration lists ${shown}, which ${unknownNames.length === 1 ? 'matches' : 'match'} no pod of this ensemble`,
-    evidence: [...new Set(found.map(({ row }) => row))].slice(0, MAX_EVIDENCE_ROWS),
+    evidence,
     cause:
       'The configured peer host names belong to another StatefulSet, Service or namespace, so the servers cannot resolve each other.',
     remedy: `Correct ${profile.advice.memberList}${service ? `; the first member is ${names[0]}.${service}` : ''}.`,
   });
+}
+
+/**
+ * Returns the headless Service under which all `hosts` name the members, if the StatefulSet's
+ * `serviceName` is not a headless Service. The mistake is then in the StatefulSet.
+ */
+function findIntendedService(
+  hosts: readonly string[],
+  { set, services, names }: ClusterResources,
+): string | null {
+  const headless = (services ?? [])
+    .filter(({ spec }) => spec.clusterIP === 'None')
+    .map(({ metadata }) => metadata.name);
+  if (!set?.spec.serviceName || headless.includes(set.spec.serviceName)) return null;
+  const isMemberUnder = (service: string, host: string): boolean =>
+    names.some((pod) => `${host}.`.startsWith(`${pod}.${service}.`));
+  return headless.find((service) => hosts.every((host) => isMemberUnder(service, host))) ?? null;
 }
 
 /** Explains why a host name cannot belong to a member. Returns null if it can. */
@@ -85,7 +114,7 @@ function explainUnknownName(
   }
   if (service === null) return null;
   if (domain === undefined) return 'a pod name resolves in DNS only in the form POD.SERVICE';
-  if (domain !== service) return `the pod's headless Service is ${service}, not ${domain}`;
+  if (domain !== service) return `the StatefulSet's serviceName is ${service}, not ${domain}`;
   const isElsewhere = ![undefined, 'svc', namespace].includes(space) && namespace !== null;
   return isElsewhere ? `the pod's namespace is ${namespace}, not ${space}` : null;
 }

@@ -25,14 +25,17 @@ import { readDeclaredPorts } from '../../profiles/from-settings.ts';
 import { formatPorts, overridePorts, type PortOverride } from '../../profiles/index.ts';
 import type { DetectionOverrides } from '../request.ts';
 import type { DetectedProfile, PodProcSnapshot } from './collection.ts';
-import type { EnsembleKubernetesObjects } from './locate.ts';
+import { type EnsembleKubernetesObjects, listPodSpecs } from './locate.ts';
 import { parseSocketTable } from './read-pod.ts';
 
 /** Detects which clustered system the pods run from their images, commands and container ports. */
 export function detectProfileFromPods({
-  pods,
   configMaps,
-}: Pick<EnsembleKubernetesObjects, 'pods' | 'configMaps'>): DetectedProfile {
+  set = null,
+  ...located
+}: Pick<EnsembleKubernetesObjects, 'pods' | 'configMaps'> &
+  Partial<Pick<EnsembleKubernetesObjects, 'set'>>): DetectedProfile {
+  const pods = listPodSpecs({ pods: located.pods, set });
   const containers = pods.flatMap((pod) =>
     listLongRunningContainers(pod)
       .filter((one) => !isQuorumProbeContainer(one) && !ADMIN_PORT_BY_MESH_CONTAINER.has(one.name))
@@ -65,7 +68,7 @@ function createDetectedProfile(name: string, by: string, ports: PortOverride): D
  * declared container ports.
  */
 function detectPorts(
-  pods: EnsembleKubernetesObjects['pods'],
+  pods: readonly Pick<PodObject, 'spec'>[],
   configMaps: EnsembleKubernetesObjects['configMaps'],
   name: string,
 ): PortOverride {
@@ -80,7 +83,7 @@ function detectPorts(
 const MAX_PORT_VARIANTS = 8;
 
 /** Lists the non-default ports that each pod's spec names for its server, or passes to its sidecar. */
-function listPortsInPodSpecs(pods: EnsembleKubernetesObjects['pods'], name: string): string[] {
+function listPortsInPodSpecs(pods: readonly Pick<PodObject, 'spec'>[], name: string): string[] {
   const texts = pods.flatMap((pod) => [
     formatPorts(detectPorts([pod], [], name)) ?? [],
     ...listLongRunningContainers(pod)

@@ -11,6 +11,7 @@ import {
 } from '../../kubernetes/objects.ts';
 import { getOwningStatefulSet, listConfigMapNames } from '../../kubernetes/pods.ts';
 import { compareNames } from '../../model/member-names.ts';
+import { quoteShellArgument } from '../../model/shell.ts';
 import { type DiagnoseTarget, formatTarget } from '../request.ts';
 import type { EnsembleSize } from './collection.ts';
 
@@ -48,7 +49,13 @@ export async function fetchEnsembleKubernetesObjects(
   target: DiagnoseTarget,
 ): Promise<EnsembleKubernetesObjects> {
   const found = await findMembers(kubectl, target);
-  const { names, pods, namespace } = found;
+  const { names, namespace } = found;
+  if (names.length === 0 && found.set !== null) {
+    const set = `statefulset/${found.set.metadata.name}`;
+    throw new UsageError(
+      `no pods found for ${set}, because it is scaled to 0 replicas; restore the previous number with kubectl scale ${quoteShellArgument(set)} --replicas=N`,
+    );
+  }
   if (names.length === 0) {
     const where = namespace === null ? '' : ` in namespace ${namespace}`;
     throw new UsageError(
@@ -60,11 +67,20 @@ export async function fetchEnsembleKubernetesObjects(
       `${formatTarget(target)} has too many pods; at most ${MAX_MEMBERS} are supported, so select a single ensemble`,
     );
   }
-  const maps = [...new Set(pods.flatMap(listConfigMapNames))];
+  const maps = [...new Set(listPodSpecs(found).flatMap(listConfigMapNames))];
   if (maps.length === 0) return { ...found, configMaps: [] };
   const { objects, failure } = await getObjects(kubectl, ['configmaps', ...maps], parseConfigMaps);
   const gaps = failure === null ? [] : [`configmaps cannot be read: ${failure.reason}`];
   return { ...found, configMaps: objects, gaps: [...found.gaps, ...gaps] };
+}
+
+/** Returns the pods, or the StatefulSet's pod template if no pod has been created. */
+export function listPodSpecs({
+  pods,
+  set,
+}: Pick<EnsembleKubernetesObjects, 'pods' | 'set'>): readonly Pick<PodObject, 'spec'>[] {
+  const spec = set?.spec.template?.spec;
+  return pods.length === 0 && spec ? [{ spec }] : pods;
 }
 
 type FoundMembers = Omit<EnsembleKubernetesObjects, 'configMaps'>;

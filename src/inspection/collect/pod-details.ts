@@ -24,6 +24,8 @@ import type { EnsembleKubernetesObjects } from './locate.ts';
  */
 const RECENT_EXIT_MS = 600_000;
 
+const MAX_FINALIZERS = 8;
+
 export const EMPTY_POD_DETAILS: PodFailureDetails = {
   containers: [],
   isTerminating: false,
@@ -116,6 +118,11 @@ function readPodDetails(pod: PodObject, profileName: string, nowMs: number): Pod
   return {
     containers: readContainerStates(pod, profileName, nowMs),
     isTerminating: Boolean(metadata.deletionTimestamp),
+    ...(metadata.deletionTimestamp && {
+      finalizers: (metadata.finalizers ?? [])
+        .slice(0, MAX_FINALIZERS)
+        .map((one) => sanitizeLine(one)),
+    }),
     unreadyMs: getAgeMs(findFailedCondition('Ready')?.lastTransitionTime, nowMs),
     events: events.flatMap(({ reason, message }) =>
       reason && message ? [{ reason: sanitizeLine(reason), message: sanitizeLine(message) }] : [],

@@ -1,7 +1,67 @@
-import type { Kubectl } from '../../kubernetes/kubectl.ts';
+import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
+import { type PodObject, parseEvents } from '../../kubernetes/objects.ts';
+import { sanitizeLine } from '../../util/terminal.ts';
+import type { PodFailureDetails } from './collection.ts';
+import type { EnsembleKubernetesObjects } from './locate.ts';
 
 export interface EvidenceReader {
   readonly kubectl: Kubectl;
   /** Collects one message for each piece of evidence that cannot be read. */
   readonly gaps: Set<string>;
+}
+
+type KubernetesEvent = ReturnType<typeof parseEvents>[number];
+
+/**
+ * Returns the events that concern a pod, newest first. If the pod cannot be created, its StatefulSet
+ * has the events. If it cannot be scheduled, its volume claims may have the reason.
+ */
+export async function readPodEvents(
+  reader: EvidenceReader,
+  { pods, set }: EnsembleKubernetesObjects,
+  podName: string,
+): Promise<PodFailureDetails['events']> {
+  const pod = pods.find(({ metadata }) => metadata.name === podName);
+  const owner = (pod ?? set)?.metadata;
+  if (owner === undefined) return [];
+  const lists = await Promise.all([
+    fetchEvents(
+      reader,
+      owner.name,
+      // Compare the UID too, in order to skip the events of an earlier pod with the same name.
+      ({ involvedObject, message }) =>
+        involvedObject.uid === owner.uid && (pod !== undefined || message.includes(`${podName} `)),
+    ),
+    ...listClaimsOfUnscheduledPod(pod).map((claim) =>
+      fetchEvents(
+        reader,
+        claim,
+        ({ involvedObject }) => involvedObject.kind === 'PersistentVolumeClaim',
+      ),
+    ),
+  ]);
+  const getTime = ({ lastTimestamp, eventTime }: KubernetesEvent) =>
+    lastTimestamp ?? eventTime ?? '';
+  return lists
+    .flat()
+    .sort((a, b) => getTime(b).localeCompare(getTime(a)))
+    .map(({ reason, message }) => ({ reason, message: sanitizeLine(message) }));
+}
+
+function listClaimsOfUnscheduledPod(pod: PodObject | undefined): string[] {
+  if (pod === undefined || pod.spec.nodeName) return [];
+  return (pod.spec.volumes ?? []).flatMap(
+    (volume) => volume.persistentVolumeClaim?.claimName ?? [],
+  );
+}
+
+async function fetchEvents(
+  { kubectl, gaps }: EvidenceReader,
+  objectName: string,
+  isWanted: (event: KubernetesEvent) => boolean,
+): Promise<KubernetesEvent[]> {
+  const selector = `--field-selector=involvedObject.name=${objectName}`;
+  const { objects, failure } = await getObjects(kubectl, ['events', selector], parseEvents);
+  if (failure !== null) gaps.add(`events cannot be read: ${failure.reason}`);
+  return objects.filter((event) => event.involvedObject.name === objectName && isWanted(event));
 }

@@ -163,7 +163,12 @@ function describeReadFailure(
   program: ProcFileExecTarget['program'],
 ): string {
   if (result.kind === 'ok') return 'kubectl exec did not return the contents of /proc/net/tcp';
-  return result.why === 'no-such-program' ? `executable ${program} not found` : result.reason;
+  return result.why === 'no-such-program' ? describeMissingProgram(program) : result.reason;
+}
+
+/** The text is part of the format of `collection.json`, so it must not be reworded. */
+export function describeMissingProgram(program: ProcFileExecTarget['program']): string {
+  return `executable ${program} not found`;
 }
 
 /** An ephemeral container cannot be removed, so it exits by itself after this time. */

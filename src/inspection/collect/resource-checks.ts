@@ -1,9 +1,4 @@
-import {
-  countEvictablePods,
-  findBudgetsOfPod,
-  formatBudgetLimit,
-  resolvePodCount,
-} from '../../kubernetes/disruption-budget.ts';
+import { resolvePodCount } from '../../kubernetes/disruption-budget.ts';
 import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
 import { matchesSelector } from '../../kubernetes/label-selector.ts';
 import {
@@ -22,11 +17,17 @@ import type { Profile } from '../../model/profile.ts';
 import { quoteShellArgument } from '../../model/shell.ts';
 import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../profiles/detect.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
+import { checkDisruptionBudget } from './budget-checks.ts';
 import { type ClusterResources, createResourceFinding } from './cluster-resources.ts';
 import type { KubernetesResourceProblem } from './collection.ts';
 import { checkConfiguredNames } from './configured-names.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
-import { summarizePodStatus } from './pod-details.ts';
+import {
+  checkClientService,
+  checkPublishedMembers,
+  checkPublishNotReadyAddresses,
+  checkServiceExists,
+} from './service-checks.ts';
 
 /** The checks for misconfigured Kubernetes objects, in the order in which problems are reported. */
 const CHECKS: readonly ((resources: ClusterResources) => KubernetesResourceProblem | null)[] = [
@@ -35,6 +36,7 @@ const CHECKS: readonly ((resources: ClusterResources) => KubernetesResourceProbl
   checkServiceExists,
   checkPublishNotReadyAddresses,
   checkPublishedMembers,
+  checkClientService,
   checkStrictMtls,
   checkConfiguredNames,
   checkDisruptionBudget,
@@ -150,74 +152,6 @@ function checkMaxUnavailable({ set }: ClusterResources): KubernetesResourceProbl
   });
 }
 
-/**
- * Reports a missing headless Service, without which the pods of a StatefulSet have no DNS names.
- */
-function checkServiceExists({ set, services }: ClusterResources): KubernetesResourceProblem | null {
-  const name = set?.spec.serviceName;
-  if (!name || !services || services.some(({ metadata }) => metadata.name === name)) return null;
-  return createResourceFinding({
-    code: 'service-missing',
-    headline: `the members' names do not resolve: there is no service ${name}`,
-    evidence: [`statefulset/${set.metadata.name}: serviceName: ${name}`],
-    cause:
-      "DNS publishes the names of a StatefulSet's pods under its Service, so the members cannot resolve each other without it.",
-    remedy: `Create a headless service ${name} (clusterIP: None, publishNotReadyAddresses: true) that selects the pods; a StatefulSet's serviceName cannot be changed later.`,
-  });
-}
-
-function checkPublishNotReadyAddresses({
-  set,
-  services,
-}: ClusterResources): KubernetesResourceProblem | null {
-  const service = services?.find(({ metadata }) => metadata.name === set?.spec.serviceName);
-  if (service === undefined || service.spec.publishNotReadyAddresses === true) return null;
-  const { name } = service.metadata;
-  return createResourceFinding({
-    code: 'service-hides-unready',
-    severity: 'info',
-    headline: `the Service ${name} does not publish DNS records for unready pods`,
-    evidence: [`service/${name}: publishNotReadyAddresses is not true`],
-    cause:
-      'DNS publishes only ready pods, but a member cannot become ready until the members can resolve each other.',
-    remedy: `Run kubectl patch service ${quoteShellArgument(name)} -p '{"spec":{"publishNotReadyAddresses":true}}', and add the field to your manifest.`,
-  });
-}
-
-/** The label that links an EndpointSlice to its Service (`discovery.k8s.io/v1`). */
-const SERVICE_LABEL = 'kubernetes.io/service-name';
-
-/** Reports running members whose address is not an endpoint of the headless Service. */
-function checkPublishedMembers({
-  set,
-  pods,
-  slices,
-}: ClusterResources): KubernetesResourceProblem | null {
-  const name = set?.spec.serviceName;
-  const own = (slices ?? []).filter(({ metadata }) => metadata.labels?.[SERVICE_LABEL] === name);
-  if (!name || own.length === 0) return null;
-  const published = own.flatMap(({ endpoints }) =>
-    (endpoints ?? []).flatMap(({ addresses }) => addresses ?? []),
-  );
-  const hidden = pods
-    .map(summarizePodStatus)
-    .filter(
-      ({ addresses: [first, ...more] }) =>
-        first && ![first, ...more].some((one) => published.includes(one)),
-    );
-  if (hidden.length === 0) return null;
-  return createResourceFinding({
-    code: 'service-without-member',
-    headline: `the endpoints of the Service ${name} do not include ${joinWithAnd(hidden.map((one) => one.name))}`,
-    evidence: hidden.map(
-      (one) => `${one.name}: ${one.addresses.join(', ')} is not an endpoint of ${name}`,
-    ),
-    cause:
-      'The DNS names of these pods do not resolve because the selector of the Service does not match them, or because it hides unready pods.',
-    remedy: `Compare the selector of the service ${name} with the labels of the pods, and set publishNotReadyAddresses: true on it.`,
-  });
-}
-
 function hasMeshSidecar(pod: PodObject): boolean {
   return listLongRunningContainers(pod).some(({ name }) => ADMIN_PORT_BY_MESH_CONTAINER.has(name));
 }
@@ -242,36 +176,5 @@ function checkStrictMtls({ pods, policies }: ClusterResources): KubernetesResour
     evidence: [`peerauthentication/${strict.metadata.name}: mtls.mode: STRICT`],
     cause: 'The pod was created before sidecar injection was enabled, or it opts out of injection.',
     remedy: `Recreate ${names}, one pod at a time. A new pod gets a sidecar if its namespace has the label istio-injection=enabled or istio.io/rev.`,
-  });
-}
-
-function checkDisruptionBudget({
-  set,
-  pods,
-  voters,
-  budgets,
-}: ClusterResources): KubernetesResourceProblem | null {
-  if (budgets === null) return null;
-  const [budget] = findBudgetsOfPod(budgets, pods[0]);
-  if (budget === undefined) {
-    return createResourceFinding({
-      code: 'no-disruption-budget',
-      severity: 'info',
-      headline: `no PodDisruptionBudget selects the pods of ${set === null ? 'this ensemble' : `statefulset/${set.metadata.name}`}`,
-      evidence: [],
-      cause: 'Draining a node may evict several members at once.',
-      remedy: 'Create a PodDisruptionBudget with maxUnavailable: 1.',
-    });
-  }
-  const { metadata } = budget;
-  const toleratedFailures = voters === null ? Infinity : Math.floor((voters - 1) / 2);
-  const evictable = countEvictablePods(budget, set?.spec.replicas ?? pods.length);
-  if (evictable <= toleratedFailures) return null;
-  return createResourceFinding({
-    code: 'disruption-budget-too-wide',
-    headline: `the PodDisruptionBudget ${metadata.name} allows ${evictable} members to be evicted, but the quorum tolerates the loss of only ${toleratedFailures}`,
-    evidence: [`poddisruptionbudget/${metadata.name}: ${formatBudgetLimit(budget)}`],
-    cause: 'Draining a node can cause a quorum loss.',
-    remedy: 'Set maxUnavailable: 1 in the PodDisruptionBudget, and remove any minAvailable.',
   });
 }

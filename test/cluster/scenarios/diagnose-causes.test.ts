@@ -2,28 +2,15 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
 import { SYMPTOMS_HEADING } from '../../../src/model/findings.ts';
-import { eventually } from '../../support/eventually.ts';
-import { clusterCase, formatSeconds } from '../harness/case.ts';
+import { clusterCase } from '../harness/case.ts';
 import { diagnose, HEALTHY, START_MS, waitForFirstLine, ZOOKEEPER } from '../harness/diagnosing.ts';
-import { IMAGES } from '../harness/images.ts';
 import { runKubectl } from '../harness/kubernetes.ts';
 import { makeNamespace } from '../harness/namespace.ts';
-import { apply } from '../harness/overlay.ts';
+import { deployZooKeeper, expectFirstScreen, type Setup } from '../harness/plain-zookeeper.ts';
 
-const FIRST_SCREEN_LINES = 12;
 const VIEWER = ['--as=viewer'];
 const LAST_POD = 'zookeeper-2';
 const ALL_PODS = ['zookeeper-0', 'zookeeper-1', LAST_POD];
-
-interface Setup {
-  readonly replicas?: number;
-  readonly voters?: number;
-  readonly domain?: string;
-  readonly publishNotReadyAddresses?: boolean;
-  /** Shell commands that run before the server starts. */
-  readonly script?: string;
-  readonly container?: object;
-}
 
 let namespace: string;
 
@@ -36,105 +23,15 @@ before(async () => {
     '--clusterrole=view',
     '--user=viewer',
   ]);
-  await deploy({});
+  await deployZooKeeper(namespace, {});
 });
-
-/** Applies the manifests and replaces the named pods. All other pods keep their template. */
-async function deploy(setup: Setup, ...pods: readonly string[]): Promise<void> {
-  const {
-    replicas = 3,
-    voters = replicas,
-    domain = 'cluster.local',
-    publishNotReadyAddresses = true,
-  } = setup;
-  const labels = { app: 'zookeeper' };
-  const metadata = { name: 'zookeeper' };
-  const config = [
-    'tickTime=2000\ninitLimit=10\nsyncLimit=5\ndataDir=/data\nclientPort=2181\nadmin.enableServer=false\nelectionPortBindRetry=0',
-    ...Array.from(
-      { length: voters },
-      (_, index) =>
-        `server.${index + 1}=zookeeper-${index}.zookeeper.${namespace}.svc.${domain}:2888:3888`,
-    ),
-  ];
-  const script = [
-    'cd /data; echo "$CONFIG" > zoo.cfg; echo $(($(sed s/.*-// <<< $HOSTNAME) + 1)) > myid',
-    setup.script ?? '',
-    'ZOOCFGDIR=/data exec zkServer.sh start-foreground',
-  ];
-  const container = {
-    name: 'zookeeper',
-    image: IMAGES.zookeeper,
-    command: ['bash', '-c', script.join('\n')],
-    env: [
-      { name: 'CONFIG', value: config.join('\n') },
-      {
-        name: 'SERVER_JVMFLAGS',
-        value: '-Dsun.net.inetaddr.ttl=1 -Dsun.net.inetaddr.negative.ttl=1',
-      },
-    ],
-    volumeMounts: [{ name: 'data', mountPath: '/data' }],
-    ...setup.container,
-  };
-  const spec = {
-    securityContext: { runAsUser: 1000 },
-    terminationGracePeriodSeconds: 1,
-    containers: [container],
-    volumes: [{ name: 'data', emptyDir: {} }],
-  };
-  const items = [
-    {
-      apiVersion: 'v1',
-      kind: 'Service',
-      metadata,
-      spec: { clusterIP: 'None', selector: labels, publishNotReadyAddresses },
-    },
-    {
-      apiVersion: 'apps/v1',
-      kind: 'StatefulSet',
-      metadata,
-      spec: {
-        replicas,
-        serviceName: metadata.name,
-        podManagementPolicy: 'Parallel',
-        updateStrategy: { type: 'OnDelete' },
-        selector: { matchLabels: labels },
-        template: { metadata: { labels }, spec },
-      },
-    },
-  ];
-  await apply(namespace, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
-  if (pods.length > 0) await runKubectl(namespace, ['delete', 'pod', ...pods]);
-}
-
-/** Waits until `code` is the first cause, checks that the fix is on the first screen, and returns the duration. */
-async function expectFirstScreen(
-  code: string,
-  fix: RegExp,
-  args: readonly string[] = [],
-): Promise<string> {
-  const result = await eventually({
-    what: `the first cause is ${code}`,
-    withinMs: START_MS,
-    async check() {
-      const attempt = await diagnose(namespace, args);
-      console.log(`  ${attempt.first}${attempt.error}`);
-      return attempt.out.split('\n')[2]?.startsWith(`${code} `) ? attempt : null;
-    },
-  });
-  const screen = result.out.split('\n').slice(0, FIRST_SCREEN_LINES).join('\n');
-  console.log(screen);
-  assert.match(screen.replace(/\s+/g, ' '), fix);
-  if (args !== VIEWER) assert.equal(result.code, 1);
-  return formatSeconds(result.ms / 1_000);
-}
 
 clusterCase(
   'whole',
   'twenty diagnoses of a healthy ensemble name no cause, also after restarts',
   async () => {
     for (const pod of [null, ...ALL_PODS]) {
-      if (pod !== null) await deploy({}, pod);
+      if (pod !== null) await deployZooKeeper(namespace, {}, pod);
       await waitForFirstLine(namespace, { line: HEALTHY, code: 0, withinMs: START_MS });
       for (const args of [[], VIEWER, [], VIEWER, []]) {
         const { out, code } = await diagnose(namespace, args);
@@ -199,15 +96,15 @@ const FAULTS: readonly (Setup & { code: string; fix: RegExp; pods?: readonly str
 
 for (const { code, fix, pods = [LAST_POD], ...setup } of FAULTS) {
   clusterCase('whole', `the first screen names ${code} and its fix`, async () => {
-    await deploy(setup, ...pods);
-    return `${await expectFirstScreen(code, fix)}; with the view role ${await expectFirstScreen(code, fix, VIEWER)}`;
+    await deployZooKeeper(namespace, setup, ...pods);
+    return `${await expectFirstScreen(namespace, code, fix)}; with the view role ${await expectFirstScreen(namespace, code, fix, { args: VIEWER })}`;
   });
 }
 
 /** Recreates the ensemble so that zookeeper-1 leads zookeeper-0, with the list of three. */
 async function startTwoOfThree(): Promise<void> {
   await runKubectl(namespace, ['delete', ZOOKEEPER, '--cascade=foreground']);
-  await deploy({ replicas: 2, voters: 3 });
+  await deployZooKeeper(namespace, { replicas: 2, voters: 3 });
   await waitForFirstLine(namespace, {
     line: /2 of 3 voters in quorum/,
     code: 1,
@@ -220,13 +117,14 @@ clusterCase(
   'a resize from three to four that hangs is explained, and the remedy works',
   async () => {
     await startTwoOfThree();
-    await deploy({ replicas: 4 });
+    await deployZooKeeper(namespace, { replicas: 4 });
     await waitForFirstLine(namespace, { line: /zookeeper-2 and zookeeper-3 cannot join/, code: 1 });
     const duration = await expectFirstScreen(
+      namespace,
       'voter-lists-differ',
       /kubectl delete pod zookeeper-0/,
     );
-    await deploy({ replicas: 4 }, 'zookeeper-0');
+    await deployZooKeeper(namespace, { replicas: 4 }, 'zookeeper-0');
     await waitForFirstLine(namespace, { line: /(\d) of \1 voters in quorum/, code: 1 });
     return duration;
   },
@@ -237,10 +135,14 @@ clusterCase(
   'a resize in one step shows the scale-down, the risk and the split brain',
   async () => {
     await startTwoOfThree();
-    const scaled = await expectFirstScreen('scaled-below-voters', /--replicas=3/);
-    await deploy({ replicas: 4, voters: 5 });
-    const risk = await expectFirstScreen('split-brain-risk', /Do not restart the leader/);
-    await deploy({ replicas: 5 });
-    return `${scaled}, ${risk} and ${await expectFirstScreen('split-brain', /zookeeper-1 leads zookeeper-0.*Stop all clients/)}`;
+    const scaled = await expectFirstScreen(namespace, 'scaled-below-voters', /--replicas=3/);
+    await deployZooKeeper(namespace, { replicas: 4, voters: 5 });
+    const risk = await expectFirstScreen(
+      namespace,
+      'split-brain-risk',
+      /Do not restart the leader/,
+    );
+    await deployZooKeeper(namespace, { replicas: 5 });
+    return `${scaled}, ${risk} and ${await expectFirstScreen(namespace, 'split-brain', /zookeeper-1 leads zookeeper-0.*Stop all clients/)}`;
   },
 );

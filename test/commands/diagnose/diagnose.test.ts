@@ -265,7 +265,7 @@ test('configured names that match no pod explain a lost quorum', async () => {
   assert.equal(code, 1);
   assert.match(
     out,
-    /zookeeper-0\.zk-typo: the pod's headless Service is zookeeper-headless, not zk-typo/,
+    /zookeeper-0\.zk-typo: the StatefulSet's serviceName is zookeeper-headless, not zk-typo/,
   );
   assert.match(
     out,

@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { diagnosisSchema } from '../../../src/inspection/analyze/schema.ts';
 import { createTempFolder, runDiagnoseWith } from '../../inspection/fake-cluster.ts';
 
-/** Release 6d21a2e7 saved these incidents. */
+/** Release 6d21a2e7 saved the first five incidents, and e5a6a741 the others. */
 const INCIDENTS = [
   { name: 'unread-bytes', code: undefined, summary: /^3 of 3/ },
   { name: 'probes-crashing', code: 'sidecar-failing', summary: /^3 of 3.*no endpoints/ },
@@ -21,6 +21,16 @@ const INCIDENTS = [
     code: 'split-brain',
     summary: /^Split brain: zk-1 leads zk-0.*zk-4 leads zk-2 and zk-3/,
   },
+  { name: 'different-server-list', code: 'voter-lists-differ', summary: /list of zk-2 differs/ },
+  { name: 'etcd-nospace', code: 'server-rejects-work', summary: /NOSPACE/ },
+  { name: 'headless-deleted', code: 'service-missing', summary: /there is no service zk-hs/ },
+  {
+    name: 'leader-disk-stalled-after-eviction',
+    code: 'pod-terminating',
+    summary: /zk-1: .*Terminating/,
+  },
+  { name: 'pvc-unbound', code: 'pod-unschedulable', summary: /volume claim is not bound/ },
+  { name: 'stuck-terminating', code: 'pod-terminating', summary: /zk-2: .*Terminating/ },
 ];
 
 async function diagnoseSavedIncident(t: TestContext, name: string) {
@@ -70,4 +80,10 @@ test('a single reading of diverged data makes the member a suspect', async (t) =
     ['data-diverged', 'suspected', ['zk-0'], 1],
   );
   assert.doesNotMatch(cause?.remedy ?? '', /version-2/);
+});
+
+test('an image without cat gets the advice to use --debug-image', async (t) => {
+  const { diagnosis, exitCode } = await diagnoseSavedIncident(t, 'no-cat-no-sh');
+  assert.equal(exitCode, 2);
+  assert.match(diagnosis.summary, /--debug-image busybox/);
 });

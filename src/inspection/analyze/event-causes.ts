@@ -1,0 +1,143 @@
+import type { PodFailureDetails } from '../collect/collection.ts';
+import { type EvaluatedMember, findServerContainerState, isMemberDown } from './evaluate-member.ts';
+import type { MemberFailureExplanation } from './explanations.ts';
+
+type PodEvent = PodFailureDetails['events'][number];
+
+interface EventRule extends Pick<MemberFailureExplanation, 'code' | 'title' | 'cause' | 'remedy'> {
+  /** The pattern is tested against a Kubernetes event in the form `REASON: MESSAGE`. */
+  readonly pattern: RegExp;
+  /**
+   * Returns true if the pod is still in the state that the event describes. This check is needed
+   * because Kubernetes keeps an event after the problem is resolved.
+   */
+  readonly appliesTo: (member: EvaluatedMember) => boolean;
+}
+
+function isBeingCreated({ phase, addresses }: EvaluatedMember): boolean {
+  return phase === 'Pending' && addresses.length === 0;
+}
+
+const EVENT_RULES: readonly EventRule[] = [
+  {
+    code: 'pod-creation-failed',
+    pattern: /^FailedCreate:/,
+    appliesTo: ({ phase }) => phase === 'Absent',
+    title: 'the pod cannot be created',
+    cause: 'A quota, a Pod Security level or an admission webhook rejects the pod.',
+    remedy:
+      'Change the pod template, or the quota or policy that the FailedCreate event names. The StatefulSet controller retries automatically.',
+  },
+  {
+    code: 'storage-class-missing',
+    pattern: /^ProvisioningFailed: storageclass\S* \S+ not found/,
+    appliesTo: ({ node }) => node === null,
+    title: "the storage class of the pod's volume does not exist",
+    cause: 'A volume claim names a StorageClass that does not exist, so no volume is created.',
+    remedy:
+      'Create that StorageClass (kubectl get storageclass lists the existing ones). To use another class, recreate the StatefulSet with --cascade=orphan and a corrected volumeClaimTemplates, and delete only the claims that are Pending, with their pods.',
+  },
+  {
+    code: 'pod-unschedulable',
+    pattern: /^FailedScheduling:.* unbound .*PersistentVolumeClaims/,
+    appliesTo: ({ node }) => node === null,
+    title: 'the pod cannot be scheduled because its volume claim is not bound',
+    cause:
+      'The storage class of the claim does not exist, there is no default class, or the provisioner has not created a volume.',
+    remedy:
+      'Read the events of the Pending claim with kubectl describe pvc, and compare its storageClassName with kubectl get storageclass.',
+  },
+  {
+    code: 'pod-unschedulable',
+    pattern: /^FailedScheduling:/,
+    appliesTo: ({ node }) => node === null,
+    title: 'the pod cannot be scheduled',
+    cause: "No node satisfies the pod's resource requests, placement rules and volumes.",
+    remedy:
+      'Fix the constraint that the scheduler names: add or uncordon a node, lower the requests, correct the affinity or tolerations, or provision the volume (kubectl describe pvc).',
+  },
+  {
+    code: 'pod-evicted',
+    pattern: /^Evicted:/,
+    appliesTo: isMemberDown,
+    title: 'the kubelet evicted the pod',
+    cause: 'The node ran short of a resource, or the pod exceeded its ephemeral storage limit.',
+    remedy:
+      "Free the resource that the eviction message names on the node, or raise the pod's request and limit for that resource.",
+  },
+  {
+    code: 'volume-mount-failed',
+    pattern: /^Failed(?:Mount|AttachVolume):/,
+    appliesTo: isBeingCreated,
+    title: 'a volume cannot be mounted',
+    cause: 'A ConfigMap or Secret is missing, or the storage driver cannot attach the volume.',
+    remedy:
+      'Create the missing ConfigMap or Secret. For a persistent volume, check with kubectl get volumeattachments whether it is still attached to another node.',
+  },
+  {
+    code: 'pod-sandbox-failed',
+    pattern: /^FailedCreatePodSandBox:/,
+    appliesTo: isBeingCreated,
+    title: 'the pod sandbox cannot be created',
+    cause: 'The container runtime or the network plugin of the node is failing.',
+    remedy: "Check the node's CNI pods and its free IP addresses.",
+  },
+  {
+    code: 'node-not-ready',
+    pattern: /^Node(?:NotReady|Lost):/,
+    // If a node is unreachable, the control plane marks its pods as unready. The containers still
+    // appear ready, because only the kubelet updates container states.
+    appliesTo: (member) =>
+      member.ready === false && member.details.containers.every(({ isReady }) => isReady),
+    title: "the pod's node is not ready",
+    cause: 'The node is down, or its kubelet cannot reach the API server.',
+    remedy:
+      'Restore the node. Force-delete the pod only after the node is powered off, because otherwise two servers can run with one identity.',
+  },
+  {
+    code: 'liveness-probe-failed',
+    pattern: /^Killing: .*failed (?:liveness|startup) probe/,
+    appliesTo: (member) =>
+      KUBELET_KILL_EXIT_CODES.includes(findServerContainerState(member)?.lastExit?.code ?? -1),
+    title: 'the kubelet restarts the server because a liveness or startup probe fails',
+    cause:
+      'The liveness or startup probe is misconfigured, depends on the quorum, or gives the server too little time to load its data.',
+    remedy:
+      'Use a liveness probe that works without a quorum, and a startupProbe that allows for the slowest start.',
+  },
+];
+
+/**
+ * The exit codes of a container that the kubelet has stopped: 0 for a clean shutdown, 137 for
+ * SIGKILL, and 143 for SIGTERM.
+ */
+const KUBELET_KILL_EXIT_CODES = [0, 137, 143];
+
+function formatEvent({ reason, message }: PodEvent): string {
+  return `${reason}: ${message}`;
+}
+
+/** Returns true if an event can explain a failing pod. Other events are not collected. */
+export function isPodFailureEvent(event: PodEvent): boolean {
+  const text = formatEvent(event);
+  return READINESS_FAILURE.test(text) || EVENT_RULES.some(({ pattern }) => pattern.test(text));
+}
+
+const READINESS_FAILURE = /^Unhealthy: Readiness probe (?:failed|errored)/;
+
+/** Returns the kubelet's latest message about a failed readiness check, which includes the check's output. */
+export function findReadinessFailure({ details }: EvaluatedMember): string | null {
+  return (
+    details.events.find((event) => READINESS_FAILURE.test(formatEvent(event)))?.message ?? null
+  );
+}
+
+export function explainEvents(member: EvaluatedMember): MemberFailureExplanation | null {
+  const events = member.details.events.map(formatEvent);
+  for (const { pattern, appliesTo, ...texts } of EVENT_RULES) {
+    const summary = events.find((event) => pattern.test(event));
+    if (summary !== undefined && appliesTo(member))
+      return { ...texts, member: member.name, summary, evidence: [] };
+  }
+  return null;
+}

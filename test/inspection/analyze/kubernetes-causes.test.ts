@@ -1,0 +1,223 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ADDRESSES } from '../../commands/scan/captures.ts';
+import {
+  createDisruptionBudget,
+  createService,
+  createStatefulSet,
+  createTempFolder,
+  diagnoseAsJson,
+  type FakeCluster,
+  loadCapturedCluster,
+  pod,
+  readLogFixture,
+  runDiagnose,
+  runDiagnoseWith,
+  withObjects,
+  withPod,
+} from '../fake-cluster.ts';
+
+const SERVER = { name: 'zookeeper', image: 'zookeeper:3.9' };
+const LABELS = { app: 'zookeeper' };
+const UNREADY = { type: 'Ready', status: 'False', lastTransitionTime: '2026-01-01T00:00:00Z' };
+const RUNNING = { name: SERVER.name, state: { running: {} } };
+const healthy = (): FakeCluster => loadCapturedCluster('none-basic', 'healthy', 'healthy');
+
+function withPods(cluster: FakeCluster, change: (index: number) => object): FakeCluster {
+  const pods = ADDRESSES.slice(0, 3).map((address, at) =>
+    pod(`zookeeper-${at}`, address, change(at)),
+  );
+  return withObjects(cluster, { pods });
+}
+
+/** Returns an ensemble whose first member is out of the quorum, with the given Pod fields. */
+function breakFirstPod(fields: object): FakeCluster {
+  const cluster = loadCapturedCluster('none-basic', 'follower-down-3s', 'follower-down-3s');
+  return withPods(cluster, (index) => (index === 0 ? fields : {}));
+}
+
+function createSlice(service: string, addresses: readonly string[]): object {
+  return {
+    kind: 'EndpointSlice',
+    metadata: { name: `${service}-a`, labels: { 'kubernetes.io/service-name': service } },
+    endpoints: addresses.map((address) => ({ addresses: [address] })),
+  };
+}
+
+function createClientService(name: string, selector: object): object {
+  return { kind: 'Service', metadata: { name }, spec: { selector, ports: [{ port: 2181 }] } };
+}
+
+function createEvent(kind: string, name: string, reason: string, message: string): object {
+  return { kind: 'Event', involvedObject: { kind, name }, reason, message };
+}
+
+test('a client Service without endpoints makes a working ensemble not healthy', async () => {
+  const diagnose = (...services: object[]) =>
+    diagnoseAsJson(
+      withObjects(healthy(), { services: [createService(), ...services], endpointslices: [] }),
+    );
+  const wrong = createClientService('zookeeper-client', { app: 'zk' });
+  const { exitCode, codes, causes } = await diagnose(wrong);
+  assert.deepEqual([exitCode, codes], [1, ['client-service-without-endpoints']]);
+  assert.match(causes[0]?.evidence[0] ?? '', /selects app=zk, but zookeeper-0 has app=zookeeper/);
+  const harmless = [
+    [wrong, createClientService('zookeeper', LABELS)],
+    [createClientService('other-ensemble', { app: 'other' })],
+    [createClientService('zookeeper-3', { 'statefulset.kubernetes.io/pod-name': 'zookeeper-3' })],
+  ];
+  for (const services of harmless) assert.deepEqual((await diagnose(...services)).codes, []);
+});
+
+test('a missing or mismatched Service outranks the DNS errors that it causes', async () => {
+  const cluster = withPod(breakFirstPod({}), 'zookeeper-0', {
+    log: readLogFixture('own-name-unresolved'),
+  });
+  const mismatched = {
+    services: [createService({ selector: { app: 'zk' } })],
+    endpointslices: [createSlice('zookeeper-headless', [])],
+  };
+  for (const [objects, code] of [
+    [{ services: [] }, 'service-missing'],
+    [mismatched, 'service-without-member'],
+  ] as const) {
+    const { causes } = await diagnoseAsJson(withObjects(cluster, objects));
+    assert.deepEqual([causes[0]?.code, causes[0]?.severity], [code, 'critical']);
+    assert.equal(causes.find((cause) => cause.code === 'own-name-unresolved')?.follows, true);
+  }
+});
+
+test('a finalizer on a terminating pod is named, and the Service is not blamed', async () => {
+  const cluster = breakFirstPod({
+    metadata: {
+      name: 'zookeeper-0',
+      labels: LABELS,
+      ownerReferences: [{ kind: 'StatefulSet', name: 'zookeeper', controller: true }],
+      deletionTimestamp: '2026-01-01T00:00:00Z',
+      finalizers: ['example.com/backup'],
+    },
+    status: {
+      phase: 'Failed',
+      podIP: ADDRESSES[0],
+      containerStatuses: [{ name: SERVER.name, state: { terminated: { exitCode: 143 } } }],
+    },
+  });
+  const endpointslices = [createSlice('zookeeper-headless', ADDRESSES.slice(1))];
+  const { summary, codes } = await diagnoseAsJson(withObjects(cluster, { endpointslices }));
+  assert.match(summary, /because of the finalizer example\.com\/backup/);
+  assert.ok(!codes.includes('service-without-member'));
+});
+
+test("a missing storage class is read from the events of the pod's claim", async () => {
+  const message = '0/1 nodes are available: pod has unbound immediate PersistentVolumeClaims.';
+  const cluster = breakFirstPod({
+    spec: { containers: [SERVER], volumes: [{ persistentVolumeClaim: { claimName: 'data-0' } }] },
+    status: { phase: 'Pending', conditions: [{ type: 'PodScheduled', status: 'False', message }] },
+  });
+  assert.match((await diagnoseAsJson(cluster)).summary, /its volume claim is not bound/);
+  const missing = 'storageclass.storage.k8s.io "fast-ssd" not found';
+  const events = [createEvent('PersistentVolumeClaim', 'data-0', 'ProvisioningFailed', missing)];
+  const { causes } = await diagnoseAsJson(withObjects(cluster, { events }));
+  assert.equal(causes[0]?.code, 'storage-class-missing');
+  assert.match(causes[0]?.summary ?? '', /fast-ssd/);
+});
+
+test('a CPU limit is blamed only if it has throttled the server for most of its run', async (t) => {
+  const spec = { containers: [{ ...SERVER, resources: { limits: { cpu: '20m' } } }] };
+  const throttle = (periods: number, throttled: number): FakeCluster =>
+    withPod(breakFirstPod({ spec }), 'zookeeper-0', {
+      cpuStat: `nr_periods ${periods}\nnr_throttled ${throttled}\n`,
+    });
+  const folder = createTempFolder(t);
+  const { summary } = await diagnoseAsJson(throttle(400, 398), ['--save', folder]);
+  assert.match(summary, /zookeeper-0: the CPU limit of 20m starves the server/);
+  assert.match((await runDiagnoseWith(['--from', folder])).first, /CPU limit of 20m/);
+  for (const cluster of [throttle(90_000, 400), throttle(60, 60)])
+    assert.ok(!(await diagnoseAsJson(cluster)).codes.includes('cpu-throttled'));
+});
+
+test('the output of a failing readiness check is quoted', async () => {
+  const status = {
+    phase: 'Running',
+    podIP: ADDRESSES[0],
+    conditions: [UNREADY],
+    containerStatuses: [RUNNING],
+  };
+  const message =
+    'Readiness probe failed: ruok is not executed because it is not in the whitelist.';
+  const cluster = withObjects(
+    withPods(healthy(), (index) => (index === 0 ? { status } : {})),
+    { events: [createEvent('Pod', 'zookeeper-0', 'Unhealthy', message)] },
+  );
+  const { causes } = await diagnoseAsJson(cluster);
+  assert.deepEqual(causes[0]?.evidence, [`zookeeper-0: ${message}`]);
+  assert.match(causes[0]?.remedy ?? '', /4lw\.commands\.whitelist/);
+});
+
+test('the system of a StatefulSet without pods is detected from its template', async () => {
+  const statefulset = [
+    {
+      kind: 'StatefulSet',
+      metadata: { name: 'zookeeper' },
+      spec: { replicas: 3, template: { spec: { containers: [SERVER] } } },
+    },
+  ];
+  const message = 'create Pod zookeeper-0 in StatefulSet zookeeper failed: violates PodSecurity';
+  const events = [createEvent('StatefulSet', 'zookeeper', 'FailedCreate', message)];
+  const { codes, profile } = await diagnoseAsJson(
+    withObjects(healthy(), { statefulset, pods: [], events }),
+  );
+  assert.deepEqual([profile.name, codes[0]], ['zookeeper', 'pod-creation-failed']);
+});
+
+test('a StatefulSet that is scaled to zero is named as such', async () => {
+  const cluster = withObjects(healthy(), { statefulset: [createStatefulSet(0)], pods: [] });
+  const { code, error } = await runDiagnose(cluster, ['statefulset/zookeeper']);
+  assert.equal(code, 2);
+  assert.match(error, /scaled to 0 replicas.*kubectl scale statefulset\/zookeeper/);
+});
+
+test('budgets that block every eviction are warnings that keep the exit code', async () => {
+  const createBudget = (limit: object): object => ({
+    kind: 'PodDisruptionBudget',
+    metadata: { name: 'strict' },
+    spec: { ...limit, selector: { matchLabels: LABELS } },
+  });
+  for (const [poddisruptionbudgets, code] of [
+    [[createBudget({ maxUnavailable: 0 })], 'disruption-budget-blocks-evictions'],
+    [[createBudget({ minAvailable: '75%' })], 'disruption-budget-blocks-evictions'],
+    [[createDisruptionBudget(), createBudget({ minAvailable: 2 })], 'disruption-budgets-overlap'],
+  ] as const) {
+    const { exitCode, codes } = await diagnoseAsJson(
+      withObjects(healthy(), { poddisruptionbudgets }),
+    );
+    assert.deepEqual([exitCode, codes], [0, [code]]);
+  }
+});
+
+async function diagnosePlacement(nodeNames: readonly string[], nodes: readonly object[] | string) {
+  const cluster = withPods(healthy(), (at) => ({
+    spec: { nodeName: nodeNames[at], containers: [SERVER] },
+  }));
+  const { exitCode, causes, gaps } = await diagnoseAsJson(withObjects(cluster, { nodes }));
+  assert.deepEqual([exitCode, gaps.filter((gap) => gap.includes('nodes'))], [0, []]);
+  return causes.filter(({ code }) => code.startsWith('quorum-')).map(({ summary }) => summary);
+}
+
+test('a note names the node or zone whose failure would end the quorum', async () => {
+  const inZones = (...zones: string[]): object[] =>
+    zones.map((zone, at) => ({
+      kind: 'Node',
+      metadata: { name: `n${at}`, labels: { 'topology.kubernetes.io/zone': zone } },
+    }));
+  const spread = ['n0', 'n1', 'n2'];
+  const forbidden = 'Error from server (Forbidden): nodes is forbidden';
+  assert.deepEqual(await diagnosePlacement(spread, inZones('a', 'b', 'c')), []);
+  assert.deepEqual(await diagnosePlacement(spread, forbidden), []);
+  assert.deepEqual(await diagnosePlacement(spread, inZones('a', 'b', 'b')), [
+    'A failure of zone b would end the quorum, because it holds 2 of 3 voters (zookeeper-1 and zookeeper-2).',
+  ]);
+  assert.deepEqual(await diagnosePlacement(['n0', 'n1', 'n0'], forbidden), [
+    'A failure of node n0 would end the quorum, because it holds 2 of 3 voters (zookeeper-0 and zookeeper-2).',
+  ]);
+});
