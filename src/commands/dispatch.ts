@@ -61,6 +61,10 @@ export async function dispatchCommand(
       const { rollout } = await import('./rollout/rollout.ts');
       return await rollout(invocation.args, io);
     }
+    case 'explain': {
+      const { explain } = await import('./explain/explain.ts');
+      return await explain(invocation.code, invocation.ownProfile, { ...io, width: width() });
+    }
     case 'refused':
       io.error(`quorum-probe: ${invocation.problem}\n`);
       return 2;
@@ -105,8 +109,10 @@ async function renderStaticOutput(
       return `${JSON.stringify(await loadSchema(invocation.of), null, 2)}\n`;
     case 'help':
       return (await import('./help.ts')).formatHelp(invocation.command, width);
-    case 'completion':
-      return (await import('./help.ts')).generateCompletionScript(invocation.shell);
+    case 'completion': {
+      const codes = await (await import('./explain/explain.ts')).listBuiltInCodes();
+      return (await import('./help.ts')).generateCompletionScript(invocation.shell, codes);
+    }
     case 'version':
       return `${(await import('../util/version.ts')).readPackageVersion()}\n`;
   }

@@ -138,14 +138,14 @@ function formatSection(title: string, lines: readonly string[]): string {
   return [`${title}:`, ...lines].join('\n');
 }
 
-/** Generates a shell script that completes commands, options and option values. */
-export function generateCompletionScript(shell: Shell): string {
-  const bash = generateBashScript();
+/** Generates a shell script that completes commands, options, option values and `codes`. */
+export function generateCompletionScript(shell: Shell, codes: readonly string[]): string {
+  const bash = generateBashScript(codes);
   // zsh runs bash's completions itself: https://zsh.sourceforge.io/Doc/Release/Completion-System.html
   return shell === 'bash' ? bash : `autoload -U +X bashcompinit && bashcompinit\n${bash}`;
 }
 
-function generateBashScript(): string {
+function generateBashScript(codes: readonly string[]): string {
   const words = [...COMMANDS, 'help', 'version'];
   return `_quorum_probe() {
   local cur=\${COMP_WORDS[COMP_CWORD]} prev=\${COMP_WORDS[COMP_CWORD-1]} command=serve word words=
@@ -159,7 +159,7 @@ function generateBashScript(): string {
   case $command:$prev in
 ${generateValueCases()}
     *) case $command in
-${generateCommandCases()}
+${generateCommandCases(codes)}
     esac ;;
   esac
   if [[ $COMP_CWORD == 1 ]]; then words="${words.join(' ')} $words"; fi
@@ -189,15 +189,16 @@ function listOptionChoices(command: Command, { name, type: { form } }: Option): 
   return form !== null && /^[a-z]+(?:\|[a-z]+)+$/.test(form) ? form.split('|') : [];
 }
 
-function generateCommandCases(): string {
+function generateCommandCases(codes: readonly string[]): string {
   const cases = COMMANDS.map((command) => {
     const flags = listCommandOptions(command).map(({ name }) => `--${name}`);
-    return `      ${command}) words="${[...listArgumentChoices(command), ...flags, '--help'].join(' ')}" ;;`;
+    return `      ${command}) words="${[...listArgumentChoices(command, codes), ...flags, '--help'].join(' ')}" ;;`;
   });
   return [...cases, `      help) words="${COMMANDS.join(' ')}" ;;`].join('\n');
 }
 
-function listArgumentChoices(command: Command): readonly string[] {
+function listArgumentChoices(command: Command, codes: readonly string[]): readonly string[] {
+  if (command === 'explain') return codes;
   if (command === 'schema') return JSON_SCHEMA_NAMES;
   return command === 'completion' ? COMPLETION_SHELLS : [];
 }

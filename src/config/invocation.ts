@@ -5,6 +5,7 @@ import {
   COMMANDS,
   type Command,
   ENSEMBLE_OPTIONS,
+  EXPLAIN_PROFILE_FILE_OPTION,
   INPUT_SOURCE_OPTIONS,
   type Option,
   type ServeOrScanCommandName,
@@ -37,6 +38,8 @@ export type ParsedCliCommand =
   | { readonly kind: 'version' }
   /** `show` is the profile to print, or `null` to list all profiles. */
   | { readonly kind: 'profiles'; readonly show: Profile | null }
+  /** `code` is the code to explain, or `null` to list all codes. */
+  | { readonly kind: 'explain'; readonly code: string | null; readonly ownProfile: Profile | null }
   | { readonly kind: 'schema'; readonly of: SchemaName }
   | { readonly kind: 'completion'; readonly shell: Shell }
   /** These commands parse their own arguments. */
@@ -84,7 +87,7 @@ async function parseInvocation(inputs: CliArgsAndEnvironment): Promise<ParsedCli
   if (infoFlag === 'help') return { kind: 'help', command: word === command ? command : null };
   // Extra arguments are reported only after unknown options. Otherwise the error for `--memebers
   // a,b` would be about `a,b` instead of the typo.
-  const takesArgument = command === 'schema' || command === 'completion';
+  const takesArgument = command === 'schema' || command === 'completion' || command === 'explain';
   const [extra] = takesArgument ? more : [argument];
   if (extra !== undefined) {
     const remedy =
@@ -102,6 +105,15 @@ async function parseInvocation(inputs: CliArgsAndEnvironment): Promise<ParsedCli
     case 'inject':
     case 'rollout':
       throw new UsageError(`${command} must be the first argument; put its options after it`);
+    case 'explain': {
+      const ownProfile = await readOptionFile(
+        given,
+        EXPLAIN_PROFILE_FILE_OPTION,
+        inputs,
+        parseProfileFile,
+      );
+      return { kind: 'explain', code: argument ?? null, ownProfile };
+    }
     case 'profiles':
       return { kind: 'profiles', show: parseOption(given, SHOW_PROFILE_OPTION) };
     case 'schema':
@@ -148,7 +160,7 @@ async function resolveAgentCommand(
     settings,
     ENSEMBLE_OPTIONS.profileFile,
     inputs,
-    async (path, text) => (await import('./profile-file.ts')).readProfileFile(path, text),
+    parseProfileFile,
   );
   const profile = ownProfile ?? system;
   if (command === 'serve') {
@@ -157,6 +169,10 @@ async function resolveAgentCommand(
   }
   const scan = resolveScanCommandSettings(settings, inputs, profile);
   return { kind: 'scan', settings: { ...scan, ignored: [...ignored, ...scan.ignored] } };
+}
+
+async function parseProfileFile(path: string, text: string): Promise<Profile> {
+  return (await import('./profile-file.ts')).readProfileFile(path, text);
 }
 
 function parseHelpCommand([word, more]: readonly string[]): ParsedCliCommand {

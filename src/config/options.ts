@@ -37,6 +37,7 @@ export const COMMANDS = [
   'diagnose',
   'inject',
   'rollout',
+  'explain',
   'profiles',
   'schema',
   'completion',
@@ -475,6 +476,11 @@ export const INJECT_OPTIONS = {
   }),
 };
 
+export const EXPLAIN_PROFILE_FILE_OPTION = {
+  ...ENSEMBLE_OPTIONS.profileFile,
+  help: 'A custom profile whose log codes are explained in addition to the built-in codes.',
+};
+
 export const SHOW_PROFILE_OPTION = defineOption(
   'show',
   createScalarOptionType(getBuiltInProfile, 'NAME'),
@@ -527,6 +533,8 @@ export function listCommandOptions(command: Command): readonly Option[] {
       return Object.values(INJECT_OPTIONS);
     case 'rollout':
       return Object.values(ROLLOUT_OPTIONS);
+    case 'explain':
+      return [EXPLAIN_PROFILE_FILE_OPTION];
     case 'profiles':
       return [SHOW_PROFILE_OPTION];
     case 'schema':

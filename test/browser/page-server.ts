@@ -5,6 +5,7 @@ import express from 'express';
 import { createPageRouter } from '../../src/http/page/router.ts';
 import { STREAM_LIMITS, type StreamLimits } from '../../src/http/page/stream.ts';
 import type { PageState } from '../../src/http/page/view.ts';
+import { createRunbookRouter } from '../../src/http/runbook/router.ts';
 import { createFakePageView, type FakeView } from '../http/page/fake-view.ts';
 import { NOW_MS } from '../http/page/states.ts';
 
@@ -31,6 +32,11 @@ export async function servePage(
   const fake = createFakePageView(state);
   const app = express().use(
     createPageRouter(fake.view, { ...STREAM_LIMITS, heartbeatMs: 200, ...limits }, nowMs),
+    createRunbookRouter({
+      builtInProfiles: [],
+      profile: fake.view.state(nowMs()).profile,
+      getReport: fake.view.report,
+    }),
   );
   const server = createServer(app);
   const sockets = new Set<Socket>();

@@ -8,7 +8,7 @@ import { COMMANDS } from '../../src/config/options.ts';
  * Returns the completions that bash offers for the last word. Bash treats `=` as a separate word.
  */
 function listCompletions(...words: readonly string[]): string[] {
-  const script = `${generateCompletionScript('bash')}
+  const script = `${generateCompletionScript('bash', ['hung'])}
 COMP_WORDS=(quorum-probe "$@"); COMP_CWORD=$#
 _quorum_probe
 printf '%s\\n' "\${COMPREPLY[@]}"`;
@@ -36,6 +36,7 @@ test("completes a command's options and their values", () => {
     assert.deepEqual(listCompletions(command, '--profile', 'au'), ['auto']);
   }
   assert.deepEqual(listCompletions('profiles', '--show', 'rabbit'), ['rabbitmq']);
+  assert.deepEqual(listCompletions('explain', 'hu'), ['hung']);
 });
 
 test('schemas, shells and the commands of help complete too', () => {
@@ -46,7 +47,7 @@ test('schemas, shells and the commands of help complete too', () => {
 
 test('the zsh script is the bash script with bashcompinit', () => {
   assert.equal(
-    generateCompletionScript('zsh'),
-    `autoload -U +X bashcompinit && bashcompinit\n${generateCompletionScript('bash')}`,
+    generateCompletionScript('zsh', ['hung']),
+    `autoload -U +X bashcompinit && bashcompinit\n${generateCompletionScript('bash', ['hung'])}`,
   );
 });

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { formatHelp } from '../../src/commands/help.ts';
 import { COMMAND_HELP } from '../../src/config/commands.ts';
 import { COMMANDS, SERVE_AND_SCAN_OPTIONS } from '../../src/config/options.ts';
+import { PROFILES } from '../../src/profiles/index.ts';
 import { invoke } from '../config/invocation.ts';
 
 test('the help of the program names every command and option once, with its default', () => {
@@ -49,7 +50,8 @@ for (const command of COMMANDS) {
     for (const [, type] of COMMAND_HELP[command].examples) {
       const words = /quorum-probe ?([^|<>\n)]*)/.exec(type)?.[1]?.trim() ?? '';
       const argv = words.split(/\s+/).map((word) => (word === 'NAME' ? 'zookeeper' : word));
-      const invocation = await invoke({ argv: argv.filter(Boolean), hosts, file: '{}' });
+      const file = argv.includes('--profile-file') ? JSON.stringify(PROFILES.get('etcd')) : '{}';
+      const invocation = await invoke({ argv: argv.filter(Boolean), hosts, file });
       assert.equal(
         invocation.kind,
         command,

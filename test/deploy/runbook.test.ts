@@ -17,9 +17,19 @@ function getSection(name: string): Section {
   return section;
 }
 
+function listEntries(chapter: string): readonly string[] {
+  const text = page.split(/^## /m).find((part) => part.startsWith(`${chapter}\n`));
+  return text?.match(/(?<=^### ).*/gm) ?? [];
+}
+
 const alerts = sections.filter(({ heading }) => /^Quorum[A-Z]\w+$/.test(heading));
 
-for (const name of [...FINDING_CODES.map(({ code }) => code), ...alerts.map((a) => a.heading)]) {
+for (const name of [
+  ...FINDING_CODES.map(({ code }) => code),
+  ...alerts.map((a) => a.heading),
+  ...listEntries('Causes'),
+  ...listEntries('Rollout refusals'),
+]) {
   test(`the runbook section for ${name} gives the meaning and then the action`, () => {
     const { text } = getSection(name);
     assert.match(text, /^\n[A-Z`][^\n]+(\n[^\n]+)*\n\n\*\*Do:\*\* \S/);
@@ -57,11 +67,26 @@ test("every patch of the runbook's commands is JSON", () => {
   for (const [, patch = ''] of patches) JSON.parse(patch);
 });
 
-test('every section of the runbook is an alert, a system, a finding, or one of the four headings', () => {
-  const known = new Set<string>([...PROFILES.keys(), ...FINDING_CODES.map(({ code }) => code)]);
-  const others = sections.map(({ heading }) => heading).filter((heading) => !known.has(heading));
-  const headings = others.filter((heading) => !/^Quorum[A-Z]\w+$/.test(heading));
-  assert.deepEqual(headings, ['Start here', 'Alerts', 'Systems', 'Findings']);
+test('the runbook has the expected chapters, and its findings and systems all exist', () => {
+  assert.deepEqual(page.match(/(?<=^## ).*/gm), [
+    'Start here',
+    'Alerts',
+    'Systems',
+    'Findings',
+    'Causes',
+    'Rollout refusals',
+    'Log codes',
+  ]);
+  assert.deepEqual(
+    listEntries('Alerts').filter((name) => !/^Quorum[A-Z]\w+$/.test(name)),
+    [],
+  );
+  assert.deepEqual(new Set(listEntries('Systems')), new Set(PROFILES.keys()));
+  assert.deepEqual(
+    new Set(listEntries('Findings')),
+    new Set(FINDING_CODES.map(({ code }) => code)),
+  );
+  assert.equal(new Set(sections.map(({ anchor }) => anchor)).size, sections.length);
 });
 
 for (const page of ['RUNBOOK.md', 'READINESS.md', 'README.md']) {

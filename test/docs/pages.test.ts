@@ -23,6 +23,7 @@ const PAGES = [
   'CHANGELOG.md',
   'SECURITY.md',
   'deploy/DIAGNOSE.md',
+  'deploy/LOG-CODES.md',
   'deploy/MEASURED.md',
   'deploy/PROFILES.md',
   'deploy/REFERENCE.md',

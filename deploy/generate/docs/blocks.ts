@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { renderUpgradeNotes } from '../../../test/released/breaks.ts';
 import { renderFindings } from './findings-markdown.ts';
 import { renderListingFormats } from './listings-markdown.ts';
+import { renderLogCodes } from './log-codes-markdown.ts';
 import { renderMetrics } from './metrics-markdown.ts';
 import { renderOptions } from './options-markdown.ts';
 import {
@@ -24,6 +25,7 @@ export interface GeneratedBlock {
 
 export const GENERATED_BLOCKS: readonly GeneratedBlock[] = [
   { page: 'CHANGELOG.md', name: 'upgrading', text: renderUpgradeNotes() },
+  { page: 'deploy/LOG-CODES.md', name: 'log-codes', text: renderLogCodes() },
   { page: 'deploy/PROFILES.md', name: 'systems', text: renderSystems() },
   { page: 'deploy/PROFILES.md', name: 'distributions', text: renderDistributions() },
   { page: 'deploy/REFERENCE.md', name: 'operators', text: renderOperators() },

@@ -17,6 +17,7 @@ import {
 import { createPeerReportPollingRouter } from '../../http/report-channel.ts';
 import { type HttpServer, type ServerFactory, startHttpServer } from '../../http/server.ts';
 import { buildEnsembleStatusDocument } from '../../model/ensemble.ts';
+import { PROFILES } from '../../profiles/index.ts';
 import { listCheckNames } from '../../report/checks.ts';
 import { readPackageVersion } from '../../util/version.ts';
 import type { Collectors } from './collectors.ts';
@@ -116,19 +117,28 @@ export function createHttpHandlers(sources: AppDependencies): Apps {
           stopSignal,
         }),
       ),
-      page: createLazyRouter(async () =>
-        (await import('../../http/page/router.ts')).createPageRouter(page),
+      page: Router().use(
+        createLazyRouter(['/', '/api/v1/stream'], async () =>
+          (await import('../../http/page/router.ts')).createPageRouter(page),
+        ),
+        createLazyRouter(['/runbook', '/runbook/:code'], async () =>
+          (await import('../../http/runbook/router.ts')).createRunbookRouter({
+            builtInProfiles: [...PROFILES.values()],
+            profile,
+            getReport: agent.report,
+          }),
+        ),
       ),
     }),
     healthApp: createHealthApp(agent, { ...sources, watched }),
   };
 }
 
-/** Loads a router on its first request, so that an unused status page costs no memory. */
-function createLazyRouter(load: () => Promise<Router>): Router {
+/** Loads a router on its first request, so that an unused page costs no memory. */
+function createLazyRouter(paths: string[], load: () => Promise<Router>): Router {
   const router = Router();
   let loaded: Promise<Router> | null = null;
-  router.get(['/', '/api/v1/stream', '/runbook/:code'], async (request, response, next) => {
+  router.get(paths, async (request, response, next) => {
     loaded ??= load();
     const page = await loaded;
     page(request, response, next);

@@ -1,14 +1,13 @@
-import { type Response, Router } from 'express';
+import { Router } from 'express';
 import { memoizeLast } from '../../model/collections.ts';
 import type { Report } from '../../model/report.ts';
-import { CONTENT_SECURITY_POLICY } from './document.ts';
 import { renderPage, renderPageUpdate } from './render.ts';
-import { readRunbookSection } from './runbook.ts';
+import { sendHtml } from './send-html.ts';
 import { createLiveUpdateHandler, STREAM_LIMITS, type StreamLimits } from './stream.ts';
 import type { PageState, StatusPageDataProvider } from './view.ts';
 
 /**
- * Serves the status page, its event stream and the runbook. The pages use relative URLs, so they
+ * Serves the status page and its event stream. The pages use relative URLs, so they
  * also work behind a path prefix such as the API server's pod proxy.
  */
 export function createPageRouter(
@@ -34,26 +33,5 @@ export function createPageRouter(
     '/api/v1/stream',
     createLiveUpdateHandler(view, cacheRendering(renderPageUpdate), limits, getNowMs),
   );
-  router.get('/runbook/:code', async (request, response) => {
-    const section = await readRunbookSection(request.params.code);
-    response.vary('Accept');
-    if (section === null) {
-      response
-        .status(404)
-        .type('text/plain')
-        .send(
-          'runbook section not found; either the name is wrong or the runbook is not installed\n',
-        );
-    } else if (request.accepts(['text/plain', 'text/html']) === 'text/html') {
-      const { renderRunbookPage } = await import('./runbook-page.ts');
-      sendHtml(response, await renderRunbookPage(section, view.report()));
-    } else {
-      response.type('text/plain').send(section.markdown);
-    }
-  });
   return router;
-}
-
-function sendHtml(response: Response, html: Buffer | string): void {
-  response.set('Content-Security-Policy', CONTENT_SECURITY_POLICY).type('html').send(html);
 }

@@ -77,7 +77,9 @@ test('serves every endpoint, and fails /readyz before it shuts down', async (t) 
     '/healthz',
     '/readyz/quorum-link',
     '/metrics',
+    '/runbook',
     '/runbook/no-quorum',
+    '/runbook/member-removed',
     '/api/v1/report',
     '/',
   ]) {

@@ -7,6 +7,7 @@ import express from 'express';
 import { STATUS_PAGE_SECTIONS } from '../../../src/http/page/render.ts';
 import { createPageRouter } from '../../../src/http/page/router.ts';
 import { STREAM_LIMITS, type StreamLimits } from '../../../src/http/page/stream.ts';
+import { createRunbookRouter } from '../../../src/http/runbook/router.ts';
 import { FINDING_CODES } from '../../../src/model/findings.ts';
 import { createFakePageView, type FakeView } from './fake-view.ts';
 import { createPageState, STATES } from './states.ts';
@@ -19,7 +20,14 @@ interface Served extends FakeView {
 async function serve(t: TestContext, limits: Partial<StreamLimits> = {}): Promise<Served> {
   const fake = createFakePageView(STATES.leader);
   const server = createServer(
-    express().use(createPageRouter(fake.view, { ...STREAM_LIMITS, ...limits })),
+    express().use(
+      createPageRouter(fake.view, { ...STREAM_LIMITS, ...limits }),
+      createRunbookRouter({
+        builtInProfiles: [],
+        profile: STATES.leader.profile,
+        getReport: fake.view.report,
+      }),
+    ),
   );
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');

@@ -1,11 +1,12 @@
 import { Marked, Renderer } from 'marked';
 import { getFirstDnsLabel } from '../../model/member-names.ts';
 import type { Report } from '../../model/report.ts';
-import { COPY_BUTTON } from './components.ts';
-import { renderDocument } from './document.ts';
-import { createUnescapedMarkup, EMPTY_MARKUP, type Markup, markup } from './markup.ts';
-import { inferPodNamespace, parsePodName } from './pod-commands.ts';
-import { type RunbookSection, readRunbookSection } from './runbook.ts';
+import { COPY_BUTTON } from '../page/components.ts';
+import { renderDocument } from '../page/document.ts';
+import { createUnescapedMarkup, EMPTY_MARKUP, type Markup, markup } from '../page/markup.ts';
+import { inferPodNamespace, parsePodName } from '../page/pod-commands.ts';
+import { SETUP_ANCHOR } from './lookup.ts';
+import type { RunbookSection } from './sections.ts';
 
 const markdown = new Marked({
   renderer: {
@@ -39,11 +40,14 @@ const markdown = new Marked({
 const renderedSections = new WeakMap<RunbookSection, Markup>();
 
 /**
- * Renders one runbook section as an HTML page. The page ends with the "Start here" section, which
+ * Renders one runbook section as an HTML page. The page ends with `setup`, the section that
  * defines the shell variables and functions that the runbook's commands use.
  */
-export async function renderRunbookPage(section: RunbookSection, report: Report): Promise<string> {
-  const setup = await readRunbookSection('start-here');
+export function renderRunbookPage(
+  section: RunbookSection,
+  setup: RunbookSection | null,
+  report: Report,
+): string {
   const links = section.subsections.map(
     ({ anchor, title }) => markup`<li><a href="./${anchor}">${title}</a></li>`,
   );
@@ -53,7 +57,7 @@ export async function renderRunbookPage(section: RunbookSection, report: Report)
     iconUrl: 'data:,',
     attributes: EMPTY_MARKUP,
     body: markup`<header><p><strong>Runbook</strong> <span class="muted">quorum-probe</span></p>
-<nav><a href="../">Status of ${getFirstDnsLabel(report.member.name)}</a> <a href="./findings">Findings</a> <a href="./alerts">Alerts</a></nav></header>
+<nav><a href="../">Status of ${getFirstDnsLabel(report.member.name)}</a> <a href="./findings">Findings</a> <a href="./alerts">Alerts</a> <a href="./">All codes</a></nav></header>
 <main class="cards runbook"><section><h1>${section.title}</h1>
 ${hasSetup ? markup`<p class="muted">The commands use the variables and shell functions in <a href="#start-here">Start here</a>.</p>` : EMPTY_MARKUP}
 ${renderSection(section, report)}${links.length === 0 ? EMPTY_MARKUP : markup`<ul>${links}</ul>`}</section>
@@ -66,7 +70,7 @@ function renderSection(section: RunbookSection, report: Report): Markup {
     renderedSections.get(section) ??
     createUnescapedMarkup(markdown.parse(section.markdown, { async: false }));
   renderedSections.set(section, html);
-  return section.anchor === 'start-here' ? fillInVariables(html, report) : html;
+  return section.anchor === SETUP_ANCHOR ? fillInVariables(html, report) : html;
 }
 
 /**

@@ -1,0 +1,65 @@
+import { formatTypoSuggestion, quote } from '../../config/usage-error.ts';
+import { loadRunbook, type Runbook, SETUP_ANCHOR } from '../../http/runbook/lookup.ts';
+import type { RunbookSection } from '../../http/runbook/sections.ts';
+import type { Profile } from '../../model/profile.ts';
+import { PROFILES } from '../../profiles/index.ts';
+import { formatMarkdownAsText } from './plain-text.ts';
+
+interface ExplainIo {
+  readonly out: (text: string) => void;
+  readonly error: (text: string) => void;
+  readonly width: number;
+}
+
+/** Prints the entry of `code`, or lists all codes if it is `null`. Resolves to the exit code. */
+export async function explain(
+  code: string | null,
+  ownProfile: Profile | null,
+  io: ExplainIo,
+): Promise<number> {
+  const runbook = await loadRunbook(PROFILES.values(), ownProfile);
+  if (runbook === null) {
+    io.error('quorum-probe: explain cannot read deploy/RUNBOOK.md; reinstall quorum-probe\n');
+    return 2;
+  }
+  if (code === null) {
+    io.out(formatIndex(runbook, io.width));
+    return 0;
+  }
+  const entry = runbook.find(code);
+  if (entry === null) {
+    const hint = formatTypoSuggestion(
+      code,
+      runbook.codes,
+      'run "quorum-probe explain" to list the codes, and add --profile-file if the code comes from a custom profile',
+    );
+    io.error(`quorum-probe: unknown code ${quote(code)}; ${hint}\n`);
+    return 2;
+  }
+  io.out(formatEntry(entry, io.width));
+  return 0;
+}
+
+/** Lists the codes that `explain` knows without a custom profile. */
+export async function listBuiltInCodes(): Promise<readonly string[]> {
+  return (await loadRunbook(PROFILES.values()))?.codes ?? [];
+}
+
+function formatIndex({ groups }: Runbook, width: number): string {
+  const lists = groups.map((group) => `${group.title}:\n${formatEntryNames(group)}\n`);
+  const hint = 'Run "quorum-probe explain CODE" to read an entry.';
+  return lists.join('') + formatMarkdownAsText(hint, width);
+}
+
+function formatEntryNames({ subsections }: RunbookSection): string {
+  return subsections.map(({ title }) => `  ${title}\n`).join('');
+}
+
+function formatEntry(entry: RunbookSection, width: number): string {
+  const needsSetup = entry.anchor !== SETUP_ANCHOR && /```sh|\$[A-Z]{3}/.test(entry.markdown);
+  const setupHint = needsSetup
+    ? `\n\nThe commands use the variables and shell functions that "quorum-probe explain ${SETUP_ANCHOR}" prints.`
+    : '';
+  const text = formatMarkdownAsText(entry.markdown + setupHint, width);
+  return entry.subsections.length === 0 ? text : `${text}\n${formatEntryNames(entry)}`;
+}

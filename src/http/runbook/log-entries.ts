@@ -1,0 +1,54 @@
+import { groupBy } from '../../model/collections.ts';
+import type { LogSignature } from '../../model/log-schema.ts';
+import type { Profile } from '../../model/profile.ts';
+import { createSection, type RunbookSection } from './sections.ts';
+
+interface SystemSignature {
+  readonly system: string;
+  readonly signature: LogSignature;
+}
+
+/** Creates one section for each code in the profiles' log signatures, sorted by code. */
+export function createLogEntries(profiles: readonly Profile[]): readonly RunbookSection[] {
+  const signatures = profiles.flatMap(({ title, logs }) =>
+    (logs?.signatures ?? []).map((signature) => ({ system: title, signature })),
+  );
+  return [...groupBy(signatures, ({ signature }) => signature.code)]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([code, group]) => createSection(`### ${code}\n\n${describeSignatures(group)}\n\n`));
+}
+
+/** Describes the signatures of one code. Systems that have the same text share a paragraph. */
+function describeSignatures(signatures: readonly SystemSignature[]): string {
+  const byRemedy = groupBy(signatures, ({ signature }) => escapeMarkdown(signature.remedy));
+  return [...byRemedy]
+    .flatMap(([remedy, sameRemedy]) => [
+      ...[...groupBy(sameRemedy, ({ signature }) => describeMeaning(signature))].map(
+        ([meaning, sameMeaning]) => `**In the log of ${listSystems(sameMeaning)}:** ${meaning}`,
+      ),
+      `**Do:** ${remedy}`,
+    ])
+    .join('\n\n');
+}
+
+function describeMeaning({ title, cause, symptom }: LogSignature): string {
+  const caveat =
+    symptom === true ? ' This error can be a symptom of a fault in another member.' : '';
+  return escapeMarkdown(`${title.replace(/\.$/, '')}. ${cause}${caveat}`);
+}
+
+function listSystems(signatures: readonly SystemSignature[]): string {
+  return [...new Set(signatures.map(({ system }) => escapeMarkdown(system)))].join(', ');
+}
+
+/**
+ * Escapes a profile's plain text, so that it cannot add HTML, links or formatting to a page. Bare
+ * URLs and email addresses are escaped too, because Markdown would turn them into links and ignore
+ * the escapes inside them.
+ */
+function escapeMarkdown(text: string): string {
+  return text
+    .replace(/\s+/g, ' ')
+    .trim()
+    .replace(/[\\`*[\]<>&~@]|(?<![a-z\d])_|_(?![a-z\d])|:(?=\/\/)|(?<=www)\./gi, '\\$&');
+}

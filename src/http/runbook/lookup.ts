@@ -1,0 +1,61 @@
+import type { Profile } from '../../model/profile.ts';
+import { createLogEntries } from './log-entries.ts';
+import { createSection, getSectionBody, type RunbookSection, readChapters } from './sections.ts';
+
+/** The chapter of RUNBOOK.md under which the entries of the log codes are listed. */
+const LOG_CHAPTER_ANCHOR = 'log-codes';
+
+/** The chapter that defines the shell variables and functions that the runbook's commands use. */
+export const SETUP_ANCHOR = 'start-here';
+
+/** Everything that `explain` and `/runbook` can look up. */
+export interface Runbook {
+  /** The chapters that have entries, such as "Alerts" and "Findings". */
+  readonly groups: readonly RunbookSection[];
+  /** The names of all entries. */
+  readonly codes: readonly string[];
+  /** Returns the entry or chapter with this name or anchor, or `null`. Case is ignored. */
+  find(name: string): RunbookSection | null;
+}
+
+/**
+ * Combines RUNBOOK.md with the log codes of the profiles. `ownProfile` replaces the built-in profile
+ * of the same name. Returns `null` if RUNBOOK.md is not installed.
+ */
+export async function loadRunbook(
+  builtInProfiles: Iterable<Profile>,
+  ownProfile: Profile | null = null,
+): Promise<Runbook | null> {
+  const written = await readChapters();
+  if (written.length === 0) return null;
+  const others = [...builtInProfiles].filter(({ name }) => name !== ownProfile?.name);
+  const logEntries = createLogEntries(ownProfile === null ? others : [ownProfile, ...others]);
+  const chapters = written.map((chapter) =>
+    chapter.anchor === LOG_CHAPTER_ANCHOR ? { ...chapter, subsections: [...logEntries] } : chapter,
+  );
+  const entries = chapters.flatMap(({ subsections }) => subsections);
+  const byAnchor = new Map<string, RunbookSection>();
+  for (const section of [...chapters, ...entries]) {
+    // A log signature can use the code of a finding or cause. The entry then includes both texts.
+    const first = byAnchor.get(section.anchor);
+    byAnchor.set(section.anchor, first === undefined ? section : appendSection(first, section));
+  }
+  return {
+    groups: chapters.filter(({ subsections }) => subsections.length > 0),
+    codes: [...new Set(entries.map(({ title }) => title))],
+    find: (name) => byAnchor.get(name.toLowerCase().replaceAll(' ', '-')) ?? null,
+  };
+}
+
+function appendSection(first: RunbookSection, second: RunbookSection): RunbookSection {
+  return { ...first, markdown: `${first.markdown.trimEnd()}\n\n${getSectionBody(second)}\n\n` };
+}
+
+/** Creates a section that links to every entry. */
+export function createIndex({ groups }: Runbook): RunbookSection {
+  const lists = groups.map(({ title, subsections }) => {
+    const links = subsections.map((entry) => `- [${entry.title}](#${entry.anchor})\n`);
+    return `#### ${title}\n\n${links.join('')}`;
+  });
+  return createSection(`## All codes\n\n${lists.join('\n')}`);
+}

@@ -1,0 +1,65 @@
+import { type Request, type Response, Router } from 'express';
+import type { Profile } from '../../model/profile.ts';
+import type { Report } from '../../model/report.ts';
+import { sendHtml } from '../page/send-html.ts';
+import { createIndex, loadRunbook, type Runbook, SETUP_ANCHOR } from './lookup.ts';
+import type { RunbookSection } from './sections.ts';
+
+interface RunbookRouterDependencies {
+  readonly builtInProfiles: readonly Profile[];
+  /** The profile that this sidecar uses, which may come from `--profile-file`. */
+  readonly profile: Profile;
+  readonly getReport: () => Report;
+}
+
+/** Serves the runbook's entries and their index, as HTML to browsers and otherwise as Markdown. */
+export function createRunbookRouter({
+  builtInProfiles,
+  profile,
+  getReport,
+}: RunbookRouterDependencies): Router {
+  let runbook: Runbook | null = null;
+  let index: RunbookSection | null = null;
+
+  async function sendSection(
+    request: Request,
+    response: Response,
+    select: (loaded: Runbook) => RunbookSection | null,
+  ): Promise<void> {
+    runbook ??= await loadRunbook(builtInProfiles, profile);
+    const section = runbook === null ? null : select(runbook);
+    response.vary('Accept');
+    if (runbook === null || section === null) {
+      const reason =
+        runbook === null ? 'the runbook is not installed' : '/runbook lists the valid names';
+      response.status(404).type('text/plain').send(`runbook section not found; ${reason}\n`);
+    } else if (prefersHtml(request)) {
+      const setup = runbook.find(SETUP_ANCHOR);
+      const { renderRunbookPage } = await import('./page.ts');
+      sendHtml(response, renderRunbookPage(section, setup, getReport()));
+    } else {
+      response.type('text/plain').send(section.markdown);
+    }
+  }
+
+  const router = Router();
+  router.get('/runbook', async (request, response) => {
+    // The page's links are relative, so they resolve correctly only after a trailing slash.
+    if (prefersHtml(request) && !request.path.endsWith('/')) {
+      response.vary('Accept').redirect('runbook/');
+      return;
+    }
+    await sendSection(request, response, (loaded) => {
+      index ??= createIndex(loaded);
+      return index;
+    });
+  });
+  router.get('/runbook/:code', (request, response) =>
+    sendSection(request, response, (loaded) => loaded.find(request.params.code)),
+  );
+  return router;
+}
+
+function prefersHtml(request: Request): boolean {
+  return request.accepts(['text/plain', 'text/html']) === 'text/html';
+}
