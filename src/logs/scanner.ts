@@ -68,8 +68,9 @@ const compiledPatterns = new Map<string, ProfilePattern>();
  * a `PatternTimeoutError` if a custom pattern takes too long.
  */
 export function createLogScanner(rules: LogRules): LogScanner {
-  const [started, joined, left, reachedLeader] = [
+  const [started, running, joined, left, reachedLeader] = [
     rules.started,
+    rules.running,
     rules.joined,
     rules.left,
     rules.reachedLeader,
@@ -79,9 +80,13 @@ export function createLogScanner(rules: LogRules): LogScanner {
     rank,
     pattern: getPattern(signature.pattern),
     context: compile(signature.context),
+    after: compile(signature.after),
+    unless: compile(signature.unless),
   }));
   let state: LogScanResult['state'] = 'unknown';
   const contexts = new Set(matchers.flatMap(({ context }) => context ?? []));
+  const preconditions = new Set(matchers.flatMap(({ after }) => after ?? []));
+  const metPreconditions = new Set<ProfilePattern>();
   const budget = { remainingMs: MAX_BACKTRACKING_MS };
   // An excerpt of the previous line for each context pattern that matched it. The line itself is
   // not kept, because it can be long and there is one scanner for each pod.
@@ -91,11 +96,14 @@ export function createLogScanner(rules: LogRules): LogScanner {
   // The error that was logged before the server last restarted. It is kept as a fallback because a
   // crash-looping server may not have logged the error again yet.
   let previousRunCause: RankedMatch | null = null;
+  // A notice outlasts the `started` line, because a start script or a launcher may log it first.
+  let notice: RankedMatch | null = null;
 
   function findMatch(line: string): RankedMatch | null {
-    for (const { signature, rank, pattern, context } of matchers) {
+    for (const { signature, rank, pattern, context, after, unless } of matchers) {
       if (signature.onlyWhileOut && state === 'joined') continue;
-      if (!pattern.test(line, budget)) continue;
+      if (after !== null && !metPreconditions.has(after)) continue;
+      if (!pattern.test(line, budget) || unless?.test(line, budget)) continue;
       const quoted = quoteLine(line, pattern, budget);
       if (context === null || context.test(line, budget))
         return { signature, rank, lines: [quoted] };
@@ -111,6 +119,9 @@ export function createLogScanner(rules: LogRules): LogScanner {
         previousExcerpts.set(context, quoteLine(line, context, budget));
       else previousExcerpts.delete(context);
     }
+    for (const after of preconditions) {
+      if (after.test(line, budget)) metPreconditions.add(after);
+    }
   }
 
   function updateState(line: string): void {
@@ -120,10 +131,15 @@ export function createLogScanner(rules: LogRules): LogScanner {
       previousRunCause = hasJoined ? null : (cause ?? previousRunCause);
       cause = null;
       symptoms = [];
+      metPreconditions.clear();
+      if (hasJoined) notice = null;
     } else if (left?.test(line, budget)) {
       state = 'out';
+      notice = null;
     } else if (reachedLeader?.test(line, budget)) {
-      symptoms = [];
+      symptoms = symptoms.filter(({ signature }) => signature.persistent);
+    } else if (running?.test(line, budget)) {
+      previousRunCause = null;
     }
   }
 
@@ -135,12 +151,14 @@ export function createLogScanner(rules: LogRules): LogScanner {
       const match = findMatch(line);
       rememberContexts(line);
       if (match === null) return;
-      if (match.signature.symptom) symptoms = [match, ...symptoms].slice(0, MAX_RECENT_SYMPTOMS);
+      if (match.signature.notice) notice = match;
+      else if (match.signature.symptom)
+        symptoms = [match, ...symptoms].slice(0, MAX_RECENT_SYMPTOMS);
       else if (cause === null || match.rank < cause.rank) cause = match;
     },
     getResult() {
       const [symptom] = symptoms.toSorted((a, b) => a.rank - b.rank);
-      const best = cause ?? symptom ?? previousRunCause;
+      const best = cause ?? symptom ?? previousRunCause ?? notice;
       return { state, match: best && { signature: best.signature, lines: best.lines } };
     },
   };

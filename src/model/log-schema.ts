@@ -34,6 +34,14 @@ export const logSignatureSchema = z.strictObject(
     context: pattern
       .optional()
       .describe('If set, this expression must also match the same line or the line before it.'),
+    after: pattern
+      .optional()
+      .describe(
+        'If set, this expression must match an earlier line since the server last started or joined the cluster.',
+      ),
+    unless: pattern
+      .optional()
+      .describe('If set, a line that also matches this expression is ignored.'),
     title: text.describe(
       'A short clause that names the problem in the first line of the diagnosis, such as "the data volume is full".',
     ),
@@ -45,6 +53,15 @@ export const logSignatureSchema = z.strictObject(
     symptom: flag.describe(
       'Set this to true if the log line can result from a fault elsewhere. Every other cause is then reported first.',
     ),
+    persistent: flag.describe(
+      'Set this to true for a symptom that contact with the leader does not resolve.',
+    ),
+    suspected: flag.describe(
+      'Set this to true if the line does not prove the cause, for example because the healthy side of a conflict also logs it.',
+    ),
+    notice: flag.describe(
+      'Set this to true if a healthy single server also logs the line. Every error is then reported first.',
+    ),
   },
   'must be a mapping with the keys code, pattern, title, cause and remedy',
 );
@@ -53,6 +70,11 @@ export const logRulesSchema = z
   .strictObject(
     {
       started: pattern.optional().describe('Matches a line that the server logs when it starts.'),
+      running: pattern
+        .optional()
+        .describe(
+          'Matches a line that shows that the server has finished starting. Errors of earlier runs are treated as resolved.',
+        ),
       joined: pattern
         .optional()
         .describe(

@@ -1,4 +1,5 @@
 import type { Profile } from '../model/profile.ts';
+import { KAFKA_LOG_RULES } from './logs/kafka.ts';
 import {
   DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
@@ -37,6 +38,7 @@ export const kafkaKraft: Profile = {
   },
   ownWord: null,
   status: { protocol: 'kafka', port: 'controller' },
+  logs: KAFKA_LOG_RULES,
   ready:
     'the node is the active controller and is connected to a majority of the controllers, or has a working connection to the active controller',
   checkedAgainst: 'real servers, 4.4.0 from Maven Central',

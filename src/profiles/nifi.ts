@@ -1,4 +1,5 @@
 import type { Profile } from '../model/profile.ts';
+import { NIFI_LOG_RULES } from './logs/nifi.ts';
 import { DEFAULT_TROUBLESHOOTING_HINTS, type DetectionRules, definePort } from './system.ts';
 
 /**
@@ -47,6 +48,7 @@ export const nifi: Profile = {
       },
     ],
   },
+  logs: NIFI_LOG_RULES,
   ready: 'the web and cluster protocol ports are open',
   checkedAgainst:
     "NiFi's own framework, 1.28.1 from Maven Central; a stand-in for its web application",

@@ -15,7 +15,12 @@ function listLogPatterns({ logs }: Profile): readonly (string | undefined)[] {
   const { signatures, ...events } = logs;
   return [
     ...Object.values(events),
-    ...signatures.flatMap(({ pattern, context }) => [pattern, context]),
+    ...signatures.flatMap(({ pattern, context, after, unless }) => [
+      pattern,
+      context,
+      after,
+      unless,
+    ]),
   ];
 }
 

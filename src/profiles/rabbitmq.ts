@@ -1,4 +1,5 @@
 import type { Profile } from '../model/profile.ts';
+import { RABBITMQ_LOG_RULES } from './logs/rabbitmq.ts';
 import {
   DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
@@ -37,6 +38,7 @@ export const rabbitmq: Profile = {
       'Quorum queues are unavailable, and clients cannot declare queues or exchanges. Before RabbitMQ 4.3, every node pauses if pause_minority is set.',
   },
   ownWord: null,
+  logs: RABBITMQ_LOG_RULES,
   ready:
     'the node is connected to a majority of the nodes on the inter-node port, and its AMQP port is open',
   checkedAgainst: "real servers, Debian's 3.10, `net_ticktime` 8",

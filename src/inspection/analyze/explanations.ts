@@ -20,11 +20,17 @@ export interface MemberFailureExplanation
   readonly title: string;
 }
 
+/**
+ * Explains a known log line. A notice, such as standalone mode, is a confirmed fault only if the
+ * server is known to be one of several members. A log without a member name cannot show that.
+ */
 export function explainLoggedError(
   member: string,
   { signature, lines }: LogErrorMatch,
+  hasPeers = member !== '',
 ): MemberFailureExplanation {
-  const { code, title, cause, remedy, symptom = false } = signature;
+  const { code, title, cause, remedy, symptom = false, suspected, notice } = signature;
+  const mayBeIntended = notice === true && !hasPeers;
   return {
     member,
     code,
@@ -33,7 +39,8 @@ export function explainLoggedError(
     cause,
     remedy,
     evidence: lines,
-    certainty: symptom ? 'suspected' : 'confirmed',
+    severity: mayBeIntended ? 'warning' : 'critical',
+    certainty: symptom || suspected || mayBeIntended ? 'suspected' : 'confirmed',
     follows: symptom,
   };
 }

@@ -1,13 +1,11 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { DATA_DIR_NOT_WRITABLE, DISK_FULL, HEAP_EXHAUSTED, TOO_MANY_OPEN_FILES } from './common.ts';
+import { DATA_DIR_NOT_WRITABLE, JVM_RESOURCE_SIGNATURES } from './common.ts';
 
 export const CASSANDRA_LOG_RULES: LogRules = {
   started: /Configuration location:/.source,
   joined: /Startup complete|Starting listening for CQL clients/.source,
   signatures: [
-    DISK_FULL,
-    HEAP_EXHAUSTED,
-    TOO_MANY_OPEN_FILES,
+    ...JVM_RESOURCE_SIGNATURES,
     {
       ...DATA_DIR_NOT_WRITABLE,
       pattern:
@@ -30,9 +28,33 @@ export const CASSANDRA_LOG_RULES: LogRules = {
       remedy:
         'First check that the other members have a quorum: nodetool status must show them as UN. Only then move the segment that the log names to a backup folder, restart the pod, and run nodetool repair.',
     },
+    // StorageService.checkForEndpointCollision throws this error.
+    {
+      code: 'address-already-in-ring',
+      pattern: /already exists, cancelling join/.source,
+      title: 'the ring already has a node with this address',
+      cause: 'This node lost its data, or its pod received the IP address of another node.',
+      remedy:
+        'Find the faulty side first: look up the host ID of the address with nodetool status on a working node. If it belongs to another pod, recreate this pod to get a new address. Set cassandra.replace_address_first_boot only if that node is down and its volume is lost.',
+      suspected: true,
+    },
+    // GossipDigestSynVerbHandler logs this warning on the node that receives the gossip.
+    {
+      code: 'peer-cluster-name-mismatch',
+      pattern: /ClusterName mismatch from/.source,
+      title: 'two nodes have different cluster names',
+      cause:
+        'This node received gossip with another cluster_name. Either node may be the misconfigured one.',
+      remedy:
+        'Find the faulty side first: compare nodetool describecluster on this node and on the quoted address. Correct cluster_name or the seed list on the node that differs from the majority.',
+      onlyWhileOut: true,
+      symptom: true,
+    },
     {
       code: 'seeds-unreachable',
       pattern: /Unable to gossip with any (?:peers|seeds)|seed provider lists no seeds/.source,
+      // The first seed logs the same words on every normal start.
+      unless: /but continuing anyway/.source,
       title: 'no seed node is reachable',
       cause: 'The seeds are down, their names do not resolve, or the storage port is blocked.',
       remedy:

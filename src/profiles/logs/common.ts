@@ -9,9 +9,23 @@ export const DISK_FULL: LogSignature = {
     'Expand the PersistentVolumeClaim (spec.resources.requests.storage) and restart the pod. Then check the retention settings for old snapshots and logs.',
 };
 
-export const HEAP_EXHAUSTED: LogSignature = {
+/** The JVM reports a refused thread as an OutOfMemoryError (`JVM_StartThread` in jvm.cpp). */
+const NATIVE_THREAD_ERROR = /[Uu]nable to create (?:new )?native thread/.source;
+
+const THREAD_LIMIT_REACHED: LogSignature = {
+  code: 'thread-limit-reached',
+  pattern: NATIVE_THREAD_ERROR,
+  title: 'the JVM cannot create a thread',
+  cause: 'The container reached its process limit, or it has no memory left outside the heap.',
+  remedy:
+    "Compare pids.current with pids.max in the container's cgroup, and raise the kubelet's podPidsLimit or the container's memory limit. A larger heap does not help.",
+};
+
+const HEAP_EXHAUSTED: LogSignature = {
   code: 'heap-exhausted',
   pattern: /java\.lang\.OutOfMemoryError/.source,
+  // A JVM option can name the class, as in -XX:AbortVMOnException=java.lang.OutOfMemoryError.
+  unless: `${NATIVE_THREAD_ERROR}|=java\\.lang\\.OutOfMemoryError`,
   title: 'the JVM ran out of memory',
   cause: 'The heap is too small for the data or the load, or the JVM reached another memory limit.',
   remedy:
@@ -26,6 +40,14 @@ export const TOO_MANY_OPEN_FILES: LogSignature = {
   remedy:
     'Find and restart the client with the most connections, or raise the nofile limit of the container.',
 };
+
+/** The resource limits that any server on the JVM can reach. */
+export const JVM_RESOURCE_SIGNATURES: readonly LogSignature[] = [
+  DISK_FULL,
+  THREAD_LIMIT_REACHED,
+  HEAP_EXHAUSTED,
+  TOO_MANY_OPEN_FILES,
+];
 
 /**
  * The diagnosis for an unwritable data directory. Each system adds its own log pattern, because a

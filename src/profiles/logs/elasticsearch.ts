@@ -1,5 +1,8 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { DATA_DIR_NOT_WRITABLE, DISK_FULL, HEAP_EXHAUSTED, TOO_MANY_OPEN_FILES } from './common.ts';
+import { DATA_DIR_NOT_WRITABLE, JVM_RESOURCE_SIGNATURES } from './common.ts';
+
+/** The words with which ClusterFormationFailureHelper says that no node is missing. */
+const QUORUM_DISCOVERED = /which is a quorum|have discovered possible quorum/.source;
 
 /**
  * The patterns that identify problems in an Elasticsearch log. They also match OpenSearch, which
@@ -10,9 +13,7 @@ export const ELASTICSEARCH_LOG_RULES: LogRules = {
   joined: /node changed \{previous \[.{0,2000}current \[\{/.source,
   left: /current \[\]\}|(?:master|manager) not discovered/.source,
   signatures: [
-    DISK_FULL,
-    HEAP_EXHAUSTED,
-    TOO_MANY_OPEN_FILES,
+    ...JVM_RESOURCE_SIGNATURES,
     {
       ...DATA_DIR_NOT_WRITABLE,
       pattern: /AccessDeniedException: \S{0,300}data|failed to obtain node locks/.source,
@@ -28,14 +29,37 @@ export const ELASTICSEARCH_LOG_RULES: LogRules = {
         'Fix the failed bootstrap check that the log describes. The most common fix is to raise the sysctl vm.max_map_count on the node.',
       onlyWhileOut: true,
     },
+    // Coordinator and JoinValidationService report the conflict, and both nodes log it.
     {
       code: 'cluster-id-mismatch',
       pattern: /different cluster (?:uuid|with UUID)/.source,
-      title: 'the node belongs to another cluster',
-      cause: 'The node bootstrapped its own cluster, or the master nodes lost their data.',
+      title: 'two nodes have different cluster UUIDs',
+      cause:
+        'One node bootstrapped its own cluster, or the master nodes lost their data. Both sides log this error.',
       remedy:
-        'First check that the other members have a quorum and all your indices: _cluster/health and _cat/indices. Only then move the data directory of this node to a backup folder, remove cluster.initial_master_nodes, and restart it.',
+        'Find the faulty side first: compare cluster_uuid in GET / and _cat/indices on every node. If the nodes with your indices have a quorum, move the data directory of the node that differs to a backup folder, remove cluster.initial_master_nodes, and restart it. If the master nodes lost their data, restore their volumes instead.',
       onlyWhileOut: true,
+      suspected: true,
+    },
+    // NodeMetadata refuses to open the data of a newer version.
+    {
+      code: 'data-from-newer-version',
+      pattern: /cannot downgrade a node from version/.source,
+      title: 'the data was written by a newer version',
+      cause: 'The image is older than the version that last used this volume.',
+      remedy:
+        'Run the newer version that the log names. To downgrade, restore a snapshot into a new cluster.',
+    },
+    // SeedHostsResolver logs this warning.
+    {
+      code: 'peer-name-unresolved',
+      pattern: /failed to resolve host \[/.source,
+      title: 'a seed host does not resolve in DNS',
+      cause: 'A name in discovery.seed_hosts is wrong, or its Service publishes no address.',
+      remedy:
+        'Correct discovery.seed_hosts, and set publishNotReadyAddresses: true on the headless Service.',
+      onlyWhileOut: true,
+      symptom: true,
     },
     {
       code: 'cluster-not-bootstrapped',
@@ -53,10 +77,22 @@ export const ELASTICSEARCH_LOG_RULES: LogRules = {
     {
       code: 'master-quorum-missing',
       pattern: /an election requires/.source,
+      unless: QUORUM_DISCOVERED,
       title: 'too few master-eligible nodes are reachable',
       cause: 'The node cannot find a majority of the voting configuration.',
       remedy:
         'Start the missing master-eligible nodes with their original volumes, and check discovery.seed_hosts and the transport port.',
+      onlyWhileOut: true,
+      symptom: true,
+    },
+    {
+      code: 'election-does-not-complete',
+      pattern: QUORUM_DISCOVERED,
+      title: 'the election fails although a quorum was discovered',
+      cause:
+        'The node found enough master-eligible nodes, but they cannot connect back to it or publish the cluster state in time.',
+      remedy:
+        "Check that every node's publish address (network.publish_host) is reachable from the other nodes, and look for join or publication failures in their logs.",
       onlyWhileOut: true,
       symptom: true,
     },

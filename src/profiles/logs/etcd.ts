@@ -4,24 +4,42 @@ import { DATA_DIR_NOT_WRITABLE, DISK_FULL, TOO_MANY_OPEN_FILES } from './common.
 const REPLACE_MEMBER =
   "First check that the other members have a quorum: etcdctl endpoint health must succeed on them. Only then move this member's data directory to a backup folder, register it again with etcdctl member remove and member add, and start it with --initial-cluster-state=existing.";
 
+/** etcd quotes the keys of slow and failed requests, and a key can contain any text. */
+const CLIENT_REQUEST = /auth: permission denied|etcdserver: permission denied|took too long|key:/
+  .source;
+
+/** Builds a pattern for an error on a connection to a peer (rafthttp and cluster_util.go). */
+function matchPeerError(error: RegExp): string {
+  const operation =
+    /prober detected unhealthy status|health check for peer|failed to dial|failed to reach the peer URL|failed to get cluster response|rejected connection on peer endpoint/;
+  return `(?:${operation.source}).{0,500}(?:${error.source})`;
+}
+
 export const ETCD_LOG_RULES: LogRules = {
   started: /starting an etcd server|etcd Version:/.source,
   joined: /published local member|ready to serve client requests/.source,
+  // The raft library (node.go) and rafthttp (peer_status.go) log these changes.
+  left: /lost leader [0-9a-f]/.source,
+  reachedLeader: /elected leader [0-9a-f]|changed leader from|became active/.source,
   signatures: [
     DISK_FULL,
     TOO_MANY_OPEN_FILES,
     {
       ...DATA_DIR_NOT_WRITABLE,
       pattern:
-        /cannot access data directory|(?:member|wal|snap).{0,200}(?:permission denied|read-only file system)/
+        /cannot access data directory|\b(?:open|mkdir|rename|remove|write|sync) \S{0,300}(?:member|wal|snap)[^:]{0,300}: (?:permission denied|read-only file system)/
           .source,
     },
+    // EtcdServer.run logs this error when it stops. Other lines can quote the error of a peer.
     {
       code: 'member-removed',
-      pattern: /permanently removed from the cluster/.source,
+      pattern:
+        /(?:server error.{0,20}|etcdserver: )the member has been permanently removed from the cluster/
+          .source,
       title: 'the member was removed from the cluster',
       cause: 'The data directory belongs to an etcd member ID that the cluster has removed.',
-      remedy: REPLACE_MEMBER,
+      remedy:
+        "First check that the other members have a quorum, and that etcdctl member list on them lacks this member's ID. Only then move this member's data directory to a backup folder, register it with etcdctl member add, and start it with --initial-cluster-state=existing.",
     },
     {
       code: 'member-data-lost',
@@ -33,28 +51,116 @@ export const ETCD_LOG_RULES: LogRules = {
     {
       code: 'corrupt-data',
       pattern:
-        /crc mismatch|failed to (?:read|repair) WAL|failed to recover v3 backend|invalid database/
+        /crc mismatch|failed to (?:read|repair) WAL|failed to recover v3 backend|invalid database|freepages: failed to get all reachable pages|failed to find database snapshot file/
           .source,
+      unless: CLIENT_REQUEST,
       title: 'the data directory is corrupt',
       cause: 'The write-ahead log or the database file is damaged.',
       remedy: REPLACE_MEMBER,
     },
+    // The sender (rafthttp/stream.go) and the receiver (rafthttp/http.go) both log the mismatch.
     {
       code: 'cluster-id-mismatch',
       pattern: /cluster ID mismatch/.source,
-      title: 'the member belongs to another cluster',
+      title: 'this member and a peer have different cluster IDs',
       cause:
-        'This member was bootstrapped with a different --initial-cluster or --initial-cluster-token than its peers.',
-      remedy: REPLACE_MEMBER,
+        'One of the two was bootstrapped separately, or an etcd of another cluster dials this address. Both sides log this error, so this member may be healthy.',
+      remedy:
+        "Find the faulty side first: compare the cluster ID in each member's log or in etcdctl endpoint status -w json. Leave the members with the majority's ID alone. If they have a quorum and your data, move only the differing member's data directory to a backup folder and add it again. If the peer is not one of your members, correct its peer URLs.",
       onlyWhileOut: true,
+      suspected: true,
     },
     {
       code: 'quota-exceeded',
-      pattern: /alarm raised.{0,20}NOSPACE|alarm NOSPACE raised|database space exceeded/.source,
+      // Since 3.6, only the quota check (storage/quota.go) and /health (etcdhttp) name the alarm.
+      pattern:
+        /alarm raised.{0,20}NOSPACE|alarm NOSPACE raised|database space exceeded|message exceeded backend quota|false due to an alarm.{0,80}NOSPACE|ALARM NOSPACE/
+          .source,
       title: 'the database exceeds its quota',
       cause: 'etcd raised the NOSPACE alarm and rejects writes.',
       remedy:
         'First check that the members have a quorum: etcdctl endpoint status must show a leader. Then save a snapshot, compact, defragment one member at a time, and run etcdctl alarm disarm.',
+    },
+    // ValidateClusterAndAssignIDs (membership/cluster.go) returns this error.
+    {
+      code: 'initial-cluster-mismatch',
+      pattern: /error validating peerURLs/.source,
+      title: '--initial-cluster does not match the member list',
+      cause:
+        'The member joins an existing cluster with peer URLs that differ from the registered ones.',
+      remedy:
+        'Compare --initial-cluster with etcdctl member list. Register a new member with etcdctl member add before you start it, and use the values that the command prints.',
+    },
+    // rafthttp logs this conflict on both sides (http.go and stream.go).
+    {
+      code: 'removed-member-connects',
+      pattern:
+        /permanently removed from the cluster|remote peer because it was removed|from removed member/
+          .source,
+      title: 'a removed member still connects to the cluster',
+      cause:
+        'One side of the connection uses a member ID that the cluster has removed. This member may be healthy.',
+      remedy:
+        'Find the faulty side first: look up both logged IDs in etcdctl member list. Read the log of the member that is not listed, and leave the listed members alone.',
+      onlyWhileOut: true,
+      symptom: true,
+    },
+    {
+      code: 'tls-handshake-failed',
+      pattern: matchPeerError(/x509: |tls: |HTTP response to HTTPS client/),
+      title: 'the TLS handshake between members fails',
+      cause:
+        "A peer certificate is expired, is not trusted or lacks the peer's name, or only some members use TLS.",
+      remedy:
+        'Check --peer-cert-file, --peer-trusted-ca-file and the scheme of the peer URLs on every member. Each certificate needs the name in its peer URL, and both server and client usage.',
+      onlyWhileOut: true,
+      symptom: true,
+    },
+    // embed/config_logging.go logs this line. Older releases do not say whether a peer or a client
+    // connected.
+    {
+      code: 'tls-connection-rejected',
+      pattern: /rejected connection.{0,500}(?:x509: |tls: )/.source,
+      title: 'TLS connections to this member fail',
+      cause:
+        "A peer or a client and this member do not accept each other's certificates, or one side does not use TLS.",
+      remedy:
+        'Find the pod that has the quoted remote address. Check the CA, the expiry date and the subject alternative names of the certificates on both sides.',
+      onlyWhileOut: true,
+      symptom: true,
+    },
+    {
+      code: 'peer-name-unresolved',
+      pattern: matchPeerError(/no such host|server misbehaving/),
+      title: "a peer's DNS name does not resolve",
+      cause:
+        'A peer URL is wrong, the pod does not exist, or the Service does not publish the name.',
+      remedy:
+        'Compare the peer URLs with the names of the pods and the headless Service, and set publishNotReadyAddresses: true on the Service.',
+      onlyWhileOut: true,
+      symptom: true,
+    },
+    {
+      code: 'peer-unreachable',
+      pattern: matchPeerError(
+        /i\/o timeout|no route to host|network is unreachable|connection timed out/,
+      ),
+      title: 'connections to a peer time out or have no route',
+      cause:
+        'The peer is gone, or a NetworkPolicy, a firewall or a network partition drops the packets.',
+      remedy:
+        'Check that the peer runs at the quoted address, and allow the peer port (2380) between the members in both directions.',
+      onlyWhileOut: true,
+      symptom: true,
+    },
+    {
+      code: 'peer-refuses-connections',
+      pattern: matchPeerError(/connection refused/),
+      title: 'a peer refuses connections',
+      cause: 'The peer is not running, or it does not listen on its advertised peer URL.',
+      remedy: 'Read the log of the peer at the quoted address, and check its --listen-peer-urls.',
+      onlyWhileOut: true,
+      symptom: true,
     },
   ],
 };

@@ -4,11 +4,16 @@ import { DATA_DIR_NOT_WRITABLE, DISK_FULL } from './common.ts';
 const CHECK_FAILOVER =
   'First check that the other members have a quorum and that one of them is now the master of this data (CLUSTER NODES or SENTINEL MASTER).';
 
+const RDB_READ_ERROR =
+  /Short read or OOM loading DB|Wrong RDB checksum|Wrong signature trying to load DB|Internal error in RDB reading/
+    .source;
+
 export const REDIS_LOG_RULES: LogRules = {
   started: /(?:Redis|Valkey) is starting/.source,
   joined:
-    /Ready to accept connections|Cluster state changed: ok|sync: Finished with success|DB saved on disk/
+    /Ready to accept connections|Cluster state changed: ok|sync: Finished with success|DB saved on disk|accepted a Partial Resynchronization/
       .source,
+  reachedLeader: /replied to PING|(?:MASTER|PRIMARY) MODE enabled/.source,
   signatures: [
     DISK_FULL,
     {
@@ -25,6 +30,49 @@ export const REDIS_LOG_RULES: LogRules = {
       remedy:
         'Correct the directive that the log shows after FATAL CONFIG FILE ERROR, and restart the pod.',
     },
+    // loadDataFromDisk (server.c) and rdbLoad (rdb.c) log these errors.
+    {
+      code: 'data-file-not-readable',
+      pattern: /(?:Fatal error loading the DB|can't open the RDB file).{0,300}Permission denied/
+        .source,
+      title: 'the server has no permission to read its data file',
+      cause: 'The file is intact, but it belongs to another user.',
+      remedy:
+        "Set the pod's securityContext.fsGroup to the server's group, or correct the owner of the file.",
+    },
+    // rdbLoadRio (rdb.c) logs this error for a local file and for the data of a master.
+    {
+      code: 'data-from-newer-version',
+      pattern: /Can't handle RDB format version/.source,
+      title: 'the data was written by a newer or different server',
+      cause:
+        'This version cannot read the RDB format of its data file or of its master. The data is intact.',
+      remedy:
+        'Run the product and version that wrote the data, or a newer one. Upgrade replicas before their master.',
+    },
+    // replication.c logs the `after` line before it loads the data of the master, so no local file
+    // is at fault.
+    {
+      code: 'replication-load-failed',
+      pattern: RDB_READ_ERROR,
+      after: /sync: Loading DB in memory/.source,
+      title: "the replica cannot load its master's data",
+      cause: 'The transfer was interrupted, or the replica ran out of memory.',
+      remedy:
+        "Read the master's log for the same time, and check the replica's memory limit. The replica requests the data again by itself.",
+      suspected: true,
+    },
+    // The base of an append-only file has the RDB format and the same errors
+    // (loadSingleAppendOnlyFile in aof.c).
+    {
+      code: 'corrupt-append-only-base',
+      pattern: RDB_READ_ERROR,
+      after: /Reading RDB (?:base file on AOF loading|preamble from AOF file)/.source,
+      title: 'the base of the append-only file is corrupt',
+      cause:
+        'The RDB part of the append-only files is truncated or damaged. The server does not load dump.rdb.',
+      remedy: `${CHECK_FAILOVER} Only then move all append-only files (appendonlydir) to a backup folder and restart the pod. If no other member has the data, restore a backup.`,
+    },
     {
       code: 'corrupt-append-only-file',
       pattern: /(?:Bad file format|Unexpected end of file) reading the append only file/.source,
@@ -34,9 +82,7 @@ export const REDIS_LOG_RULES: LogRules = {
     },
     {
       code: 'corrupt-snapshot',
-      pattern:
-        /Short read or OOM loading DB|Wrong RDB checksum|Wrong signature trying to load DB|Internal error in RDB reading/
-          .source,
+      pattern: RDB_READ_ERROR,
       title: 'the RDB snapshot is corrupt',
       cause: 'The snapshot file is truncated or damaged.',
       remedy: `${CHECK_FAILOVER} Only then move dump.rdb to a backup folder and restart the pod. If no other member has the data, restore a backup.`,
@@ -56,6 +102,54 @@ export const REDIS_LOG_RULES: LogRules = {
       title: 'the master rejects the replication password',
       cause: "masterauth does not match the master's password.",
       remedy: 'Set the same requirepass and masterauth on every member.',
+    },
+    // replicationCron (replication.c) logs these timeouts.
+    {
+      code: 'replication-timed-out',
+      pattern: /Timeout receiving bulk data from|(?:MASTER|PRIMARY) timeout: no data nor PING/
+        .source,
+      title: 'replication from the master times out',
+      cause:
+        'The master sent nothing for repl-timeout seconds, because it is blocked, its snapshot is slow, or the network drops packets.',
+      remedy:
+        "Check the master's log and SLOWLOG, and the network between the pods. If the data set is large, raise repl-timeout.",
+      symptom: true,
+      persistent: true,
+    },
+    // closeClientOnOutputBufferLimitReached (networking.c) logs this line. The flag S marks a
+    // replica.
+    {
+      code: 'replication-buffer-exceeded',
+      pattern: /flags=S\b.{0,1000}overcoming of output buffer limits/.source,
+      title: 'the master disconnects a replica that falls behind',
+      cause: "The writes that wait for the replica exceed the master's output buffer limit.",
+      remedy:
+        'Raise client-output-buffer-limit for the class replica, and leave room for the buffer in the memory limit.',
+      symptom: true,
+    },
+    // syncWithMaster and connectWithMaster (replication.c) log these errors.
+    {
+      code: 'master-unreachable',
+      pattern:
+        /Error condition on socket for SYNC|(?:Timeout connecting to the|Unable to connect to) (?:MASTER|PRIMARY)/
+          .source,
+      title: 'the replica cannot reach its master',
+      cause: 'The master is down, its address has changed, or the network blocks the connection.',
+      remedy:
+        'Compare master_host in INFO replication with the address of the current master, and allow the port between the pods. If pod IP addresses change, announce host names.',
+      symptom: true,
+    },
+    // createSentinelAddr (sentinel.c) logs the first message, and the configuration parser logs
+    // the second.
+    {
+      code: 'peer-name-unresolved',
+      pattern: /Failed to resolve hostname|Can't resolve instance hostname/.source,
+      title: "a member's DNS name does not resolve",
+      cause:
+        'The name is wrong, the pod does not exist, or Sentinel is not allowed to resolve names.',
+      remedy:
+        'Check the name, set publishNotReadyAddresses: true on the headless Service, and set sentinel resolve-hostnames yes.',
+      symptom: true,
     },
   ],
 };

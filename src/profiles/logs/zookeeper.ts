@@ -1,8 +1,8 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { DATA_DIR_NOT_WRITABLE, DISK_FULL, HEAP_EXHAUSTED, TOO_MANY_OPEN_FILES } from './common.ts';
+import { DATA_DIR_NOT_WRITABLE, JVM_RESOURCE_SIGNATURES } from './common.ts';
 
 const RESYNC =
-  'First check that the other members have a quorum: srvr on one of them must show "Mode: leader". Only then move version-2 in this member\'s dataDir and dataLogDir to a backup folder, keep myid, and restart the pod. It copies the data from the leader.';
+  'First check that the other members have a quorum: srvr on one of them must show "Mode: leader". Only then move version-2 in this member\'s dataDir and dataLogDir to a backup folder, keep myid, and restart the pod. It copies the data from the leader. A single server needs a backup instead.';
 
 const CHECK_NAMES =
   'Correct the Service name, the namespace and the cluster domain (usually cluster.local) in the server.N lines. The headless Service needs publishNotReadyAddresses: true.';
@@ -14,17 +14,17 @@ const CHECK_NAMES =
  */
 export const ZOOKEEPER_LOG_RULES: LogRules = {
   started: /Reading configuration from/.source,
+  // ContainerManager logs this line after a standalone server or a leader has loaded its data.
+  running: /Using checkIntervalMs=/.source,
   joined:
     /(?:leading|following|observing) - broadcast|Have quorum of supporters|Learner received UPTODATE|Learner@\d+\] - Getting a (?:diff|snapshot)|Committing global session/
       .source,
   reachedLeader: /n\.state:LEADING|LEADING \(n\.state\)|LEADER ELECTION TOOK/.source,
-  left: /Peer state changed: looking|PeerState set to LOOKING|New election\. My id|Notification time out/
+  left: /Peer state changed: looking|PeerState set to LOOKING|New election\. My id|Notification time out|Exception when (?:following|observing) the leader/
     .source,
   diverged: /First digest mismatch on txn|Digests are not matching/.source,
   signatures: [
-    DISK_FULL,
-    HEAP_EXHAUSTED,
-    TOO_MANY_OPEN_FILES,
+    ...JVM_RESOURCE_SIGNATURES,
     {
       ...DATA_DIR_NOT_WRITABLE,
       pattern:
@@ -62,7 +62,8 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       cause:
         'zoo.cfg lists fewer than two servers, so this server accepts writes without replicating them.',
       remedy:
-        'Give every member the same server.N lines. Standalone servers hold different data, so back up each dataDir and decide which one to keep before you restart them.',
+        'If you run one server on purpose, change nothing. Otherwise give every member the same server.N lines. Standalone servers hold different data, so back up each dataDir and decide which one to keep before you restart them.',
+      notice: true,
     },
     {
       code: 'epoch-mismatch',
@@ -80,7 +81,9 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: "the member's epoch is newer than the leader's",
       cause:
         'The volume comes from another ensemble, or the other members lost their data. In that case this member has the only copy.',
-      remedy: `${RESYNC} Do not do this if the leader lacks your data.`,
+      remedy:
+        "Find the faulty side first: check with zkCli.sh whether the leader has your recent data. If it does not, back up this member's volume and change nothing on it. If it does and the other members have a quorum, move version-2 in this member's dataDir and dataLogDir to a backup folder, keep myid, and restart the pod.",
+      suspected: true,
     },
     {
       code: 'snapshot-missing',
@@ -113,7 +116,8 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'a record is larger than jute.maxbuffer',
       cause:
         'The data contains a record larger than jute.maxbuffer, or a corrupt file has a wrong record length.',
-      remedy: `Set -Djute.maxbuffer above the logged length on all members. If the error remains, the file is corrupt. ${RESYNC}`,
+      remedy:
+        'Set -Djute.maxbuffer above the logged length on all members. The record may come from the leader, so this member\'s files are at fault only if it still logs "Unable to load database on disk". In that case check that the other members have a quorum, then move version-2 in its dataDir and dataLogDir to a backup folder and restart the pod.',
     },
     {
       code: 'database-unreadable',
@@ -121,6 +125,17 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'the database on disk cannot be loaded',
       cause: 'A snapshot or transaction log in the data directory is corrupt or incomplete.',
       remedy: RESYNC,
+    },
+    // ZooKeeperServerMain logs the EOFException of FileHeader.deserialize without a file name.
+    {
+      code: 'transaction-log-truncated',
+      pattern: /java\.io\.EOFException/.source,
+      context: /Unexpected exception, exiting abnormally/.source,
+      title: 'a transaction log is empty or truncated',
+      cause: 'A full disk or a crash can leave a transaction log without a header.',
+      remedy:
+        'Back up dataDir and dataLogDir, and look for a log.* file of zero bytes in version-2. If the server has peers, check that they have a quorum. Then move only that empty file to a backup folder and restart the pod. If no file is empty, restore a backup.',
+      suspected: true,
     },
     {
       code: 'own-name-unresolved',
@@ -164,7 +179,8 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       cause:
         'A peer connected with the ID of this server. myid is a duplicate, or two server.N lines lead to one pod.',
       remedy:
-        'Set myid in each pod to the N of its own server.N line, and restart the pod that you corrected. Use quorumListenOnAllIPs=true instead of 0.0.0.0 in the server list.',
+        'The member with the right ID also logs this error, so find the faulty side first: compare myid in each pod with the N of its own server.N line. Correct and restart only the pod that differs. Use quorumListenOnAllIPs=true instead of 0.0.0.0 in the server list.',
+      suspected: true,
     },
     {
       code: 'tls-hostname-mismatch',
@@ -246,6 +262,24 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
         'Read the log of the peer at the quoted address. If it runs behind a proxy or a Service, set quorumListenOnAllIPs=true.',
       onlyWhileOut: true,
       symptom: true,
+    },
+    // Follower, Observer and LearnerHandler log the read timeout, and Leader logs the epoch
+    // timeout. A network partition causes the same timeouts, so connection errors rank higher.
+    {
+      code: 'sync-timed-out',
+      pattern: /Read timed out|Timeout while waiting for epoch|peer due to transaction timeout/
+        .source,
+      context:
+        /Exception when (?:following|observing) the leader|LearnerHandler|exception causing shutdown while sock|Timeout while waiting for epoch|peer due to transaction timeout/
+          .source,
+      title: 'the leader and a follower time out on each other',
+      cause:
+        'A sync took longer than initLimit, or a ping took longer than syncLimit. A large snapshot, a slow disk, a garbage collection pause or packet loss can cause this.',
+      remedy:
+        'Check the leader and the follower for slow fsync warnings, pauses and CPU throttling. If the snapshot is large, raise initLimit and syncLimit on all members.',
+      onlyWhileOut: true,
+      symptom: true,
+      persistent: true,
     },
     {
       code: 'peer-closes-connections',

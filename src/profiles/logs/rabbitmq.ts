@@ -1,0 +1,97 @@
+import type { LogRules } from '../../model/log-schema.ts';
+import { DISK_FULL } from './common.ts';
+
+export const RABBITMQ_LOG_RULES: LogRules = {
+  started: /Starting RabbitMQ \d/.source,
+  joined: /Server startup complete/.source,
+  signatures: [
+    DISK_FULL,
+    // Erlang's auth module logs these errors.
+    {
+      code: 'cookie-file-unusable',
+      pattern: /must be accessible by owner only|Error when reading \S{1,300}\.erlang\.cookie/
+        .source,
+      title: 'the Erlang cookie file has the wrong permissions',
+      cause:
+        "The file must be readable by the server's user and by nobody else. fsGroup adds group permissions when the volume is mounted.",
+      remedy:
+        "Set the owner of .erlang.cookie to the server's user and its mode to 600 in an init container.",
+    },
+    // rabbit_prelaunch_errors logs this error.
+    {
+      code: 'own-name-unresolved',
+      pattern: /epmd error for host/.source,
+      title: 'the node cannot resolve or reach its own host name',
+      cause: 'DNS does not know the host in the node name, or epmd is not reachable there.',
+      remedy:
+        'Check RABBITMQ_NODENAME and the cluster domain, set publishNotReadyAddresses: true on the headless Service, and allow port 4369.',
+    },
+    // Erlang's inet_tcp_dist logs this error.
+    {
+      code: 'node-name-type-mismatch',
+      pattern: /Hostname \S{1,253} is illegal/.source,
+      title: 'long and short node names are mixed',
+      cause: 'One node or CLI tool uses fully qualified names, and the other does not.',
+      remedy: 'Set RABBITMQ_USE_LONGNAME=true on every node if the node names contain dots.',
+      onlyWhileOut: true,
+      suspected: true,
+    },
+    // dist_util logs the rejection on the accepting node, and rabbit_nodes_common prints the hint
+    // on the dialing node.
+    {
+      code: 'cookie-mismatch',
+      pattern: /Invalid challenge reply|TCP connection succeeded but Erlang distribution failed/
+        .source,
+      title: 'the Erlang cookies differ',
+      cause:
+        'Two nodes, or a node and a CLI tool, have different cookies. This node may have the right one.',
+      remedy:
+        'Find the faulty side first: compare the cookie hash that each node logs at startup. Give all nodes the same cookie from one Secret.',
+      onlyWhileOut: true,
+      suspected: true,
+    },
+    // rabbit_mnesia reports this conflict.
+    {
+      code: 'cluster-membership-conflict',
+      pattern: /thinks it's clustered with node .{1,300} disagrees/.source,
+      title: 'two nodes disagree about the membership',
+      cause: 'One of the nodes was reset, was removed from the cluster, or lost its volume.',
+      remedy:
+        'Find the faulty side first: compare rabbitmqctl cluster_status and the queues on the running nodes. Back up both volumes before you reset a node, because the node that logs this error may have the only copy.',
+      suspected: true,
+    },
+    // rabbit_feature_flags returns this error.
+    {
+      code: 'feature-flags-incompatible',
+      pattern: /incompatible_feature_flags/.source,
+      title: 'the nodes have incompatible feature flags',
+      cause: 'A feature flag is enabled on one side and is not supported on the other.',
+      remedy:
+        'Run the version of the other nodes. Enable all stable feature flags before an upgrade, and do not skip a release series.',
+      onlyWhileOut: true,
+    },
+    // mnesia_monitor reports this event on both sides.
+    {
+      code: 'network-partition',
+      pattern: /inconsistent_database, ?running_partitioned_network/.source,
+      title: 'the cluster had a network partition',
+      cause:
+        'The nodes kept running on both sides of a partition, so their data may differ (split brain).',
+      remedy:
+        'Check rabbitmqctl cluster_status for partitions. Decide which side to keep before you restart the other side, because the restarted nodes lose their changes.',
+      suspected: true,
+    },
+    // rabbit_table logs this error.
+    {
+      code: 'waiting-for-peers',
+      pattern: /timeout_waiting_for_tables/.source,
+      title: 'the node waits for peers that do not start',
+      cause:
+        'A restarted node needs the node that stopped last. With OrderedReady, that pod is not created until this one is ready.',
+      remedy:
+        'Start all pods together with podManagementPolicy: Parallel, and check that they can reach each other. Avoid force_boot, because it can lose recent changes.',
+      onlyWhileOut: true,
+      symptom: true,
+    },
+  ],
+};

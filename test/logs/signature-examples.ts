@@ -1,0 +1,352 @@
+/**
+ * A problem code, a similar log that must not give that code, and logs that must give it. An entry
+ * without such logs relies on the recorded log of that name in test/fixtures/logs. The lines here
+ * are written by hand after the servers' messages.
+ */
+type Example = readonly [code: string, negative: string, ...positives: string[]];
+
+/** Examples that apply to every profile that has the code and no example of its own. */
+export const SHARED_EXAMPLES: readonly Example[] = [
+  ['disk-full', 'space left on device: 12 GiB', 'write failed: No space left on device'],
+  [
+    'thread-limit-reached',
+    'java.lang.OutOfMemoryError: Java heap space',
+    'java.lang.OutOfMemoryError: unable to create native thread: possibly out of memory',
+  ],
+  [
+    'heap-exhausted',
+    'java.lang.OutOfMemoryError: unable to create new native thread\n-XX:+ExitOnOutOfMemoryError',
+    'java.lang.OutOfMemoryError: Java heap space',
+  ],
+  ['too-many-open-files', 'max open files: 1048576', 'accept: too many open files'],
+];
+
+const PROBER = 'prober detected unhealthy status","remote-peer-id":"91aa","error":"';
+const SHORT_READ = 'Short read or OOM loading DB. Unrecoverable error, aborting now.';
+const AOF_BASE = 'Reading RDB base file on AOF loading...\nRDB age 1 seconds';
+const ELECTION =
+  'master not discovered or elected yet, an election requires 2 nodes with ids [a, b], ';
+const FOLLOWER_TIMEOUT =
+  'Exception when following the leader\njava.net.SocketTimeoutException: Read timed out';
+
+export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
+  zookeeper: [
+    ['data-dir-not-writable', '/logs/zookeeper.log (Permission denied)'],
+    ['myid-not-in-server-list', 'New election. My id = 1, proposed zxid=0x0'],
+    ['myid-invalid', 'Creating the myid file'],
+    ['invalid-configuration', 'QuorumPeerConfig - clientPortAddress is 0.0.0.0:2181'],
+    ['standalone-mode', 'standaloneEnabled=false'],
+    ['epoch-mismatch', 'currentEpoch not found! Creating with a reasonable default of 0'],
+    ['epoch-ahead-of-leader', 'The accepted epoch, 1 is less than the current epoch, 2'],
+    ['snapshot-missing', 'Reading snapshot /data/version-2/snapshot.0'],
+    ['corrupt-snapshot', 'problem reading snap file /data/version-2/snapshot.2'],
+    [
+      'corrupt-transaction-log',
+      'Exception when following the leader\nUnreasonable length = 1195725856',
+    ],
+    ['record-too-large', 'Unreasonable length = 1195725856'],
+    ['database-unreadable', 'Snapshot loaded in 12 ms'],
+    [
+      'transaction-log-truncated',
+      'Exception when following the leader\njava.io.EOFException',
+      'Unexpected exception, exiting abnormally\njava.io.EOFException',
+    ],
+    ['own-name-unresolved', 'My election bind port: zk-0/<unresolved>:3888'],
+    ['own-address-not-local', 'java.net.ConnectException: Cannot assign requested address'],
+    ['port-in-use', 'binding to port 0.0.0.0/0.0.0.0:2181'],
+    ['cannot-listen', 'My election bind port: /0.0.0.0:3888', "Couldn't bind to zk-0:2888"],
+    ['duplicate-myid', 'Have smaller server identifier, so dropping the connection'],
+    [
+      'tls-hostname-mismatch',
+      'Failed to verify host address: 10.0.0.1 attempting to verify host name',
+    ],
+    [
+      'tls-handshake-failed',
+      'NettyServerCnxnFactory - Exception caught\nSSLHandshakeException: Empty client certificate chain',
+    ],
+    ['sasl-failed', 'Successfully completed the authentication using SASL'],
+    ['netty-null-pointer', 'AdminServer failed\njava.lang.NullPointerException'],
+    ['peer-name-unresolved', 'Resolved hostname: zk-1 to address: zk-1/10.0.0.2'],
+    ['peer-unreachable', FOLLOWER_TIMEOUT],
+    ['peer-refuses-connections', 'Cannot push metrics\nConnection refused'],
+    [
+      'sync-timed-out',
+      `${FOLLOWER_TIMEOUT}\nPeer state changed: following - broadcast`,
+      `following - broadcast\n${FOLLOWER_TIMEOUT}\nLEADER ELECTION TOOK - 3 MS`,
+      'Timeout while waiting for epoch from quorum',
+    ],
+    ['peer-closes-connections', 'Unexpected exception from a client\nConnection reset'],
+    ['reconfig-without-quorum', 'reconfigEnabled=false'],
+    ['request-too-large', 'Len error 1195725856'],
+  ],
+  etcd: [
+    [
+      'data-dir-not-writable',
+      'failed to apply request key:/service/pg/members/pg-0 error: auth: permission denied',
+      'open /data/member/snap/db: permission denied',
+    ],
+    [
+      'member-removed',
+      'peer 91aa became inactive: the member has been permanently removed from the cluster',
+    ],
+    ['member-data-lost', 'the server is already initialized as member before'],
+    [
+      'corrupt-data',
+      'apply request took too long key:/alerts/invalid database',
+      'panic: freepages: failed to get all reachable pages',
+    ],
+    ['cluster-id-mismatch', 'ready to serve client requests\nrequest cluster ID mismatch'],
+    [
+      'quota-exceeded',
+      '/health excluded alarm memberID:1 alarm:NOSPACE',
+      'serving /health false due to an alarm","alarm":"memberID:1 alarm:NOSPACE',
+      'message exceeded backend quota; raising alarm',
+    ],
+    [
+      'initial-cluster-mismatch',
+      'added member 91aa with peerURLs',
+      'error validating peerURLs {ClusterID:1}: member count is unequal',
+    ],
+    [
+      'removed-member-connects',
+      'removed remote peer 91aa',
+      'rejected stream from remote peer because it was removed',
+    ],
+    ['tls-handshake-failed', 'starting with peer TLS', `${PROBER}x509: certificate has expired`],
+    [
+      'tls-connection-rejected',
+      'rejected connection from "10.0.0.1:4" (error "EOF")',
+      'rejected connection from "10.0.0.1:4" (error "remote error: tls: bad certificate")',
+    ],
+    [
+      'peer-name-unresolved',
+      'resolved URL Host kv-1:2380',
+      `${PROBER}dial tcp: lookup kv-1: no such host`,
+    ],
+    [
+      'peer-unreachable',
+      `${PROBER}i/o timeout\nraft.node: 1 elected leader 2 at term 3`,
+      `ready to serve client requests\nraft.node: 1 lost leader 2 at term 3\n${PROBER}i/o timeout`,
+    ],
+    [
+      'peer-refuses-connections',
+      'grpc: dial tcp 127.0.0.1:2379: connection refused',
+      `${PROBER}connect: connection refused`,
+    ],
+  ],
+  'redis-cluster': [
+    ['data-dir-not-writable', 'Failed to write PID file: Permission denied'],
+    ['invalid-configuration', 'Configuration loaded'],
+    [
+      'data-file-not-readable',
+      'Fatal error loading the DB: Invalid argument. Exiting.',
+      "Fatal error: can't open the RDB file dump.rdb for reading: Permission denied",
+    ],
+    [
+      'data-from-newer-version',
+      'Loading RDB produced by version 7.0.15',
+      "Can't handle RDB format version 12",
+    ],
+    [
+      'replication-load-failed',
+      SHORT_READ,
+      `MASTER <-> REPLICA sync: Loading DB in memory\n${SHORT_READ}`,
+    ],
+    [
+      'corrupt-append-only-base',
+      `${AOF_BASE}\nRedis is starting\n${SHORT_READ}`,
+      `${AOF_BASE}\n${SHORT_READ}`,
+    ],
+    ['corrupt-append-only-file', 'DB loaded from append only file'],
+    ['corrupt-snapshot', `${AOF_BASE}\n${SHORT_READ}`],
+    ['corrupt-cluster-config', 'No cluster configuration found'],
+    ['replication-auth-failed', '(Non critical) Master does not understand REPLCONF capa'],
+    [
+      'replication-timed-out',
+      'MASTER timeout: no data nor PING received...\nMaster accepted a Partial Resynchronization.',
+      'Timeout receiving bulk data from PRIMARY...',
+    ],
+    [
+      'replication-buffer-exceeded',
+      'Client id=4 flags=P db=0 closed for overcoming of output buffer limits.',
+      'Client id=4 flags=S db=0 closed for overcoming of output buffer limits.',
+    ],
+    [
+      'master-unreachable',
+      'Error condition on socket for SYNC: Connection refused\nMASTER MODE enabled',
+      'Timeout connecting to the PRIMARY...',
+    ],
+    [
+      'peer-name-unresolved',
+      'sentinel resolve-hostnames yes',
+      "Failed to resolve hostname 'cache-0'",
+    ],
+  ],
+  elasticsearch: [
+    ['data-dir-not-writable', 'AccessDeniedException: /proc/sys/vm'],
+    ['bootstrap-check-failed', 'publishing to a non-loopback address, enforcing bootstrap checks'],
+    ['cluster-id-mismatch', 'cluster UUID set to [abc]'],
+    [
+      'data-from-newer-version',
+      'upgraded from version [8.1.0]',
+      'cannot downgrade a node from version [9.1.2] to version [8.19.0]',
+    ],
+    [
+      'peer-name-unresolved',
+      'java.net.UnknownHostException: geo.example.net',
+      'failed to resolve host [masters]',
+    ],
+    ['cluster-not-bootstrapped', 'setting initial configuration to VotingConfiguration{a}'],
+    [
+      'master-quorum-missing',
+      `${ELECTION}have discovered possible quorum [a, b]`,
+      `${ELECTION}have discovered [a] which is not a quorum`,
+    ],
+    [
+      'election-does-not-complete',
+      `${ELECTION}have discovered [a] which is not a quorum`,
+      `${ELECTION}have discovered [a, b] which is a quorum`,
+    ],
+    ['disk-watermark-exceeded', 'flood stage disk watermark [95%] no longer exceeded'],
+  ],
+  cassandra: [
+    ['data-dir-not-writable', 'permissions_validity=2s'],
+    ['cluster-name-mismatch', 'ClusterName mismatch from /10.0.0.2:7000 a!=b'],
+    ['corrupt-commit-log', 'CommitLogReader.java:256 - Finished reading CommitLog-7-1.log'],
+    [
+      'address-already-in-ring',
+      'Keyspace app already exists',
+      'A node with address /10.0.0.2:7000 already exists, cancelling join.',
+    ],
+    [
+      'peer-cluster-name-mismatch',
+      'Startup complete\nClusterName mismatch from /10.0.0.2:7000 a!=b',
+      'ClusterName mismatch from /10.0.0.2:7000 a!=b',
+    ],
+    ['seeds-unreachable', 'Unable to gossip with any peers but continuing anyway'],
+  ],
+  'kafka-kraft': [
+    [
+      'data-dir-not-writable',
+      '/logs/server.log (Permission denied)',
+      'java.nio.file.AccessDeniedException: /data/meta.properties.tmp',
+    ],
+    [
+      'storage-not-formatted',
+      'Log directory /data is already formatted',
+      'No readable meta.properties files found.',
+    ],
+    [
+      'node-id-mismatch',
+      'node.id = 1',
+      "Stored node id 1 doesn't match previous node id 2 in /data",
+    ],
+    [
+      'cluster-id-mismatch',
+      'Cluster ID: abc',
+      'Unexpected error INCONSISTENT_CLUSTER_ID in VOTE response',
+      'Invalid cluster.id in: /data/meta.properties. Expected a, but read b',
+    ],
+    [
+      'data-dir-locked',
+      'Loading logs from log dirs /data',
+      'Failed to acquire lock on file .lock in /data.',
+    ],
+    [
+      'log-dirs-failed',
+      'Stopping serving logs in dir /data/1',
+      'Shutdown broker because all log dirs in /data have failed',
+    ],
+    [
+      'node-not-in-voters',
+      'controller.quorum.voters = [1@a:9093]',
+      'the node id 4 must be included in the set of voters',
+    ],
+    [
+      'cannot-listen',
+      'Awaiting socket connections on 0.0.0.0:9093',
+      'Socket server failed to bind to a:9093: Address already in use.',
+    ],
+    [
+      'peer-authentication-failed',
+      'Failed authentication with /10.0.0.9 (SSL handshake failed)',
+      'Connection to node 1 (a:9093) failed authentication due to: SSL handshake failed',
+    ],
+    [
+      'peer-name-unresolved',
+      'Cannot push metrics\nUnknownHostException: metrics',
+      'Error connecting to node a:9093\njava.net.UnknownHostException: a',
+    ],
+    [
+      'peer-unreachable',
+      'Connection to node 1 (a:9093) could not be established.\nKafka Server started',
+      'Connection to node 1 (a:9093) could not be established.',
+    ],
+    [
+      'controller-quorum-unreachable',
+      'Successfully registered broker 1',
+      'Shutting down because we were unable to register with the controller quorum.',
+    ],
+  ],
+  rabbitmq: [
+    [
+      'cookie-file-unusable',
+      'cookie hash : abc',
+      'Cookie file /var/lib/rabbitmq/.erlang.cookie must be accessible by owner only',
+    ],
+    ['own-name-unresolved', 'epmd monitor knows us', 'ERROR: epmd error for host bus-0: nxdomain'],
+    ['node-name-type-mismatch', 'node : rabbit@bus-0.bus', '** Hostname bus-0.bus is illegal **'],
+    [
+      'cookie-mismatch',
+      'Server startup complete\nInvalid challenge reply.',
+      '** Connection attempt from node rabbit@b rejected. Invalid challenge reply. **',
+    ],
+    [
+      'cluster-membership-conflict',
+      'node rabbit@b up',
+      "Node rabbit@a thinks it's clustered with node rabbit@b, but rabbit@b disagrees",
+    ],
+    [
+      'feature-flags-incompatible',
+      'Feature flags: nodes are compatible',
+      '{error,incompatible_feature_flags}',
+    ],
+    [
+      'network-partition',
+      'cluster_partition_handling = autoheal',
+      'mnesia_event got {inconsistent_database, running_partitioned_network, rabbit@b}',
+    ],
+    [
+      'waiting-for-peers',
+      'Waiting for Mnesia tables for 30000 ms, 9 retries left',
+      'Error while waiting for Mnesia tables: {timeout_waiting_for_tables,[rabbit_user]}',
+    ],
+  ],
+  nifi: [
+    [
+      'sensitive-key-missing',
+      'Generating Random Sensitive Properties Key [nifi.sensitive.props.key]',
+      'Shared Sensitive Properties Key [nifi.sensitive.props.key] required for cluster nodes',
+    ],
+    [
+      'sensitive-key-mismatch',
+      'Key Derivation Function with Algorithm [AES/GCM]',
+      'Decryption Failed with Algorithm [AES/GCM/NoPadding]',
+    ],
+    [
+      'flow-mismatch',
+      'Authorizations are not inheritable. Will force inheritance',
+      'UninheritableFlowException: Proposed flow is not inheritable by the flow controller',
+    ],
+    [
+      'tls-handshake-failed',
+      'InvokeHTTP[id=1] failed\nSSLHandshakeException: PKIX path building failed',
+      'Failed processing protocol message from b due to SSLHandshakeException',
+    ],
+    [
+      'coordinator-unreachable',
+      'Failed to create socket due to: refused\nHeartbeat created at 10:00',
+      'Failed to create socket to b:11443 due to: java.net.ConnectException',
+    ],
+  ],
+};
