@@ -65,7 +65,7 @@ export const KAFKA_LOG_RULES: LogRules = {
       title: 'node.id is not in the voter list',
       cause: 'The node has the controller role, but controller.quorum.voters lacks its ID.',
       remedy:
-        'Correct node.id or controller.quorum.voters. If the node is only a broker, correct process.roles.',
+        'Correct node.id or controller.quorum.voters. If the node is only a broker, remove the controller role from its configuration.',
     },
     // SocketServer throws this error.
     {
