@@ -1,85 +1,165 @@
 import { describeFileError, UsageError } from '../config/usage-error.ts';
-import { copyText, readLogLines } from '../logs/lines.ts';
-import { createLogScanner, type LogScanner, type LogScanResult } from '../logs/scanner.ts';
+import { isRoutineNotice } from '../logs/analyzer.ts';
+import { describeLogLevel } from '../logs/detect-system.ts';
+import { decodeLogInput } from '../logs/input.ts';
+import {
+  analyzeExportedLog,
+  type ExportedLog,
+  type ServerLog,
+  type SystemChoice,
+} from '../logs/sources.ts';
 import type { Profile } from '../model/profile.ts';
+import { DEFAULT_PROFILE } from '../profiles/index.ts';
 import { openInput } from '../util/regular-file.ts';
-import { sanitizeLine } from '../util/terminal.ts';
-import { explainLoggedError, mergeFailureExplanationsByCode } from './analyze/explanations.ts';
-import type { EnsembleDiagnosis } from './analyze/schema.ts';
+import { joinWithAnd, sanitizeLine } from '../util/terminal.ts';
+import {
+  explainLoggedError,
+  type MemberFailureExplanation,
+  mergeFailureExplanationsByCode,
+} from './analyze/explanations.ts';
+import { explainUnrecognizedError } from './analyze/log-causes.ts';
+import type { DiagnosedProblem, EnsembleDiagnosis } from './analyze/schema.ts';
 
-const MAX_LOG_SOURCES = 256;
+const PROFILE_SOURCES: Readonly<Record<SystemChoice['by'], string>> = {
+  given: '--profile',
+  detected: 'detected from the log',
+  assumed: 'default',
+  foreign: 'not applied, because another program wrote the log',
+};
 
 /**
- * Searches a server log for known errors and returns their causes and remedies. The path `-` means
- * standard input. The result is never `healthy`, because a log cannot prove that an ensemble works.
+ * Searches a server log for errors and returns their causes and remedies. The path `-` means
+ * standard input. If `profile` is null, the system is detected from the lines. The result is never
+ * `healthy`, because a log cannot prove that an ensemble works.
  */
 export async function diagnoseLogFile(
   path: string,
-  profile: Profile,
-  profileSource: string,
+  profile: Profile | null,
 ): Promise<EnsembleDiagnosis> {
-  const results = await scanLog(path, profile);
-  const explanations = results.flatMap(({ source, match }) =>
-    match === null ? [] : [explainLoggedError(source, match)],
-  );
-  const causes = mergeFailureExplanationsByCode(explanations).sort(
-    (a, b) => Number(a.follows) - Number(b.follows),
-  );
-  const [first] = causes;
-  const hasJoined = results.some(({ state }) => state === 'joined');
-  const noCause = hasJoined
-    ? 'the log shows no known error after the member last joined the cluster'
-    : `the log shows no known error of ${profile.title}; try kubectl logs --previous, or set --profile for another system`;
+  const log = await readLog(path, profile);
   return {
     schemaVersion: 1,
     at: new Date().toISOString(),
     target: `--log ${path}`,
     namespace: null,
-    health: first === undefined ? 'unknown' : 'not-healthy',
-    summary: first?.headline ?? noCause,
-    profile: { name: profile.name, by: profileSource },
+    health: 'unknown',
+    summary: '',
+    profile: {
+      name: profile?.name ?? DEFAULT_PROFILE,
+      by: PROFILE_SOURCES[profile === null ? 'assumed' : 'given'],
+    },
     size: { members: null, by: 'the member count cannot be determined from a log' },
     mesh: 'unknown',
-    causes: causes.map((cause) => ({ ...cause, follows: cause.follows && cause !== first })),
+    causes: [],
     members: [],
     paths: [],
     ensemble: null,
     gaps: [],
+    ...(typeof log === 'string' ? { summary: log } : explainServers(log)),
   };
 }
 
-/**
- * Searches a log for known errors. Each pod gets its own scanner, so that one pod's recovery does
- * not clear the errors of another pod.
- */
-async function scanLog(
-  path: string,
-  { name, logs }: Profile,
-): Promise<(LogScanResult & { source: string })[]> {
-  if (logs === undefined) {
-    throw new UsageError(
-      `--log: the profile ${name} defines no error patterns for logs; define them under logs.signatures in a --profile-file`,
-    );
-  }
-  const scanners = new Map<string, LogScanner>();
+/** Returns the analyzed log, or a description of the input if it is not a log. */
+async function readLog(path: string, profile: Profile | null): Promise<ExportedLog | string> {
   try {
-    await readLogLines(await openInput(path), (line, source) => {
-      // The empty line at the end of a log has no prefix, and must not count as another pod.
-      if (line === '') return;
-      const scanner = scanners.get(source) ?? createLogScanner(logs);
-      if (!scanners.has(source)) scanners.set(copyText(source), scanner);
-      if (scanners.size > MAX_LOG_SOURCES) {
-        throw new Error(
-          `the log contains lines from more than ${MAX_LOG_SOURCES} pods; limit the log to the pods of one ensemble`,
-        );
-      }
-      scanner.push(line);
-    });
+    const stream = await openInput(path);
+    try {
+      const input = await decodeLogInput(stream);
+      return input.kind === 'text' ? await analyzeExportedLog(input, profile) : input.reason;
+    } finally {
+      stream.destroy();
+    }
   } catch (error) {
-    throw new UsageError(`--log: ${sanitizeLine(describeFileError(error))}`);
+    const isGzipError = error instanceof Error && 'code' in error && /^Z_/.test(String(error.code));
+    const reason = isGzipError
+      ? `the gzip data is damaged or incomplete (${error.message}); download the file again`
+      : describeFileError(error);
+    throw new UsageError(`--log: ${sanitizeLine(reason)}`);
   }
-  return [...scanners].map(([source, scanner]) => ({
-    source: sanitizeLine(source),
-    ...scanner.getResult(),
-  }));
+}
+
+function explainServers({
+  servers,
+  ignoredContainers,
+  hasLogLines,
+}: ExportedLog): Partial<EnsembleDiagnosis> {
+  const [main] = servers;
+  if (main === undefined) {
+    return {
+      summary:
+        'the input is empty; if it came from kubectl logs --previous, omit --previous, and otherwise check the container name and the log level',
+    };
+  }
+  const known = mergeKnownErrors(servers);
+  const unrecognized = mergeFailureExplanationsByCode(
+    servers.flatMap(({ name, unrecognized: lines }) =>
+      lines === undefined ? [] : [explainUnrecognizedError(name, lines)],
+    ),
+  );
+  // A fatal error ranks after a known cause, but before a symptom or a routine notice.
+  const isCause = (cause: DiagnosedProblem): boolean =>
+    !cause.follows && cause.severity === 'critical';
+  const causes = [...known.filter(isCause), ...unrecognized, ...known.filter((c) => !isCause(c))];
+  const [first] = causes;
+  if (causes.length === 0 && !hasLogLines && main.system.by === 'assumed') {
+    return {
+      summary:
+        'the input does not look like a log, because no line has a timestamp or a log level; pass the output of kubectl logs',
+    };
+  }
+  const subject = servers.find(({ name }) => name === first?.members[0]) ?? main;
+  const { system } = subject;
+  const levelAdvice =
+    subject.hasOnlyErrors && subject.match === null && system.profile !== null
+      ? `; ${describeLogLevel(system.profile.name)}`
+      : '';
+  return {
+    health: known.some(({ severity }) => severity === 'critical') ? 'not-healthy' : 'unknown',
+    summary: `${first?.headline ?? describeNoCause(servers)} (${describeSystem(system)})${levelAdvice}`,
+    profile: { name: system.profile?.name ?? DEFAULT_PROFILE, by: PROFILE_SOURCES[system.by] },
+    causes: causes.map((cause) => ({ ...cause, follows: cause.follows && cause !== first })),
+    gaps:
+      ignoredContainers.length === 0
+        ? []
+        : [
+            `The lines of ${joinWithAnd(ignoredContainers)} were ignored, because they do not come from the server.`,
+          ],
+  };
+}
+
+/** Merges the known errors of each system separately, because the remedies for one code differ. */
+function mergeKnownErrors(servers: readonly ServerLog[]): DiagnosedProblem[] {
+  const profiles = new Set(servers.map(({ system }) => system.profile));
+  return [...profiles].flatMap((profile) =>
+    mergeFailureExplanationsByCode(
+      servers.filter(({ system }) => system.profile === profile).flatMap(explainKnownError),
+    ),
+  );
+}
+
+function explainKnownError({
+  name,
+  match,
+  unrecognized,
+  system,
+}: ServerLog): MemberFailureExplanation[] {
+  if (match === null) return [];
+  // A routine notice does not explain why a server exits.
+  if (unrecognized !== undefined && isRoutineNotice(match.signature)) return [];
+  const explanation = explainLoggedError(name, match);
+  if (system.by !== 'assumed') return [explanation];
+  const remedy = `This advice applies only if ${system.profile.title} wrote the log. ${explanation.remedy}`;
+  return [{ ...explanation, certainty: 'suspected', remedy }];
+}
+
+function describeNoCause(servers: readonly ServerLog[]): string {
+  return servers.some(({ state }) => state === 'joined')
+    ? 'the log shows no known error after the member last joined the cluster'
+    : 'the log shows no known error; if the server has restarted, try kubectl logs --previous';
+}
+
+function describeSystem({ by, profile }: SystemChoice): string {
+  if (profile === null) return 'no profile describes the program that wrote this log';
+  if (by === 'assumed') return `assumed ${profile.title}; set --profile for another system`;
+  return by === 'detected' ? `detected ${profile.title}` : `read as a log of ${profile.title}`;
 }

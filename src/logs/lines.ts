@@ -1,63 +1,60 @@
 import { TextDecoder } from 'node:util';
-import { tryParseJson } from '../kubernetes/objects.ts';
 import { detectEncoding } from '../util/regular-file.ts';
-import { stripEscapeSequences } from '../util/terminal.ts';
+import { parseLine } from './entry.ts';
 
 /**
  * The length at which a log line is truncated. The limit is large enough for a JSON entry with a
  * stack trace.
  */
-const MAX_LINE_LENGTH = 65_536;
-const MAX_JSON_DEPTH = 4;
+export const MAX_LINE_LENGTH = 65_536;
 
-/** The prefix of `kubectl logs --prefix`, or of `docker compose logs`. */
-const SOURCE_PREFIX = /^(?:\[pod\/([^/\]]{1,253})\/[^\]]{1,63}\]|([a-z][\w.-]{0,252}) +\|) ?/;
+export type ByteChunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
-/** The prefix of `kubectl logs --timestamps`, or of a container runtime's log file. */
-const TIMESTAMP_PREFIX =
-  /^\d{4}-\d\d-\d\dT[\d:.]{8,18}(?:Z|[+-]\d\d:\d\d) (?:std(?:out|err) [FP] )?/;
+/** Splits a stream of text into records, such as lines. */
+export interface TextSplitter {
+  write(text: string): void;
+  end(): void;
+}
 
-/** Receives one line of the server's own output. `source` is the pod's name, or empty if the log has no prefixes. */
-type LineHandler = (line: string, source: string) => void;
-
-/** Streams a log line by line. It removes prefixes and colors, and unpacks JSON lines. */
+/** Streams one container's log line by line. It removes prefixes and colors, and unpacks JSON lines. */
 export async function readLogLines(
-  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-  onLine: LineHandler,
+  chunks: ByteChunks,
+  onLine: (line: string) => void,
 ): Promise<void> {
+  const splitter = createLineSplitter((raw) => {
+    for (const line of splitLines(parseLine(raw).text)) onLine(line);
+  });
+  for await (const text of decodeChunks(chunks)) splitter.write(text);
+  splitter.end();
+}
+
+/** Decodes UTF-8 or UTF-16. The first chunk determines the encoding. */
+export async function* decodeChunks(chunks: ByteChunks): AsyncGenerator<string> {
   let decoder: TextDecoder | undefined;
-  let partial = '';
   for await (const chunk of chunks) {
     decoder ??= new TextDecoder(detectEncoding(chunk));
-    const lines = (partial + decoder.decode(chunk, { stream: true })).split(/[\r\n]+/);
-    partial = (lines.pop() ?? '').slice(0, MAX_LINE_LENGTH);
-    for (const line of lines) unpackLine(line.slice(0, MAX_LINE_LENGTH), onLine);
+    yield decoder.decode(chunk, { stream: true });
   }
-  unpackLine(partial, onLine);
 }
 
-function unpackLine(raw: string, onLine: LineHandler): void {
-  const plain = raw.includes('\u001b') ? stripEscapeSequences(raw) : raw;
-  const [prefix = '', pod, service] = SOURCE_PREFIX.exec(plain) ?? [];
-  const source = pod ?? service ?? '';
-  const text = plain.slice(prefix.length).replace(TIMESTAMP_PREFIX, '');
-  const json = text.startsWith('{"') || text.startsWith('{ ') ? tryParseJson(text) : null;
-  if (json === null) onLine(text, source);
-  else for (const line of joinStrings(json, 0).split(/[\r\n]+/)) onLine(line, source);
+/** Creates a splitter that passes on each line that is not empty. */
+export function createLineSplitter(onLine: (line: string) => void): TextSplitter {
+  let partial = '';
+  return {
+    write(text) {
+      const lines = (partial + text).split(/[\r\n]+/);
+      partial = (lines.pop() ?? '').slice(0, MAX_LINE_LENGTH);
+      for (const line of lines) if (line !== '') onLine(line.slice(0, MAX_LINE_LENGTH));
+    },
+    end() {
+      if (partial !== '') onLine(partial);
+    },
+  };
 }
 
-/**
- * Joins all string values of a JSON log entry into one text, because every logging library names
- * its fields differently. The separator `: ` produces `ExceptionClass: message`, so the patterns
- * for plain-text logs also match.
- */
-function joinStrings(value: unknown, depth: number): string {
-  if (typeof value === 'string') return value.trimEnd();
-  if (typeof value !== 'object' || value === null || depth >= MAX_JSON_DEPTH) return '';
-  return Object.values(value)
-    .map((inner) => joinStrings(inner, depth + 1))
-    .filter((text) => text !== '')
-    .join(': ');
+/** Returns the lines of `text` that are not blank. */
+export function splitLines(text: string): string[] {
+  return text.split(/[\r\n]+/).filter((line) => line.trim() !== '');
 }
 
 /**

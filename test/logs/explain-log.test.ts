@@ -58,7 +58,6 @@ test('--log reports bad usage in one line', async (t) => {
     [createTempFolder(t)],
     ['-', '--watch'],
     ['-', 'zk-0'],
-    ['-', '--profile=nats'],
     [writeTempFile(t, manyPods)],
   ]) {
     const { code, error } = await runDiagnoseWith(['--log', ...args]);

@@ -72,10 +72,6 @@ export async function readDiagnoseArguments(args: readonly string[]): Promise<Di
   };
   if (log !== null) {
     rejectUnused('--log', (name) => !LOG_OPTIONS.some((option) => option.name === name));
-    if (settings.overrides.auto)
-      throw new UsageError(
-        '--profile=auto cannot be used with --log; set --profile to the system that wrote the log',
-      );
     return { ...settings, source: { kind: 'log', path: log } };
   }
   if (from !== null) {

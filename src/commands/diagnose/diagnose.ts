@@ -1,5 +1,4 @@
 import { UsageError } from '../../config/usage-error.ts';
-import { getBuiltInProfile } from '../../config/values.ts';
 import type { EnsembleDiagnosis, Health } from '../../inspection/analyze/schema.ts';
 import { applyDetectionOverrides } from '../../inspection/collect/collect.ts';
 import { loadCollectedData, saveCollectedData } from '../../inspection/collect/folder.ts';
@@ -10,7 +9,6 @@ import {
   createDataCollectionDependencies,
   inspectEnsemble,
 } from '../../inspection/inspect.ts';
-import { DEFAULT_PROFILE } from '../../profiles/index.ts';
 import type { TerminalOutput } from '../../util/terminal.ts';
 import {
   type DiagnoseSettings,
@@ -44,13 +42,7 @@ export async function diagnose(args: readonly string[], io: DiagnoseIo): Promise
     const { source, overrides } = settings;
     if (source.kind === 'cluster') return await diagnoseCluster(source, settings, io);
     if (source.kind === 'log') {
-      const profile = overrides.profile ?? getBuiltInProfile(DEFAULT_PROFILE);
-      const diagnosis = await diagnoseLogFile(
-        source.path,
-        profile,
-        overrides.profile === null ? 'default' : '--profile',
-      );
-      return printDiagnosis(diagnosis, settings, io);
+      return printDiagnosis(await diagnoseLogFile(source.path, overrides.profile), settings, io);
     }
     const collection = applyDetectionOverrides(await loadCollectedData(source.path), overrides);
     return printDiagnosis(analyzeCollectedData(collection, overrides).diagnosis, settings, io);

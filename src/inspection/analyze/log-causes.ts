@@ -1,3 +1,4 @@
+import { isRoutineNotice } from '../../logs/analyzer.ts';
 import { type EvaluatedMember, isInQuorum } from './evaluate-member.ts';
 import { explainLoggedError, type MemberFailureExplanation } from './explanations.ts';
 
@@ -7,12 +8,49 @@ export function explainLog(
   ensembleSize: number,
 ): MemberFailureExplanation | null {
   const { name, log } = member;
-  if (!log?.match) return null;
-  const explanation = explainLoggedError(name, log.match);
+  if (log === null) return null;
+  const { match, unrecognized } = log;
+  if (unrecognized !== undefined && (match === null || isRoutineNotice(match.signature))) {
+    const isFailing = isInQuorum(member) === false || member.ready === false;
+    // As a symptom, the error ranks after every cause that Kubernetes reports.
+    return isFailing ? { ...explainUnrecognizedError(name, unrecognized), follows: true } : null;
+  }
+  if (match === null) return null;
+  const explanation = addUnrecognizedError(explainLoggedError(name, match), unrecognized);
   if (isInQuorum(member) === false) return explanation;
   // It is unknown whether this member is in the quorum. Report the logged error only if the log or
   // an unready pod suggests an ongoing failure. Skip a single-member ensemble, because its server
   // has no cluster to join.
   const seemsOut = log.state === 'out' || (member.ready === false && !explanation.follows);
   return seemsOut && ensembleSize > 1 ? { ...explanation, certainty: 'suspected' } : null;
+}
+
+/** Reports an error that no signature explains. `lines` ends with the root exception, if any. */
+export function explainUnrecognizedError(
+  member: string,
+  lines: readonly string[],
+): MemberFailureExplanation {
+  return {
+    member,
+    code: 'unrecognized-error',
+    title: 'the log shows an error that is not recognized',
+    summary: `The log${member === '' ? '' : ` of ${member}`} shows an error that is not recognized: ${lines.at(-1)}`,
+    cause: 'No known error matches the quoted lines, so they may or may not be the cause.',
+    remedy:
+      "Read the log around the quoted lines, and look up the error in the server's documentation.",
+    evidence: lines,
+    certainty: 'suspected',
+  };
+}
+
+function addUnrecognizedError(
+  explanation: MemberFailureExplanation,
+  lines: readonly string[] | undefined,
+): MemberFailureExplanation {
+  if (lines === undefined) return explanation;
+  return {
+    ...explanation,
+    summary: `${explanation.summary} It then shows a fatal error that is not recognized: ${lines.at(-1)}`,
+    evidence: [...new Set([...explanation.evidence, ...lines])],
+  };
 }

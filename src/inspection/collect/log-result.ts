@@ -6,9 +6,10 @@ import { logSignatureSchema } from '../../model/log-schema.ts';
 /**
  * The result of searching a server's log for known errors. `lines` holds the matching log lines.
  * `signature` holds a copy of the error's definition, because a later release may change that
- * definition.
+ * definition. `unrecognized` holds the last error that no signature explains, and its root exception.
  */
 export const logResultSchema = z.strictObject({
   state: z.enum(LOGGED_MEMBERSHIP_STATES),
   match: z.strictObject({ signature: logSignatureSchema, lines: printableLinesSchema }).nullable(),
+  unrecognized: printableLinesSchema.optional(),
 });

@@ -1,5 +1,6 @@
+import { createLogAnalyzer, type LogAnalysis } from '../../logs/analyzer.ts';
+import { describeLogLevel } from '../../logs/detect-system.ts';
 import { readLogLines } from '../../logs/lines.ts';
-import { createLogScanner, type LogScanResult } from '../../logs/scanner.ts';
 import type { Profile } from '../../model/profile.ts';
 import { PatternTimeoutError } from '../../util/profile-pattern.ts';
 import type { PodFailureDetails } from './collection.ts';
@@ -7,16 +8,15 @@ import { LOG_LIMITS, LOG_TAIL_FLAG } from './divergence-log.ts';
 import type { EvidenceReader } from './pod-events.ts';
 
 /**
- * Searches the end of the server container's log for known errors. If the container exited
+ * Searches the end of the server container's log for errors. If the container exited
  * recently, the output of `kubectl logs --previous` is searched first.
  */
 export async function scanServerLog(
   { kubectl, gaps }: EvidenceReader,
   pod: string,
   { containers }: PodFailureDetails,
-  { logs: rules }: Profile,
-): Promise<LogScanResult | null> {
-  if (rules === undefined) return null;
+  { name, logs: rules }: Profile,
+): Promise<LogAnalysis | null> {
   const server = containers.find(({ role }) => role === 'server');
   if (server === undefined || (!server.isRunning && server.lastExit === null)) return null;
   const args = ['logs', pod, '-c', server.name, LOG_TAIL_FLAG];
@@ -30,15 +30,17 @@ export async function scanServerLog(
     // has since rejoined the cluster.
     if (server.isRunning) return null;
   }
-  const scanner = createLogScanner(rules);
+  const analyzer = createLogAnalyzer(rules);
   try {
     for (const result of [previous, current]) {
-      if (result?.kind === 'ok') await readLogLines([result.out], scanner.push);
+      if (result?.kind === 'ok') await readLogLines([result.out], analyzer.push);
     }
   } catch (error) {
     if (!(error instanceof PatternTimeoutError)) throw error;
     gaps.add(`${pod}: the log cannot be searched: ${error.message}`);
     return null;
   }
-  return scanner.getResult();
+  const { hasOnlyErrors, ...analysis } = analyzer.getResult();
+  if (hasOnlyErrors && analysis.match === null) gaps.add(`${pod}: ${describeLogLevel(name)}`);
+  return analysis;
 }

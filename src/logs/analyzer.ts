@@ -1,0 +1,158 @@
+import type { LogRules, LogSignature } from '../model/log-schema.ts';
+import { sanitizeLine } from '../util/terminal.ts';
+import { copyText } from './lines.ts';
+import { createLogScanner, type LogScanner, type LogScanResult } from './scanner.ts';
+
+const MAX_QUOTE_LENGTH = 280;
+/** The level and the name of an exception are near the start of a line. */
+const MAX_SEARCHED_CHARS = 1_000;
+
+/** The first level in a line. The alternatives cover words, brackets, JSON, logfmt and single letters. */
+const LEVEL =
+  /\b(TRACE|DEBUG|INFO|NOTICE|WARN|WARNING|ERROR|SEVERE|FATAL|CRITICAL|PANIC)\b|(?:^|\[|<|level=|"level":")([Dd]ebug|[Ii]nfo|Information|Note|notice|[Ww]arn|[Ww]arning|[Ee]rror|[Ff]atal|critical|panic|INF|WRN|ERR|FTL)[\]>:" ]|\d (?:([DINWEC]) \||([*#])) /;
+const ERROR_LEVEL = /^(?:e|err|error|severe)$/i;
+const FATAL_LEVEL = /^(?:c|ftl|fatal|critical|panic)$/i;
+const FATAL_TEXT =
+  /\b(?:fatal|exiting|aborting|unrecoverable|boot failed|during startup|startup failed|fail(?:ed|ure) to (?:start|launch))\b/i;
+const FATAL_WITHOUT_LEVEL = /^(?:Exception in thread "main"|\W{0,4}(?:fatal|boot failed))/i;
+/** A last line that reports only the exit, and must not replace the error that caused it. */
+const EXIT_NOTICE =
+  /Exiting JVM with code|did not exit normally|exited unexpectedly|died while starting|\] Aborting$|^Invalid config, exiting|BOOT FAILED/;
+const EXCEPTION =
+  /^\s*(?:Caused by: |Exception in thread "[^"]{0,200}" )?(?:[a-z]\w{0,60}\.){1,12}[A-Z][\w$]{0,120}(?:Exception|Error)(?::|\s*$)/;
+const STACK_FRAME = /^\s+(?:at |\.\.\. \d)/;
+/** A line of a Bitnami image's start script, which ignores the server's log level. */
+const START_SCRIPT_LINE = /^[\w-]{0,40} ?\d\d:\d\d:\d\d\.\d\d /;
+
+export interface LogAnalysis extends LogScanResult {
+  /** The last error that no signature explains, followed by its root exception if it has one. */
+  readonly unrecognized?: readonly string[];
+  /** Present if the server logged no line below the level ERROR. */
+  readonly hasOnlyErrors?: boolean;
+}
+
+export interface LogAnalyzer {
+  push(line: string): void;
+  getResult(): LogAnalysis;
+}
+
+/** A logged error with the exceptions that follow it. */
+interface LoggedError {
+  readonly lineNumber: number;
+  readonly quote: string;
+  isFatal: boolean;
+  rootException: string | null;
+}
+
+/** Returns whether a signature describes a line that healthy servers also log. */
+export function isRoutineNotice(signature: LogSignature): boolean {
+  return 'notice' in signature && signature.notice === true;
+}
+
+/** Returns whether a line has a log level or names an exception. */
+export function isLogLine(line: string): boolean {
+  const start = line.slice(0, MAX_SEARCHED_CHARS);
+  return LEVEL.test(start) || EXCEPTION.test(start);
+}
+
+/**
+ * Creates an analyzer for one server's log. It adds to the search for known errors: it quotes the
+ * root exception of a known error, and it finds the last error that no signature explains.
+ */
+export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnalyzer {
+  const scanner = createLogScanner(rules);
+  let lineNumber = 0;
+  let hasLowerLevels = false;
+  // The error to which the next exception belongs.
+  let current: LoggedError | null = null;
+  let last: LoggedError | null = null;
+  // This scanner reads the lines after `last`, because a later join shows that the error is resolved.
+  let sinceLast: LogScanner | null = null;
+  let matched: { quote: string; lineNumber: number; error: LoggedError | null } | null = null;
+
+  function recordError(error: LoggedError, isExitNotice: boolean): void {
+    // A server that is in the cluster logs errors of its clients, which do not make it fail.
+    if (!error.isFatal && scanner.getResult().state === 'joined') return;
+    if (!error.isFatal && last?.isFatal) return;
+    if (isExitNotice && last !== null) last.isFatal = true;
+    else last = error;
+    sinceLast = createLogScanner({ ...rules, signatures: [] });
+  }
+
+  function trackErrors(line: string): void {
+    if (EXCEPTION.test(line) && !line.startsWith('Exception in thread')) {
+      if (current !== null) current.rootException = quoteLine(line);
+      else {
+        current = { lineNumber, quote: quoteLine(line), isFatal: false, rootException: null };
+        recordError(current, false);
+      }
+      return;
+    }
+    const level = LEVEL.exec(line.slice(0, MAX_SEARCHED_CHARS))?.slice(1).find(Boolean);
+    const hasErrorLevel = ERROR_LEVEL.test(level ?? '');
+    // Redis marks both warnings and fatal errors with `#`.
+    const isFatal =
+      level === undefined
+        ? FATAL_WITHOUT_LEVEL.test(line)
+        : FATAL_LEVEL.test(level) || ((hasErrorLevel || level === '#') && FATAL_TEXT.test(line));
+    const isError = isFatal || hasErrorLevel || line.startsWith('Exception in thread');
+    if (level === undefined && !isError) return;
+    hasLowerLevels ||= !isError && !START_SCRIPT_LINE.test(line);
+    current = { lineNumber, quote: isError ? quoteLine(line) : '', isFatal, rootException: null };
+    if (isError) recordError(current, EXIT_NOTICE.test(line));
+  }
+
+  function trackMatch(line: string): void {
+    const quote = scanner.getResult().match?.lines.at(-1);
+    if (quote === undefined) return;
+    const core = quote.replace(/^…|…$/g, '');
+    // A crash-looping server repeats the matched line, and the root exception may then differ.
+    const isCandidate = quote !== matched?.quote || line.includes(core);
+    if (isCandidate && sanitizeLine(line, MAX_SEARCHED_CHARS).includes(core)) {
+      matched = { quote, lineNumber, error: current };
+    }
+  }
+
+  function findUnrecognized({ match }: LogScanResult): LoggedError | null {
+    if (last === null || match === null) return last;
+    if (!last.isFatal) return null;
+    if (isRoutineNotice(match.signature)) return last;
+    const isLater = matched?.error === last || last.lineNumber > (matched?.lineNumber ?? 0);
+    return match.signature.symptom && isLater ? last : null;
+  }
+
+  return {
+    push(line) {
+      if (STACK_FRAME.test(line)) return;
+      lineNumber += 1;
+      scanner.push(line);
+      sinceLast?.push(line);
+      if (sinceLast?.getResult().state === 'joined') [last, sinceLast] = [null, null];
+      trackErrors(line);
+      trackMatch(line);
+    },
+    getResult() {
+      const result = scanner.getResult();
+      const { state, match } = result;
+      const root = matched?.quote === match?.lines.at(-1) ? matched?.error?.rootException : null;
+      const error = findUnrecognized(result);
+      return {
+        state,
+        match: match && { ...match, lines: appendRoot(match.lines, root ?? null) },
+        ...(error && { unrecognized: appendRoot([error.quote], error.rootException) }),
+        ...(lineNumber > 0 && !hasLowerLevels && state !== 'joined' && { hasOnlyErrors: true }),
+      };
+    },
+  };
+}
+
+function appendRoot(lines: readonly string[], root: string | null): readonly string[] {
+  if (root === null) return lines;
+  // The quote of a long line is an excerpt, so only its start is compared.
+  const isQuoted = lines.some((line) => root.includes(line.replace(/^…/, '').slice(0, 100)));
+  return isQuoted ? lines : [...lines, root];
+}
+
+function quoteLine(line: string): string {
+  return copyText(sanitizeLine(line, MAX_QUOTE_LENGTH));
+}
