@@ -15,7 +15,7 @@ const FATAL_LEVEL = /^(?:c|ftl|fatal|critical|panic)$/i;
 const FATAL_TEXT =
   /\b(?:fatal|exiting|aborting|unrecoverable|boot failed|during startup|startup failed|fail(?:ed|ure) to (?:start|launch))\b/i;
 const FATAL_WITHOUT_LEVEL = /^(?:Exception in thread "main"|\W{0,4}(?:fatal|boot failed))/i;
-/** A last line that reports only the exit, and must not replace the error that caused it. */
+/** A line that reports only the exit, and must not replace the error that caused it. */
 const EXIT_NOTICE =
   /Exiting JVM with code|did not exit normally|exited unexpectedly|died while starting|\] Aborting$|^Invalid config, exiting|BOOT FAILED/;
 const EXCEPTION =
@@ -73,6 +73,10 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
   function recordError(error: LoggedError, isExitNotice: boolean): void {
     // A server that is in the cluster logs errors of its clients, which do not make it fail.
     if (!error.isFatal && scanner.getResult().state === 'joined') return;
+    // A server may announce its exit first, and give the reason after a separator.
+    if (last?.isFatal && EXIT_NOTICE.test(last.quote) && !/[=>]$/.test(error.quote)) {
+      error.isFatal = true;
+    }
     if (!error.isFatal && last?.isFatal) return;
     if (isExitNotice && last !== null) last.isFatal = true;
     else last = error;
@@ -90,7 +94,7 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
     }
     const level = LEVEL.exec(line.slice(0, MAX_SEARCHED_CHARS))?.slice(1).find(Boolean);
     const hasErrorLevel = ERROR_LEVEL.test(level ?? '');
-    // Redis marks both warnings and fatal errors with `#`.
+    // Some servers mark both warnings and fatal errors with `#`.
     const isFatal =
       level === undefined
         ? FATAL_WITHOUT_LEVEL.test(line)

@@ -160,7 +160,7 @@ function listFields(value: unknown, name: string, depth: number): LogField[] {
   if (typeof value === 'string') return [[name, value]];
   if (typeof value === 'number' && TIME_FIELD.test(name)) return [[name, String(value)]];
   if (typeof value !== 'object' || value === null || depth >= MAX_JSON_DEPTH) return [];
-  // Elasticsearch and OpenSearch return each document in the field `_source`.
+  // Kibana exports each document in the field `_source`.
   const parent = name === '' || name === '_source' ? '' : `${name}.`;
   return Object.entries(value).flatMap(([key, inner]) =>
     listFields(inner, parent + key.slice(0, MAX_NAME_LENGTH), depth + 1),

@@ -168,3 +168,11 @@ test('--log quotes the root exception of a known error', async (t) => {
   const { found, causes } = await explain(t, log);
   assert.deepEqual([found, causes[0]?.evidence.at(-1)], ['invalid-configuration', root]);
 });
+
+test('--log quotes the reason that follows the announcement of an exit', async (t) => {
+  const lines = ['BOOT FAILED', '===========', 'odd reason'].map(
+    (text) => `[error] <0.1.0> ${text}`,
+  );
+  const { causes } = await explain(t, lines.join('\n'), '--profile=nats');
+  assert.deepEqual(causes[0]?.evidence, [lines[2]]);
+});
