@@ -339,7 +339,7 @@ export const CLUSTER_INSPECTION_OPTIONS = {
     help: 'The groups that kubectl impersonates.',
   }),
   profile: defineOption('profile', profileOrAutoOptionType, {
-    help: 'The clustered system that the pods run. By default it is detected from their images, commands and container ports. With auto, their listening ports are used too.',
+    help: 'The clustered system that the pods run. By default it is detected from their images, commands and container ports. With auto, their listening ports are used too. With --log, it is detected from the lines.',
   }),
   profileFile: ENSEMBLE_OPTIONS.profileFile,
   ports: POD_OPTIONS.ports,
@@ -370,7 +370,7 @@ export const DIAGNOSE_OPTIONS = {
     help: 'Analyze a folder that --save wrote, without contacting a cluster.',
   }),
   log: defineOption('log', createStringOptionType('FILE|-'), {
-    help: 'Explain a server log from a file or standard input, without contacting a cluster. The exit code is 1 if a cause is found, and 2 otherwise.',
+    help: 'Explain a server log from a file or standard input, without contacting a cluster. The log can be text, JSON or CSV, in either order, and compressed with gzip. The exit code is 1 if a known cause is found, and 2 otherwise.',
   }),
   output: defineOption('output', OUTPUT_OPTIONS.output.type, {
     short: 'o',

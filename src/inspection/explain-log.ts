@@ -1,5 +1,4 @@
 import { describeFileError, UsageError } from '../config/usage-error.ts';
-import { isRoutineNotice } from '../logs/analyzer.ts';
 import { describeLogLevel } from '../logs/detect-system.ts';
 import { decodeLogInput } from '../logs/input.ts';
 import {
@@ -132,21 +131,21 @@ function mergeKnownErrors(servers: readonly ServerLog[]): DiagnosedProblem[] {
   const profiles = new Set(servers.map(({ system }) => system.profile));
   return [...profiles].flatMap((profile) =>
     mergeFailureExplanationsByCode(
-      servers.filter(({ system }) => system.profile === profile).flatMap(explainKnownError),
+      servers
+        .filter(({ system }) => system.profile === profile)
+        .flatMap((server) => explainKnownError(server, servers.length > 1)),
     ),
   );
 }
 
-function explainKnownError({
-  name,
-  match,
-  unrecognized,
-  system,
-}: ServerLog): MemberFailureExplanation[] {
+function explainKnownError(
+  { name, match, unrecognized, system }: ServerLog,
+  hasPeers: boolean,
+): MemberFailureExplanation[] {
   if (match === null) return [];
   // A routine notice does not explain why a server exits.
-  if (unrecognized !== undefined && isRoutineNotice(match.signature)) return [];
-  const explanation = explainLoggedError(name, match);
+  if (unrecognized !== undefined && match.signature.notice) return [];
+  const explanation = explainLoggedError(name, match, hasPeers);
   if (system.by !== 'assumed') return [explanation];
   const remedy = `This advice applies only if ${system.profile.title} wrote the log. ${explanation.remedy}`;
   return [{ ...explanation, certainty: 'suspected', remedy }];

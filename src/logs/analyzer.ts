@@ -1,4 +1,4 @@
-import type { LogRules, LogSignature } from '../model/log-schema.ts';
+import type { LogRules } from '../model/log-schema.ts';
 import { sanitizeLine } from '../util/terminal.ts';
 import { copyText } from './lines.ts';
 import { createLogScanner, type LogScanner, type LogScanResult } from './scanner.ts';
@@ -42,11 +42,6 @@ interface LoggedError {
   readonly quote: string;
   isFatal: boolean;
   rootException: string | null;
-}
-
-/** Returns whether a signature describes a line that healthy servers also log. */
-export function isRoutineNotice(signature: LogSignature): boolean {
-  return 'notice' in signature && signature.notice === true;
 }
 
 /** Returns whether a line has a log level or names an exception. */
@@ -120,7 +115,7 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
   function findUnrecognized({ match }: LogScanResult): LoggedError | null {
     if (last === null || match === null) return last;
     if (!last.isFatal) return null;
-    if (isRoutineNotice(match.signature)) return last;
+    if (match.signature.notice) return last;
     const isLater = matched?.error === last || last.lineNumber > (matched?.lineNumber ?? 0);
     return match.signature.symptom && isLater ? last : null;
   }

@@ -81,7 +81,7 @@ test('a conflict that both sides log is suspected, and the remedy first finds th
     /^(?:cluster-id-mismatch|duplicate-myid|epoch-ahead-of-leader|removed-member-connects|peer-cluster-name-mismatch|address-already-in-ring|cookie-mismatch|cluster-membership-conflict|flow-mismatch)$/;
   const signatures = Object.keys(EXAMPLES).flatMap((profile) => getRules(profile).signatures);
   for (const signature of signatures.filter(({ code }) => conflicts.test(code))) {
-    const { certainty, remedy, code } = explainLoggedError('a-0', { signature, lines: [] });
+    const { certainty, remedy, code } = explainLoggedError('a-0', { signature, lines: [] }, true);
     assert.equal(certainty, 'suspected', code);
     assert.match(remedy.split(/\bmove\b/)[0] ?? '', /find the faulty side first/i, code);
   }
@@ -91,8 +91,8 @@ test('standalone mode is a confirmed critical fault only for a server that has p
   const match = findMatch(getRules('zookeeper'), readLogFixture('standalone-mode'));
   assert.ok(match);
   const results = [
-    explainLoggedError('zk-0', match),
-    explainLoggedError('', match),
+    explainLoggedError('zk-0', match, true),
+    explainLoggedError('', match, false),
     explainLoggedError('zk-0', match, false),
   ];
   assert.deepEqual(

@@ -22,12 +22,12 @@ export interface MemberFailureExplanation
 
 /**
  * Explains a known log line. A notice, such as standalone mode, is a confirmed fault only if the
- * server is known to be one of several members. A log without a member name cannot show that.
+ * server is known to be one of several members.
  */
 export function explainLoggedError(
   member: string,
   { signature, lines }: LogErrorMatch,
-  hasPeers = member !== '',
+  hasPeers: boolean,
 ): MemberFailureExplanation {
   const { code, title, cause, remedy, symptom = false, suspected, notice } = signature;
   const mayBeIntended = notice === true && !hasPeers;

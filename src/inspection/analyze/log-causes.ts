@@ -1,5 +1,4 @@
-import { isRoutineNotice } from '../../logs/analyzer.ts';
-import { type EvaluatedMember, isInQuorum } from './evaluate-member.ts';
+import { type EvaluatedMember, isInQuorum, isMemberDown } from './evaluate-member.ts';
 import { explainLoggedError, type MemberFailureExplanation } from './explanations.ts';
 
 /** Explains why a member is out of the quorum from its server's log. */
@@ -10,13 +9,17 @@ export function explainLog(
   const { name, log } = member;
   if (log === null) return null;
   const { match, unrecognized } = log;
-  if (unrecognized !== undefined && (match === null || isRoutineNotice(match.signature))) {
+  if (unrecognized !== undefined && (match === null || match.signature.notice)) {
     const isFailing = isInQuorum(member) === false || member.ready === false;
-    // As a symptom, the error ranks after every cause that Kubernetes reports.
-    return isFailing ? { ...explainUnrecognizedError(name, unrecognized), follows: true } : null;
+    // A server that still runs may log errors because of a fault elsewhere.
+    const follows = !isMemberDown(member);
+    return isFailing ? { ...explainUnrecognizedError(name, unrecognized), follows } : null;
   }
   if (match === null) return null;
-  const explanation = addUnrecognizedError(explainLoggedError(name, match), unrecognized);
+  const explanation = addUnrecognizedError(
+    explainLoggedError(name, match, ensembleSize > 1),
+    unrecognized,
+  );
   if (isInQuorum(member) === false) return explanation;
   // It is unknown whether this member is in the quorum. Report the logged error only if the log or
   // an unready pod suggests an ongoing failure. Skip a single-member ensemble, because its server
