@@ -7,7 +7,7 @@ import type { Profile } from '../model/profile.ts';
 import { recordServerStatus } from '../model/server-status.ts';
 import type { Ensemble, EvaluationSettings } from '../model/settings.ts';
 import { ONE_SHOT_SETTINGS } from '../model/settings.ts';
-import { countMalformedRows, detectKernel, formatFourTuple } from '../model/socket.ts';
+import { countMalformedRows, detectKernel, formatFourTuple, type Socket } from '../model/socket.ts';
 import { removeQuorumFromProfile } from '../model/without-quorum.ts';
 import { PROFILES } from '../profiles/index.ts';
 import { parseKernelTcpCounters, parseProcNetCounterGroup } from '../sockets/counters.ts';
@@ -114,7 +114,7 @@ function decodeMember(
     container: read?.kind === 'read' ? read.container : null,
     reads: ignoreDrainingQueues(
       readings.filter((one) => typeof one !== 'string'),
-      pod.server?.isCommitting === true,
+      pod.server,
     ),
     probe: pod.report,
     details: pod.details ?? convertLegacyPodStatus(pod.facts),
@@ -138,22 +138,34 @@ function decodeMember(
  * - The queue had data in the first snapshot.
  * - The queue has not shrunk.
  * - The server was not seen to commit any writes.
+ *
+ * The same applies to the accept queues of a server that has responded as serving, where a snapshot
+ * can catch the status request of `diagnose` itself.
  */
 function ignoreDrainingQueues(
   reads: readonly ParsedSocketSnapshot[],
-  isCommitting: boolean,
+  server: CollectedPod['server'],
 ): readonly ParsedSocketSnapshot[] {
   const [first, second] = reads;
   if (first === undefined || second === undefined) return reads;
   const queued = new Map(
-    first.table.connections.map((socket) => [formatFourTuple(socket), socket.rxQueueBytes]),
+    [...first.table.listeners, ...first.table.connections].map((socket) => [
+      formatFourTuple(socket),
+      socket.rxQueueBytes,
+    ]),
   );
-  const connections = second.table.connections.map((socket) => {
+  const resetUnlessStuck = (socket: Socket): Socket => {
     const before = queued.get(formatFourTuple(socket)) ?? 0;
-    const isStuck = !isCommitting && before > 0 && socket.rxQueueBytes >= before;
-    return isStuck ? socket : { ...socket, rxQueueBytes: 0 };
-  });
-  const table = { ...second.table, connections };
+    return before > 0 && socket.rxQueueBytes >= before ? socket : { ...socket, rxQueueBytes: 0 };
+  };
+  const { listeners, connections } = second.table;
+  const table = {
+    ...second.table,
+    listeners: server?.status.state === 'serving' ? listeners.map(resetUnlessStuck) : listeners,
+    connections: connections.map((socket) =>
+      server?.isCommitting ? { ...socket, rxQueueBytes: 0 } : resetUnlessStuck(socket),
+    ),
+  };
   return [first, { ...second, table, observation: { ...second.observation, table } }];
 }
 

@@ -69,7 +69,7 @@ const FAULTS: readonly (Setup & { code: string; fix: RegExp; pods?: readonly str
   { code: 'own-address-not-local', fix: /duplicate.*Set myid/, script: 'echo 2 > myid' },
   {
     code: 'duplicate-myid',
-    fix: /Set myid/,
+    fix: /compare myid in each pod/,
     script: 'echo 2 > myid; echo quorumListenOnAllIPs=true >> zoo.cfg',
   },
   { code: 'data-dir-not-writable', fix: /fsGroup/, script: 'mkdir -p -m 555 version-2' },
