@@ -1,6 +1,8 @@
-# Both images can be pinned by digest: --build-arg RUNTIME_IMAGE=gcr.io/distroless/nodejs26-debian13@sha256:…
+# The base images can be pinned by digest: --build-arg RUNTIME_IMAGE=gcr.io/distroless/nodejs26-debian13@sha256:…
 ARG BUILD_IMAGE=docker.io/library/node:26-trixie-slim
 ARG RUNTIME_IMAGE=gcr.io/distroless/nodejs26-debian13:nonroot
+# kubectl supports API servers that are at most one minor version older or newer.
+ARG KUBECTL_IMAGE=registry.k8s.io/kubectl:v1.34.3
 
 # The build stage runs on the builder's own architecture. Only koffi has architecture-specific files,
 # and `npm ci --cpu` selects those.
@@ -18,7 +20,7 @@ RUN npm run build && \
     npm ci --ignore-scripts --omit=dev --prefer-offline --os=linux --libc=glibc --cpu="${cpu:-x64}" && \
     rm node_modules/.package-lock.json
 
-FROM ${RUNTIME_IMAGE}
+FROM ${RUNTIME_IMAGE} AS sidecar
 ARG VERSION=0.0.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="quorum-probe" \
@@ -39,3 +41,14 @@ EXPOSE 4888
 # --optimize-for-size saves about 7 MiB of uncollected garbage. It also halves the young generation,
 # which costs CPU, so --min-semi-space-size restores that size.
 ENTRYPOINT ["/nodejs/bin/node", "--max-old-space-size=48", "--optimize-for-size", "--min-semi-space-size=1", "--max-semi-space-size=1", "--v8-pool-size=1", "--no-maglev", "--no-sparkplug", "/app/dist/main.js"]
+
+FROM ${KUBECTL_IMAGE} AS kubectl
+
+# `--target rollout` builds the image for deploy/rollout-job.
+FROM sidecar AS rollout
+COPY --from=kubectl /bin/kubectl /usr/bin/kubectl
+# The sidecar's V8 flags are left out, because its small heap cannot hold the objects of a large namespace.
+ENTRYPOINT ["/nodejs/bin/node", "/app/dist/main.js"]
+
+# The last stage is the default target. It is the sidecar, which has no kubectl.
+FROM sidecar

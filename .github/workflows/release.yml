@@ -76,6 +76,19 @@ jobs:
           build-args: |
             VERSION=${{ needs.version.outputs.version }}
             REVISION=${{ github.sha }}
+      - id: rollout
+        uses: docker/build-push-action@53b7df96c91f9c12dcc8a07bcb9ccacbed38856a # v7.3.0
+        with:
+          context: .
+          target: rollout
+          platforms: linux/amd64,linux/arm64
+          push: true
+          sbom: true
+          provenance: mode=max
+          tags: ${{ env.IMAGE }}-rollout:${{ needs.version.outputs.version }}
+          build-args: |
+            VERSION=${{ needs.version.outputs.version }}
+            REVISION=${{ github.sha }}
       - name: Run the image on both architectures
         env:
           DIGEST: ${{ steps.build.outputs.digest }}
@@ -87,10 +100,11 @@ jobs:
             docker image rm "$IMAGE@$DIGEST"
           done
       - uses: sigstore/cosign-installer@6f9f17788090df1f26f669e9d70d6ae9567deba6 # v4.1.2
-      - name: Sign the image by its digest
+      - name: Sign the images by their digests
         env:
           DIGEST: ${{ steps.build.outputs.digest }}
-        run: cosign sign --yes --recursive "$IMAGE@$DIGEST"
+          ROLLOUT_DIGEST: ${{ steps.rollout.outputs.digest }}
+        run: cosign sign --yes --recursive "$IMAGE@$DIGEST" "$IMAGE-rollout@$ROLLOUT_DIGEST"
   chart:
     needs: [version, image]
     runs-on: ubuntu-latest

@@ -7,8 +7,10 @@ import * as z from 'zod';
 const repository = join(import.meta.dirname, '../..');
 const dockerfile = readFileSync(join(repository, 'Dockerfile'), 'utf8');
 
+/** Returns an instruction of the sidecar's stage. */
 function instruction(name: string): string {
-  const lines = dockerfile.split('\n').filter((line) => line.startsWith(`${name} `));
+  const stage = dockerfile.split(/^FROM /m).find((text) => /^\S+ AS sidecar\n/.test(text)) ?? '';
+  const lines = stage.split('\n').filter((line) => line.startsWith(`${name} `));
   assert.equal(lines.length, 1, name);
   return (lines[0] ?? '').slice(name.length + 1);
 }

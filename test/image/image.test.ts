@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -323,4 +323,24 @@ test('building again gives the same layers', { skip }, () => {
   const first = inspect('localhost/quorum-probe:test').rootfs.diff_ids;
   build('localhost/quorum-probe:again');
   assert.deepEqual(inspect('localhost/quorum-probe:again').rootfs.diff_ids, first);
+});
+
+test('only the rollout target has kubectl', { skip }, (t) => {
+  assert.equal(existsSync(join(root, 'usr/bin/kubectl')), false);
+  const folder = mkdtempSync(join(storage, 'rollout-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, 'kubectl'), 'a stand-in for kubectl');
+  writeFileSync(join(folder, 'Dockerfile'), 'FROM scratch\nCOPY kubectl /bin/kubectl\n');
+  bud('bud', '--quiet', '--tag', 'localhost/kubectl', folder);
+  // The later stages start from the image that is already built, which saves minutes.
+  const laterStages = dockerfile.slice(dockerfile.search(/^FROM \S+ AS kubectl$/m));
+  writeFileSync(
+    join(folder, 'Dockerfile'),
+    `ARG KUBECTL_IMAGE=localhost/kubectl\nFROM localhost/quorum-probe:test AS sidecar\n${laterStages}`,
+  );
+  bud('bud', '--quiet', '--pull-never', '--target', 'rollout', '--tag', 'localhost/rollout', folder);
+  const mounted = bud('mount', bud('from', '--pull-never', 'localhost/rollout').trim()).trim();
+  assert.equal(readFileSync(join(mounted, 'usr/bin/kubectl'), 'utf8'), 'a stand-in for kubectl');
+  const { config } = inspect('localhost/rollout');
+  assert.deepEqual([config.User, config.Entrypoint], ['65532:65532', ['/nodejs/bin/node', '/app/dist/main.js']]);
 });

@@ -80,7 +80,8 @@ function createNodeProvider(): Provider {
     prepare: (extras) => runWithOutput(script('prepare'), ...extras),
     async up(extras) {
       await runWithOutput(script('up'), ...(await buildArchives(script('images.ts'))));
-      await runWithOutput(process.execPath, '--import', 'tsx', script('load-probe.ts'));
+      for (const flags of [[], ['--rollout']])
+        await runWithOutput(process.execPath, '--import', 'tsx', script('load-probe.ts'), ...flags);
       if (!extras.includes('istio')) return;
       const archives = await buildArchives(script('istio/images.ts'));
       await runWithOutput(script('istio/install'), ...archives);

@@ -1,7 +1,7 @@
 /**
  * Builds the probe from this checkout and imports it into the running node, under the name in QUORUM_CLUSTER_IMAGE.
  * The image has the Dockerfile's layout, entry point and user. It is assembled directly, because a Dockerfile build
- * takes minutes and `npm run test:image` already covers it.
+ * takes minutes and `npm run test:image` already covers it. With `--rollout`, it builds that target instead.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, rm } from 'node:fs/promises';
@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { buildRuntimeBase } from '../../image/bases.ts';
 import { run } from '../../support/programs.ts';
+import { toolPath } from '../../support/tools.ts';
 import { cacheFolder } from '../harness/cache.ts';
 import { IMAGES } from '../harness/images.ts';
 import { writeImageArchive } from './archive.ts';
@@ -26,9 +27,12 @@ function listRuntimePackages(): string[] {
     .map(([path]) => path);
 }
 
+const isRollout = process.argv.includes('--rollout');
+
+/** Returns an instruction of the sidecar's stage, or the later one of the rollout's stage. */
 function readInstruction(name: string): string {
   const dockerfile = readFileSync(join(repository, 'Dockerfile'), 'utf8');
-  const value = new RegExp(`^${name} (.+)$`, 'm').exec(dockerfile)?.[1];
+  const value = [...dockerfile.matchAll(new RegExp(`^${name} (.+)$`, 'gm'))].at(isRollout ? -1 : 0)?.[1];
   if (value === undefined) throw new Error(`the Dockerfile has no ${name} instruction`);
   return value;
 }
@@ -48,15 +52,17 @@ try {
   await mkdir(root);
   buildRuntimeBase(root);
   await installProbe(join(root, 'app'));
+  if (isRollout) await cp(toolPath('kubectl'), join(root, 'usr/bin/kubectl'), { dereference: true });
+  const image = isRollout ? IMAGES.rollout : IMAGES.probe;
   const config = {
     Entrypoint: z.array(z.string()).parse(JSON.parse(readInstruction('ENTRYPOINT'))),
     Env: readInstruction('ENV').split(' '),
     User: readInstruction('USER'),
     WorkingDir: '/app',
   };
-  await writeImageArchive(root, IMAGES.probe, config, file);
+  await writeImageArchive(root, image, config, file);
   await run(join(import.meta.dirname, 'inside'), ['ctr', '-n', 'k8s.io', 'images', 'import', file]);
-  console.log(`imported ${IMAGES.probe}`);
+  console.log(`imported ${image}`);
 } finally {
   await rm(folder, { recursive: true });
 }

@@ -1,0 +1,100 @@
+# Runs `quorum-probe rollout` in the cluster after each change. Replace "zookeeper" with the name of
+# your StatefulSet, and set the image. ../ROLLOUT.md explains the use with Helm, Argo CD and Flux.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: zookeeper-rollout
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: zookeeper-rollout
+rules:
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [get, list]
+  # List every pod that the StatefulSet can have. The rollout cannot read or evict any other pod.
+  - apiGroups: [""]
+    resources: [pods/exec, pods/portforward, pods/eviction]
+    resourceNames: [zookeeper-0, zookeeper-1, zookeeper-2, zookeeper-3, zookeeper-4]
+    verbs: [get, create]
+  # The servers' ports and voter list are usually in a ConfigMap.
+  - apiGroups: [""]
+    resources: [configmaps]
+    verbs: [get]
+  # The rollout records its progress in an annotation, which keeps two Jobs from evicting at once.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames: [zookeeper]
+    verbs: [get, patch]
+  - apiGroups: [policy]
+    resources: [poddisruptionbudgets]
+    verbs: [list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: zookeeper-rollout
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: zookeeper-rollout
+subjects:
+  - kind: ServiceAccount
+    name: zookeeper-rollout
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: zookeeper-rollout
+  annotations:
+    helm.sh/hook: post-upgrade,post-rollback
+    helm.sh/hook-delete-policy: before-hook-creation
+    argocd.argoproj.io/hook: PostSync
+    argocd.argoproj.io/hook-delete-policy: BeforeHookCreation
+    kustomize.toolkit.fluxcd.io/force: enabled
+spec:
+  # A rollout that has stopped needs a person, so Kubernetes must not retry it.
+  backoffLimit: 0
+  # A Flux Kustomization creates the Job again once it is gone, and so picks up the next change.
+  ttlSecondsAfterFinished: 600
+  template:
+    metadata:
+      # A mesh proxy would keep the Job from completing, and the Job talks only to the API server.
+      labels:
+        sidecar.istio.io/inject: "false"
+      annotations:
+        linkerd.io/inject: disabled
+    spec:
+      serviceAccountName: zookeeper-rollout
+      restartPolicy: Never
+      securityContext:
+        runAsNonRoot: true
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: rollout
+          image: quorum-probe-rollout:0.1.0
+          args: [rollout, statefulset/zookeeper, --yes, --timeout=10m]
+          env:
+            # kubectl caches the API's resource list below the home directory.
+            - name: HOME
+              value: /tmp
+          resources:
+            requests:
+              cpu: 200m
+              memory: 256Mi
+            # Up to twelve kubectl processes run at once, with about 60 MB each.
+            limits:
+              memory: 1Gi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - name: tmp
+              mountPath: /tmp
+      volumes:
+        - name: tmp
+          emptyDir: {}
