@@ -181,6 +181,8 @@ tests:
       - eval_time: 20m
         alertname: QuorumProbeLogDropped
       - eval_time: 20m
+        alertname: QuorumPodsOutdated
+      - eval_time: 20m
         alertname: QuorumProbeUnlabelled
 
   - name: A rolling restart, gated and with minReadySeconds, raises nothing.
@@ -2180,3 +2182,64 @@ tests:
               summary: "The server in data/zk-0 rejects the probe's credentials."
               description: "The probe in data/zk-0 cannot read the server's status, so it cannot detect a server that is connected but not serving."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumserverloginrejected
+
+  - name: QuorumPodsOutdated fires only for a monitored StatefulSet whose pods stay outdated.
+    interval: 1m
+    input_series:
+      - series: 'kube_statefulset_status_replicas{namespace="data",statefulset="zk"}'
+        values: '3x70'
+      - series: 'kube_statefulset_status_replicas_updated{namespace="data",statefulset="zk"}'
+        values: '1x70'
+      - series: 'kube_pod_owner{namespace="data",pod="zk-0",owner_kind="StatefulSet",owner_name="zk"}'
+        values: '1x70'
+      - series: 'up{namespace="data",ensemble="zk",pod="zk-0",job="quorum-probe"}'
+        values: '1x70'
+      - series: 'kube_statefulset_status_replicas{namespace="data",statefulset="etcd"}'
+        values: '3x70'
+      - series: 'kube_statefulset_status_replicas_updated{namespace="data",statefulset="etcd"}'
+        values: '0x20 3x50'
+      - series: 'kube_pod_owner{namespace="data",pod="etcd-0",owner_kind="StatefulSet",owner_name="etcd"}'
+        values: '1x70'
+      - series: 'up{namespace="data",ensemble="etcd",pod="etcd-0",job="quorum-probe"}'
+        values: '1x70'
+      - series: 'kube_statefulset_status_replicas{namespace="data",statefulset="web"}'
+        values: '3x70'
+      - series: 'kube_statefulset_status_replicas_updated{namespace="data",statefulset="web"}'
+        values: '0x70'
+      - series: 'kube_pod_owner{namespace="data",pod="web-0",owner_kind="StatefulSet",owner_name="web"}'
+        values: '1x70'
+    alert_rule_test:
+      - eval_time: 55m
+        alertname: QuorumPodsOutdated
+      - eval_time: 65m
+        alertname: QuorumPodsOutdated
+        exp_alerts:
+          - exp_labels:
+              severity: warning
+              namespace: data
+              statefulset: zk
+            exp_annotations:
+              summary: Pods of data/zk still run an old template.
+              description: For an hour, the latest change of data/zk has not reached 2 of its pods. With updateStrategy OnDelete, only quorum-probe rollout or its Job replaces them.
+              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumpodsoutdated
+
+  - name: The alerts read correctly with only the labels of scrape-config-static.yaml.
+    interval: 15s
+    input_series:
+      - series: 'up{ensemble="zookeeper",pod="zookeeper-1",job="quorum-probe"}'
+        values: '1x60'
+      - series: 'quorum_probe_in_quorum{ensemble="zookeeper",pod="zookeeper-1"}'
+        values: '0x60'
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: QuorumProbeUnlabelled
+      - eval_time: 5m
+        alertname: QuorumLost
+        exp_alerts:
+          - exp_labels:
+              severity: critical
+              ensemble: zookeeper
+            exp_annotations:
+              summary: zookeeper has no quorum.
+              description: "None of the scraped members of zookeeper is in a quorum: zookeeper-1. Writes and consistent reads fail. Critical findings: none."
+              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost

@@ -1,4 +1,4 @@
-import type { StatefulSetObject } from './objects.ts';
+import type { PodObject, StatefulSetObject } from './objects.ts';
 
 export function hasParallelPodManagement({ spec }: StatefulSetObject): boolean {
   return spec.podManagementPolicy === 'Parallel';
@@ -18,4 +18,12 @@ export function requiresManualPodReplacement(set: StatefulSetObject): boolean {
   return (
     usesOnDeleteStrategy(set) || (updateStrategy?.rollingUpdate?.partition ?? 0) >= (replicas || 1)
   );
+}
+
+/** The label with the revision of the StatefulSet from which a pod was created. */
+export const REVISION_LABEL = 'controller-revision-hash';
+
+/** Returns true if the pod was created from another template than the StatefulSet has now. */
+export function isPodOutdated({ metadata }: PodObject, { status }: StatefulSetObject): boolean {
+  return metadata.labels?.[REVISION_LABEL] !== status?.updateRevision;
 }

@@ -18,6 +18,7 @@ import type {
 } from '../kubernetes/objects.ts';
 import type { RolloutRisk } from '../model/rollout-risks.ts';
 import type { EnsembleFacts } from '../quorum/ensemble/quorum-model.ts';
+import { isPodOutdated } from '../kubernetes/stateful-set.ts';
 import { sanitizeLine } from '../util/terminal.ts';
 import { describeRolloutMembers, type RolloutMember } from './member-status.ts';
 import { type RolloutRecord, readRolloutRecord } from './record.ts';
@@ -86,7 +87,6 @@ export interface RolloutState {
 }
 
 export const RESTARTED_AT_ANNOTATION = 'kubectl.kubernetes.io/restartedAt';
-const REVISION_LABEL = 'controller-revision-hash';
 
 /** The first failed pull gives `ErrImagePull`, which is not listed because a retry may succeed. */
 const LASTING_IMAGE_ERRORS = ['ImagePullBackOff', 'InvalidImageName', 'ErrImageNeverPull'];
@@ -177,7 +177,7 @@ export function findImageError({ status }: PodObject): string | null {
 function readPodStatus(
   name: string,
   pod: PodObject | undefined,
-  { spec, status }: StatefulSetObject,
+  set: StatefulSetObject,
 ): PodStatus {
   if (pod === undefined) {
     return {
@@ -191,14 +191,15 @@ function readPodStatus(
       imageError: null,
     };
   }
-  const { uid, creationTimestamp, deletionTimestamp, labels, annotations } = pod.metadata;
+  const { spec } = set;
+  const { uid, creationTimestamp, deletionTimestamp, annotations } = pod.metadata;
   const index = Number(name.split('-').at(-1)) - (spec.ordinals?.start ?? 0);
   const restartedAt = spec.template?.metadata?.annotations?.[RESTARTED_AT_ANNOTATION];
   return {
     uid: uid ?? '',
     lifecycle: deletionTimestamp ? 'terminating' : 'present',
     isSurplus: index < 0 || index >= (spec.replicas ?? 1),
-    isOutdated: labels?.[REVISION_LABEL] !== status?.updateRevision,
+    isOutdated: isPodOutdated(pod, set),
     awaitsRestart:
       restartedAt !== undefined && annotations?.[RESTARTED_AT_ANNOTATION] !== restartedAt,
     isReady: pod.status.conditions?.find(({ type }) => type === 'Ready')?.status === 'True',

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
@@ -57,4 +57,13 @@ test('Prometheus accepts the scrape configuration', { skip }, () => {
   } finally {
     rmSync(folder, { recursive: true });
   }
+});
+
+test('Prometheus accepts the configuration of the Compose example', { skip }, (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-compose-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  // These are the example's two mounts.
+  cpSync(join(deployFolder, 'compose/prometheus.yaml'), join(folder, 'prometheus.yml'));
+  cpSync(join(deployFolder, 'prometheus'), join(folder, 'quorum-probe'), { recursive: true });
+  assert.match(promtool('check', 'config', join(folder, 'prometheus.yml')), /1 rule files found/);
 });

@@ -9,7 +9,7 @@ const CLIENT_LISTENER = /(:0885 0+:0000 0A [0-9A-F]{8}:)00000000/;
 
 test('a connection that waits in only one snapshot of a serving server is no fault', async (t) => {
   const cluster = loadCapturedCluster('none-basic', 'healthy', 'healthy');
-  const [empty = ''] = cluster.pods['zookeeper-0']?.reads ?? [];
+  const [empty = ''] = Object.values(cluster.pods).flatMap(({ reads }) => reads);
   const waiting = createTempFolder(t);
   cpSync(empty, waiting, { recursive: true });
   for (const file of ['net/tcp', 'net/tcp6']) {

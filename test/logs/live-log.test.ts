@@ -41,6 +41,6 @@ test('diagnose quotes the unrecognized error of a crashed member, also from a sa
   const live = await runDiagnose(cluster, ['statefulset/zookeeper', '--save', folder]);
   const saved = await runDiagnoseWith(['--from', folder]);
   for (const { out } of [live, saved]) {
-    assert.match(out, /member-down.*unrecognized-error.*IllegalStateException:\s+odd/s);
+    assert.match(out, /unrecognized-error.*IllegalStateException:\s+odd.*member-down/s);
   }
 });

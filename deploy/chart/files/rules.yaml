@@ -114,6 +114,15 @@ groups:
           summary: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} keeps changing leaders."
           description: Leadership in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} was taken or lost {{ $value }} times in 15 minutes. Each change stops writes for the duration of an election.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumleaderflapping
+      - alert: QuorumPodsOutdated
+        expr: max by (cluster, namespace, statefulset) (kube_statefulset_status_replicas) - max by (cluster, namespace, statefulset) (kube_statefulset_status_replicas_updated) > 0 and on (cluster, namespace, statefulset) label_replace(kube_pod_owner{owner_kind="StatefulSet"} and on (cluster, namespace, pod) up{job="quorum-probe"}, "statefulset", "$1", "owner_name", "(.+)")
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: Pods of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.statefulset }} still run an old template.
+          description: For an hour, the latest change of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.statefulset }} has not reached {{ $value }} of its pods. With updateStrategy OnDelete, only quorum-probe rollout or its Job replaces them.
+          runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumpodsoutdated
   - name: quorum-probe.member
     rules:
       - alert: QuorumMemberOut

@@ -14,6 +14,7 @@ export type AlertName =
   | 'QuorumMembersMissing'
   | 'QuorumPartialPartition'
   | 'QuorumLeaderFlapping'
+  | 'QuorumPodsOutdated'
   | 'QuorumMemberOut'
   | 'QuorumMemberUnknown'
   | 'QuorumMemberNotReady'

@@ -1,4 +1,5 @@
 import { type Alert, type AlertContext, maxBy } from './alert.ts';
+import { buildOutdatedPodsAlert } from './outdated-alert.ts';
 import { buildPartitionAlert } from './partition-alert.ts';
 import { getGroupingLabels } from './settings.ts';
 import { buildImpactTemplate } from './systems.ts';
@@ -14,6 +15,7 @@ export function buildEnsembleAlerts(context: AlertContext): readonly Alert[] {
     buildDivergenceAlert(context),
     buildPartitionAlert(context),
     buildFlappingAlert(context),
+    buildOutdatedPodsAlert(context),
   ];
 }
 

@@ -47,7 +47,8 @@ export function buildAnnotationTemplates(settings: RuleSettings): AnnotationTemp
   };
 }
 
-function buildPathTemplate(labels: readonly string[], last: string): string {
+/** Builds a template that joins the labels that are set, and then `last`, with slashes. */
+export function buildPathTemplate(labels: readonly string[], last: string): string {
   const before = labels.map((label) => `{{ with $labels.${label} }}{{ . }}/{{ end }}`);
   return `${before.join('')}{{ ${last} }}`;
 }

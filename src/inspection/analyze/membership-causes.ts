@@ -191,7 +191,11 @@ export function findDifferingVoterLists(context: AnalysisContext): DiagnosedProb
     evidence: describeVoterLists(members),
   });
   const working = members.filter((member) => isInQuorum(member) === true);
-  const follower = working.find((member) => !isLeader(member));
+  // Restarting a follower changes nothing if it already has another list than its leader.
+  const leaderLists = working.filter(isLeader).map(({ list }) => formatVoters(list));
+  const follower = working.find(
+    (member) => !isLeader(member) && leaderLists.includes(formatVoters(member.list)),
+  );
   const blocked = members.filter(
     (member) => isInQuorum(member) === false && working.length * 2 <= member.list.voters.length,
   );

@@ -6,6 +6,7 @@ import {
   summarizeContainer,
 } from '../../kubernetes/pods.ts';
 import { readServerSettings } from '../../kubernetes/server-settings.ts';
+import { REVISION_LABEL } from '../../kubernetes/stateful-set.ts';
 import type { Profile } from '../../model/profile.ts';
 import { ADMIN_PORT_BY_MESH_CONTAINER, isContainerRunningSystem } from '../../profiles/detect.ts';
 import { readDeclaredVoters, readDeclaredWeights } from '../../profiles/from-settings.ts';
@@ -99,7 +100,7 @@ export function extractPodStatusAndConfig(
     facts: summarizePodStatus(pod),
     details: readPodDetails(pod, profile.name, Date.parse(at)),
     configuredMembers: isComplete ? members : null,
-    revision: pod.metadata.labels?.['controller-revision-hash'] ?? null,
+    revision: pod.metadata.labels?.[REVISION_LABEL] ?? null,
     isSurplus: surplus.includes(pod.metadata.name),
     log: null,
   };

@@ -11,6 +11,8 @@ import {
 import { isQuorumProbeContainer, listLongRunningContainers } from '../../kubernetes/pods.ts';
 import {
   hasParallelPodManagement,
+  isPodOutdated,
+  usesOnDeleteStrategy,
   requiresManualPodReplacement,
 } from '../../kubernetes/stateful-set.ts';
 import type { Profile } from '../../model/profile.ts';
@@ -40,6 +42,7 @@ const CHECKS: readonly ((resources: ClusterResources) => KubernetesResourceProbl
   checkStrictMtls,
   checkConfiguredNames,
   checkDisruptionBudget,
+  checkOutdatedPods,
 ];
 
 /**
@@ -149,6 +152,27 @@ function checkMaxUnavailable({ set }: ClusterResources): KubernetesResourceProbl
     cause: 'The ensemble can lose its quorum if several members are down at the same time.',
     remedy:
       'Set updateStrategy.rollingUpdate.maxUnavailable to 1 in the StatefulSet, or remove the field.',
+  });
+}
+
+function checkOutdatedPods({ set, pods }: ClusterResources): KubernetesResourceProblem | null {
+  if (!set?.status?.updateRevision) return null;
+  const outdated = pods.filter((pod) => isPodOutdated(pod, set));
+  if (outdated.length === 0) return null;
+  const names = joinWithAnd(outdated.map(({ metadata }) => metadata.name));
+  const target = `statefulset/${set.metadata.name}`;
+  const isManual = usesOnDeleteStrategy(set);
+  return createResourceFinding({
+    code: 'pods-outdated',
+    severity: 'info',
+    headline: `the current template of ${target} is not in effect in ${names}`,
+    evidence: [`${target}: updateRevision: ${set.status.updateRevision}`],
+    cause: isManual
+      ? 'With updateStrategy OnDelete, Kubernetes replaces no pod after a change.'
+      : 'A rolling update is in progress, waits for an unready pod, or is held by a partition.',
+    remedy: isManual
+      ? `Run quorum-probe rollout ${quoteShellArgument(target)}, because the next drain would otherwise start a revision that nobody has tried.`
+      : `Follow the update with kubectl rollout status ${quoteShellArgument(target)}.`,
   });
 }
 

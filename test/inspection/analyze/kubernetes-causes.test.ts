@@ -221,3 +221,29 @@ test('a note names the node or zone whose failure would end the quorum', async (
     'A failure of node n0 would end the quorum, because it holds 2 of 3 voters (zookeeper-0 and zookeeper-2).',
   ]);
 });
+
+test('a note lists the pods that an OnDelete StatefulSet has not updated', async () => {
+  const statefulset = [
+    {
+      kind: 'StatefulSet',
+      metadata: { name: 'zookeeper' },
+      spec: { replicas: 3, updateStrategy: { type: 'OnDelete' } },
+      status: { updateRevision: 'new' },
+    },
+  ];
+  const diagnose = async (...revisions: string[]) => {
+    const cluster = withPods(healthy(), (at) => ({
+      metadata: {
+        name: `zookeeper-${at}`,
+        labels: { ...LABELS, 'controller-revision-hash': revisions[at] },
+        ownerReferences: [{ kind: 'StatefulSet', name: 'zookeeper', controller: true }],
+      },
+    }));
+    const { exitCode, causes } = await diagnoseAsJson(withObjects(cluster, { statefulset }));
+    assert.equal(exitCode, 0);
+    return causes.find(({ code }) => code === 'pods-outdated');
+  };
+  assert.equal(await diagnose('new', 'new', 'new'), undefined);
+  const note = await diagnose('old', 'new', 'old');
+  assert.match(`${note?.summary} ${note?.remedy}`, /zookeeper-0 and zookeeper-2\. Run quorum-probe rollout/);
+});
