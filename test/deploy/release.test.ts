@@ -4,6 +4,8 @@ import { join, normalize } from 'node:path';
 import test from 'node:test';
 import { parse } from 'yaml';
 import * as z from 'zod';
+import { findOutdatedFiles } from '../../deploy/generate/version.ts';
+import { readPackageVersion } from '../../src/util/version.ts';
 import { runInject } from '../manifests/fixtures.ts';
 import { deployFolder } from './render.ts';
 import { readLinks } from './runbook.ts';
@@ -100,14 +102,11 @@ test("inject accepts the kind workflow's manifests without warnings", () => {
   assert.deepEqual(advice, []);
 });
 
-test('the package, the chart and the plugin have the same version', () => {
-  const versioned = z.looseObject({ version: z.string(), appVersion: z.string().optional() });
-  const readVersion = (file: string) =>
-    versioned.parse(parse(readFileSync(join(repository, file), 'utf8')));
-  const { version } = readVersion('package.json');
-  const chart = readVersion('deploy/chart/Chart.yaml');
-  assert.deepEqual([chart.version, chart.appVersion], [version, version]);
-  assert.equal(readVersion('deploy/helm/post-renderer/plugin.yaml').version, version);
+test('the manifests and manuals name the version of the package', () => {
+  assert.deepEqual([...findOutdatedFiles(readPackageVersion()).keys()], [], 'run npm run generate');
+  assert.equal(findOutdatedFiles('0.0.1').size, 7);
+  const changelog = readFileSync(join(repository, 'CHANGELOG.md'), 'utf8');
+  assert.ok(changelog.includes(`## [${readPackageVersion()}]`));
 });
 
 test('the npm package holds every file that its pages link to', () => {
