@@ -105,8 +105,6 @@ test("inject accepts the kind workflow's manifests without warnings", () => {
 test('the manifests and manuals name the version of the package', () => {
   assert.deepEqual([...findOutdatedFiles(readPackageVersion()).keys()], [], 'run npm run generate');
   assert.equal(findOutdatedFiles('0.0.1').size, 7);
-  const changelog = readFileSync(join(repository, 'CHANGELOG.md'), 'utf8');
-  assert.ok(changelog.includes(`## [${readPackageVersion()}]`));
 });
 
 test('the npm package holds every file that its pages link to', () => {

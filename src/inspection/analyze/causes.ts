@@ -108,8 +108,8 @@ export function findRankedFailureCauses(
     ...ranked,
     ...findFailuresReportedBySidecars(context.members, collectMembers(ranked)),
     ...rest.filter(isWarningOrCritical),
-    ...findPlacementRisks(context),
     ...rest.filter((cause) => !isWarningOrCritical(cause)),
+    ...findPlacementRisks(context),
   ];
 }
 
