@@ -53,11 +53,8 @@ export function generateSidecarFiles(): ReadonlyMap<string, string> {
     ['components/gate-server/readiness.yaml', joinLines(formatServerReadinessPatch())],
     ['components/hold/hook.yaml', joinLines(formatHookPatch())],
     ['components/hold/hold.yaml', formatHoldPatch()],
-    ['helm/zookeeper-values.yaml', VALUES_HEAD + formatValues('sidecars', HELM_PLAN)],
-    [
-      'helm/zookeeper-gate-values.yaml',
-      GATE_VALUES_HEAD + formatValues('sidecars', addGate(HELM_PLAN)),
-    ],
+    ['helm/zookeeper-values.yaml', VALUES_HEAD + formatBitnamiValues(HELM_PLAN)],
+    ['helm/zookeeper-gate-values.yaml', GATE_VALUES_HEAD + formatBitnamiValues(addGate(HELM_PLAN))],
     ['helm/extra-containers-values.yaml', EXTRA_HEAD + formatValues('extraContainers', HELM_PLAN)],
   ]);
 }
@@ -194,6 +191,22 @@ function formatValues(key: string, plan: SidecarPlan): string {
       [key]: [buildSidecarContainer(plan)],
       extraVolumes: [SERVICE_ACCOUNT_TOKEN_MASK_VOLUME],
     }),
+  );
+}
+
+/**
+ * The values set no `networkPolicy.extraEgress`. The chart allows all egress by default, and its
+ * template fails on that key because it reads `.Values.rts.networkPolicy.extraEgress`.
+ */
+function formatBitnamiValues(plan: SidecarPlan): string {
+  const networkPolicy = { extraIngress: [{ ports: [{ port: SIDECAR_HTTP_PORT }] }] };
+  return (
+    formatValues('sidecars', plan) +
+    joinLines([
+      "# The chart's NetworkPolicy opens only the server's ports. Prometheus and the other sidecars need this port too.",
+      '# Helm replaces lists, so add your own rules here if you have any.',
+      ...formatBlockYaml({ networkPolicy }),
+    ])
   );
 }
 

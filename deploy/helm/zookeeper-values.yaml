@@ -75,3 +75,9 @@ sidecars:
 extraVolumes:
   - name: quorum-probe-no-token
     downwardAPI: {}
+# The chart's NetworkPolicy opens only the server's ports. Prometheus and the other sidecars need this port too.
+# Helm replaces lists, so add your own rules here if you have any.
+networkPolicy:
+  extraIngress:
+    - ports:
+        - port: 4888

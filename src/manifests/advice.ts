@@ -5,9 +5,10 @@ import {
   hasParallelPodManagement,
   requiresManualPodReplacement,
 } from '../kubernetes/stateful-set.ts';
-import { needsMajority } from '../model/profile.ts';
 import { readDeclaredWeights } from '../profiles/from-settings.ts';
+import { OPERATORS } from '../profiles/operators.ts';
 import { listAccessRequirements } from '../profiles/status-access.ts';
+import { hasMajority, warnAboutDisruptionBudgets, warnAboutTooFewVoters } from './availability.ts';
 import { listMissingConfigMaps, listServerSettings, type Manifests } from './declared-config.ts';
 import {
   findServerContainer,
@@ -17,6 +18,7 @@ import {
   type StatefulSet,
 } from './manifest.ts';
 import { suggestConnectRetryEnvoyFilter } from './mesh.ts';
+import { type Advice, createNote } from './messages.ts';
 import { warnAboutBlockingNetworkPolicies } from './network-policy.ts';
 import {
   getHealthCheckPort,
@@ -25,12 +27,11 @@ import {
   type SidecarPlan,
   WEB_CONFIG_SECRET_KEYS,
 } from './sidecar.ts';
-import { formatRolloutCommand } from './update-strategy.ts';
-
-/**
- * A warning that `inject` prints for the user, or `false` or `null` if the warning does not apply.
- */
-type Advice = string | false | null;
+import {
+  formatRolloutCommand,
+  formatRolloutStatusCommand,
+  listUpdateStrategyInstructions,
+} from './update-strategy.ts';
 
 /**
  * Lists the warnings that `inject` prints about settings that the user should change or check.
@@ -41,10 +42,13 @@ export function listInjectionWarnings(
   plan: SidecarPlan,
   switchesToOnDelete: boolean,
   manifests: Manifests,
-): readonly string[] {
+): readonly Advice[] {
   const { objects, networkPolicies } = manifests;
   return [
+    adviseOnOwner(set),
     ...adviseOnService(set, plan, manifests),
+    warnAboutTooFewVoters(set, plan, manifests),
+    ...warnAboutDisruptionBudgets(set, plan, manifests),
     ...adviseOnRollout(set, plan, switchesToOnDelete),
     ...warnAboutBlockingNetworkPolicies(set, plan, networkPolicies),
     adviseOnConfigMaps(set, plan, manifests),
@@ -57,7 +61,33 @@ export function listInjectionWarnings(
     ...adviseOnServerContainer(set, plan),
     suggestConnectRetryEnvoyFilter(set, plan, objects),
     ...listSidecarPrerequisiteWarnings(plan),
-  ].filter((line) => typeof line === 'string');
+  ];
+}
+
+/**
+ * Returns instructions for applying the edited StatefulSet if its `podManagementPolicy` or
+ * `updateStrategy` requires manual steps.
+ */
+export function adviseOnApplying(input: StatefulSet, output: StatefulSet): readonly Advice[] {
+  return [
+    hasParallelPodManagement(input) && !hasParallelPodManagement(output)
+      ? 'an earlier release of inject --gate set podManagementPolicy: Parallel, and the new manifest no longer sets it. That field is immutable, so Kubernetes will reject the update. Follow "Parallel sets" in deploy/READINESS.md'
+      : null,
+    ...listUpdateStrategyInstructions(input, output),
+  ];
+}
+
+function adviseOnOwner({ metadata }: StatefulSet): Advice {
+  const owners = metadata.ownerReferences ?? [];
+  const owner = owners.find(({ controller }) => controller) ?? owners[0];
+  if (owner === undefined) return null;
+  const isSupported = OPERATORS.some(
+    ({ group, kind }) => kind === owner.kind && String(owner['apiVersion']).startsWith(`${group}/`),
+  );
+  const alternative = isSupported
+    ? `Run \`quorum-probe inject --policy\` on the ${owner.kind} instead, which adds the sidecar when a pod is created`
+    : `Add the sidecar through the ${owner.kind} if it accepts additional containers, or check the pods without a sidecar with \`quorum-probe diagnose\``;
+  return `${owner.kind} ${owner.name} owns this StatefulSet, so its operator will probably revert these changes and may restart the pods to do so. ${alternative}`;
 }
 
 function adviseOnService(
@@ -98,7 +128,9 @@ function adviseOnRollout(
     return [
       gate &&
         hasParallelPodManagement(set) &&
-        'inject set updateStrategy: OnDelete, because with --gate and podManagementPolicy: Parallel a rolling update can replace all pods at once',
+        createNote(
+          'inject set updateStrategy: OnDelete, because with --gate and podManagementPolicy: Parallel a rolling update can replace all pods at once',
+        ),
     ];
   }
   const { maxUnavailable, partition } = set.spec.updateStrategy?.rollingUpdate ?? {};
@@ -108,6 +140,13 @@ function adviseOnRollout(
     Boolean(partition) &&
       `rollingUpdate.partition: ${partition} keeps that many pods on the old template, so they do not get the quorum-probe sidecar until you lower the partition`,
     !gate && hasMajority(profile) && warnAboutUnsafeRollingUpdate(set),
+    gate &&
+      !requiresManualPodReplacement(set) && {
+        level: 'note',
+        text: 'Kubernetes updates the pods after you apply the manifest. To follow the rollout, run',
+        command: formatRolloutStatusCommand(set),
+        isNextStep: true,
+      },
   ];
 }
 
@@ -116,13 +155,14 @@ function adviseOnRollout(
  * before the previous one has rejoined the quorum. Returns `null` if pods are replaced manually or
  * there is at most one replica.
  */
-export function warnAboutUnsafeRollingUpdate(set: StatefulSet): string | null {
+export function warnAboutUnsafeRollingUpdate(set: StatefulSet): Advice {
   if (requiresManualPodReplacement(set) || (set.spec.replicas ?? 1) <= 1) return null;
-  return `if the StatefulSet is already running, applying this replaces its pods without waiting for the quorum. To replace them safely, add --on-delete, apply the result, and run: ${formatRolloutCommand(set)}`;
-}
-
-function hasMajority(profile: string): boolean {
-  return needsMajority(getBuiltInProfile(profile).quorum);
+  return {
+    level: 'warning',
+    text: 'if the StatefulSet is already running, applying this replaces its pods without waiting for the quorum. To replace them safely, add --on-delete, apply the result, and run',
+    command: formatRolloutCommand(set),
+    isNextStep: true,
+  };
 }
 
 function adviseOnConfigMaps(set: StatefulSet, plan: SidecarPlan, manifests: Manifests): Advice {
@@ -145,7 +185,7 @@ function adviseOnKustomizeNames(objects: readonly unknown[]): Advice {
   );
   return (
     rename !== undefined &&
-    `the kustomization sets ${rename.join(': ')}, which renames the Service but does not update the Service name in the sidecar's environment variables. Run inject on the output of kustomize build instead`
+    `the kustomization sets ${rename.join(': ')}, which renames the Service but does not update the Service name in the sidecar's environment variables. Run inject on the output of \`kustomize build\` instead`
   );
 }
 

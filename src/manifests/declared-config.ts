@@ -2,7 +2,9 @@ import { matchesSelector } from '../kubernetes/label-selector.ts';
 import {
   type ConfigMapObject,
   type ContainerObject,
+  type DisruptionBudgetObject,
   parseConfigMaps,
+  parseDisruptionBudgets,
   parseServices,
   type ServiceObject,
 } from '../kubernetes/objects.ts';
@@ -62,6 +64,7 @@ export interface Manifests {
   readonly services: readonly ServiceObject[];
   readonly configMaps: readonly ConfigMapObject[];
   readonly networkPolicies: readonly NetworkPolicy[];
+  readonly budgets: readonly DisruptionBudgetObject[];
 }
 
 export function groupManifestsByKind(
@@ -74,6 +77,7 @@ export function groupManifestsByKind(
     services: parseServices(objects),
     configMaps: parseConfigMaps(objects),
     networkPolicies: parseNetworkPolicies(objects),
+    budgets: parseDisruptionBudgets(objects),
   };
 }
 

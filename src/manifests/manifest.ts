@@ -7,6 +7,7 @@ import {
 } from '../kubernetes/objects.ts';
 import { isQuorumProbeContainer, summarizeContainer } from '../kubernetes/pods.ts';
 import { isContainerRunningSystem } from '../profiles/detect.ts';
+import { SIDECAR_POD_LABEL } from './sidecar.ts';
 
 /** A StatefulSet manifest whose pod template defines containers, as opposed to a partial patch. */
 export type StatefulSet = StatefulSetManifest;
@@ -50,6 +51,11 @@ export function isSameNamespace(
   { metadata: { namespace: other } }: Pick<StatefulSet, 'metadata'>,
 ): boolean {
   return !one || !other || one === other;
+}
+
+/** Returns the labels that the pods have after the sidecar is added. */
+export function getInjectedPodLabels({ spec }: StatefulSet): Readonly<Record<string, unknown>> {
+  return { ...spec.template.metadata?.labels, [SIDECAR_POD_LABEL.key]: SIDECAR_POD_LABEL.value };
 }
 
 /** Lists the containers of the pod template, except the quorum-probe sidecar. */

@@ -5,6 +5,7 @@ import { quoteShellArgument } from '../model/shell.ts';
 import { overridePorts, PROFILES } from '../profiles/index.ts';
 import { buildConnectRetryEnvoyFilter } from '../report/findings/mesh-remedies.ts';
 import { formatObjectName, isSameNamespace, type StatefulSet } from './manifest.ts';
+import type { Advice } from './messages.ts';
 import type { SidecarPlan } from './sidecar.ts';
 
 const PROXY = 'istio-proxy';
@@ -67,7 +68,7 @@ export function suggestConnectRetryEnvoyFilter(
   set: StatefulSet,
   { profile: name, overrides }: SidecarPlan,
   objects: readonly unknown[],
-): string | null {
+): Advice {
   const profile = PROFILES.get(name);
   if (profile === undefined || !isInServiceMesh(set, objects)) return null;
   const text = overrides.QUORUM_PROBE_PORTS;
@@ -86,5 +87,9 @@ export function suggestConnectRetryEnvoyFilter(
     namespace: set.metadata.namespace || null,
     labels: set.spec.selector?.matchLabels ?? null,
   });
-  return `the pods are in a service mesh, where a leader election takes 20 to 60 s instead of 1 s. With Istio 1.26 or later, an EnvoyFilter removes the delay. Applying the filter causes one short election. To apply it, run: echo ${quoteShellArgument(JSON.stringify(filter))} | kubectl apply -f -`;
+  return {
+    level: 'warning',
+    text: 'the pods are in a service mesh, where a leader election takes 20 to 60 s instead of 1 s. With Istio 1.26 or later, an EnvoyFilter removes the delay. Applying the filter causes one short election. To apply it, run',
+    command: `echo ${quoteShellArgument(JSON.stringify(filter))} | kubectl apply -f -`,
+  };
 }

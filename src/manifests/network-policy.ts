@@ -7,7 +7,8 @@ import * as z from 'zod';
 import { labelSelectorSchema, matchesLabelSelector } from '../kubernetes/label-selector.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
 import { quoteShellArgument } from '../model/shell.ts';
-import { isSameNamespace, type StatefulSet } from './manifest.ts';
+import { getInjectedPodLabels, isSameNamespace, type StatefulSet } from './manifest.ts';
+import type { Advice } from './messages.ts';
 import { SIDECAR_HTTP_PORT, SIDECAR_POD_LABEL, type SidecarPlan } from './sidecar.ts';
 
 const peerSchema = z.object({
@@ -56,11 +57,11 @@ export function warnAboutBlockingNetworkPolicies(
   set: StatefulSet,
   plan: SidecarPlan,
   allPolicies: readonly NetworkPolicy[],
-): readonly string[] {
+): readonly Advice[] {
   const policies = allPolicies.filter(
     (policy) =>
       isSameNamespace(policy, set) &&
-      matchesLabelSelector(policy.spec.podSelector, getPodLabels(set)),
+      matchesLabelSelector(policy.spec.podSelector, getInjectedPodLabels(set)),
   );
   // Policies are additive: traffic is blocked if some policy isolates the pod and no rule allows it.
   const findBlocking = (direction: Direction, allows: (rule: Rule) => boolean) => {
@@ -78,19 +79,18 @@ export function warnAboutBlockingNetworkPolicies(
   const blockingScrapes = findBlocking('Ingress', allowsProbePort);
   return [
     plan.ask.includes('peers') &&
-      directions.length > 0 &&
-      `NetworkPolicy ${formatNames(directions.flatMap(findBlockingPeers))} blocks port ${SIDECAR_HTTP_PORT} between the members, so their quorum-probe sidecars cannot query each other. To allow that, run: echo ${quoteShellArgument(JSON.stringify(buildPeerPolicy(set, directions)))} | kubectl apply -f -`,
+      directions.length > 0 && {
+        level: 'warning',
+        text: `NetworkPolicy ${formatNames(directions.flatMap(findBlockingPeers))} blocks port ${SIDECAR_HTTP_PORT} between the members, so their quorum-probe sidecars cannot query each other. To allow that, run`,
+        command: `echo ${quoteShellArgument(JSON.stringify(buildPeerPolicy(set, directions)))} | kubectl apply -f -`,
+      },
     blockingScrapes.length > 0 &&
       `NetworkPolicy ${formatNames(blockingScrapes)} does not open port ${SIDECAR_HTTP_PORT}, so Prometheus cannot scrape the quorum-probe sidecar. Add the port to the ingress rules, or set networkPolicy.enabled in the quorum-probe chart`,
-  ].filter((line) => line !== false);
+  ];
 }
 
 function formatNames(policies: readonly NetworkPolicy[]): string {
   return [...new Set(policies.map(({ metadata }) => metadata.name))].join(', ');
-}
-
-function getPodLabels({ spec }: StatefulSet): Readonly<Record<string, unknown>> {
-  return { ...spec.template.metadata?.labels, [SIDECAR_POD_LABEL.key]: SIDECAR_POD_LABEL.value };
 }
 
 function isolates({ spec }: NetworkPolicy, direction: Direction): boolean {
@@ -119,7 +119,7 @@ function allowsMembers({ from, to }: Rule, set: StatefulSet): boolean {
   return peers.some(
     ({ podSelector, namespaceSelector, ipBlock }) =>
       !ipBlock &&
-      matchesLabelSelector(podSelector, getPodLabels(set)) &&
+      matchesLabelSelector(podSelector, getInjectedPodLabels(set)) &&
       matchesLabelSelector(namespaceSelector, namespaceLabels),
   );
 }
@@ -139,7 +139,7 @@ function buildPeerPolicy(set: StatefulSet, directions: readonly Direction[]): ob
     kind: 'NetworkPolicy',
     metadata: { name: `${name}-${CONTAINER_NAME}`, namespace: namespace || undefined },
     spec: {
-      podSelector: set.spec.selector ?? { matchLabels: getPodLabels(set) },
+      podSelector: set.spec.selector ?? { matchLabels: getInjectedPodLabels(set) },
       policyTypes: directions,
       ingress: directions.includes('Ingress') ? [{ from: peers, ports }] : undefined,
       egress: directions.includes('Egress') ? [{ to: peers, ports }] : undefined,

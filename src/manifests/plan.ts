@@ -116,14 +116,7 @@ export function chooseProfileForStatefulSet(
   if (profile !== null) return { kind: 'add', profile, by: '--profile' };
   if (existing?.profile)
     return { kind: 'add', profile: existing.profile, by: 'kept from the existing sidecar' };
-  const direct = detectSystemFromContainers(listAppContainers(set).map(summarizeContainer));
-  const byFiles =
-    direct.kind === 'unknown'
-      ? detectSystemFromContainers(summarizeContainersWithConfigMaps(set, manifests))
-      : direct;
-  // A ConfigMap alone cannot identify the system, because configuration files often mention other
-  // systems. The container image must match too.
-  const found = byFiles.kind === 'known' && byFiles.isImageMatch ? byFiles : direct;
+  const found = detectSystemOfSet(set, manifests);
   const name = `--statefulset=${quoteShellArgument(set.metadata.name)}`;
   const why = findNonVotingRoleSetting(
     set,
@@ -146,6 +139,17 @@ export function chooseProfileForStatefulSet(
     throw new UsageError(`${formatObjectName(set)}: ${reason}; ${remedy}`);
   }
   return { kind: 'leave', reason: `${reason}; ${remedy} to add the sidecar` };
+}
+
+export function detectSystemOfSet(set: StatefulSet, manifests: Manifests) {
+  const direct = detectSystemFromContainers(listAppContainers(set).map(summarizeContainer));
+  const byFiles =
+    direct.kind === 'unknown'
+      ? detectSystemFromContainers(summarizeContainersWithConfigMaps(set, manifests))
+      : direct;
+  // A ConfigMap alone cannot identify the system, because configuration files often mention other
+  // systems. The container image must match too.
+  return byFiles.kind === 'known' && byFiles.isImageMatch ? byFiles : direct;
 }
 
 export interface InjectionPlan {

@@ -11,6 +11,13 @@ import {
   UNSUPPORTED_OPERATOR_KINDS,
 } from '../profiles/operators.ts';
 import { listSidecarPrerequisiteWarnings } from './advice.ts';
+import {
+  type Advice,
+  createNote,
+  type InjectResult,
+  listMessagesAbout,
+  type Message,
+} from './messages.ts';
 import type { AddSidecarOptions } from './options.ts';
 import { resolveSidecarSettings } from './plan.ts';
 import {
@@ -66,27 +73,27 @@ const RENDER_COMMANDS: ReadonlyMap<string, string> = new Map([
  * Returns a warning for each custom resource that `inject` cannot edit, because an operator or a
  * templating tool creates its pods later.
  */
-export function warnAboutUneditableCustomResources(objects: readonly unknown[]): readonly string[] {
-  return listCustomResources(objects).flatMap((resource) => {
-    const title = `${resource.kind} ${resource.name}`;
-    const renderCommand = RENDER_COMMANDS.get(resource.kind);
-    if (renderCommand !== undefined) {
-      return [
-        `${title}: inject cannot edit templates that are not rendered yet; run inject on the output of ${renderCommand}`,
-      ];
-    }
-    const operator = findOperator(resource);
-    if (operator !== undefined) {
-      return [
-        `${title}: the ${operator.operator} operator creates its ${operator.profile} pods, so the input has no StatefulSet to change. inject --policy prints a MutatingAdmissionPolicy that adds the sidecar to these pods (Kubernetes 1.36 and newer)`,
-      ];
-    }
-    return UNSUPPORTED_OPERATOR_KINDS.test(resource.kind)
-      ? [
-          `${title}: an operator creates its pods, and inject --policy does not support that operator. To check these pods without a sidecar, run quorum-probe diagnose`,
-        ]
-      : [];
-  });
+export function warnAboutUneditableCustomResources(
+  objects: readonly unknown[],
+): readonly Message[] {
+  return listCustomResources(objects).flatMap((resource) =>
+    listMessagesAbout(`${resource.kind} ${resource.name}`, [explainUneditableResource(resource)]),
+  );
+}
+
+function explainUneditableResource(resource: CustomResource): Advice {
+  const renderCommand = RENDER_COMMANDS.get(resource.kind);
+  if (renderCommand !== undefined) {
+    return `inject cannot edit templates that are not rendered yet; run inject on the output of \`${renderCommand}\``;
+  }
+  const operator = findOperator(resource);
+  if (operator !== undefined) {
+    return `the ${operator.operator} operator creates its ${operator.profile} pods, so the input has no StatefulSet to change. \`inject --policy\` prints a MutatingAdmissionPolicy that adds the sidecar to these pods (Kubernetes 1.36 and newer)`;
+  }
+  return (
+    UNSUPPORTED_OPERATOR_KINDS.test(resource.kind) &&
+    'an operator creates its pods, and `inject --policy` does not support that operator. To check these pods without a sidecar, run `quorum-probe diagnose`'
+  );
 }
 
 /** Generates an admission policy for each custom resource of a supported operator in the input. */
@@ -94,9 +101,9 @@ export function generateAdmissionPolicies(
   objects: readonly unknown[],
   source: string,
   options: AddSidecarOptions,
-): { readonly text: string; readonly report: readonly string[] } {
+): InjectResult {
   const resources = listCustomResources(objects);
-  const report: string[] = [];
+  const messages: Message[] = [];
   let text = '';
   for (const resource of resources) {
     const operator = findOperator(resource);
@@ -122,18 +129,20 @@ export function generateAdmissionPolicies(
     // explicit user ID so that it does not inherit that user.
     const plan = resolveSidecarSettings(title, operator.profile, options, members, SIDECAR_USER_ID);
     text += formatPolicy(resource, operator, plan);
-    report.push(...adviseOnPolicy(operator, plan).map((line) => `${title}: ${line}`));
+    messages.push(...listMessagesAbout(title, adviseOnPolicy(operator, plan)));
   }
-  if (text !== '') return { text, report };
+  if (text !== '') return { text, messages };
   const supported = OPERATORS.map(({ operator, kind }) => `${kind} (${operator})`);
   throw new UsageError(
     `--policy: ${source} has no resource of a supported operator: ${supported.join(', ')}`,
   );
 }
 
-function adviseOnPolicy(operator: OperatorKind, plan: SidecarPlan): readonly string[] {
+function adviseOnPolicy(operator: OperatorKind, plan: SidecarPlan): readonly Advice[] {
   return [
-    `after you apply this admission policy, it adds the quorum-probe sidecar (profile ${operator.profile}) to each new pod that the ${operator.operator} operator creates for a voting member. The policy requires Kubernetes 1.36 or newer`,
+    createNote(
+      `after you apply this admission policy, it adds the quorum-probe sidecar (profile ${operator.profile}) to each new pod that the ${operator.operator} operator creates for a voting member. The policy requires Kubernetes 1.36 or newer`,
+    ),
     'a sidecar that cannot start keeps its pod unready, and a ResourceQuota may reject the larger pod. Check that the sidecar image can be pulled, apply the policy, and then delete one pod at a time. Wait until each member has rejoined the quorum before you delete the next pod',
     plan.gate &&
       'with --gate, a pod is not ready while its member has no quorum. The policy only changes pods, so it cannot set minReadySeconds or control the order of restarts',
@@ -142,7 +151,7 @@ function adviseOnPolicy(operator: OperatorKind, plan: SidecarPlan): readonly str
     operator.createsNetworkPolicy === true &&
       `by default the ${operator.operator} operator creates a NetworkPolicy that blocks port ${SIDECAR_HTTP_PORT}, so neither Prometheus nor the other pods can reach the quorum-probe sidecar. To open the port, set networkPolicy.enabled in the quorum-probe Helm chart`,
     ...listSidecarPrerequisiteWarnings(plan),
-  ].filter((line) => typeof line === 'string');
+  ];
 }
 
 function deriveOverrides(

@@ -1,9 +1,6 @@
-/**
- * Adds the quorum-probe sidecar to the StatefulSets of one YAML document, or removes the sidecar.
- */
+/** Adds the quorum-probe sidecar to the StatefulSets of one YAML document. */
 import { isDeepStrictEqual } from 'node:util';
-import { hasParallelPodManagement, usesOnDeleteStrategy } from '../kubernetes/stateful-set.ts';
-import { listInjectionWarnings, warnAboutUnsafeRollingUpdate } from './advice.ts';
+import { adviseOnApplying, listInjectionWarnings } from './advice.ts';
 import { applyStatefulSetChanges, type StatefulSetChanges } from './apply-changes.ts';
 import type { Manifests } from './declared-config.ts';
 import {
@@ -12,6 +9,7 @@ import {
   type StatefulSetInDocument,
 } from './documents.ts';
 import { formatObjectName, listAppContainers, type StatefulSet } from './manifest.ts';
+import { createNote, type InjectResult, listMessagesAbout, type Message } from './messages.ts';
 import type { AddSidecarOptions, InjectSettings } from './options.ts';
 import {
   chooseProfileForStatefulSet,
@@ -22,45 +20,7 @@ import {
 } from './plan.ts';
 import type { SidecarPlan } from './sidecar.ts';
 import { revertSidecarInjection } from './undo-changes.ts';
-import {
-  listChangesForOnDeleteStrategy,
-  listUpdateStrategyInstructions,
-  shouldSwitchToOnDelete,
-} from './update-strategy.ts';
-
-/** The resulting manifests, and the lines to print on standard error. */
-export interface InjectResult {
-  readonly text: string;
-  readonly report: readonly string[];
-}
-
-export function removeSidecars(
-  text: string,
-  sets: readonly StatefulSetInDocument[],
-  onDelete: boolean,
-): InjectResult {
-  const injected = sets.filter(({ set }) => findInjectedSidecar(set) !== null);
-  if (injected.length === 0) return { text, report: [] };
-  let result = revertSidecarInjection(text, injected);
-  if (onDelete) {
-    const switches = reparseStatefulSets(result, injected)
-      .filter(({ set }) => !usesOnDeleteStrategy(set))
-      .map((located) => ({
-        ...located,
-        changes: listChangesForOnDeleteStrategy(),
-        annotation: null,
-      }));
-    result = applyStatefulSetChanges(result, switches);
-  }
-  const report = reparseStatefulSets(result, injected).flatMap(({ set, previous }) =>
-    prefixLines(set, [
-      'removed the quorum-probe sidecar',
-      ...adviseOnApplying(previous.set, set),
-      warnAboutUnsafeRollingUpdate(set),
-    ]),
-  );
-  return { text: result, report };
-}
+import { listChangesForOnDeleteStrategy, shouldSwitchToOnDelete } from './update-strategy.ts';
 
 export function addSidecars(
   text: string,
@@ -69,7 +29,7 @@ export function addSidecars(
   { statefulSets, isHelm }: InjectSettings,
   manifests: Manifests,
 ): InjectResult {
-  const report: string[] = [];
+  const messages: Message[] = [];
   const chosen = sets.flatMap((located) => {
     const choice = chooseProfileForStatefulSet(
       located.set,
@@ -78,10 +38,14 @@ export function addSidecars(
       manifests,
     );
     if (choice.kind === 'add') return [{ ...located, choice }];
-    report.push(...prefixLines(located.set, [`unchanged: ${choice.reason}`]));
+    messages.push(
+      ...listMessagesAbout(formatObjectName(located.set), [
+        createNote(`unchanged: ${choice.reason}`),
+      ]),
+    );
     return [];
   });
-  if (chosen.length === 0) return { text, report };
+  if (chosen.length === 0) return { text, messages };
 
   const withoutSidecars = revertSidecarInjection(text, chosen);
   const targets = reparseStatefulSets(withoutSidecars, chosen).map(({ path, set, previous }) => {
@@ -99,7 +63,7 @@ export function addSidecars(
       annotation: Object.keys(derived).length > 0 ? { said: derived } : {},
     };
     const lines = [
-      summarizeInjection(set, injection, choice.by),
+      createNote(summarizeInjection(set, injection, choice.by)),
       ...injection.unclear,
       ...listDroppedSettings(input, options, plan),
       ...listInjectionWarnings(set, plan, onDelete, manifests),
@@ -108,7 +72,12 @@ export function addSidecars(
   });
   const result = applyStatefulSetChanges(withoutSidecars, targets);
   for (const { set, previous } of reparseStatefulSets(result, targets)) {
-    report.push(...prefixLines(set, [...previous.lines, ...adviseOnApplying(previous.input, set)]));
+    messages.push(
+      ...listMessagesAbout(formatObjectName(set), [
+        ...previous.lines,
+        ...adviseOnApplying(previous.input, set),
+      ]),
+    );
   }
   // If the manifest already has an identical sidecar, the original text is returned so that its
   // formatting is preserved.
@@ -116,24 +85,7 @@ export function addSidecars(
     parseEditedDocument(result, chosen),
     parseEditedDocument(text, chosen),
   );
-  return { text: isUnchanged ? text : result, report };
-}
-
-function prefixLines(set: StatefulSet, lines: readonly (string | null)[]): string[] {
-  return lines.filter((line) => line !== null).map((line) => `${formatObjectName(set)}: ${line}`);
-}
-
-/**
- * Returns instructions for applying the edited StatefulSet if its `podManagementPolicy` or
- * `updateStrategy` requires manual steps.
- */
-function adviseOnApplying(input: StatefulSet, output: StatefulSet): readonly (string | null)[] {
-  return [
-    hasParallelPodManagement(input) && !hasParallelPodManagement(output)
-      ? 'an earlier release of inject --gate set podManagementPolicy: Parallel, and the new manifest no longer sets it. That field is immutable, so Kubernetes will reject the update. Follow "Parallel sets" in deploy/READINESS.md'
-      : null,
-    ...listUpdateStrategyInstructions(input, output),
-  ];
+  return { text: isUnchanged ? text : result, messages };
 }
 
 function listDroppedSettings(

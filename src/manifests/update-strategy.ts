@@ -7,6 +7,7 @@ import {
 } from '../kubernetes/stateful-set.ts';
 import { quoteShellArgument } from '../model/shell.ts';
 import { formatObjectName, type StatefulSet } from './manifest.ts';
+import type { Advice } from './messages.ts';
 import type { AddSidecarOptions } from './options.ts';
 import type { FieldChange } from './sidecar.ts';
 
@@ -55,6 +56,10 @@ export function formatRolloutCommand(set: StatefulSetObject): string {
   return `quorum-probe rollout ${formatTarget(set)}`;
 }
 
+export function formatRolloutStatusCommand(set: StatefulSetObject): string {
+  return `kubectl rollout status ${formatTarget(set)}`;
+}
+
 function formatPatchCommand(set: StatefulSetObject, updateStrategy: object): string {
   const patch = JSON.stringify({ spec: { updateStrategy } });
   return `kubectl patch ${formatTarget(set)} --type=merge -p ${quoteShellArgument(patch)}`;
@@ -67,15 +72,26 @@ function formatPatchCommand(set: StatefulSetObject, updateStrategy: object): str
 export function listUpdateStrategyInstructions(
   before: StatefulSet,
   after: StatefulSet,
-): readonly string[] {
+): readonly Advice[] {
   return [
     usesOnDeleteStrategy(after) &&
-      `updateStrategy is OnDelete, so Kubernetes does not replace pods automatically. After you apply this or any later change to the pod template, run: ${formatRolloutCommand(after)}`,
-    usesOnDeleteStrategy(after) &&
-      !usesOnDeleteStrategy(before) &&
-      `if the StatefulSet already exists and you use server-side apply (Helm 4 and Flux do), run this command once before you apply the manifest: ${formatPatchCommand(after, ON_DELETE)}`,
+      !usesOnDeleteStrategy(before) && {
+        level: 'note',
+        text: 'if the StatefulSet already exists and you use server-side apply (Helm 4 and Flux do), run this command once before you apply the manifest',
+        command: formatPatchCommand(after, ON_DELETE),
+        isNextStep: true,
+      },
     usesOnDeleteStrategy(before) &&
-      !usesOnDeleteStrategy(after) &&
-      `updateStrategy returns to RollingUpdate; add --on-delete to keep OnDelete. With server-side apply, run this command once before you apply the manifest: ${formatPatchCommand(after, { type: 'RollingUpdate' })}`,
-  ].filter((line) => line !== false);
+      !usesOnDeleteStrategy(after) && {
+        level: 'warning',
+        text: 'updateStrategy returns to RollingUpdate; add --on-delete to keep OnDelete. With server-side apply, run this command once before you apply the manifest',
+        command: formatPatchCommand(after, { type: 'RollingUpdate' }),
+      },
+    usesOnDeleteStrategy(after) && {
+      level: 'note',
+      text: 'updateStrategy is OnDelete, so Kubernetes does not replace pods automatically. Every later change to the pod template also needs `quorum-probe rollout`, or the Job in deploy/ROLLOUT.md#running-it-as-a-job. After you apply the manifest, run',
+      command: formatRolloutCommand(after),
+      isNextStep: true,
+    },
+  ];
 }

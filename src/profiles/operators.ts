@@ -98,6 +98,19 @@ function listNodeIds({ value }: CustomResource, isOnlyPool: boolean): readonly u
 }
 
 /**
+ * Returns true if the nodes of an ECK node set vote. Elasticsearch 7 also accepts `node.master` in
+ * place of `node.roles`, and a node with neither setting has all roles.
+ */
+function isMasterEligibleNodeSet(nodeSet: unknown): boolean {
+  const getSetting = (name: string) =>
+    getField(nodeSet, 'config', `node.${name}`) ?? getField(nodeSet, 'config', 'node', name);
+  const roles = getSetting('roles');
+  if (Array.isArray(roles)) return roles.includes('master');
+  const master = getSetting('master');
+  return master !== false && master !== 'false';
+}
+
+/**
  * The reason why the readiness of the Pravega operator's pods must not depend on the quorum.
  * Source: `pkg/zk/generators.go` in the operator's code.
  */
@@ -220,11 +233,7 @@ export const OPERATORS: readonly OperatorKind[] = [
     }),
     members: ({ name, value }) =>
       getList(value, 'spec', 'nodeSets')
-        .filter((set) => {
-          const roles =
-            getField(set, 'config', 'node.roles') ?? getField(set, 'config', 'node', 'roles');
-          return !Array.isArray(roles) || roles.includes('master');
-        })
+        .filter(isMasterEligibleNodeSet)
         .flatMap((set) => {
           const own = `${name}-es-${String(getField(set, 'name'))}`;
           return listOrdinals(getField(set, 'count'), 1).map((index) => `${own}-${index}.${own}`);

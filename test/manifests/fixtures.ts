@@ -23,9 +23,13 @@ export function readFixture(name: string): string {
   return text;
 }
 
-/** Runs `inject` in-process on a text. */
+/** Runs `inject` in-process on a text. `report` has each message and its command on one line. */
 export function runInject(text: string, ...args: string[]) {
-  return injectIntoManifests(text, 'standard input', readInjectArguments(args, '0.1.0'));
+  const result = injectIntoManifests(text, 'standard input', readInjectArguments(args, '0.1.0'));
+  const report = result.messages.map(({ text, command }) =>
+    command === undefined ? text : `${text}: ${command}`,
+  );
+  return { ...result, report };
 }
 
 /** Combinations of options that together cover every field that `inject` can change. */

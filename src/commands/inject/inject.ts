@@ -1,21 +1,31 @@
 import { dirname, join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
 import { parse } from 'yaml';
+import { isRecord } from '../../config/config-file.ts';
 import { describeFileError, UsageError } from '../../config/usage-error.ts';
 import { groupManifestsByKind } from '../../manifests/declared-config.ts';
 import { parseManifests } from '../../manifests/documents.ts';
 import { findStatefulSetsWithInvalidReplicas, type StatefulSet } from '../../manifests/manifest.ts';
+import {
+  createNote,
+  type InjectResult,
+  listMessagesAbout,
+  type Message,
+} from '../../manifests/messages.ts';
 import type { InjectSettings } from '../../manifests/options.ts';
 import {
   generateAdmissionPolicies,
   warnAboutUneditableCustomResources,
 } from '../../manifests/policy.ts';
-import { addSidecars, type InjectResult, removeSidecars } from '../../manifests/transform.ts';
+import { planRemoval, removeSidecars } from '../../manifests/remove.ts';
+import { addSidecars } from '../../manifests/transform.ts';
 import { TooManyReplicasError } from '../../model/input-limits.ts';
 import { decodeText, detectEncoding, readInput } from '../../util/regular-file.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
+import { chooseLineWidth } from '../../util/text-layout.ts';
 import { readPackageVersion } from '../../util/version.ts';
 import { readInjectArguments } from './arguments.ts';
+import { formatMessages } from './format-messages.ts';
 import { writeToHelmConsole } from './helm.ts';
 
 interface InjectIo {
@@ -27,6 +37,8 @@ interface InjectIo {
   readonly readBytes?: (path: string) => Promise<Uint8Array>;
   /** V8's heap size limit. */
   readonly heapBytes?: number;
+  /** The width at which messages are wrapped. */
+  readonly width?: number;
 }
 
 /** The file names that kustomize accepts. */
@@ -37,12 +49,11 @@ const KUSTOMIZATIONS = ['kustomization.yaml', 'kustomization.yml', 'Kustomizatio
  * error. The exit code is 0, or 2 with empty standard output for bad usage or invalid input.
  */
 export async function inject(args: readonly string[], io: InjectIo): Promise<number> {
-  const printMessage = (message: string): void => {
-    const line = `quorum-probe: ${sanitizeLine(message, message.length)}\n`;
-    io.error(line);
+  const printError = (text: string): void => {
+    io.error(text);
     // Helm hides a post-renderer's standard error, so the message is also written to Helm's
     // console. `args` is searched directly because parsing the arguments may have failed.
-    if (args.includes('--helm')) writeToHelmConsole(line);
+    if (args.includes('--helm')) writeToHelmConsole(text);
   };
   try {
     const settings = readInjectArguments(args, readPackageVersion());
@@ -55,7 +66,7 @@ export async function inject(args: readonly string[], io: InjectIo): Promise<num
     const text = decode(bytes, source);
     const context = file === '-' ? [] : await readKustomization(file, io);
     const heapBytes = io.heapBytes ?? getHeapStatistics().heap_size_limit;
-    const { text: changed, report } = injectIntoManifests(
+    const { text: changed, messages } = injectIntoManifests(
       text,
       source,
       settings,
@@ -63,11 +74,11 @@ export async function inject(args: readonly string[], io: InjectIo): Promise<num
       heapBytes,
     );
     io.out(changed);
-    for (const line of report) printMessage(line);
+    printError(formatMessages(messages, io.width ?? chooseLineWidth(undefined, undefined)));
     return 0;
   } catch (error) {
     if (!(error instanceof UsageError || error instanceof TooManyReplicasError)) throw error;
-    printMessage(error.message);
+    printError(`quorum-probe: ${sanitizeLine(error.message, error.message.length)}\n`);
     return 2;
   }
 }
@@ -116,7 +127,8 @@ export function injectIntoManifests(
   const mark = text.startsWith(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK : '';
   const documents = parseManifests(text.slice(mark.length), source, heapBytes);
   const sets = documents.flatMap((document) => document.sets.map(({ set }) => set));
-  const objects = [...documents.flatMap((document) => document.objects), ...context];
+  const inputObjects = documents.flatMap((document) => document.objects);
+  const objects = [...inputObjects, ...context];
   checkNamedSetsExist(names, sets, objects, source);
   const isNamed = names.length > 0;
   if (action.kind === 'add' && action.profile !== null && sets.length > 1 && !isNamed) {
@@ -127,24 +139,46 @@ export function injectIntoManifests(
   if (action.kind === 'add' && action.policy)
     return generateAdmissionPolicies(objects, source, action);
   const manifests = groupManifestsByKind(sets, objects);
+  const isSelected = (set: StatefulSet) => !isNamed || names.includes(set.metadata.name);
+  const change =
+    action.kind === 'remove'
+      ? planRemoval(sets.filter(isSelected), isNamed, action.onDelete, manifests)
+      : action;
   const results = documents.map((document) => {
-    const selected = document.sets.filter(
-      ({ set }) => !isNamed || names.includes(set.metadata.name),
-    );
-    return action.kind === 'remove'
-      ? removeSidecars(document.text, selected, action.onDelete)
-      : addSidecars(document.text, selected, action, settings, manifests);
+    const selected = document.sets.filter(({ set }) => isSelected(set));
+    return 'targets' in change
+      ? removeSidecars(document.text, selected, change, manifests)
+      : addSidecars(document.text, selected, change, settings, manifests);
   });
-  const report = [
-    ...results.flatMap((one) => one.report),
-    ...findStatefulSetsWithInvalidReplicas(objects).map(
-      ({ name, why }) => `StatefulSet ${name}: unchanged: ${why}`,
+  const messages = [
+    ...results.flatMap((one) => one.messages),
+    ...findStatefulSetsWithInvalidReplicas(objects).flatMap(({ name, why }) =>
+      listMessagesAbout(`StatefulSet ${name}`, [`unchanged: ${why}`]),
     ),
     ...warnAboutUneditableCustomResources(objects),
   ];
   return {
     text: mark + results.map((one) => one.text).join(''),
-    report: report.length > 0 ? report : [`no StatefulSet in ${source} was changed`],
+    messages:
+      messages.length > 0 ? messages : [explainUnchangedInput(inputObjects, source, settings)],
+  };
+}
+
+/**
+ * Explains that nothing was changed. This is not an error, because a Helm post-renderer also
+ * receives charts that have no StatefulSet or that render nothing.
+ */
+function explainUnchangedInput(
+  objects: readonly unknown[],
+  source: string,
+  { isHelm }: InjectSettings,
+): Message {
+  const summary = `no StatefulSet in ${source} was changed`;
+  if (isHelm || objects.some((object) => isRecord(object) && typeof object['kind'] === 'string'))
+    return createNote(summary);
+  return {
+    level: 'warning',
+    text: `${summary}, because the input contains no Kubernetes object. inject needs the manifest of a StatefulSet, such as the output of \`helm template\` or \`kubectl get statefulset NAME -o yaml\`, and does not read a server's configuration file`,
   };
 }
 

@@ -1,0 +1,127 @@
+/** Prepares manifests that uninstall the quorum-probe sidecar. */
+import { UsageError } from '../config/usage-error.ts';
+import { usesOnDeleteStrategy } from '../kubernetes/stateful-set.ts';
+import { quoteShellArgument } from '../model/shell.ts';
+import { adviseOnApplying, warnAboutUnsafeRollingUpdate } from './advice.ts';
+import { applyStatefulSetChanges } from './apply-changes.ts';
+import { type Ensemble, warnAboutTooFewVoters } from './availability.ts';
+import {
+  findNonVotingRoleSetting,
+  type Manifests,
+  readServerConfigFromManifests,
+} from './declared-config.ts';
+import { reparseStatefulSets, type StatefulSetInDocument } from './documents.ts';
+import { formatObjectName, listQuorumProbeContainers, type StatefulSet } from './manifest.ts';
+import { type Advice, createNote, type InjectResult, listMessagesAbout } from './messages.ts';
+import { detectSystemOfSet, findInjectedSidecar } from './plan.ts';
+import { revertSidecarInjection } from './undo-changes.ts';
+import { readUndoRecord } from './undo-record.ts';
+import { listChangesForOnDeleteStrategy } from './update-strategy.ts';
+
+/** What `inject --remove` does with the selected StatefulSets of the whole input. */
+export interface Removal {
+  readonly targets: readonly StatefulSet[];
+  /**
+   * True if no selected StatefulSet has an injected sidecar. A user who piped `inject` into kubectl
+   * has only such a manifest, and applying it removes the sidecar from the live StatefulSet.
+   */
+  readonly isOriginalManifest: boolean;
+  readonly onDelete: boolean;
+}
+
+/**
+ * Chooses the StatefulSets to change. In an original manifest, these are the ones to which `inject`
+ * could have added the sidecar. Throws a UsageError if `--on-delete` would protect none of them.
+ */
+export function planRemoval(
+  selected: readonly StatefulSet[],
+  isNamed: boolean,
+  onDelete: boolean,
+  manifests: Manifests,
+): Removal {
+  const injected = selected.filter((set) => findInjectedSidecar(set) !== null);
+  if (injected.length > 0) return { targets: injected, isOriginalManifest: false, onDelete };
+  const candidates = selected.filter((set) => listQuorumProbeContainers(set).length === 0);
+  // With --profile, inject accepts the only StatefulSet of an input whatever that set runs.
+  const targets = candidates.filter(
+    (set) => isNamed || selected.length === 1 || runsVotingServers(set, manifests),
+  );
+  if (onDelete && targets.length === 0 && candidates.length > 0) {
+    const names = candidates.map(({ metadata }) => metadata.name).join(', ');
+    throw new UsageError(
+      `--on-delete: the input does not show which StatefulSet has the sidecar in the cluster; select it with --statefulset=NAME. Available StatefulSets: ${names}`,
+    );
+  }
+  return { targets, isOriginalManifest: true, onDelete };
+}
+
+function runsVotingServers(set: StatefulSet, manifests: Manifests): boolean {
+  const found = detectSystemOfSet(set, manifests);
+  return found.kind === 'known' && findNonVotingRoleSetting(set, found.profile, manifests) === null;
+}
+
+/** Applies a removal to the selected StatefulSets of one YAML document. */
+export function removeSidecars(
+  text: string,
+  sets: readonly StatefulSetInDocument[],
+  removal: Removal,
+  manifests: Manifests,
+): InjectResult {
+  const targets = sets.filter(({ set }) => removal.targets.includes(set));
+  const skipped = sets
+    .filter((located) => removal.isOriginalManifest && !targets.includes(located))
+    .flatMap(({ set }) => listMessagesAbout(formatObjectName(set), [explainSkip(set, removal)]));
+  if (targets.length === 0) return { text, messages: skipped };
+  let result = revertSidecarInjection(text, targets);
+  if (removal.onDelete) {
+    const switches = reparseStatefulSets(result, targets)
+      .filter(({ set }) => !usesOnDeleteStrategy(set))
+      .map((located) => ({
+        ...located,
+        changes: listChangesForOnDeleteStrategy(),
+        annotation: null,
+      }));
+    result = applyStatefulSetChanges(result, switches);
+  }
+  const messages = reparseStatefulSets(result, targets).flatMap(({ set, previous }) => {
+    const ensemble = usesOnDeleteStrategy(set) ? findEnsemble(previous.set, manifests) : null;
+    return listMessagesAbout(formatObjectName(set), [
+      createNote(summarizeRemoval(previous.set, set, removal)),
+      ensemble !== null && warnAboutTooFewVoters(set, ensemble, manifests),
+      ...adviseOnApplying(previous.set, set),
+      warnAboutUnsafeRollingUpdate(set),
+    ]);
+  });
+  return { text: result, messages: [...skipped, ...messages] };
+}
+
+function explainSkip(set: StatefulSet, { onDelete }: Removal): Advice {
+  if (listQuorumProbeContainers(set).length > 0) {
+    return 'unchanged: the pod template has a quorum-probe container that inject did not add. Remove that container from the manifest, overlay or chart values that define it';
+  }
+  return (
+    onDelete &&
+    `unchanged: the manifest has no quorum-probe sidecar, and inject found no voting server of a supported system in it. If the live StatefulSet has the sidecar, applying this manifest removes the sidecar without waiting for the quorum. To prevent that, specify --statefulset=${quoteShellArgument(set.metadata.name)}`
+  );
+}
+
+function summarizeRemoval(before: StatefulSet, after: StatefulSet, removal: Removal): string {
+  if (!removal.isOriginalManifest) return 'removed the quorum-probe sidecar';
+  const change =
+    usesOnDeleteStrategy(after) && !usesOnDeleteStrategy(before)
+      ? 'only set updateStrategy: OnDelete'
+      : 'left it unchanged';
+  return `the manifest has no quorum-probe sidecar, so inject ${change}. If you installed the sidecar by applying the output of inject, applying this manifest in the same way removes the sidecar from the pod template`;
+}
+
+function findEnsemble(set: StatefulSet, manifests: Manifests): Ensemble | null {
+  const sidecar = findInjectedSidecar(set);
+  if (sidecar?.profile) {
+    const overrides = { ...readUndoRecord(set)?.said, ...sidecar.overrides };
+    return { profile: sidecar.profile, overrides };
+  }
+  const found = detectSystemOfSet(set, manifests);
+  if (found.kind !== 'known') return null;
+  const { overrides } = readServerConfigFromManifests(set, found.profile, manifests).members;
+  return { profile: found.profile, overrides };
+}
