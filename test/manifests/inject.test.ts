@@ -295,7 +295,12 @@ for (const [what, name, expected, ...args] of ADVICE) {
 }
 
 test('a correct StatefulSet only gets advice on how to roll it out', () => {
-  const { report } = runInject(readFixture('zookeeper-chart.yaml'), '--image=r/q:1');
+  // The fixture lists only two of its five pods as servers, and its budget selects no pod.
+  const text = readFixture('zookeeper-chart.yaml')
+    .replace('replicas: 5', 'replicas: 3')
+    .replace(/^( +)release-zookeeper-1:2888.*\n/m, '$&$1release-zookeeper-2:2888:3888::3\n')
+    .replace('  maxUnavailable: 1\n', '$&  selector: {}\n');
+  const { report } = runInject(text, '--image=r/q:1');
   assert.equal(report.length, 2, report.join('\n'));
   assert.match(report[1] ?? '', /--on-delete/);
 });

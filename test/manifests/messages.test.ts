@@ -4,8 +4,6 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { formatMessages } from '../../src/commands/inject/format-messages.ts';
-import { getStatefulSet } from '../deploy/manifest.ts';
-import { parseManifestText } from '../deploy/render.ts';
 import { runInject } from './fixtures.ts';
 
 function readCase(name: string): string {
@@ -71,7 +69,7 @@ test('--policy does not count ECK nodes with node.master: false', () => {
 test('--remove --on-delete sets OnDelete in a manifest that was never injected', () => {
   for (const input of [THREE, OTHER]) {
     const { text, report } = runInject(input, ...UNINSTALL);
-    const { updateStrategy } = getStatefulSet(parseManifestText(text)).spec;
+    const { updateStrategy } = parse(text.split('---')[1] ?? '').spec;
     assert.deepEqual(updateStrategy, { type: 'OnDelete', rollingUpdate: null });
     assert.equal(text, runInject(runInject(input, '--profile=zookeeper').text, ...UNINSTALL).text);
     assert.match(report.join('\n'), /no quorum-probe sidecar, so inject only set updateStrategy/);
