@@ -7,7 +7,6 @@ import {
 } from '../kubernetes/disruption-budget.ts';
 import { type DisruptionBudgetObject, parsePods } from '../kubernetes/objects.ts';
 import { needsMajority } from '../model/profile.ts';
-import { computeMajorityThreshold } from '../quorum/members/resolve-members.ts';
 import { findNonVotingRoleSetting, type Manifests } from './declared-config.ts';
 import { getInjectedPodLabels, isSameNamespace, type StatefulSet } from './manifest.ts';
 import type { Advice } from './messages.ts';
@@ -38,7 +37,7 @@ function measureQuorum(set: StatefulSet, ensemble: Ensemble, manifests: Manifest
   const voters = countVoters(set, ensemble);
   if (voters < 1 || !hasMajority(profile)) return null;
   if (findNonVotingRoleSetting(set, profile, manifests) !== null) return null;
-  return { voters, toleratedFailures: voters - computeMajorityThreshold(voters) };
+  return { voters, toleratedFailures: Math.floor((voters - 1) / 2) };
 }
 
 export function warnAboutTooFewVoters(

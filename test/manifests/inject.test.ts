@@ -297,7 +297,6 @@ for (const [what, name, expected, ...args] of ADVICE) {
 test('a correct StatefulSet only gets advice on how to roll it out', () => {
   // The fixture lists only two of its five pods as servers, and its budget selects no pod.
   const text = readFixture('zookeeper-chart.yaml')
-    .replace('replicas: 5', 'replicas: 3')
     .replace(/^( +)release-zookeeper-1:2888.*\n/m, '$&$1release-zookeeper-2:2888:3888::3\n')
     .replace('  maxUnavailable: 1\n', '$&  selector: {}\n');
   const { report } = runInject(text, '--image=r/q:1');
