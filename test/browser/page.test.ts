@@ -67,6 +67,7 @@ describe('the status page in a real browser', () => {
     ['stalled', '⚠ degraded · zk-0', ['stalled 12 s · 468 B', 'Cause', 'Remedy', 'stalled-link']],
     ['mesh', '✓ healthy · zk-0', ['istio-sidecar proxy', 'connected via the proxy', 'mTLS']],
     ['hung', '⚠ degraded · zk-0', ['8.4 KiB', 'accept-queue-backlog']],
+    ['hungFollower', '✗ broken · zk-0', ['leader · working', 'connection stalled']],
     ['unknown', '? unknown · zk-0', ['cannot read the sockets', 'permission denied']],
     ['asked', '✓ healthy · zk-0', ['Ensemble degraded', 'this member', 'zk-1 – zk-2']],
     ['settling', '◔ settling · zk-0', ['Settling, ready in']],
@@ -85,6 +86,7 @@ describe('the status page in a real browser', () => {
         server.show(STATES[name]);
         const { page, errors } = await openPage(browser, server.url, options);
         assert.equal(await page.title(), title);
+        await unfoldSections(page);
         for (const text of texts) {
           await page.getByText(text).filter({ visible: true }).first().waitFor();
         }
@@ -111,6 +113,7 @@ describe('the status page in a real browser', () => {
       server.show(state);
       const { page } = await openPage(browser, server.url);
       await page.locator('html[data-stream=live]').waitFor();
+      await unfoldSections(page);
       for (const colorScheme of ['light', 'dark'] as const) {
         await page.emulateMedia({ colorScheme });
         for (const width of WIDTHS) {
@@ -163,6 +166,18 @@ describe('the status page in a real browser', () => {
     await page.close();
   });
 
+  test('an unfolded section stays open, even if an update empties it', { skip }, async () => {
+    server.show(STATES.leader);
+    const { page } = await openPage(browser, server.url);
+    await page.locator('.fold:has(#tables) > summary').click();
+    server.show(STATES.starting);
+    await page.locator('.fold:has(#tables)').waitFor({ state: 'hidden' });
+    server.show(STATES.stalled);
+    await page.locator('#tables').getByText('stalled for 12 s').waitFor();
+    assert.equal(await page.locator('#picture').isVisible(), false);
+    await page.close();
+  });
+
   test('the page reports a lost connection and reconnects', {
     skip,
   }, async () => {
@@ -211,6 +226,7 @@ describe('the status page in a real browser', () => {
     await page.getByRole('heading', { name: 'looking for a leader' }).waitFor();
     await page.getByText('Upgrade Istiod to Istio 1.10').waitFor();
     await page.locator('#stream', { hasText: /As of \d\d:\d\d:\d\d UTC · reload/ }).waitFor();
+    await unfoldSections(page);
     await page.getByText('missing', { exact: true }).first().waitFor();
     await page.close();
   });
@@ -270,6 +286,7 @@ describe('the status page in a real browser', () => {
       await page.locator(`${selector}[data-copied]`).waitFor();
       return String(await page.evaluate('navigator.clipboard.readText()'));
     }
+    await unfoldSections(page);
     assert.equal(await copy('#pages button'), 'kubectl port-forward -n prod pod/zk-1 :4888');
     assert.match(await copy('#timeline button'), /^http:.*#at=2026-03-01T/);
     await page.goto(`${server.url}/runbook/no-quorum`);
@@ -304,6 +321,12 @@ describe('the status page in a real browser', () => {
     await page.close();
   });
 });
+
+async function unfoldSections(page: Page): Promise<void> {
+  for (const summary of await page.locator('.fold > summary').filter({ visible: true }).all()) {
+    await summary.click();
+  }
+}
 
 /** Waits until the page's title contains the text. */
 async function waitForTitle(page: Page, text: string): Promise<void> {

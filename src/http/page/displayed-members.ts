@@ -63,7 +63,10 @@ function describeRole({ voter, report }: EnsembleMember): string {
     : formatRole(report.role);
 }
 
-export function isConnectionToPeer(peer: PeerReport, link: Report['links'][number]): boolean {
+export function isConnectionToPeer(
+  peer: PeerReport,
+  link: Pick<Report['links'][number], 'peer'>,
+): boolean {
   return link.peer !== null && (link.peer === peer.name || peer.addresses.includes(link.peer));
 }
 

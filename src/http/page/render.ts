@@ -25,19 +25,24 @@ import type { PageState } from './view.ts';
 
 /**
  * The sections of the status page, in display order. Each key is the section's HTML element ID,
- * which also identifies the section in live updates from `/api/v1/stream`.
+ * which also identifies the section in live updates from `/api/v1/stream`. A section is folded if it
+ * repeats the Ports and Quorum sections in more detail.
  */
 export const STATUS_PAGE_SECTIONS = {
   verdict: { label: 'Verdict', render: renderHealthBanner },
   findings: { label: 'Findings', render: renderFindings },
   ports: { label: 'Ports', render: renderPorts },
   graph: { label: 'Quorum', render: renderQuorum },
-  ensemble: { label: 'Connectivity between members', render: renderConnectivityMatrix },
-  picture: { label: 'Connection diagram', render: renderConnectionDiagram },
-  timeline: { label: 'Timeline', render: renderTimeline },
   checks: { label: 'Checks', render: renderChecks },
+  timeline: { label: 'Timeline', render: renderTimeline },
   transitions: { label: 'What changed', render: renderRecentStateChanges },
-  tables: { label: 'Peers and connections', render: renderPeerTables },
+  ensemble: {
+    label: 'Connectivity between members',
+    render: renderConnectivityMatrix,
+    isFolded: true,
+  },
+  picture: { label: "This member's connections", render: renderConnectionDiagram, isFolded: true },
+  tables: { label: 'Peers and connections', render: renderPeerTables, isFolded: true },
   scan: { label: 'Last scan', render: renderScan },
 } as const;
 
@@ -79,10 +84,14 @@ export function renderPageUpdate(state: PageState): PageUpdate {
 export function renderPage(state: PageState): string {
   const { report, profile, nowMs } = state;
   const update = renderPageUpdate(state);
-  const sections = Object.entries(STATUS_PAGE_SECTIONS).map(
-    ([id, { label }]) =>
-      markup`<section id="${id}" aria-label="${label}">${createUnescapedMarkup(update.sections[id] ?? '')}</section>\n`,
-  );
+  const sections = Object.entries(STATUS_PAGE_SECTIONS).map(([id, section]) => {
+    const html = markup`<section id="${id}" aria-label="${section.label}">${createUnescapedMarkup(update.sections[id] ?? '')}</section>`;
+    // Live updates replace only the content of a section. The <details> element is outside it, so
+    // it stays open even if the section is empty for a while.
+    return 'isFolded' in section
+      ? markup`<details class="fold"><summary>${section.label}</summary>${html}</details>\n`
+      : markup`${html}\n`;
+  });
   return renderDocument({
     title: update.title,
     iconUrl: update.icon,

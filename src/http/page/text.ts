@@ -16,6 +16,11 @@ export const CONNECTION_STATUS_LABELS: Readonly<Record<LinkStatus, string>> = {
   unknown: 'unknown',
 };
 
+/** Returns the label of a connection's or a peer's state, in the words that the matrix uses. */
+export function formatConnectionState(state: string): string {
+  return state === 'troubled' || state === 'one-sided' ? CONNECTION_STATUS_LABELS[state] : state;
+}
+
 /**
  * The statuses that indicate a problem with a connection between two members, most severe first.
  */

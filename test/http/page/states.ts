@@ -508,6 +508,29 @@ export const longNames: PageState = (() => {
 })();
 
 /** One page state for each situation that an operator can encounter. */
+function createHungFollowerState(): PageState {
+  const report: Partial<Report> = {
+    ...learnerReport,
+    verdict: 'broken',
+    ready: false,
+    inQuorum: false,
+    quorum: { size: 3, majority: 2, votes: null, margin: null, fault: 'hung' },
+    findings: [createFinding('server-unresponsive', 'critical')],
+    peers: [createPeer(1, 'unknown'), createPeer(2, 'stalled')],
+  };
+  const members = ensemble.members.map((member) =>
+    member.self && member.report !== null
+      ? { ...member, report: { ...member.report, inQuorum: false, ready: false } }
+      : member,
+  );
+  const links = [
+    ensembleLink('quorum', [0, 2], ['troubled', 'up'], 'needed'),
+    ensembleLink('quorum', [1, 2], ['up', 'up'], 'needed'),
+    ensembleLink('election', [0, 2], ['up', 'up'], 'not-needed'),
+  ];
+  return createPageState(report, { ensemble: { ...ensemble, members, links } });
+}
+
 export const STATES = {
   leader: createPageState({}, { timeline: recovered }),
   learner: createPageState(
@@ -724,6 +747,8 @@ export const STATES = {
     { timeline: lost },
   ),
   asked: createPageState(learnerReport, { ensemble }),
+  /** The local server hangs. Its connection to the working leader is still up for TCP. */
+  hungFollower: createHungFollowerState(),
   settling: createPageState({ ...learnerReport, ready: false }, { timeline: recovered }),
   starting: createPageState(
     {

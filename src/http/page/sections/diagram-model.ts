@@ -1,13 +1,19 @@
 import { groupBy } from '../../../model/collections.ts';
-import type { PeerReport, Report } from '../../../model/report.ts';
+import type { PeerReport } from '../../../model/report.ts';
+import {
+  type ConnectionFault,
+  classifyTroubledConnection,
+  type DisplayedConnection,
+  getDisplayedPeerStatus,
+  listDisplayedConnections,
+} from '../displayed-connections.ts';
 import {
   type DisplayedMember,
   isConnectionToPeer,
   listDisplayedMembers,
 } from '../displayed-members.ts';
+import { formatConnectionState } from '../text.ts';
 import type { PageState } from '../view.ts';
-
-type ReportLink = Report['links'][number];
 
 /**
  * The state that the connection diagram shows for a line to a peer. It is the state of the
@@ -18,7 +24,7 @@ type ReportLink = Report['links'][number];
  * - `unknown`: the sidecar cannot determine the reason.
  */
 export type DiagramConnectionState =
-  | ReportLink['state']
+  | DisplayedConnection['state']
   | 'missing'
   | 'idle'
   | 'hidden'
@@ -34,14 +40,14 @@ export interface DiagramConnectionLine {
    * The connections that this line represents. The list is empty if the line shows that no
    * connection is visible.
    */
-  readonly links: readonly ReportLink[];
+  readonly links: readonly DisplayedConnection[];
 }
 
 /** A peer in the diagram. An `unlisted` peer is connected but is not in the member list. */
 export interface DiagramPeer {
   readonly name: string;
   readonly addresses: readonly string[];
-  readonly status: PeerReport['status'] | 'unlisted';
+  readonly status: PeerReport['status'] | ConnectionFault | 'unlisted';
   /** The peer's role, such as `leader`, or an empty string if it is unknown. */
   readonly role: string;
   readonly member: DisplayedMember | undefined;
@@ -50,7 +56,8 @@ export interface DiagramPeer {
 
 /** Returns the configured peers, followed by the connected addresses that belong to no member. */
 export function buildDiagramPeers(state: PageState): readonly DiagramPeer[] {
-  const { links, peers } = state.report;
+  const { peers } = state.report;
+  const links = listDisplayedConnections(state);
   const membersByName = new Map(listDisplayedMembers(state).map((member) => [member.name, member]));
   const members = peers.map((peer): DiagramPeer => {
     const member = membersByName.get(peer.name);
@@ -59,7 +66,7 @@ export function buildDiagramPeers(state: PageState): readonly DiagramPeer[] {
     return {
       name: peer.name,
       addresses: peer.addresses,
-      status: peer.status,
+      status: getDisplayedPeerStatus(state, peer, own),
       member,
       role: member?.roleLabel || (isFollowingThisMember(state, own) ? 'follower' : ''),
       lines: lines.length > 0 ? lines : [createAbsentLine('connection', getAbsentLineState(peer))],
@@ -85,14 +92,14 @@ export function buildDiagramPeers(state: PageState): readonly DiagramPeer[] {
  * Derives a peer's status from the connections to it. The peer is `stalled` if any connection has
  * stalled. Otherwise, the healthiest connection determines the status.
  */
-function inferPeerStatus(links: readonly ReportLink[]): PeerReport['status'] {
+function inferPeerStatus(links: readonly DisplayedConnection[]): PeerReport['status'] {
   const states = new Set(links.map(({ state }) => state));
   if (states.has('stalled')) return 'stalled';
   if (states.has('up')) return 'linked';
   return states.has('connecting') ? 'connecting' : 'unknown';
 }
 
-function groupIntoLines(links: readonly ReportLink[]): readonly DiagramConnectionLine[] {
+function groupIntoLines(links: readonly DisplayedConnection[]): readonly DiagramConnectionLine[] {
   const groups = groupBy(links, (link) =>
     [link.role, link.port, link.direction, link.state].join(' '),
   );
@@ -111,21 +118,26 @@ function groupIntoLines(links: readonly ReportLink[]): readonly DiagramConnectio
  * has no connection to `peer`.
  */
 function buildAbsentLines(
-  { report, profile, ensemble }: PageState,
+  state: PageState,
   peer: PeerReport,
-  links: readonly ReportLink[],
+  links: readonly DisplayedConnection[],
 ): readonly DiagramConnectionLine[] {
+  const { report, profile, ensemble } = state;
   const self = report.member.name;
   return profile.ports.flatMap(({ role, ports, mayBeIdleCut }) => {
     const pair = ensemble.links.find(
       (one) => one.role === role && one.between.includes(self) && one.between.includes(peer.name),
     );
     if (pair === undefined || links.some((link) => link.role === role)) return [];
-    const isHidden = pair.sight[pair.between[0] === self ? 0 : 1] === 'unknown';
+    const sight = pair.sight[pair.between[0] === self ? 0 : 1];
+    const isHidden = sight === 'unknown';
     const port = report.ports.find((one) => one.role === role)?.port ?? ports[0] ?? '';
-    const createLine = (state: DiagramConnectionState) => [
-      createAbsentLine(`${role} ${port}`, state),
+    const createLine = (lineState: DiagramConnectionState) => [
+      createAbsentLine(`${role} ${port}`, lineState),
     ];
+    // A connection that a mesh proxy hides can stall too.
+    if (sight === 'troubled' && peer.status !== 'connecting')
+      return createLine(classifyTroubledConnection(state, peer));
     if (pair.need !== 'needed') return mayBeIdleCut && !isHidden ? createLine('idle') : [];
     if (!isHidden) return createLine('missing');
     return peer.status === 'linked' ? createLine('hidden') : [];
@@ -143,7 +155,7 @@ function createAbsentLine(label: string, state: DiagramConnectionState): Diagram
 
 function isFollowingThisMember(
   { report, profile: { quorum } }: PageState,
-  links: readonly ReportLink[],
+  links: readonly DisplayedConnection[],
 ): boolean {
   return (
     quorum.kind === 'hub' &&
@@ -177,7 +189,7 @@ export function describePeerStatus(peer: DiagramPeer): string {
   // Either end can cause a connection to stall, so the label describes the connection and not the
   // peer.
   if (peer.status === 'stalled') return 'connection stalled';
-  if (!isPeerConnectionOptional(peer)) return peer.status;
+  if (!isPeerConnectionOptional(peer)) return formatConnectionState(peer.status);
   if (peer.lines.some(({ state }) => state === 'up')) return 'connected';
   return peer.member?.isFaulty ? 'not connected' : 'no connection needed';
 }

@@ -2,10 +2,11 @@ import { formatDuration } from '../../../model/duration.ts';
 import type { NameShortener } from '../../../model/member-names.ts';
 import { formatRole } from '../../../model/vocabulary.ts';
 import { renderOmittedItemsNote } from '../components.ts';
+import { isConnectionFault } from '../displayed-connections.ts';
 import { createMemberNameFormatter } from '../displayed-members.ts';
 import { LEADER_ICON } from '../icons.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
-import { formatBytes, formatRtt, getDisplayStatus } from '../text.ts';
+import { formatBytes, formatConnectionState, formatRtt, getDisplayStatus } from '../text.ts';
 import { MAX_DISPLAYED_MEMBERS } from '../timeline.ts';
 import type { PageState } from '../view.ts';
 import {
@@ -25,12 +26,10 @@ import {
 export function renderConnectionDiagram(state: PageState): Markup {
   const { report } = state;
   const peers = buildDiagramPeers(state);
-  const heading = markup`<h2>This member's connections</h2>`;
-  if (peers.length === 0)
-    return markup`${heading}<p class="muted">No peer is configured or connected.</p>`;
+  if (peers.length === 0) return markup`<p class="muted">No peer is configured or connected.</p>`;
   const formatName = createMemberNameFormatter(state);
   const { kind } = report.mesh;
-  return markup`${heading}<div class="diagram">
+  return markup`<div class="diagram">
 <div class="box member ${getDisplayStatus(report)}"><p class="address">this member</p>
 <p class="name">${report.role === 'leader' ? LEADER_ICON : EMPTY_MARKUP}${formatName(report.member.name)}</p>
 <p class="address">${report.member.addresses.join(', ')}</p><p class="status">${formatRole(report.role)}</p></div>
@@ -40,15 +39,26 @@ ${renderOmittedItemsNote(peers.length - MAX_DISPLAYED_MEMBERS)}`;
 }
 
 function drawPeer(peer: DiagramPeer, formatName: NameShortener): Markup {
-  const { name, addresses, status, role, lines, member } = peer;
-  // If the peer itself is faulty, its box shows that fault instead of the connection status, which
-  // the lines of the diagram already show.
-  const fault = member?.isFaulty ? member.state : null;
-  const tone = fault ?? (isPeerConnectionOptional(peer) ? 'optional' : status);
+  const { name, addresses, role, lines } = peer;
+  const { tone, label } = describePeerBox(peer);
   return markup`<li class="peer ${tone}"><ul>${lines.map(drawLine)}</ul>
 <div class="box"><p class="name" title="${name}">${role === 'leader' ? LEADER_ICON : EMPTY_MARKUP}${formatName(name)}</p>
 <p class="address">${addresses.filter((address) => address !== formatName(name)).join(', ')}</p>
-<p class="status">${role === '' ? '' : `${role} · `}${fault ?? describePeerStatus(peer)}</p></div></li>`;
+<p class="status">${role === '' ? '' : `${role} · `}${label}</p></div></li>`;
+}
+
+/**
+ * Chooses the colour and the label of a peer's box. Either end can cause a connection to fail, so
+ * the box shows the peer's own state if it is known, and the lines show the connection's fault.
+ */
+function describePeerBox(peer: DiagramPeer): { readonly tone: string; readonly label: string } {
+  const { status, member } = peer;
+  const hasFailed = isConnectionFault(status) || status === 'missing' || status === 'connecting';
+  if (member?.isFaulty || (hasFailed && member?.state === 'working'))
+    return { tone: member.state, label: member.state };
+  const label = describePeerStatus(peer);
+  if (isConnectionFault(status)) return { tone: 'unknown', label };
+  return { tone: isPeerConnectionOptional(peer) ? 'optional' : status, label };
 }
 
 /**
@@ -57,6 +67,8 @@ function drawPeer(peer: DiagramPeer, formatName: NameShortener): Markup {
  */
 const LINE_SYMBOLS: Partial<Record<DiagramConnectionState, string>> = {
   stalled: '‖',
+  troubled: '!',
+  'one-sided': '◐',
   missing: '✕',
   connecting: '…',
   closing: '–',
@@ -66,7 +78,7 @@ const LINE_SYMBOLS: Partial<Record<DiagramConnectionState, string>> = {
 function drawLine(line: DiagramConnectionLine): Markup {
   const { label, direction, state, links } = line;
   const symbol = LINE_SYMBOLS[state];
-  return markup`<li class="line ${state} ${direction ?? ''}"><span>${label}${links.length > 1 ? ` ×${links.length}` : ''}<span class="sr-only"> ${direction ?? ''} ${state}</span></span>
+  return markup`<li class="line ${state} ${direction ?? ''}"><span>${label}${links.length > 1 ? ` ×${links.length}` : ''}<span class="sr-only"> ${direction ?? ''} ${formatConnectionState(state)}</span></span>
 <span class="wire" aria-hidden="true">${symbol === undefined ? EMPTY_MARKUP : markup`<b>${symbol}</b>`}</span>
 <span class="detail">${describeLine(line)}</span></li>`;
 }
@@ -94,7 +106,7 @@ function describeLine({ state, links }: DiagramConnectionLine): string {
     case 'hidden':
       return 'connected via the proxy';
     default:
-      return state;
+      return formatConnectionState(state);
   }
 }
 

@@ -1,5 +1,6 @@
 import { type EnsembleTopology, getCombinedLinkStatus } from '../../../model/ensemble.ts';
 import { renderOmittedItemsNote } from '../components.ts';
+import { buildDisplayedTopology } from '../displayed-connections.ts';
 import { type DisplayedMember, listDisplayedMembers } from '../displayed-members.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
 import { CONNECTION_STATUS_LABELS, FAULTY_CONNECTION_STATUSES } from '../text.ts';
@@ -38,8 +39,9 @@ export function drawEnsembleGraph(state: PageState): Markup {
     };
   });
   const height = Math.max(...nodes.map(({ y }) => y)) + NODE_HEIGHT / 2 + 2;
+  const topology = buildDisplayedTopology(state);
   const edges = nodes.flatMap((from, i) =>
-    nodes.slice(i + 1).map((to) => drawEdge(state.ensemble, from, to)),
+    nodes.slice(i + 1).map((to) => drawEdge(topology, from, to)),
   );
   const description = members
     .map((member) => `${member.shortName}: ${describeMember(member)}`)

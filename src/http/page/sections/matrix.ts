@@ -6,6 +6,7 @@ import {
 } from '../../../model/ensemble.ts';
 import type { NameShortener } from '../../../model/member-names.ts';
 import { renderOmittedItemsNote, renderStatusLabel, renderTable } from '../components.ts';
+import { buildDisplayedTopology, getDisplayedPairStatus } from '../displayed-connections.ts';
 import { createMemberNameFormatter, listDisplayedMembers } from '../displayed-members.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
 import { renderPortForwardCommands } from '../pod-commands.ts';
@@ -23,17 +24,19 @@ const SYMBOLS = new Map<LinkStatus, string>([
 ]);
 
 /**
- * Renders a table of the connection status that each member reports for every other member. The
+ * Renders a table of the status of each member's connections to every other member. The
  * table appears only if this sidecar queries the other sidecars (`--ask peers`).
  */
 export function renderConnectivityMatrix(state: PageState): Markup {
-  const { ensemble, probePort } = state;
-  if (!ensemble.asked) return EMPTY_MARKUP;
+  if (!state.ensemble.asked) return EMPTY_MARKUP;
+  const ensemble = buildDisplayedTopology(state);
   const members = listDisplayedMembers(state, MAX_DISPLAYED_MEMBERS);
   const renderCell = (from: string, to: string) =>
     ensemble.roles.map((role) => {
-      const status = getLinkStatus(ensemble, role, from, to);
-      return markup`<b class="${status}" role="img" title="${role}: ${CONNECTION_STATUS_LABELS[status]}">${SYMBOLS.get(status) ?? ''}</b>`;
+      const status = getDisplayedPairStatus(ensemble, role, from, to);
+      const source =
+        status === getLinkStatus(ensemble, role, from, to) ? '' : ' (reported by the other end)';
+      return markup`<b class="${status}" role="img" title="${role}: ${CONNECTION_STATUS_LABELS[status]}${source}">${SYMBOLS.get(status) ?? ''}</b>`;
     });
   const rows = members.map((from) => [
     from.shortName,
@@ -45,19 +48,18 @@ export function renderConnectivityMatrix(state: PageState): Markup {
   );
   const commands = renderPortForwardCommands(
     members.filter(({ self }) => !self),
-    probePort,
+    state.probePort,
   );
-  return markup`<h2>Connectivity between members</h2>
-<div class="matrix">${renderTable('Connections between members', ['Seen by', ...members.map(({ shortName }) => shortName)], rows)}</div>
+  return markup`<div class="matrix">${renderTable('Connections between members', ['Seen by', ...members.map(({ shortName }) => shortName)], rows)}</div>
 <p class="legend">Each cell has one symbol per port: ${ensemble.roles.join(', ')}.<br>${legend}</p>
 ${renderOmittedItemsNote(ensemble.members.length - members.length)}
-${renderFaultyLinks(state)}
+${renderFaultyLinks(state, ensemble.links)}
 ${commands.length === 0 ? EMPTY_MARKUP : markup`<details id="pages" ${commands.length <= 4 ? 'open' : ''}><summary>Open another member's page</summary>${commands}</details>`}`;
 }
 
-function renderFaultyLinks(state: PageState): Markup {
+function renderFaultyLinks(state: PageState, links: readonly MemberPairConnection[]): Markup {
   const formatName = createMemberNameFormatter(state);
-  const items = state.ensemble.links
+  const items = links
     .filter(
       (link) =>
         link.need !== 'not-needed' &&

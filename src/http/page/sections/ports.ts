@@ -1,5 +1,6 @@
 import type { PortReport, Report } from '../../../model/report.ts';
 import { renderStatusLabel, renderTable } from '../components.ts';
+import { countStalledConnections, listDisplayedConnections } from '../displayed-connections.ts';
 import { EMPTY_MARKUP, type Markup, type MarkupValue, markup } from '../markup.ts';
 import { canReadSockets, formatBytes } from '../text.ts';
 import type { PageState } from '../view.ts';
@@ -18,7 +19,10 @@ const HEADERS = [
 /** Renders the listener, connections and queues of each monitored port. */
 export function renderPorts(state: PageState): Markup {
   if (!canReadSockets(state.report)) return EMPTY_MARKUP;
-  const rows = selectActivePorts(state.report).map((port) => buildRow(state, port));
+  const connections = listDisplayedConnections(state);
+  const rows = selectActivePorts(state.report).map((port) =>
+    buildRow(state, port, countStalledConnections(port, connections)),
+  );
   return markup`<h2>Ports</h2>${renderTable('Sockets by port', HEADERS, rows)}`;
 }
 
@@ -35,9 +39,9 @@ function selectActivePorts({ ports }: Report): readonly PortReport[] {
   });
 }
 
-function buildRow(state: PageState, port: PortReport): readonly MarkupValue[] {
+function buildRow(state: PageState, port: PortReport, stalled: number): readonly MarkupValue[] {
   const { report } = state;
-  const { listener, links, unreadBytes, unackedBytes } = port;
+  const { listener, unreadBytes, unackedBytes } = port;
   const isStrict = report.asked.envoy?.ports.some(
     (proxied) => proxied.port === port.port && proxied.mtls === 'strict',
   );
@@ -53,7 +57,7 @@ function buildRow(state: PageState, port: PortReport): readonly MarkupValue[] {
     markup`${port.port}<small>${port.role}${isStrict ? ', mTLS' : ''}</small>`,
     renderListener(state, port),
     renderEstablished(port),
-    links.stalled > 0 ? renderStatusLabel('stalled', links.stalled) : 0,
+    stalled > 0 ? renderStatusLabel('stalled', stalled) : 0,
     listener === null ? '–' : renderQueue(listener.acceptQueue, listener.acceptQueue),
     renderQueue(unreadBytes, formatBytes(unreadBytes)),
     formatBytes(unackedBytes),

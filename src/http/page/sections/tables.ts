@@ -1,8 +1,9 @@
 import { formatDuration } from '../../../model/duration.ts';
 import { renderOmittedItemsNote, renderStatusLabel, renderTable } from '../components.ts';
+import { listDisplayedConnections } from '../displayed-connections.ts';
 import { createMemberNameFormatter } from '../displayed-members.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
-import { formatBytes, formatRtt } from '../text.ts';
+import { formatBytes, formatConnectionState, formatRtt } from '../text.ts';
 import type { PageState } from '../view.ts';
 import { buildDiagramPeers, describePeerStatus, selectPeersToDisplay } from './diagram-model.ts';
 
@@ -34,7 +35,7 @@ function renderPeers(state: PageState): Markup {
 }
 
 function renderConnections(state: PageState): Markup {
-  const { links } = state.report;
+  const links = listDisplayedConnections(state);
   if (links.length === 0) return EMPTY_MARKUP;
   const formatName = createMemberNameFormatter(state);
   const rows = links
@@ -46,7 +47,9 @@ function renderConnections(state: PageState): Markup {
       link.direction,
       renderStatusLabel(
         link.state,
-        stalledMs === null ? link.state : `${link.state} for ${formatDuration(stalledMs)}`,
+        stalledMs === null
+          ? formatConnectionState(link.state)
+          : `${link.state} for ${formatDuration(stalledMs)}`,
       ),
       formatBytes(link.unackedBytes),
       vitals?.lastHeardMs == null ? '–' : `${formatDuration(vitals.lastHeardMs)} ago`,
