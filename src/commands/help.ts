@@ -48,19 +48,28 @@ function formatOverview(width: number): readonly string[] {
         width,
       ),
       '',
-      ...wrapWithIndent(
-        '  ',
-        '  ',
-        'The default command is serve. "quorum-probe help COMMAND" shows examples.',
-        width,
-      ),
+      ...wrapWithIndent('  ', '  ', 'The default command is serve.', width),
     ]),
-    ...formatOptionGroups(SERVE_AND_SCAN_OPTION_GROUPS, width, ({ only }) =>
-      only === undefined ? '' : ` [${only}]`,
-    ),
+    formatExamples(OVERVIEW_EXAMPLES, width),
     ...formatOptionGroups(GENERAL_OPTIONS, width),
-    formatParagraph(SETTINGS_NOTE, width),
+    formatParagraph(
+      'Run "quorum-probe COMMAND --help" for the options of a command and more examples. "quorum-probe serve --help" lists the options of the sidecar.',
+      width,
+    ),
   ];
+}
+
+/** The first example of each command that a new user needs. */
+const OVERVIEW_EXAMPLES = (
+  ['diagnose', 'scan', 'serve', 'inject', 'rollout', 'explain'] as const
+).flatMap((command) => COMMAND_HELP[command].examples.slice(0, 1));
+
+function formatExamples(examples: typeof OVERVIEW_EXAMPLES, width: number): string {
+  const lines = examples.flatMap(([description, commandLine]) => [
+    ...wrapWithIndent('  # ', '  # ', description, width),
+    ...commandLine.split('\n').map((line) => `  ${line}`),
+  ]);
+  return formatSection('Examples', lines);
 }
 
 const SETTINGS_NOTE =
@@ -68,14 +77,10 @@ const SETTINGS_NOTE =
 
 function formatCommandHelp(command: Command, width: number): readonly string[] {
   const { purpose, usage, examples, exitCodes } = COMMAND_HELP[command];
-  const lines = examples.flatMap(([description, type]) => [
-    ...wrapWithIndent('  # ', '  # ', description, width),
-    ...type.split('\n').map((line) => `  ${line}`),
-  ]);
   return [
     formatParagraph(purpose, width),
     wrapWithIndent('Usage: ', '    ', usage, width).join('\n'),
-    formatSection('Examples', lines),
+    formatExamples(examples, width),
     ...formatCommandOptions(command, width),
     ...formatOptionGroups(GENERAL_OPTIONS, width),
     formatParagraph(`Exit codes: ${exitCodes}.`, width),
@@ -94,7 +99,7 @@ function formatCommandOptions(command: Command, width: number): readonly string[
   const ignored = listCommandOptions(command).filter((option) => !hasEffect(option));
   const names = ignored.map(({ name }) => `--${name}`);
   return [
-    ...formatOptionGroups(SERVE_AND_SCAN_OPTION_GROUPS, width, undefined, hasEffect),
+    ...formatOptionGroups(SERVE_AND_SCAN_OPTION_GROUPS, width, hasEffect),
     ...(names.length === 0
       ? []
       : [
@@ -110,13 +115,12 @@ function formatCommandOptions(command: Command, width: number): readonly string[
 function formatOptionGroups(
   groups: OptionGroups,
   width: number,
-  note: (option: Option) => string = () => '',
   isIncluded: (option: Option) => boolean = () => true,
 ): readonly string[] {
   return Object.entries(groups).flatMap(([title, options]) => {
     const rows = options
       .filter(isIncluded)
-      .map((one) => [formatOptionSyntax(one), one.help + formatDefault(one) + note(one)] as const);
+      .map((one) => [formatOptionSyntax(one), one.help + formatDefault(one)] as const);
     return rows.length === 0 ? [] : [formatSection(title, formatTwoColumns(rows, width))];
   });
 }
@@ -148,7 +152,7 @@ export function generateCompletionScript(shell: Shell, codes: readonly string[])
 function generateBashScript(codes: readonly string[]): string {
   const words = [...COMMANDS, 'help', 'version'];
   return `_quorum_probe() {
-  local cur=\${COMP_WORDS[COMP_CWORD]} prev=\${COMP_WORDS[COMP_CWORD-1]} command=serve word words=
+  local cur=\${COMP_WORDS[COMP_CWORD]} prev=\${COMP_WORDS[COMP_CWORD-1]} command=serve word words= prefix=
   # bash splits --name=value into three words.
   if [[ $cur == = ]]; then cur=; elif [[ $prev == = ]]; then prev=\${COMP_WORDS[COMP_CWORD-2]}; fi
   for word in "\${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
@@ -163,30 +167,56 @@ ${generateCommandCases(codes)}
     esac ;;
   esac
   if [[ $COMP_CWORD == 1 ]]; then words="${words.join(' ')} $words"; fi
-  COMPREPLY=($(compgen -W "$words" -- "$cur"))
+  COMPREPLY=($(compgen -P "$prefix" -W "$words" -- "\${cur#"$prefix"}"))
+}
+# Lists the namespaces of the cluster that the command line selects.
+_quorum_probe_namespaces() {
+  local word flag= flags=()
+  for word in "\${COMP_WORDS[@]}"; do
+    case $word in
+      --context|--kubeconfig) flag=$word ;;
+      --context=*|--kubeconfig=*) flags+=("$word") ;;
+      =) ;;
+      *) if [[ -n $flag ]]; then flags+=("$flag=\${word/#\\~/$HOME}"); flag=; fi ;;
+    esac
+  done
+  # compgen expands its word list, so only valid names may pass.
+  kubectl get namespaces -o name --request-timeout=2s "\${flags[@]}" 2>/dev/null </dev/null |
+    sed -n 's|^namespace/\\([a-z0-9-]*\\)$|\\1|p'
 }
 complete -o default -F _quorum_probe quorum-probe
 `;
 }
 
-/** Generates the `case` branches that complete the values of options with fixed choices. */
+/** Generates the `case` branches for the options that take a value. */
 function generateValueCases(): string {
   const cases = COMMANDS.flatMap((command) =>
-    listCommandOptions(command).flatMap((option) => {
-      const words = listOptionChoices(command, option);
-      const letter = option.short === undefined ? '' : `|${command}:-${option.short}`;
-      return words.length === 0
-        ? []
-        : [`    ${command}:--${option.name}${letter}) words="${words.join(' ')}" ;;`];
-    }),
+    listCommandOptions(command)
+      .filter(({ type }) => type.form !== null)
+      .map((option) => {
+        const letter = option.short === undefined ? '' : `|${command}:-${option.short}`;
+        return `    ${command}:--${option.name}${letter}) ${generateValueAction(command, option)} ;;`;
+      }),
   );
   return cases.join('\n');
 }
 
-function listOptionChoices(command: Command, { name, type: { form } }: Option): readonly string[] {
+function generateValueAction(command: Command, option: Option): string {
+  // If there are no words, the shell completes file names because of `complete -o default`.
+  if (/^(?:FILE|DIR)\b/.test(option.type.form ?? '')) return 'words=';
+  const words =
+    option.name === 'namespace'
+      ? '$(_quorum_probe_namespaces)'
+      : listOptionChoices(command, option).join(' ');
+  // In a list, only the text after the last comma is completed.
+  const prefix = option.type.shape === 'list' ? `; prefix=\${cur%"\${cur##*,}"}` : '';
+  return `words="${words}"${prefix}; compopt +o default 2>/dev/null`;
+}
+
+function listOptionChoices(command: Command, { name, type }: Option): readonly string[] {
   if (name === 'show' || (name === 'profile' && command === 'serve')) return [...PROFILES.keys()];
   if (name === 'profile') return [AUTO_DETECT_PROFILE, ...PROFILES.keys()];
-  return form !== null && /^[a-z]+(?:\|[a-z]+)+$/.test(form) ? form.split('|') : [];
+  return type.choices ?? [];
 }
 
 function generateCommandCases(codes: readonly string[]): string {

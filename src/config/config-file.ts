@@ -46,7 +46,7 @@ export function readConfigFile(file: string, text: string): RawSettings {
         (name) => name !== 'config',
       );
       throw new UsageError(
-        `${file}: unknown key ${quote(key)}; ${formatTypoSuggestion(key, names, 'the valid keys are the options in "quorum-probe --help" without the leading dashes')}`,
+        `${file}: unknown key ${quote(key)}; ${formatTypoSuggestion(key, names, 'the valid keys are the options in "quorum-probe serve --help" without the leading dashes')}`,
       );
     }
     if (value === null) continue;
@@ -109,7 +109,14 @@ function parseYaml(
     const { line, col } = lines.linePos(offset);
     return `line ${line}, column ${col}`;
   };
-  const [error] = document.errors;
+  const error = document.errors.find(
+    ({ code, pos }) => code !== 'MULTIPLE_DOCS' || hasYamlContent(text.slice(pos[0])),
+  );
+  if (error?.code === 'MULTIPLE_DOCS') {
+    throw new UsageError(
+      `${file}: a second YAML document starts at ${formatPosition(error.pos[0])}, but the file must contain only one; remove the separator or the extra document`,
+    );
+  }
   if (error !== undefined) {
     throw new UsageError(
       `${file}: ${describeCopyPasteError(text) ?? `not valid YAML: ${describeError(error)} at ${formatPosition(error.pos[0])}`}`,
@@ -129,6 +136,14 @@ function parseYaml(
       `${file}: the file has YAML aliases that cannot be resolved; replace them with their values`,
     );
   }
+}
+
+/** Returns false if the text has only document markers, comments and blank lines. */
+function hasYamlContent(text: string): boolean {
+  return text.split('\n').some((line) => {
+    const rest = line.replace(/^(?:---|\.\.\.)(?=\s|$)/, '').trim();
+    return rest !== '' && !rest.startsWith('#');
+  });
 }
 
 /**

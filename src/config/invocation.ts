@@ -72,6 +72,12 @@ export async function parseCliCommand(inputs: CliArgsAndEnvironment): Promise<Pa
   }
 }
 
+/** The advice for an argument that the user probably meant as the value of an option. */
+const EXTRA_ARGUMENT_REMEDIES: Partial<Record<Command, string>> = {
+  scan: 'to scan saved ss or netstat output, use --input FILE; pass other options as --name=value',
+  profiles: 'to print one profile, use --show NAME',
+};
+
 async function parseInvocation(inputs: CliArgsAndEnvironment): Promise<ParsedCliCommand> {
   const { argv } = inputs;
   const [first] = argv;
@@ -79,7 +85,10 @@ async function parseInvocation(inputs: CliArgsAndEnvironment): Promise<ParsedCli
   if (first === 'diagnose' || first === 'inject' || first === 'rollout') {
     const args = argv.slice(1);
     const asksForHelp = args.includes('--help') || args.includes('-h');
-    return asksForHelp ? { kind: 'help', command: first } : { kind: first, args };
+    if (asksForHelp) return { kind: 'help', command: first };
+    // Next to other arguments, -v is more likely meant as kubectl's verbosity flag.
+    const asksForVersion = args.includes('--version') || (args.length === 1 && args[0] === '-v');
+    return asksForVersion ? { kind: 'version' } : { kind: first, args };
   }
   const { command, given, positionals, infoFlag } = parseCommandLine(argv);
   const [word, argument, ...more] = positionals;
@@ -91,9 +100,7 @@ async function parseInvocation(inputs: CliArgsAndEnvironment): Promise<ParsedCli
   const [extra] = takesArgument ? more : [argument];
   if (extra !== undefined) {
     const remedy =
-      command === 'scan'
-        ? 'to scan saved ss or netstat output, use --input FILE; pass other options as --name=value'
-        : 'pass options after the command, as --name=value';
+      EXTRA_ARGUMENT_REMEDIES[command] ?? 'pass options after the command, as --name=value';
     throw new UsageError(`unexpected argument ${quote(extra)}; ${remedy}`);
   }
   if (infoFlag === 'version' || word === 'version') return { kind: 'version' };

@@ -12,8 +12,9 @@ import {
 } from './hosts.ts';
 import {
   booleanOptionType,
-  createChoiceParser,
+  createBooleanOptionType,
   createDurationOptionType,
+  createEnumListOptionType,
   createEnumOptionType,
   createIntegerOptionType,
   createListOptionType,
@@ -100,10 +101,7 @@ const SOCKET_SOURCES: readonly SocketSourceName[] = ['auto', 'proc', 'netlink'];
 const QUERY_SOURCES: readonly StatusQueryTarget[] = ['server', 'srvr', 'envoy', 'peers'];
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
 
-const YES_OR_NO = createScalarOptionType(
-  (given) => createChoiceParser(['yes', 'no'])(given) === 'yes',
-  'yes|no',
-);
+const YES_OR_NO = createBooleanOptionType('yes', 'no');
 const HOSTS = createListOptionType(parseHost, (host) => normalizeHostName(host.name));
 /**
  * The value type of options that give a number of members. The maximum exceeds any real ensemble
@@ -233,7 +231,7 @@ export const READINESS_OPTIONS = {
 };
 
 export const STATUS_QUERY_OPTIONS = {
-  ask: defineOption('ask', createListOptionType(createChoiceParser(QUERY_SOURCES), String), {
+  ask: defineOption('ask', createEnumListOptionType(QUERY_SOURCES), {
     help: `The status sources to query over the network in addition to reading the socket table: ${QUERY_SOURCES.join(', ')}. By default none is queried.`,
   }),
   serverClientConfig: defineOption('server-client-config', createStringOptionType('FILE'), {
@@ -396,13 +394,9 @@ export const ROLLOUT_OPTIONS = {
   skip: defineOption('skip', createListOptionType(String, String, 'POD[,POD]'), {
     help: 'Neither replace these pods nor wait for them, for example because their node is gone. The other members must keep the quorum without them.',
   }),
-  acceptRisk: defineOption(
-    'accept-risk',
-    createListOptionType(createEnumOptionType(ROLLOUT_RISKS).parse, String, 'CODE[,CODE]'),
-    {
-      help: 'Continue despite the refusal with this code, for example because the new template is the remedy. All other checks still apply.',
-    },
-  ),
+  acceptRisk: defineOption('accept-risk', createEnumListOptionType(ROLLOUT_RISKS, 'CODE[,CODE]'), {
+    help: 'Continue despite the refusal with this code, for example because the new template is the remedy. All other checks still apply.',
+  }),
   dryRun: defineFlag('dry-run', { help: 'Print the plan and change nothing.' }),
   yes: defineFlag('yes', { short: 'y', help: 'Do not ask for confirmation.' }),
   timeoutMs: defineOption('timeout', createDurationOptionType('1s', '1440m'), {

@@ -134,7 +134,7 @@ export function readEnvironment(environment: Environment): RawSettings {
       );
       const remedy =
         closest === null
-          ? 'remove it, or run "quorum-probe --help" to list the options'
+          ? 'remove it, or run "quorum-probe serve --help" to list the options'
           : `did you mean ${ENV_VAR_PREFIX}${closest}?`;
       throw new UsageError(`unknown environment variable ${quote(variable)}; ${remedy}`);
     }
@@ -220,6 +220,8 @@ export function parseCommandLine(args: readonly string[], knownCommand?: Command
 /** Builds the error for an option that the command does not accept. */
 function createUnknownOptionError(command: Command, word: string): UsageError {
   const written = word.split('=', 1)[0] ?? '';
+  const advice = adviseOnForeignOption(command, written);
+  if (advice !== null) return new UsageError(`unknown option ${quote(written)}; ${advice}`);
   const owners = COMMANDS.filter((one) =>
     listCommandOptions(one).some(({ name }) => written === `--${name}`),
   );
@@ -233,10 +235,24 @@ function createUnknownOptionError(command: Command, word: string): UsageError {
     '--help',
     '--version',
   ];
-  const all = command === 'serve' ? 'quorum-probe --help' : `quorum-probe ${command} --help`;
   return new UsageError(
-    `unknown option ${quote(written)}; ${formatTypoSuggestion(written, flags, `run "${all}" to list the options`)}`,
+    `unknown option ${quote(written)}; ${formatTypoSuggestion(written, flags, `run "quorum-probe ${command} --help" to list the options`)}`,
   );
+}
+
+/**
+ * Returns advice for an option that users know from other tools, if the option with the most similar
+ * spelling would be the wrong suggestion.
+ */
+function adviseOnForeignOption(command: Command, written: string): string | null {
+  if (command === 'serve' && (written === '--port' || written === '-p')) {
+    return "use --listen [HOST:]PORT for the sidecar's own port, or --ports for the ports of the monitored server";
+  }
+  const hasNamespace = listCommandOptions(command).some(({ name }) => name === 'namespace');
+  if (hasNamespace && (written === '-A' || written === '--all-namespaces')) {
+    return `${command} needs one namespace; select it with -n NAMESPACE`;
+  }
+  return null;
 }
 
 function readOptionValue(

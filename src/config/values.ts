@@ -12,6 +12,8 @@ export interface OptionValueType<T> {
   /** The YAML structure that a configuration file may use instead of a string. */
   readonly shape: 'scalar' | 'list' | 'ports';
   readonly parse: (text: string) => T;
+  /** The values that shell completion offers. */
+  readonly choices?: readonly string[];
 }
 
 export function createScalarOptionType<T>(
@@ -54,11 +56,20 @@ export function createStringOptionType(form: string): OptionValueType<string> {
   return createScalarOptionType((written) => written, form);
 }
 
-export const booleanOptionType = createScalarOptionType((text) => {
-  if (text === 'true') return true;
-  if (text === 'false') return false;
-  throw new UsageError(`${quote(text)} is neither true nor false`);
-}, 'true|false');
+/**
+ * Creates the option type for a boolean that the help shows as `yes` or `no`, or as `true` or
+ * `false`. Both spellings are accepted, because YAML 1.1 tools convert one into the other.
+ */
+export function createBooleanOptionType(yes: string, no: string): OptionValueType<boolean> {
+  const parse = (text: string): boolean => {
+    if (text === 'true' || text === 'yes') return true;
+    if (text === 'false' || text === 'no') return false;
+    throw new UsageError(`${quote(text)} is neither ${yes} nor ${no}`);
+  };
+  return { ...createScalarOptionType(parse, `${yes}|${no}`), choices: [yes, no] };
+}
+
+export const booleanOptionType = createBooleanOptionType('true', 'false');
 
 /** A flag without a value. In the environment and in files it is written as `true` or `false`. */
 export const flagOptionType: OptionValueType<boolean> = { ...booleanOptionType, form: null };
@@ -67,13 +78,19 @@ export const flagOptionType: OptionValueType<boolean> = { ...booleanOptionType, 
 export function createEnumOptionType<const T extends string>(
   choices: readonly T[],
   form = choices.join('|'),
-) {
-  return createScalarOptionType(createChoiceParser(choices), form);
+): OptionValueType<T> {
+  return { ...createScalarOptionType(createChoiceParser(choices), form), choices };
 }
 
-export function createChoiceParser<const T extends string>(
+/** Creates the option type for a comma-separated list whose entries must be among `choices`. */
+export function createEnumListOptionType<const T extends string>(
   choices: readonly T[],
-): (text: string) => T {
+  form?: string,
+): OptionValueType<readonly T[]> {
+  return { ...createListOptionType(createChoiceParser(choices), String, form), choices };
+}
+
+function createChoiceParser<const T extends string>(choices: readonly T[]): (text: string) => T {
   return (text) => {
     const choice = choices.find((candidate) => candidate === text);
     if (choice === undefined) {

@@ -221,6 +221,9 @@ function createFieldReader(
   function text(key: string): string | null {
     const value = mapping[key] ?? null;
     if (value === null) return null;
+    if (typeof value === 'number' || typeof value === 'boolean') {
+      return fail(key, `must be a string, but YAML reads the value as a ${typeof value}; quote it`);
+    }
     return typeof value === 'string' && value !== '' ? value : fail(key, 'must be a string');
   }
 

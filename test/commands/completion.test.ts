@@ -9,6 +9,7 @@ import { COMMANDS } from '../../src/config/options.ts';
  */
 function listCompletions(...words: readonly string[]): string[] {
   const script = `${generateCompletionScript('bash', ['hung'])}
+kubectl() { if [[ $* == *--context=lab* ]]; then echo namespace/lab; else printf '%s\\n' namespace/prod 'namespace/$(echo expanded)'; fi; }
 COMP_WORDS=(quorum-probe "$@"); COMP_CWORD=$#
 _quorum_probe
 printf '%s\\n' "\${COMPREPLY[@]}"`;
@@ -50,4 +51,20 @@ test('the zsh script is the bash script with bashcompinit', () => {
     generateCompletionScript('zsh', ['hung']),
     `autoload -U +X bashcompinit && bashcompinit\n${generateCompletionScript('bash', ['hung'])}`,
   );
+});
+
+test('an option that takes a value never completes to flags', () => {
+  // The shell completes file names if the function offers nothing.
+  assert.deepEqual(listCompletions('scan', '--input', ''), []);
+  assert.deepEqual(listCompletions('diagnose', '--log', ''), []);
+  assert.deepEqual(listCompletions('--replicas', ''), []);
+  assert.deepEqual(listCompletions('--ask', ''), ['server', 'srvr', 'envoy', 'peers']);
+  assert.deepEqual(listCompletions('--ask', 'server,p'), ['server,peers']);
+  assert.deepEqual(listCompletions('scan', '--mesh', 'li'), ['linkerd']);
+  assert.deepEqual(listCompletions('--bootstrap', ''), ['true', 'false']);
+});
+
+test('-n completes the valid namespaces of the selected cluster', () => {
+  assert.deepEqual(listCompletions('diagnose', '-n', ''), ['prod']);
+  assert.deepEqual(listCompletions('rollout', '--context', '=', 'lab', '-n', ''), ['lab']);
 });

@@ -6,22 +6,21 @@ import { COMMANDS, SERVE_AND_SCAN_OPTIONS } from '../../src/config/options.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { invoke } from '../config/invocation.ts';
 
-test('the help of the program names every command and option once, with its default', () => {
+test('the help of the program shows the commands and examples, but not their options', () => {
   const help = formatHelp(null, 100);
   for (const command of COMMANDS) assert.match(help, new RegExp(`^  ${command} +\\S`, 'm'));
-  for (const { name, type, default: byDefault } of SERVE_AND_SCAN_OPTIONS) {
-    assert.equal(help.split(new RegExp(`^  (?:-\\w, )?--${name}(?= |$)`, 'm')).length, 2, name);
-    if (byDefault !== undefined && type.form !== null)
-      assert.ok(help.includes(`(${byDefault})`), name);
-  }
+  assert.match(help, /^Examples:\n {2}# .*\n {2}quorum-probe diagnose /m);
+  assert.deepEqual(help.match(/(?<=^ {2}(?:-\w, )?)--[a-z-]+/gm), ['--help', '--version']);
 });
 
 test('the help of a command lists the options that have an effect on it', () => {
   for (const command of ['serve', 'scan'] as const) {
     const help = formatHelp(command, 100);
-    for (const { name, only = command } of SERVE_AND_SCAN_OPTIONS) {
+    for (const { name, type, default: byDefault, only = command } of SERVE_AND_SCAN_OPTIONS) {
       const listed = new RegExp(`^  (?:-\\w, )?--${name}(?: |$)`, 'm').test(help);
       assert.equal(listed, only === command, `${command} --${name}`);
+      if (listed && byDefault !== undefined && type.form !== null)
+        assert.ok(help.includes(`(${byDefault})`), name);
     }
   }
 });
@@ -29,10 +28,9 @@ test('the help of a command lists the options that have an effect on it', () => 
 test('wraps help to the terminal width, except for example commands, without trailing spaces', () => {
   for (const width of [50, 63, 79, 80, 100]) {
     for (const command of [null, ...COMMANDS]) {
-      const examples =
-        command === null
-          ? []
-          : COMMAND_HELP[command].examples.flatMap(([, type]) => type.split('\n'));
+      const examples = (command === null ? COMMANDS : [command])
+        .flatMap((one) => COMMAND_HELP[one].examples)
+        .flatMap(([, type]) => type.split('\n').map((line) => line.trim()));
       for (const line of formatHelp(command, width).split('\n')) {
         assert.ok(line.length <= width || examples.includes(line.trim()), `${width}: ${line}`);
         assert.equal(line, line.trimEnd());

@@ -18,7 +18,7 @@ const REFUSALS: readonly (readonly [TestInputs, string])[] = [
     flags('help', 'scan', 'serve'),
     'unexpected argument "serve"; help accepts only one command name',
   ],
-  [flags('-x'), 'unknown option "-x"; run "quorum-probe --help" to list the options'],
+  [flags('-x'), 'unknown option "-x"; run "quorum-probe serve --help" to list the options'],
   [flags('completion'), 'completion: a shell name is required; specify bash or zsh'],
   [flags('completion', 'fish'), 'completion: "fish" is not supported; specify bash or zsh'],
   [flags('--profile=zk'), '--profile: "zk" is not a built-in profile; did you mean zookeeper?'],
@@ -158,7 +158,16 @@ const REFUSALS: readonly (readonly [TestInputs, string])[] = [
     variable('QUORUM_PROBE_SETTLE', '5'),
     'QUORUM_PROBE_SETTLE: "5" is not a duration; use a value such as 500ms, 5s or 1m',
   ],
-  [flags('--bootstrap=no'), '--bootstrap: "no" is neither true nor false'],
+  [flags('--bootstrap=maybe'), '--bootstrap: "maybe" is neither true nor false'],
+  [
+    flags('serve', '--port', '8080'),
+    `unknown option "--port"; use --listen [HOST:]PORT for the sidecar's own port, or --ports for the ports of the monitored server`,
+  ],
+  [flags('profiles', 'etcd'), 'unexpected argument "etcd"; to print one profile, use --show NAME'],
+  [
+    file('replicas: 3\n---\nsettle: 1s\n'),
+    'qp.yaml: a second YAML document starts at line 2, column 1, but the file must contain only one; remove the separator or the extra document',
+  ],
   [
     flags('--ask=srvr,envy'),
     '--ask: "envy" is unknown; valid values are server, srvr, envoy, peers',

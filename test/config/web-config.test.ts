@@ -70,7 +70,7 @@ const WRONG: readonly (readonly [string, RegExp])[] = [
     `${TLS}  client_ca_file: a`,
     /client_auth_type NoClientCert does not verify client certificates/,
   ],
-  ['tls_server_config: {cert_file: 1}', /cert_file must be a string/],
+  ['tls_server_config: {cert_file: 1}', /cert_file must be a string, .* as a number; quote it/],
   ['tls_server_config: []', /tls_server_config must be a mapping/],
   [
     'basic_auth_users: {a: plain}',

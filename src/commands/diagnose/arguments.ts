@@ -48,6 +48,13 @@ const LOG_OPTIONS = [
   OPTIONS.json,
 ];
 
+/**
+ * Matches an argument that is a file rather than a pod: standard input, a path, or a name with the
+ * extension of a log, which may be rotated. A reference such as `pod/NAME` never matches.
+ */
+const FILE_ARGUMENT =
+  /^(?!(?:po|pods?|sts|statefulsets?)(?:\.apps)?\/)(?:-$|\.{0,2}\/|.*\.(?:log|out|txt|jsonl?|csv|gz)(?:\.[\d-]+)?$)/i;
+
 /** Parses the arguments of `diagnose`. Rejects with a UsageError if they are invalid. */
 export async function readDiagnoseArguments(args: readonly string[]): Promise<DiagnoseSettings> {
   const { given, positionals } = parseCommandLine(args, 'diagnose');
@@ -80,6 +87,12 @@ export async function readDiagnoseArguments(args: readonly string[]): Promise<Di
   }
   if (watch && save !== null) {
     throw new UsageError('--save and --watch are mutually exclusive; set only one of them');
+  }
+  const [first] = positionals;
+  if (first !== undefined && FILE_ARGUMENT.test(first)) {
+    throw new UsageError(
+      `${quote(first)} looks like a file; use --log FILE for a server log, --from DIR for a saved folder, or pod/NAME for a pod`,
+    );
   }
   const target = parseTarget(positionals, options.selector);
   const flags = buildKubectlFlags(options);

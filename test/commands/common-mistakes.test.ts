@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { readDiagnoseArguments } from '../../src/commands/diagnose/arguments.ts';
+import { readPackageVersion } from '../../src/util/version.ts';
+import { invoke } from '../config/invocation.ts';
+
+test('diagnose says that it needs one namespace', async () => {
+  for (const flag of ['-A', '--all-namespaces'])
+    await assert.rejects(readDiagnoseArguments([flag]), /needs one namespace; select it with -n/);
+});
+
+test('diagnose mentions --log if its argument is a file', async () => {
+  for (const file of ['zk.log', 'logs/zk.log.1', './zk', '/var/log/messages', '-'])
+    await assert.rejects(readDiagnoseArguments([file]), /use --log FILE/, file);
+  for (const pod of ['zk-0', 'pod/zk.log'])
+    assert.equal((await readDiagnoseArguments([pod])).source.kind, 'cluster');
+});
+
+test('the kubectl plugin prints the version', () => {
+  const plugin = fileURLToPath(new URL('../../src/kubectl-quorum.ts', import.meta.url));
+  assert.equal(
+    execFileSync(process.execPath, ['--import', 'tsx', plugin, '--version'], { encoding: 'utf8' }),
+    `${readPackageVersion()}\n`,
+  );
+});
+
+test('a configuration file may end with a separator and use either spelling of a boolean', async () => {
+  const argv = ['--config=qp.yaml'];
+  const expected = await invoke({ argv, file: 'bootstrap: false\nleader-serves: no\n' });
+  assert.equal(expected.kind, 'serve');
+  for (const end of ['', '---', '---\r\n', '--- # end\n\n# note\n---\n'])
+    assert.deepEqual(
+      await invoke({ argv, file: `bootstrap: no\nleader-serves: false\n${end}` }),
+      expected,
+    );
+});
