@@ -1,6 +1,7 @@
 import {
   COMMAND_HELP,
   COMPLETION_SHELLS,
+  type CommandHelp,
   JSON_SCHEMA_NAMES,
   type Shell,
 } from '../config/commands.ts';
@@ -60,11 +61,11 @@ function formatOverview(width: number): readonly string[] {
 }
 
 /** The first example of each command that a new user needs. */
-const OVERVIEW_EXAMPLES = (
+const OVERVIEW_EXAMPLES: CommandHelp['examples'] = (
   ['diagnose', 'scan', 'serve', 'inject', 'rollout', 'explain'] as const
 ).flatMap((command) => COMMAND_HELP[command].examples.slice(0, 1));
 
-function formatExamples(examples: typeof OVERVIEW_EXAMPLES, width: number): string {
+function formatExamples(examples: CommandHelp['examples'], width: number): string {
   const lines = examples.flatMap(([description, commandLine]) => [
     ...wrapWithIndent('  # ', '  # ', description, width),
     ...commandLine.split('\n').map((line) => `  ${line}`),

@@ -9,7 +9,7 @@ export const COMPLETION_SHELLS = ['bash', 'zsh'] as const;
 export type Shell = (typeof COMPLETION_SHELLS)[number];
 
 /** The help text of a command. */
-interface CommandHelp {
+export interface CommandHelp {
   readonly purpose: string;
   readonly usage: string;
   readonly exitCodes: string;

@@ -520,7 +520,16 @@ function createHungFollowerState(): PageState {
   };
   const members = ensemble.members.map((member) =>
     member.self && member.report !== null
-      ? { ...member, report: { ...member.report, inQuorum: false, ready: false } }
+      ? {
+          ...member,
+          report: {
+            ...member.report,
+            inQuorum: false,
+            ready: false,
+            verdict: 'broken' as const,
+            fault: 'hung' as const,
+          },
+        }
       : member,
   );
   const links = [

@@ -53,9 +53,12 @@ function drawPeer(peer: DiagramPeer, formatName: NameShortener): Markup {
  */
 function describePeerBox(peer: DiagramPeer): { readonly tone: string; readonly label: string } {
   const { status, member } = peer;
-  const hasFailed = isConnectionFault(status) || status === 'missing' || status === 'connecting';
-  if (member?.isFaulty || (hasFailed && member?.state === 'working'))
-    return { tone: member.state, label: member.state };
+  if (member?.isFaulty) return { tone: member.state, label: member.state };
+  if (member?.state === 'working') {
+    if (status === 'missing') return { tone: 'working', label: 'working · connection missing' };
+    if (isConnectionFault(status) || status === 'connecting')
+      return { tone: 'working', label: 'working' };
+  }
   const label = describePeerStatus(peer);
   if (isConnectionFault(status)) return { tone: 'unknown', label };
   return { tone: isPeerConnectionOptional(peer) ? 'optional' : status, label };
