@@ -82,10 +82,12 @@ test('counts are whole numbers within their bounds', () => {
   }
 });
 
-test('flags accept only true and false', () => {
+test('flags accept only true, false, yes and no', () => {
   assert.equal(flagOptionType.parse('true'), true);
   assert.equal(flagOptionType.parse('false'), false);
-  for (const text of ['yes', '1', 'TRUE', 'on', '']) {
+  assert.equal(flagOptionType.parse('yes'), true);
+  assert.equal(flagOptionType.parse('no'), false);
+  for (const text of ['y', '1', 'TRUE', 'on', '']) {
     assert.throws(() => flagOptionType.parse(text), UsageError, text);
   }
 });

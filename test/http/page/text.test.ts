@@ -97,6 +97,7 @@ test('every state has a headline and a reason', () => {
       "EACCES: permission denied, open '/proc/net/tcp'.",
     ],
     ['asked', 'Following in the quorum', 'Connection to 10.96.8.12:2888 is up.'],
+    ['hungFollower', 'The server is not responding', 'The summary of server-unresponsive.'],
     ['settling', 'Following in the quorum', 'Settling, ready in 3 s.'],
     ['starting', 'Starting', 'The first socket scan has not finished yet.'],
     [
