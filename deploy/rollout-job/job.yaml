@@ -74,7 +74,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: rollout
-          image: quorum-probe-rollout:0.1.0
+          image: quorum-probe-rollout:0.2.0
           args: [rollout, statefulset/zookeeper, --yes, --timeout=10m]
           env:
             # kubectl caches the API's resource list below the home directory.

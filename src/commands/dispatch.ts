@@ -55,7 +55,7 @@ export async function dispatchCommand(
     }
     case 'inject': {
       const { inject } = await import('./inject/inject.ts');
-      return await inject(invocation.args, io);
+      return await inject(invocation.args, { ...io, width: width() });
     }
     case 'rollout': {
       const { rollout } = await import('./rollout/rollout.ts');

@@ -258,7 +258,7 @@ export const parseSecretName = createPatternParser(
 export const parseImageReference = createPatternParser(
   /^\w[\w.:/@-]*$/,
   'a valid image reference',
-  'registry.example.com/quorum-probe:0.1.0',
+  'registry.example.com/quorum-probe:TAG',
 );
 
 /**

@@ -16,9 +16,9 @@ import type {
   PodObject,
   StatefulSetObject,
 } from '../kubernetes/objects.ts';
+import { isPodOutdated } from '../kubernetes/stateful-set.ts';
 import type { RolloutRisk } from '../model/rollout-risks.ts';
 import type { EnsembleFacts } from '../quorum/ensemble/quorum-model.ts';
-import { isPodOutdated } from '../kubernetes/stateful-set.ts';
 import { sanitizeLine } from '../util/terminal.ts';
 import { describeRolloutMembers, type RolloutMember } from './member-status.ts';
 import { type RolloutRecord, readRolloutRecord } from './record.ts';

@@ -3,6 +3,7 @@ import { cpSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
+import { readPackageVersion } from '../../src/util/version.ts';
 import { skipWithout, toolPath } from '../support/tools.ts';
 import { getContainer, getStatefulSet } from './manifest.ts';
 import { deployFolder, parseManifestText } from './render.ts';
@@ -31,7 +32,7 @@ for (const [, title, kustomization = ''] of kustomizations) {
       writeFileSync(join(folder, 'kustomization.yaml'), kustomization);
       const rendered = run(toolPath('kubectl'), ['kustomize', folder]);
       const probe = getContainer(getStatefulSet(parseManifestText(rendered)), 'quorum-probe');
-      assert.equal(probe.image, 'registry.example.com/quorum-probe:0.1.0');
+      assert.equal(probe.image, `registry.example.com/quorum-probe:${readPackageVersion()}`);
     } finally {
       rmSync(folder, { recursive: true });
     }

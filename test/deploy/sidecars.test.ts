@@ -11,6 +11,7 @@ import {
   SIDECAR_HTTP_PORT,
   SIDECAR_USER_ID,
 } from '../../src/manifests/sidecar.ts';
+import { readPackageVersion } from '../../src/util/version.ts';
 import { deployFolder } from './render.ts';
 
 for (const [path, text] of generateSidecarFiles()) {
@@ -52,7 +53,7 @@ for (const path of SECOND) {
   test(`the second probe of ${path} differs only in name, port and profile`, () => {
     const second = readSecondProbe(path);
     const first = buildSidecarContainer({
-      image: 'quorum-probe:0.1.0',
+      image: `quorum-probe:${readPackageVersion()}`,
       profile: 'zookeeper',
       service: 'service',
       replicas: 1,

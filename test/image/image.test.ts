@@ -1,5 +1,13 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -338,9 +346,21 @@ test('only the rollout target has kubectl', { skip }, (t) => {
     join(folder, 'Dockerfile'),
     `ARG KUBECTL_IMAGE=localhost/kubectl\nFROM localhost/quorum-probe:test AS sidecar\n${laterStages}`,
   );
-  bud('bud', '--quiet', '--pull-never', '--target', 'rollout', '--tag', 'localhost/rollout', folder);
+  bud(
+    'bud',
+    '--quiet',
+    '--pull-never',
+    '--target',
+    'rollout',
+    '--tag',
+    'localhost/rollout',
+    folder,
+  );
   const mounted = bud('mount', bud('from', '--pull-never', 'localhost/rollout').trim()).trim();
   assert.equal(readFileSync(join(mounted, 'usr/bin/kubectl'), 'utf8'), 'a stand-in for kubectl');
   const { config } = inspect('localhost/rollout');
-  assert.deepEqual([config.User, config.Entrypoint], ['65532:65532', ['/nodejs/bin/node', '/app/dist/main.js']]);
+  assert.deepEqual(
+    [config.User, config.Entrypoint],
+    ['65532:65532', ['/nodejs/bin/node', '/app/dist/main.js']],
+  );
 });

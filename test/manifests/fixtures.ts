@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readInjectArguments } from '../../src/commands/inject/arguments.ts';
 import { injectIntoManifests } from '../../src/commands/inject/inject.ts';
+import { readPackageVersion } from '../../src/util/version.ts';
 
 const TESTS = join(import.meta.dirname, '..');
 const EXAMPLES = join(TESTS, '../deploy/examples');
@@ -25,7 +26,11 @@ export function readFixture(name: string): string {
 
 /** Runs `inject` in-process on a text. `report` has each message and its command on one line. */
 export function runInject(text: string, ...args: string[]) {
-  const result = injectIntoManifests(text, 'standard input', readInjectArguments(args, '0.1.0'));
+  const result = injectIntoManifests(
+    text,
+    'standard input',
+    readInjectArguments(args, readPackageVersion()),
+  );
   const report = result.messages.map(({ text, command }) =>
     command === undefined ? text : `${text}: ${command}`,
   );

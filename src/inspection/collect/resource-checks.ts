@@ -12,8 +12,8 @@ import { isQuorumProbeContainer, listLongRunningContainers } from '../../kuberne
 import {
   hasParallelPodManagement,
   isPodOutdated,
-  usesOnDeleteStrategy,
   requiresManualPodReplacement,
+  usesOnDeleteStrategy,
 } from '../../kubernetes/stateful-set.ts';
 import type { Profile } from '../../model/profile.ts';
 import { quoteShellArgument } from '../../model/shell.ts';

@@ -3,9 +3,12 @@ import { readPackageVersion } from '../../../src/util/version.ts';
 /** The images that the tests run. The node provider assembles them locally under these names. */
 export const IMAGES = {
   /** The probe's image, which must already be on the nodes or in a registry that they can reach. */
-  probe: process.env['QUORUM_CLUSTER_IMAGE'] ?? `docker.io/library/quorum-probe:${readPackageVersion()}`,
+  probe:
+    process.env['QUORUM_CLUSTER_IMAGE'] ?? `docker.io/library/quorum-probe:${readPackageVersion()}`,
   /** The Dockerfile's `rollout` target. */
-  rollout: process.env['QUORUM_CLUSTER_ROLLOUT_IMAGE'] ?? `docker.io/library/quorum-probe-rollout:${readPackageVersion()}`,
+  rollout:
+    process.env['QUORUM_CLUSTER_ROLLOUT_IMAGE'] ??
+    `docker.io/library/quorum-probe-rollout:${readPackageVersion()}`,
   zookeeper: 'docker.io/library/zookeeper:3.9',
   etcd: 'quay.io/coreos/etcd:v3.4.23',
   redis: 'docker.io/library/redis:7.0.15',

@@ -32,7 +32,9 @@ const isRollout = process.argv.includes('--rollout');
 /** Returns an instruction of the sidecar's stage, or the later one of the rollout's stage. */
 function readInstruction(name: string): string {
   const dockerfile = readFileSync(join(repository, 'Dockerfile'), 'utf8');
-  const value = [...dockerfile.matchAll(new RegExp(`^${name} (.+)$`, 'gm'))].at(isRollout ? -1 : 0)?.[1];
+  const value = [...dockerfile.matchAll(new RegExp(`^${name} (.+)$`, 'gm'))].at(
+    isRollout ? -1 : 0,
+  )?.[1];
   if (value === undefined) throw new Error(`the Dockerfile has no ${name} instruction`);
   return value;
 }
@@ -52,7 +54,8 @@ try {
   await mkdir(root);
   buildRuntimeBase(root);
   await installProbe(join(root, 'app'));
-  if (isRollout) await cp(toolPath('kubectl'), join(root, 'usr/bin/kubectl'), { dereference: true });
+  if (isRollout)
+    await cp(toolPath('kubectl'), join(root, 'usr/bin/kubectl'), { dereference: true });
   const image = isRollout ? IMAGES.rollout : IMAGES.probe;
   const config = {
     Entrypoint: z.array(z.string()).parse(JSON.parse(readInstruction('ENTRYPOINT'))),

@@ -245,5 +245,8 @@ test('a note lists the pods that an OnDelete StatefulSet has not updated', async
   };
   assert.equal(await diagnose('new', 'new', 'new'), undefined);
   const note = await diagnose('old', 'new', 'old');
-  assert.match(`${note?.summary} ${note?.remedy}`, /zookeeper-0 and zookeeper-2\. Run quorum-probe rollout/);
+  assert.match(
+    `${note?.summary} ${note?.remedy}`,
+    /zookeeper-0 and zookeeper-2\. Run quorum-probe rollout/,
+  );
 });
