@@ -10,6 +10,8 @@ const FILES = [
   'README.md',
   'deploy/README.md',
   'deploy/chart/Chart.yaml',
+  'deploy/examples/nifi-embedded-zookeeper/zookeeper-probe.yaml',
+  'deploy/examples/redis-with-sentinel/redis-probe.yaml',
   'deploy/examples/zookeeper/kustomization.yaml',
   'deploy/helm/post-renderer/plugin.yaml',
   'deploy/rollout-job/job.yaml',

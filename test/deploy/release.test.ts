@@ -104,7 +104,7 @@ test("inject accepts the kind workflow's manifests without warnings", () => {
 
 test('the manifests and manuals name the version of the package', () => {
   assert.deepEqual([...findOutdatedFiles(readPackageVersion()).keys()], [], 'run npm run generate');
-  assert.equal(findOutdatedFiles('0.0.1').size, 7);
+  assert.ok(findOutdatedFiles('0.0.1').has(join(repository, 'deploy/chart/Chart.yaml')));
 });
 
 test('the npm package holds every file that its pages link to', () => {

@@ -42,7 +42,7 @@ export function renderDistributions(): string {
 /** Lists the operators' custom resources that `inject --policy` supports. */
 export function renderOperators(): string {
   return renderTable(
-    ['Operator', 'Resource', 'Profile', 'Pods that get the probe'],
+    ['Operator', 'Resource', 'Profile', 'Pods that get the sidecar'],
     OPERATORS.map(({ operator, group, kind, profile, labels }) => [
       operator,
       code(`${kind} (${group})`),

@@ -35,7 +35,7 @@ export const serverProxyAndPeerQueryMetrics: readonly MetricDefinition[] = [
   ),
   defineGauge(
     'quorum_probe_server_answers',
-    'Whether the server responded to the last status request. NaN if the probe does not query the server.',
+    'Whether the server responded to the last status request. NaN if the sidecar does not query the server.',
     ({ report: { asked } }) => {
       if (asked.srvr) return asked.srvr.state !== 'failed';
       return asked.server ? !['unresponsive', 'unknown'].includes(asked.server.state) : null;
@@ -99,7 +99,7 @@ export const serverProxyAndPeerQueryMetrics: readonly MetricDefinition[] = [
   ),
   defineGauge(
     'quorum_probe_peer_probe_up',
-    "Whether the peer's probe responded to the last request. NaN without --ask peers.",
+    "Whether the peer's sidecar responded to the last request. NaN without --ask peers.",
     defineSeriesPerPeer((peer, { report }) => {
       const asked = report.asked.peers?.find(({ name }) => name === peer);
       return asked ? asked.state === 'answered' || asked.state === 'not-understood' : null;
@@ -107,7 +107,7 @@ export const serverProxyAndPeerQueryMetrics: readonly MetricDefinition[] = [
   ),
   defineGauge(
     'quorum_probe_peer_probe_rtt_seconds',
-    "Round-trip time of the last request to the peer's probe. NaN if there was no response.",
+    "Round-trip time of the last request to the peer's sidecar. NaN if there was no response.",
     defineSeriesPerPeer((peer, { report }) =>
       toSeconds(report.asked.peers?.find(({ name }) => name === peer)?.roundTripMs),
     ),

@@ -86,7 +86,7 @@ export const memberMetrics: readonly MetricDefinition[] = [
   ),
   defineCounter(
     'quorum_probe_transitions_total',
-    'Changes of the verdict since the probe started.',
+    'Changes of the verdict since the sidecar started.',
     verdictChanges,
   ),
   defineGauge(
@@ -147,7 +147,7 @@ export const memberMetrics: readonly MetricDefinition[] = [
   ),
   defineGauge(
     'quorum_probe_profile_info',
-    'The clustered system that the probe is configured to watch; always 1.',
+    'The clustered system that the sidecar is configured to watch; always 1.',
     defineInfoSeries(['profile'], ({ report: { profile } }) => ({ profile })),
   ),
 ];

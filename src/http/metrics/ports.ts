@@ -74,12 +74,12 @@ export const portMetrics: readonly MetricDefinition[] = [
   ),
   defineCounter(
     'quorum_probe_link_opened_total',
-    'Connections opened since the probe started.',
+    'Connections opened since the sidecar started.',
     defineSeriesPerPort((port, { totals }) => totals.linksOpened.get(port) ?? 0),
   ),
   defineCounter(
     'quorum_probe_link_lost_total',
-    'Connections closed since the probe started.',
+    'Connections closed since the sidecar started.',
     defineSeriesPerPort((port, { totals }) => totals.linksLost.get(port) ?? 0),
   ),
 ];

@@ -14,17 +14,17 @@ import {
 export const processMetrics: readonly MetricDefinition[] = [
   defineCounter(
     'process_cpu_seconds_total',
-    'CPU time of the probe, user and system.',
+    'CPU time of the sidecar, user and system.',
     ({ process }) => process.cpuSeconds,
   ),
   defineGauge(
     'process_resident_memory_bytes',
-    'Resident memory of the probe.',
+    'Resident memory of the sidecar.',
     ({ process }) => process.residentBytes,
   ),
   defineGauge(
     'process_start_time_seconds',
-    'When the probe started, in Unix time.',
+    'When the sidecar started, in Unix time.',
     ({ process }) => process.startedAtSeconds,
   ),
   defineGauge(
@@ -116,7 +116,7 @@ export const selfMonitoringMetrics: readonly MetricDefinition[] = [
   ),
   defineGauge(
     'quorum_probe_build_info',
-    'The versions of the probe and of Node.js; always 1.',
+    'The versions of the sidecar and of Node.js; always 1.',
     defineInfoSeries(['version', 'node'], ({ build }) => ({
       version: build.version,
       node: build.node,
