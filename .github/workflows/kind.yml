@@ -43,6 +43,15 @@ jobs:
             ports:
               - port: 2181
           ---
+          apiVersion: policy/v1
+          kind: PodDisruptionBudget
+          metadata:
+            name: zookeeper
+          spec:
+            maxUnavailable: 1
+            selector:
+              matchLabels: {app: zookeeper}
+          ---
           apiVersion: apps/v1
           kind: StatefulSet
           metadata:

@@ -211,7 +211,9 @@ test('alerts, recording rules and dashboards show the same with the keep-list as
     const expected = buildAlerts(DEFAULT_SETTINGS)
       .map(({ name }) => name)
       // This alert fires only if there is no target at all.
-      .filter((name) => name !== 'QuorumProbeAbsent');
+      .filter((name) => name !== 'QuorumProbeAbsent')
+      // This alert reads kube-state-metrics, to which the keep-list does not apply.
+      .filter((name) => name !== 'QuorumPodsOutdated');
     let missing: readonly string[] = expected;
     await until('these alerts fire in both', async () => {
       const fire = await Promise.all(SCRAPES.map((scrape) => firing(prometheus, scrape)));

@@ -62,8 +62,13 @@ test('Prometheus accepts the scrape configuration', { skip }, () => {
 test('Prometheus accepts the configuration of the Compose example', { skip }, (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-compose-'));
   t.after(() => rmSync(folder, { recursive: true }));
-  // These are the example's two mounts.
-  cpSync(join(deployFolder, 'compose/prometheus.yaml'), join(folder, 'prometheus.yml'));
+  // The example mounts this folder next to its configuration.
   cpSync(join(deployFolder, 'prometheus'), join(folder, 'quorum-probe'), { recursive: true });
+  const { scrape_config_files: files, ...config } = parse(
+    readFileSync(join(deployFolder, 'compose/prometheus.yaml'), 'utf8'),
+  );
+  // Debian's Prometheus is older than `scrape_config_files`, so the file is included here.
+  const included = parse(readFileSync(join(folder, files[0]), 'utf8'));
+  writeFileSync(join(folder, 'prometheus.yml'), stringify({ ...config, ...included }));
   assert.match(promtool('check', 'config', join(folder, 'prometheus.yml')), /1 rule files found/);
 });

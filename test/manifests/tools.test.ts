@@ -84,7 +84,7 @@ test("a megabyte of manifests fits into the image's heap", () => {
     const { status, stdout, stderr } = injectWithImageFlags(padding + set, '--gate', '--hold');
     assert.equal(status, 0, stderr);
     assert.ok(stdout.startsWith(padding));
-    assert.match(stderr, /added the quorum-probe sidecar next to zookeeper/);
+    assert.match(stderr, /added the quorum-probe sidecar next to\s+zookeeper/);
   }
 });
 
