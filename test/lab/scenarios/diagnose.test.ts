@@ -142,7 +142,7 @@ describe('diagnose on an ensemble without sidecars', { skip }, () => {
     const line =
       /^NOT HEALTHY {2}No quorum: .*; the server configuration lists zookeeper-0\.zk-typo/;
     const out = await expect(t, line, 1, servers.join('\n'));
-    assert.match(out, /the pod's headless Service is zookeeper-headless, not zk-typo/);
+    assert.match(out, /the StatefulSet's serviceName is zookeeper-headless, not zk-typo/);
     await stop();
   });
 });
