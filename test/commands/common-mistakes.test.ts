@@ -12,9 +12,10 @@ test('diagnose says that it needs one namespace', async () => {
 });
 
 test('diagnose mentions --log if its argument is a file', async () => {
-  for (const file of ['zk.log', 'logs/zk.log.1', './zk', '/var/log/messages', '-'])
+  // The tests run in the repository's root, where package.json exists and zk.log does not.
+  for (const file of ['package.json', 'logs/zk.log.1', './zk', '/var/log/messages', '-'])
     await assert.rejects(readDiagnoseArguments([file]), /use --log FILE/, file);
-  for (const pod of ['zk-0', 'pod/zk.log'])
+  for (const pod of ['zk-0', 'zk.log', 'pod/zk.log'])
     assert.equal((await readDiagnoseArguments([pod])).source.kind, 'cluster');
 });
 

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { DIAGNOSE_OPTIONS as OPTIONS } from '../../config/options.ts';
 import { parseCommandLine, parseOptions } from '../../config/sources.ts';
 import { quote, UsageError } from '../../config/usage-error.ts';
@@ -55,6 +56,12 @@ const LOG_OPTIONS = [
 const FILE_ARGUMENT =
   /^(?!(?:po|pods?|sts|statefulsets?)(?:\.apps)?\/)(?:-$|\.{0,2}\/|.*\.(?:log|out|txt|jsonl?|csv|gz)(?:\.[\d-]+)?$)/i;
 
+/** A pod's name can end in `.log` too, so such a name counts as a file only if that file exists. */
+function isFileArgument(argument: string): boolean {
+  const mayBePod = argument !== '-' && !argument.includes('/');
+  return FILE_ARGUMENT.test(argument) && (!mayBePod || existsSync(argument));
+}
+
 /** Parses the arguments of `diagnose`. Rejects with a UsageError if they are invalid. */
 export async function readDiagnoseArguments(args: readonly string[]): Promise<DiagnoseSettings> {
   const { given, positionals } = parseCommandLine(args, 'diagnose');
@@ -89,7 +96,7 @@ export async function readDiagnoseArguments(args: readonly string[]): Promise<Di
     throw new UsageError('--save and --watch are mutually exclusive; set only one of them');
   }
   const [first] = positionals;
-  if (first !== undefined && FILE_ARGUMENT.test(first)) {
+  if (first !== undefined && isFileArgument(first)) {
     throw new UsageError(
       `${quote(first)} looks like a file; use --log FILE for a server log, --from DIR for a saved folder, or pod/NAME for a pod`,
     );
