@@ -18,6 +18,11 @@ export function countEvictablePods({ spec }: DisruptionBudgetObject, podCount: n
     : resolvePodCount(maxUnavailable, podCount, Math.ceil);
 }
 
+/** Returns how many voters a budget may allow to be evicted without costing them their majority. */
+export function countToleratedFailures(voters: number): number {
+  return Math.floor((voters - 1) / 2);
+}
+
 export function formatBudgetLimit({ spec }: DisruptionBudgetObject): string {
   const { maxUnavailable = null, minAvailable } = spec;
   return maxUnavailable === null

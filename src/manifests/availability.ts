@@ -2,6 +2,7 @@
 import { getBuiltInProfile } from '../config/values.ts';
 import {
   countEvictablePods,
+  countToleratedFailures,
   findBudgetsOfPod,
   formatBudgetLimit,
 } from '../kubernetes/disruption-budget.ts';
@@ -37,7 +38,7 @@ function measureQuorum(set: StatefulSet, ensemble: Ensemble, manifests: Manifest
   const voters = countVoters(set, ensemble);
   if (voters < 1 || !hasMajority(profile)) return null;
   if (findNonVotingRoleSetting(set, profile, manifests) !== null) return null;
-  return { voters, toleratedFailures: Math.floor((voters - 1) / 2) };
+  return { voters, toleratedFailures: countToleratedFailures(voters) };
 }
 
 export function warnAboutTooFewVoters(

@@ -1,5 +1,6 @@
 import {
   countEvictablePods,
+  countToleratedFailures,
   findBudgetsOfPod,
   formatBudgetLimit,
 } from '../../kubernetes/disruption-budget.ts';
@@ -34,7 +35,7 @@ export function checkDisruptionBudget({
     });
   }
   const { metadata } = budget;
-  const toleratedFailures = voters === null ? Infinity : Math.floor((voters - 1) / 2);
+  const toleratedFailures = voters === null ? Infinity : countToleratedFailures(voters);
   const evictable = countEvictablePods(budget, set?.spec.replicas ?? pods.length);
   // An ensemble that tolerates no failure is right to block every eviction.
   if (evictable <= 0 && toleratedFailures > 0) {
