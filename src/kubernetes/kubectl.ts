@@ -131,9 +131,12 @@ function limitConcurrency(concurrency: number): <T>(work: () => Promise<T>) => P
 function runProcess(
   program: string,
   args: readonly string[],
-  { timeoutMs, maxBytes, input }: CallLimits,
+  { timeoutMs: requestedMs, maxBytes, input }: CallLimits,
   track: (child: ChildProcess) => void,
 ): Promise<KubectlResult> {
+  // Callers may pass what is left of a deadline. `execFile` throws on a fractional or negative
+  // timeout, and treats zero as no timeout.
+  const timeoutMs = Math.max(1, Math.ceil(requestedMs));
   const limits = { timeout: timeoutMs, maxBuffer: maxBytes, killSignal: 'SIGKILL' } as const;
   return new Promise((resolve) => {
     const child = execFile(

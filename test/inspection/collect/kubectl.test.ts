@@ -3,8 +3,11 @@ import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
+import { queryPodStatusEndpoints } from '../../../src/inspection/collect/query-pod.ts';
 import { createKubectl } from '../../../src/kubernetes/kubectl.ts';
-import { createTempFolder } from '../fake-cluster.ts';
+import { parsePods } from '../../../src/kubernetes/objects.ts';
+import { zookeeper } from '../../../src/profiles/zookeeper.ts';
+import { createProcessDependencies, createTempFolder, pod } from '../fake-cluster.ts';
 
 const LIMITS = { timeoutMs: 20_000, maxBytes: 10_000 };
 
@@ -45,6 +48,39 @@ test('a call is killed if it exceeds the timeout or the output limit', async (t)
     'too-long',
     'the output of kubectl exceeds the limit of 10000 bytes',
   ]);
+});
+
+test('a call accepts whatever is left of a deadline as its timeout', async (t) => {
+  const fast = createScriptedKubectl(t, 'echo done');
+  assert.equal((await fast.run(['get'], { ...LIMITS, timeoutMs: 7499.95965 })).kind, 'ok');
+  for (const timeoutMs of [0.4, 0, -3]) {
+    const slow = createScriptedKubectl(t, 'exec sleep 600');
+    const result = await slow.run(['get'], { ...LIMITS, timeoutMs });
+    assert.equal(result.kind === 'failed' && result.why, 'timeout');
+  }
+});
+
+test("Istio's proxy is queried through a real kubectl process", async (t) => {
+  const fixtures = join(import.meta.dirname, '../../fixtures/envoy');
+  const program = writeScript(
+    t,
+    `case "$*" in
+      *server_info) cat '${fixtures}/server_info.json' ;;
+      *dynamic_listeners*) cat '${fixtures}/listeners.json' ;;
+      *dynamic_active_clusters*) cat '${fixtures}/clusters-loopback.json' ;;
+      *) exit 1 ;;
+    esac`,
+  );
+  const containers = [{ name: 'zookeeper' }, { name: 'istio-proxy' }];
+  const [meshed] = parsePods([pod('zookeeper-0', '10.0.0.1', { spec: { containers } })]);
+  assert.ok(meshed);
+  const { envoy } = await queryPodStatusEndpoints({
+    ...createProcessDependencies(program),
+    serverClient: undefined,
+    pod: meshed,
+    profile: zookeeper,
+  });
+  assert.equal(envoy?.kind === 'answered' && envoy.ports.get(3888)?.delivery.kind, 'loopback');
 });
 
 /**
