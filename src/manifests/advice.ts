@@ -11,9 +11,9 @@ import { listAccessRequirements } from '../profiles/status-access.ts';
 import { hasMajority, warnAboutDisruptionBudgets, warnAboutTooFewVoters } from './availability.ts';
 import { listMissingConfigMaps, listServerSettings, type Manifests } from './declared-config.ts';
 import {
+  findHeadlessService,
   findServerContainer,
   formatObjectName,
-  isSameNamespace,
   listAppContainers,
   type StatefulSet,
 } from './manifest.ts';
@@ -101,9 +101,7 @@ function adviseOnService(
       'the StatefulSet has no serviceName, so its pods have no DNS names. Set serviceName to a headless Service',
     ];
   }
-  const service = services.find(
-    (candidate) => candidate.metadata.name === serviceName && isSameNamespace(candidate, set),
-  );
+  const service = findHeadlessService(set, services);
   const consequence = `Otherwise DNS does not resolve the name of an unready pod, so the other members cannot connect to that pod${gate ? '. With --gate, no pod would ever become ready' : ''}`;
   if (!service) {
     return [

@@ -53,6 +53,16 @@ export function isSameNamespace(
   return !one || !other || one === other;
 }
 
+/** Finds the Service that the StatefulSet's `serviceName` refers to. */
+export function findHeadlessService(
+  set: StatefulSet,
+  services: readonly ServiceObject[],
+): ServiceObject | undefined {
+  return services.find(
+    (service) => service.metadata.name === set.spec.serviceName && isSameNamespace(service, set),
+  );
+}
+
 /** Returns the labels that the pods have after the sidecar is added. */
 export function getInjectedPodLabels({ spec }: StatefulSet): Readonly<Record<string, unknown>> {
   return { ...spec.template.metadata?.labels, [SIDECAR_POD_LABEL.key]: SIDECAR_POD_LABEL.value };

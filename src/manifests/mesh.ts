@@ -4,28 +4,57 @@ import { parseEnvoyFilters, parseNamespaces } from '../kubernetes/objects.ts';
 import { quoteShellArgument } from '../model/shell.ts';
 import { overridePorts, PROFILES } from '../profiles/index.ts';
 import { buildConnectRetryEnvoyFilter } from '../report/findings/mesh-remedies.ts';
+import type { Manifests } from './declared-config.ts';
 import { formatObjectName, isSameNamespace, type StatefulSet } from './manifest.ts';
 import type { Advice } from './messages.ts';
+import {
+  EXCLUDED_PORTS_ANNOTATION,
+  listPortsExcludedByUser,
+  type PeerPortPlan,
+  planPeerPort,
+} from './peer-port.ts';
 import type { SidecarPlan } from './sidecar.ts';
 
 const PROXY = 'istio-proxy';
 
 /** Whether the input shows that Istio injects its proxy into the StatefulSet's pods. */
 export function isInServiceMesh(set: StatefulSet, objects: readonly unknown[]): boolean {
+  return readMeshMembership(set, objects) === 'inside';
+}
+
+/** The result is `unknown` if a namespace label that is not in the input may enable injection. */
+function readMeshMembership(
+  set: StatefulSet,
+  objects: readonly unknown[],
+): 'inside' | 'outside' | 'unknown' {
   const { metadata, spec } = set.spec.template;
   const { labels, annotations } = metadata ?? {};
   const inject = labels?.['sidecar.istio.io/inject'] ?? annotations?.['sidecar.istio.io/inject'];
   if ([...(spec.initContainers ?? []), ...spec.containers].some(({ name }) => name === PROXY)) {
-    return true;
+    return 'inside';
   }
-  if (inject !== undefined) return String(inject) === 'true';
-  return (
+  if (inject !== undefined) return String(inject) === 'true' ? 'inside' : 'outside';
+  // `inject` excludes the sidecar's port with or without a mesh, so its own annotation proves nothing.
+  const isOwnAnnotation = (key: string) =>
+    key === EXCLUDED_PORTS_ANNOTATION && listPortsExcludedByUser(set)?.length === 0;
+  const isInside =
     labels?.['istio.io/rev'] !== undefined ||
-    Object.keys(annotations ?? {}).some((key) =>
-      /^(traffic\.sidecar|proxy)\.istio\.io\//.test(key),
+    Object.keys(annotations ?? {}).some(
+      (key) => /^(traffic\.sidecar|proxy)\.istio\.io\//.test(key) && !isOwnAnnotation(key),
     ) ||
-    hasNamespaceInjection(set, objects)
-  );
+    hasNamespaceInjection(set, objects);
+  return isInside ? 'inside' : 'unknown';
+}
+
+/** Plans the changes that `--ask peers` needs if the pods are, or may be, in a mesh. */
+export function planPeerQueriesInMesh(
+  set: StatefulSet,
+  { ask }: SidecarPlan,
+  { objects, services }: Manifests,
+): PeerPortPlan {
+  const membership = readMeshMembership(set, objects);
+  if (!ask.includes('peers') || membership === 'outside') return { changes: [], advice: null };
+  return planPeerPort(set, services, membership === 'inside' || ask.includes('envoy'));
 }
 
 function hasNamespaceInjection({ metadata }: StatefulSet, objects: readonly unknown[]): boolean {

@@ -9,6 +9,7 @@ import {
   type StatefulSetInDocument,
 } from './documents.ts';
 import { formatObjectName, listAppContainers, type StatefulSet } from './manifest.ts';
+import { planPeerQueriesInMesh } from './mesh.ts';
 import { createNote, type InjectResult, listMessagesAbout, type Message } from './messages.ts';
 import type { AddSidecarOptions, InjectSettings } from './options.ts';
 import {
@@ -53,11 +54,13 @@ export function addSidecars(
     const injection = planInjection(input, choice.profile, options, manifests);
     const { plan, derived } = injection;
     const onDelete = shouldSwitchToOnDelete(set, options, isHelm);
+    const peerPort = planPeerQueriesInMesh(set, plan, manifests);
     const target: StatefulSetChanges = {
       path,
       set,
       changes: [
         ...listSidecarFieldChanges(set, plan),
+        ...peerPort.changes,
         ...(onDelete ? listChangesForOnDeleteStrategy() : []),
       ],
       annotation: Object.keys(derived).length > 0 ? { said: derived } : {},
@@ -66,6 +69,7 @@ export function addSidecars(
       createNote(summarizeInjection(set, injection, choice.by)),
       ...injection.unclear,
       ...listDroppedSettings(input, options, plan),
+      peerPort.advice,
       ...listInjectionWarnings(set, plan, onDelete, manifests),
     ];
     return { ...target, input, lines };

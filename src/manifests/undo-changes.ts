@@ -8,10 +8,12 @@ import {
 } from './documents.ts';
 import { formatMapEntry } from './format.ts';
 import { listAppContainers } from './manifest.ts';
+import { EXCLUDED_PORTS_PATH, listPortsExcludedByUser, listsSamePorts } from './peer-port.ts';
 import { type FieldPath, POD_SPEC_PATH, SIDECAR_FIELD_PATHS } from './sidecar.ts';
 import {
   formatFieldName,
   INJECTED_ANNOTATION_PATH,
+  isFieldRecorded,
   readUndoRecord,
   type UndoRecord,
 } from './undo-record.ts';
@@ -75,17 +77,29 @@ function listUndoSteps(target: Target): readonly YamlEditStep[] {
     SHARED_CONTAINER_FIELDS.map((field) => [...POD_SPEC_PATH, 'containers', name, ...field]),
   );
   const recorded = [...SHARED_FIELDS, ...containerFields].filter((path) =>
-    isRecorded(target.record, path),
+    isFieldRecorded(target.record, path),
   );
-  return [...recorded, ...SIDECAR_FIELD_PATHS, INJECTED_ANNOTATION_PATH].map(
-    (path) => (source) => undoField(source, target, path),
+  const steps = [...recorded, ...SIDECAR_FIELD_PATHS, INJECTED_ANNOTATION_PATH].map(
+    (path): YamlEditStep =>
+      (source) =>
+        undoField(source, target, path),
   );
+  return [...listPortExclusionUndoSteps(target), ...steps];
 }
 
-/** Whether `inject` created or replaced the field or one of its parents. */
-function isRecorded({ made = [], was = {} }: UndoRecord, path: FieldPath): boolean {
-  const name = `${formatFieldName(path)}.`;
-  return [...made, ...Object.keys(was)].some((recorded) => name.startsWith(`${recorded}.`));
+/**
+ * Removes the sidecar's port from Istio's list of excluded ports. If the user has edited the list
+ * since `inject` ran, the other ports stay, because the quorum may depend on them.
+ */
+function listPortExclusionUndoSteps(target: Target): readonly YamlEditStep[] {
+  const ports = listPortsExcludedByUser(target.set);
+  if (ports === null) return [];
+  const name = formatFieldName(EXCLUDED_PORTS_PATH);
+  const original = parseEditedDocument(target.record.was?.[name] ?? '', [target]);
+  const record = listsSamePorts(original, ports)
+    ? target.record
+    : { was: { [name]: JSON.stringify(ports.join(',')) } };
+  return [(source) => undoField(source, { ...target, record }, EXCLUDED_PORTS_PATH)];
 }
 
 function undoField(source: YamlSource, target: Target, path: FieldPath): readonly TextEdit[] {
@@ -99,7 +113,7 @@ function undoField(source: YamlSource, target: Target, path: FieldPath): readonl
   const entry = findYamlChildEntry(source, parent, path.at(-1) ?? '');
   if (entry === undefined || !isCollection(parent)) return [];
   if (parent.items.length === 1) {
-    if (isRecorded(record, parentPath)) return undoField(source, target, parentPath);
+    if (isFieldRecorded(record, parentPath)) return undoField(source, target, parentPath);
     if (isSeq(parent) && isBlockCollection(parent) && mayHaveExpandedEmptyList(record)) {
       const was = { [formatFieldName(parentPath)]: '[]' };
       return undoField(source, { ...target, record: { was } }, parentPath);

@@ -76,3 +76,9 @@ export function readUndoRecord(set: StatefulSet): UndoRecord | null {
 export function formatFieldName(path: FieldPath): string {
   return path.join('.').replace(/\.containers\.([^.]+)\./, '.containers/$1/');
 }
+
+/** Whether `inject` created or replaced the field or one of its parents. */
+export function isFieldRecorded({ made = [], was = {} }: UndoRecord, path: FieldPath): boolean {
+  const name = `${formatFieldName(path)}.`;
+  return [...made, ...Object.keys(was)].some((recorded) => name.startsWith(`${recorded}.`));
+}

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { parse, parseAllDocuments } from 'yaml';
 import { readFixture, runInject } from './fixtures.ts';
 
 const SET = readFixture('zookeeper/statefulset.yaml');
@@ -69,4 +70,65 @@ test('rejects --hold if the mesh proxy may exit before the server', () => {
   );
   assert.match(runInject(annotate('true'), '--hold').text, /stop-allowed/);
   assert.match(runInject(SET, '--hold').text, /stop-allowed/);
+});
+
+const EXCLUDE = 'traffic.sidecar.istio.io/excludeInboundPorts';
+const PEERS = '--ask=server,peers';
+const readExcludedPorts = (text: string): unknown =>
+  parseAllDocuments(text)[0]?.getIn(['spec', 'template', 'metadata', 'annotations', EXCLUDE]);
+/** Reformats a manifest, as the API server does. */
+const convertToJson = (text: string): string => JSON.stringify(parse(text), null, 2);
+const buildService = (port: number): string =>
+  `apiVersion: v1\nkind: Service\nmetadata: { name: ${parse(SET).spec.serviceName} }\nspec: { clusterIP: None, ports: [{ name: tcp-probe, port: ${port} }] }\n`;
+
+test("excludes the sidecar's port from a possible mesh if the sidecars query each other", () => {
+  for (const text of [SET, `${SET}\n---\n${buildService(2888)}`]) {
+    for (const [ask, level] of [
+      [PEERS, 'note'],
+      [`${PEERS},envoy`, 'warning'],
+    ] as const) {
+      const result = runInject(text, ask);
+      assert.equal(readExcludedPorts(result.text), '4888');
+      assert.equal(result.messages.find((one) => one.text.includes(EXCLUDE))?.level, level);
+      assert.equal(runInject(result.text, '--remove').text, text);
+    }
+  }
+});
+
+test('does not exclude the port if the Service declares it or nothing needs it', () => {
+  const outside = addPodMetadata('labels', 'sidecar.istio.io/inject', 'false');
+  for (const result of [
+    runInject(`${IN_MESH}\n---\n${buildService(4888)}`, PEERS),
+    runInject(`${runInject(SET, PEERS).text}\n---\n${buildService(4888)}`, PEERS),
+    runInject(outside, PEERS),
+    runInject(IN_MESH, '--ask=server'),
+  ]) {
+    assert.equal(readExcludedPorts(result.text), undefined);
+  }
+});
+
+test("keeps the user's excluded ports, also when it removes the sidecar from a live object", () => {
+  for (const [before, after] of [
+    [undefined, '4888'],
+    ['', '4888'],
+    ['2888, 3888', '2888,3888,4888'],
+    ['4888,2888', '4888,2888'],
+  ]) {
+    const text = before === undefined ? SET : addPodMetadata('annotations', EXCLUDE, before);
+    const injected = runInject(text, PEERS).text;
+    assert.equal(readExcludedPorts(injected), after);
+    assert.equal(runInject(injected, '--remove').text, text);
+    assert.deepEqual(parse(runInject(convertToJson(injected), '--remove').text), parse(text));
+  }
+});
+
+test('keeps ports that the user excluded after the injection', () => {
+  const edited = runInject(SET, PEERS).text.replace(`${EXCLUDE}: "4888"`, `${EXCLUDE}: 4888,2888`);
+  assert.equal(readExcludedPorts(runInject(edited, '--remove').text), '2888');
+  assert.equal(readExcludedPorts(runInject(edited, PEERS).text), '2888,4888');
+});
+
+test('does not take its own annotation for evidence of a mesh', () => {
+  const injected = runInject(SET, '--hold').text;
+  assert.equal(runInject(injected, '--hold').text, injected);
 });

@@ -74,3 +74,9 @@
   gone:
     - /rules/QuorumMeshLoopbackDelivery/severity
     - /rules/QuorumProcessHung/severity
+- what: With `--ask peers`, `--gate` or `--hold`, `inject` excludes port 4888 from Istio's proxy with a pod annotation.
+  why: STRICT mTLS reset the requests between the sidecars, and `inject` cannot see whether a namespace is in a mesh.
+  do: >-
+    To keep mTLS and AuthorizationPolicies on that port, declare it in the headless Service and include the Service in the input of
+    `inject`. See [In an Istio mesh](deploy/README.md#in-an-istio-mesh).
+  gone: []

@@ -1,0 +1,80 @@
+/**
+ * Lets the quorum-probe sidecars reach each other in an Istio mesh.
+ *
+ * Istio uses mTLS only for ports that a Service declares, so STRICT mode resets the requests between
+ * the sidecars. `inject` cannot see the namespace's injection label, and the Service may be missing
+ * from its input. It therefore excludes the port from the proxy with a pod annotation, which has no
+ * effect without Istio and which `inject --remove` can revert from the StatefulSet alone.
+ */
+import type { ServiceObject } from '../kubernetes/objects.ts';
+import { findHeadlessService, formatObjectName, type StatefulSet } from './manifest.ts';
+import { type Advice, createNote } from './messages.ts';
+import { type FieldChange, type FieldPath, SIDECAR_HTTP_PORT } from './sidecar.ts';
+import { isFieldRecorded, readUndoRecord } from './undo-record.ts';
+
+export const EXCLUDED_PORTS_ANNOTATION = 'traffic.sidecar.istio.io/excludeInboundPorts';
+export const EXCLUDED_PORTS_PATH: FieldPath = [
+  'spec',
+  'template',
+  'metadata',
+  'annotations',
+  EXCLUDED_PORTS_ANNOTATION,
+];
+
+const PORT = String(SIDECAR_HTTP_PORT);
+
+function splitPorts(value: unknown): readonly string[] {
+  return String(value ?? '')
+    .split(',')
+    .map((port) => port.trim())
+    .filter((port) => port !== '');
+}
+
+function listExcludedPorts({ spec }: StatefulSet): readonly string[] {
+  return splitPorts(spec.template.metadata?.annotations?.[EXCLUDED_PORTS_ANNOTATION]);
+}
+
+/**
+ * Returns the ports that the user excluded from the proxy, if `inject` added the sidecar's port to
+ * the annotation. Returns `null` if `inject` did not change the annotation.
+ */
+export function listPortsExcludedByUser(set: StatefulSet): readonly string[] | null {
+  const record = readUndoRecord(set);
+  if (record === null || !isFieldRecorded(record, EXCLUDED_PORTS_PATH)) return null;
+  return listExcludedPorts(set).filter((port) => port !== PORT);
+}
+
+/** Whether `ports` are the ports that the annotation's value lists, in the same order. */
+export function listsSamePorts(value: unknown, ports: readonly string[]): boolean {
+  return splitPorts(value).join() === ports.join();
+}
+
+export interface PeerPortPlan {
+  readonly changes: readonly FieldChange[];
+  readonly advice: Advice;
+}
+
+/**
+ * Decides how the sidecars' requests to each other pass a mesh proxy. `set` is the StatefulSet
+ * without the sidecar, and `isMeshLikely` says whether the input or the options indicate a mesh.
+ */
+export function planPeerPort(
+  set: StatefulSet,
+  services: readonly ServiceObject[],
+  isMeshLikely: boolean,
+): PeerPortPlan {
+  const excluded = listExcludedPorts(set);
+  if (excluded.includes(PORT) || excluded.includes('*')) return { changes: [], advice: null };
+  const service = findHeadlessService(set, services);
+  if (service?.spec.ports?.some(({ port }) => port === SIDECAR_HTTP_PORT)) {
+    const note = `${formatObjectName(service)} declares port ${PORT}, so the sidecars query each other through the mesh. Any AuthorizationPolicy for these pods must allow that port between the members`;
+    return { changes: [], advice: isMeshLikely && createNote(note) };
+  }
+  return {
+    changes: [{ path: EXCLUDED_PORTS_PATH, value: [...excluded, PORT].join(',') }],
+    advice: {
+      level: isMeshLikely ? 'warning' : 'note',
+      text: `inject added port ${PORT} to the pod annotation ${EXCLUDED_PORTS_ANNOTATION}, because Istio with STRICT mTLS would otherwise reset the requests between the sidecars. The annotation has no effect without Istio. With Istio, mTLS and AuthorizationPolicies do not apply to port ${PORT}, so any pod that can reach the port can read the sidecar's reports. To keep the port in the mesh instead, add \`{name: tcp-probe, port: ${PORT}}\` to the ports of the headless Service, and include that Service in the input of inject`,
+    },
+  };
+}
