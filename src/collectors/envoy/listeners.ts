@@ -119,21 +119,25 @@ function detectMtlsMode(chains: FilterChains, meshCertificate: string): MtlsMode
  */
 function detectProtocol(chains: FilterChains): InboundProtocol {
   if (chains.length === 0) return 'unknown';
-  const isHttp = (chain: unknown): boolean =>
-    getList(chain, 'filters').some(
-      (filter) => getString(filter, 'name')?.endsWith('http_connection_manager') === true,
-    );
-  return chains.every(isHttp) ? 'http' : 'tcp';
+  return chains.every(isHttpChain) ? 'http' : 'tcp';
+}
+
+function isHttpChain(chain: unknown): boolean {
+  return getList(chain, 'filters').some(
+    (filter) => getString(filter, 'name')?.endsWith('http_connection_manager') === true,
+  );
 }
 
 /**
  * Returns true if Envoy retries an inbound connection while the local server is not listening yet.
  * Retries without `backoff_options` do not count, because they end within milliseconds. Returns
- * null if `chains` is empty.
+ * null if no chain proxies TCP. Istio adds an HTTP chain to a port without a declared protocol, and
+ * that chain has no such setting.
  */
 function hasConnectRetries(chains: FilterChains): boolean | null {
-  if (chains.length === 0) return null;
-  return chains.every((chain) =>
+  const tcpChains = chains.filter((chain) => !isHttpChain(chain));
+  if (tcpChains.length === 0) return null;
+  return tcpChains.every((chain) =>
     getList(chain, 'filters').some(
       (filter) =>
         (getNonNegativeInteger(filter, 'typed_config', 'max_connect_attempts') ?? 1) > 1 &&
