@@ -1,4 +1,5 @@
 import { groupBy } from '../model/collections.ts';
+import type { EnvoyResponse } from '../model/evidence.ts';
 import type { Mesh, MeshInboundMode, MeshKind } from '../model/link.ts';
 import type { Profile } from '../model/profile.ts';
 import {
@@ -66,23 +67,26 @@ export interface SocketTableContext {
   readonly memberAddresses: ReadonlySet<Address> | null;
 }
 
+/** What is known about the mesh from other sources than the current socket table. */
+export interface MeshHints {
+  readonly mesh: 'auto' | MeshKind;
+  /**
+   * True if an earlier scan saw inbound connections from 127.0.0.6. Istio's proxy uses this source
+   * address when it forwards traffic to the pod's IP address.
+   */
+  readonly wasPassthrough: boolean;
+  /** The proxy's current configuration, if it was requested. */
+  readonly envoy?: EnvoyResponse | undefined;
+}
+
 /**
  * Detects which service mesh the pod uses from the ports that its proxy listens on, unless `--mesh`
  * names the mesh. Also infers how the proxy forwards inbound traffic to the local server, for
  * example over loopback.
  */
-export function detectMesh(
-  context: SocketTableContext,
-  configured: 'auto' | MeshKind,
-  wasPassthrough: boolean,
-): Mesh {
-  const { table, peerPorts } = context;
-  const rows = [...table.connections, ...table.timeWaits];
-  const isPassthrough = rows.some(
-    ({ local, remote }) =>
-      (peerPorts.has(local.port) && isMeshProxySourceAddress(remote.address)) ||
-      (peerPorts.has(remote.port) && isMeshProxySourceAddress(local.address)),
-  );
+export function detectMesh(context: SocketTableContext, hints: MeshHints): Mesh {
+  const { table } = context;
+  const isPassthrough = hasPassthroughSocket(context, [...table.connections, ...table.timeWaits]);
   const recognised = detectMeshKind(table.listeners);
   // Istio's source address 127.0.0.6 is weak evidence of a proxy, because any process can use it.
   // Rely on this address only if the socket data may omit the proxy's listener.
@@ -92,13 +96,10 @@ export function detectMesh(
     !named || (isCommandOutput && !includesAllListenersOnPort(table.coverage, ISTIO_INBOUND));
   const detectedKind =
     recognised === 'none' && isPassthrough && mayBeHidden ? 'unknown' : recognised;
-  const kind = configured === 'auto' ? detectedKind : configured;
+  const kind = hints.mesh === 'auto' ? detectedKind : hints.mesh;
   if (kind === 'none') return { kind, inbound: 'none', proxyOwner: { kind: 'unknown' } };
-  // Remember that the proxy forwards from 127.0.0.6 even while no peer is connected, because a
-  // running proxy does not change this behavior.
-  const usesPassthrough = isPassthrough || wasPassthrough;
-  const inbound = usesPassthrough ? 'passthrough' : detectInboundMode(context, rows, kind);
-  return { kind, inbound, proxyOwner: findProxyOwner(table.listeners) };
+  const proxy = { kind, proxyOwner: findProxyOwner(table.listeners) };
+  return { ...proxy, inbound: detectInboundMode(context, proxy, hints) };
 }
 
 function detectMeshKind(listeners: readonly Socket[]): MeshKind {
@@ -130,17 +131,56 @@ function findProxyOwner(listeners: readonly Socket[]): Owner {
   return most?.[0]?.owner ?? { kind: 'unknown' };
 }
 
+/**
+ * Determines how the proxy forwards peer traffic. A change of the mesh configuration can alter that
+ * while the proxy runs, so newer evidence takes precedence: first the proxy's configuration, then
+ * open connections, then closed connections, and last the result of the previous scan.
+ */
 function detectInboundMode(
-  { peerPorts, own }: SocketTableContext,
-  rows: readonly Socket[],
-  kind: MeshKind,
+  context: SocketTableContext,
+  { kind, proxyOwner }: Omit<Mesh, 'inbound'>,
+  { envoy, wasPassthrough }: MeshHints,
 ): MeshInboundMode {
-  const toPeerPort = rows.filter((row) => peerPorts.has(row.remote.port));
-  if (toPeerPort.some((row) => isBoundToNonPodAddress(row, own))) return 'original-source';
-  const isWithin = ({ local, remote }: Socket): boolean =>
-    isLoopback(local.address) && isLoopback(remote.address);
-  if (toPeerPort.some(isWithin)) return 'loopback';
+  const { table, peerPorts, own } = context;
+  const toPeerPort = [...table.connections, ...table.timeWaits].filter(({ remote }) =>
+    peerPorts.has(remote.port),
+  );
+  // A transparent proxy keeps the peer's source address whatever the destination is.
+  const isTransparent = toPeerPort.some((row) => isBoundToNonPodAddress(row, own));
+  if (!isTransparent && isConfiguredForLoopback(envoy, peerPorts)) return 'loopback';
+  if (hasPassthroughSocket(context, table.connections)) return 'passthrough';
+  const overLoopback = toPeerPort.filter(
+    ({ local, remote }) => isLoopback(local.address) && isLoopback(remote.address),
+  );
+  // A health check in the pod can connect over loopback too, so only the proxy's own sockets
+  // outweigh earlier evidence.
+  const proxy = formatOwner(proxyOwner);
+  const isProxyOnLoopback = overLoopback.some(
+    ({ state, owner }) => state === 'established' && proxy !== null && formatOwner(owner) === proxy,
+  );
+  if (isProxyOnLoopback && !isTransparent) return 'loopback';
+  if (wasPassthrough || hasPassthroughSocket(context, table.timeWaits)) return 'passthrough';
+  if (isTransparent) return 'original-source';
+  if (overLoopback.length > 0) return 'loopback';
   return kind === 'istio-ambient' ? 'original-source' : 'unknown';
+}
+
+function hasPassthroughSocket({ peerPorts }: SocketTableContext, rows: readonly Socket[]): boolean {
+  return rows.some(
+    ({ local, remote }) =>
+      (peerPorts.has(local.port) && isMeshProxySourceAddress(remote.address)) ||
+      (peerPorts.has(remote.port) && isMeshProxySourceAddress(local.address)),
+  );
+}
+
+/** Returns true if Envoy forwards a peer port to loopback, and none to the pod's address. */
+function isConfiguredForLoopback(
+  envoy: EnvoyResponse | undefined,
+  peerPorts: ReadonlySet<number>,
+): boolean {
+  if (envoy?.kind !== 'answered') return false;
+  const kinds = new Set([...peerPorts].map((port) => envoy.ports.get(port)?.delivery.kind));
+  return kinds.has('loopback') && !kinds.has('original-destination') && !kinds.has('fixed-address');
 }
 
 /**

@@ -1,12 +1,5 @@
 import { findMostFrequent } from '../model/collections.ts';
-import type {
-  Link,
-  Listener,
-  ListenerBindScope,
-  Mesh,
-  MeshKind,
-  ServerSockets,
-} from '../model/link.ts';
+import type { Link, Listener, ListenerBindScope, Mesh, ServerSockets } from '../model/link.ts';
 import {
   getObserverRelayPort,
   isPeerPort,
@@ -30,7 +23,7 @@ import {
   findOutboundPeerConnections,
   findPeersConnectedToProxy,
 } from './connections.ts';
-import { detectMesh, type SocketTableContext } from './mesh.ts';
+import { detectMesh, type MeshHints, type SocketTableContext } from './mesh.ts';
 import {
   createOtherProcessSocketFilter,
   createSocketProcessClassifier,
@@ -39,16 +32,10 @@ import {
 } from './owners.ts';
 import { getLinkState } from './stall.ts';
 
-export interface ServerSocketOptions {
+export interface ServerSocketOptions extends MeshHints {
   readonly profile: Profile;
   /** The pod's own IP addresses, or `null` to infer them from the socket table. */
   readonly podAddresses: readonly Address[] | null;
-  readonly mesh: 'auto' | MeshKind;
-  /**
-   * True if an earlier scan saw inbound connections from 127.0.0.6. Istio's proxy uses this source
-   * address when it forwards traffic to the pod's IP address.
-   */
-  readonly wasPassthrough: boolean;
   /** The IP addresses of all cluster members, or null if no member list is configured. */
   readonly memberAddresses: ReadonlySet<Address> | null;
   readonly owner: ServerUserHints;
@@ -72,7 +59,7 @@ export function extractServerSockets(
     own.has(address) || (isLoopback(address) && !podIsLoopback);
   const plain = { table, profile, watchedPorts, peerPorts: new Set(listPeerPorts(profile)) };
   const unmeshed = { ...plain, own, isOwn, memberAddresses };
-  const mesh = detectMesh(unmeshed, options.mesh, options.wasPassthrough);
+  const mesh = detectMesh(unmeshed, options);
   const context = { ...unmeshed, mesh };
   const owner = detectServerUnixUser(context, options.owner);
   const isForeign = createOtherProcessSocketFilter(context, owner);

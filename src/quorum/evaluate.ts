@@ -66,6 +66,7 @@ export function evaluateQuorumAndReadiness(
     mesh: settings.mesh,
     podAddresses,
     wasPassthrough: previous.passthrough,
+    envoy: observation.asked.envoy?.answer,
     memberAddresses: listMemberAddresses(ensemble, names),
     owner: { given: serverUids, learned: previous.serverOwners, trusted: previous.trustedOwners },
   });

@@ -120,7 +120,10 @@ export function buildStateForNextScan(
       countVotersWithUnknownAddress(quorumStatus) > 0 || (before.hadUnmatchedVotes && !isIn),
     confirmedAddresses: updateConfirmedAddresses(sockets, members, before.confirmedAddresses),
     proxyOwner: formatOwner(sockets.mesh.proxyOwner),
-    passthrough: sockets.mesh.inbound === 'passthrough',
+    // A member in a quorum may have no inbound connection. Outside a quorum its peers keep
+    // connecting, so the sockets show whether the proxy still forwards in the same way.
+    passthrough:
+      sockets.mesh.inbound === 'passthrough' && evaluation.quorumStatus.inQuorum.kind !== 'out',
     serverOwners:
       owner.kind === 'known' && owner.by === 'link' ? [...owner.names] : before.serverOwners,
     trustedOwners: updateTrustedOwners(owner, before.trustedOwners, readiness),

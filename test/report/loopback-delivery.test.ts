@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import type { EnvoyPortConfig } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { Socket } from '../../src/model/socket.ts';
-import { istioSidecar, listens, POD, row } from '../links/rows.ts';
+import { istioSidecar, listens, POD, PROXY, row } from '../links/rows.ts';
 import { admin, createEnvoyEvidence, DEFAULT_ENVOY_PORT } from '../quorum/asked-evidence.ts';
 import { counters } from '../quorum/observation.ts';
-import { getLastReport, ONE_SHOT, type Step } from '../quorum/scans.ts';
+import { getFinding, getLastReport, ONE_SHOT, repeatScan, type Step } from '../quorum/scans.ts';
 import { LOOKING, PEER } from '../quorum/zookeeper-rows.ts';
 
 const scanSockets = (rows: readonly Socket[], step: Partial<Step> = {}): Report =>
@@ -70,6 +70,66 @@ test('loopback delivery is not a fault if the server listens on loopback', () =>
   const rows = [...LOOPED, listens('127.0.0.1:13888')];
   assert.equal(findLoopbackFinding(scanSockets(rows, { asked })), undefined);
   assert.equal(findLoopbackFinding(scanSockets(LOOPED, { asked }))?.certainty, 'confirmed');
+});
+
+const PASSTHROUGH = [
+  row(`${POD}:3888`, '127.0.0.6:40000'),
+  row('127.0.0.6:40000', `${POD}:3888`, PROXY),
+];
+const TO_LEADER = [
+  row(`${POD}:40000`, `${PEER}:2888`),
+  row(`${POD}:40002`, `${PEER}:2888`, PROXY),
+];
+const FOLLOWING = [...LOOPED, ...TO_LEADER, ...PASSTHROUGH];
+const toPod = { kind: 'original-destination', source: '127.0.0.6' } as const;
+
+test("the proxy's configuration outranks old sockets and earlier scans", () => {
+  const asked = admin(toLoopback, ['sidecar-default-endpoint']);
+  const before = [
+    ...repeatScan(FOLLOWING, 5, { asked: admin(toPod) }),
+    { rows: FOLLOWING, asked, atMs: 6_000 },
+  ];
+  const risk = getFinding(getLastReport(before), 'quorum-at-risk');
+  for (const rows of [LOOPED, [...LOOPED, ...PASSTHROUGH]]) {
+    const report = getLastReport([...before, { rows, asked, atMs: 7_000 }]);
+    assert.equal(report.findings[0]?.code, 'mesh-loopback-delivery');
+    assert.equal(report.findings[0].remedy, risk.remedy);
+    assert.equal(report.mesh.inbound, 'loopback');
+  }
+});
+
+test("the proxy's configuration clears the finding while the counters still rise", () => {
+  const report = getLastReport([
+    { rows: LOOPED, asked: admin(toLoopback), counters: counters(FAILING) },
+    { rows: LOOPED, asked: admin(toPod), counters: counters({ attemptFails: 90, outRsts: 120 }) },
+  ]);
+  assert.equal(findLoopbackFinding(report), undefined);
+});
+
+test("a member that does not lead reports loopback delivery of the leader's port", () => {
+  const delivery = { ...toLoopback, port: 2888 };
+  const port = { ...DEFAULT_ENVOY_PORT, causes: [], sidecar: null, delivery };
+  const asked = createEnvoyEvidence(new Map([[2888, { ...port, mtls: 'strict' }]]));
+  assert.equal(findLoopbackFinding(scanSockets(LOOPED, { asked }))?.certainty, 'confirmed');
+});
+
+test("without the proxy's configuration, failing connections outrank remembered passthrough", () => {
+  const outage = Array.from({ length: 30 }, (_, scan) => ({
+    rows: LOOPED,
+    atMs: 6_000 + scan * 1_000,
+    counters: counters({ attemptFails: scan, outRsts: 2 * scan }),
+  }));
+  const report = getLastReport([...repeatScan(FOLLOWING, 5), ...outage]);
+  assert.equal(findLoopbackFinding(report)?.certainty, 'suspected');
+});
+
+test("the proxy's open loopback connection outranks remembered passthrough", () => {
+  const scanAfterPassthrough = (owner?: typeof PROXY) => {
+    const rows = [...LOOPED, ...TO_LEADER, row('127.0.0.1:40000', '127.0.0.1:3888', owner)];
+    return getLastReport([...repeatScan(FOLLOWING, 5), { rows, atMs: 6_000 }]).mesh.inbound;
+  };
+  assert.equal(scanAfterPassthrough(PROXY), 'loopback');
+  assert.equal(scanAfterPassthrough(), 'passthrough');
 });
 
 function findLoopbackFinding(report: Report) {

@@ -14,6 +14,7 @@ import {
   findScaledDownVoters,
   findSplitBrain,
 } from './membership-causes.ts';
+import { classifyMeshCauses } from './mesh-causes.ts';
 import { findNetworkFailureCauses } from './network-causes.ts';
 import { findPlacementRisks } from './placement-causes.ts';
 import { findUnreadyPods } from './pod-causes.ts';
@@ -59,6 +60,9 @@ export function findRankedFailureCauses(
   const failures = findings.filter(
     (cause) => isWarningOrCritical(cause) && !SYMPTOM_FINDING_CODES.has(cause.code),
   );
+  const mesh = classifyMeshCauses(context, failures);
+  const classified = new Set([...mesh.proven, ...mesh.suspected, ...mesh.consequences]);
+  const otherFailures = failures.filter((cause) => !classified.has(cause));
   const observed = [...outages, ...failures].filter((cause) => !down.includes(cause));
   // A misconfigured Kubernetes object, such as a Service, is considered a possible root cause only
   // if the ensemble has no known quorum, or if it explains the DNS errors in a member's log.
@@ -75,6 +79,8 @@ export function findRankedFailureCauses(
   const roots = [
     ...splitBrain,
     ...findDivergedData(context),
+    // A stopped member may have started the outage, but its return cannot end it in a broken mesh.
+    ...mesh.proven,
     ...podRoots.filter((cause) => !isDnsError(cause)),
     ...scaledDown,
     ...wrongList,
@@ -85,7 +91,7 @@ export function findRankedFailureCauses(
       ...observed,
     ]),
     ...(naming.length > 0 ? [] : podRoots.filter(isDnsError)),
-    ...[...outages, ...differing, ...failures].filter(isUnexplained),
+    ...[...outages, ...differing, ...mesh.suspected, ...otherFailures].filter(isUnexplained),
     ...findUnreadyPods(context),
     ...suspects.filter((cause) => !naming.some(({ code }) => code === cause.code)),
   ];

@@ -1,4 +1,5 @@
 import type {
+  EnvoyPortConfig,
   EnvoyResponse,
   IstioResourceName,
   LoopbackForwardingCause,
@@ -49,48 +50,89 @@ export function getEnvoyStatus({
   return answer?.kind === 'answered' ? answer : null;
 }
 
+/** The start of each line of evidence that comes from the proxy's configuration. */
+export const PROXY_CONFIGURATION_EVIDENCE = "the proxy's admin interface";
+
 /**
- * Detects a proxy that forwards peer traffic to 127.0.0.1 while the server listens only on the pod
+ * Suspects a proxy that forwards peer traffic to 127.0.0.1 while the server listens only on the pod
  * address. Istio did this by default before 1.10. The pod's own kernel then resets each of the
  * proxy's connection attempts, which raises both AttemptFails and OutRsts.
+ *
+ * If the proxy's configuration is known, `mesh-config.ts` decides instead.
  */
 export function detectProxyForwardingToLoopback(
   evaluation: Evaluation,
 ): FindingWithoutSeverity | null {
-  const { mesh, listeners } = evaluation.sockets;
+  const { mesh } = evaluation.sockets;
   const { role, inQuorumByLinks } = evaluation.quorumStatus;
   if (mesh.kind === 'none' || mesh.kind === 'istio-ambient') return null;
   if (mesh.inbound === 'passthrough' || mesh.inbound === 'original-source') return null;
   if (role !== 'looking' && !(role === 'member' && inQuorumByLinks.kind === 'out')) return null;
-  const peerPorts = listPeerPorts(evaluation.settings.profile);
-  const own = listeners.filter(({ port }) => peerPorts.includes(port));
+  const own = listPeerListeners(evaluation);
   if (own.length === 0 || own.some(({ reach }) => reach !== 'pod')) return null;
-  const resets = findResetEvidence(evaluation);
   const deliveries = own.flatMap(
     ({ port }) => getEnvoyStatus(evaluation)?.ports.get(port)?.delivery ?? [],
   );
-  if (deliveries.every(({ kind }) => kind === 'unknown')) {
-    if (resets === null) return null;
-    // The fault is only suspected without Envoy's configuration, because the sockets look the same
-    // if the peers' proxies are running but their servers are down.
-    return buildFinding(own, {
-      certainty: 'suspected',
-      evidence: resets,
-      cause: GENERIC_CAUSE,
-      remedy: `${listAllRemedies(evaluation)} To confirm the cause first, run quorum-probe diagnose, set --ask envoy, or look for 127.0.0.1 in the output of \`kubectl exec POD -c istio-proxy -- pilot-agent request GET clusters | grep "^inbound"\`.`,
-    });
-  }
-  const looped = own.filter(({ port }) => {
-    const delivery = getEnvoyStatus(evaluation)?.ports.get(port)?.delivery;
-    return delivery?.kind === 'loopback' && !isPortReachableOnLoopback(evaluation, delivery.port);
+  if (deliveries.some(({ kind }) => kind !== 'unknown')) return null;
+  const resets = findResetEvidence(evaluation);
+  if (resets === null) return null;
+  // The fault is only suspected without Envoy's configuration, because the sockets look the same
+  // if the peers' proxies are running but their servers are down.
+  return buildFinding(own, {
+    certainty: 'suspected',
+    evidence: [
+      'no connection comes from 127.0.0.6, which the mesh proxy would use as its source address if it forwarded traffic to the pod IP',
+      ...resets,
+    ],
+    cause: GENERIC_CAUSE,
+    remedy: `${listAllRemedies(evaluation)} To confirm the cause first, run quorum-probe diagnose, set --ask envoy, or look for 127.0.0.1 in the output of \`kubectl exec POD -c istio-proxy -- pilot-agent request GET clusters | grep "^inbound"\`.`,
   });
-  return looped.length === 0
-    ? null
-    : buildFinding(looped, explainFromEnvoy(evaluation, looped, resets));
+}
+
+function listPeerListeners({ sockets, settings }: Evaluation): Listener[] {
+  const peerPorts = listPeerPorts(settings.profile);
+  return sockets.listeners.filter(({ port }) => peerPorts.includes(port));
+}
+
+/**
+ * Lists the listeners that show to which address the server binds a peer port. A port that only
+ * the leader opens is closed on the other members, which would bind it like their other peer ports.
+ */
+function listListenersForPort(evaluation: Evaluation, number: number): Listener[] {
+  const all = listPeerListeners(evaluation);
+  const own = all.filter(({ port }) => port === number);
+  return own.length === 0 && isOpenedOnlyByLeader(evaluation, number) ? all : own;
+}
+
+export function isOpenedOnlyByLeader({ settings }: Evaluation, number: number): boolean {
+  return settings.profile.ports.some(
+    ({ listens, ports }) => listens === 'leader' && ports.includes(number),
+  );
+}
+
+/**
+ * Returns true if the proxy forwards a port to loopback but the server listens only on the pod
+ * address. A working quorum is not at risk if its connections bypass the proxy.
+ */
+export function isForwardedToClosedPort(
+  { delivery }: EnvoyPortConfig,
+  number: number,
+  evaluation: Evaluation,
+): boolean {
+  const listeners = listListenersForPort(evaluation, number);
+  const usedPorts = listeners.map(({ port }) => port);
+  return (
+    delivery.kind === 'loopback' &&
+    listeners.length > 0 &&
+    listeners.every(({ reach }) => reach === 'pod') &&
+    !isPortReachableOnLoopback(evaluation, delivery.port) &&
+    (evaluation.quorumStatus.inQuorum.kind === 'out' ||
+      listSocketsBypassingProxy(evaluation, usedPorts).length === 0)
+  );
 }
 
 /** Returns true if a loopback or wildcard listener exists on the port. */
-export function isPortReachableOnLoopback({ table }: Evaluation, port: number): boolean {
+function isPortReachableOnLoopback({ table }: Evaluation, port: number): boolean {
   return table.listeners.some(
     ({ local }) => local.port === port && (isLoopback(local.address) || isWildcard(local.address)),
   );
@@ -110,49 +152,42 @@ function buildFinding(
     code: 'mesh-loopback-delivery',
     summary: `The mesh proxy ${delivers} peer traffic to 127.0.0.1, where nothing listens: the server listens only on ${formatNameList(addresses)}, so no peer can reach it through the proxy.`,
     ...details,
-    evidence: [
-      ...formatSocketEvidence(listeners),
-      'no connection comes from 127.0.0.6, which the mesh proxy would use as its source address if it forwarded traffic to the pod IP',
-      ...details.evidence,
-    ],
+    evidence: [...formatSocketEvidence(listeners), ...details.evidence],
   };
 }
 
 /**
- * Builds the finding details if Envoy forwards peer ports to 127.0.0.1. The setting is harmless for
+ * Builds the finding for an outage while Envoy forwards `ports` to 127.0.0.1. That is harmless for
  * a port that bypasses the mesh. The fault is therefore confirmed only with evidence that the proxy
  * intercepts the port.
  */
-function explainFromEnvoy(
+export function buildLoopbackOutageFinding(
   evaluation: Evaluation,
-  looped: readonly Listener[],
-  resets: readonly string[] | null,
-): FindingDetails {
+  ports: readonly number[],
+): FindingWithoutSeverity {
+  const listeners = new Set(ports.flatMap((port) => listListenersForPort(evaluation, port)));
+  const resets = findResetEvidence(evaluation);
   const knowsExclusions = getEnvoyStatus(evaluation)?.redirection === 'told';
-  const ports = looped.map(({ port }) => port);
   const bypassing = formatSockets(listSocketsBypassingProxy(evaluation, ports));
   const isSure = bypassing.length === 0 && (knowsExclusions || resets !== null);
-  return {
+  return buildFinding([...listeners], {
     certainty: isSure ? 'confirmed' : 'suspected',
     evidence: [
       ...(resets ?? []),
-      "the proxy's admin interface: the inbound Envoy clusters of these ports have the static endpoint 127.0.0.1",
+      `${PROXY_CONFIGURATION_EVIDENCE}: the inbound Envoy clusters of these ports have the static endpoint 127.0.0.1`,
       ...bypassing.map(
         (row) =>
           `this connection bypassed the proxy, so the port may be excluded from the mesh: ${row}`,
       ),
     ],
     ...explainProxyForwardingToLoopback(evaluation),
-  };
+  });
 }
 
 /**
  * Lists inbound connections that bypassed the proxy and therefore have the peer's source address.
  */
-export function listSocketsBypassingProxy(
-  evaluation: Evaluation,
-  ports: readonly number[],
-): Socket[] {
+function listSocketsBypassingProxy(evaluation: Evaluation, ports: readonly number[]): Socket[] {
   return evaluation.sockets.links
     .filter(
       ({ direction, path, peer, port }) =>

@@ -6,10 +6,12 @@ import type { Evaluation } from '../../quorum/evaluation.ts';
 import { formatSentence } from '../format.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
 import {
+  buildLoopbackOutageFinding,
   explainProxyForwardingToLoopback,
   getEnvoyStatus,
-  isPortReachableOnLoopback,
-  listSocketsBypassingProxy,
+  isForwardedToClosedPort,
+  isOpenedOnlyByLeader,
+  PROXY_CONFIGURATION_EVIDENCE,
 } from './loopback-delivery.ts';
 import {
   adviseAddingMeshProxy,
@@ -25,9 +27,14 @@ interface Misconfiguration {
   readonly applies: (port: EnvoyPortConfig, number: number, evaluation: Evaluation) => boolean;
   /**
    * The finding code to report while the member has a quorum, followed by the code to report after
-   * it has lost the quorum. `null` means that another detector reports the second case.
+   * it has lost the quorum.
    */
-  readonly codes: readonly [FindingCode, FindingCode | null];
+  readonly codes: readonly [FindingCode, FindingCode];
+  /** Builds the finding for a lost quorum, if the sockets add evidence to the configuration. */
+  readonly buildOutageFinding?: (
+    evaluation: Evaluation,
+    ports: readonly number[],
+  ) => FindingWithoutSeverity;
   /** Describes the fault as a clause. `ports` is a phrase such as `ports 2888 and 3888`. */
   readonly describe: (ports: string) => string;
   /**
@@ -56,7 +63,8 @@ const LOST_AT_RECONNECT = 'The quorum will be lost at the next election or resta
 const MISCONFIGURATIONS: readonly Misconfiguration[] = [
   {
     applies: isForwardedToClosedPort,
-    codes: ['quorum-at-risk', null],
+    codes: ['quorum-at-risk', 'mesh-loopback-delivery'],
+    buildOutageFinding: buildLoopbackOutageFinding,
     describe: (ports) =>
       `the mesh proxy delivers new connections to ${ports} to 127.0.0.1, where nothing listens`,
     impact: LOST_AFTER_DRAIN,
@@ -145,59 +153,48 @@ const MISCONFIGURATIONS: readonly Misconfiguration[] = [
 ];
 
 /**
- * Detects Envoy settings that break connections between members. Each is reported as a risk while
- * the member still has a quorum, and as the cause of the outage otherwise.
+ * Detects Envoy settings that break connections between members. Each is reported as a risk until
+ * the member has lost the quorum, and then as the cause of the outage.
  */
 export function detectMeshMisconfigurations(evaluation: Evaluation): FindingWithoutSeverity[] {
   const admin = getEnvoyStatus(evaluation);
   const { inQuorum } = evaluation.quorumStatus;
-  if (admin === null || inQuorum.kind === 'unknown') return [];
-  const isIn = inQuorum.kind === 'in';
+  if (admin === null) return [];
+  const isOut = inQuorum.kind === 'out';
   return MISCONFIGURATIONS.flatMap((rule): FindingWithoutSeverity[] => {
     const affected = listPeerPorts(evaluation.settings.profile).flatMap((number) => {
       const port = admin.ports.get(number);
       return port !== undefined && rule.applies(port, number, evaluation) ? [{ number, port }] : [];
     });
     const [first] = affected;
-    const code = rule.codes[isIn ? 0 : 1];
-    if (first === undefined || code === null) return [];
+    const code = rule.codes[isOut ? 1 : 0];
+    if (first === undefined) return [];
     const numbers = affected.map(({ number }) => number);
+    if (isOut && rule.buildOutageFinding) return [rule.buildOutageFinding(evaluation, numbers)];
     const ports = `port${numbers.length === 1 ? '' : 's'} ${numbers.join(' and ')}`;
     const description = rule.describe(ports);
     return [
       {
         code,
         certainty: code === 'port-in-no-service' ? 'suspected' : 'confirmed',
-        summary: formatSummary(code, description, rule.impact),
-        evidence: [`the proxy's admin interface, ${ports}: ${rule.evidence}`],
+        summary: formatSummary(code, description, rule.impact, inQuorum.kind === 'in'),
+        evidence: [`${PROXY_CONFIGURATION_EVIDENCE}, ${ports}: ${rule.evidence}`],
         ...rule.explain(first.port, numbers, evaluation),
       },
     ];
   });
 }
 
-function formatSummary(code: FindingCode, description: string, impact: string): string {
+function formatSummary(
+  code: FindingCode,
+  description: string,
+  impact: string,
+  hasQuorum: boolean,
+): string {
   if (code === 'slow-elections') return `${impact} because ${description}.`;
   return code === 'quorum-at-risk'
-    ? `The quorum works, but new connections fail because ${description}. ${impact}.`
+    ? `${hasQuorum ? 'The quorum works, but new' : 'New'} connections fail because ${description}. ${impact}.`
     : `Members cannot connect because ${description}.`;
-}
-
-/**
- * Returns true if the proxy forwards to loopback but the server listens only on the pod address.
- */
-function isForwardedToClosedPort(
-  { delivery }: EnvoyPortConfig,
-  number: number,
-  evaluation: Evaluation,
-): boolean {
-  const listener = evaluation.sockets.listeners.find(({ port }) => port === number);
-  return (
-    delivery.kind === 'loopback' &&
-    listener?.reach === 'pod' &&
-    !isPortReachableOnLoopback(evaluation, delivery.port) &&
-    listSocketsBypassingProxy(evaluation, [number]).length === 0
-  );
 }
 
 /**
@@ -227,10 +224,10 @@ function isInNoService(
 function lacksConnectRetry(
   { triesAgain, mtls, sending }: EnvoyPortConfig,
   number: number,
-  { settings: { profile } }: Evaluation,
+  evaluation: Evaluation,
 ): boolean {
   return (
-    profile.ports.some(({ listens, ports }) => listens === 'leader' && ports.includes(number)) &&
+    isOpenedOnlyByLeader(evaluation, number) &&
     triesAgain === false &&
     mtls !== 'not-captured' &&
     sending.kind !== 'past'

@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { diagnosisSchema } from '../../../src/inspection/analyze/schema.ts';
 import { createTempFolder, runDiagnoseWith } from '../../inspection/fake-cluster.ts';
 
-/** Release 6d21a2e7 saved the first five incidents, and e5a6a741 the others. */
+/** Release 6d21a2e7 saved the first five incidents, 0d8ea12c those in a mesh, and e5a6a741 the others. */
 const INCIDENTS = [
   { name: 'unread-bytes', code: undefined, summary: /^3 of 3/ },
   { name: 'probes-crashing', code: 'sidecar-failing', summary: /^3 of 3.*no endpoints/ },
@@ -31,6 +31,14 @@ const INCIDENTS = [
   },
   { name: 'pvc-unbound', code: 'pod-unschedulable', summary: /volume claim is not bound/ },
   { name: 'stuck-terminating', code: 'pod-terminating', summary: /zk-2: .*Terminating/ },
+  { name: 'istio-loopback-latent', code: 'quorum-at-risk', summary: /defaultEndpoint/ },
+  { name: 'istio-loopback-early', code: 'mesh-loopback-delivery', summary: /to loopback/ },
+  {
+    name: 'istio-strict-one-bare',
+    code: 'mesh-refuses-peers',
+    summary: /no Istio sidecar in zk-2/,
+  },
+  { name: 'mesh-delivery-changed', code: 'mesh-loopback-delivery', summary: /to loopback/ },
 ];
 
 async function diagnoseSavedIncident(t: TestContext, name: string) {

@@ -1,0 +1,55 @@
+import { FINDING_CODES, type FindingCode } from '../../model/findings.ts';
+import { PROXY_CONFIGURATION_EVIDENCE } from '../../report/findings/loopback-delivery.ts';
+import type { AnalysisContext } from './evaluate-member.ts';
+import type { DiagnosedProblem } from './schema.ts';
+
+/** The states of a member whose connections a proxy accepts but does not deliver. */
+const CONSEQUENCE_CODES: ReadonlySet<string> = new Set<FindingCode>([
+  'member-syncing',
+  'server-not-serving',
+  'handshake-fails',
+  'proxy-missing-upstream',
+]);
+
+/** The faults that a proxy's configuration shows, and the other findings that they explain. */
+interface MeshCauses {
+  /** The faults that keep the members from connecting, whatever else has failed. */
+  readonly proven: readonly DiagnosedProblem[];
+  readonly suspected: readonly DiagnosedProblem[];
+  readonly consequences: readonly DiagnosedProblem[];
+}
+
+/** Selects from the members' warnings and critical findings those that concern the mesh. */
+export function classifyMeshCauses(
+  { members }: AnalysisContext,
+  failures: readonly DiagnosedProblem[],
+): MeshCauses {
+  const findings = members
+    .flatMap(({ report }) => report?.findings ?? [])
+    .filter(({ evidence }) => evidence.some((row) => row.startsWith(PROXY_CONFIGURATION_EVIDENCE)));
+  const faults = FINDING_CODES.filter(({ code }) =>
+    findings.some((finding) => finding.code === code),
+  ).flatMap(({ code }) => failures.filter((failure) => failure.code === code));
+  // The members lose the quorum at different moments, so some still report the fault as a risk.
+  const repeated = faults.filter(
+    (fault) =>
+      fault.code === 'quorum-at-risk' &&
+      faults.some((other) => other !== fault && other.cause === fault.cause),
+  );
+  const distinct = faults.filter((fault) => !repeated.includes(fault));
+  // A port in no Service is always reported as suspected, but it is a confirmed risk while the
+  // quorum stands.
+  const proven = distinct.filter(({ code }) =>
+    findings.some(
+      (finding) =>
+        finding.code === code &&
+        (finding.certainty === 'confirmed' || code === 'port-in-no-service'),
+    ),
+  );
+  const states = failures.filter(({ code }) => proven.length > 0 && CONSEQUENCE_CODES.has(code));
+  return {
+    proven,
+    suspected: distinct.filter((fault) => !proven.includes(fault)),
+    consequences: [...repeated, ...states],
+  };
+}
