@@ -1,5 +1,6 @@
 import { getWatchedPorts, summarizeSocketScan } from '../agent/socket-poller.ts';
 import { convertSrvrToStatus } from '../collectors/zookeeper/srvr.ts';
+import { createLogScanner } from '../logs/scanner.ts';
 import type { QueryResults } from '../model/evidence.ts';
 import { type DnsAnswers, UNKNOWN_POD } from '../model/names.ts';
 import { EMPTY_NON_SOCKET_HEALTH_INPUTS } from '../model/observation.ts';
@@ -118,7 +119,7 @@ function decodeMember(
     ),
     probe: pod.report,
     details: pod.details ?? convertLegacyPodStatus(pod.facts),
-    log: pod.log,
+    log: updateLoggedSymptom(pod.log, profile),
     server: pod.server?.status ?? null,
     firstDataReading:
       pod.srvr?.kind === 'serving'
@@ -129,6 +130,23 @@ function decodeMember(
     list: own?.list ?? null,
     ensemble: own?.ensemble ?? membership.ensemble,
   };
+}
+
+/**
+ * Explains the quoted lines of a symptom with the current signatures if an earlier release saved
+ * them, because its advice may have been corrected since.
+ */
+function updateLoggedSymptom(log: CollectedPod['log'], { logs }: Profile): CollectedPod['log'] {
+  if (log?.match?.signature.symptom !== true) return log;
+  const { signature: saved, lines } = log.match;
+  const signatures = logs?.signatures.filter(({ symptom }) => symptom) ?? [];
+  if (
+    signatures.some(({ pattern, remedy }) => pattern === saved.pattern && remedy === saved.remedy)
+  )
+    return log;
+  const scanner = createLogScanner({ signatures });
+  for (const line of lines) scanner.push(line);
+  return { ...log, match: { lines, signature: scanner.getResult().match?.signature ?? saved } };
 }
 
 /**

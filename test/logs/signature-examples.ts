@@ -73,6 +73,11 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
       'sync-timed-out',
       `${FOLLOWER_TIMEOUT}\nPeer state changed: following - broadcast`,
       `following - broadcast\n${FOLLOWER_TIMEOUT}\nLEADER ELECTION TOOK - 3 MS`,
+      'Timeout while waiting for epoch to be acked by quorum',
+    ],
+    [
+      'followers-missing',
+      'Timeout while waiting for epoch to be acked by quorum',
       'Timeout while waiting for epoch from quorum',
     ],
     ['peer-closes-connections', 'Unexpected exception from a client\nConnection reset'],

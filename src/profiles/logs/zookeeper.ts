@@ -263,12 +263,27 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       onlyWhileOut: true,
       symptom: true,
     },
-    // Follower, Observer and LearnerHandler log the read timeout, and Leader logs the epoch
-    // timeout. A network partition causes the same timeouts, so connection errors rank higher.
+    // Leader logs this line before it sends any data, so a slow sync cannot cause it.
+    {
+      code: 'followers-missing',
+      pattern: /Timeout while waiting for epoch from quorum/.source,
+      title: 'too few followers reach the elected leader',
+      cause:
+        'The election succeeded, but a majority did not connect to the quorum port of the leader within initLimit. Something blocks that port, or the followers have stopped or are paused.',
+      remedy:
+        'Check that the members can connect to each other on the quorum port (2888). In a service mesh, look for an AuthorizationPolicy that denies the port or does not allow it (kubectl get authorizationpolicy -A). Also check NetworkPolicies, firewalls and the logs of the followers.',
+      onlyWhileOut: true,
+      symptom: true,
+      persistent: true,
+    },
+    // Follower, Observer and LearnerHandler log the read timeout, and Leader logs that the epoch was
+    // not acknowledged. A network partition causes the same timeouts, so connection errors rank
+    // higher.
     {
       code: 'sync-timed-out',
-      pattern: /Read timed out|Timeout while waiting for epoch|peer due to transaction timeout/
-        .source,
+      pattern:
+        /Read timed out|Timeout while waiting for epoch to be acked|peer due to transaction timeout/
+          .source,
       context:
         /Exception when (?:following|observing) the leader|LearnerHandler|exception causing shutdown while sock|Timeout while waiting for epoch|peer due to transaction timeout/
           .source,
@@ -287,9 +302,9 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       context: /Connection broken for id/.source,
       title: 'peers close the election connections',
       cause:
-        'A service mesh proxy may accept connections that it cannot deliver. A restarting peer causes the same error.',
+        'A service mesh proxy may accept connections that it then denies or cannot deliver. A restarting peer causes the same error.',
       remedy:
-        'If the pods have a mesh sidecar, set quorumListenOnAllIPs=true, or exclude the quorum and election ports from the mesh. Otherwise read the log of the peer.',
+        'In a service mesh, look for an AuthorizationPolicy that denies the election port (3888) or does not allow it (kubectl get authorizationpolicy -A). Set quorumListenOnAllIPs=true only if the proxy forwards that port to 127.0.0.1. Without a mesh, read the log of the peer.',
       onlyWhileOut: true,
       symptom: true,
     },
