@@ -6,6 +6,7 @@ import {
   HEALTH_VERDICTS,
   MEMBER_ROLES,
   PEER_REACHABILITY_STATES,
+  PEER_SIDECARS_STATES,
   PEER_STATUSES,
   SCHEMA_VERSION,
   SERVER_FAULTS,
@@ -176,6 +177,7 @@ function readSharedQuorumValues(
     fault: readFault(report),
     atRisk: getField(report, 'quorum', 'atRisk') === true ? true : null,
     leads: getField(report, 'quorum', 'leads') === true ? true : null,
+    peerSidecars: readEnum(getField(report, 'quorum', 'peerSidecars'), PEER_SIDECARS_STATES),
     weights: weights.isWhole ? weights.entries : null,
   };
 }

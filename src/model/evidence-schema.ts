@@ -6,6 +6,7 @@ import {
   MEMBER_ROLES,
   MTLS_MODES,
   PEER_REACHABILITY_STATES,
+  PEER_SIDECARS_STATES,
   PEER_STATUSES,
   SERVER_FAULTS,
   SERVER_MODES,
@@ -94,6 +95,20 @@ const delivery = z.union([
 /** The namespace and name of an Istio resource, such as a Sidecar or a DestinationRule. */
 const resource = z.strictObject({ namespace: printableTextSchema, name: printableTextSchema });
 
+export const MAX_NAMED_POLICIES = 8;
+
+/** How AuthorizationPolicies deny the other members' connections to a port. */
+const policyDenial = z.strictObject({
+  /** With `DENY`, a rule matches the connections. With `ALLOW`, no rule does. */
+  action: z.enum(['DENY', 'ALLOW']),
+  /** The value is `suspected` if the result depends on a condition that cannot be evaluated. */
+  certainty: z.enum(['confirmed', 'suspected']),
+  /** The policies that decide the result. Empty if Envoy does not name them. */
+  policies: z.array(resource).max(MAX_NAMED_POLICIES),
+  /** True if Envoy has separate rules for HTTP on this port, and they may allow a request. */
+  sparesHttp: z.boolean(),
+});
+
 const envoyPort = z.strictObject({
   delivery,
   mtls: z.enum(MTLS_MODES),
@@ -125,6 +140,8 @@ const envoyPort = z.strictObject({
       rule: resource.nullable(),
     })
     .default({ kind: 'unknown', rule: null }),
+  /** Absent if no policy is known to deny the port. */
+  denial: policyDenial.optional(),
 });
 
 /**
@@ -222,6 +239,8 @@ export const memberReportSchema = z.strictObject({
   atRisk: z.literal(true).optional(),
   /** Present if the peer's server says that it is the leader. */
   leads: z.literal(true).optional(),
+  /** Whether the peer reaches the other sidecars. Earlier releases do not report it. */
+  peerSidecars: z.enum(PEER_SIDECARS_STATES).optional(),
   /** The number of entries that the peer's server held at a recent transaction. */
   dataReading: z.strictObject({ position: printableTextSchema, entries: countSchema }).optional(),
   mesh: z.enum(MESH_KINDS).nullable().default(null),

@@ -82,6 +82,7 @@ export type EnvoyConnectFailureCount = NonNullable<EnvoyStatus['connectFailures'
 export type InboundForwardingTarget = EnvoyPortConfig['delivery'];
 export type InboundProtocol = EnvoyPortConfig['protocol'];
 export type OutboundTlsConfig = EnvoyPortConfig['sending'];
+export type PolicyDenial = NonNullable<EnvoyPortConfig['denial']>;
 export type MtlsMode = EnvoyPortConfig['mtls'];
 export type LoopbackForwardingCause = EnvoyPortConfig['causes'][number];
 /** The namespace and name of an Istio resource, such as a Sidecar or a DestinationRule. */

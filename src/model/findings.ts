@@ -56,6 +56,8 @@ export const FINDING_CODES = [
   { code: 'certificate-expiring', severity: 'warning' },
   { code: 'server-status-unknown', severity: 'info' },
   { code: 'quorum-not-used', severity: 'info' },
+  { code: 'peer-sidecars-unreachable', severity: 'info' },
+  { code: 'mesh-policy-unverified', severity: 'info' },
   { code: 'slow-elections', severity: 'info' },
   { code: 'connection-churn', severity: 'info' },
   { code: 'idle-election-links', severity: 'info' },

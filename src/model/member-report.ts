@@ -4,7 +4,14 @@ import type { MemberReport } from './evidence.ts';
  * The optional fields of a report's `quorum` section that sidecars send to each other. A
  * `MemberReport` has them under the same names. The order is the order on the wire.
  */
-export const SHARED_QUORUM_FIELDS = ['fault', 'atRisk', 'leads', 'weights', 'dataReading'] as const;
+export const SHARED_QUORUM_FIELDS = [
+  'fault',
+  'atRisk',
+  'leads',
+  'weights',
+  'dataReading',
+  'peerSidecars',
+] as const;
 
 type FieldName = (typeof SHARED_QUORUM_FIELDS)[number];
 type FieldValues = { [Name in FieldName]: NonNullable<MemberReport[Name]> };

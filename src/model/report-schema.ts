@@ -11,6 +11,7 @@ import {
   MEMBER_ROLES,
   MTLS_MODES,
   PEER_REACHABILITY_STATES,
+  PEER_SIDECARS_STATES,
   PEER_STATUSES,
   SCHEMA_VERSION,
   SERVER_FAULTS,
@@ -468,6 +469,11 @@ export const reportSchema = z
         .optional()
         .describe(
           'Present if this member is in a quorum but could not take part in the next election. The finding `quorum-at-risk` says why.',
+        ),
+      peerSidecars: oneOf(PEER_SIDECARS_STATES)
+        .optional()
+        .describe(
+          "`unreachable` if the latest request to every other member's sidecar was reset, refused or timed out. `not-asked` without `--ask peers`. Absent in the report of a single scan.",
         ),
       dataReading: z
         .strictObject({

@@ -94,3 +94,7 @@ export type Immutable<Value> =
   Value extends ReadonlyMap<infer Key, infer Item>
     ? ReadonlyMap<Key, Immutable<Item>>
     : { readonly [Key in keyof Value]: Immutable<Value[Key]> };
+
+/** The result of a sidecar's latest requests to the other members' sidecars. */
+export const PEER_SIDECARS_STATES = ['reachable', 'unreachable', 'not-asked'] as const;
+export type PeerSidecarsState = (typeof PEER_SIDECARS_STATES)[number];

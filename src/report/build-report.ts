@@ -24,6 +24,7 @@ import type {
   Verdict,
 } from '../model/report.ts';
 import { createTcpStateCounts } from '../model/socket.ts';
+import { isOneShotScan } from '../quorum/conditions.ts';
 import {
   getConnectionsByPortName,
   getPeerFacingSocket,
@@ -42,6 +43,7 @@ import {
 import { buildBaseReportFields } from './base-fields.ts';
 import { runChecks } from './checks.ts';
 import { detectFindings } from './findings/index.ts';
+import { getPeerSidecarsState } from './findings/peer-sidecars.ts';
 
 /**
  * Builds the JSON report for one evaluated scan, including its checks and diagnosed problems.
@@ -99,6 +101,7 @@ function reportQuorum(evaluation: Evaluation, findings: readonly Finding[]): Rep
     ...(evaluation.dataOffsets.length > 0 && {
       dataDiverged: findings.some(({ code }) => code === 'data-diverged'),
     }),
+    ...(!isOneShotScan(evaluation.history) && { peerSidecars: getPeerSidecarsState(evaluation) }),
     ...describeLocalVote(evaluation, evaluation.quorumStatus),
     ...(voterSource === 'server' && {
       source: voterSource,

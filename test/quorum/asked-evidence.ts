@@ -7,6 +7,7 @@ import type {
   PeerQueryHistory,
   PeerReportTiming,
   PeerResponse,
+  PolicyDenial,
   QueryResults,
   ServingSrvrResponse,
   SrvrResponse,
@@ -100,4 +101,26 @@ export function createEnvoyEvidence(
     tooLong: [],
   };
   return { envoy: { answer, atMs: 0 } };
+}
+
+/** Creates the configuration of a proxy in which an AuthorizationPolicy denies one port. */
+export function denyPeerPort(
+  changes: Partial<PolicyDenial> = {},
+  number = 2888,
+): Pick<QueryResults, 'envoy'> {
+  const port: EnvoyPortConfig = {
+    ...DEFAULT_ENVOY_PORT,
+    delivery: { kind: 'original-destination', source: '127.0.0.6' },
+    mtls: 'strict',
+    causes: [],
+    sidecar: null,
+    denial: {
+      action: 'DENY',
+      certainty: 'confirmed',
+      policies: [{ namespace: 'data', name: 'lockdown' }],
+      sparesHttp: false,
+      ...changes,
+    },
+  };
+  return createEnvoyEvidence(new Map([[number, port]]));
 }

@@ -27,6 +27,7 @@ import { withVitals } from '../links/vitals.ts';
 import {
   admin,
   createEnvoyEvidence,
+  denyPeerPort,
   peers,
   SERVING,
   silent,
@@ -340,6 +341,14 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'mixed-owners': () =>
     scanSockets([...member(POD, 'other', 0), row(`${POD}:40000`, `${PEER}:2888`, 1001)]),
   'foreign-sockets': () => scanSockets([...LEARNER, row(`${POD}:40001`, `${OTHER}:2888`, 2000)]),
+  'peer-sidecars-unreachable': () =>
+    scanSockets(LEARNER, {
+      asked: peers([], new Map([[PEER, { kind: 'reset', reason: 'connection reset' }]])),
+    }),
+  'mesh-policy-unverified': () =>
+    scanSockets([...istioSidecar(), ...LEARNER], {
+      asked: denyPeerPort({ certainty: 'suspected' }),
+    }),
   'slow-elections': () =>
     scanSockets([...istioSidecar(), ...LEARNER], { asked: createMtlsMismatch() }),
   'connection-churn': () =>

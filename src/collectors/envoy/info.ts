@@ -16,6 +16,8 @@ export interface EnvoyInfo {
   readonly excludedOutbound: ReadonlySet<number>;
   /** The pod's Kubernetes namespace, or null if unknown. */
   readonly namespace: string | null;
+  /** The name of the pod's service account, or null if unknown. */
+  readonly serviceAccount: string | null;
   /** The pod's IP addresses, which Istio uses in the names of Envoy listeners. Empty if unknown. */
   readonly podAddresses: readonly Address[];
   /**
@@ -40,6 +42,7 @@ export function parseEnvoyServerInfo(info: unknown): EnvoyInfo | null {
     isRedirectionKnown: isRedirectionKnown(metadata, proxyMinor),
     excludedOutbound: readExcludedOutboundPorts(metadata),
     namespace: readNamespace(info),
+    serviceAccount: getString(metadata, 'SERVICE_ACCOUNT'),
     podAddresses: readPodAddresses(info),
     meshCertificate: readMeshCertificateName(metadata),
   };

@@ -78,20 +78,30 @@ function isLoopback(host: string): boolean {
  */
 const CAPTURE_PORT = 15_006;
 
-/** Determines how a listener's filter chains handle connections to `port`. */
-export function readPortFilterChains(port: number, chains: FilterChains, meshCertificate: string) {
+/** If no chain matches the port, Envoy uses the chains that match any port. */
+function listServingChains(port: number, chains: FilterChains): FilterChains {
   const own = chains.filter((chain) => readChainPort(chain) === port);
-  // If no chain matches the port, Envoy uses the chains that match any port.
-  const serving = own.length > 0 ? own : chains.filter((chain) => readChainPort(chain) === null);
-  // Ignore Envoy's filter chain for TLS passthrough, because connections between members do not use
-  // that chain.
-  const peerChains = own.filter(
+  return own.length > 0 ? own : chains.filter((chain) => readChainPort(chain) === null);
+}
+
+/**
+ * Lists the chains that can handle a connection from another member to `port`. Such a connection
+ * does not use Envoy's chain for TLS passthrough.
+ */
+export function listPeerChains(port: number, chains: FilterChains): FilterChains {
+  return listServingChains(port, chains).filter(
     (chain) =>
       getField(chain, 'transport_socket') !== undefined ||
       getString(chain, 'filter_chain_match', 'transport_protocol') !== 'tls',
   );
+}
+
+/** Determines how a listener's filter chains handle connections to `port`. */
+export function readPortFilterChains(port: number, chains: FilterChains, meshCertificate: string) {
+  const own = chains.filter((chain) => readChainPort(chain) === port);
+  const peerChains = listPeerChains(port, own);
   return {
-    mtls: detectMtlsMode(serving, meshCertificate),
+    mtls: detectMtlsMode(listServingChains(port, chains), meshCertificate),
     protocol: detectProtocol(peerChains),
     triesAgain: hasConnectRetries(peerChains),
     origin: findOrigin(own),
@@ -122,7 +132,7 @@ function detectProtocol(chains: FilterChains): InboundProtocol {
   return chains.every(isHttpChain) ? 'http' : 'tcp';
 }
 
-function isHttpChain(chain: unknown): boolean {
+export function isHttpChain(chain: unknown): boolean {
   return getList(chain, 'filters').some(
     (filter) => getString(filter, 'name')?.endsWith('http_connection_manager') === true,
   );

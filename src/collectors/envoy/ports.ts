@@ -4,6 +4,7 @@ import type {
   LoopbackForwardingCause,
 } from '../../model/evidence.ts';
 import { LOOPBACK_FORWARDING_CAUSES } from '../../model/vocabulary.ts';
+import { findPolicyDenial } from './authorization.ts';
 import type { InboundClusters, OutboundTlsModesByPort } from './clusters.ts';
 import { type EnvoyInfo, isPortRedirectedToProxy } from './info.ts';
 import {
@@ -41,10 +42,8 @@ export function describeEnvoyPort(
   configuration: ProxyConfiguration,
   port: number,
 ): EnvoyPortConfig {
-  return {
-    ...describeInbound(configuration, port),
-    sending: describeOutbound(configuration, port),
-  };
+  const sending = describeOutbound(configuration, port);
+  return { ...describeInbound(configuration, port, sending.kind), sending };
 }
 
 function describeOutbound(
@@ -58,6 +57,7 @@ function describeOutbound(
 function describeInbound(
   configuration: ProxyConfiguration,
   port: number,
+  sending: EnvoyPortConfig['sending']['kind'],
 ): Omit<EnvoyPortConfig, 'sending'> {
   const { info, listeners, clusters } = configuration;
   if (listeners?.byPort.has(port) !== true) {
@@ -70,8 +70,10 @@ function describeInbound(
   const chains = listeners?.byPort.get(port) ?? listeners?.virtualInbound ?? [];
   const { origin, ...chainSettings } = readPortFilterChains(port, chains, meshCertificate);
   const configsNamed = listeners !== null && hasIstioResourceMetadata(listeners);
+  const denial = findPolicyDenial(port, chains, sending, info);
   return {
     ...chainSettings,
+    ...(denial && { denial }),
     delivery: findDelivery(configuration, port),
     causes:
       clusters === null

@@ -19,6 +19,7 @@ import { findNetworkFailureCauses } from './network-causes.ts';
 import { findPlacementRisks } from './placement-causes.ts';
 import { findUnreadyPods } from './pod-causes.ts';
 import type { DiagnosedProblem } from './schema.ts';
+import { findUnreachableSidecars } from './sidecar-causes.ts';
 
 /**
  * The problem codes for Kubernetes misconfigurations that keep the members from resolving each
@@ -114,6 +115,7 @@ export function findRankedFailureCauses(
     ...ranked,
     ...findFailuresReportedBySidecars(context.members, collectMembers(ranked)),
     ...rest.filter(isWarningOrCritical),
+    ...findUnreachableSidecars(context),
     ...rest.filter((cause) => !isWarningOrCritical(cause)),
     ...findPlacementRisks(context),
   ];

@@ -15,6 +15,7 @@ import { listMemberListSymptoms, MEMBER_DETECTORS } from './member-names.ts';
 import { listMeshFaultSymptoms, MESH_DETECTORS } from './mesh.ts';
 import { listMtuBlackHoleSymptoms, NETWORK_DETECTORS } from './network.ts';
 import { appendNodePressureNote } from './node-pressure.ts';
+import { detectUnreachablePeerSidecars, listPeerSidecarSymptoms } from './peer-sidecars.ts';
 import { QUORUM_DETECTORS } from './quorum.ts';
 import { listStalledCommitSymptoms, REPLICATION_DETECTORS } from './replication.ts';
 import { SERVER_DETECTORS } from './server.ts';
@@ -36,6 +37,7 @@ const DETECTORS: readonly ProblemDetector[] = [
   ...MEMBER_DETECTORS,
   ...MESH_DETECTORS,
   ...ENSEMBLE_DETECTORS,
+  detectUnreachablePeerSidecars,
 ];
 
 /**
@@ -51,6 +53,7 @@ export function listSymptomsToTrack(evaluation: Evaluation): TrackedConditionKey
     listMtuBlackHoleSymptoms,
     listMemberListSymptoms,
     listMeshFaultSymptoms,
+    listPeerSidecarSymptoms,
   ].flatMap((list) => list(evaluation));
 }
 

@@ -13,6 +13,7 @@ import {
   isOpenedOnlyByLeader,
   PROXY_CONFIGURATION_EVIDENCE,
 } from './loopback-delivery.ts';
+import { explainPolicyDenial, formatPorts, isDenialCertain } from './mesh-policy.ts';
 import {
   adviseAddingMeshProxy,
   adviseExcludingPorts,
@@ -70,6 +71,14 @@ const MISCONFIGURATIONS: readonly Misconfiguration[] = [
     impact: LOST_AFTER_DRAIN,
     evidence: 'the inbound Envoy clusters have the static endpoint 127.0.0.1',
     explain: (_, __, evaluation) => explainProxyForwardingToLoopback(evaluation),
+  },
+  {
+    applies: ({ denial }, _, evaluation) => isDenialCertain(denial, evaluation),
+    codes: ['quorum-at-risk', 'mesh-refuses-peers'],
+    describe: (ports) => `an AuthorizationPolicy makes the mesh proxy deny connections to ${ports}`,
+    impact: LOST_AFTER_DRAIN,
+    evidence: "the inbound RBAC filter denies connections with the members' identity",
+    explain: (_, ports, evaluation) => explainPolicyDenial(ports, evaluation),
   },
   {
     applies: ({ protocol }) => protocol === 'http',
@@ -171,7 +180,7 @@ export function detectMeshMisconfigurations(evaluation: Evaluation): FindingWith
     if (first === undefined) return [];
     const numbers = affected.map(({ number }) => number);
     if (isOut && rule.buildOutageFinding) return [rule.buildOutageFinding(evaluation, numbers)];
-    const ports = `port${numbers.length === 1 ? '' : 's'} ${numbers.join(' and ')}`;
+    const ports = formatPorts(numbers);
     const description = rule.describe(ports);
     return [
       {

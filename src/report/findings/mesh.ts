@@ -15,6 +15,7 @@ import {
 import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 import { detectProxyForwardingToLoopback, getEnvoyStatus } from './loopback-delivery.ts';
 import { detectMeshMisconfigurations } from './mesh-config.ts';
+import { detectPossiblePolicyDenial } from './mesh-policy.ts';
 import { adviseAddingMeshProxy, adviseExcludingPorts } from './mesh-remedies.ts';
 
 /** Detects faults that a service mesh causes. */
@@ -23,6 +24,7 @@ export const MESH_DETECTORS: readonly ProblemDetector[] = [
   detectProxyForwardingToLoopback,
   detectMeshMisconfigurations,
   detectInboundOnlyExclusion,
+  detectPossiblePolicyDenial,
   detectMissingUpstream,
   detectExhaustedPorts,
 ];

@@ -38,6 +38,9 @@ const INCIDENTS = [
     code: 'mesh-refuses-peers',
     summary: /no Istio sidecar in zk-2/,
   },
+  // These folders lack the proxies' RBAC rules, so only the logs explain the outage.
+  { name: 'istio-deny-2888', code: 'followers-missing', summary: /too few followers/ },
+  { name: 'istio-deny-3888', code: 'peer-closes-connections', summary: /election connections/ },
   { name: 'mesh-delivery-changed', code: 'mesh-loopback-delivery', summary: /to loopback/ },
 ];
 
@@ -94,4 +97,24 @@ test('an image without cat gets the advice to use --debug-image', async (t) => {
   const { diagnosis, exitCode } = await diagnoseSavedIncident(t, 'no-cat-no-sh');
   assert.equal(exitCode, 2);
   assert.match(diagnosis.summary, /--debug-image busybox/);
+});
+
+test('without RBAC rules, a denied port leads to the advice to check the policies', async (t) => {
+  for (const name of ['istio-deny-2888', 'istio-deny-3888']) {
+    const [cause] = (await diagnoseSavedIncident(t, name)).diagnosis.causes;
+    assert.equal(cause?.certainty, 'suspected');
+    assert.match(cause.remedy, /AuthorizationPolicy/);
+  }
+});
+
+test('sidecars that the mesh keeps apart get a note, and the ensemble stays healthy', async (t) => {
+  for (const [name, isBlocked] of [
+    ['istio-healthy-readme-install', true],
+    ['istio-healthy-example', false],
+  ] as const) {
+    const { diagnosis, exitCode } = await diagnoseSavedIncident(t, name);
+    const note = diagnosis.causes.find(({ code }) => code === 'peer-sidecars-unreachable');
+    assert.equal(exitCode, 0);
+    assert.equal(note?.remedy.includes('{name: tcp-probe, port: 4888}') ?? false, isBlocked);
+  }
 });

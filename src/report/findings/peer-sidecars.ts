@@ -1,0 +1,78 @@
+import type { PeerResponse } from '../../model/evidence.ts';
+import type { MeshKind } from '../../model/link.ts';
+import { truncateList } from '../../model/lists.ts';
+import type { PeerSidecarsState } from '../../model/vocabulary.ts';
+import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
+
+/**
+ * How long no sidecar must have answered. During the rollout that adds the sidecars, the first one
+ * has nobody to query until the second pod has been replaced.
+ */
+const UNANSWERED_FOR_MS = 120_000;
+const UNANSWERED: TrackedConditionKey = 'finding peer-sidecars-unreachable all';
+
+const CONNECTION_FAILURES: ReadonlySet<PeerResponse['kind']> = new Set([
+  'reset',
+  'refused',
+  'timeout',
+]);
+
+function listResponses({ observation }: Evaluation): [string, PeerResponse][] {
+  const answers = [...(observation.asked.peers?.answer.answers ?? [])];
+  return answers.filter(([, { kind }]) => kind !== 'not-asked');
+}
+
+/** Summarizes the latest requests to the other members' sidecars. */
+export function getPeerSidecarsState(evaluation: Evaluation): PeerSidecarsState {
+  const responses = listResponses(evaluation);
+  if (responses.length === 0) return 'not-asked';
+  return responses.every(([, { kind }]) => CONNECTION_FAILURES.has(kind))
+    ? 'unreachable'
+    : 'reachable';
+}
+
+/** The failures point to the sidecars' port only while the server's own connections work. */
+export function listPeerSidecarSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
+  const isInQuorum = evaluation.quorumStatus.inQuorum.kind === 'in';
+  return isInQuorum && getPeerSidecarsState(evaluation) === 'unreachable' ? [UNANSWERED] : [];
+}
+
+export function detectUnreachablePeerSidecars(
+  evaluation: Evaluation,
+): FindingWithoutSeverity | null {
+  if (listPeerSidecarSymptoms(evaluation).length === 0) return null;
+  if (!hasConditionLasted(evaluation.history, UNANSWERED, UNANSWERED_FOR_MS)) return null;
+  const { cause, remedy } = explainUnreachableSidecars(evaluation.sockets.mesh.kind);
+  return {
+    code: 'peer-sidecars-unreachable',
+    certainty: 'confirmed',
+    summary: `No other member's quorum-probe sidecar answers, although the quorum works. ${UNREACHABLE_SIDECARS_IMPACT}`,
+    evidence: truncateList(
+      listResponses(evaluation).map(
+        ([name, { kind }]) => `request to the sidecar of ${name}: ${kind}`,
+      ),
+    ),
+    cause: `${cause} The other pods may also have no sidecar yet.`,
+    remedy,
+  };
+}
+
+export const UNREACHABLE_SIDECARS_IMPACT =
+  '--ask peers has no effect, so /stop-allowed can approve a stop while another member has failed.';
+
+export function explainUnreachableSidecars(mesh: MeshKind): CauseAndRemedy {
+  return mesh === 'none' || mesh === 'unknown'
+    ? {
+        cause: "A NetworkPolicy or a firewall probably blocks the sidecars' port.",
+        remedy:
+          "Allow the sidecars' port (4888 by default) between the members in every NetworkPolicy and firewall.",
+      }
+    : {
+        cause:
+          "The mesh probably blocks the sidecars' port. STRICT mutual TLS does that if no Service lists the port.",
+        remedy:
+          "Add {name: tcp-probe, port: 4888} to the ports of the headless Service, which needs no restart. Or add 4888 to the pods' annotation traffic.sidecar.istio.io/excludeInboundPorts, but do not do both. Every AuthorizationPolicy and NetworkPolicy that applies must also allow the port.",
+      };
+}

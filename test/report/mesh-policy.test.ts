@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { etcd } from '../../src/profiles/etcd.ts';
+import { istioSidecar } from '../links/rows.ts';
+import { denyPeerPort } from '../quorum/asked-evidence.ts';
+import { getFinding, getLastReport, listCodes, repeatScan, scanOnce } from '../quorum/scans.ts';
+import { LEARNER, LOOKING } from '../quorum/zookeeper-rows.ts';
+
+const FOLLOWING = [...istioSidecar(), ...LEARNER];
+const ELECTING = [...istioSidecar(), ...LOOKING];
+
+for (const action of ['DENY', 'ALLOW'] as const) {
+  test(`a ${action} policy is named before and during the outage`, () => {
+    const asked = denyPeerPort({ action });
+    const before = scanOnce(FOLLOWING, {}, { asked });
+    const risk = getFinding(before, 'quorum-at-risk');
+    assert.equal(before.ready, true);
+    assert.match(risk.cause, /^AuthorizationPolicy data\/lockdown .* port 2888\./);
+    assert.match(risk.remedy, action === 'DENY' ? /^Delete Auth/ : /^Allow port 2888 /);
+    const [first] = scanOnce(ELECTING, {}, { asked }).findings;
+    assert.deepEqual(
+      [first?.code, first?.certainty, first?.cause, first?.remedy],
+      ['mesh-refuses-peers', 'confirmed', risk.cause, risk.remedy],
+    );
+  });
+}
+
+test('a policy that cannot be evaluated is a note until an outage lasts', () => {
+  const asked = denyPeerPort({ certainty: 'suspected' });
+  const healthy = scanOnce(FOLLOWING, {}, { asked });
+  assert.deepEqual([healthy.verdict, healthy.quorum.atRisk], ['healthy', undefined]);
+  assert.equal(getFinding(healthy, 'mesh-policy-unverified').certainty, 'suspected');
+  const scanOutage = (seconds: number) => getLastReport(repeatScan(ELECTING, seconds, { asked }));
+  assert.ok(!listCodes(scanOutage(3)).includes('mesh-refuses-peers'));
+  assert.equal(getFinding(scanOutage(15), 'mesh-refuses-peers').certainty, 'suspected');
+});
+
+test('rules that spare HTTP are certain only for a server that does not use HTTP', () => {
+  const forZooKeeper = scanOnce(FOLLOWING, {}, { asked: denyPeerPort({ sparesHttp: true }) });
+  assert.ok(listCodes(forZooKeeper).includes('quorum-at-risk'));
+  const asked = denyPeerPort({ sparesHttp: true }, 2380);
+  const forEtcd = scanOnce(istioSidecar(), { profile: etcd }, { asked });
+  assert.ok(listCodes(forEtcd).includes('mesh-policy-unverified'));
+});
+
+test('a denied client port is not a fault of the quorum', () => {
+  assert.equal(scanOnce(FOLLOWING, {}, { asked: denyPeerPort({}, 2181) }).verdict, 'healthy');
+});
