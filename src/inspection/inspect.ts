@@ -12,6 +12,7 @@ import {
 } from './collect/collect.ts';
 import type { CollectedEnsembleData } from './collect/collection.ts';
 import { resolveProfile } from './collect/detect-profile.ts';
+import { type KubeletRequests, trackKubeletRequests } from './collect/kubelet-requests.ts';
 import {
   type EnsembleKubernetesObjects,
   fetchEnsembleKubernetesObjects,
@@ -42,11 +43,24 @@ export async function inspectEnsemble(
   request: DataCollectionOptions,
   dependencies: DataCollectionDependencies,
 ): Promise<EnsembleInspectionResult> {
+  const kubelets = trackKubeletRequests(dependencies.kubectl, dependencies.kubeletTimeouts);
+  try {
+    return await collectAndAnalyze(request, kubelets, dependencies);
+  } finally {
+    kubelets.end();
+  }
+}
+
+async function collectAndAnalyze(
+  request: DataCollectionOptions,
+  kubelets: KubeletRequests,
+  dependencies: DataCollectionDependencies,
+): Promise<EnsembleInspectionResult> {
   const { target, overrides } = request;
   dependencies.onProgress(`looking up ${formatTarget(target)}`);
   const located = await fetchEnsembleKubernetesObjects(dependencies.kubectl, target);
   const collection = applyDetectionOverrides(
-    await collectEnsembleData(located, request, dependencies),
+    await collectEnsembleData(located, request, kubelets, dependencies),
     overrides,
   );
   const inspection = { located, collection, ...analyzeCollectedData(collection, overrides) };
@@ -54,7 +68,7 @@ export async function inspectEnsemble(
   if (!request.explain || diagnosis.health === 'healthy') return inspection;
   dependencies.onProgress('reading logs and events');
   const profile = resolveProfile(collection.profile, overrides);
-  const explained = await addLogsAndEvents(dependencies.kubectl, inspection, profile);
+  const explained = await addLogsAndEvents(dependencies.kubectl, kubelets, inspection, profile);
   return { located, collection: explained, ...analyzeCollectedData(explained, overrides) };
 }
 

@@ -4,6 +4,8 @@ import { isPodFailureEvent } from './analyze/event-causes.ts';
 import type { EnsembleDiagnosis } from './analyze/schema.ts';
 import type { CollectedEnsembleData, CollectedPod } from './collect/collection.ts';
 import { readCpuThrottling } from './collect/cpu-throttling.ts';
+import { collectOrReportGap } from './collect/gaps.ts';
+import type { KubeletRequests } from './collect/kubelet-requests.ts';
 import type { EnsembleKubernetesObjects } from './collect/locate.ts';
 import { EMPTY_POD_DETAILS } from './collect/pod-details.ts';
 import { readPodEvents } from './collect/pod-events.ts';
@@ -24,10 +26,12 @@ interface FirstDiagnosis {
  */
 export async function addLogsAndEvents(
   kubectl: Kubectl,
+  kubelets: KubeletRequests,
   { located, collection, diagnosis }: FirstDiagnosis,
   profile: Profile,
 ): Promise<CollectedEnsembleData> {
-  const reader = { kubectl, gaps: new Set<string>() };
+  const gaps = new Set<string>();
+  const reportGap = (message: string) => gaps.add(message);
   const pods = await Promise.all(
     collection.pods.map(async (collected): Promise<CollectedPod> => {
       const { name, ready } = collected.facts;
@@ -36,10 +40,17 @@ export async function addLogsAndEvents(
       if (!isSuspect && ready !== false) return collected;
       const details = collected.details ?? EMPTY_POD_DETAILS;
       const pod = located.pods.find(({ metadata }) => metadata.name === name);
+      const inPod = pod === undefined ? kubectl : kubelets.getClient(pod);
       const [allEvents, log, cpu] = await Promise.all([
-        readPodEvents(reader, located, name),
-        isSuspect ? scanServerLog(reader, name, details, profile) : null,
-        isSuspect ? readCpuThrottling(kubectl, pod, profile.name) : null,
+        collectOrReportGap(reportGap, `${name}: the events`, [], () =>
+          readPodEvents({ kubectl, gaps }, located, name),
+        ),
+        collectOrReportGap(reportGap, `${name}: the server's log`, null, () =>
+          isSuspect ? scanServerLog({ kubectl: inPod, gaps }, name, details, profile) : null,
+        ),
+        collectOrReportGap(reportGap, `${name}: the CPU throttling`, null, () =>
+          isSuspect ? readCpuThrottling(inPod, pod, profile.name) : null,
+        ),
       ]);
       const events = [
         ...details.events,
@@ -48,5 +59,5 @@ export async function addLogsAndEvents(
       return { ...collected, details: { ...details, events, ...(cpu && { cpu }) }, log };
     }),
   );
-  return { ...collection, pods, gaps: [...collection.gaps, ...[...reader.gaps].sort()] };
+  return { ...collection, pods, gaps: [...new Set([...collection.gaps, ...[...gaps].sort()])] };
 }

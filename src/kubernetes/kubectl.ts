@@ -16,6 +16,7 @@ export type KubectlFailure =
   | 'no-such-program'
   | 'no-container'
   | 'timeout'
+  | 'aborted'
   | 'too-long'
   | 'failed';
 
@@ -35,6 +36,10 @@ interface CallLimits {
   readonly maxBytes: number;
   /** The text to write to kubectl's standard input. */
   readonly input?: string;
+  /** Ends the call as `aborted`. The reason of the abort becomes the error message. */
+  readonly signal?: AbortSignal;
+  /** Called when the call leaves the queue and kubectl starts. */
+  readonly onStart?: () => void;
 }
 
 /** A local port that forwards to a pod until it is closed. */
@@ -47,8 +52,13 @@ export interface PortForward {
 export interface Kubectl {
   run(args: readonly string[], limits: CallLimits): Promise<KubectlResult>;
   /** Starts a port-forward. Resolves to an error message if it cannot be established. */
-  forward(pod: string, port: number, timeoutMs: number): Promise<PortForward | string>;
-  /** Kills all kubectl processes that are still running. */
+  forward(
+    pod: string,
+    port: number,
+    timeoutMs: number,
+    signal?: AbortSignal,
+  ): Promise<PortForward | string>;
+  /** Kills all kubectl processes that are still running. Queued and later calls start no process. */
   end(): void;
 }
 
@@ -92,24 +102,59 @@ const MAX_STDERR_BYTES = 65_536;
 export function createKubectl({ program, flags, concurrency }: KubectlOptions): Kubectl {
   const schedule = limitConcurrency(concurrency);
   const children = new Set<ChildProcess>();
-  const track = (child: ChildProcess): void => {
+  let hasEnded = false;
+  const findAbortReason = (signal?: AbortSignal): string | null =>
+    hasEnded ? 'the command has ended' : signal?.aborted ? String(signal.reason) : null;
+  const track = (child: ChildProcess, signal?: AbortSignal): void => {
+    const kill = (): void => killProcess(child);
     children.add(child);
-    child.on('close', () => children.delete(child));
+    signal?.addEventListener('abort', kill);
+    child.on('close', () => {
+      children.delete(child);
+      signal?.removeEventListener('abort', kill);
+    });
+  };
+  const findAbort = (signal?: AbortSignal): Failed | null => {
+    const reason = findAbortReason(signal);
+    return reason === null
+      ? null
+      : { kind: 'failed', why: 'aborted', reason, out: Buffer.alloc(0) };
   };
   return {
     run: ([verb = '', ...args], limits) =>
-      schedule(() => runProcess(program, [verb, ...flags, ...args], limits, track)),
-    forward(pod, port, timeoutMs) {
+      schedule(async () => {
+        const { signal, onStart } = limits;
+        const abort = findAbort(signal);
+        if (abort !== null) return abort;
+        onStart?.();
+        const result = await runProcess(program, [verb, ...flags, ...args], limits, (child) =>
+          track(child, signal),
+        );
+        // An abort closes the pipes, so even a successful call may have lost some of its output.
+        return findAbort(signal) ?? result;
+      }),
+    async forward(pod, port, timeoutMs, signal) {
+      const abortReason = findAbortReason(signal);
+      if (abortReason !== null) return abortReason;
       const child = spawn(program, ['port-forward', ...flags, `pod/${pod}`, `:${port}`], {
         stdio: ['ignore', 'pipe', 'pipe'],
       });
-      track(child);
-      return waitForPortForward(child, program, timeoutMs);
+      track(child, signal);
+      const result = await waitForPortForward(child, program, timeoutMs);
+      return typeof result === 'string' ? (findAbortReason(signal) ?? result) : result;
     },
     end() {
-      for (const child of children) child.kill('SIGKILL');
+      hasEnded = true;
+      for (const child of children) killProcess(child);
     },
   };
+}
+
+/** Also closes the pipes, because a child of kubectl, such as a credential plugin, may hold them open. */
+function killProcess(child: ChildProcess): void {
+  child.kill('SIGKILL');
+  child.stdout?.destroy();
+  child.stderr?.destroy();
 }
 
 /** Returns a scheduler that runs a limited number of tasks at a time and queues the others. */

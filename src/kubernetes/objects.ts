@@ -257,7 +257,15 @@ export const parsePeerAuthentications = createSelector(peerAuthentication);
 export const parseNamespaces = createSelector(
   z.looseObject({ kind: z.literal('Namespace'), metadata }),
 );
-export const parseNodes = createSelector(z.looseObject({ kind: z.literal('Node'), metadata }));
+export const parseNodes = createSelector(
+  z.looseObject({
+    kind: z.literal('Node'),
+    metadata,
+    status: z
+      .looseObject({ conditions: list(z.looseObject({ type: z.string(), status: z.string() })) })
+      .nullish(),
+  }),
+);
 export const parseEnvoyFilters = createSelector(
   z.looseObject({ kind: z.literal('EnvoyFilter'), metadata }),
 );

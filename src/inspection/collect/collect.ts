@@ -2,7 +2,9 @@ import { quote, UsageError } from '../../config/usage-error.ts';
 import { type DetectionOverrides, type DiagnoseTarget, formatTarget } from '../request.ts';
 import {
   type CollectedEnsembleData,
+  type CollectedPod,
   MIN_SOCKET_SNAPSHOT_INTERVAL_MS,
+  type PodProcSnapshot,
   SIZE_OVERRIDES,
 } from './collection.ts';
 import {
@@ -11,9 +13,16 @@ import {
   resolveProfile,
 } from './detect-profile.ts';
 import { findLoggedDivergence } from './divergence-log.ts';
+import { collectOrReportGap } from './gaps.ts';
+import type { KubeletRequests } from './kubelet-requests.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
 import { resolveMemberLists } from './member-lists.ts';
-import { createMissingPodPlaceholder, extractPodStatusAndConfig } from './pod-details.ts';
+import { fetchNodes } from './nodes.ts';
+import {
+  createMissingPodPlaceholder,
+  extractPodStatusAndConfig,
+  summarizePodStatus,
+} from './pod-details.ts';
 import { findPortDifferences, replacePorts } from './ports-in-use.ts';
 import { EMPTY_POD_STATUS_RESPONSES, queryPodStatusEndpoints } from './query-pod.ts';
 import {
@@ -22,7 +31,6 @@ import {
   isPodRunning,
 } from './read-pod.ts';
 import { findKubernetesMisconfigurations } from './resource-checks.ts';
-import { fetchZonesByNode } from './zones.ts';
 
 export interface DataCollectionOptions {
   readonly target: DiagnoseTarget;
@@ -46,6 +54,7 @@ const TIMER_MARGIN_MS = 50;
 export async function collectEnsembleData(
   located: EnsembleKubernetesObjects,
   { target, overrides, debugImage, explain }: DataCollectionOptions,
+  kubelets: KubeletRequests,
   dependencies: DataCollectionDependencies,
 ): Promise<CollectedEnsembleData> {
   const { kubectl, onProgress, wallClock, clock, delay } = dependencies;
@@ -56,50 +65,75 @@ export async function collectEnsembleData(
   // `kubectl exec`, unless `--profile=auto` may still detect the system from listening ports.
   if (!overrides.auto) resolveProfile(fromPods, overrides);
   onProgress(`reading ${names.length} pods`);
-  const members = await Promise.all(
-    names.map(async (name) => {
-      const pod = located.pods.find(({ metadata }) => metadata.name === name);
-      const read = await createPodSocketReader(dependencies, pod, debugImage);
-      return { name, pod, read, first: await read() };
-    }),
+  const gaps: string[] = [];
+  const fetchingNodes = collectOrReportGap(
+    (message) => gaps.push(message),
+    'the nodes',
+    [],
+    async () => {
+      const nodes = explain ? await fetchNodes(kubectl, located.pods) : [];
+      for (const { name, isLost } of nodes) if (isLost) kubelets.skipLostNode(name);
+      return nodes;
+    },
   );
-  const firstReads = members.map(({ first }) => first);
+  const members = names.map((name) =>
+    startPodCollection(name, located, debugImage, kubelets, dependencies),
+  );
+  const firstReads = Promise.all(members.map(({ first }) => first));
   const detected =
     overrides.auto && fromPods.kind === 'unknown'
-      ? detectProfileFromListeners(firstReads, overrides.ports)
+      ? detectProfileFromListeners(await firstReads, overrides.ports)
       : fromPods;
   const profile = resolveProfile(detected, overrides);
-  const lastMs = Math.max(...firstReads.map((read) => (read.kind === 'read' ? read.endMs : 0)));
-  const interval = delay(
-    Math.max(0, lastMs + MIN_SOCKET_SNAPSHOT_INTERVAL_MS + TIMER_MARGIN_MS - clock()),
-  );
+  const interval = firstReads.then((reads) => {
+    const lastMs = Math.max(...reads.map((read) => (read.kind === 'read' ? read.endMs : 0)));
+    return delay(Math.max(0, lastMs + MIN_SOCKET_SNAPSHOT_INTERVAL_MS + TIMER_MARGIN_MS - clock()));
+  });
   const collecting = Promise.all(
-    members.map(async ({ name, pod, read, first }) => {
+    members.map(async (member) => {
+      const { name, pod, read, attempt } = member;
+      const first = await member.first;
+      // A diagnosis queries each pod without waiting for one that hangs. An eviction needs the most
+      // recent status of all members, so a rollout queries them together.
+      if (!explain) await firstReads;
+      const isReachable = isPodRunning(pod) && !kubelets.isUnreachable(pod);
       // The status requests are sent between the two socket snapshots, so that the responses and
       // the sockets describe the same period.
-      const [{ gaps, ...responses }, second, divergenceLine] = await Promise.all([
-        isPodRunning(pod)
-          ? queryPodStatusEndpoints({
-              ...dependencies,
-              pod,
-              profile: replacePorts(
-                profile,
-                findPortDifferences(name, first, profile, detected, overrides),
-              ),
-              serverClient: overrides.serverClient,
-            })
+      const [{ gaps: statusGaps, ...responses }, second, divergenceLine] = await Promise.all([
+        isReachable
+          ? attempt('the ports in use', EMPTY_POD_STATUS_RESPONSES, () =>
+              queryPodStatusEndpoints({
+                ...dependencies,
+                kubectl: kubelets.getClient(pod),
+                pod,
+                profile: replacePorts(
+                  profile,
+                  findPortDifferences(name, first, profile, detected, overrides),
+                ),
+                serverClient: overrides.serverClient,
+              }),
+            )
           : EMPTY_POD_STATUS_RESPONSES,
         // Skip the second socket snapshot if the first one failed, because another attempt would
         // probably wait for the same timeout.
         interval.then(() => (first.kind === 'failed' ? first : read())),
-        explain && isPodRunning(pod) ? findLoggedDivergence(kubectl, pod, profile) : null,
+        explain && isReachable
+          ? attempt("the server's log", null, () =>
+              findLoggedDivergence(kubelets.getClient(pod), pod, profile),
+            )
+          : null,
       ]);
+      const placeholder = createMissingPodPlaceholder(name);
       const described =
         pod === undefined
-          ? createMissingPodPlaceholder(name)
-          : extractPodStatusAndConfig(pod, located, profile, at);
+          ? placeholder
+          : await attempt<Omit<CollectedPod, 'srvr' | 'server' | 'envoy' | 'report' | 'reads'>>(
+              "the pod's configuration",
+              { ...placeholder, facts: summarizePodStatus(pod) },
+              () => extractPodStatusAndConfig(pod, located, profile, at),
+            );
       return {
-        gaps,
+        gaps: [...member.gaps, ...statusGaps],
         collected: {
           ...described,
           ...responses,
@@ -117,12 +151,12 @@ export async function collectEnsembleData(
     if (list !== undefined) return list.voters.length + list.externalVoters;
     return located.size.kind === 'known' ? located.size.members - overrides.observers.length : null;
   };
-  const [pods, resources, zones] = await Promise.all([
+  const [pods, resources, nodes] = await Promise.all([
     collecting,
     explain
-      ? findKubernetesMisconfigurations(kubectl, located, profile, countVoters())
+      ? findKubernetesMisconfigurations(kubectl, located, profile, countVoters)
       : { surroundings: [], gaps: [] },
-    explain ? fetchZonesByNode(kubectl, located.pods) : null,
+    fetchingNodes,
   ]);
   return {
     at,
@@ -134,13 +168,36 @@ export async function collectEnsembleData(
         ? located.size
         : { kind: 'known', members: overrides.members.length, by: SIZE_OVERRIDES.members },
     pods: pods.map(({ collected }) => {
-      const zone = zones?.get(collected.facts.node ?? '');
-      return zone === undefined ? collected : { ...collected, facts: { ...collected.facts, zone } };
+      const zone = nodes.find(({ name }) => name === collected.facts.node)?.zone ?? null;
+      return zone === null ? collected : { ...collected, facts: { ...collected.facts, zone } };
     }),
     surroundings: resources.surroundings,
-    gaps: [...located.gaps, ...pods.flatMap(({ gaps }) => gaps), ...resources.gaps],
+    gaps: [...located.gaps, ...pods.flatMap((pod) => pod.gaps), ...resources.gaps, ...gaps],
     damage: [],
   };
+}
+
+const FAILED_SNAPSHOT: PodProcSnapshot = {
+  kind: 'failed',
+  why: 'unreadable',
+  reason: 'an internal error occurred in quorum-probe',
+};
+
+/** Starts the first snapshot of a pod's sockets, and returns the means to read its other sources. */
+function startPodCollection(
+  name: string,
+  { pods }: EnsembleKubernetesObjects,
+  debugImage: string | null,
+  kubelets: KubeletRequests,
+  dependencies: DataCollectionDependencies,
+) {
+  const pod = pods.find(({ metadata }) => metadata.name === name);
+  const gaps: string[] = [];
+  const attempt = <T>(source: string, unknown: T, collect: () => T | Promise<T>): Promise<T> =>
+    collectOrReportGap((message) => gaps.push(message), `${name}: ${source}`, unknown, collect);
+  const reader = createPodSocketReader(dependencies, kubelets, pod, debugImage);
+  const read = () => attempt('the sockets', FAILED_SNAPSHOT, async () => (await reader)());
+  return { name, pod, gaps, attempt, read, first: read() };
 }
 
 /**

@@ -7,6 +7,7 @@ import { listStatusPorts, type Profile } from '../../model/profile.ts';
 import { isServerFaultUnconfirmed } from '../../quorum/local/server-faults.ts';
 import type { CollectedPod } from './collection.ts';
 import { findMeshProxy, findQuorumProbeSidecarPort } from './detect-profile.ts';
+import { collectOrReportGap, type GapReporter } from './gaps.ts';
 import { fetchSidecarReport, fetchSidecarReportViaApiServer } from './query-sidecar.ts';
 import type { DataCollectionDependencies } from './read-pod.ts';
 
@@ -33,7 +34,7 @@ interface PodQuery extends DataCollectionDependencies {
   readonly serverClient: HttpClientConfig | undefined;
   readonly pod: PodObject;
   readonly profile: Profile;
-  readonly reportGap: (message: string) => void;
+  readonly reportGap: GapReporter;
 }
 
 const PORT_FORWARD_TIMEOUT_MS = 12_000;
@@ -56,9 +57,18 @@ export async function queryPodStatusEndpoints(
   const reportGap = (message: string) => gaps.push(`${request.pod.metadata.name}: ${message}`);
   const query = { ...request, reportGap };
   // The queries run in sequence to limit the number of kubectl processes.
-  const report = await queryProbe(query);
-  const envoy = await queryEnvoy(query);
-  const { srvr, server } = await queryServer(query);
+  const report = await collectOrReportGap(reportGap, 'the quorum-probe sidecar', null, () =>
+    queryProbe(query),
+  );
+  const envoy = await collectOrReportGap(reportGap, 'the mesh proxy', null, () =>
+    queryEnvoy(query),
+  );
+  const { srvr, server } = await collectOrReportGap<ServerResponses>(
+    reportGap,
+    "the server's status",
+    EMPTY_POD_STATUS_RESPONSES,
+    () => queryServer(query),
+  );
   return { srvr, server, envoy, report, gaps };
 }
 

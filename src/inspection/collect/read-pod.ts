@@ -13,6 +13,7 @@ import { createProcNetTcpParser } from '../../sockets/proc.ts';
 import type { WatchedPorts } from '../../sockets/table.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
 import { type PodProcSnapshot, PROC_FILES, type ProcFile } from './collection.ts';
+import type { KubeletRequests, KubeletTimeouts } from './kubelet-requests.ts';
 import { summarizePodStatus } from './pod-details.ts';
 
 /**
@@ -30,6 +31,8 @@ export interface DataCollectionDependencies {
   readonly delay: (ms: number) => Promise<void>;
   /** Receives progress messages for the user. */
   readonly onProgress: (text: string) => void;
+  /** Lets tests shorten the wait for a kubelet that does not answer. */
+  readonly kubeletTimeouts?: KubeletTimeouts;
 }
 
 /**
@@ -83,6 +86,7 @@ const NOT_RUNNING_PHASES: ReadonlySet<string> = new Set(['Pending', 'Failed', 'S
 /** Returns a function that reads the pod's socket tables each time it is called. */
 export async function createPodSocketReader(
   dependencies: DataCollectionDependencies,
+  kubelets: KubeletRequests,
   pod: PodObject | undefined,
   debugImage: string | null,
 ): Promise<() => Promise<PodProcSnapshot>> {
@@ -94,11 +98,12 @@ export async function createPodSocketReader(
     const why = NOT_RUNNING_PHASES.has(phase) ? 'not-running' : 'unreadable';
     return alwaysFail(why, `the pod's status is ${[phase, ...troubles].join(', ')}`);
   }
-  if (debugImage === null) return () => readPod(dependencies, name, listReaders(pod));
+  const inPod = { ...dependencies, kubectl: kubelets.getClient(pod) };
+  if (debugImage === null) return () => readPod(inPod, name, listReaders(pod));
   const added = await startDebugContainer(dependencies, pod, debugImage);
   return typeof added === 'string'
     ? alwaysFail('unreadable', added)
-    : () => readPod(dependencies, name, [added]);
+    : () => readPod(inPod, name, [added]);
 }
 
 /**
@@ -132,6 +137,8 @@ async function readPod(
     const command = ['exec', pod, '-c', container, '--', ...CAT_COMMANDS[program], ...files];
     const result = await kubectl.run(command, READ_LIMITS);
     const endMs = clock();
+    if (result.kind === 'failed' && result.why === 'aborted')
+      return { kind: 'failed', why: 'unreadable', reason: result.reason };
     const texts = splitFiles(result.out);
     if (isCompleteRead(result, texts)) {
       const at = wallClock().toISOString();

@@ -23,6 +23,7 @@ import { checkDisruptionBudget } from './budget-checks.ts';
 import { type ClusterResources, createResourceFinding } from './cluster-resources.ts';
 import type { KubernetesResourceProblem } from './collection.ts';
 import { checkConfiguredNames } from './configured-names.ts';
+import { collectOrReportGap } from './gaps.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
 import {
   checkClientService,
@@ -48,42 +49,53 @@ const CHECKS: readonly ((resources: ClusterResources) => KubernetesResourceProbl
 /**
  * Checks the StatefulSet, Services, ConfigMaps and PodDisruptionBudgets for settings that endanger
  * the quorum. Returns the problems found (`surroundings`), and an error message for each kind of
- * object that could not be read (`gaps`). `voters` resolves to the number of voters, if it is known.
+ * object that could not be read (`gaps`). `countVoters` resolves to the number of voters, if it is known.
  */
 export async function findKubernetesMisconfigurations(
   kubectl: Kubectl,
   located: EnsembleKubernetesObjects,
   profile: Profile,
-  voters: Promise<number | null>,
+  countVoters: () => Promise<number | null>,
 ): Promise<{
   readonly surroundings: readonly KubernetesResourceProblem[];
   readonly gaps: readonly string[];
 }> {
   const gaps: string[] = [];
-  const get = async <T>(kind: string, read: (objects: readonly unknown[]) => T[]) => {
-    const { objects, failure } = await getObjects(kubectl, [kind], read);
-    if (failure === null) return objects;
-    if (failure.why !== 'no-such-kind') gaps.push(`${kind} cannot be read: ${failure.reason}`);
-    return null;
-  };
+  const reportGap = (message: string) => gaps.push(message);
+  const get = <T>(kind: string, read: (objects: readonly unknown[]) => T[]) =>
+    collectOrReportGap(reportGap, kind, null, async () => {
+      const { objects, failure } = await getObjects(kubectl, [kind], read);
+      if (failure === null) return objects;
+      if (failure.why !== 'no-such-kind') reportGap(`${kind} cannot be read: ${failure.reason}`);
+      return null;
+    });
   const [services, slices, budgets, policies, minor] = await Promise.all([
     get('services', parseServices),
     get('endpointslices', parseEndpointSlices),
     get('poddisruptionbudgets', parseDisruptionBudgets),
     located.pods.some(hasMeshSidecar) ? get('peerauthentications', parsePeerAuthentications) : null,
-    getKubernetesMinorVersion(kubectl),
+    collectOrReportGap(reportGap, 'the Kubernetes version', null, () =>
+      getKubernetesMinorVersion(kubectl),
+    ),
   ]);
   const resources = {
     ...located,
     profile,
-    voters: await voters,
+    voters: await collectOrReportGap(reportGap, 'the number of voters', null, countVoters),
     services,
     slices,
     budgets,
     policies,
     minor,
   };
-  return { surroundings: CHECKS.flatMap((check) => check(resources) ?? []), gaps };
+  const problems = await Promise.all(
+    CHECKS.map((check) =>
+      collectOrReportGap(reportGap, `the Kubernetes objects (${check.name})`, null, () =>
+        check(resources),
+      ),
+    ),
+  );
+  return { surroundings: problems.filter((problem) => problem !== null), gaps };
 }
 
 /**

@@ -3,11 +3,19 @@ import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
+import { diagnosisSchema } from '../../../src/inspection/analyze/schema.ts';
+import type { KubeletTimeouts } from '../../../src/inspection/collect/kubelet-requests.ts';
 import { queryPodStatusEndpoints } from '../../../src/inspection/collect/query-pod.ts';
 import { createKubectl } from '../../../src/kubernetes/kubectl.ts';
 import { parsePods } from '../../../src/kubernetes/objects.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { createProcessDependencies, createTempFolder, pod } from '../fake-cluster.ts';
+import {
+  createProcessDependencies,
+  createTempFolder,
+  pod,
+  runDiagnoseWith,
+} from '../fake-cluster.ts';
+import { HANG, writeKubectl } from '../kubectl-executable.ts';
 
 const LIMITS = { timeoutMs: 20_000, maxBytes: 10_000 };
 
@@ -202,4 +210,88 @@ test('a timeout shows the login prompt that kubectl printed', async (t) => {
 test('the input of a call reaches kubectl', async (t) => {
   const { out } = await createScriptedKubectl(t, 'cat').run(['create'], { ...LIMITS, input: '{}' });
   assert.equal(out.toString(), '{}');
+});
+
+test('no queued or later call starts a process after the end', async (t) => {
+  const ended = createScriptedKubectl(t, 'exec sleep 600');
+  const calls = Array.from({ length: 3 }, () => ended.run(['get'], LIMITS));
+  ended.end();
+  for (const result of await Promise.all([...calls, ended.run(['get'], LIMITS)]))
+    assert.equal(result.kind === 'failed' && result.why, 'aborted');
+});
+
+const NEVER_MS = 600_000;
+
+async function diagnoseWithTimeouts(folder: string, timeouts: Partial<KubeletTimeouts>) {
+  let skippedMs = 0;
+  const { out } = await runDiagnoseWith(['statefulset/zookeeper', '--json'], () => ({
+    ...createProcessDependencies(join(folder, 'kubectl')),
+    clock: () => performance.now() + skippedMs,
+    delay(ms) {
+      skippedMs += ms;
+      return Promise.resolve();
+    },
+    kubeletTimeouts: {
+      checkAfterMs: NEVER_MS,
+      comparedMs: NEVER_MS,
+      afterFirstAnswerMs: 0,
+      aloneMs: NEVER_MS,
+      ...timeouts,
+    },
+  }));
+  return diagnosisSchema.parse(JSON.parse(out));
+}
+
+const LOST_POD = `get\\ events*) echo '{"kind":"List","items":[]}' ;; *zookeeper-2*) ${HANG} ;;`;
+
+test('diagnose gives up on a pod whose kubelet answers nothing while the others answer', async (t) => {
+  const kubectl = writeKubectl(t, { cases: LOST_POD });
+  const { health, members, causes } = await diagnoseWithTimeouts(kubectl.folder, {
+    checkAfterMs: 0,
+    afterFirstAnswerMs: 1_000,
+    comparedMs: 1_000,
+  });
+  assert.equal(health, 'unknown');
+  assert.deepEqual(
+    members.map(({ seenBy }) => seenBy),
+    ['tables', 'tables', 'nothing'],
+  );
+  assert.match(members[2]?.unread ?? '', /kubelet of node node-2 answered no request/);
+  assert.ok(!causes.some(({ code }) => code === 'member-down'));
+  assert.deepEqual(kubectl.listVerbs('zookeeper-2').sort(), ['exec', 'port-forward']);
+  await kubectl.assertNoChildRuns();
+});
+
+test('diagnose does not wait for a pod on a node that has stopped reporting', async (t) => {
+  const nodes = ['True', 'False', 'Unknown'].map((status, at) => ({
+    kind: 'Node',
+    metadata: { name: `node-${at}` },
+    status: { conditions: [{ type: 'Ready', status }] },
+  }));
+  const kubectl = writeKubectl(t, { cases: LOST_POD, objects: { nodes } });
+  const { health, members } = await diagnoseWithTimeouts(kubectl.folder, {});
+  assert.equal(health, 'unknown');
+  assert.deepEqual(
+    members.map(({ unread }) => unread?.includes('NotReady')),
+    [undefined, undefined, true],
+  );
+  assert.ok(kubectl.listVerbs('zookeeper-2').length <= 1);
+  await kubectl.assertNoChildRuns();
+});
+
+test('diagnose waits for a slow exec if the kubelet accepts a port-forward', async (t) => {
+  // The exec ends only after the other pods have answered and the timeout has passed.
+  const cases = `'exec zookeeper-2'*) [ -e "$DIR/slept" ] || sleep 1.5; : > "$DIR/slept"; printSockets "$2" ;;
+    port-forward*zookeeper-2*) [ -e "$DIR/slept" ] && exit 1; echo 'Forwarding from 127.0.0.1:1 -> 1'; ${HANG} ;;`;
+  const kubectl = writeKubectl(t, { cases });
+  const timeouts = { checkAfterMs: 0, comparedMs: 1_200 };
+  assert.equal((await diagnoseWithTimeouts(kubectl.folder, timeouts)).health, 'healthy');
+  await kubectl.assertNoChildRuns();
+});
+
+test('diagnose gives up on all pods if no kubelet answers', async (t) => {
+  const kubectl = writeKubectl(t, { cases: `exec*) ${HANG} ;;` });
+  const { health } = await diagnoseWithTimeouts(kubectl.folder, { comparedMs: 0, aloneMs: 200 });
+  assert.equal(health, 'unknown');
+  assert.ok(kubectl.listVerbs('zookeeper-0').every((verb) => verb === 'exec'));
 });
