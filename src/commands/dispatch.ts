@@ -13,7 +13,8 @@ interface ProgramIo extends Omit<CliArgsAndEnvironment, 'argv' | 'environment'> 
   readonly error: (text: string) => void;
   /**
    * Installs handlers for SIGTERM and SIGINT so that the command can shut down gracefully. Resolves
-   * on the first signal. A second signal terminates the process.
+   * on the first signal. A second signal terminates the process. Rejects if an error that nothing
+   * catches ends a CLI command.
    */
   readonly stopSignal: () => Promise<'SIGTERM' | 'SIGINT'>;
   /** Whether colours may be used on the output. */

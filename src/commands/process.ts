@@ -3,7 +3,9 @@ import { constants, hostname } from 'node:os';
 import type { Writable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
+import { getErrorMessage } from '../model/errors.ts';
 import { readConfigFileOrPipe } from '../util/regular-file.ts';
+import { sanitizeLine } from '../util/terminal.ts';
 import { dispatchCommand } from './dispatch.ts';
 
 export type SignalHandler = (signal: 'SIGTERM' | 'SIGINT') => void;
@@ -24,7 +26,10 @@ export async function runCommandAndExit(
   onSignal((signal) => (isSidecar ? void exitProcess(0) : exitWithSignal(signal)));
   const out = createOutput(() => process.stdout);
   const error = createOutput(() => process.stderr);
-  const exitCode = await dispatchCommand(process.argv.slice(2), process.env, {
+  const progress = isatty(2) ? (line: string) => error.write(`\r\u001b[K${line}`) : null;
+  // The sidecar keeps the stack trace of Node.js, which goes to the container's log.
+  const uncaught = isSidecar ? new Promise<never>(() => {}) : rejectOnUncaughtError();
+  const command = dispatchCommand(process.argv.slice(2), process.env, {
     hostname: hostname(),
     hostsFile: () => readHostsFile(),
     readText: readConfigFileOrPipe,
@@ -33,15 +38,23 @@ export async function runCommandAndExit(
     // https://no-color.org: any non-empty value switches colours off.
     colour: isatty(1) && (process.env['NO_COLOR'] ?? '') === '',
     columns: () => (isatty(1) ? process.stdout.columns : undefined),
-    progress: isatty(2) ? (line) => error.write(`\r\u001b[K${line}`) : null,
+    progress,
     stopSignal: () =>
-      new Promise((resolve) => {
+      new Promise((resolve, reject) => {
+        // A command that waits for a signal must end its child processes after an error too.
+        uncaught.catch(reject);
         onSignal((signal) => {
           onSignal(exitWithSignal);
           setTimeout(() => forceExit(0), SHUTDOWN_TIMEOUT_MS);
           resolve(signal);
         });
       }),
+  });
+  const exitCode = await Promise.race([command, uncaught]).catch((thrown: unknown) => {
+    if (isSidecar) throw thrown;
+    progress?.('');
+    error.write(formatInternalError(thrown));
+    return 2;
   });
   // Exiting before a slow reader such as `less` has consumed the output would truncate it.
   const writeError = await out.written();
@@ -50,6 +63,25 @@ export async function runCommandAndExit(
     error.write(`quorum-probe: cannot write to standard output: ${writeError.message}\n`);
   await Promise.race([error.written(), delay(STDERR_FLUSH_TIMEOUT_MS)]);
   return await exitProcess(isTruncated ? 2 : exitCode);
+}
+
+/**
+ * Rejects with the first error that a callback throws or that no code awaits. Node.js would
+ * otherwise exit with 1, which means "not healthy" in `diagnose` and `scan`.
+ */
+function rejectOnUncaughtError(): Promise<never> {
+  return new Promise((_, reject) => {
+    process.on('uncaughtException', reject);
+    process.on('unhandledRejection', reject);
+  });
+}
+
+/** Describes a bug in one line, with the innermost place in the program for the bug report. */
+function formatInternalError(thrown: unknown): string {
+  const stack = thrown instanceof Error ? (thrown.stack ?? '') : '';
+  const [, place] = /^ +at .*file:.*\/([\w.-]+:\d+):\d+\)?$/m.exec(stack) ?? [];
+  const where = place === undefined ? '' : ` in ${place}`;
+  return `quorum-probe: internal error${where}: ${sanitizeLine(getErrorMessage(thrown))}. This is a fault of quorum-probe and says nothing about the ensemble. Please report it with the command that you ran.\n`;
 }
 
 /** Whether the reader closed the pipe early, as `head` does. */
