@@ -22,6 +22,10 @@ rules:
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [get]
+  # If a replaced pod cannot be created, only an event of the StatefulSet has the reason.
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [list]
   # The rollout records its progress in an annotation, which keeps two Jobs from evicting at once.
   - apiGroups: [apps]
     resources: [statefulsets]

@@ -3,7 +3,12 @@
  * members' state, setting the restart annotation, and evicting a pod.
  */
 import { UsageError } from '../config/usage-error.ts';
-import { fetchEnsembleKubernetesObjects } from '../inspection/collect/locate.ts';
+import { collectOrReportGap } from '../inspection/collect/gaps.ts';
+import {
+  type EnsembleKubernetesObjects,
+  fetchEnsembleKubernetesObjects,
+} from '../inspection/collect/locate.ts';
+import { readPodEvents } from '../inspection/collect/pod-events.ts';
 import type { DataCollectionDependencies } from '../inspection/collect/read-pod.ts';
 import { inspectEnsemble } from '../inspection/inspect.ts';
 import { DEFAULT_KUBECTL_LIMITS, getObjects, type KubectlResult } from '../kubernetes/kubectl.ts';
@@ -50,8 +55,8 @@ export interface RolloutClusterClient {
   /** Replaces the rollout's record on the StatefulSet, or removes it. */
   saveRecord(record: RolloutRecord | null): Promise<void>;
   /**
-   * Returns true once a new pod with the same name is running or has failed to pull its image. This
-   * is much cheaper than `readState`.
+   * Returns true once a new pod with the same name is running, has failed to pull its image, or
+   * cannot be created. This is much cheaper than `readState`.
    */
   isReplaced(pod: RolloutPod): Promise<boolean>;
 }
@@ -69,6 +74,22 @@ export function createRolloutClusterClient(
   let budgets: Promise<readonly DisruptionBudgetObject[] | null> | undefined;
   /** This rollout's latest record. It is kept here too, because the permission to patch is optional. */
   let own: { readonly record: RolloutRecord | null; readonly isSaved: boolean } | undefined;
+  let lastLocated: EnsembleKubernetesObjects | undefined;
+
+  /**
+   * Returns the StatefulSet's newest event about a missing pod if it is a FailedCreate. The event only
+   * explains the wait, so a failure to read it, such as a missing permission, is not reported.
+   */
+  async function findCreationError(podName: string): Promise<string | null> {
+    const set = lastLocated?.set ?? null;
+    const [newest] = await collectOrReportGap(
+      () => {},
+      'the events',
+      [],
+      () => readPodEvents({ kubectl, gaps: new Set() }, { set, pods: [] }, podName),
+    );
+    return newest?.reason === 'FailedCreate' ? `${newest.reason}: ${newest.message}` : null;
+  }
 
   function patchStatefulSet(patch: object): Promise<KubectlResult> {
     return kubectl.run(
@@ -113,7 +134,17 @@ export function createRolloutClusterClient(
       );
       const request = { target, overrides, debugImage, explain: false };
       const inspection = await inspectEnsemble(request, dependencies);
-      const context = { requiresStatus, acceptedRisks, budgets: await budgets };
+      const { located } = inspection;
+      lastLocated = located;
+      const missing = located.names.filter(
+        (each) => !located.pods.some(({ metadata }) => metadata.name === each),
+      );
+      const creationErrors = new Map(
+        await Promise.all(
+          missing.map(async (each) => [each, await findCreationError(each)] as const),
+        ),
+      );
+      const context = { requiresStatus, acceptedRisks, budgets: await budgets, creationErrors };
       const state = buildRolloutState(inspection, context);
       requiresStatus = state.hasServerStatus;
       const prefersOwn = own !== undefined && (!own.isSaved || state.record === null);
@@ -121,7 +152,8 @@ export function createRolloutClusterClient(
     },
 
     async isReplaced(pod) {
-      const { objects } = await getObjects(kubectl, ['pods', pod.name], parsePods);
+      const { objects, failure } = await getObjects(kubectl, ['pods', pod.name], parsePods);
+      if (failure?.why === 'not-found') return (await findCreationError(pod.name)) !== null;
       return objects.some(
         (other) =>
           other.metadata.uid !== pod.uid &&

@@ -4,14 +4,16 @@ import { UsageError } from '../config/usage-error.ts';
 import { formatDuration } from '../model/duration.ts';
 import { quoteShellArgument } from '../model/shell.ts';
 import { mayHaveQuorum } from '../quorum/ensemble/quorum-model.ts';
+import { joinWithAnd } from '../util/terminal.ts';
 import { type RolloutClusterClient, returnUsageErrorOrRethrow } from './cluster.ts';
 import { describeMemberRoleOrState, formatElapsed, formatPlan } from './format.ts';
 import { chooseNextStep, type RolloutStep } from './plan.ts';
 import { explainBlockedRepair, formatRefusal, type Refusal } from './refusals.ts';
 import { reviseRecord } from './revision-guard.ts';
-import { listPodsToReplace, type RolloutPodSelection, selectPods } from './selection.ts';
+import { isLeftOut, listPodsToReplace, type RolloutPodSelection, selectPods } from './selection.ts';
 import type { RolloutSettings } from './settings.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
+import { describeCompletion, listPlanWarnings, warnAboutSlowElection } from './warnings.ts';
 
 interface RolloutDependencies {
   readonly cluster: RolloutClusterClient;
@@ -41,11 +43,12 @@ const MAX_REPLACEMENT_WAIT_MS = 60_000;
 const PRECONDITION_DURATION_MS = 30_000;
 /** The same duration if there is no quorum behind a service mesh, where an election can take longer. */
 const MESH_ELECTION_DURATION_MS = 60_000;
-
-const NO_STATUS_WARNING = `Warning: no server responded to a status request, so the rollout cannot detect members that are still syncing data. The members must stay connected for ${formatDuration(PRECONDITION_DURATION_MS)} before each eviction. Set minReadySeconds if they need longer to sync.`;
-
-const NO_BUDGET_WARNING =
-  'Warning: no PodDisruptionBudget covers these pods, so a node drain can evict a second member during the rollout. Create one with maxUnavailable: 1.';
+/**
+ * How long a finished rollout waits for the sidecars to confirm that their members work. An
+ * inspection reads a sidecar's report before the mesh proxy and the server, so the report can be
+ * several seconds older than the status that shows the last member in the quorum.
+ */
+const MAX_SIDECAR_WAIT_MS = 30_000;
 
 const ON_DELETE_PATCH = '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}';
 
@@ -63,8 +66,7 @@ export async function executeRollout(
   print(`statefulset/${options.name} in namespace ${state.namespace}: ${state.summary}`);
   if (selection.isResuming) print('Continuing the restart that is in progress.');
   for (const line of formatPlan(pending, step)) print(line);
-  if (!state.hasServerStatus && pending.length > 0) print(NO_STATUS_WARNING);
-  if (state.budgets?.length === 0 && pending.length > 0) print(NO_BUDGET_WARNING);
+  for (const line of listPlanWarnings(state, pending, PRECONDITION_DURATION_MS)) print(line);
   if (options.dryRun) print('This was a dry run. Nothing was changed.');
   if (options.dryRun) return;
   if (step.kind === 'done') return await removeRecord(state, cluster);
@@ -124,9 +126,15 @@ async function replacePods(
   let deadlineMs = startMs + options.timeoutMs;
   let evicted = 0;
   let lastReason = '';
+  let lastWarning: string | null = null;
+  let sidecarDeadlineMs: number | undefined;
 
   function reportWait(reason: string): void {
     if (clock() >= deadlineMs) throw createTimeout(options.timeoutMs, reason);
+    reportChangedReason(reason);
+  }
+
+  function reportChangedReason(reason: string): void {
     if (reason !== lastReason) report(`Waiting: ${reason}`);
     lastReason = reason;
   }
@@ -169,8 +177,14 @@ async function replacePods(
     }
     const step = debounce(chooseNextStep(state, selection), state);
     if (step.kind === 'done') {
+      const objection = describeSidecarObjection(state, selection);
+      sidecarDeadlineMs ??= Math.min(deadlineMs, clock() + MAX_SIDECAR_WAIT_MS);
+      if (objection !== null && clock() < sidecarDeadlineMs) {
+        reportChangedReason(objection);
+        continue;
+      }
       await removeRecord(state, cluster);
-      report(`The rollout is complete: ${state.summary}`);
+      for (const line of describeCompletion(state)) report(line);
       return;
     }
     if (step.kind === 'refuse') throw createRefusal(step);
@@ -178,6 +192,9 @@ async function replacePods(
       reportWait(step.reason);
       continue;
     }
+    const warning = warnAboutSlowElection(state, step.pod);
+    if (warning !== null && warning !== lastWarning) report(warning);
+    lastWarning = warning;
     const rejection = await evict(step.pod, state);
     if (rejection !== null) {
       reportWait(rejection);
@@ -192,6 +209,20 @@ async function replacePods(
     );
     await waitForReplacement(step.pod);
   }
+}
+
+/** Names the working members whose sidecars still report them as broken. Returns null if there is none. */
+function describeSidecarObjection(
+  { causes, pods }: RolloutState,
+  selection: RolloutPodSelection,
+): string | null {
+  const reported = causes.find(({ code }) => code === 'reported-broken')?.members ?? [];
+  const names = pods
+    .filter((pod) => reported.includes(pod.name) && !isLeftOut(pod, selection))
+    .map(({ name }) => name);
+  return names.length === 0
+    ? null
+    : `the quorum-probe sidecar of ${joinWithAnd(names)} does not report its member in the quorum yet`;
 }
 
 /**

@@ -124,6 +124,7 @@ function describeBlockingPod(pod: RolloutPod): string | null {
   const { name, problem } = pod;
   const state = getVoterState(pod);
   if (pod.isSurplus) return `${name} is being removed by a scale-down`;
+  if (pod.creationError !== null) return `${name} cannot be created (${pod.creationError})`;
   if (pod.lifecycle === 'missing') return `${name} has not been created yet`;
   if (state === 'working' && pod.isReady) return null;
   const descriptions = {

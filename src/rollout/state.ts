@@ -36,6 +36,8 @@ interface PodStatus {
   readonly createdMs: number;
   /** Why the kubelet has failed repeatedly to pull one of the pod's images, or null. */
   readonly imageError: string | null;
+  /** The FailedCreate event that explains why the pod is missing, or null. */
+  readonly creationError: string | null;
 }
 
 export type RolloutPod = PodStatus & RolloutMember;
@@ -74,7 +76,7 @@ export interface RolloutState {
   readonly hasMesh: boolean;
   /** A split brain or the risk of one. */
   readonly splitBrain: DiagnosedProblem | null;
-  /** The problems that `diagnose` would print. They only explain a refusal. */
+  /** The problems that `diagnose` would print. They explain refusals and warnings. */
   readonly causes: readonly DiagnosedProblem[];
   /** How to move a member's data aside, as a phrase that starts with a verb. */
   readonly discardData: string;
@@ -96,12 +98,14 @@ interface RolloutContext {
   readonly requiresStatus: boolean;
   readonly acceptedRisks: readonly RolloutRisk[];
   readonly budgets: readonly DisruptionBudgetObject[] | null;
+  /** Why the controller cannot create the missing pods, by pod name. */
+  readonly creationErrors: ReadonlyMap<string, string | null>;
 }
 
 /** Builds the state from which the rollout chooses the next pod to evict. */
 export function buildRolloutState(
   inspection: EnsembleInspectionResult,
-  { requiresStatus, acceptedRisks, budgets }: RolloutContext,
+  { requiresStatus, acceptedRisks, budgets, creationErrors }: RolloutContext,
 ): RolloutState {
   const { located, collection, diagnosis, parsed, splitBrain } = inspection;
   const { set, namespace } = located;
@@ -118,7 +122,7 @@ export function buildRolloutState(
   });
   const pods = members.map((member) => {
     const pod = located.pods.find((each) => each.metadata.name === member.name);
-    return { ...member, ...readPodStatus(member.name, pod, set) };
+    return { ...member, ...readPodStatus(member.name, pod, set, creationErrors) };
   });
   return {
     namespace,
@@ -178,6 +182,7 @@ function readPodStatus(
   name: string,
   pod: PodObject | undefined,
   set: StatefulSetObject,
+  creationErrors: RolloutContext['creationErrors'],
 ): PodStatus {
   if (pod === undefined) {
     return {
@@ -189,6 +194,7 @@ function readPodStatus(
       isReady: false,
       createdMs: 0,
       imageError: null,
+      creationError: creationErrors.get(name) ?? null,
     };
   }
   const { spec } = set;
@@ -205,5 +211,6 @@ function readPodStatus(
     isReady: pod.status.conditions?.find(({ type }) => type === 'Ready')?.status === 'True',
     createdMs: Date.parse(creationTimestamp ?? '') || 0,
     imageError: findImageError(pod),
+    creationError: null,
   };
 }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readRolloutArguments } from '../../src/commands/rollout/arguments.ts';
 import { UsageError } from '../../src/config/usage-error.ts';
+import { createDiagnosedProblem } from '../../src/inspection/analyze/evaluate-member.ts';
 import {
   executeRollout,
   type RolloutOptions,
@@ -24,6 +25,8 @@ interface Scenario {
   readonly confirms?: boolean;
   /** Returns temporary changes to the pods at the given time. */
   readonly disturb?: (nowMs: number) => readonly PodFields[];
+  /** Returns temporary changes to the rest of the state at the given time. */
+  readonly disturbSet?: (nowMs: number) => Partial<RolloutState>;
   readonly rejectEviction?: (nowMs: number) => boolean;
 }
 
@@ -46,6 +49,7 @@ function createPod(fields: PodFields, ordinal: number): RolloutPod {
     isReady: true,
     createdMs: 0,
     imageError: null,
+    creationError: null,
     running: true,
     vote: 'confirmed',
     serving: true,
@@ -118,6 +122,7 @@ async function simulate(scenario: Scenario) {
       summary: '',
       fingerprint: '',
       ...scenario.set,
+      ...scenario.disturbSet?.(nowMs),
       record,
     };
   };
@@ -557,5 +562,45 @@ test('the command line takes one StatefulSet in the forms that kubectl accepts',
     ['sts/zk', '--accept-risk=everything'],
   ]) {
     await assert.rejects(readRolloutArguments(args), UsageError);
+  }
+});
+
+function createCause(code: string, headline: string, severity: 'info' | 'critical') {
+  const texts = { summary: '', cause: '', remedy: '', evidence: [] };
+  return createDiagnosedProblem({ ...texts, code, headline, severity, members: ['zk-1'] });
+}
+
+test('the plan and the eviction of a leader warn about slow elections in a mesh', async () => {
+  const set = { causes: [createCause('slow-elections', '', 'info')] };
+  const isWarning = (line: string) => /Warning: .*leader zk-1 .*slow-elections/.test(line);
+  const countWarnings = async (scenario: Scenario) =>
+    (await simulate(scenario)).output.filter(isWarning).length;
+  assert.equal(await countWarnings({ pods: HEALTHY, set, options: { dryRun: true } }), 1);
+  assert.equal(await countWarnings({ pods: [{}, { ...LEADER, ...UPDATED }, {}], set }), 0);
+  assert.equal(await countWarnings({ pods: HEALTHY }), 0);
+  const { output, evictions } = await simulate({ pods: HEALTHY, set });
+  assert.match(output[output.findLastIndex(isWarning) + 1] ?? '', /Evicted zk-1/);
+  assert.deepEqual(evictions, (await simulate({ pods: HEALTHY })).evictions);
+});
+
+test('a finished rollout waits a limited time for a sidecar that reports a broken member', async () => {
+  const headline = 'the sidecar of zk-1 reports its member as broken';
+  const broken = {
+    causes: [createCause('reported-broken', headline, 'critical')],
+    summary: `3 of 3 voters in quorum; ${headline}`,
+  };
+  const { elapsedMs } = await simulate({ pods: HEALTHY });
+  const late = await simulate({
+    pods: HEALTHY,
+    disturbSet: (nowMs) => (nowMs < elapsedMs + 6_000 ? broken : {}),
+  });
+  assert.deepEqual([late.code, late.elapsedMs], [0, elapsedMs + 6_000]);
+  assert.doesNotMatch(late.output.at(-1) ?? '', /broken/);
+  for (const timeoutMs of [120_000, 20_000]) {
+    const never = await simulate({ pods: HEALTHY, set: broken, options: { timeoutMs } });
+    assert.deepEqual([never.code, never.record], [0, null]);
+    assert.ok(never.elapsedMs <= elapsedMs + 30_000);
+    assert.match(never.output.at(-2) ?? '', /complete: 3 of 3 voters in quorum$/);
+    assert.match(never.output.at(-1) ?? '', /Warning: .* as broken/);
   }
 });

@@ -18,7 +18,7 @@ type KubernetesEvent = ReturnType<typeof parseEvents>[number];
  */
 export async function readPodEvents(
   reader: EvidenceReader,
-  { pods, set }: EnsembleKubernetesObjects,
+  { pods, set }: Pick<EnsembleKubernetesObjects, 'pods' | 'set'>,
   podName: string,
 ): Promise<PodFailureDetails['events']> {
   const pod = pods.find(({ metadata }) => metadata.name === podName);

@@ -1,0 +1,46 @@
+/** The warnings that `rollout` prints. None of them affects which pod is evicted, or when. */
+import { isWarningOrCritical } from '../inspection/analyze/causes.ts';
+import { formatDuration } from '../model/duration.ts';
+import type { RolloutPod, RolloutState } from './state.ts';
+
+const NO_BUDGET_WARNING =
+  'Warning: no PodDisruptionBudget covers these pods, so a node drain can evict a second member during the rollout. Create one with maxUnavailable: 1.';
+
+/** `stableMs` is how long the members must stay connected if their status is unknown. */
+export function listPlanWarnings(
+  state: RolloutState,
+  pending: readonly RolloutPod[],
+  stableMs: number,
+): string[] {
+  if (pending.length === 0) return [];
+  const noStatusWarning = `Warning: no server responded to a status request, so the rollout cannot detect members that are still syncing data. The members must stay connected for ${formatDuration(stableMs)} before each eviction. Set minReadySeconds if they need longer to sync.`;
+  return [
+    ...(state.hasServerStatus ? [] : [noStatusWarning]),
+    ...(state.budgets?.length === 0 ? [NO_BUDGET_WARNING] : []),
+    ...pending.flatMap((pod) => warnAboutSlowElection(state, pod) ?? []),
+  ];
+}
+
+/** Returns a warning if the pod is the leader and the mesh would delay the next election. */
+export function warnAboutSlowElection({ causes }: RolloutState, pod: RolloutPod): string | null {
+  if (!pod.isLeader || !causes.some(({ code }) => code === 'slow-elections')) return null;
+  return `Warning: evicting the leader ${pod.name} can stop writes for 20 to 60 s, because the mesh proxies do not retry connections to a new leader (slow-elections). Run quorum-probe explain slow-elections for the remedy.`;
+}
+
+/**
+ * Describes the end of a rollout. The summary of a diagnosis ends with its main problems, which
+ * would contradict "complete" in the same sentence, so they become separate warnings.
+ */
+export function describeCompletion({ summary, causes }: RolloutState): string[] {
+  const headlines = causes
+    .filter(isWarningOrCritical)
+    .filter(({ code, headline }) => code === 'reported-broken' || summary.includes(`; ${headline}`))
+    .map(({ headline }) => headline);
+  const quorum = headlines.reduce((text, headline) => text.replace(`; ${headline}`, ''), summary);
+  return [
+    `The rollout is complete: ${quorum}`,
+    ...headlines.map(
+      (headline) => `Warning: ${headline.replace(/\.$/, '')}. Run diagnose for the details.`,
+    ),
+  ];
+}
