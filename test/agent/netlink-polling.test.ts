@@ -20,17 +20,17 @@ const LEARNER = [...LISTENERS, TO_LEADER, ...ELECTION];
  * with or without changing the kernel's TCP counters.
  */
 async function createNetlinkHarness(t: TestContext, rows: readonly Socket[] = LEARNER) {
-  let now = rows;
-  const { netlink } = fakeNetlink((request, writing) => respondWithSockets(now)(request, writing));
+  let respond = respondWithSockets(rows);
+  const { netlink } = fakeNetlink((request, writing) => respond(request, writing));
   const sockets = await openNetlinkSource(async () => ({ kind: 'open', netlink }));
   const pod = createFakeProcDirectory(t, rows);
   return {
     harness: createAgentHarness(pod, { sockets }),
     setSockets(next: readonly Socket[]): void {
-      now = next;
+      respond = respondWithSockets(next);
     },
     setSocketsAndCounters(next: readonly Socket[]): void {
-      now = next;
+      respond = respondWithSockets(next);
       pod.shows(next);
     },
   };

@@ -59,10 +59,11 @@ const ENOENT = 2;
 
 /** Responds with the given rows, using the same inodes as `fileText`. */
 export function respondWithSockets(rows: readonly Socket[]): FakeKernelHandler {
+  const lookUp = createLookupHandler(rows);
   return (request, writing) => {
     const family = request[16] === 2 ? 'tcp' : 'tcp6';
     const wantsListeners = request.readUInt32LE(20) === LISTEN_ONLY;
-    if ((request.readUInt16LE(6) & DUMP) === 0) return [found(rows, request, writing)];
+    if ((request.readUInt16LE(6) & DUMP) === 0) return lookUp(request, writing);
     const messages = rows
       .filter((row) => getSocketFamily(row) === family)
       .map((row, slot) => ({ row, inode: 4711 + slot }))
@@ -72,10 +73,19 @@ export function respondWithSockets(rows: readonly Socket[]): FakeKernelHandler {
   };
 }
 
-/** Finds the row that matches a lookup's endpoints and cookie. */
-function found(rows: readonly Socket[], request: Buffer, writing: NetlinkEncodingOptions): Buffer {
-  const messages = rows.map((row, slot) => rowMessage(row, { ...writing, inode: 4711 + slot }));
-  const asked = request.subarray(24, 72);
-  const isAsked = (message: Buffer): boolean => message.subarray(20, 68).equals(asked);
-  return messages.find(isAsked) ?? errorMessage(ENOENT, writing);
+/**
+ * Responds with the first row that matches a lookup's endpoints and cookie. The rows are indexed,
+ * because the agent looks up each of them in every poll.
+ */
+function createLookupHandler(rows: readonly Socket[]): FakeKernelHandler {
+  const rowsById = new Map<string, { readonly row: Socket; readonly inode: number }>();
+  for (const [slot, row] of rows.entries()) {
+    const id = rowMessage(row, { littleEndian: true, sequence: 0 }).toString('hex', 20, 68);
+    if (!rowsById.has(id)) rowsById.set(id, { row, inode: 4711 + slot });
+  }
+  return (request, writing) => {
+    const found = rowsById.get(request.toString('hex', 24, 72));
+    if (found === undefined) return [errorMessage(ENOENT, writing)];
+    return [rowMessage(found.row, { ...writing, inode: found.inode })];
+  };
 }
