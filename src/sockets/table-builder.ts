@@ -106,15 +106,21 @@ function createSample(cap: number) {
   };
 }
 
+/** The latest result of `classifyPorts`. It takes 64 KiB, and the ports rarely differ between scans. */
+let cachedPortKinds: { readonly key: string; readonly kinds: Uint8Array } | null = null;
+
 /**
  * Builds a lookup table from each port number to its purpose: client traffic, member-to-member
  * traffic, or traffic that the service mesh redirects to its proxy.
  */
 function classifyPorts({ counted, peer, capture }: WatchedPorts): Uint8Array {
+  const key = [counted, peer, capture].join(';');
+  if (cachedPortKinds?.key === key) return cachedPortKinds.kinds;
   const kinds = new Uint8Array(65_536);
   for (const port of capture) kinds[port] = MESH_REDIRECT_PORT;
   for (const port of counted) kinds[port] = CLIENT_PORT;
   for (const port of peer) kinds[port] = PEER_PORT;
+  cachedPortKinds = { key, kinds };
   return kinds;
 }
 
