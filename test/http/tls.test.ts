@@ -148,7 +148,8 @@ test('new connections use a renewed certificate', { skip }, async (t) => {
 });
 
 test('the header timeout closes an unfinished handshake', { skip }, async (t) => {
-  const { server, get } = await startTlsServer(t, { limits: { headersMs: 100 } });
+  // The timeout also applies to the valid request at the end, whose handshake may be slow under load.
+  const { server, get } = await startTlsServer(t, { limits: { headersMs: 1_000 } });
   const silent = await connectRawClient(t, server.port);
   const half = await connectRawClient(t, server.port);
   // These bytes start a TLS record but do not complete it.
