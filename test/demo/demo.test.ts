@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { STATES } from '../http/page/states.ts';
 import { buildProgram } from '../support/built-program.ts';
+import { TYPESCRIPT_FLAGS } from '../support/typescript-flags.ts';
 import { pickRandomPorts } from './network.ts';
 
 function resolvePath(relative: string): string {
@@ -44,8 +45,7 @@ async function runDemo(
 ): Promise<Outcome> {
   const ports = pickRandomPorts();
   const argv = [
-    '--import',
-    'tsx',
+    ...TYPESCRIPT_FLAGS,
     resolvePath('demo.ts'),
     ...args,
     `--listen-port=${ports.election + 1}`,
