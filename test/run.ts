@@ -1,7 +1,8 @@
 /**
  * Runs the named parts of the tests, such as `pure http`, and prints failures and totals. With
  * --verbose it lists every test. runner/parts.ts defines the parts, and runner/retries.ts
- * decides which failures are retried.
+ * decides which failures are retried. The parts start in the given order, so name those with the
+ * longest files first.
  */
 import { availableParallelism } from 'node:os';
 import { relative } from 'node:path';
@@ -17,9 +18,20 @@ import {
 } from './runner/parts.ts';
 import { report } from './runner/report.ts';
 import { classifyFailures, retryMissedDeadlines, type TestFailure } from './runner/retries.ts';
+import { buildProgram } from './support/built-program.ts';
+import { CAPTURES } from './support/captures.ts';
+import { TYPESCRIPT_FLAGS } from './support/typescript-flags.ts';
 
 /** Many files mostly wait for a child process, so one extra file keeps all cores busy. */
 const AT_ONCE = availableParallelism() + 1;
+/** The two `pure` processes run from start to end, so the files that wait need further slots. */
+const AT_ONCE_IF_TOLERATED = AT_ONCE + 2;
+
+/**
+ * The tests allocate many short-lived objects and keep all cores busy. Rare collections on the main
+ * thread therefore cost less than V8's frequent parallel ones.
+ */
+const GC_FLAGS = ['--min-semi-space-size=32', '--max-semi-space-size=32', '--single-threaded-gc'];
 
 /** These parts have their own runners. */
 const OWN_PROGRAM = new Set(['lab', 'cluster']);
@@ -43,9 +55,13 @@ async function runParts(names: readonly string[]): Promise<number> {
     console.log(`there is no test in ${names.join(', ')} yet`);
     return 0;
   }
+  prepareTestProcesses();
+  const tolerant = names.filter((name) => PARTS.get(name)?.toleratesLoad).flatMap(listEntryPoints);
   const alone = files.filter((file) => SERIAL_TEST_FILES.has(toRelativePath(file)));
+  const others = files.filter((file) => !tolerant.includes(file) && !alone.includes(file));
   const failed = await runRounds([
-    { files: files.filter((file) => !alone.includes(file)), concurrency: AT_ONCE },
+    { files: tolerant, concurrency: AT_ONCE_IF_TOLERATED },
+    { files: others, concurrency: AT_ONCE },
     { files: alone, concurrency: 1 },
   ]);
   let exitCode = 0;
@@ -59,6 +75,14 @@ async function runParts(names: readonly string[]): Promise<number> {
     if (!(await retryMissedDeadlines(toRelativePath(file), result, rerun))) exitCode = 1;
   }
   return exitCode;
+}
+
+/** Does the work that the test processes would otherwise repeat, and sets their flags. */
+function prepareTestProcesses(): void {
+  buildProgram();
+  process.env['QUORUM_TEST_CAPTURES'] = CAPTURES;
+  // In Node.js 20, `run` has no option for flags, and passes on those of this process.
+  process.execArgv = [...GC_FLAGS, ...TYPESCRIPT_FLAGS];
 }
 
 interface Round {

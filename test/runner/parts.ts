@@ -11,6 +11,8 @@ export interface Part {
    * Without them, each file runs in its own process.
    */
   readonly sharedBy?: readonly string[];
+  /** The tests have generous deadlines, so more of their files may run at once. */
+  readonly toleratesLoad?: true;
 }
 
 /** The default part, for quick tests that no other part lists. */
@@ -18,12 +20,13 @@ export const PURE = 'pure';
 
 /** A test file belongs to the part with the longest matching path. */
 export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
-  [PURE, { paths: [''], sharedBy: ['runner/pure.ts', 'runner/pure-rest.ts'] }],
+  [PURE, { paths: [''], sharedBy: ['runner/pure.ts', 'runner/pure-rest.ts'], toleratesLoad: true }],
   [
     'http',
     {
       paths: [
         'inspection/collect/query-sidecar.test.ts',
+        'inspection/collect/server-status.test.ts',
         'collectors/envoy/admin.test.ts',
         'collectors/peer-pool.test.ts',
         'collectors/peers.test.ts',
@@ -40,6 +43,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'http/tls.test.ts',
       ],
       sharedBy: ['runner/http.ts'],
+      toleratesLoad: true,
     },
   ],
   [
@@ -55,6 +59,9 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'commands/serve/serve.test.ts',
         'commands/serve/stopping.test.ts',
         'commands/exit.test.ts',
+        // These files wait for many shells or file reads, which would hold up a shared process.
+        'commands/completion.test.ts',
+        'collectors/zookeeper/members-file.test.ts',
         'sockets/source-parity.test.ts',
         'sockets/live.test.ts',
         'sockets/serve-sources.test.ts',
@@ -62,9 +69,10 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'released/behavior.test.ts',
         'released/stored.test.ts',
       ],
+      toleratesLoad: true,
     },
   ],
-  ['demo', { paths: ['demo/'] }],
+  ['demo', { paths: ['demo/'], toleratesLoad: true }],
   [
     'hostile',
     {

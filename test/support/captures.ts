@@ -8,8 +8,9 @@ const FIXTURES = join(import.meta.dirname, '../fixtures');
  * The temporary folder with the /proc captures of real ensembles. For example,
  * `zookeeper/none-basic/healthy/0` holds one pod's `net/tcp` and its server's status (`srvr` or
  * `says`). Each fixture is one text archive in which a line such as `== 0/net/tcp` starts a file.
+ * test/run.ts unpacks the archives once for all test processes, so tests must not modify the folder.
  */
-export const CAPTURES = unpackCaptures();
+export const CAPTURES = process.env['QUORUM_TEST_CAPTURES'] ?? unpackCaptures();
 
 function unpackCaptures(): string {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-captures-'));
