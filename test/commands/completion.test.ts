@@ -13,7 +13,8 @@ kubectl() { if [[ $* == *--context=lab* ]]; then echo namespace/lab; else printf
 COMP_WORDS=(quorum-probe "$@"); COMP_CWORD=$#
 _quorum_probe
 printf '%s\\n' "\${COMPREPLY[@]}"`;
-  return execFileSync('bash', ['-c', script, 'bash', ...words], { encoding: 'utf8' })
+  // Bash reads ~/.bashrc if its standard input is a socket, which is how Node.js connects it.
+  return execFileSync('bash', ['--norc', '-c', script, 'bash', ...words], { encoding: 'utf8' })
     .split('\n')
     .filter((word) => word !== '');
 }
