@@ -59,9 +59,8 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'commands/serve/serve.test.ts',
         'commands/serve/stopping.test.ts',
         'commands/exit.test.ts',
-        // These files wait for many shells or file reads, which would hold up a shared process.
+        // This file starts many shells, which is slow from a large shared process.
         'commands/completion.test.ts',
-        'collectors/zookeeper/members-file.test.ts',
         'sockets/source-parity.test.ts',
         'sockets/live.test.ts',
         'sockets/serve-sources.test.ts',

@@ -42,9 +42,9 @@ async function startWatcher(path: string, handleError: (reason: string) => void 
   return {
     members: () => countMembers(watch.ensemble()),
     ensemble: watch.ensemble,
-    /** Polls once a second for `ms`, as the agent does. */
-    async polls(ms: number) {
-      for (const endMs = nowMs + ms; nowMs < endMs; nowMs += 1_000) await watch.poll();
+    /** Polls for `ms`, by default once a second as the agent does. */
+    async polls(ms: number, intervalMs = 1_000) {
+      for (const endMs = nowMs + ms; nowMs < endMs; nowMs += intervalMs) await watch.poll();
       await watch.poll();
     },
   };
@@ -103,7 +103,9 @@ test('a half-written file never becomes a smaller ensemble', async (t) => {
   const watcher = await startWatcher(path, (reason) => reportedErrors.push(reason));
   for (const half of [TWO.slice(0, -1), TWO.slice(0, 23), 'server.1=zk-0:2888:38']) {
     writeFileSync(path, half);
-    await watcher.polls(3_600_000);
+    // Each poll rereads the file, so the hour after the watcher's delays passes in larger steps.
+    await watcher.polls(60_000);
+    await watcher.polls(3_600_000, 60_000);
     assert.equal(watcher.members(), 3, half);
   }
   assert.equal(reportedErrors.length, 3);
