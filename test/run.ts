@@ -32,6 +32,8 @@ const AT_ONCE_IF_TOLERATED = AT_ONCE + 2;
  * thread therefore cost less than V8's frequent parallel ones.
  */
 const GC_FLAGS = ['--min-semi-space-size=32', '--max-semi-space-size=32', '--single-threaded-gc'];
+/** The parts that measure pauses and growth keep V8's defaults. */
+const DEFAULT_FLAGS = process.execArgv;
 
 /** These parts have their own runners. */
 const OWN_PROGRAM = new Set(['lab', 'cluster']);
@@ -60,7 +62,11 @@ async function runParts(names: readonly string[]): Promise<number> {
   const alone = files.filter((file) => SERIAL_TEST_FILES.has(toRelativePath(file)));
   const others = files.filter((file) => !tolerant.includes(file) && !alone.includes(file));
   const failed = await runRounds([
-    { files: tolerant, concurrency: AT_ONCE_IF_TOLERATED },
+    {
+      files: tolerant,
+      concurrency: AT_ONCE_IF_TOLERATED,
+      flags: [...GC_FLAGS, ...TYPESCRIPT_FLAGS],
+    },
     { files: others, concurrency: AT_ONCE },
     { files: alone, concurrency: 1 },
   ]);
@@ -77,24 +83,27 @@ async function runParts(names: readonly string[]): Promise<number> {
   return exitCode;
 }
 
-/** Does the work that the test processes would otherwise repeat, and sets their flags. */
+/** Does the work that the test processes would otherwise repeat. */
 function prepareTestProcesses(): void {
   buildProgram();
   process.env['QUORUM_TEST_CAPTURES'] = CAPTURES;
-  // In Node.js 20, `run` has no option for flags, and passes on those of this process.
-  process.execArgv = [...GC_FLAGS, ...TYPESCRIPT_FLAGS];
 }
 
 interface Round {
   readonly files: string[];
   readonly concurrency: number;
+  /** The Node.js flags of the test processes. */
+  readonly flags?: string[];
 }
 
 /** Runs the files round by round, and returns the failures of each file that has any. */
 async function runRounds(rounds: readonly Round[]): Promise<Map<string, TestFailure[]>> {
   const failed = new Map<string, TestFailure[]>();
   async function* events() {
-    for (const round of rounds.filter(({ files }) => files.length > 0)) {
+    for (const { flags = DEFAULT_FLAGS, ...round } of rounds) {
+      if (round.files.length === 0) continue;
+      // In Node.js 20, `run` has no option for flags, and passes on those of this process.
+      process.execArgv = flags;
       yield* run(round).on('test:fail', (failure) => {
         const file = failure.file ?? '';
         failed.set(file, [...(failed.get(file) ?? []), failure]);
