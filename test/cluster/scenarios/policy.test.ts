@@ -11,8 +11,11 @@ import { makeNamespace } from '../harness/namespace.ts';
 
 /** A policy takes effect some time after it is created. */
 const TIMEOUT_MS = 120_000;
+const STABLE_API = 'admissionregistration.k8s.io/v1';
 
 let namespace: string;
+/** `inject` prints the stable API. The node's default release of Kubernetes has only the beta API. */
+let apiVersion: string;
 
 /** A Strimzi cluster. The tests create its pods in place of the operator. */
 const cluster = (name: string, replicas: number) => `apiVersion: kafka.strimzi.io/v1
@@ -28,6 +31,8 @@ spec: {replicas: ${replicas}, roles: [controller, broker]}
 
 before(async () => {
   namespace = await makeNamespace('policy');
+  const stable = await kubectl(['get', '--raw', `/apis/${STABLE_API}`]);
+  apiVersion = stable.includes('"MutatingAdmissionPolicy"') ? STABLE_API : `${STABLE_API}beta1`;
 });
 
 interface PolicyOptions {
@@ -41,7 +46,8 @@ async function applyPolicy(
   name: string,
   { image = IMAGES.probe, replicas = 1, args = [] }: PolicyOptions = {},
 ): Promise<void> {
-  const { text } = runInject(cluster(name, replicas), '--policy', `--image=${image}`, ...args);
+  const injected = runInject(cluster(name, replicas), '--policy', `--image=${image}`, ...args);
+  const text = injected.text.replaceAll(STABLE_API, apiVersion);
   await kubectl(['apply', '--filename=-'], text);
   registerCleanup(() => kubectl(['delete', '--ignore-not-found', '--filename=-'], text));
 }
