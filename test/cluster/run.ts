@@ -2,7 +2,7 @@
  * Runs the tests on a real Kubernetes and prints a table of their measurements. Positional
  * arguments select test files by a part of their name. `--provider` is `node` (Linux namespaces on
  * this machine), `kind`, or `none` (the kubeconfig's cluster). `--quick` runs only the cases that
- * CI runs. `--if-built` skips each file that needs a program that is not in the cache.
+ * CI runs.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -12,22 +12,32 @@ import { parseArgs } from 'node:util';
 import { fetchTools } from '../deploy/tools.ts';
 import { waitForExit } from '../support/programs.ts';
 import type { CaseResult } from './harness/case.ts';
-import { createProvider, type Extra, PROVIDERS, type Provider } from './harness/providers.ts';
+import {
+  createProvider,
+  type Extra,
+  PROVIDERS,
+  type Provider,
+  type ProviderName,
+} from './harness/providers.ts';
 
 const { values: options, positionals: wanted } = parseArgs({
-  args: [...(process.env['QUORUM_CLUSTER_OPTIONS']?.split(' ') ?? []), ...process.argv.slice(2)],
   allowPositionals: true,
   options: {
     provider: { type: 'string', default: 'node' },
     quick: { type: 'boolean', default: false },
-    'if-built': { type: 'boolean', default: false },
   },
 });
 
 const SCENARIOS = join(import.meta.dirname, 'scenarios');
 
 /** The files that contain the quick cases. */
-const QUICK = ['simulation.test.ts', 'gate.test.ts', 'rollout.test.ts'];
+const QUICK = ['story.test.ts', 'gate.test.ts', 'rollout.test.ts', 'rollout-job.test.ts'];
+
+/** This file runs behind a stand-in proxy if Istio's source is unavailable. */
+const STORY = 'story.test.ts';
+
+/** These files need the node's own scripts, or the programs that it compiles. */
+const NODE_ONLY = ['nodes.test.ts', 'simulation.test.ts'];
 
 /** The add-ons that each test file needs. */
 const EXTRAS: ReadonlyMap<string, readonly Extra[]> = new Map([
@@ -36,6 +46,7 @@ const EXTRAS: ReadonlyMap<string, readonly Extra[]> = new Map([
   ['mesh-hold.test.ts', ['istio']],
   ['prometheus.test.ts', ['prometheus']],
   ['simulation.test.ts', ['controllers']],
+  [STORY, ['istio']],
 ]);
 
 async function main(): Promise<number> {
@@ -50,33 +61,37 @@ async function main(): Promise<number> {
     console.error(`no test file for --provider=${name} matches: ${wanted.join(' ')}`);
     return 2;
   }
-  const files = options['if-built'] ? skipUnbuiltFiles(provider, selected) : selected;
-  if (files.length === 0) return 0;
-  const extras = [...new Set(files.flatMap((file) => EXTRAS.get(file) ?? []))];
-  const missing = provider.findMissing(extras);
-  if (missing !== null) console.log(`preparing the cluster tests: ${missing}`);
-  await provider.prepare(extras);
-  return await withCluster(provider, extras, files);
-}
-
-/** Returns the files whose prerequisites exist, and prints why the others are skipped. */
-function skipUnbuiltFiles(provider: Provider, files: readonly string[]): readonly string[] {
-  const missingForAll = provider.findMissing([]);
-  if (missingForAll !== null) {
-    console.log(`skipping the cluster tests: ${missingForAll}`);
-    return [];
+  const needed = [...new Set(selected.flatMap(listExtras))];
+  const unavailable = await provider.prepare(needed);
+  const skipped = selected.filter(
+    (file) => file !== STORY && listExtras(file).some((extra) => unavailable.includes(extra)),
+  );
+  const lacksIstio = unavailable.includes('istio');
+  process.env['QUORUM_CLUSTER_MESH'] = lacksIstio ? 'stand-in' : 'istio';
+  const exitCode = await withCluster(
+    provider,
+    needed.filter((extra) => !unavailable.includes(extra)),
+    selected.filter((file) => !skipped.includes(file)),
+  );
+  if (lacksIstio) {
+    console.log(
+      `\nISTIO WAS NOT TESTED, because its Go module is unavailable. ${STORY} uses a stand-in proxy without mutual TLS.`,
+    );
   }
-  return files.filter((file) => {
-    const missing = provider.findMissing(EXTRAS.get(file) ?? []);
-    if (missing !== null) console.log(`skipping ${file}: ${missing}`);
-    return missing === null;
-  });
+  if (skipped.length === 0) return exitCode;
+  console.log(`could not run: ${skipped.join(', ')}`);
+  return 1;
 }
 
-/** Only the node provider compiles the simulation's controllers, and kind installs no Istio. */
-function canRunOn(provider: (typeof PROVIDERS)[number], file: string): boolean {
-  if (file === 'simulation.test.ts') return provider === 'node';
-  return provider !== 'kind' || !EXTRAS.get(file)?.includes('istio');
+function listExtras(file: string): readonly Extra[] {
+  return EXTRAS.get(file) ?? [];
+}
+
+/** The kind provider installs no Istio, and loads only the sidecar's image. */
+function canRunOn(provider: ProviderName, file: string): boolean {
+  if (NODE_ONLY.includes(file)) return provider === 'node';
+  const needsMore = file === 'rollout-job.test.ts' || listExtras(file).includes('istio');
+  return provider !== 'kind' || !needsMore;
 }
 
 let running: ChildProcess | null = null;

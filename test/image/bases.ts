@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import {
+  copyFileSync,
   cpSync,
   existsSync,
   mkdirSync,
@@ -52,7 +53,7 @@ export function fetchNode(): string {
 export function install(program: string, root: string, path: string): void {
   const target = join(root, path);
   mkdirSync(dirname(target), { recursive: true });
-  cpSync(program, target, { dereference: true });
+  copyFileSync(program, target);
   installLibraries(program, root);
 }
 
@@ -61,7 +62,7 @@ export function installLibraries(program: string, root: string): void {
   for (const [, library = ''] of run('ldd', [program]).matchAll(/(\/\S+\.so\S*)/g)) {
     const copy = join(root, library);
     mkdirSync(dirname(copy), { recursive: true });
-    if (!existsSync(copy)) cpSync(library, copy, { dereference: true });
+    if (!existsSync(copy)) copyFileSync(library, copy);
   }
 }
 

@@ -9,8 +9,11 @@ export const IMAGES = {
   rollout:
     process.env['QUORUM_CLUSTER_ROLLOUT_IMAGE'] ??
     `docker.io/library/quorum-probe-rollout:${readPackageVersion()}`,
+  pause: 'registry.k8s.io/pause:3.10',
   zookeeper: 'docker.io/library/zookeeper:3.9',
   etcd: 'quay.io/coreos/etcd:v3.4.23',
   redis: 'docker.io/library/redis:7.0.15',
   prometheus: 'docker.io/prom/prometheus:v3.16.0',
+  /** HAProxy with iptables, which replaces Istio's proxy if Istio cannot be compiled. */
+  standInProxy: 'localhost/stand-in-proxy:test',
 } as const;

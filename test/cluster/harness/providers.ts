@@ -1,5 +1,4 @@
 import { spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { run, waitForExit } from '../../support/programs.ts';
 import { isInstalled } from '../../support/tools.ts';
@@ -14,10 +13,11 @@ export type Extra = 'controllers' | 'istio' | 'prometheus';
  * kubeconfig.
  */
 export interface Provider {
-  /** Describes the prerequisites that are missing, or returns `null` if there are none. */
-  findMissing(extras: readonly Extra[]): string | null;
-  /** Builds and downloads the missing prerequisites. */
-  prepare(extras: readonly Extra[]): Promise<void>;
+  /**
+   * Builds and downloads the missing prerequisites, and throws if this machine cannot run the
+   * cluster. Returns the add-ons whose source is no longer available.
+   */
+  prepare(extras: readonly Extra[]): Promise<readonly Extra[]>;
   up(extras: readonly Extra[]): Promise<void>;
   down(): Promise<void>;
   /** The prefix for a command that needs to reach the cluster. */
@@ -35,8 +35,7 @@ export function createProvider(name: ProviderName): Provider {
       return createKindProvider();
     case 'none':
       return {
-        findMissing: () => null,
-        prepare: doNothing,
+        prepare: () => Promise.resolve([]),
         up: doNothing,
         down: doNothing,
         commandPrefix: [],
@@ -44,57 +43,33 @@ export function createProvider(name: ProviderName): Provider {
   }
 }
 
-const RELEASE = process.env['QUORUM_CLUSTER_KUBERNETES'] ?? '1.34';
+/** The exit code with which `node/istio/prepare` reports that Istio's Go module is unavailable. */
+const MODULE_UNAVAILABLE = 3;
 
-/** The programs that the node runs, as paths in the cache. */
-const PROGRAMS = [
-  `kubernetes-${RELEASE}/kube-apiserver`,
-  `kubernetes-${RELEASE}/kube-controller-manager`,
-  'kubernetes-1.34/kubectl',
-  'kubernetes-1.34/kubelet',
-  'kubernetes-1.34/kube-scheduler',
-  'kubernetes-1.34/kube-proxy',
-  'bin/coredns',
-  'bin/pause',
-];
-const EXTRA_PROGRAMS: Readonly<Record<Extra, readonly string[]>> = {
-  controllers: ['1.34', '1.37'].map((release) => `kubernetes-${release}/statefulset-controller`),
-  istio: ['pilot-discovery', 'pilot-agent', 'istioctl', 'envoy'].map(
-    (name) => `istio-1.31.0/${name}`,
-  ),
-  prometheus: ['bin/prometheus'],
-};
-
-/** Runs a single node in Linux namespaces on this machine. */
+/** Runs a node in Linux namespaces on this machine. */
 function createNodeProvider(): Provider {
   const script = (name: string): string => join(import.meta.dirname, '../node', name);
   return {
-    findMissing(extras) {
-      if (process.getuid?.() !== 0) return 'the node of these tests needs root';
-      const programs = [...PROGRAMS, ...extras.flatMap((extra) => EXTRA_PROGRAMS[extra])];
-      const absent = programs.filter((name) => !existsSync(join(cacheFolder, name)));
-      const debian = existsSync(join(cacheFolder, 'debroot')) ? [] : ["Debian's packages"];
-      const all = [...absent, ...debian];
-      return all.length === 0 ? null : `${cacheFolder} lacks ${all.join(', ')}`;
+    async prepare(extras) {
+      if (process.getuid?.() !== 0) throw new Error('the node of these tests needs root');
+      await runWithOutput(script('prepare'), ...extras);
+      if (!extras.includes('istio')) return [];
+      const code = await runForExitCode(script('istio/prepare'));
+      if (code === MODULE_UNAVAILABLE) return ['istio'];
+      if (code !== 0) throw new Error(`the compilation of Istio ended with ${code}`);
+      return [];
     },
-    prepare: (extras) => runWithOutput(script('prepare'), ...extras),
     async up(extras) {
-      await runWithOutput(script('up'), ...(await buildArchives(script('images.ts'))));
+      const program = ['--import', 'tsx'];
+      const archives = await run(process.execPath, [...program, script('images.ts'), cacheFolder]);
+      await runWithOutput(script('up'), ...archives.split('\n').filter(Boolean));
       for (const flags of [[], ['--rollout']])
-        await runWithOutput(process.execPath, '--import', 'tsx', script('load-probe.ts'), ...flags);
-      if (!extras.includes('istio')) return;
-      const archives = await buildArchives(script('istio/images.ts'));
-      await runWithOutput(script('istio/install'), ...archives);
+        await runWithOutput(process.execPath, ...program, script('load-probe.ts'), ...flags);
+      if (extras.includes('istio')) await runWithOutput(script('istio/install'));
     },
     down: () => runWithOutput(script('down')),
     commandPrefix: [script('inside')],
   };
-}
-
-/** Runs a script that assembles images, and returns the paths of their archives. */
-async function buildArchives(script: string): Promise<string[]> {
-  const output = await run(process.execPath, ['--import', 'tsx', script, cacheFolder]);
-  return output.split('\n').filter(Boolean);
 }
 
 function findMissingKindTool(): string | null {
@@ -108,10 +83,9 @@ function findMissingKindTool(): string | null {
 function createKindProvider(): Provider {
   const script = (name: string): string => join(import.meta.dirname, '../kind', name);
   return {
-    findMissing: findMissingKindTool,
     prepare() {
       const problem = findMissingKindTool();
-      return problem === null ? Promise.resolve() : Promise.reject(new Error(problem));
+      return problem === null ? Promise.resolve([]) : Promise.reject(new Error(problem));
     },
     up: () => runWithOutput(script('up'), IMAGES.probe),
     down: () => runWithOutput(script('down')),
@@ -121,7 +95,11 @@ function createKindProvider(): Provider {
 
 async function doNothing(): Promise<void> {}
 
+function runForExitCode(command: string, ...args: readonly string[]) {
+  return waitForExit(spawn(command, args, { stdio: ['ignore', 'inherit', 'inherit'] }));
+}
+
 async function runWithOutput(command: string, ...args: readonly string[]): Promise<void> {
-  const code = await waitForExit(spawn(command, args, { stdio: ['ignore', 'inherit', 'inherit'] }));
+  const code = await runForExitCode(command, ...args);
   if (code !== 0) throw new Error(`${command} ended with ${code}`);
 }

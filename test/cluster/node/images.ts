@@ -5,11 +5,18 @@
 import { existsSync } from 'node:fs';
 import { chmod, chown, cp, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { install, installLibraries, installNameService } from '../../image/bases.ts';
+import { installLibraries } from '../../image/bases.ts';
 import { fetchPinnedJars } from '../../lab/harness/jars.ts';
 import { run } from '../../support/programs.ts';
 import { IMAGES } from '../harness/images.ts';
 import { type ImageConfig, writeImageArchive } from './archive.ts';
+import {
+  ISTIO_VERSION,
+  installIstiod,
+  installIstioProxy,
+  installStandInProxy,
+} from './mesh-images.ts';
+import { createSkeleton, installProgram } from './root-file-system.ts';
 
 interface Recipe {
   /** The archive's name in the cache; change it whenever the content changes. */
@@ -47,7 +54,7 @@ const SHELL = [
 const ZOOKEEPER_USER = 1000;
 
 const RECIPES: readonly Recipe[] = [
-  { file: 'pause-1.tar', name: 'registry.k8s.io/pause:3.10', fill: installPause },
+  { file: 'pause-1.tar', name: IMAGES.pause, fill: installPause },
   { file: 'coredns-2.tar', name: 'localhost/coredns:test', fill: installCoreDns },
   { file: `zookeeper-${ZOOKEEPER}-2.tar`, name: IMAGES.zookeeper, fill: installZooKeeper },
   { file: 'etcd-2.tar', name: IMAGES.etcd, fill: createInstaller(['etcd', 'etcdctl', 'cat']) },
@@ -58,6 +65,19 @@ const RECIPES: readonly Recipe[] = [
     needs: 'bin/prometheus',
     fill: installPrometheus,
   },
+  {
+    file: `istio-pilot-${ISTIO_VERSION}-2.tar`,
+    name: `docker.io/istio/pilot:${ISTIO_VERSION}`,
+    needs: `istio-${ISTIO_VERSION}/pilot-discovery`,
+    fill: installIstiod,
+  },
+  {
+    file: `istio-proxyv2-${ISTIO_VERSION}-3.tar`,
+    name: `docker.io/istio/proxyv2:${ISTIO_VERSION}`,
+    needs: `istio-${ISTIO_VERSION}/pilot-agent`,
+    fill: installIstioProxy,
+  },
+  { file: 'stand-in-proxy-1.tar', name: IMAGES.standInProxy, fill: installStandInProxy },
 ];
 
 async function installPause(root: string, cache: string): Promise<ImageConfig> {
@@ -131,20 +151,6 @@ async function installZooKeeper(root: string): Promise<ImageConfig> {
 /** A headless server needs neither sources nor a desktop. */
 function isNeeded(path: string): boolean {
   return !/\/(?:src\.zip|ct\.sym|libawt_xawt\.so)$/.test(path);
-}
-
-async function createSkeleton(root: string): Promise<void> {
-  for (const folder of ['proc', 'sys', 'dev', 'tmp', 'usr/bin', 'usr/lib', 'usr/lib64']) {
-    await mkdir(join(root, folder), { recursive: true });
-  }
-  await chmod(join(root, 'tmp'), 0o1777);
-  for (const name of ['bin', 'lib', 'lib64']) await symlink(`usr/${name}`, join(root, name));
-  installNameService(root);
-}
-
-async function installProgram(root: string, name: string): Promise<void> {
-  const path = (await run('sh', ['-c', `command -v ${name} || readlink -f /bin/${name}`])).trim();
-  install(path.startsWith('/') ? path : `/bin/${name}`, root, `usr/bin/${name}`);
 }
 
 async function make({ file, name, fill }: Recipe, cache: string): Promise<string> {

@@ -28,7 +28,7 @@ async function withController<T>(
 for (const release of RELEASES) {
   for (const size of [3, 5]) {
     clusterCase(
-      'quick',
+      'whole',
       `the Kubernetes ${release} controller causes no avoidable quorum loss in a simulation of ${size} gated members`,
       () =>
         withController(release, (controller) =>
@@ -54,7 +54,7 @@ async function assertGateIsSafe(gate: Gate, size: number, controller: Controller
   return `no avoidable quorum loss in ${RUNS * SCENARIOS.length} runs; in ${unseen} a pod was deleted before a fault could be detected`;
 }
 
-clusterCase('quick', 'the simulation detects that a Parallel set loses its quorum on 1.37', () =>
+clusterCase('whole', 'the simulation detects that a Parallel set loses its quorum on 1.37', () =>
   withController('1.37', async (controller) => {
     const scenario = SCENARIOS.find(({ name }) => name === 'three rollouts');
     assert.ok(scenario !== undefined);

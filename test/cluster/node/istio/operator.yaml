@@ -5,6 +5,12 @@ spec:
   profile: minimal
   hub: docker.io/istio
   tag: 1.31.0
+  meshConfig:
+    defaultConfig:
+      proxyBootstrapTemplatePath: /var/lib/istio/envoy/bootstrap.yaml.tmpl
+      # Otherwise each agent would contact the metadata addresses of the cloud providers to find out where it runs.
+      proxyMetadata:
+        CLOUD_PLATFORM: none
   values:
     global:
       proxy:
@@ -19,5 +25,6 @@ spec:
       resources:
         requests: { cpu: 50m, memory: 128Mi }
       env:
+        CLOUD_PLATFORM: none
         PILOT_ENABLE_METADATA_EXCHANGE: "false"
         PILOT_ENABLE_ALPN_FILTER: "false"
