@@ -1,9 +1,11 @@
+import { spawn } from 'node:child_process';
 import { chmodSync, copyFileSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { deployFolder } from '../../deploy/render.ts';
 import { buildProgram } from '../../support/built-program.ts';
-import { type Program, run, startProgram } from '../../support/programs.ts';
+import { type Program, run, startProgram, waitForExit } from '../../support/programs.ts';
 import { toolPath } from '../../support/tools.ts';
 import { registerCleanup } from './cleanup.ts';
 import { kubectl } from './kubernetes.ts';
@@ -16,6 +18,8 @@ export interface Shell {
   readonly folder: string;
   /** Runs a command line and returns its output. Throws if the command fails. */
   run(line: string): Promise<string>;
+  /** Runs a command line that may fail, and returns its exit code with both output streams. */
+  attempt(line: string, input?: string): Promise<{ code: number | string; output: string }>;
   start(line: string): Program;
 }
 
@@ -53,6 +57,15 @@ export async function openShell(namespace: string): Promise<Shell> {
   return {
     folder,
     run: (line) => run('env', [...bash, line]),
+    async attempt(line, input = '') {
+      const child = spawn('env', [...bash, `exec 2>&1\n${line}`], {
+        stdio: ['pipe', 'pipe', 'inherit'],
+      });
+      // EPIPE only means that the command did not read its input.
+      child.stdin.on('error', () => {}).end(input);
+      const [code, output] = await Promise.all([waitForExit(child), text(child.stdout)]);
+      return { code, output };
+    },
     start: (line) => startProgram(['env', ...bash, line]),
   };
 }

@@ -18,3 +18,60 @@ fill() { sed -e "s#@state@#$state#g" -e "s#@here@#$here#g" "$here/$1" >"$2"; }
 
 # Checks the command line as well as the PID, because the kernel may have reused the PID.
 is_up() { [[ -f $state/node.pid ]] && tr "\0" " " <"/proc/$(<"$state/node.pid")/cmdline" 2>/dev/null | grep -q /test/cluster/node/init; }
+
+# Creates a cgroup in each hierarchy.
+create_cgroups() { # PATH
+  local controller file cpuset=/sys/fs/cgroup/cpuset/$1
+  for controller in "${controllers[@]}"; do
+    if [[ -d /sys/fs/cgroup/$controller ]]; then mkdir -p "/sys/fs/cgroup/$controller/$1"; fi
+  done
+  # A cpuset cgroup accepts no process until its CPUs and memory nodes are set.
+  for file in cpuset.cpus cpuset.mems; do cat "$cpuset/../$file" >"$cpuset/$file"; done
+}
+
+remove_cgroups() { # PATH
+  local controller folder
+  for controller in "${controllers[@]}" unified; do
+    folder=/sys/fs/cgroup/$controller/$1
+    for _ in {1..10}; do
+      [[ -d $folder ]] || break
+      find "$folder" -depth -type d -exec rmdir {} + 2>/dev/null || sleep 0.5
+    done
+    if [[ -d $folder ]]; then echo "$folder could not be removed" >&2; fi
+  done
+}
+
+# Starts a node's init process in new namespaces, and records its PID.
+start_in_namespaces() { # PID-FILE LOG COMMAND...
+  setsid nohup unshare --net --mount --pid --ipc --uts --fork --kill-child --mount-proc --propagation private \
+    "${@:3}" >"$2" 2>&1 </dev/null &
+  local holder=$! pid
+  for _ in {1..100}; do
+    pid=$(tr -d ' ' <"/proc/$holder/task/$holder/children") && [[ -n $pid ]] && break
+    sleep 0.05
+  done
+  echo "$pid" >"$1"
+}
+
+# Kills a node's init process, which ends every process in its PID namespace.
+stop_namespaces() { # PID-FILE
+  local pid
+  pid=$(<"$1")
+  kill -KILL "$pid"
+  for _ in {1..100}; do kill -0 "$pid" 2>/dev/null || break; sleep 0.1; done
+}
+
+# Gives a node's init process its own /run, and keeps its kubelet from changing the machine.
+isolate_runtime_state() {
+  local sysctl file
+  mount -t tmpfs tmpfs /run
+  mkdir -p /run/containerd /run/netns /run/lock
+  echo 'nameserver 127.0.0.53' >/run/resolv.conf
+  # The kubelet would change these sysctls for the whole machine, so plain files are mounted over them.
+  for sysctl in vm/overcommit_memory vm/panic_on_oom kernel/panic kernel/panic_on_oops kernel/keys/root_max{keys,bytes}; do
+    file=/run/sysctl-${sysctl//\//-}
+    cat "/proc/sys/$sysctl" >"$file"
+    mount --bind "$file" "/proc/sys/$sysctl"
+  done
+  mount --make-rshared /
+}

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before } from 'node:test';
 import { deployFolder } from '../../deploy/render.ts';
@@ -10,6 +10,7 @@ import { registerCleanup } from '../harness/cleanup.ts';
 import { type Ensemble, getPod, isReady } from '../harness/ensemble.ts';
 import { IMAGES } from '../harness/images.ts';
 import { type Api, runKubectl, startApi } from '../harness/kubernetes.ts';
+import { readCommandBlocks } from '../harness/manual.ts';
 import { makeNamespace } from '../harness/namespace.ts';
 import { apply, renderExample } from '../harness/overlay.ts';
 import { startPrometheus } from '../harness/prometheus.ts';
@@ -23,14 +24,6 @@ let ensemble: Ensemble;
 let monitoring: string;
 let prometheus: Prometheus;
 let shell: Shell;
-
-/** Reads the commands of the end-to-end example in deploy/README.md. */
-function readDocumentedCommands(): readonly string[] {
-  const page = readFileSync(join(deployFolder, 'README.md'), 'utf8');
-  const [, section = ''] = page.split('## From a StatefulSet to an alert\n');
-  const block = /```sh\n(.*?)```/s.exec(section)?.[1] ?? '';
-  return block.split('\n').filter((line) => line !== '');
-}
 
 /** Adapts a documented command to this cluster's image and namespaces, plain Prometheus and a free port. */
 function adaptCommand(command: string): string {
@@ -75,7 +68,7 @@ clusterCase(
   'whole',
   'the documented commands lead from a plain StatefulSet to the status page and a firing alert',
   async () => {
-    const commands = readDocumentedCommands();
+    const [commands = []] = readCommandBlocks('deploy/README.md', 'From a StatefulSet to an alert');
     const [inject = '', rollout = '', chart = '', proxy = '', fault = ''] = commands;
     const started = performance.now();
     const after = () => (performance.now() - started) / 1000;
