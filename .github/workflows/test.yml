@@ -24,6 +24,9 @@ jobs:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
+        env:
+          # The runner has only cgroup v2, which the test node does not support. kind.yml runs the cluster cases that need no Istio.
+          QUORUM_CI_WITHOUT_CLUSTER: "1"
   workflows:
     runs-on: ubuntu-latest
     timeout-minutes: 10

@@ -76,10 +76,7 @@ const PASSTHROUGH = [
   row(`${POD}:3888`, '127.0.0.6:40000'),
   row('127.0.0.6:40000', `${POD}:3888`, PROXY),
 ];
-const TO_LEADER = [
-  row(`${POD}:40000`, `${PEER}:2888`),
-  row(`${POD}:40002`, `${PEER}:2888`, PROXY),
-];
+const TO_LEADER = [row(`${POD}:40000`, `${PEER}:2888`), row(`${POD}:40002`, `${PEER}:2888`, PROXY)];
 const FOLLOWING = [...LOOPED, ...TO_LEADER, ...PASSTHROUGH];
 const toPod = { kind: 'original-destination', source: '127.0.0.6' } as const;
 

@@ -9,12 +9,13 @@ interface ClientPod {
   readonly program: string;
   readonly args: readonly string[];
   readonly labels?: Readonly<Record<string, string>>;
+  readonly annotations?: Readonly<Record<string, string>>;
 }
 
 /** Runs a TypeScript program in a pod. The Node.js of the probe's image needs no compiler for that. */
 export async function startClientPod(
   namespace: string,
-  { name, program, args, labels = {} }: ClientPod,
+  { name, program, args, labels = {}, annotations = {} }: ClientPod,
 ): Promise<void> {
   const files = [
     program,
@@ -49,7 +50,7 @@ export async function startClientPod(
   };
   const items = [
     { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data },
-    { apiVersion: 'v1', kind: 'Pod', metadata: { name, labels }, spec },
+    { apiVersion: 'v1', kind: 'Pod', metadata: { name, labels, annotations }, spec },
   ];
   await apply(namespace, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
 }

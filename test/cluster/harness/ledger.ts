@@ -41,6 +41,8 @@ export async function startLedger(
     name: 'ledger',
     program: 'cluster/harness/ledger-program.ts',
     args,
+    // In a mesh, the API server's proxy must reach the ledger's results without mutual TLS.
+    annotations: { 'traffic.sidecar.istio.io/excludeInboundPorts': '8080' },
   });
   const proxy = `/api/v1/namespaces/${namespace}/pods/ledger:8080/proxy`;
   const request = (path: string) => kubectl(['get', '--raw', proxy + path]);

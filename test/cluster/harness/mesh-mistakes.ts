@@ -18,6 +18,30 @@ export interface Mistake {
 const LABELS = { 'app.kubernetes.io/name': 'zookeeper' };
 const PORTS = [2181, 2888, 3888];
 
+export const LOOPBACK_DELIVERY: Mistake = {
+  title: 'delivery to loopback, as Istio before 1.10 did',
+  code: 'mesh-loopback-delivery',
+  endedBy: 'proxies',
+  make: object('Sidecar', 'networking.istio.io/v1', {
+    workloadSelector: { labels: LABELS },
+    ingress: PORTS.map((number) => ({
+      port: { number, protocol: 'TCP', name: `tcp-${number}` },
+      defaultEndpoint: `${number === 2181 ? '0.0.0.0' : '127.0.0.1'}:${number}`,
+    })),
+  }),
+  remedy: /Remove defaultEndpoint from Sidecar \S+\/mistake, or set it to 0\.0\.0\.0:PORT\./,
+  follow: (namespace) =>
+    patch(
+      namespace,
+      'sidecar/mistake',
+      PORTS.map((number, index) => ({
+        op: 'replace',
+        path: `/spec/ingress/${index}/defaultEndpoint`,
+        value: `0.0.0.0:${number}`,
+      })),
+    ),
+};
+
 /** The order ensures that one remedy does not mask the next misconfiguration. */
 export const MISTAKES: readonly Mistake[] = [
   {
@@ -50,29 +74,7 @@ export const MISTAKES: readonly Mistake[] = [
     remedy: /Name ports 2888, 3888 tcp-/,
     follow: (namespace) => namePorts(namespace, 'tcp'),
   },
-  {
-    title: 'delivery to loopback, as Istio before 1.10 did',
-    code: 'mesh-loopback-delivery',
-    endedBy: 'proxies',
-    make: object('Sidecar', 'networking.istio.io/v1', {
-      workloadSelector: { labels: LABELS },
-      ingress: PORTS.map((number) => ({
-        port: { number, protocol: 'TCP', name: `tcp-${number}` },
-        defaultEndpoint: `${number === 2181 ? '0.0.0.0' : '127.0.0.1'}:${number}`,
-      })),
-    }),
-    remedy: /Remove defaultEndpoint from Sidecar \S+\/mistake, or set it to 0\.0\.0\.0:PORT\./,
-    follow: (namespace) =>
-      patch(
-        namespace,
-        'sidecar/mistake',
-        PORTS.map((number, index) => ({
-          op: 'replace',
-          path: `/spec/ingress/${index}/defaultEndpoint`,
-          value: `0.0.0.0:${number}`,
-        })),
-      ),
-  },
+  LOOPBACK_DELIVERY,
 ];
 
 function object(kind: string, apiVersion: string, spec: object): Mistake['make'] {

@@ -11,7 +11,7 @@ import { openShell } from '../harness/shell.ts';
 
 const PODS = listPodNames(3);
 
-clusterCase('whole', 'a Helm upgrade and rollback replace the pods through the Job', async () => {
+clusterCase('quick', 'a Helm upgrade and rollback replace the pods through the Job', async () => {
   return await withLedger('job', PODS.length, async ({ namespace, ledger }) => {
     const shell = await openShell(namespace);
     const templates = join(shell.folder, 'chart/templates');

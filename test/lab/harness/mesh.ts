@@ -40,8 +40,13 @@ export const EXCLUDED_PORT = 4888;
 /** The last port belongs to the second agent, if there is one. */
 const EXCLUDED_PORTS = [15008, 15020, 15021, 15090, EXCLUDED_PORT, EXCLUDED_PORT + 1] as const;
 
-/** Installs the iptables rules of istio-init's REDIRECT mode (tools/istio-iptables/pkg/capture). */
 export async function installRedirectRules(pod: Pod): Promise<void> {
+  const command = ['netns', 'exec', pod.namespace, 'iptables-restore', '-w'];
+  await run('ip', command, formatRedirectRules());
+}
+
+/** Returns the iptables rules of istio-init's REDIRECT mode (tools/istio-iptables/pkg/capture). */
+export function formatRedirectRules(): string {
   const uid = String(UIDS.proxy);
   const rules = [
     '*nat',
@@ -63,6 +68,5 @@ export async function installRedirectRules(pod: Pod): Promise<void> {
     '-A ISTIO_OUTPUT -j ISTIO_REDIRECT',
     'COMMIT',
   ];
-  const command = ['netns', 'exec', pod.namespace, 'iptables-restore', '-w'];
-  await run('ip', command, `${rules.join('\n')}\n`);
+  return `${rules.join('\n')}\n`;
 }

@@ -12,7 +12,7 @@ export async function startHaproxy(
   options: HaproxyOptions,
 ): Promise<RunningProcess> {
   const file = join(directory, 'haproxy.cfg');
-  await writeFile(file, renderConfig(options));
+  await writeFile(file, renderHaproxyConfig(options));
   return start({
     namespace: pod.namespace,
     uid: UIDS.proxy,
@@ -23,7 +23,7 @@ export async function startHaproxy(
 }
 
 /** Two threads with a listener each, as Envoy has one for each worker. */
-function renderConfig({ delivery, idleTimeoutS }: HaproxyOptions): string {
+export function renderHaproxyConfig({ delivery, idleTimeoutS }: HaproxyOptions): string {
   return `global
   maxconn 8000
   nbthread 2
