@@ -74,6 +74,37 @@ export const MISTAKES: readonly Mistake[] = [
     remedy: /Name ports 2888, 3888 tcp-/,
     follow: (namespace) => namePorts(namespace, 'tcp'),
   },
+  {
+    title: 'an AuthorizationPolicy that denies the quorum port',
+    code: 'mesh-refuses-peers',
+    endedBy: 'proxies',
+    make: object('AuthorizationPolicy', 'security.istio.io/v1', {
+      action: 'DENY',
+      rules: [{ to: [{ operation: { ports: ['2888'] } }] }],
+    }),
+    remedy: /^Delete AuthorizationPolicy \S+\/mistake, .* on port 2888\./,
+    follow: (namespace) => runKubectl(namespace, ['delete', 'authorizationpolicy', 'mistake']),
+  },
+  {
+    title: 'an AuthorizationPolicy that allows only the client port',
+    code: 'mesh-refuses-peers',
+    endedBy: 'election',
+    make: object('AuthorizationPolicy', 'security.istio.io/v1', {
+      rules: [{ to: [{ operation: { ports: ['2181'] } }] }],
+    }),
+    remedy: /^Allow ports 2888 and 3888 from the members' service account, .*\/mistake/,
+    follow: (namespace) =>
+      patch(namespace, 'authorizationpolicy/mistake', [
+        {
+          op: 'add',
+          path: '/spec/rules/-',
+          value: {
+            from: [{ source: { principals: [`cluster.local/ns/${namespace}/sa/default`] } }],
+            to: [{ operation: { ports: ['2888', '3888'] } }],
+          },
+        },
+      ]),
+  },
   LOOPBACK_DELIVERY,
 ];
 
