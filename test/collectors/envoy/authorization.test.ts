@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { findPolicyDenial } from '../../../src/collectors/envoy/authorization.ts';
 import { getField, getList } from '../../../src/collectors/json-fields.ts';
 import type { OutboundTlsConfig } from '../../../src/model/evidence.ts';
-import { readLiveChains } from './live-listeners.ts';
+import { readLiveChains, readLiveListeners } from './live-listeners.ts';
 
 const INFO = { namespace: 'data', serviceAccount: 'zk' };
 
@@ -134,3 +134,30 @@ test('an ALLOW policy with only HTTP rules denies TCP, and the HTTP chain names 
     sparesHttp: true,
   });
 });
+
+/** The RBAC filters that istiod 1.31 generated for port 2888, with the namespace and the account renamed. */
+const RECORDED_POLICIES = readLiveListeners('policies');
+
+for (const [name, expected] of Object.entries({
+  'allow-namespace': null,
+  'allow-principal': null,
+  'allow-account': null,
+  'allow-any-principal': null,
+  'deny-not-ns': null,
+  'deny-notports': null,
+  'allow-other-account': 'confirmed',
+  'allow-other-namespace': 'confirmed',
+  'allow-nothing': 'confirmed',
+  // Istio drops the HTTP conditions of a DENY rule on a TCP port, so the rule matches everything.
+  'deny-http': 'confirmed',
+  'allow-ip': 'suspected',
+})) {
+  test(`a recorded policy is evaluated for the members' identity: ${name}`, () => {
+    const configs = getList(RECORDED_POLICIES, name).map((config) => ({
+      rules: getField(config, 'rules'),
+    }));
+    assert.equal(configs.length, 1);
+    const denial = findPolicyDenial(2888, [buildChain(configs)], 'tls', INFO);
+    assert.equal(denial?.certainty ?? null, expected);
+  });
+}
