@@ -117,8 +117,10 @@ test('the delivery mode is remembered without peers and forgotten when the mesh 
   const mesh = [...LOOKING, ...istioSidecar()];
   const learner = [...mesh, row(`${POD}:40000`, `${PEER}:2888`)];
   const election = row(`${POD}:3888`, '127.0.0.6:40001');
-  const inbound = [[...learner, election], learner, LEARNER].map(
+  // Only a member in the quorum remembers the mode, and a connection through a proxy counts from its second scan.
+  const joining = [...learner, election];
+  const inbound = [joining, joining, learner, learner, LEARNER].map(
     (rows, at) => scans.scan(at * 1_000, rows).mesh.inbound,
   );
-  assert.deepEqual(inbound, ['passthrough', 'passthrough', 'none']);
+  assert.deepEqual(inbound, ['passthrough', 'passthrough', 'passthrough', 'passthrough', 'none']);
 });
