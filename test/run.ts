@@ -1,8 +1,8 @@
 /**
- * Runs the named parts of the tests, such as `pure http`, and prints failures and totals. With
- * --verbose it lists every test. runner/parts.ts defines the parts, and runner/retries.ts
- * decides which failures are retried. The parts start in the given order, so name those with the
- * longest files first.
+ * Runs the named parts of the tests, such as `pure http`, or else the default ones, and prints
+ * failures and totals. With --verbose it lists every test. runner/parts.ts defines the parts, and
+ * runner/retries.ts decides which failures are retried. The parts start in the given order, so name
+ * those with the longest files first.
  */
 import { availableParallelism } from 'node:os';
 import { relative } from 'node:path';
@@ -10,6 +10,7 @@ import { run } from 'node:test';
 import { parseArgs } from 'node:util';
 import { fetchTools } from './deploy/tools.ts';
 import {
+  DEFAULT_PARTS,
   groupFilesByPart,
   PARTS,
   resolveTestPath,
@@ -42,11 +43,11 @@ const { values, positionals } = parseArgs({
   options: { verbose: { type: 'boolean', default: false } },
   allowPositionals: true,
 });
-process.exitCode = await runParts(positionals);
+process.exitCode = await runParts(positionals.length > 0 ? positionals : DEFAULT_PARTS);
 
 async function runParts(names: readonly string[]): Promise<number> {
   const unknown = names.filter((name) => !PARTS.has(name) || OWN_PROGRAM.has(name));
-  if (names.length === 0 || unknown.length > 0) {
+  if (unknown.length > 0) {
     const known = [...PARTS.keys()].filter((name) => !OWN_PROGRAM.has(name)).join(', ');
     console.error(`unknown test part "${unknown.join()}": choose from ${known}`);
     return 2;

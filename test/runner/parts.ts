@@ -18,6 +18,9 @@ export interface Part {
 /** The default part, for quick tests that no other part lists. */
 export const PURE = 'pure';
 
+/** The parts that `npm test` runs by default, in this order. They need only Node.js. */
+export const DEFAULT_PARTS: readonly string[] = [PURE, 'demo', 'http', 'program'];
+
 /** A test file belongs to the part with the longest matching path. */
 export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
   [PURE, { paths: [''], sharedBy: ['runner/pure.ts', 'runner/pure-rest.ts'], toleratesLoad: true }],

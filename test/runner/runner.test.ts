@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import type { TestEvent } from 'node:test/reporters';
 import * as z from 'zod';
-import { groupFilesByPart, PARTS, PURE, resolveTestPath } from './parts.ts';
+import { DEFAULT_PARTS, groupFilesByPart, PARTS, PURE, resolveTestPath } from './parts.ts';
 import { filterSkips, formatSkips, summarize } from './report.ts';
 
 test('a test file that no part lists belongs to the pure part', () => {
@@ -27,8 +27,11 @@ test('every part has a script of its own, and the continuous integration runs it
   const { scripts } = z
     .looseObject({ scripts: z.record(z.string(), z.string()) })
     .parse(JSON.parse(readFileSync('package.json', 'utf8')));
-  const [, called = ''] = /^for script in (.*); do$/m.exec(readFileSync('.ci/run', 'utf8')) ?? [];
-  const run = `${scripts['test']} ${called}`.split(/[^a-z]+/);
+  const script = readFileSync('.ci/run', 'utf8');
+  const [, looped = ''] = /^for script in (.*); do$/m.exec(script) ?? [];
+  assert.match(looped, / test (?!--)/);
+  const called = [looped, ...(script.match(/^ *npm run test:.*/gm) ?? [])];
+  const run = [...DEFAULT_PARTS, ...called.join(' ').split(/[^a-z]+/)];
   for (const part of PARTS.keys()) {
     assert.ok(scripts[`test:${part}`], part);
     assert.ok(run.includes(part), part);
