@@ -140,10 +140,18 @@ function queryIstioAgent(
         limits,
       );
       return result.kind === 'ok'
-        ? { kind: 'body', text: result.out.toString('utf8'), elapsedMs: 0 }
+        ? { kind: 'body', text: removeAgentLog(result.out.toString('utf8')), elapsedMs: 0 }
         : { kind: result.why === 'too-long' ? 'too-long' : 'invalid', reason: result.reason };
     },
   });
+}
+
+/**
+ * `pilot-agent` logs to standard output, so a warning can precede the response. For example, it
+ * warns in an image without CA certificates.
+ */
+function removeAgentLog(output: string): string {
+  return output.slice(Math.max(0, output.search(/^\{/m)));
 }
 
 async function queryServer(query: PodQuery): Promise<ServerResponses> {

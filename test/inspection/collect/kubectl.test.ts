@@ -72,7 +72,8 @@ test("Istio's proxy is queried through a real kubectl process", async (t) => {
   const fixtures = join(import.meta.dirname, '../../fixtures/envoy');
   const program = writeScript(
     t,
-    `case "$*" in
+    `printf '2026-12-26T10:42:06.655492Z\\twarn\\tOS CA Cert could not be found for agent\\n'
+    case "$*" in
       *server_info) cat '${fixtures}/server_info.json' ;;
       *dynamic_listeners*) cat '${fixtures}/listeners.json' ;;
       *dynamic_active_clusters*) cat '${fixtures}/clusters-loopback.json' ;;
