@@ -13,6 +13,8 @@ const intendedBreak = z.strictObject({
   do: z.string(),
   /** The affected paths in the release records, or prefixes of them. */
   gone: z.array(z.string().startsWith('/')),
+  /** The last version without the change. It selects the section of the changelog. */
+  after: z.string().default('0.1.0'),
 });
 
 export function readIntendedBreaks(): readonly z.infer<typeof intendedBreak>[] {
@@ -20,10 +22,11 @@ export function readIntendedBreaks(): readonly z.infer<typeof intendedBreak>[] {
   return z.array(intendedBreak).parse(parse(readFileSync(file, 'utf8')));
 }
 
-/** Renders the changelog's "Upgrading" section. */
-export function renderUpgradeNotes(): string {
+/** Renders the changelog's notes for an upgrade from `version`. */
+export function renderUpgradeNotes(version: string): string {
   const lines = new RegExp(`.{1,${LINE}}(?: |$)`, 'g');
   return readIntendedBreaks()
+    .filter(({ after }) => after === version)
     .map((one) => `**${one.what}** ${one.why} ${one.do}`.match(lines) ?? [])
     .map((text) => `- ${text.map((line) => line.trimEnd()).join('\n  ')}\n`)
     .join('');

@@ -80,3 +80,4 @@
     To keep mTLS and AuthorizationPolicies on that port, declare it in the headless Service and include the Service in the input of
     `inject`. See [In an Istio mesh](deploy/README.md#in-an-istio-mesh).
   gone: []
+  after: 0.2.0

@@ -24,7 +24,8 @@ export interface GeneratedBlock {
 }
 
 export const GENERATED_BLOCKS: readonly GeneratedBlock[] = [
-  { page: 'CHANGELOG.md', name: 'upgrading', text: renderUpgradeNotes() },
+  { page: 'CHANGELOG.md', name: 'upgrading', text: renderUpgradeNotes('0.1.0') },
+  { page: 'CHANGELOG.md', name: 'upgrading-from-0.2.0', text: renderUpgradeNotes('0.2.0') },
   { page: 'deploy/LOG-CODES.md', name: 'log-codes', text: renderLogCodes() },
   { page: 'deploy/PROFILES.md', name: 'systems', text: renderSystems() },
   { page: 'deploy/PROFILES.md', name: 'distributions', text: renderDistributions() },
