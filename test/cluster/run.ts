@@ -44,6 +44,7 @@ const EXTRAS: ReadonlyMap<string, readonly Extra[]> = new Map([
   ['install.test.ts', ['prometheus']],
   ['mesh.test.ts', ['istio']],
   ['mesh-hold.test.ts', ['istio']],
+  ['mesh-peers.test.ts', ['istio']],
   ['prometheus.test.ts', ['prometheus']],
   ['simulation.test.ts', ['controllers']],
   [STORY, ['istio']],

@@ -109,6 +109,33 @@ clusterCase('whole', 'rollout waits for a partitioned member', () =>
   }),
 );
 
+clusterCase('whole', 'rollout shows the event if a replaced pod cannot be created', () =>
+  withLedger('rollout-quota', 3, async (fixture) => {
+    const { namespace } = fixture;
+    await apply(namespace, await renderZooKeeper({ spec: PARALLEL }));
+    return await assertSafeRollout(fixture, async () => {
+      await runKubectl(namespace, ['create', 'quota', 'no-pods', '--hard=pods=0']);
+      await runKubectl(namespace, [
+        'wait',
+        '--for=jsonpath={.status.hard.pods}=0',
+        'quota/no-pods',
+      ]);
+      const event = /cannot be created \(FailedCreate: .*exceeded quota: no-pods/;
+      const { evicted, output } = await runRollout(namespace, [
+        TARGET,
+        '--restart',
+        '--yes',
+        '--timeout=20s',
+      ]);
+      assert.equal(evicted.length, 1);
+      assert.match(output, new RegExp(`Waiting: .*${event.source}`));
+      assert.match(output, new RegExp(`timed out .*${event.source}`));
+      await runKubectl(namespace, ['delete', 'quota', 'no-pods']);
+      return [...evicted, ...(await completeRollout(namespace))];
+    });
+  }),
+);
+
 clusterCase('whole', 'rollout waits for a syncing member', () =>
   withLedger('rollout-syncing', 3, async (fixture) => {
     const { namespace, ledger } = fixture;
