@@ -213,9 +213,11 @@ async function assertMistakeIsReported({
   follow,
 }: Mistake): Promise<string> {
   const { namespace } = ensemble;
-  const { leader } = await waitUntilHealthy(ensemble, TIMEOUT_MS);
+  await waitUntilHealthy(ensemble, TIMEOUT_MS);
   await make(namespace);
   const from = timeline.now();
+  // A mistake that replaces a pod can move the leadership.
+  const leader = await waitForLeader();
   const after = (): string => formatSeconds(timeline.now() - from);
   const [byDiagnose, byProbe] = await Promise.all([
     waitForDiagnosis('quorum-at-risk', remedy, WARNED_MS).then(after),
@@ -229,6 +231,20 @@ async function assertMistakeIsReported({
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const back = formatSeconds(timeline.now() - followed);
   return `reported after ${byDiagnose} by diagnose, ${byProbe} by the probe; without a quorum ${code} was reported after ${ended}; healthy ${back} after the remedy`;
+}
+
+function waitForLeader(): Promise<string> {
+  return eventually({
+    what: 'a probe reports that its member leads a quorum',
+    withinMs: DETECTION_TIMEOUT_MS,
+    async check() {
+      const reports = await Promise.allSettled(PODS.map((pod) => fetchReport(ensemble, pod)));
+      const index = reports.findIndex(
+        (one) => one.status === 'fulfilled' && one.value.role === 'leader' && one.value.inQuorum,
+      );
+      return PODS[index] ?? null;
+    },
+  });
 }
 
 async function waitForDiagnosis(code: string, remedy: RegExp, withinMs: number): Promise<void> {
