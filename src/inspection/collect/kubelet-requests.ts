@@ -63,7 +63,8 @@ export function trackKubeletRequests(
 ): KubeletRequests {
   const kubelets = new Map<string, Kubelet>();
   let firstAnswerMs: number | null = null;
-  const timer = setInterval(() => kubelets.forEach(enforceTimeout), POLL_INTERVAL_MS);
+  // A running kubectl keeps the process alive. The timer must not, because an inspection can be abandoned.
+  const timer = setInterval(() => kubelets.forEach(enforceTimeout), POLL_INTERVAL_MS).unref();
 
   function getKubelet(owner: string): Kubelet {
     const kubelet = kubelets.get(owner) ?? createKubelet(owner);
