@@ -190,6 +190,8 @@ clusterCase(
     const name = 'gated';
     // Replicas hold a connection to their master, as followers of Kafka's controllers do.
     const follow = ['--replicaof', `${name}-dual-0.${name}-kafka-brokers`, '9090'];
+    // The sidecar expects Kafka's frequent heartbeats, and Redis pings its replicas only every 10 s by default.
+    const lead = ['--repl-ping-replica-period', '1'];
     const service = {
       apiVersion: 'v1',
       kind: 'Service',
@@ -205,7 +207,7 @@ clusterCase(
     await applyPolicy(name, { replicas: 3, args: ['--gate'] });
     await waitForPolicy(name);
     for (const ordinal of [0, 1, 2]) {
-      await create(buildPod(name, { ordinal, args: ordinal === 0 ? [] : follow }));
+      await create(buildPod(name, { ordinal, args: ordinal === 0 ? lead : follow }));
     }
     for (const ordinal of [0, 1, 2]) await waitForReadiness(name, ordinal, 'True');
     await runKubectl(namespace, ['delete', 'pod', `${name}-dual-1`, `${name}-dual-2`]);
