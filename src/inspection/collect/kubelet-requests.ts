@@ -41,6 +41,11 @@ export interface KubeletRequests {
    */
   getClient(pod: PodObject): Kubectl;
   isUnreachable(pod: PodObject): boolean;
+  /**
+   * Tests the pod's kubelet before a step that would wait for it through the API server. Resolves
+   * to the reason if the kubelet is considered lost, and otherwise to null.
+   */
+  check(pod: PodObject): Promise<string | null>;
   /** Gives up on a node that Kubernetes reports as lost, unless its kubelet has answered. */
   skipLostNode(node: string): void;
   /** Ends the timer and the remaining requests. */
@@ -57,6 +62,7 @@ interface Kubelet {
   silence: { readonly sinceMs: number; readonly pod: PodObject; isChecked: boolean } | null;
 }
 
+/** The timeouts use the real clock, as those of the kubectl processes do. */
 export function trackKubeletRequests(
   kubectl: Kubectl,
   timeouts: KubeletTimeouts = KUBELET_TIMEOUTS,
@@ -101,9 +107,16 @@ export function trackKubeletRequests(
     }
   }
 
-  async function checkKubelet(pod: PodObject): Promise<void> {
-    const forward = await getClient(pod).forward(pod.metadata.name, CHECK_PORT, timeouts.aloneMs);
+  async function checkKubelet(pod: PodObject): Promise<string | null> {
+    // The request must outlast the longest silence, or it would end before the kubelet is given up.
+    const forward = await getClient(pod).forward(
+      pod.metadata.name,
+      CHECK_PORT,
+      2 * timeouts.aloneMs,
+    );
     if (typeof forward !== 'string') forward.close();
+    const { signal } = getKubeletOfPod(pod).controller;
+    return signal.aborted ? String(signal.reason) : null;
   }
 
   function getClient(pod: PodObject): Kubectl {
@@ -140,6 +153,7 @@ export function trackKubeletRequests(
 
   return {
     getClient,
+    check: checkKubelet,
     isUnreachable: (pod) => getKubeletOfPod(pod).controller.signal.aborted,
     skipLostNode(node) {
       const { hasAnswered, controller, title } = getKubelet(`node ${node}`);

@@ -100,6 +100,8 @@ export async function createPodSocketReader(
   }
   const inPod = { ...dependencies, kubectl: kubelets.getClient(pod) };
   if (debugImage === null) return () => readPod(inPod, name, listReaders(pod));
+  const lost = await kubelets.check(pod);
+  if (lost !== null) return alwaysFail('unreadable', lost);
   const added = await startDebugContainer(dependencies, pod, debugImage);
   return typeof added === 'string'
     ? alwaysFail('unreadable', added)

@@ -223,9 +223,13 @@ test('no queued or later call starts a process after the end', async (t) => {
 
 const NEVER_MS = 600_000;
 
-async function diagnoseWithTimeouts(folder: string, timeouts: Partial<KubeletTimeouts>) {
+async function diagnoseWithTimeouts(
+  folder: string,
+  timeouts: Partial<KubeletTimeouts>,
+  flags: readonly string[] = [],
+) {
   let skippedMs = 0;
-  const { out } = await runDiagnoseWith(['statefulset/zookeeper', '--json'], () => ({
+  const { out } = await runDiagnoseWith(['statefulset/zookeeper', '--json', ...flags], () => ({
     ...createProcessDependencies(join(folder, 'kubectl')),
     clock: () => performance.now() + skippedMs,
     delay(ms) {
@@ -295,4 +299,13 @@ test('diagnose gives up on all pods if no kubelet answers', async (t) => {
   const { health } = await diagnoseWithTimeouts(kubectl.folder, { comparedMs: 0, aloneMs: 200 });
   assert.equal(health, 'unknown');
   assert.ok(kubectl.listVerbs('zookeeper-0').every((verb) => verb === 'exec'));
+});
+
+test('--debug-image adds no container to a pod whose kubelet does not answer', async (t) => {
+  const kubectl = writeKubectl(t, { cases: `port-forward*) ${HANG} ;;` });
+  const flags = ['--debug-image', 'busybox'];
+  const { members } = await diagnoseWithTimeouts(kubectl.folder, { aloneMs: 500 }, flags);
+  assert.match(members[0]?.unread ?? '', /kubelet of node node-0 answered no request/);
+  assert.deepEqual(kubectl.listVerbs('zookeeper-0'), ['port-forward']);
+  await kubectl.assertNoChildRuns();
 });
