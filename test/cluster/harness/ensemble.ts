@@ -24,6 +24,28 @@ export async function fetchReport(ensemble: Ensemble, pod: string): Promise<Repo
   return JSON.parse(body);
 }
 
+/** Waits until the report of every pod's probe passes the assertions in `check`. */
+export function waitForReports(
+  ensemble: Ensemble,
+  what: string,
+  withinMs: number,
+  check: (report: Report) => void,
+): Promise<Report[]> {
+  return eventually({
+    what,
+    withinMs,
+    async check() {
+      const reports = await Promise.all(ensemble.pods.map((pod) => fetchReport(ensemble, pod)));
+      reports.forEach(check);
+      return reports;
+    },
+  });
+}
+
+export function listFindingCodes({ findings }: Report): string[] {
+  return findings.map(({ code }) => code);
+}
+
 /** The fields of a pod that the tests read. */
 export interface Pod {
   readonly metadata: {

@@ -4,7 +4,13 @@ import { diagnosisSchema } from '../../../src/inspection/analyze/schema.ts';
 import { eventually } from '../../support/eventually.ts';
 import { clusterCase, formatSeconds } from '../harness/case.ts';
 import { diagnose } from '../harness/diagnosing.ts';
-import { type Ensemble, fetchReport, waitUntilHealthy } from '../harness/ensemble.ts';
+import {
+  type Ensemble,
+  fetchReport,
+  listFindingCodes,
+  waitForReports,
+  waitUntilHealthy,
+} from '../harness/ensemble.ts';
 import { type FaultInjector, startFaultInjector } from '../harness/fault-injector.ts';
 import { IMAGES } from '../harness/images.ts';
 import { runKubectl, startApi } from '../harness/kubernetes.ts';
@@ -163,14 +169,9 @@ clusterCase(
     const remedy = await waitForFinding(leader, 'slow-elections', /EnvoyFilter/, WARNED_MS);
     const elapsed = formatSeconds(timeline.now() - from);
     await apply(namespace, remedy.slice(remedy.indexOf('{')));
-    await eventually({
-      what: 'the finding has gone',
-      withinMs: DETECTION_TIMEOUT_MS,
-      check: async () => {
-        const { findings } = await fetchReport(ensemble, leader);
-        return findings.some(({ code }) => code === 'slow-elections') ? null : true;
-      },
-    });
+    await waitForReports(ensemble, 'the finding has gone', DETECTION_TIMEOUT_MS, (report) =>
+      assert.ok(!listFindingCodes(report).includes('slow-elections')),
+    );
     await waitUntilHealthy(ensemble, TIMEOUT_MS);
     return `reported after ${elapsed}; the suggested EnvoyFilter cleared the finding`;
   },
@@ -263,20 +264,21 @@ async function waitForDiagnosis(code: string, remedy: RegExp, withinMs: number):
 }
 
 /** Waits until a pod's probe reports the finding with a matching remedy. */
-function waitForFinding(
+async function waitForFinding(
   pod: string,
   code: string,
   remedy: RegExp,
   withinMs: number,
 ): Promise<string> {
-  return eventually({
-    what: `the probe of ${pod} names ${code}`,
+  let found = '';
+  await waitForReports(
+    { ...ensemble, pods: [pod] },
+    `the probe of ${pod} names ${code}`,
     withinMs,
-    async check() {
-      const { findings } = await fetchReport(ensemble, pod);
-      const finding = findings.find((one) => one.code === code);
-      if (finding === undefined || remedy.test(finding.remedy)) return finding?.remedy ?? null;
-      throw new Error(`its remedy is: ${finding.remedy}`);
+    ({ findings }) => {
+      found = findings.find((one) => one.code === code)?.remedy ?? '';
+      assert.match(found, remedy);
     },
-  });
+  );
+  return found;
 }

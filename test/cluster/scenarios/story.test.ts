@@ -11,7 +11,9 @@ import {
   fetchReport,
   getPod,
   listContainerStatuses,
+  listFindingCodes,
   queryProbe,
+  waitForReports,
 } from '../harness/ensemble.ts';
 import { startFaultInjector } from '../harness/fault-injector.ts';
 import { IMAGES } from '../harness/images.ts';
@@ -130,32 +132,10 @@ async function runReadmeBlock({ shell }: Story, marker: string): Promise<string>
   return printed;
 }
 
-/** Waits until the report of every sidecar passes the assertions. */
-function expectReports(
-  story: Story,
-  what: string,
-  withinMs: number,
-  check: (report: Report) => void,
-): Promise<Report[]> {
-  return eventually({
-    what,
-    withinMs,
-    async check() {
-      const reports = await Promise.all(PODS.map((pod) => fetchReport(story, pod)));
-      reports.forEach(check);
-      return reports;
-    },
-  });
-}
-
-function listCodes({ findings }: Report): string[] {
-  return findings.map(({ code }) => code);
-}
-
 async function install(story: Story): Promise<void> {
   const printed = await runReadmeBlock(story, '--image');
   assert.match(printed, /slow-elections/, 'rollout warns before it evicts the leader');
-  await expectReports(
+  await waitForReports(
     story,
     'every sidecar is ready and reaches its peers',
     TIMEOUT_MS,
@@ -199,8 +179,8 @@ async function shortenElections(story: Story): Promise<void> {
   const remedy = findings.find(({ code }) => code === 'slow-elections')?.remedy ?? '';
   assert.match(remedy, /EnvoyFilter/);
   await apply(story.namespace, remedy.slice(remedy.indexOf('{')));
-  await expectReports(story, 'slow-elections has cleared', WARNING_TIMEOUT_MS, (report) =>
-    assert.ok(!listCodes(report).includes('slow-elections')),
+  await waitForReports(story, 'slow-elections has cleared', WARNING_TIMEOUT_MS, (report) =>
+    assert.ok(!listFindingCodes(report).includes('slow-elections')),
   );
 }
 
@@ -215,7 +195,7 @@ async function deliverToLoopback(story: Story): Promise<void> {
   await make(namespace);
   // The quorum can also end by itself, when the proxies close the old connections.
   const warnings = ['quorum-at-risk', CAUSE];
-  await expectReports(story, 'every sidecar warns', WARNING_TIMEOUT_MS, (report) =>
+  await waitForReports(story, 'every sidecar warns', WARNING_TIMEOUT_MS, (report) =>
     expectCause(report, warnings),
   );
 
@@ -231,7 +211,7 @@ async function deliverToLoopback(story: Story): Promise<void> {
       return server?.restartCount === 1 && server.state.running !== undefined ? true : null;
     },
   });
-  await expectReports(story, `every sidecar names ${CAUSE}`, WARNING_TIMEOUT_MS, (report) =>
+  await waitForReports(story, `every sidecar names ${CAUSE}`, WARNING_TIMEOUT_MS, (report) =>
     expectCause(report, [CAUSE]),
   );
   // From here on, nothing is retried: the cause must stay named for as long as the outage lasts.
@@ -247,10 +227,10 @@ async function deliverToLoopback(story: Story): Promise<void> {
   await follow(namespace);
   await ledger.waitForMembers(PODS.length);
   await ledger.waitForWrites();
-  await expectReports(story, 'every sidecar is ready again', TIMEOUT_MS, (report) => {
+  await waitForReports(story, 'every sidecar is ready again', TIMEOUT_MS, (report) => {
     assert.equal(report.ready, true);
     assert.deepEqual(
-      listCodes(report).filter((one) => warnings.includes(one)),
+      listFindingCodes(report).filter((one) => warnings.includes(one)),
       [],
     );
   });
