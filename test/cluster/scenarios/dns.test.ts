@@ -144,6 +144,7 @@ clusterCase(
     const from = performance.now();
     await apply(namespace, await renderExample(buildOrderedOverlay(namespace)));
     await waitUntilHealthy(ensemble, ONE_BY_ONE_MS);
+    await dropNamespace(namespace);
     return `healthy after ${formatSeconds((performance.now() - from) / 1000)}`;
   },
 );
@@ -177,7 +178,8 @@ clusterCase('whole', 'a wrong --service is reported by every probe', async () =>
   const namespace = await makeNamespace('service');
   const ensemble: Ensemble = { namespace, api, pods: PODS };
   const probe = { QUORUM_PROBE_SERVICE: 'other' };
-  await apply(namespace, await renderExample({ probe }));
+  // With the gate, the controller would not get past pod 0, because names in another Service cannot show that a pod is missing.
+  await apply(namespace, await renderExample({ components: ['components/observe'], probe }));
   const reports = await Promise.all(
     PODS.map((name) =>
       eventually({
