@@ -20,8 +20,10 @@ export const TCP_STATES = [
 
 export type TcpState = (typeof TCP_STATES)[number];
 
+const ZERO_STATE_COUNTS = createZeroCounts(TCP_STATES);
+
 export function createTcpStateCounts(): Record<TcpState, number> {
-  return createZeroCounts(TCP_STATES);
+  return { ...ZERO_STATE_COUNTS };
 }
 
 /**

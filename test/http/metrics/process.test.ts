@@ -8,8 +8,8 @@ test('two scrapers see the same maximum lag, which expires after two minutes', a
   const beganMs = performance.now();
   // The histogram has a resolution of one second.
   while (read().eventLoopLagSeconds < 0.2 && performance.now() - beganMs < 20_000) {
-    const blockedMs = performance.now();
-    while (performance.now() - blockedMs < 1_500);
+    // This call blocks the event loop without taking a core from the other tests.
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_500);
     await new Promise((resolve) => setTimeout(resolve, 600));
   }
   const { eventLoopLagSeconds } = read();

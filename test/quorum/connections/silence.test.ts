@@ -61,8 +61,9 @@ interface Watch {
 function watch(scans: ScanSequence, fromMs: number, toMs: number, seen: Watch = {}): Report {
   const { rows = LEARNER, heard = everySecond, awakeSinceMs = 0, asked = {}, changes } = seen;
   let report: Report | null = null;
+  const plain = buildTable(rows, 4096, scans.profile);
   for (let nowMs = fromMs; nowMs <= toMs; nowMs += TICK_MS) {
-    const table = withVitals(buildTable(rows, 4096, scans.profile), ({ remote }) => ({
+    const table = withVitals(plain, ({ remote }) => ({
       ...changes,
       lastHeardMs: nowMs - heard(nowMs, remote.address),
     }));
