@@ -15,6 +15,8 @@ const TIMEOUT_MS = 240_000;
 const DETECTION_TIMEOUT_MS = 60_000;
 /** This period is several times longer than the controller would need to delete a second pod. */
 const OBSERVATION_MS = 15_000;
+/** Two members that form a quorum become ready in either order, because each kubelet probe has its own period. */
+const READINESS_LAG_MS = 4_000;
 
 let ensemble: Ensemble;
 let faults: FaultInjector;
@@ -136,20 +138,26 @@ async function recoverWithoutFirstPod(
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const repair = await injectFault();
   let back: number;
+  let lag: number;
   try {
     await timeline.waitFor(timeline.now(), 'zookeeper-0', 'kubelet', false, DETECTION_TIMEOUT_MS);
     const from = timeline.now();
     await remove('zookeeper-2');
     await timeline.waitFor(from, 'zookeeper-2', 'probe', false, TIMEOUT_MS);
     back = await timeline.waitFor(from, 'zookeeper-2', 'endpoints', true, TIMEOUT_MS);
-    assert.ok(isReady(await getPod(namespace, 'zookeeper-1')));
+    await eventually({
+      what: 'zookeeper-1 is ready too',
+      withinMs: READINESS_LAG_MS,
+      check: async () => (isReady(await getPod(namespace, 'zookeeper-1')) ? true : null),
+    });
+    lag = timeline.now() - from - back;
   } finally {
     await repair();
     // ZooKeeper keeps sending to the old address of zookeeper-2 until TCP times out after 15
     // minutes.
     await remove('zookeeper-0');
   }
-  return `zookeeper-2 and the quorum were back after ${formatSeconds(back)}`;
+  return `zookeeper-2 and the quorum were back after ${formatSeconds(back)}, and zookeeper-1 was ready ${formatSeconds(lag)} later`;
 }
 
 clusterCase('whole', 'a deleted pod is recreated while zookeeper-0 is partitioned', () =>
