@@ -60,3 +60,8 @@ test('an outdated event or a missing permission leaves the plain message', async
     assert.doesNotMatch(lines.join('\n'), /FailedCreate|forbidden/);
   }
 });
+
+test('of two events in the same second, the later one explains the missing pod', async () => {
+  const later = createEvent('FailedCreate', MESSAGE.replace('exceeded quota', 'PodSecurity'), 1);
+  assert.match((await runUntilTimeout([FAILED, later])).at(-1) ?? '', /timed out .*PodSecurity/);
+});

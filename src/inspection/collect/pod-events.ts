@@ -42,8 +42,11 @@ export async function readPodEvents(
   ]);
   const getTime = ({ lastTimestamp, eventTime }: KubernetesEvent) =>
     lastTimestamp ?? eventTime ?? '';
+  // Timestamps have a resolution of one second. The API server lists an object's events in the order
+  // of their creation, so the reversal puts the later one of a tie first.
   return lists
     .flat()
+    .reverse()
     .sort((a, b) => getTime(b).localeCompare(getTime(a)))
     .map(({ reason, message }) => ({ reason, message: sanitizeLine(message) }));
 }
