@@ -1,7 +1,7 @@
 import { groupBy } from '../../model/collections.ts';
 import { getQuorumPort } from '../../model/profile.ts';
 import { quoteShellArgument } from '../../model/shell.ts';
-import { findSplitBrainRisk } from '../../quorum/ensemble/split-brain.ts';
+import { findSplitBrainRisk, type SplitBrainRisk } from '../../quorum/ensemble/split-brain.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import { formatVoters, includesMember, type MemberList } from '../collect/member-lists.ts';
 import {
@@ -89,9 +89,7 @@ function groupByClusterId({ members }: AnalysisContext): SplitBrainSide[] {
 
 function findUnsafeVoterLists(context: AnalysisContext): DiagnosedProblem[] {
   const members = listMembersWithOwnList(context).filter(({ list }) => list.externalVoters === 0);
-  const risk = findSplitBrainRisk(
-    members.map(({ name, list }) => ({ member: name, voters: list.voters })),
-  );
+  const risk = findRiskInLists(members);
   if (risk === null) return [];
   const [first, second] = risk.majorities.map((majority) => `{${majority.join(', ')}}`);
   return [
@@ -191,27 +189,69 @@ export function findDifferingVoterLists(context: AnalysisContext): DiagnosedProb
     evidence: describeVoterLists(members),
   });
   const working = members.filter((member) => isInQuorum(member) === true);
-  // Restarting a follower changes nothing if it already has another list than its leader.
-  const leaderLists = working.filter(isLeader).map(({ list }) => formatVoters(list));
-  const follower = working.find(
-    (member) => !isLeader(member) && leaderLists.includes(formatVoters(member.list)),
-  );
   const blocked = members.filter(
     (member) => isInQuorum(member) === false && working.length * 2 <= member.list.voters.length,
   );
-  if (follower === undefined || blocked.length === 0) return [unfinished];
-  // The advice below is to delete the pod of a working follower. That is safe only if every other
-  // member is running and able to vote.
-  if (context.members.some(isMemberDown)) return [unfinished];
+  // The advice below is to delete the pod of a working member. That is safe only if every other
+  // member is running and can take part in the election.
+  const canAllVote =
+    !context.members.some(isMemberDown) && blocked.every((one) => isConnectedToAny(one, working));
+  const outdated = findOutdatedMemberToRestart(members, working);
+  if (outdated === undefined || blocked.length === 0 || !canAllVote) return [unfinished];
   return [
     {
       ...unfinished,
       headline: `the resize is stuck: ${joinWithAnd(listNames(blocked))} cannot join a leader that has the old voter list`,
       cause:
         'The leader and its followers are not a majority of the new voter list, so the updated members do not accept the leader. If pod readiness depends on the quorum, a rolling update waits for those members indefinitely.',
-      remedy: `If the resize stays stuck for more than a minute, run kubectl delete pod ${quoteShellArgument(follower.name)}, so that this follower restarts with the new voter list. Writes pause until the next election is over. For future resizes, follow ${RESIZE_GUIDE}.`,
+      remedy: `If the resize stays stuck for more than a minute, run kubectl delete pod ${quoteShellArgument(outdated.name)}, so that this ${isLeader(outdated) ? 'leader' : 'follower'} restarts with the new voter list. Writes pause until the next election is over. Then run diagnose again, because that election can leave the resize stuck once more. For future resizes, follow ${RESIZE_GUIDE}.`,
     },
   ];
+}
+
+function isConnectedToAny(
+  { report }: EvaluatedMember,
+  others: readonly EvaluatedMember[],
+): boolean {
+  const names = listNames(others);
+  return (report?.links ?? []).some(
+    ({ peer, state }) => state === 'up' && peer !== null && names.includes(peer),
+  );
+}
+
+/**
+ * Chooses the working member whose restart lets a stuck resize continue. That is a follower with
+ * the leader's list, because the restart of an updated follower changes nothing. If there is none,
+ * it is the leader, provided that the updated members can elect a successor without it, and that
+ * each of their majorities includes a member that has the committed writes.
+ */
+function findOutdatedMemberToRestart(
+  members: readonly MemberWithList[],
+  working: readonly MemberWithList[],
+): MemberWithList | undefined {
+  const leader = working.find(isLeader);
+  if (leader === undefined) return undefined;
+  const hasLeaderList = ({ list }: MemberWithList) =>
+    formatVoters(list) === formatVoters(leader.list);
+  const follower = working.find((member) => member !== leader && hasLeaderList(member));
+  if (follower !== undefined) return follower;
+  const others = members.filter((member) => member !== leader);
+  const canElect = others.every(
+    ({ list }) =>
+      others.filter(({ name }) => list.voters.includes(name)).length * 2 >
+      list.voters.length + list.externalVoters,
+  );
+  const isOnlyOutdated = !others.some(hasLeaderList);
+  const areAllKnown = others.every((member) => isInQuorum(member) !== null);
+  return isOnlyOutdated && areAllKnown && canElect && findRiskInLists(members) === null
+    ? leader
+    : undefined;
+}
+
+function findRiskInLists(members: readonly MemberWithList[]): SplitBrainRisk | null {
+  return findSplitBrainRisk(
+    members.map(({ name, list }) => ({ member: name, voters: list.voters })),
+  );
 }
 
 /**

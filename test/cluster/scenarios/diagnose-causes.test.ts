@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
 import { SYMPTOMS_HEADING } from '../../../src/model/findings.ts';
+import { eventually } from '../../support/eventually.ts';
 import { clusterCase } from '../harness/case.ts';
 import { diagnose, HEALTHY, START_MS, waitForFirstLine, ZOOKEEPER } from '../harness/diagnosing.ts';
 import { runKubectl } from '../harness/kubernetes.ts';
@@ -125,10 +126,48 @@ clusterCase(
       /kubectl delete pod zookeeper-0/,
     );
     await deployZooKeeper(namespace, { replicas: 4 }, 'zookeeper-0');
-    await waitForFirstLine(namespace, { line: /(\d) of \1 voters in quorum/, code: 1 });
+    // The election may end with all members in the quorum, or in the state of the next case.
+    await waitForFirstLine(namespace, {
+      line: /(\d) of \1 voters in quorum|zookeeper-0 .*cannot join/,
+      code: 1,
+    });
     return duration;
   },
 );
+
+clusterCase(
+  'whole',
+  'a resize that hangs because only the leader has the old list is explained, and the remedy works',
+  async () => {
+    const update = (...pods: readonly string[]) =>
+      deployZooKeeper(namespace, { replicas: 4 }, ...pods);
+    const waitForAllVoters = () =>
+      waitForFirstLine(namespace, { line: /3 of 3 voters in quorum/, code: 1 });
+    await startTwoOfThree();
+    await deployZooKeeper(namespace, {});
+    await waitForFirstLine(namespace, { line: HEALTHY, code: 0 });
+    await update();
+    await waitForServing('zookeeper-3');
+    await update('zookeeper-2');
+    await waitForAllVoters();
+    // The leader and zookeeper-2 keep the quorum of the old list, but are only half of the new list.
+    await update('zookeeper-0', 'zookeeper-3');
+    await waitForFirstLine(namespace, { line: /zookeeper-0 and zookeeper-3 cannot join/, code: 1 });
+    const fix = /kubectl delete pod zookeeper-1, so that this leader/;
+    const duration = await expectFirstScreen(namespace, 'voter-lists-differ', fix);
+    await update('zookeeper-1');
+    await waitForFirstLine(namespace, { line: /^HEALTHY {2}4 of 4 voters in quorum/, code: 0 });
+    return duration;
+  },
+);
+
+function waitForServing(pod: string): Promise<string> {
+  return eventually({
+    what: `${pod} serves`,
+    withinMs: START_MS,
+    check: () => runKubectl(namespace, ['exec', pod, '--', ...SERVING_CHECK]),
+  });
+}
 
 clusterCase(
   'whole',

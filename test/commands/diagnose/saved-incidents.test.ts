@@ -1,6 +1,7 @@
 // Earlier builds saved these folders on a real Kubernetes node, and misdiagnosed each of them.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { diagnosisSchema } from '../../../src/inspection/analyze/schema.ts';
@@ -44,7 +45,7 @@ const INCIDENTS = [
   { name: 'mesh-delivery-changed', code: 'mesh-loopback-delivery', summary: /to loopback/ },
 ];
 
-async function diagnoseSavedIncident(t: TestContext, name: string) {
+async function diagnoseSavedIncident(t: TestContext, name: string, edit = (_folder: string) => {}) {
   const folder = createTempFolder(t);
   execFileSync('tar', [
     '-xzf',
@@ -52,6 +53,7 @@ async function diagnoseSavedIncident(t: TestContext, name: string) {
     '-C',
     folder,
   ]);
+  edit(folder);
   const result = await runDiagnoseWith(['--from', folder, '--json']);
   const diagnosis = diagnosisSchema.parse(JSON.parse(result.out));
   return { diagnosis, exitCode: result.code };
@@ -117,4 +119,23 @@ test('sidecars that the mesh keeps apart get a note, and the ensemble stays heal
     assert.equal(exitCode, 0);
     assert.equal(note?.remedy.includes('{name: tcp-probe, port: 4888}') ?? false, isBlocked);
   }
+});
+
+// The leader zookeeper-1 has the list of three. The others have the list of four, and only zookeeper-2 follows.
+test('a resize in which only the leader has the old list leads to the restart of the leader', async (t) => {
+  const { diagnosis } = await diagnoseSavedIncident(t, 'resize-stuck-on-leader');
+  assert.match(diagnosis.summary, /resize is stuck: zookeeper-0 and zookeeper-3 cannot join/);
+  assert.match(diagnosis.causes[0]?.remedy ?? '', /kubectl delete pod zookeeper-1,/);
+});
+
+test('no working member is deleted for a resize while another member has no connection', async (t) => {
+  const { diagnosis } = await diagnoseSavedIncident(t, 'resize-stuck-on-leader', (folder) => {
+    for (const file of ['read-1/net/tcp', 'read-1/net/tcp6', 'read-2/net/tcp', 'read-2/net/tcp6']) {
+      const path = join(folder, 'pods/zookeeper-3', file);
+      // The fourth column is the TCP state, and 01 means ESTABLISHED.
+      writeFileSync(path, readFileSync(path, 'utf8').replace(/^ *\d+: \S+ \S+ 01 .*\n/gm, ''));
+    }
+  });
+  assert.ok(diagnosis.causes.some(({ code }) => code === 'voter-lists-differ'));
+  for (const { remedy } of diagnosis.causes) assert.doesNotMatch(remedy, /delete pod/);
 });
