@@ -2,6 +2,7 @@ import { groupBy } from '../../model/collections.ts';
 import { getQuorumPort } from '../../model/profile.ts';
 import { quoteShellArgument } from '../../model/shell.ts';
 import { findSplitBrainRisk, type SplitBrainRisk } from '../../quorum/ensemble/split-brain.ts';
+import { computeMajorityThreshold } from '../../quorum/members/resolve-members.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import { formatVoters, includesMember, type MemberList } from '../collect/member-lists.ts';
 import {
@@ -238,8 +239,8 @@ function findOutdatedMemberToRestart(
   const others = members.filter((member) => member !== leader);
   const canElect = others.every(
     ({ list }) =>
-      others.filter(({ name }) => list.voters.includes(name)).length * 2 >
-      list.voters.length + list.externalVoters,
+      others.filter(({ name }) => list.voters.includes(name)).length >=
+      computeMajorityThreshold(list.voters.length + list.externalVoters),
   );
   const isOnlyOutdated = !others.some(hasLeaderList);
   const areAllKnown = others.every((member) => isInQuorum(member) !== null);

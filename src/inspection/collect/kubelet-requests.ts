@@ -62,7 +62,10 @@ interface Kubelet {
   silence: { readonly sinceMs: number; readonly pod: PodObject; isChecked: boolean } | null;
 }
 
-/** The timeouts use the real clock, as those of the kubectl processes do. */
+/**
+ * Tracks the requests to each node's kubelet, and aborts them if that kubelet answers none in time.
+ * It measures real time instead of using the injected clock, because kubectl runs in real time too.
+ */
 export function trackKubeletRequests(
   kubectl: Kubectl,
   timeouts: KubeletTimeouts = KUBELET_TIMEOUTS,
@@ -108,7 +111,8 @@ export function trackKubeletRequests(
   }
 
   async function checkKubelet(pod: PodObject): Promise<string | null> {
-    // The request must outlast the longest silence, or it would end before the kubelet is given up.
+    // A kubelet counts as lost only while a request to it is pending, so the port-forward's own
+    // timeout must be longer than `aloneMs`.
     const forward = await getClient(pod).forward(
       pod.metadata.name,
       CHECK_PORT,
