@@ -17,7 +17,7 @@ const checkout = realpathSync('.');
 function installDependencies(folder, selection) {
   const args = [
     'ci',
-    selection,
+    ...selection,
     '--global=false',
     '--location=project',
     '--ignore-scripts',
@@ -44,10 +44,12 @@ if (globalFolder !== null) {
   unlinkSync(globalFolder);
   mkdirSync(globalFolder, { recursive: true });
 }
-if (!existsSync('node_modules/tsx')) installDependencies(checkout, '--include=dev');
+if (!existsSync('node_modules/tsx')) installDependencies(checkout, ['--include=dev']);
 if (globalFolder !== null) {
   // The link also replaced the dependencies that the outer install had already unpacked.
   for (const file of ['package.json', 'package-lock.json'])
     copyFileSync(file, join(globalFolder, file));
-  installDependencies(globalFolder, '--omit=dev');
+  // The nested install exports `npm_config_include=dev`, and npm prefers `include` to `omit`.
+  // `--include=prod` replaces that inherited value.
+  installDependencies(globalFolder, ['--omit=dev', '--include=prod']);
 }

@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
+import * as z from 'zod';
 import { run } from '../deploy/tools.ts';
 import { followLog } from '../support/agent-log.ts';
 import { CAPTURES } from '../support/captures.ts';
@@ -28,6 +29,18 @@ function writeTarball(runNpm: RunNpm, folder: string): string {
   return path;
 }
 
+const packageManifest = z.object({ devDependencies: z.record(z.string(), z.string()) });
+
+/** Lists the development dependencies that npm installed inside the package or beside it. */
+function listInstalledDevDependencies(installed: string): string[] {
+  const { devDependencies } = packageManifest.parse(
+    JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8')),
+  );
+  return Object.keys(devDependencies).filter((name) =>
+    ['node_modules', '..'].some((modules) => existsSync(join(installed, modules, name))),
+  );
+}
+
 /** Declares a test that installs the last commit with npm and runs the installed commands. */
 export function testInstall(
   npmName: string,
@@ -49,18 +62,15 @@ export function testInstall(
     const serve = spawn(program, ['serve', '--proc', POD, '--listen', '127.0.0.1:0']);
     t.after(() => serve.kill('SIGKILL'));
     assert.ok((await followLog(serve).watching()).port > 0);
-    const deploy = join(
-      folder,
-      scope === 'global' ? 'lib' : '',
-      'node_modules/quorum-probe/deploy',
-    );
+    const installed = join(folder, scope === 'global' ? 'lib' : '', 'node_modules/quorum-probe');
+    assert.deepEqual(listInstalledDevDependencies(installed), []);
     for (const file of [
       'chart/Chart.yaml',
       'chart/files/rules.yaml',
       'chart/files/dashboard.json',
       'helm/post-renderer/plugin.yaml',
     ]) {
-      assert.ok(existsSync(join(deploy, file)), `${file} is missing`);
+      assert.ok(existsSync(join(installed, 'deploy', file)), `${file} is missing`);
     }
   });
 }
