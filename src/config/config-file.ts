@@ -90,9 +90,12 @@ export function parseSecretYamlFile(file: string, text: string): ParsedYaml {
 
 function parseYaml(
   file: string,
-  text: string,
+  source: string,
   describeError: (error: YAMLError) => string,
 ): ParsedYaml {
+  // A bare CR is a line break in YAML 1.2 (section 5.4), but the parser does not treat it as one. It
+  // would read a file that starts with a comment as a single comment.
+  const text = source.replace(/\r(?!\n)/g, '\n');
   checkNestingDepth(file, text);
   const lines = new LineCounter();
   // `prettyErrors` is disabled because it builds a source excerpt for every syntax error, which
