@@ -101,6 +101,7 @@ async function start(
   const access = await loadListenerSecurity(command, {
     onReloadError: (reason) => onError('web-config-unreadable', 'web configuration', reason),
     onChange: () => log.info({}, 'web configuration read again'),
+    onUnprotected: (warning) => log.warn({}, warning),
     onError: (error) => log.error({ err: error }, 'a password could not be checked'),
   });
   const outbound = trackOutboundConnections();

@@ -21,6 +21,8 @@ interface WebAccessCallbacks {
   /** Called if a changed configuration cannot be applied. */
   readonly onReloadError: (reason: string) => void;
   readonly onChange: () => void;
+  /** Called at startup if the configuration enables neither TLS nor passwords. */
+  readonly onUnprotected: (warning: string) => void;
   /** Called if a password check fails with an internal error. */
   readonly onError: (error: unknown) => void;
 }
@@ -39,7 +41,7 @@ const NO_SECURITY: ListenerSecurity = { maker: null, authenticate: null, stop() 
 /** Loads the `--web-config` file and watches it for changes. Rejects if it is invalid. */
 export async function loadListenerSecurity(
   command: AccessSettings,
-  { onReloadError, onChange, onError }: WebAccessCallbacks,
+  { onReloadError, onChange, onUnprotected, onError }: WebAccessCallbacks,
 ): Promise<ListenerSecurity> {
   const { webConfig: path } = command;
   if (path === null) return NO_SECURITY;
@@ -69,6 +71,13 @@ export async function loadListenerSecurity(
       onReloadError(`web configuration: ${reason}; the last valid configuration remains in use`),
   });
   const first = file.value();
+  // This is not an error, because the Prometheus exporter toolkit accepts an empty file too, and a
+  // reload can add users later.
+  if (!hasTlsOrUsers(first.config)) {
+    onUnprotected(
+      `${path}: the web configuration enables neither TLS nor passwords, so the sidecar serves plain HTTP without authentication; add tls_server_config or basic_auth_users, or remove --web-config`,
+    );
+  }
   if (first.tls !== null)
     maker = (await import('../../http/tls.ts')).createTlsServerFactory(first.tls);
   const timer = setInterval(() => void file.poll(), RELOAD_INTERVAL_MS).unref();
@@ -79,6 +88,10 @@ export async function loadListenerSecurity(
   };
 }
 
+function hasTlsOrUsers({ tls, users }: WebConfig): boolean {
+  return tls !== null || users.size > 0;
+}
+
 /**
  * Throws a UsageError if the TLS or password settings would keep the kubelet or the other members'
  * sidecars from reaching this sidecar.
@@ -86,8 +99,9 @@ export async function loadListenerSecurity(
 function rejectLockout(
   { ask, peerClientConfig, listenHealth }: AccessSettings,
   path: string,
-  { tls, users }: WebConfig,
+  config: WebConfig,
 ): void {
+  const { tls } = config;
   const requires =
     tls?.clientAuth === 'RequireAnyClientCert' || tls?.clientAuth === 'RequireAndVerifyClientCert';
   if (requires && listenHealth === null) {
@@ -95,8 +109,7 @@ function rejectLockout(
       `${path}: tls_server_config.client_auth_type ${tls.clientAuth} would lock out the kubelet, which has no certificate; add --listen-health=4889, and point the container's probes and hooks at that port`,
     );
   }
-  const isPlain = tls === null && users.size === 0;
-  if (!isPlain && ask.includes('peers') && peerClientConfig === null) {
+  if (hasTlsOrUsers(config) && ask.includes('peers') && peerClientConfig === null) {
     throw new UsageError(
       `${path}: TLS or basic authentication is enabled, so --ask peers requires --peer-client-config to connect to the other members' sidecars`,
     );

@@ -9,7 +9,7 @@ import { hashSync } from 'bcryptjs';
 import type { Report } from '../../../src/model/report.ts';
 import { createFakeProcDirectory } from '../../agent/pod.ts';
 import { member, PEERS, POD, row } from '../../links/rows.ts';
-import { followLog } from '../../support/agent-log.ts';
+import { type AgentLog, followLog } from '../../support/agent-log.ts';
 import { buildProgram } from '../../support/built-program.ts';
 import {
   type Authority,
@@ -29,6 +29,7 @@ const OTHER_HOSTS = ['127.0.0.2', '127.0.0.3'];
 interface Agent {
   readonly port: number;
   readonly healthPort: number;
+  readonly log: AgentLog;
   /** Requests a path with curl. The status is 0 if curl received no HTTP response. */
   curl(path: string, ...args: readonly string[]): Promise<{ status: number; body: string }>;
 }
@@ -71,9 +72,11 @@ async function startSidecar(
     ...['--listen-health', `${host}:0`, ...args],
   ]);
   t.after(() => child.kill('SIGKILL'));
-  const ports = await followLog(child).watching();
+  const log = followLog(child);
+  const ports = await log.watching();
   return {
     ...ports,
+    log,
     async curl(path, ...more) {
       const url = path.startsWith('http') ? path : `https://${host}:${ports.port}${path}`;
       const run = promisify(execFile)(toolPath('curl'), [
@@ -147,6 +150,39 @@ test('certificates and passwords are reloaded, and invalid updates are ignored',
   while ((await curl('/metrics', ...renewed)).status !== 200) await delay(100);
   const before = ['--cacert', later.ca, '-u', `alice:${PASSWORD}`];
   assert.equal((await curl('/metrics', ...before)).status, 401);
+});
+
+function countWarningsAboutFile({ lines }: AgentLog, path: string): number {
+  return lines.filter(({ level, msg }) => level === 'warn' && String(msg).includes(path)).length;
+}
+
+for (const [kind, text] of [
+  ['an empty', ''],
+  ['a half-written', 'basic_auth_users:\n'],
+] as const) {
+  test(`${kind} web configuration causes one warning at startup`, { skip }, async (t) => {
+    const config = createTlsFixture(t).file('web.yaml', text);
+    const { curl, log, port } = await startSidecar(t, ['--web-config', config]);
+    assert.equal(countWarningsAboutFile(log, config), 1);
+    assert.equal((await curl(`http://127.0.0.1:${port}/metrics`)).status, 200);
+  });
+}
+
+test('TLS without passwords causes no warning at startup', { skip }, async (t) => {
+  const { server, file } = createTlsFixture(t);
+  const config = file('web.yaml', formatTlsConfig(server));
+  const { log } = await startSidecar(t, ['--web-config', config]);
+  assert.equal(countWarningsAboutFile(log, config), 0);
+});
+
+test('a web configuration with CR line endings requires its password', { skip }, async (t) => {
+  const text = `# who may read the page\n${USERS}`.replaceAll('\n', '\r');
+  const config = createTlsFixture(t).file('web.yaml', text);
+  const { curl, log, port } = await startSidecar(t, ['--web-config', config]);
+  const url = `http://127.0.0.1:${port}/metrics`;
+  assert.equal(countWarningsAboutFile(log, config), 0);
+  assert.equal((await curl(url)).status, 401);
+  assert.equal((await curl(url, '-u', `alice:${PASSWORD}`)).status, 200);
 });
 
 test('a half-written web configuration does not turn passwords off', { skip }, async (t) => {
