@@ -15,7 +15,7 @@ import {
 } from '../members/resolve-members.ts';
 import { compareDataWithPeers, type DataOffset } from './divergence.ts';
 import { listPartitionConditionKeys } from './partition.ts';
-import type { ClusterQuorumState } from './quorum-model.ts';
+import { type ClusterQuorumState, computeClusterQuorumState } from './quorum-model.ts';
 import type { PeerReportFreshness } from './report-timing.ts';
 import { type EnsembleSummary, summarizeEnsembleHealth, toProblemTrackingKey } from './summary.ts';
 import { mergeMemberReports } from './view.ts';
@@ -50,10 +50,13 @@ export function evaluateEnsemble(
   const { profile, podName } = settings;
   const results = observation.asked.peers?.answer;
   const report = describeLocalMember(input, status, peers);
-  const view = mergeMemberReports(
-    { name: podName, at: observation.at, majority, report },
-    { answers: results?.answers ?? null, profile, observers: listObserverNames(members, podName) },
-  );
+  const observers = listObserverNames(members, podName);
+  const buildView = (localReport: MemberReport): EnsembleView =>
+    mergeMemberReports(
+      { name: podName, at: observation.at, majority, report: localReport },
+      { answers: results?.answers ?? null, profile, observers },
+    );
+  const view = buildView(report);
   const { model, ensemble, partition } = summarizeEnsembleHealth(
     view,
     profile.quorum,
@@ -66,7 +69,13 @@ export function evaluateEnsemble(
   let { votes } = report.quorum;
   if (votes !== null && size !== null && !isDisputed)
     votes = Math.min(votes, model.workingVoters + model.unknownVoters);
-  const margin = computeLocalMargin(model, votes, isDisputed);
+  // If a listing omits the client port, the member's verdict is unknown, and the model ignores its
+  // connections. Those connections still prove the votes, so the margin must count them.
+  const marginModel =
+    report.inQuorum === true && report.verdict === 'unknown'
+      ? computeClusterQuorumState(buildView({ ...report, verdict: 'healthy' }), profile.quorum)
+      : model;
+  const margin = computeLocalMargin(marginModel, votes, isDisputed);
   const summary = 'This member is connected to a quorum, but too few voters confirm it';
   return {
     view,

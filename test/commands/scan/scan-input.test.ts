@@ -262,3 +262,23 @@ test('the hosts of one listing are printed in order', async (t) => {
   );
   assert.match(out, /\n=== zk-1 ===\nREADY {2}captured 10\.0\.0\.2: follower/);
 });
+
+const LEADER_QUORUM_ROWS = [
+  'LISTEN 0 50 10.0.0.11:2888 0.0.0.0:*',
+  'ESTAB 0 0 10.0.0.11:2888 10.0.0.10:41234',
+  'ESTAB 0 0 10.0.0.11:2888 10.0.0.12:41236',
+];
+
+for (const [what, filter, rows, size, margin] of [
+  ['omits the client and election ports', '2888', [], 3, 1],
+  ['omits the election port', "-E '2181|2888'", ['LISTEN 0 50 *:2181 *:*'], 3, 1],
+  ['omits the client port', "-E '2888|3888'", ['LISTEN 0 50 10.0.0.11:3888 *:*'], 3, 1],
+  ['shows that the election port is closed', "-E '2888|3888'", [], 3, 0],
+  ['shows only three of five voters', '2888', [], 5, 0],
+] as const) {
+  test(`a leader's margin is ${margin} if its listing ${what}`, async (t) => {
+    const listing = [`$ ss -tan | grep ${filter}`, ...rows, ...LEADER_QUORUM_ROWS, ''].join('\n');
+    const [{ quorum }] = await scanReport(writeListing(t, listing), `--ensemble-size=${size}`);
+    assert.deepEqual([quorum.votes, quorum.margin], [3, margin]);
+  });
+}
