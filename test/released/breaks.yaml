@@ -4,6 +4,16 @@
   why: An empty or half-written file had the same effect.
   do: Restart the probe after you remove them from a web or client configuration, or after you lower `min_version`.
   gone: []
+- what: The `startupProbe` is a TCP probe instead of an HTTP probe.
+  why: A TCP probe also succeeds with TLS.
+  do: >-
+    If your overlay patches `startupProbe.httpGet`, for example with `scheme: HTTPS`, remove that patch. Otherwise the probe has
+    two handlers, and Kubernetes rejects the pod.
+  gone: []
+- what: "`diagnose --log` exits with 2 instead of 1 if the log shows only that ZooKeeper runs in standalone mode."
+  why: A single server can be intended, so the result is `UNKNOWN` instead of `NOT HEALTHY`.
+  do: If a script must detect standalone mode, look for the cause `standalone-mode` in the output of `-o json`.
+  gone: []
 - what: The gate, the hold component and the examples now set `--ask server` instead of `--ask srvr`.
   why: The value `server` includes `srvr`, and also queries the other supported systems. The value `srvr` still works.
   do: Update the image together with these manifests, because earlier images reject the new value.
@@ -79,5 +89,12 @@
   do: >-
     To keep mTLS and AuthorizationPolicies on that port, declare it in the headless Service and include the Service in the input of
     `inject`. See [In an Istio mesh](deploy/README.md#in-an-istio-mesh).
+  gone: []
+  after: 0.2.0
+- what: A YAML configuration file with CR line endings now takes effect.
+  why: If such a file started with a comment, the sidecar ignored all its settings, including passwords and TLS.
+  do: >-
+    If your `--web-config` has such line endings, give Prometheus and `--peer-client-config` the matching credentials before you
+    upgrade.
   gone: []
   after: 0.2.0
