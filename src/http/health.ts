@@ -3,6 +3,7 @@ import type { SidecarStateReader } from '../model/agent-view.ts';
 import { formatPrimaryFinding, groupFindingsByCause, SYMPTOMS_HEADING } from '../model/findings.ts';
 import { describeReadiness } from '../model/readiness.ts';
 import { type Check, isCheckNotApplicable, type Report } from '../model/report.ts';
+import type { TcpState } from '../model/socket.ts';
 import { replaceControlCharacters } from '../util/terminal.ts';
 
 /** Responses echo the values of `?exclude`, so their length and number are limited. */
@@ -12,7 +13,8 @@ const MAX_EXCLUDES = 16;
 /**
  * Serves `/livez`, `/readyz` and `/healthz`, which respond with 200 or 503. The body has the text
  * format of the Kubernetes API server, or is JSON for `Accept: application/json`. `?verbose` also
- * lists the checks on success.
+ * lists the checks on success. `?format=json` selects JSON without a header, and adds the socket
+ * counts of each port.
  *
  * `?exclude=CHECK` hides a check in the body but does not change the status code. Readiness
  * requires a quorum that has been stable for some time, not only checks that pass right now. If
@@ -21,14 +23,15 @@ const MAX_EXCLUDES = 16;
  */
 export function createHealthRouter(view: SidecarStateReader, watched: MonitoredTargets): Router {
   const router = Router({ caseSensitive: true });
+  const countSockets = () => countSocketsByPort(view.report(), watched);
   router.get('/livez', (request, response) => {
-    sendResult(request, response, checkLiveness(view));
+    sendResult(request, response, checkLiveness(view), countSockets);
   });
   router.get('/readyz', (request, response) => {
-    sendResult(request, response, checkReadiness(view, watched));
+    sendResult(request, response, checkReadiness(view, watched), countSockets);
   });
   router.get('/healthz', (request, response) => {
-    sendResult(request, response, checkHealth(view.report(), watched));
+    sendResult(request, response, checkHealth(view.report(), watched), countSockets);
   });
   router.get('/readyz/:check', (request, response) => {
     const checks = listHealthChecks(view.report(), watched);
@@ -36,7 +39,8 @@ export function createHealthRouter(view: SidecarStateReader, watched: MonitoredT
     if (check) {
       const passed = check.status === 'pass' || check.status === 'warn';
       const endpoint = `readyz/${check.name}`;
-      sendResult(request, response, { endpoint, passed, checks: [check], reason: null });
+      const result = { endpoint, passed, checks: [check], reason: null };
+      sendResult(request, response, result, countSockets);
     } else {
       const reason = `no such check; the checks are: ${checks.map(({ name }) => name).join(', ')}`;
       response.status(404);
@@ -102,10 +106,40 @@ function listHealthChecks(report: Report, watched: MonitoredTargets): readonly C
   return [...report.checks, ...missing];
 }
 
-function sendResult(request: Request, response: Response, content: HealthResult): void {
+/** The sockets on one port. The counts are `null` if no recent scan has succeeded. */
+interface PortSockets {
+  readonly port: number;
+  readonly role: string;
+  readonly listen: number | null;
+  readonly established: number | null;
+}
+
+/** Returns the same counts as the metric `quorum_probe_sockets`. */
+function countSocketsByPort(report: Report, watched: MonitoredTargets): readonly PortSockets[] {
+  const scanned = canReadSockets(report) ? report.ports : [];
+  return watched.ports.map(({ port, role }) => {
+    const states = scanned.find((one) => one.port === port)?.states;
+    const count = (state: TcpState) => (states === undefined ? null : (states[state] ?? 0));
+    return { port, role, listen: count('listen'), established: count('established') };
+  });
+}
+
+/** Returns whether the last scan of the socket table succeeded. */
+export function canReadSockets({ checks }: Report): boolean {
+  return checks.some(({ name, status }) => name === 'scan' && ['pass', 'warn'].includes(status));
+}
+
+function sendResult(
+  request: Request,
+  response: Response,
+  content: HealthResult,
+  countSockets: () => readonly PortSockets[],
+): void {
   const exclusion = parseExcludes(request);
   response.status(content.passed ? 200 : 503);
-  if (wantsJson(request)) {
+  if (hasJsonParameter(request)) {
+    response.json({ ...buildHealthJson(content, exclusion), ports: countSockets() });
+  } else if (wantsJson(request)) {
     response.json(buildHealthJson(content, exclusion));
   } else {
     const verbose = request.query['verbose'] !== undefined;
@@ -113,8 +147,15 @@ function sendResult(request: Request, response: Response, content: HealthResult)
   }
 }
 
+function hasJsonParameter(request: Request): boolean {
+  return request.query['format'] === 'json';
+}
+
 function wantsJson(request: Request): boolean {
-  return request.accepts(['text/plain', 'application/json']) === 'application/json';
+  return (
+    hasJsonParameter(request) ||
+    request.accepts(['text/plain', 'application/json']) === 'application/json'
+  );
 }
 
 /** Returns the check names in the `?exclude=` parameters. */
@@ -179,7 +220,7 @@ export function formatHealthText(
 }
 
 /** Builds the body for `Accept: application/json`. */
-function buildHealthJson(result: HealthResult, excluded: readonly string[]): unknown {
+function buildHealthJson(result: HealthResult, excluded: readonly string[]): object {
   return {
     status: result.passed ? 'passed' : 'failed',
     reason: result.reason === null ? null : replaceControlCharacters(result.reason),

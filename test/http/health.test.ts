@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReadinessReport } from '../../src/model/readiness.ts';
+import { buildFailedScanReport, markReportStale } from '../../src/report/failed-scan.ts';
+import { observe } from '../quorum/observation.ts';
+import { ONE_SHOT } from '../quorum/scans.ts';
 import {
   createBlankReport,
   createCheck,
@@ -269,3 +272,41 @@ function settling(untilMs: number): ReadinessReport {
   const until = new Date(untilMs).toISOString();
   return { state: 'settling', by: null, since: null, until, reason: '' };
 }
+
+test('?format=json adds the socket counts to the JSON, and changes nothing else', async (t) => {
+  for (const report of [createLeaderReport(), createLookingReport()]) {
+    const { get } = await serve(t, createFakeView(report));
+    const expected = WATCHED.ports.map(({ port, role }) => {
+      const { listen = 0, established = 0 } =
+        report.ports.find((one) => one.port === port)?.states ?? {};
+      return { port, role, listen, established };
+    });
+    for (const path of ['/livez', '/readyz', '/healthz', '/readyz/quorum-link']) {
+      const byHeader = await get(path, { accept: 'application/json' });
+      const byParameter = await get(`${path}?format=json`);
+      const { ports, ...others } = JSON.parse(byParameter.body);
+      assert.equal(byParameter.status, byHeader.status);
+      assert.match(String(byParameter.headers['content-type']), /^application\/json/);
+      assert.equal(JSON.stringify(others), byHeader.body);
+      assert.deepEqual(ports, expected);
+    }
+  }
+});
+
+test('?format=json has null counts without a recent scan', async (t) => {
+  const beforeFirstScan = buildFailedScanReport(observe([]), ONE_SHOT);
+  for (const report of [beforeFirstScan, markReportStale(createLeaderReport(), 31_000)]) {
+    const { get } = await serve(t, createFakeView(report));
+    assert.deepEqual(
+      JSON.parse((await get('/readyz?format=json')).body).ports,
+      WATCHED.ports.map((port) => ({ ...port, listen: null, established: null })),
+    );
+  }
+});
+
+test('?format=json also applies to an unknown check, and other formats are ignored', async (t) => {
+  const { get } = await serve(t, createFakeView());
+  const unknown = await get('/readyz/nothing?format=json');
+  assert.deepEqual([unknown.status, JSON.parse(unknown.body).status], [404, 'failed']);
+  assert.equal((await get('/readyz?format=yaml')).body, 'ok');
+});

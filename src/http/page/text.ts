@@ -5,6 +5,7 @@ import type { Profile } from '../../model/profile.ts';
 import { describeReadiness } from '../../model/readiness.ts';
 import type { CheckStatus, Finding, MemberRole, Report } from '../../model/report.ts';
 import type { ServerFault } from '../../model/vocabulary.ts';
+import { canReadSockets } from '../health.ts';
 import type { DisplayStatus } from './icons.ts';
 
 export const CONNECTION_STATUS_LABELS: Readonly<Record<LinkStatus, string>> = {
@@ -74,11 +75,6 @@ const FAULT_HEADLINES: Readonly<Record<ServerFault, string>> = {
   'not-serving': 'The server is not serving requests',
   'commits-stalled': 'Writes are not being committed',
 };
-
-/** Returns whether the last scan of the socket table succeeded. */
-export function canReadSockets({ checks }: Report): boolean {
-  return checks.some(({ name, status }) => name === 'scan' && ['pass', 'warn'].includes(status));
-}
 
 /**
  * A temporary state that needs no intervention. `starting` lasts until the first socket scan.

@@ -1,11 +1,12 @@
 import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../../model/findings.ts';
 import type { Finding } from '../../../model/report.ts';
+import { canReadSockets } from '../../health.ts';
 import { renderOmittedItemsNote, renderTextWithInlineCode } from '../components.ts';
 import { listDisplayedMembers } from '../displayed-members.ts';
 import { renderIcon } from '../icons.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
 import { fillInPodName, renderPortForwardCommands } from '../pod-commands.ts';
-import { canReadSockets, findMainProblem, formatCount } from '../text.ts';
+import { findMainProblem, formatCount } from '../text.ts';
 import { MAX_DISPLAYED_MEMBERS } from '../timeline.ts';
 import type { PageState } from '../view.ts';
 

@@ -1,8 +1,9 @@
 import type { PortReport, Report } from '../../../model/report.ts';
+import { canReadSockets } from '../../health.ts';
 import { renderStatusLabel, renderTable } from '../components.ts';
 import { countStalledConnections, listDisplayedConnections } from '../displayed-connections.ts';
 import { EMPTY_MARKUP, type Markup, type MarkupValue, markup } from '../markup.ts';
-import { canReadSockets, formatBytes } from '../text.ts';
+import { formatBytes } from '../text.ts';
 import type { PageState } from '../view.ts';
 
 const HEADERS = [
