@@ -23,7 +23,7 @@ import type {
   Report,
   Verdict,
 } from '../model/report.ts';
-import { createTcpStateCounts } from '../model/socket.ts';
+import { createTcpStateCounts, isLoopback } from '../model/socket.ts';
 import { isOneShotScan } from '../quorum/conditions.ts';
 import {
   getConnectionsByPortName,
@@ -162,6 +162,7 @@ const MAX_ADDRESSES = 16;
  */
 function reportPorts(evaluation: Evaluation): PortReport[] {
   const { table, sockets, settings } = evaluation;
+  const isShared = sharesSocketTableWithPeers(evaluation);
   return settings.profile.ports.flatMap((spec) =>
     spec.ports.map((port): PortReport => {
       const listener = sockets.listeners.find((candidate) => candidate.port === port);
@@ -173,24 +174,42 @@ function reportPorts(evaluation: Evaluation): PortReport[] {
       // Use the port's totals for client ports, because the scan does not store individual client
       // connections.
       const counted = isPeerPort(spec) ? links : [counts ?? { unreadBytes: 0, unackedBytes: 0 }];
+      const inbound = isPeerPort(spec)
+        ? open.filter(({ direction }) => direction === 'inbound').length
+        : (sockets.clientLinks.get(port) ?? 0);
+      const outbound = open.filter(({ direction }) => direction === 'outbound').length;
       return {
         port,
         role: spec.role,
         listener: listener === undefined ? null : reportListener(listener),
         links: {
-          inbound: isPeerPort(spec)
-            ? open.filter(({ direction }) => direction === 'inbound').length
-            : (sockets.clientLinks.get(port) ?? 0),
-          outbound: open.filter(({ direction }) => direction === 'outbound').length,
+          inbound,
+          outbound,
           stalled: countStalledLinks(evaluation, links),
           connecting: links.filter(({ state }) => state === 'connecting').length,
           expected: countExpectedLinks(evaluation, spec, port),
         },
         unreadBytes: counted.reduce((sum, one) => sum + one.unreadBytes, 0),
         unackedBytes: counted.reduce((sum, one) => sum + one.unackedBytes, 0),
-        states: { ...(counts?.states ?? createTcpStateCounts()) },
+        states: {
+          ...(counts?.states ?? createTcpStateCounts()),
+          ...(isShared && { listen: listener?.rows.length ?? 0, established: inbound + outbound }),
+        },
       };
     }),
+  );
+}
+
+/**
+ * Returns true if this member and a peer run on different loopback addresses. They then share one
+ * network namespace, so the totals of the socket table include the peer's sockets.
+ */
+function sharesSocketTableWithPeers({ sockets: { podAddresses }, peers }: Evaluation): boolean {
+  return (
+    podAddresses.some(isLoopback) &&
+    peers.some(({ addresses }) =>
+      addresses.some((address) => isLoopback(address) && !podAddresses.includes(address)),
+    )
   );
 }
 
