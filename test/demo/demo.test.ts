@@ -127,6 +127,37 @@ test('the URL works as soon as it is printed', async () => {
   assert.equal(status, 200);
 });
 
+test("the metrics count only the watched member's sockets, and the page needs no kubectl", async () => {
+  let pages: readonly string[] = [];
+  const { code, output } = await runDemo(
+    ['--scenario=healthy', `--program=${buildProgram().path}`],
+    {
+      actions: [
+        [
+          /READY/,
+          async ({ stdin }, printed) => {
+            const [url = ''] = /http:\/\/\S+/.exec(printed) ?? [];
+            const fetchText = (path: string) =>
+              fetch(url + path).then((response) => response.text(), String);
+            pages = await Promise.all(['metrics', ''].map(fetchText));
+            stdin?.write('q');
+          },
+        ],
+      ],
+    },
+  );
+  assert.equal(code, 0, output);
+  const [metrics = '', page = ''] = pages;
+  const readCount = (role: string, state: string) =>
+    new RegExp(`^quorum_probe_sockets.*"${role}",state="${state}"} (.*)`, 'm').exec(metrics)?.[1];
+  const listeners = ['client', 'quorum', 'election'].map((role) => readCount(role, 'listen'));
+  const connections = ['quorum', 'election'].map((role) => readCount(role, 'established'));
+  assert.deepEqual(listeners, ['1', '0', '1']);
+  assert.deepEqual(connections, ['1', '2']);
+  assert.match(page, /<a href="\/\/127\./);
+  assert.doesNotMatch(page, /kubectl port-forward/);
+});
+
 for (const [event, stop] of [
   ['SIGINT', (child: ChildProcess) => child.kill('SIGINT')],
   [

@@ -1,6 +1,8 @@
+import { isIPv4 } from 'node:net';
 import type { EnsembleMember } from '../../model/ensemble.ts';
 import { stripDomain } from '../../model/member-names.ts';
 import type { Report } from '../../model/report.ts';
+import { isLoopback } from '../../model/socket.ts';
 import { renderCopyableCommand } from './components.ts';
 import { type Markup, markup } from './markup.ts';
 
@@ -50,14 +52,20 @@ function formatNamespaceFlag(namespace: string | null): string {
 }
 
 /**
- * Renders a `kubectl port-forward` command for each member's status page. Hyperlinks would not
- * work, because the user's browser usually cannot reach pod addresses.
+ * Renders the way to each member's status page. For a pod, that is a `kubectl port-forward` command,
+ * because the user's browser usually cannot reach pod addresses. A member on a loopback address
+ * runs on the same machine and not in a pod of its own, so it gets a hyperlink.
  */
-export function renderPortForwardCommands(
+export function renderMemberPageAccess(
   members: readonly EnsembleMember[],
   port: number,
 ): readonly Markup[] {
   return members.flatMap(({ name, pod: reportedPod }) => {
+    if (isIPv4(name) && isLoopback(name)) {
+      // The link has no scheme, so that it uses TLS if this page does.
+      return [markup`<p class="command"><a href="//${name}:${port}/">${name}:${port}</a></p>`];
+    }
+
     // Prefer the pod name that the member reports. If each pod has its own Service, the configured
     // member name is the name of that Service.
     const pod = parsePodName(reportedPod ?? '') ?? parsePodName(name);

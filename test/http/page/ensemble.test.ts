@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { renderPortForwardCommands } from '../../../src/http/page/pod-commands.ts';
+import { renderMemberPageAccess } from '../../../src/http/page/pod-commands.ts';
 import type { PageState } from '../../../src/http/page/view.ts';
 import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
 import { buildEvidence, capturedReports } from '../../report/captured-ensemble.ts';
@@ -67,10 +67,21 @@ test('port-forward commands contain the real pod and namespace, and only valid n
     ['10.0.0.1', null, undefined],
     ['10.0.0.1', 'zk; date', undefined],
   ] as const) {
-    const [command] = renderPortForwardCommands(
+    const [command] = renderMemberPageAccess(
       [{ ...createEnsembleMember(name, 'answered', 'leader'), pod }],
       4888,
     );
     assert.equal(command?.text.match(/port-forward (.*) :4888/)?.[1], expected);
   }
+});
+
+test('a member on a loopback address gets a link instead of a kubectl command', () => {
+  const render = (name: string) =>
+    renderMemberPageAccess(
+      [{ ...createEnsembleMember(name, 'answered', 'leader'), pod: 'zk-3' }],
+      4888,
+    )[0]?.text ?? '';
+  assert.match(render('127.0.0.13'), /href="\/\/127\.0\.0\.13:4888\/"/);
+  assert.doesNotMatch(render('127.0.0.13'), /kubectl/);
+  assert.doesNotMatch(render('127.example.com'), /href/);
 });

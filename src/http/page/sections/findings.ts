@@ -5,7 +5,7 @@ import { renderOmittedItemsNote, renderTextWithInlineCode } from '../components.
 import { listDisplayedMembers } from '../displayed-members.ts';
 import { renderIcon } from '../icons.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
-import { fillInPodName, renderPortForwardCommands } from '../pod-commands.ts';
+import { fillInPodName, renderMemberPageAccess } from '../pod-commands.ts';
 import { findMainProblem, formatCount } from '../text.ts';
 import { MAX_DISPLAYED_MEMBERS } from '../timeline.ts';
 import type { PageState } from '../view.ts';
@@ -44,7 +44,7 @@ function renderNoFinding({ report }: PageState): Markup {
 }
 
 /**
- * Names the other members that are faulty, and renders the commands that open their status pages,
+ * Names the other members that are faulty, and renders the commands or links that open their status pages,
  * because only a member's own page shows the cause of its fault.
  */
 function renderFaultyPeers(state: PageState): Markup {
@@ -52,7 +52,7 @@ function renderFaultyPeers(state: PageState): Markup {
   const faulty = listDisplayedMembers(state, MAX_DISPLAYED_MEMBERS).filter(
     ({ self, isFaulty }) => isFaulty && !self,
   );
-  const commands = renderPortForwardCommands(faulty, state.probePort);
+  const commands = renderMemberPageAccess(faulty, state.probePort);
   if (commands.length === 0) return EMPTY_MARKUP;
   const states = faulty.map((member) => `${member.shortName} is ${member.state}`).join(', ');
   return markup`<div class="hint"><p><strong>${states}.</strong> To see the cause, open the member's own page:</p>${commands}</div>`;

@@ -9,7 +9,7 @@ import { renderOmittedItemsNote, renderStatusLabel, renderTable } from '../compo
 import { buildDisplayedTopology, getDisplayedPairStatus } from '../displayed-connections.ts';
 import { createMemberNameFormatter, listDisplayedMembers } from '../displayed-members.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
-import { renderPortForwardCommands } from '../pod-commands.ts';
+import { renderMemberPageAccess } from '../pod-commands.ts';
 import { CONNECTION_STATUS_LABELS, FAULTY_CONNECTION_STATUSES } from '../text.ts';
 import { MAX_DISPLAYED_MEMBERS } from '../timeline.ts';
 import type { PageState } from '../view.ts';
@@ -46,7 +46,7 @@ export function renderConnectivityMatrix(state: PageState): Markup {
     ([status, symbol]) =>
       markup`<span>${renderStatusLabel(status, symbol)} ${CONNECTION_STATUS_LABELS[status]}</span> `,
   );
-  const commands = renderPortForwardCommands(
+  const commands = renderMemberPageAccess(
     members.filter(({ self }) => !self),
     state.probePort,
   );
