@@ -4,8 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
 import { readPackageVersion } from '../../src/util/version.ts';
+import { readCodeBlocks, readPastedStatefulSet } from '../cluster/harness/manual.ts';
 import { skipWithout, toolPath } from '../support/tools.ts';
-import { getContainer, getStatefulSet } from './manifest.ts';
+import { getContainer, getStatefulSet, readEnv } from './manifest.ts';
 import { deployFolder, parseManifestText } from './render.ts';
 import { run } from './tools.ts';
 
@@ -38,3 +39,30 @@ for (const [, title, kustomization = ''] of kustomizations) {
     }
   });
 }
+
+test("the main README's YAML turns a plain StatefulSet into a valid gated one", {
+  skip: skipWithout('kubectl'),
+}, () => {
+  const rendered = run(toolPath('kubectl'), [
+    'patch',
+    '--local',
+    `--filename=${join(deployFolder, 'examples/zookeeper/statefulset.yaml')}`,
+    `--patch=${readPastedStatefulSet()}`,
+    '--output=yaml',
+  ]);
+  const set = getStatefulSet(parseManifestText(rendered));
+  const probe = getContainer(set, 'quorum-probe');
+  assert.equal(readEnv(probe)['QUORUM_PROBE_REPLICAS'], String(set.spec.replicas));
+  for (const container of [probe, getContainer(set, 'zookeeper')]) {
+    assert.ok(container.image, container.name);
+    assert.equal(container.readinessProbe?.httpGet?.path, '/readyz', container.name);
+  }
+});
+
+test("promtool accepts the main README's alerting rule", { skip: skipWithout('promtool') }, (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-readme-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const file = join(folder, 'rules.yaml');
+  writeFileSync(file, readCodeBlocks('README.md', 'Alert on it', 'yaml').join('\n'));
+  assert.match(run(toolPath('promtool'), ['check', 'rules', file]), /SUCCESS: 1 rules found/);
+});

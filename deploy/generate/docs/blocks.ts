@@ -6,6 +6,7 @@ import { renderListingFormats } from './listings-markdown.ts';
 import { renderLogCodes } from './log-codes-markdown.ts';
 import { renderMetrics } from './metrics-markdown.ts';
 import { renderOptions } from './options-markdown.ts';
+import { renderStatefulSetFields } from './statefulset-markdown.ts';
 import {
   renderDistributions,
   renderOperators,
@@ -26,6 +27,7 @@ export interface GeneratedBlock {
 export const GENERATED_BLOCKS: readonly GeneratedBlock[] = [
   { page: 'CHANGELOG.md', name: 'upgrading', text: renderUpgradeNotes('0.1.0') },
   { page: 'CHANGELOG.md', name: 'upgrading-from-0.2.0', text: renderUpgradeNotes('0.2.0') },
+  { page: 'README.md', name: 'statefulset', text: renderStatefulSetFields() },
   { page: 'deploy/LOG-CODES.md', name: 'log-codes', text: renderLogCodes() },
   { page: 'deploy/PROFILES.md', name: 'systems', text: renderSystems() },
   { page: 'deploy/PROFILES.md', name: 'distributions', text: renderDistributions() },

@@ -4,12 +4,43 @@ import { join } from 'node:path';
 
 const repository = join(import.meta.dirname, '../../..');
 
+/** Returns the code blocks of one language in a section of the manual, including its subsections. */
+export function readCodeBlocks(page: string, heading: string, language: string): string[] {
+  const text = readFileSync(join(repository, page), 'utf8');
+  const start = [...text.matchAll(/^(#{2,}) (.*)\n/gm)].find(([, , title]) => title === heading);
+  assert.ok(start !== undefined, `${page} has no section "${heading}"`);
+  const [line, level = ''] = start;
+  const nextHeading = new RegExp(`^#{2,${level.length}} `, 'm');
+  const [section = ''] = text.slice(start.index + line.length).split(nextHeading);
+  return [...section.matchAll(/^```(\w*)\n(.*?)\n```/gms)].flatMap(([, name, block = '']) =>
+    name === language ? [block] : [],
+  );
+}
+
 /** Returns the lines of each `sh` block in a section of the manual, so that a test runs them as printed. */
 export function readCommandBlocks(page: string, heading: string): string[][] {
-  const sections = readFileSync(join(repository, page), 'utf8').split(/^#{2,} /m);
-  const section = sections.find((text) => text.startsWith(`${heading}\n`));
-  assert.ok(section !== undefined, `${page} has no section "${heading}"`);
-  return [...section.matchAll(/^```sh\n(.*?)\n```/gms)].map(([, block = '']) =>
-    block.split('\n').filter(Boolean),
-  );
+  return readCodeBlocks(page, heading, 'sh').map((block) => block.split('\n').filter(Boolean));
+}
+
+/** A command in the manual, and the output that is printed below it. */
+export interface Example {
+  readonly command: string;
+  readonly output: string;
+}
+
+/** Returns the README's `curl` commands with their output. */
+export function readCurlExamples(): Example[] {
+  return readCodeBlocks('README.md', 'Read the metrics and the health', 'console')
+    .flatMap((block) => block.split(/^\$ /m).slice(1))
+    .map((example) => {
+      const [command = '', ...output] = example.trimEnd().split('\n');
+      return { command, output: output.join('\n') };
+    });
+}
+
+/** Returns the YAML that the README tells the reader to paste, as a patch for a StatefulSet. */
+export function readPastedStatefulSet(): string {
+  const [fields] = readCodeBlocks('README.md', 'Install the sidecar', 'yaml');
+  assert.ok(fields !== undefined, 'the README has no YAML to paste');
+  return `apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {name: zookeeper}\n${fields}\n`;
 }

@@ -1,0 +1,94 @@
+import { Document, isCollection, isScalar, visit, type YAMLMap } from 'yaml';
+import {
+  buildReadinessProbe,
+  buildSidecarContainer,
+  buildVolumes,
+  type Json,
+  SIDECAR_HTTP_PORT,
+  SIDECAR_POD_LABEL,
+  SIDECAR_USER_ID,
+  type SidecarPlan,
+  STATEFULSET_READINESS_SETTINGS,
+} from '../../../src/manifests/sidecar.ts';
+import { readPackageVersion } from '../../../src/util/version.ts';
+
+/** The plan names no Service, because the sidecar reads that name from the pod's /etc/hosts. */
+const PLAN: SidecarPlan = {
+  image: `registry.example.com/quorum-probe:${readPackageVersion()}`,
+  profile: 'zookeeper',
+  service: null,
+  replicas: 3,
+  firstOrdinal: 0,
+  overrides: {},
+  ask: ['server', 'peers'],
+  gate: true,
+  hold: false,
+  placement: 'container',
+  healthPort: null,
+  webConfigSecret: null,
+  serverClientSecret: null,
+  uid: SIDECAR_USER_ID,
+};
+
+/** The comments in the YAML, by the beginning of the line that each one ends. */
+const COMMENTS: readonly (readonly [start: string, comment: string])[] = [
+  ['minReadySeconds:', 'time to detect a fault before the next pod is replaced'],
+  ['labels:', 'the included PodMonitor selects this label'],
+  ['- name: zookeeper', 'your server; with the same probe, it is unready at once after a restart'],
+  ['- {name: QUORUM_PROBE_REPLICAS', 'the size of the ensemble'],
+  ['- {name: QUORUM_PROBE_ASK', 'also query the server and the other sidecars'],
+  ['- {name: QUORUM_PROBE_BOOTSTRAP', 'the headless Service publishes unready pods'],
+  ['volumeMounts:', 'an empty volume hides the service account token'],
+];
+
+/** The values of these keys are too long for one line, or are lists with one entry on each line. */
+const BLOCK_KEYS: ReadonlySet<unknown> = new Set([
+  'spec',
+  'template',
+  'metadata',
+  'containers',
+  'env',
+  'securityContext',
+  'volumeMounts',
+  'volumes',
+]);
+
+/** Renders the fields that `inject --gate` adds to a StatefulSet, for a reader to paste. */
+export function renderStatefulSetFields(): string {
+  const lines = formatCompactYaml({
+    spec: {
+      ...STATEFULSET_READINESS_SETTINGS,
+      template: {
+        metadata: { labels: { [SIDECAR_POD_LABEL.key]: SIDECAR_POD_LABEL.value } },
+        spec: {
+          containers: [
+            { name: 'zookeeper', readinessProbe: buildReadinessProbe(SIDECAR_HTTP_PORT) },
+            buildSidecarContainer(PLAN),
+          ],
+          volumes: buildVolumes(PLAN),
+        },
+      },
+    },
+  });
+  return ['```yaml', ...lines.map(addComment), '```', ''].join('\n');
+}
+
+/** Writes each setting of a container on one line, so that the whole container fits on a screen. */
+function formatCompactYaml(value: Json): readonly string[] {
+  const document = new Document(value, { aliasDuplicateObjects: false, compat: 'yaml-1.1' });
+  const isContainer = (map: YAMLMap) => map.has('readinessProbe');
+  visit(document, {
+    Pair(_, { key, value: child }) {
+      if (isCollection(child)) child.flow = !(isScalar(key) && BLOCK_KEYS.has(key.value));
+    },
+    Map(position, map) {
+      if (typeof position === 'number') map.flow = !isContainer(map);
+    },
+  });
+  return document.toString({ lineWidth: 0, flowCollectionPadding: false }).trimEnd().split('\n');
+}
+
+function addComment(line: string): string {
+  const [, comment] = COMMENTS.find(([start]) => line.trimStart().startsWith(start)) ?? [];
+  return comment === undefined ? line : `${line} # ${comment}`;
+}

@@ -1,0 +1,76 @@
+// Compares the README's examples with what the sidecar reports for captures of a real ZooKeeper.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import * as z from 'zod';
+import { readPage } from '../../deploy/generate/docs/blocks.ts';
+import type { Report } from '../../src/model/report.ts';
+import { readCommandBlocks, readCurlExamples } from '../cluster/harness/manual.ts';
+import { createFakeView } from '../http/sample-report.ts';
+import { serve } from '../http/test-server.ts';
+import { capturedReports } from '../report/captured-ensemble.ts';
+
+async function loadFirstPod(moment: 'healthy' | 'two-down-12'): Promise<Report> {
+  const [report] = await capturedReports(`none-basic/${moment}`);
+  assert.ok(report !== undefined);
+  return report;
+}
+
+const health = z.looseObject({ checks: z.array(z.looseObject({ name: z.string() })) });
+
+test("the README's table shows a real follower with and without a quorum", async () => {
+  const [follower, alone] = [await loadFirstPod('healthy'), await loadFirstPod('two-down-12')];
+  assert.deepEqual([follower.role, follower.ready, alone.ready], ['learner', true, false]);
+  const rows = readPage('README.md').matchAll(/^\| (\d{4}) \| [^|]+ \|(.*)$/gm);
+  const printed = [...rows].map(([, port, cells = '']) =>
+    [port, ...(cells.match(/\d+/g) ?? [])].map(Number),
+  );
+  const expected = [2181, 2888, 3888].map((port) => [
+    port,
+    ...[follower, alone].flatMap(({ ports }) => {
+      const states = ports.find((one) => one.port === port)?.states;
+      return [states?.['listen'], states?.['established']];
+    }),
+  ]);
+  assert.deepEqual(printed, expected);
+});
+
+test("the README's curl commands print what it shows", async (t) => {
+  const { get } = await serve(t, createFakeView(await loadFirstPod('healthy')));
+  const examples = readCurlExamples();
+  assert.equal(examples.length, 3);
+  for (const { command, output } of examples) {
+    const [, path, pattern = ''] =
+      /^curl -s '?localhost:4888([^\s']+)'?(?: \| grep -E '(.+)')?$/.exec(command) ?? [];
+    assert.ok(path !== undefined, command);
+    const { body } = await get(path, { accept: '*/*' });
+    if (output.startsWith('{')) {
+      const [printed, served] = [health.parse(JSON.parse(output)), health.parse(JSON.parse(body))];
+      const names = printed.checks.map(({ name }) => name);
+      const checks = served.checks.filter(({ name }) => names.includes(name));
+      assert.deepEqual(printed, { ...served, checks });
+    } else {
+      const lines = body.split('\n').filter((line) => new RegExp(pattern).test(line));
+      assert.equal(output, lines.join('\n'));
+    }
+  }
+});
+
+test("the metric in the README's alert is 0 only without a quorum", async (t) => {
+  const [, metric] = /^ +expr: (\w+) == 0$/m.exec(readPage('README.md')) ?? [];
+  for (const [moment, value] of [
+    ['healthy', 1],
+    ['two-down-12', 0],
+  ] as const) {
+    const { get } = await serve(t, createFakeView(await loadFirstPod(moment)));
+    assert.ok((await get('/metrics')).body.includes(`\n${metric} ${value}\n`), moment);
+  }
+});
+
+test('the story on a real cluster finds the commands that install and uninstall the sidecar', () => {
+  const blocks = readCommandBlocks('README.md', 'Install the sidecar');
+  for (const marker of ['--image', '--remove']) {
+    const lines = blocks.find((block) => block.some((line) => line.includes(marker))) ?? [];
+    const commands = lines.map((line) => /quorum-probe (\w+)/.exec(line)?.[1]);
+    assert.deepEqual(commands, ['inject', 'rollout'], marker);
+  }
+});
