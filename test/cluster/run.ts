@@ -131,11 +131,10 @@ async function withCluster(
 
 /** Returns the test files to run, the most important ones first. */
 function selectFiles(): readonly string[] {
-  if (options.quick) return QUICK;
   const others = readdirSync(SCENARIOS).filter(
     (file) => file.endsWith('.test.ts') && !QUICK.includes(file),
   );
-  return [...QUICK, ...others.sort()].filter((file) =>
+  return [...QUICK, ...(options.quick ? [] : others.sort())].filter((file) =>
     wanted.length === 0
       ? !file.endsWith('.long.test.ts')
       : wanted.some((part) => file.includes(part)),

@@ -19,6 +19,8 @@ export interface Overlay {
   readonly components?: readonly string[];
   /** Patches for the StatefulSet. They are applied after its anti-affinity has been removed. */
   readonly statefulSet?: readonly Operation[];
+  /** A strategic merge patch for the StatefulSet, as YAML. */
+  readonly mergePatch?: string;
   /** Environment variables to set on the probe's container. */
   readonly probe?: Readonly<Record<string, string>>;
   /** Fields to merge into the pod spec. */
@@ -31,6 +33,9 @@ export interface Overlay {
 
 /** The server's CPU request, which lets three ensembles fit on two cores. */
 const CPU = '50m';
+
+/** The names of the probe's image in the components and in the manual. */
+const PROBE_IMAGE_NAMES = ['quorum-probe', 'registry.example.com/quorum-probe'];
 
 /** Removes the anti-affinity, so that all members can run on a single node. */
 const REMOVE_AFFINITY: Operation = { op: 'remove', path: '/spec/template/spec/affinity' };
@@ -51,6 +56,9 @@ export function renderExample(overlay: Overlay = {}): Promise<string> {
         ...overlay.pod,
         containers: [{ name: 'zookeeper', resources: { requests: { cpu: CPU } } }],
       }),
+      ...(overlay.mergePatch === undefined
+        ? []
+        : [{ target: { kind: 'StatefulSet' }, patch: overlay.mergePatch }]),
       ...(overlay.probe === undefined ? [] : [merge(withVariables(overlay.probe))]),
       ...(overlay.headless === undefined
         ? []
@@ -115,7 +123,7 @@ async function withFolder(fill: (folder: string) => object): Promise<string> {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'quorum-probe-overlay-')));
   try {
     const [, newName = '', newTag = ''] = /^(.*):([^:/]*)$/.exec(IMAGES.probe) ?? [];
-    const images = [{ name: 'quorum-probe', newName, newTag }];
+    const images = PROBE_IMAGE_NAMES.map((name) => ({ name, newName, newTag }));
     writeFileSync(join(folder, 'kustomization.yaml'), stringify({ ...fill(folder), images }));
     return await kubectl(['kustomize', folder]);
   } finally {

@@ -6,8 +6,10 @@ import { type Ensemble, getPod, isReady, type Pod, waitUntilHealthy } from '../h
 import { type FaultInjector, startFaultInjector } from '../harness/fault-injector.ts';
 import { measureImpact, restartStatefulSet } from '../harness/impact.ts';
 import { runKubectl, startApi } from '../harness/kubernetes.ts';
-import { makeNamespace } from '../harness/namespace.ts';
+import { readPastedStatefulSet } from '../harness/manual.ts';
+import { dropNamespace, makeNamespace } from '../harness/namespace.ts';
 import { apply, renderExample } from '../harness/overlay.ts';
+import { expectReadmeOutput } from '../harness/readme-commands.ts';
 import { startTimeline, type Timeline } from '../harness/timeline.ts';
 
 const PODS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
@@ -38,6 +40,23 @@ async function remove(...pods: readonly string[]): Promise<void> {
 
 const listPods = (): Promise<readonly Pod[]> =>
   Promise.all(PODS.map((pod) => getPod(ensemble.namespace, pod)));
+
+clusterCase('quick', "the README's YAML and curl commands work as printed", async () => {
+  const namespace = await makeNamespace('readme');
+  try {
+    const from = timeline.now();
+    const mergePatch = readPastedStatefulSet();
+    await apply(namespace, await renderExample({ components: [], mergePatch }));
+    const { followers } = await waitUntilHealthy({ ...ensemble, namespace }, TIMEOUT_MS);
+    const healthy = timeline.now() - from;
+    const [follower] = followers;
+    assert.ok(follower !== undefined, 'the ensemble has no follower');
+    await expectReadmeOutput(namespace, follower);
+    return `healthy after ${formatSeconds(healthy)}, and ${follower} responds as printed`;
+  } finally {
+    await dropNamespace(namespace);
+  }
+});
 
 clusterCase('quick', 'the gated example starts one member after the other', async () => {
   const from = timeline.now();

@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import * as z from 'zod';
+import { eventually } from '../../support/eventually.ts';
+import { readCommandBlocks, readCurlExamples } from './manual.ts';
+import { openShell } from './shell.ts';
+
+/** The counts can be five seconds old, and can include the sidecar's own status request. */
+const TIMEOUT_MS = 60_000;
+
+/** The reasons of the checks contain pod addresses, so only the other fields are compared. */
+const comparedHealth = z.object({ status: z.string(), ports: z.array(z.unknown()) });
+
+function normalizeOutput(output: string): unknown {
+  return output.startsWith('{') ? comparedHealth.parse(JSON.parse(output)) : output.trimEnd();
+}
+
+/** Runs the README's port-forward and `curl` commands for a follower, and compares their output. */
+export async function expectReadmeOutput(namespace: string, follower: string): Promise<void> {
+  const shell = await openShell(namespace);
+  const [[line = ''] = []] = readCommandBlocks('README.md', 'Read the metrics and the health');
+  // With `:4888`, kubectl chooses a free local port.
+  const forward = shell.start(`exec ${line.replace('zookeeper-0 4888', `${follower} :4888`)}`);
+  try {
+    const announcement = await forward.nextLine();
+    const address = /127\.0\.0\.1:\d+/.exec(announcement)?.[0];
+    assert.ok(address !== undefined, announcement);
+    const examples = readCurlExamples();
+    assert.ok(examples.length > 0, 'the README has no curl command');
+    for (const { command, output } of examples) {
+      const adapted = `export no_proxy=127.0.0.1; ${command.replace('localhost:4888', address)}`;
+      await eventually({
+        what: `${command} prints what the README shows`,
+        withinMs: TIMEOUT_MS,
+        async check() {
+          assert.deepEqual(normalizeOutput(await shell.run(adapted)), normalizeOutput(output));
+          return true;
+        },
+      });
+    }
+  } finally {
+    await forward.stop();
+  }
+}
