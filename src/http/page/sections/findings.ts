@@ -44,8 +44,8 @@ function renderNoFinding({ report }: PageState): Markup {
 }
 
 /**
- * Names the other members that are faulty, and renders the commands or links that open their status pages,
- * because only a member's own page shows the cause of its fault.
+ * Names the other members that are faulty, and renders the commands or links that open their
+ * status pages, because only a member's own page shows the cause of its fault.
  */
 function renderFaultyPeers(state: PageState): Markup {
   if (state.report.verdict === 'broken') return EMPTY_MARKUP;
