@@ -32,7 +32,7 @@ export interface LogAnalysis extends LogScanResult {
 }
 
 export interface LogAnalyzer {
-  push(line: string): void;
+  push(line: string, original?: string): void;
   getResult(): LogAnalysis;
 }
 
@@ -121,14 +121,16 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
   }
 
   return {
-    push(line) {
-      if (STACK_FRAME.test(line)) return;
-      lineNumber += 1;
-      scanner.push(line);
-      sinceLast?.push(line);
+    push(line, original = '') {
+      const text = STACK_FRAME.test(line) ? '' : line;
+      scanner.push(text, original);
+      sinceLast?.push(text, original);
       if (sinceLast?.getResult().state === 'joined') [last, sinceLast] = [null, null];
-      trackErrors(line);
-      trackMatch(line);
+      if (text === '') return;
+      lineNumber += 1;
+      trackErrors(text);
+      trackMatch(text);
+      if (original !== '' && original !== text) trackMatch(original);
     },
     getResult() {
       const result = scanner.getResult();

@@ -5,9 +5,16 @@ import { findTimestampMs } from './timestamps.ts';
 
 /** The amount of a log that is held back until its order and its system are known. */
 const MAX_BUFFERED_MIB = 64;
+const MAX_BUFFERED_BYTES = MAX_BUFFERED_MIB * 1024 * 1024;
 const BATCH_CHARS = 200_000;
 /** The approximate size of an entry without its text, so that a batch of short lines stays small. */
 const ENTRY_OVERHEAD_CHARS = 100;
+
+/** Serialized entries. Their `lines` have a limit of their own, so that they do not shorten the log. */
+interface StoredBatch {
+  readonly entries: Buffer;
+  readonly lines: Buffer | null;
+}
 
 export interface EntryConsumer {
   /** Receives the buffered entries in the order of the input, before `consume` is first called. */
@@ -25,10 +32,11 @@ export function createChronologicalBuffer({ preview, consume }: EntryConsumer): 
   push(entry: LogEntry): void;
   end(): void;
 } {
-  const batches: Buffer[] = [];
+  const batches: StoredBatch[] = [];
   let batch: LogEntry[] = [];
   let batchChars = 0;
-  let bufferedBytes = 0;
+  let entryBytes = 0;
+  let lineBytes = 0;
   let isStreaming = false;
   // Times are compared within each source, because a log may list one pod after the other. The
   // server's own timestamps count separately, because an exporter may record only whole seconds.
@@ -44,17 +52,24 @@ export function createChronologicalBuffer({ preview, consume }: EntryConsumer): 
   }
 
   function storeBatch(): void {
-    const bytes = serialize(batch);
-    batches.push(bytes);
-    bufferedBytes += bytes.length;
+    const entries = serialize(batch.map(({ lines: _, ...entry }) => entry));
+    // Only a log that is sorted newest first exceeds the limit, so its oldest entries lose their lines.
+    const keepsLines = lineBytes <= MAX_BUFFERED_BYTES && batch.some(({ lines }) => lines);
+    const lines = keepsLines ? serialize(batch.map((entry) => entry.lines)) : null;
+    batches.push({ entries, lines });
+    entryBytes += entries.length;
+    lineBytes += lines?.length ?? 0;
     batch = [];
     batchChars = 0;
   }
 
   function flush(): void {
     const isNewestFirst = steps.backward > steps.forward;
-    for (const bytes of isNewestFirst ? batches.splice(0).reverse() : batches.splice(0)) {
-      const entries: LogEntry[] = deserialize(bytes);
+    for (const stored of isNewestFirst ? batches.splice(0).reverse() : batches.splice(0)) {
+      const bare: LogEntry[] = deserialize(stored.entries);
+      const lines: LogEntry['lines'][] | null = stored.lines && deserialize(stored.lines);
+      const entries =
+        lines === null ? bare : bare.map((entry, at) => ({ ...entry, lines: lines[at] }));
       for (const entry of isNewestFirst ? entries.reverse() : entries) consume(entry);
     }
   }
@@ -67,10 +82,13 @@ export function createChronologicalBuffer({ preview, consume }: EntryConsumer): 
       countStep(`server ${entry.pod}/${entry.container}`, findTimestampMs(entry.text));
       batch.push(entry);
       batchChars += entry.text.length + ENTRY_OVERHEAD_CHARS;
+      for (const { original } of entry.lines ?? [])
+        batchChars += original.length + ENTRY_OVERHEAD_CHARS;
       if (batchChars < BATCH_CHARS) return;
       storeBatch();
-      if (bufferedBytes <= MAX_BUFFERED_MIB * 1024 * 1024) return;
+      if (Math.max(entryBytes, lineBytes) <= MAX_BUFFERED_BYTES) return;
       if (steps.backward > steps.forward) {
+        if (entryBytes <= MAX_BUFFERED_BYTES) return;
         throw new Error(
           `the log is sorted newest first and exceeds the limit of ${MAX_BUFFERED_MIB} MiB for such logs; export it oldest first, or export a shorter period`,
         );

@@ -1,5 +1,6 @@
 import { tryParseJson } from '../kubernetes/objects.ts';
 import { stripEscapeSequences } from '../util/terminal.ts';
+import type { LogLine } from './original.ts';
 import { findTimestampMs } from './timestamps.ts';
 
 /** One line or record of a log, without the data that an exporting tool added. */
@@ -11,6 +12,8 @@ export interface LogEntry {
   readonly timeMs: number | null;
   /** The server's own output, which can have several lines. */
   readonly text: string;
+  /** The lines of `text` with their original form. They are present only for custom patterns. */
+  readonly lines?: readonly LogLine[] | undefined;
 }
 
 const MAX_JSON_DEPTH = 4;
@@ -63,6 +66,8 @@ const CONTAINER_FIELD = /(?:^|[._])container(?:[._]?name)?(?:\.keyword)?$|^SYSLO
 const TIME_FIELD = /^(?:@?timestamp|time|ts|date|__REALTIME_TIMESTAMP)$/i;
 /** The fields in which a shipper stores the server's whole line. */
 const LINE_FIELD = /^(?:log|line|Line|textPayload|MESSAGE)$/;
+/** A position in the source code, which logging libraries also store in a field named `line`. */
+const SOURCE_POSITION = /^(?:[\w./-]{1,253}:)?\d{1,9}$/;
 const MESSAGE_FIELD = /^@?(?:message|msg|content)$/i;
 const METADATA_FIELD = /^(?:kubernetes|k8s|resource|labels|namespace|nodeName|stream)(?:\.|$)/;
 
@@ -77,7 +82,7 @@ export function isMessageField(name: string): boolean {
 export function detectPrefix(sample: readonly string[]): RegExp | undefined {
   // stern and kubetail first list the containers that they follow.
   const lines = sample
-    .map(removeColors)
+    .map(normalizeText)
     .filter((line) => !/^(?:[+-] |--$|Will tail |\S*$)/.test(line));
   return AMBIGUOUS_PREFIXES.find(
     (prefix) =>
@@ -87,7 +92,7 @@ export function detectPrefix(sample: readonly string[]): RegExp | undefined {
 
 /** Removes prefixes and colors from a line, and unpacks it if it is JSON. */
 export function parseLine(raw: string, detectedPrefix?: RegExp): LogEntry {
-  const plain = removeColors(raw);
+  const plain = normalizeText(raw);
   const prefix = SOURCE_PREFIXES.find((pattern) => pattern.test(plain)) ?? detectedPrefix;
   const match = prefix?.exec(plain);
   const { pod, container, time, labels = '' } = match?.groups ?? {};
@@ -120,8 +125,11 @@ export function parseFields(fields: readonly LogField[]): LogEntry {
     source.pod !== '' &&
     [METADATA_FIELD, POD_FIELD, CONTAINER_FIELD, TIME_FIELD].some((field) => field.test(name));
   const hasMessage = fields.some(([name]) => MESSAGE_FIELD.test(name) && !LINE_FIELD.test(name));
-  const line = hasMessage ? undefined : findField(fields, LINE_FIELD);
-  const text = removeColors(line ?? joinValues(fields.filter(([name]) => !isMetadata(name))));
+  const candidates = fields.filter(
+    ([name, value]) => name !== 'line' || !SOURCE_POSITION.test(value),
+  );
+  const line = hasMessage ? undefined : findField(candidates, LINE_FIELD);
+  const text = normalizeText(line ?? joinValues(fields.filter(([name]) => !isMetadata(name))));
   const nested = parseJsonFields(text);
   return {
     ...source,
@@ -167,6 +175,8 @@ function listFields(value: unknown, name: string, depth: number): LogField[] {
   );
 }
 
-function removeColors(text: string): string {
-  return text.includes('\u001b') ? stripEscapeSequences(text) : text;
+/** Removes colors, and restores the spaces that a web page or a chat turned into no-break spaces. */
+export function normalizeText(text: string): string {
+  const plain = text.includes('\u001b') ? stripEscapeSequences(text) : text;
+  return plain.replace(/[\u00a0\u2007\u202f]/g, ' ');
 }

@@ -4,66 +4,100 @@ import {
   isMessageField,
   type LogEntry,
   type LogField,
+  normalizeText,
   parseFields,
   parseLine,
 } from './entry.ts';
 import { createLineSplitter, MAX_LINE_LENGTH, splitLines, type TextSplitter } from './lines.ts';
+import { type LogLine, pairWithOriginal } from './original.ts';
 
-type EntryHandler = (entry: LogEntry) => void;
+interface EntryOutput {
+  readonly onEntry: (entry: LogEntry) => void;
+  /** Whether the entries include the original form of their lines. */
+  readonly keepsOriginal: boolean;
+}
 
 /** The start of a JSON array, or of a pretty-printed JSON object. */
 const JSON_DOCUMENT = /^\s*(?:\[\s*(?:\{\s*"|"|\]\s*$)|\{[ \t]*[\r\n])/;
+/** The separators and notices that journalctl, grep and stern write themselves. */
+const TOOL_NOTICE = /^(?:--$|-- (?:Logs|Journal|Boot|Reboot|No entries)|[+-] [\w. -]{1,320} › )/;
 const MAX_SAMPLE_LINES = 200;
 const MAX_CSV_COLUMNS = 1_000;
 
 /** Creates a splitter for the format that the start of the input shows: JSON, CSV or lines. */
-export function createEntrySplitter(start: string, onEntry: EntryHandler): TextSplitter {
-  if (JSON_DOCUMENT.test(start)) return createJsonSplitter(onEntry);
+export function createEntrySplitter(start: string, output: EntryOutput): TextSplitter {
+  if (JSON_DOCUMENT.test(start)) return createJsonSplitter(output);
   const sample = splitLines(start).slice(0, MAX_SAMPLE_LINES);
-  const columns = (sample[0] ?? '').split(',').map((name) => name.replace(/^"|"$/g, ''));
+  const columns = normalizeText(sample[0] ?? '')
+    .split(',')
+    .map((name) => name.replace(/^"|"$/g, ''));
   const isCsv =
     columns.length > 1 &&
     columns.some(isMessageField) &&
     columns.every((name) => /^[\w@./ -]{0,200}$/.test(name));
   return isCsv
-    ? createCsvSplitter(columns, onEntry)
-    : createTextSplitter(detectPrefix(sample), onEntry);
+    ? createCsvSplitter(columns, output)
+    : createTextSplitter(detectPrefix(sample), output);
 }
 
 /**
  * Reads lines. A line without a prefix continues the timestamped entry before it, because tools such
  * as journalctl prefix only the first line of a message, and keep its lines in order when they reverse.
  */
-function createTextSplitter(prefix: RegExp | undefined, onEntry: EntryHandler): TextSplitter {
+function createTextSplitter(prefix: RegExp | undefined, output: EntryOutput): TextSplitter {
   let pending: LogEntry | null = null;
-  const lines = createLineSplitter((line) => {
-    // journalctl, grep and stern write these separators and notices themselves.
-    if (/^(?:--$|-- (?:Logs|Journal|Boot|Reboot|No entries)|[+-] [\w. -]{1,320} › )/.test(line))
-      return;
-    const entry = parseLine(line, prefix);
-    if (pending !== null && pending.timeMs !== null && entry.timeMs === null && entry.pod === '') {
-      if (pending.text.length < MAX_LINE_LENGTH) {
-        pending = { ...pending, text: `${pending.text}\n${entry.text}` };
-        return;
-      }
-      onEntry(pending);
-      pending = { ...pending, text: entry.text };
-      return;
+  let pendingLines: LogLine[] = [];
+  let pendingChars = 0;
+  const finishEntry = (): void => {
+    if (pending !== null) {
+      output.onEntry(output.keepsOriginal ? { ...pending, lines: pendingLines } : pending);
     }
-    if (pending !== null) onEntry(pending);
-    pending = entry;
+    pendingLines = [];
+    pendingChars = 0;
+  };
+  const continueEntry = (entry: LogEntry, text: string): LogEntry => {
+    if (pendingChars < MAX_LINE_LENGTH) return { ...entry, text: `${entry.text}\n${text}` };
+    finishEntry();
+    return { ...entry, text };
+  };
+  const lines = createLineSplitter((line) => {
+    const entry = TOOL_NOTICE.test(normalizeText(line)) ? null : parseLine(line, prefix);
+    if (entry === null) {
+      if (pending === null) return;
+      pending = continueEntry(pending, '');
+    } else if (pending && pending.timeMs !== null && entry.timeMs === null && entry.pod === '') {
+      pending = continueEntry(pending, entry.text);
+    } else {
+      finishEntry();
+      pending = entry;
+    }
+    pendingChars += line.length;
+    if (!output.keepsOriginal) return;
+    for (const pair of pairWithOriginal(splitLines(entry?.text ?? ''), line))
+      pendingLines.push(pair);
   });
   return {
     write: lines.write,
     end() {
       lines.end();
-      if (pending !== null) onEntry(pending);
+      finishEntry();
     },
   };
 }
 
+/** Passes on the entry that was parsed from `record`, which is a JSON element or a CSV row. */
+function emitRecord(
+  { onEntry, keepsOriginal }: EntryOutput,
+  entry: LogEntry,
+  record: string,
+): void {
+  onEntry(
+    keepsOriginal ? { ...entry, lines: pairWithOriginal(splitLines(entry.text), record) } : entry,
+  );
+}
+
 /** Reads the elements of JSON arrays one at a time, so that an array can have any length. */
-function createJsonSplitter(onEntry: EntryHandler): TextSplitter {
+function createJsonSplitter(output: EntryOutput): TextSplitter {
   let element = '';
   let depth = 0;
   let isInString = false;
@@ -75,7 +109,8 @@ function createJsonSplitter(onEntry: EntryHandler): TextSplitter {
   };
   const finishElement = (): void => {
     const text = element.startsWith('"') ? tryParseJson(element) : element;
-    if (element !== '') onEntry(parseLine(typeof text === 'string' ? text : element));
+    if (element !== '')
+      emitRecord(output, parseLine(typeof text === 'string' ? text : element), element);
     element = '';
   };
   return {
@@ -86,9 +121,9 @@ function createJsonSplitter(onEntry: EntryHandler): TextSplitter {
         const char = text.charAt(at);
         if (depth === 0 && !isInString) {
           start = at;
-          if ('[], \t\r\n'.includes(char)) continue;
+          if ('[], \u00a0\t\r\n'.includes(char)) continue;
           if (char !== '{' && char !== '"') {
-            fallback = createTextSplitter(undefined, onEntry);
+            fallback = createTextSplitter(undefined, output);
             return fallback.write(text.slice(at));
           }
         }
@@ -108,9 +143,10 @@ function createJsonSplitter(onEntry: EntryHandler): TextSplitter {
 }
 
 /** Reads the rows that follow the header of a CSV file (RFC 4180). A quoted value can span lines. */
-function createCsvSplitter(columns: readonly string[], onEntry: EntryHandler): TextSplitter {
+function createCsvSplitter(columns: readonly string[], output: EntryOutput): TextSplitter {
   let values: string[] = [];
   let value = '';
+  let row = '';
   let rowLength = 0;
   let isQuoted = false;
   let previous = '';
@@ -126,16 +162,19 @@ function createCsvSplitter(columns: readonly string[], onEntry: EntryHandler): T
       // Kibana writes a dash for a field that a document lacks.
       const present = fields.filter(([, text]) => text !== '-' && text !== '');
       const messages = present.filter(([name]) => isMessageField(name));
-      onEntry({ ...parseFields(present), text: parseLine(parseFields(messages).text).text });
+      const { text } = parseLine(parseFields(messages).text);
+      emitRecord(output, { ...parseFields(present), text }, row);
     }
     isHeader &&= rowLength === 0;
     values = [];
+    row = '';
     rowLength = 0;
   };
   return {
     write(text) {
       for (const token of text.split(/([",\r\n])/)) {
         if (token === '') continue;
+        if (output.keepsOriginal) row += token.slice(0, MAX_LINE_LENGTH - row.length);
         if (token === '"') {
           isQuoted = !isQuoted;
           if (isQuoted && previous === '"' && rowLength++ < MAX_LINE_LENGTH) value += '"';

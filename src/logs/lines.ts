@@ -1,6 +1,7 @@
 import { TextDecoder } from 'node:util';
 import { detectEncoding } from '../util/regular-file.ts';
 import { parseLine } from './entry.ts';
+import { pairWithOriginal } from './original.ts';
 
 /**
  * The length at which a log line is truncated. The limit is large enough for a JSON entry with a
@@ -19,10 +20,11 @@ export interface TextSplitter {
 /** Streams one container's log line by line. It removes prefixes and colors, and unpacks JSON lines. */
 export async function readLogLines(
   chunks: ByteChunks,
-  onLine: (line: string) => void,
+  onLine: (line: string, original: string) => void,
 ): Promise<void> {
   const splitter = createLineSplitter((raw) => {
-    for (const line of splitLines(parseLine(raw).text)) onLine(line);
+    const lines = pairWithOriginal(splitLines(parseLine(raw).text), raw);
+    for (const { text, original } of lines) onLine(text, original);
   });
   for await (const text of decodeChunks(chunks)) splitter.write(text);
   splitter.end();

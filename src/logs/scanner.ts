@@ -8,6 +8,7 @@ import {
 import { sanitizeLine } from '../util/terminal.ts';
 import { maskUrlPasswords } from '../util/url-passwords.ts';
 import { copyText } from './lines.ts';
+import type { LogLine } from './original.ts';
 
 /** Whether the member was in the cluster at the end of its log. */
 export const LOGGED_MEMBERSHIP_STATES = ['joined', 'out', 'unknown'] as const;
@@ -31,7 +32,8 @@ export interface LogScanResult {
 }
 
 export interface LogScanner {
-  push(line: string): void;
+  /** Custom patterns also match `original`, which is the line with the text that the reader removed. */
+  push(line: string, original?: string): void;
   getResult(): LogScanResult;
 }
 
@@ -59,8 +61,12 @@ const STACK_FRAME = /^\s+at /;
 const MAX_BACKTRACKING_MS = 1_000;
 const BACKTRACKING_MS_PER_LINE = 2;
 
+interface LogPattern extends ProfilePattern {
+  readonly isBuiltIn: boolean;
+}
+
 /** The compiled patterns by source, which the scanners of all pods share. */
-const compiledPatterns = new Map<string, ProfilePattern>();
+const compiledPatterns = new Map<string, LogPattern>();
 
 /**
  * Creates a scanner that searches one server's log for known errors, line by line. The scanner's
@@ -86,11 +92,11 @@ export function createLogScanner(rules: LogRules): LogScanner {
   let state: LogScanResult['state'] = 'unknown';
   const contexts = new Set(matchers.flatMap(({ context }) => context ?? []));
   const preconditions = new Set(matchers.flatMap(({ after }) => after ?? []));
-  const metPreconditions = new Set<ProfilePattern>();
+  const metPreconditions = new Set<LogPattern>();
   const budget = { remainingMs: MAX_BACKTRACKING_MS };
   // An excerpt of the previous line for each context pattern that matched it. The line itself is
   // not kept, because it can be long and there is one scanner for each pod.
-  const previousExcerpts = new Map<ProfilePattern, string>();
+  const previousExcerpts = new Map<LogPattern, string>();
   let cause: RankedMatch | null = null;
   let symptoms: RankedMatch[] = [];
   // The error that was logged before the server last restarted. It is kept as a fallback because a
@@ -99,54 +105,64 @@ export function createLogScanner(rules: LogRules): LogScanner {
   // A notice outlasts the `started` line, because a start script or a launcher may log it first.
   let notice: RankedMatch | null = null;
 
-  function findMatch(line: string): RankedMatch | null {
+  const matches = (pattern: LogPattern | null | undefined, line: LogLine): boolean =>
+    findMatchingForm(pattern ?? null, line, budget) !== null;
+
+  function findMatch(line: LogLine): RankedMatch | null {
     for (const { signature, rank, pattern, context, after, unless } of matchers) {
       if (signature.onlyWhileOut && state === 'joined') continue;
       if (after !== null && !metPreconditions.has(after)) continue;
-      if (!pattern.test(line, budget) || unless?.test(line, budget)) continue;
-      const quoted = quoteLine(line, pattern, budget);
-      if (context === null || context.test(line, budget))
-        return { signature, rank, lines: [quoted] };
+      const form = findMatchingForm(pattern, line, budget);
+      if (form === null) continue;
+      // Removed text, such as a pod's name, must not cancel a match in the server's own output.
+      if (matches(unless, form === line.text ? { text: form, original: '' } : line)) continue;
+      const quoted = quoteLine(form, pattern, budget);
+      if (context === null || matches(context, line)) return { signature, rank, lines: [quoted] };
       const previous = previousExcerpts.get(context);
       if (previous !== undefined) return { signature, rank, lines: [previous, quoted] };
     }
     return null;
   }
 
-  function rememberContexts(line: string): void {
+  function rememberContexts(line: LogLine): void {
     for (const context of contexts) {
-      if (context.test(line, budget))
-        previousExcerpts.set(context, quoteLine(line, context, budget));
-      else previousExcerpts.delete(context);
+      const form = findMatchingForm(context, line, budget);
+      if (form !== null) previousExcerpts.set(context, quoteLine(form, context, budget));
+      else if (line.text !== '') previousExcerpts.delete(context);
     }
     for (const after of preconditions) {
-      if (after.test(line, budget)) metPreconditions.add(after);
+      if (matches(after, line)) metPreconditions.add(after);
     }
   }
 
-  function updateState(line: string): void {
-    const hasJoined = joined?.test(line, budget);
-    if (hasJoined || started?.test(line, budget)) {
+  function updateState(line: LogLine): void {
+    const hasJoined = matches(joined, line);
+    if (hasJoined || matches(started, line)) {
       state = hasJoined ? 'joined' : 'out';
       previousRunCause = hasJoined ? null : (cause ?? previousRunCause);
       cause = null;
       symptoms = [];
       metPreconditions.clear();
       if (hasJoined) notice = null;
-    } else if (left?.test(line, budget)) {
+    } else if (matches(left, line)) {
       state = 'out';
       notice = null;
-    } else if (reachedLeader?.test(line, budget)) {
+    } else if (matches(reachedLeader, line)) {
       symptoms = symptoms.filter(({ signature }) => signature.persistent);
-    } else if (running?.test(line, budget)) {
+    } else if (matches(running, line)) {
       previousRunCause = null;
     }
   }
 
   return {
-    push(line) {
-      if (line === '' || STACK_FRAME.test(line)) return;
-      replenishBudget(budget);
+    push(text, original = '') {
+      const line = {
+        text: STACK_FRAME.test(text) ? '' : text,
+        original: original === text || STACK_FRAME.test(original) ? '' : original,
+      };
+      if (line.text === '' && line.original === '') return;
+      if (line.text !== '') replenishBudget(budget);
+      if (line.original !== '') replenishBudget(budget);
       updateState(line);
       const match = findMatch(line);
       rememberContexts(line);
@@ -166,30 +182,48 @@ export function createLogScanner(rules: LogRules): LogScanner {
 
 /** Creates a scanner for the first line since the server's start that reports diverged data. */
 export function createDivergenceScanner(rules: LogRules): {
-  push(line: string): void;
+  push(line: string, original?: string): void;
   getLine(): string | null;
 } {
-  const [started, diverged] = [rules.started, rules.diverged].map(compile);
+  const started = compile(rules.started);
+  const diverged = compile(rules.diverged);
   const budget = { remainingMs: MAX_BACKTRACKING_MS };
   let found: string | null = null;
   return {
-    push(line) {
+    push(text, original = '') {
       replenishBudget(budget);
-      if (started?.test(line, budget)) found = null;
-      else if (diverged?.test(line, budget)) found ??= quoteLine(line, diverged, budget);
+      const line = { text, original: original === text ? '' : original };
+      if (findMatchingForm(started, line, budget) !== null) found = null;
+      else if (diverged !== null && found === null) {
+        const form = findMatchingForm(diverged, line, budget);
+        if (form !== null) found = quoteLine(form, diverged, budget);
+      }
     },
     getLine: () => found,
   };
 }
 
-function compile(source: string | undefined): ProfilePattern | null {
+/** Returns the form of the line that a pattern matches. Built-in patterns match only the server's output. */
+function findMatchingForm(
+  pattern: LogPattern | null,
+  { text, original }: LogLine,
+  budget: BacktrackingBudget,
+): string | null {
+  if (pattern === null) return null;
+  if (text !== '' && pattern.test(text, budget)) return text;
+  return !pattern.isBuiltIn && original !== '' && pattern.test(original, budget) ? original : null;
+}
+
+function compile(source: string | undefined): LogPattern | null {
   return source === undefined ? null : getPattern(source);
 }
 
-function getPattern(source: string): ProfilePattern {
-  const pattern =
-    compiledPatterns.get(source) ??
-    compileProfilePattern(source, { matchesWhole: false, isBuiltIn: isBuiltInLogPattern(source) });
+function getPattern(source: string): LogPattern {
+  const isBuiltIn = isBuiltInLogPattern(source);
+  const pattern = compiledPatterns.get(source) ?? {
+    ...compileProfilePattern(source, { matchesWhole: false, isBuiltIn }),
+    isBuiltIn,
+  };
   compiledPatterns.set(source, pattern);
   return pattern;
 }

@@ -2,6 +2,7 @@ import { groupBy } from '../model/collections.ts';
 import type { Profile } from '../model/profile.ts';
 import { DEFAULT_PROFILE, PROFILES } from '../profiles/index.ts';
 import { SERVER_ID } from '../profiles/logs/detection.ts';
+import { hasCustomLogPatterns } from '../profiles/patterns.ts';
 import { sanitizeLine } from '../util/terminal.ts';
 import { createLogAnalyzer, isLogLine, type LogAnalysis, type LogAnalyzer } from './analyzer.ts';
 import { createChronologicalBuffer } from './chronological.ts';
@@ -87,9 +88,10 @@ export async function analyzeExportedLog(
     }
   }
 
-  function consume({ pod, container, text }: LogEntry): void {
+  function consume({ pod, container, text, lines }: LogEntry): void {
     const origin = getSource(pod, container);
-    for (const line of splitLines(text)) {
+    const pairs = lines ?? splitLines(text).map((line) => ({ text: line, original: '' }));
+    for (const { text: line, original } of pairs) {
       let source = origin;
       if (pod === '' && serverIds.size > 1) {
         // A line without an ID, such as an exception, belongs to the server that logged last.
@@ -102,12 +104,15 @@ export async function analyzeExportedLog(
         const system = chooseSystem(origin, [...sources.values()], given);
         source.analysis = { system, analyzer: createLogAnalyzer(system.profile?.logs) };
       }
-      source.analysis.analyzer.push(line);
+      source.analysis.analyzer.push(line, original);
     }
   }
 
   const buffer = createChronologicalBuffer({ preview, consume });
-  const splitter = createEntrySplitter(start, buffer.push);
+  const splitter = createEntrySplitter(start, {
+    onEntry: buffer.push,
+    keepsOriginal: given !== null && hasCustomLogPatterns(given),
+  });
   for await (const text of texts) splitter.write(text);
   splitter.end();
   buffer.end();

@@ -38,3 +38,10 @@ export function isBuiltInStatusPattern(source: string): boolean {
 export function isBuiltInLogPattern(source: string): boolean {
   return LOG_PATTERNS.has(source);
 }
+
+/** Returns true if the profile has a log pattern that no built-in profile has. */
+export function hasCustomLogPatterns(profile: Profile): boolean {
+  return listLogPatterns(profile).some(
+    (source) => source !== undefined && !LOG_PATTERNS.has(source),
+  );
+}

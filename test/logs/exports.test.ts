@@ -176,3 +176,24 @@ test('--log quotes the reason that follows the announcement of an exit', async (
   const { causes } = await explain(t, lines.join('\n'), '--profile=nats');
   assert.deepEqual(causes[0]?.evidence, [lines[2]]);
 });
+
+test('--log reads no-break spaces as spaces', async (t) => {
+  for (const log of [
+    readLogFixture('corrupt-snapshot'),
+    readLogFixture('corrupt-snapshot') + readLogFixture('healthy.leader'),
+    FATAL + readLogFixture('healthy.leader'),
+    readCase('pods.stern.txt').toString(),
+    readCase('broken.kibana-csv-newest-first.txt').toString(),
+    JSON.stringify(ROWS, null, 2),
+  ]) {
+    const { found } = await explain(t, log.replaceAll(' ', '\u00a0'));
+    assert.equal(found, (await explain(t, log)).found);
+  }
+});
+
+test('--log does not take a line number for the whole line', async (t) => {
+  for (const line of ['42', 'store.py:42']) {
+    const log = JSON.stringify({ level: 'error', event: 'No space left on device', line });
+    assert.equal((await explain(t, log)).code, 1);
+  }
+});
