@@ -197,3 +197,14 @@ test('--log does not take a line number for the whole line', async (t) => {
     assert.equal((await explain(t, log)).code, 1);
   }
 });
+
+test('--log and --from say that they take only one path', async () => {
+  for (const [flag, message] of [
+    ['--log', /"b\.log": --log takes one file only/],
+    ['--from', /"b\.log": --from takes one folder only/],
+  ] as const) {
+    const { code, error } = await runDiagnoseWith([flag, 'a.log', 'b.log']);
+    assert.equal(code, 2);
+    assert.match(error, message);
+  }
+});

@@ -74,22 +74,29 @@ export async function readDiagnoseArguments(args: readonly string[]): Promise<Di
     output: options.json ? 'json' : (output ?? 'table'),
     overrides: await readDetectionOverrides(options),
   } as const;
-  const rejectUnused = (mode: string, isUnused: (name: string) => boolean): void => {
+  const rejectUnused = (
+    mode: string,
+    advice: string,
+    isUnused: (name: string) => boolean,
+  ): void => {
     const unused = [...given.keys()].find(isUnused);
     if (unused !== undefined)
       throw new UsageError(`--${unused} has no effect with ${mode}; remove it`);
     if (positionals[0] !== undefined) {
-      throw new UsageError(
-        `unexpected argument ${quote(positionals[0])}: ${mode} does not contact a cluster`,
-      );
+      throw new UsageError(`unexpected argument ${quote(positionals[0])}: ${mode} ${advice}`);
     }
   };
   if (log !== null) {
-    rejectUnused('--log', (name) => !LOG_OPTIONS.some((option) => option.name === name));
+    const advice =
+      'takes one file only and does not contact a cluster; to read several logs together, run grep -H "" FILE... | quorum-probe diagnose --log -';
+    rejectUnused('--log', advice, (name) => !LOG_OPTIONS.some((option) => option.name === name));
     return { ...settings, source: { kind: 'log', path: log } };
   }
   if (from !== null) {
-    rejectUnused('--from', (name) => CLUSTER_OPTIONS.some((option) => option.name === name));
+    const advice = 'takes one folder only and does not contact a cluster';
+    rejectUnused('--from', advice, (name) =>
+      CLUSTER_OPTIONS.some((option) => option.name === name),
+    );
     return { ...settings, source: { kind: 'folder', path: from } };
   }
   if (watch && save !== null) {
