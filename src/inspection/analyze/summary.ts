@@ -27,12 +27,28 @@ const OUTAGE_CODES: ReadonlySet<string> = new Set([
   'one-way-loss',
 ]);
 
+/** The codes of the problems that leave the running members alone, but can keep a restarted one out. */
+const REJOIN_RISK_CODES: ReadonlySet<string> = new Set([
+  'peer-ports-changed',
+  'service-missing',
+  'service-without-member',
+  'names-of-no-pod',
+  'strict-mtls-without-sidecar',
+]);
+
+/** The codes of the problems that let a rolling restart stop too many members at once. */
+const ROLLOUT_RISK_CODES: ReadonlySet<string> = new Set([
+  'parallel-gated-set',
+  'roll-out-takes-several',
+]);
+
 const EXEC_FORBIDDEN =
   'kubectl exec is forbidden (it needs the RBAC permission to create pods/exec)';
 
 /**
  * Builds the first line of the `diagnose` output. The line gives the state of the quorum, followed
- * by the main cause of a failure or by the data that could not be collected.
+ * by the main cause of a failure or by the data that could not be collected, and by the
+ * warnings that make a restart unsafe.
  */
 export function summarizeDiagnosis(input: SummaryInput): string {
   const { damage, ensemble, health } = input;
@@ -52,7 +68,22 @@ export function summarizeDiagnosis(input: SummaryInput): string {
       : formatEnsembleHealthLine(ensemble, Date.parse(ensemble.at)),
     ...headlines,
     ...(health === 'unknown' ? describeMissingData(input) : []),
+    ...(ensemble.verdict === 'broken' ? [] : describeRestartRisks(input.causes, headlines)),
   ].join('; ');
+}
+
+/** Describes the problems that make a restart unsafe, except those that the line already names. */
+function describeRestartRisks(
+  causes: readonly DiagnosedProblem[],
+  shown: readonly string[],
+): string[] {
+  return causes
+    .filter((cause) => isWarningOrCritical(cause) && !shown.includes(cause.headline))
+    .flatMap(({ code, headline }) => {
+      if (REJOIN_RISK_CODES.has(code))
+        return [`warning: a restarted member may not rejoin, because ${headline}`];
+      return ROLLOUT_RISK_CODES.has(code) ? [`warning: ${headline}`] : [];
+    });
 }
 
 /**

@@ -284,7 +284,10 @@ test('a Service that does not publish a member is reported', async () => {
   assert.match(out, /zookeeper-2: 10\.96\.7\.10 is not an endpoint of zookeeper-headless/);
   // The ensemble still works, so the first line does not mention the Service.
   assert.equal(code, 0);
-  assert.match(first, /^HEALTHY {2}3 of 3 voters in quorum; can tolerate one failure$/);
+  assert.match(
+    first,
+    /^HEALTHY {2}3 of 3 .*; warning: a restarted member may not rejoin.*zookeeper-2$/,
+  );
   const all = withObjects(healthy(), { endpointslices: [slice(ADDRESSES)] });
   assert.doesNotMatch((await runDiagnose(all, [TARGET])).out, /is not an endpoint/);
 });

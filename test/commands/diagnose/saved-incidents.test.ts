@@ -72,6 +72,10 @@ for (const { name, code, summary } of INCIDENTS) {
 test('an ensemble is healthy, with a warning, after a ConfigMap has changed its peer ports', async (t) => {
   const { diagnosis, exitCode } = await diagnoseSavedIncident(t, 'configmap-ports-changed');
   assert.equal(exitCode, 0);
+  assert.match(
+    diagnosis.summary,
+    /^3 of 3 .*; warning: a restarted member may not rejoin, because the peer ports/,
+  );
   assert.deepEqual(
     diagnosis.members.map(({ report }) => report?.inQuorum),
     [true, true, true],
