@@ -115,7 +115,12 @@ function checkPeers(evaluation: Evaluation, findings: readonly Finding[]): Resul
     expected === null
       ? `connected peers: ${connected}`
       : `${connected} of ${expected} peers are connected`;
-  if (connected >= (expected ?? 1)) return ['pass', reason];
+  if (connected >= (expected ?? 1)) {
+    // The kernel keeps the connections of a hung server open, and an election needs them too.
+    return checkQuorumLink(evaluation)[0] === 'fail'
+      ? ['pass', `${reason} at the TCP level only; see the failed quorum-link check`]
+      : ['pass', reason];
+  }
   if (inQuorum.kind === 'out') return ['warn', reason];
   // While the quorum holds, a briefly missing peer is not a warning. If it stays missing, the
   // `peer-missing` finding produces the warning at the top of this function.

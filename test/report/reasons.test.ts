@@ -45,6 +45,16 @@ test('the peers check warns if no peer is connected', () => {
   );
 });
 
+test('the peers check does not contradict a failed quorum-link check', () => {
+  const elections = PEERS.map((peer, index) => row(`${POD}:${42_000 + index}`, `${peer}:3888`));
+  const looking = scanWith(zookeeper, [listens('*:2181'), listens(`${POD}:3888`), ...elections]);
+  assert.equal(getCheck(looking, 'quorum-link').status, 'fail');
+  assert.match(
+    getCheck(looking, 'peers').reason,
+    /^2 of 2 .* at the TCP level only; .*quorum-link/,
+  );
+});
+
 test('a closed client port takes the member out of the quorum, and no link is blamed for it', () => {
   const joining = scanWith(cassandra, [listens(`${POD}:7000`), ...bothWays(7000)]);
   assert.equal(joining.inQuorum, false);
