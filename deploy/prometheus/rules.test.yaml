@@ -2243,3 +2243,43 @@ tests:
               summary: zookeeper has no quorum.
               description: "None of the scraped members of zookeeper is in a quorum: zookeeper-1. Writes and consistent reads fail. Critical findings: none."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
+
+  - name: The alerts name the job or the instance if the scrape job sets no labels.
+    interval: 15s
+    input_series:
+      - series: 'up{job="quorum-probe",instance="10.0.0.1:4888"}'
+        values: '1x60'
+      - series: 'quorum_probe_in_quorum{job="quorum-probe",instance="10.0.0.1:4888"}'
+        values: '0x60'
+      - series: 'quorum_probe_log_lines_dropped_total{job="quorum-probe",instance="10.0.0.1:4888"}'
+        values: '0x10 5x50'
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: QuorumLost
+        exp_alerts:
+          - exp_labels:
+              severity: critical
+            exp_annotations:
+              summary: quorum-probe has no quorum.
+              description: "None of the scraped members of quorum-probe is in a quorum: 10.0.0.1:4888. Writes and consistent reads fail. Critical findings: none."
+              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
+      - eval_time: 12m
+        alertname: QuorumProbeUnlabelled
+        exp_alerts:
+          - exp_labels:
+              severity: warning
+              job: quorum-probe
+              instance: 10.0.0.1:4888
+            exp_annotations:
+              summary: The probe in 10.0.0.1:4888 has no label that names its ensemble.
+              description: The series of 10.0.0.1:4888 have no "ensemble" label. All such pods in a namespace count as one ensemble, so a healthy ensemble can hide the outage of another.
+              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobeunlabelled
+      - eval_time: 15m
+        alertname: QuorumProbeLogDropped
+        exp_alerts:
+          - exp_labels:
+              severity: warning
+            exp_annotations:
+              summary: The probe in a pod of job quorum-probe drops log lines.
+              description: The probe in a pod of job quorum-probe dropped 5 log lines in 15 minutes because nothing reads its standard output or the disk is full.
+              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobelogdropped

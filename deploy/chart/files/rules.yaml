@@ -26,8 +26,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} has no quorum."
-          description: 'None of the scraped members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} is in a quorum:{{ range printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ .Labels.pod }}{{ else }} none seen{{ end }}. {{ $system := "" }}{{ range printf "quorum_probe_profile_info{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q}" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "profile" }}{{ $system = .Labels.profile }}{{ end }}{{ if eq $system "zookeeper" }}ZooKeeper serves no clients until a majority is back.{{ else if eq $system "cassandra" }}The Cassandra nodes do not reach one another: queries that need more than one replica fail.{{ else if eq $system "clickhouse-keeper" }}Keeper has no leader: it serves no client, and replicated tables of ClickHouse turn read-only.{{ else if eq $system "consul" }}Consul has no leader: it refuses writes and consistent reads; stale reads and DNS keep working.{{ else if eq $system "elasticsearch" }}Elasticsearch has no elected master: it refuses writes and changes to indices.{{ else if eq $system "etcd" }}etcd refuses writes and linearizable reads.{{ else if eq $system "galera" }}Every Galera node becomes non-primary and refuses queries with "WSREP has not yet prepared node for application use".{{ else if eq $system "hazelcast" }}The Hazelcast members cannot reach one another, so each serves only its local data, and the data may diverge.{{ else if eq $system "kafka-kraft" }}Kafka elects no partition leaders and accepts no new topics or brokers; existing leaders keep serving.{{ else if eq $system "nats" }}JetStream cannot create streams or store messages; core NATS keeps working between connected servers.{{ else if eq $system "nifi" }}No NiFi node has its web and cluster ports open.{{ else if eq $system "opensearch" }}OpenSearch has no elected cluster manager: it refuses writes and changes to indices.{{ else if eq $system "rabbitmq" }}Quorum queues are unavailable, and clients cannot declare queues or exchanges. Before RabbitMQ 4.3, every node pauses if pause_minority is set.{{ else if eq $system "redis-cluster" }}Redis Cluster answers CLUSTERDOWN to every query.{{ else if eq $system "redis-sentinel" }}No sentinel can start a failover; the Redis servers keep running.{{ else if eq $system "vault" }}Vault has no active node: every request that needs storage fails.{{ else }}Writes and consistent reads fail.{{ end }} Critical findings:{{ range printf "quorum_probe_finding{severity=\"critical\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ .Labels.pod }} {{ .Labels.code }}{{ else }} none{{ end }}.'
+          summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has no quorum.'
+          description: 'None of the scraped members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} is in a quorum:{{ range printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. {{ $system := "" }}{{ range printf "quorum_probe_profile_info{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q}" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "profile" }}{{ $system = .Labels.profile }}{{ end }}{{ if eq $system "zookeeper" }}ZooKeeper serves no clients until a majority is back.{{ else if eq $system "cassandra" }}The Cassandra nodes do not reach one another: queries that need more than one replica fail.{{ else if eq $system "clickhouse-keeper" }}Keeper has no leader: it serves no client, and replicated tables of ClickHouse turn read-only.{{ else if eq $system "consul" }}Consul has no leader: it refuses writes and consistent reads; stale reads and DNS keep working.{{ else if eq $system "elasticsearch" }}Elasticsearch has no elected master: it refuses writes and changes to indices.{{ else if eq $system "etcd" }}etcd refuses writes and linearizable reads.{{ else if eq $system "galera" }}Every Galera node becomes non-primary and refuses queries with "WSREP has not yet prepared node for application use".{{ else if eq $system "hazelcast" }}The Hazelcast members cannot reach one another, so each serves only its local data, and the data may diverge.{{ else if eq $system "kafka-kraft" }}Kafka elects no partition leaders and accepts no new topics or brokers; existing leaders keep serving.{{ else if eq $system "nats" }}JetStream cannot create streams or store messages; core NATS keeps working between connected servers.{{ else if eq $system "nifi" }}No NiFi node has its web and cluster ports open.{{ else if eq $system "opensearch" }}OpenSearch has no elected cluster manager: it refuses writes and changes to indices.{{ else if eq $system "rabbitmq" }}Quorum queues are unavailable, and clients cannot declare queues or exchanges. Before RabbitMQ 4.3, every node pauses if pause_minority is set.{{ else if eq $system "redis-cluster" }}Redis Cluster answers CLUSTERDOWN to every query.{{ else if eq $system "redis-sentinel" }}No sentinel can start a failover; the Redis servers keep running.{{ else if eq $system "vault" }}Vault has no active node: every request that needs storage fails.{{ else }}Writes and consistent reads fail.{{ end }} Critical findings:{{ range printf "quorum_probe_finding{severity=\"critical\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }} {{ .Labels.code }}{{ else }} none{{ end }}.'
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
       - alert: QuorumNoLeader
         expr: |-
@@ -38,8 +38,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} has no leader."
-          description: All members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} were scraped and none is the leader. Members in a leader election:{{ range printf "quorum_probe_member_role{role=\"looking\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ .Labels.pod }}{{ else }} none seen{{ end }}.
+          summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has no leader.'
+          description: All members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} were scraped and none is the leader. Members in a leader election:{{ range printf "quorum_probe_member_role{role=\"looking\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumnoleader
       - alert: QuorumTwoLeaders
         expr: sum by (cluster, namespace, ensemble, statefulset) (cluster_namespace_ensemble_role:quorum_probe_member_role:sum{role="leader"}) > 1
@@ -47,8 +47,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} has {{ $value }} leaders."
-          description: Several members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} act as the leader:{{ range printf "quorum_probe_member_role{role=\"leader\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ .Labels.pod }}{{ else }} none seen{{ end }}. Either a network partition separates them, or they have different voter lists and this is a split brain.
+          summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has {{ $value }} leaders.'
+          description: Several members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} act as the leader:{{ range printf "quorum_probe_member_role{role=\"leader\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Either a network partition separates them, or they have different voter lists and this is a split brain.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumtwoleaders
       - alert: QuorumSplitBrainRisk
         expr: max by (cluster, namespace, ensemble, statefulset) (quorum_probe_finding{code="split-brain-risk"}) == 1
@@ -56,8 +56,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} is at risk of a split brain."
-          description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} have voter lists that allow two separate majorities, so the next election can lose acknowledged writes. Do not restart the leader. Revert the resize.
+          summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} is at risk of a split brain.'
+          description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} have voter lists that allow two separate majorities, so the next election can lose acknowledged writes. Do not restart the leader. Revert the resize.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumsplitbrainrisk
       - alert: QuorumMarginZero
         expr: |-
@@ -67,8 +67,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} loses its quorum with one more failure."
-          description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} has had only a bare majority of its voters for 15 minutes. Out of quorum:{{ range printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ .Labels.pod }}{{ else }} none seen{{ end }}; critical findings:{{ range printf "quorum_probe_finding{severity=\"critical\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ .Labels.pod }} {{ .Labels.code }}{{ else }} none{{ end }}. Do not restart any other member until they are back.'
+          summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} loses its quorum with one more failure.'
+          description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has had only a bare majority of its voters for 15 minutes. Out of quorum:{{ range printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}; critical findings:{{ range printf "quorum_probe_finding{severity=\"critical\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }} {{ .Labels.code }}{{ else }} none{{ end }}. Do not restart any other member until they are back.'
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummarginzero
       - alert: QuorumMembersMissing
         expr: |-
@@ -78,24 +78,24 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} are missing from its quorum.
-          description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} can lose {{ $value }} more voters. Without a working link:{{ range printf "quorum_probe_peer_linked{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ .Labels.pod }} to {{ .Labels.peer }}{{ else }} none seen{{ end }}; out of quorum:{{ range printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ .Labels.pod }}{{ else }} none seen{{ end }}.'
+          summary: Members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} are missing from its quorum.
+          description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} can lose {{ $value }} more voters. Without a working link:{{ range printf "quorum_probe_peer_linked{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }} to {{ .Labels.peer }}{{ else }} none seen{{ end }}; out of quorum:{{ range printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}.'
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummembersmissing
       - alert: QuorumAtRisk
         expr: max by (cluster, namespace, ensemble, statefulset) (quorum_probe_finding{code="quorum-at-risk"}) == 1
         labels:
           severity: warning
         annotations:
-          summary: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} works now but is about to lose its quorum."
-          description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} are connected but cannot open new connections to each other. The quorum can be lost at the next election or restart, or within a minute if the mesh drains the connections. Reported by:{{ range printf "quorum_probe_finding{code=\"quorum-at-risk\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ .Labels.pod }}{{ else }} none now{{ end }}. Their reports give the cause and the remedy.
+          summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} works now but is about to lose its quorum.'
+          description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} are connected but cannot open new connections to each other. The quorum can be lost at the next election or restart, or within a minute if the mesh drains the connections. Reported by:{{ range printf "quorum_probe_finding{code=\"quorum-at-risk\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }}{{ else }} none now{{ end }}. Their reports give the cause and the remedy.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumatrisk
       - alert: QuorumDataDiverged
         expr: max by (cluster, namespace, ensemble, statefulset) (quorum_probe_finding{code="data-diverged"}) == 1
         labels:
           severity: critical
         annotations:
-          summary: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} hold different data.
-          description: Members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} held different numbers of entries after the same transaction, so the result of a read depends on the member. Restart no member. Run diagnose, which names the member in the minority.
+          summary: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} hold different data.
+          description: Members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} held different numbers of entries after the same transaction, so the result of a read depends on the member. Restart no member. Run diagnose, which names the member in the minority.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumdatadiverged
       - alert: QuorumPartialPartition
         expr: max by (cluster, namespace, ensemble, statefulset) (quorum_probe_finding{code="partial-partition"}) == 1
@@ -103,16 +103,16 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} has a partial network partition."
-          description: Some members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} have been unable to reach each other for a minute, while other members reach all of them. Reported by:{{ range printf "quorum_probe_finding{code=\"partial-partition\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ .Labels.pod }}{{ else }} none seen{{ end }}. Their reports list the affected pairs.
+          summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has a partial network partition.'
+          description: Some members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} have been unable to reach each other for a minute, while other members reach all of them. Reported by:{{ range printf "quorum_probe_finding{code=\"partial-partition\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Their reports list the affected pairs.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumpartialpartition
       - alert: QuorumLeaderFlapping
         expr: sum by (cluster, namespace, ensemble, statefulset) (changes(quorum_probe_member_role{role="leader"}[15m])) >= 8
         labels:
           severity: warning
         annotations:
-          summary: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} keeps changing leaders."
-          description: Leadership in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset }} was taken or lost {{ $value }} times in 15 minutes. Each change stops writes for the duration of an election.
+          summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} keeps changing leaders.'
+          description: Leadership in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} was taken or lost {{ $value }} times in 15 minutes. Each change stops writes for the duration of an election.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumleaderflapping
       - alert: QuorumPodsOutdated
         expr: max by (cluster, namespace, statefulset) (kube_statefulset_status_replicas) - max by (cluster, namespace, statefulset) (kube_statefulset_status_replicas_updated) > 0 and on (cluster, namespace, statefulset) label_replace(kube_pod_owner{owner_kind="StatefulSet"} and on (cluster, namespace, pod) up{job="quorum-probe"}, "statefulset", "$1", "owner_name", "(.+)")
@@ -133,8 +133,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} is out of its quorum."
-          description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} has been out of the quorum for 5 minutes while the other members have one. Findings:{{ range printf "quorum_probe_finding{cluster=%q,namespace=%q,pod=%q} == 1" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "code" }} {{ .Labels.code }}{{ else }} none{{ end }}.'
+          summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} is out of its quorum.'
+          description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has been out of the quorum for 5 minutes while the other members have one. Findings:{{ range printf "quorum_probe_finding{cluster=%q,namespace=%q,pod=%q} == 1" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "code" }} {{ .Labels.code }}{{ else }} none{{ end }}.'
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummemberout
       - alert: QuorumMemberUnknown
         expr: max by (cluster, namespace, ensemble, statefulset, pod) (quorum_probe_verdict{verdict="unknown"}) == 1
@@ -142,8 +142,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} does not know the state of its member.
-          description: The verdict for {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} has been unknown for 10 minutes because the probe lacks configuration or cannot read all sockets. Findings:{{ range printf "quorum_probe_finding{cluster=%q,namespace=%q,pod=%q} == 1" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "code" }} {{ .Labels.code }}{{ else }} none{{ end }}.
+          summary: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} does not know the state of its member.
+          description: The verdict for {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has been unknown for 10 minutes because the probe lacks configuration or cannot read all sockets. Findings:{{ range printf "quorum_probe_finding{cluster=%q,namespace=%q,pod=%q} == 1" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "code" }} {{ .Labels.code }}{{ else }} none{{ end }}.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummemberunknown
       - alert: QuorumMemberNotReady
         expr: |-
@@ -153,8 +153,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} has not been ready for 15 minutes."
-          description: The probe has reported {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} as not ready for 15 minutes. Findings:{{ range printf "quorum_probe_finding{cluster=%q,namespace=%q,pod=%q} == 1" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "code" }} {{ .Labels.code }}{{ else }} none{{ end }}.
+          summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has not been ready for 15 minutes.'
+          description: The probe has reported {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} as not ready for 15 minutes. Findings:{{ range printf "quorum_probe_finding{cluster=%q,namespace=%q,pod=%q} == 1" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "code" }} {{ .Labels.code }}{{ else }} none{{ end }}.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummembernotready
       - alert: QuorumCriticalFinding
         expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"client-port-closed|peer-port-closed|mesh-refuses-peers|loopback-only-listener|exhausted-passthrough-ports|isolated|server-unresponsive|server-not-serving|data-diverged"}) == 1
@@ -162,8 +162,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} has the critical finding {{ $labels.code }}."
-          description: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} has reported {{ $labels.code }} for 5 minutes. See the runbook section with that name.
+          summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has the critical finding {{ $labels.code }}.'
+          description: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has reported {{ $labels.code }} for 5 minutes. See the runbook section with that name.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumcriticalfinding
       - alert: QuorumStalledLink
         expr: max by (cluster, namespace, ensemble, statefulset, pod, port_role) (quorum_probe_stalled_links) > 0
@@ -171,8 +171,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} has a stalled {{ $labels.port_role }} link."
-          description: '{{ $value }} {{ $labels.port_role }} links of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} are established, but the peer does not respond. Peers without a working link:{{ range printf "quorum_probe_peer_linked{cluster=%q,namespace=%q,pod=%q} == 0" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "peer" }} {{ .Labels.peer }}{{ else }} none known{{ end }}.'
+          summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has a stalled {{ $labels.port_role }} link.'
+          description: '{{ $value }} {{ $labels.port_role }} links of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} are established, but the peer does not respond. Peers without a working link:{{ range printf "quorum_probe_peer_linked{cluster=%q,namespace=%q,pod=%q} == 0" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "peer" }} {{ .Labels.peer }}{{ else }} none known{{ end }}.'
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumstalledlink
       - alert: QuorumMeshLoopbackDelivery
         expr: max by (cluster, namespace, ensemble, statefulset, pod) (quorum_probe_finding{code="mesh-loopback-delivery"}) == 1
@@ -180,8 +180,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The service mesh forwards peer traffic for {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} to loopback.
-          description: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} listens for its peers on the pod's address, and the mesh proxy delivers their connections to 127.0.0.1, so it can never join the quorum."
+          summary: The service mesh forwards peer traffic for {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} to loopback.
+          description: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance \"a pod of job quorum-probe\" }} listens for its peers on the pod's address, and the mesh proxy delivers their connections to 127.0.0.1, so it can never join the quorum."
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummeshloopbackdelivery
       - alert: QuorumProcessHung
         expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"accept-queue-backlog|unread-bytes"}) == 1
@@ -189,8 +189,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} appears to be hung.
-          description: The process in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} has left connections unaccepted or bytes unread for more than a minute ({{ $labels.code }}).
+          summary: The server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} appears to be hung.
+          description: The process in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has left connections unaccepted or bytes unread for more than a minute ({{ $labels.code }}).
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprocesshung
       - alert: QuorumServerDisagrees
         expr: max by (cluster, namespace, ensemble, statefulset, pod) (quorum_probe_finding{code="srvr-disagrees"}) == 1
@@ -198,8 +198,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} reports a role that its connections contradict."
-          description: The srvr response of the server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} has contradicted its connections for two minutes.
+          summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} reports a role that its connections contradict.'
+          description: The srvr response of the server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has contradicted its connections for two minutes.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumserverdisagrees
       - alert: QuorumCommitsStalled
         expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"commits-stalled"}) == 1
@@ -207,8 +207,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Writes through {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} do not commit.
-          description: Requests are waiting in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }}, but nothing commits. Check for a stalled disk or a hung thread on this member and on the leader.
+          summary: Writes through {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} do not commit.
+          description: Requests are waiting in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }}, but nothing commits. Check for a stalled disk or a hung thread on this member and on the leader.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumcommitsstalled
       - alert: QuorumServerRejectsWork
         expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"server-rejects-work|client-connection-limit"}) == 1
@@ -216,8 +216,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} rejects some requests.
-          description: The server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} has reached a limit and has rejected requests or connections for two minutes ({{ $labels.code }}). The pod stays ready.
+          summary: The server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} rejects some requests.
+          description: The server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has reached a limit and has rejected requests or connections for two minutes ({{ $labels.code }}). The pod stays ready.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumserverrejectswork
       - alert: QuorumServerLoginRejected
         expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"server-login-rejected"}) == 1
@@ -225,8 +225,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} rejects the probe's credentials.
-          description: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} cannot read the server's status, so it cannot detect a server that is connected but not serving.
+          summary: The server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} rejects the probe's credentials.
+          description: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} cannot read the server's status, so it cannot detect a server that is connected but not serving.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumserverloginrejected
       - alert: QuorumBootstrapReady
         expr: max by (cluster, namespace, ensemble, statefulset, pod) (quorum_probe_bootstrap) == 1
@@ -234,8 +234,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} is ready without a quorum."
-          description: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} has no stable quorum, but the probe reports it as ready so that the ensemble can start. Either a pod of its StatefulSet does not exist, or the headless Service does not publish unready pods. GET /readyz gives the reason."
+          summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} is ready without a quorum.'
+          description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has no stable quorum, but the probe reports it as ready so that the ensemble can start. Either a pod of its StatefulSet does not exist, or the headless Service does not publish unready pods. GET /readyz gives the reason.'
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumbootstrapready
       - alert: QuorumMembersMisnamed
         expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"service-mismatch|not-a-member|members-unresolved|member-list-mismatch|configured-voters-differ"}) == 1
@@ -243,8 +243,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} has an incorrect member list.
-          description: The member list of the probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} does not match the real ensemble ({{ $labels.code }}). Its reports about missing members and the majority may be wrong.
+          summary: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has an incorrect member list.
+          description: The member list of the probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} does not match the real ensemble ({{ $labels.code }}). Its reports about missing members and the majority may be wrong.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummembersmisnamed
       - alert: QuorumCertificateExpiring
         expr: |-
@@ -254,8 +254,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The certificate in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} expires soon, or has expired.
-          description: The certificate in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} expires in {{ $value | humanizeDuration }} (a negative time means that it has expired). After it expires, existing connections keep working but new connections fail.
+          summary: The certificate in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} expires soon, or has expired.
+          description: The certificate in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} expires in {{ $value | humanizeDuration }} (a negative time means that it has expired). After it expires, existing connections keep working but new connections fail.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumcertificateexpiring
   - name: quorum-probe.probe
     rules:
@@ -265,8 +265,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} cannot be scraped.
-          description: Prometheus has not reached the probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} for 5 minutes. The state of this member is unknown.
+          summary: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} cannot be scraped.
+          description: Prometheus has not reached the probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} for 5 minutes. The state of this member is unknown.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobedown
       - alert: QuorumProbeAbsent
         expr: absent(up{job="quorum-probe"})
@@ -283,8 +283,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} has no label that names its ensemble.
-          description: The series of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} have no "ensemble" label. All such pods in a namespace count as one ensemble, so a healthy ensemble can hide the outage of another.
+          summary: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has no label that names its ensemble.
+          description: The series of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} have no "ensemble" label. All such pods in a namespace count as one ensemble, so a healthy ensemble can hide the outage of another.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobeunlabelled
       - alert: QuorumProbeStale
         expr: time() - quorum_probe_last_scan_timestamp_seconds > 60
@@ -292,8 +292,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} no longer reads the socket table.
-          description: The last successful scan in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} was {{ $value | humanizeDuration }} ago, so its metrics are out of date.
+          summary: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} no longer reads the socket table.
+          description: The last successful scan in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} was {{ $value | humanizeDuration }} ago, so its metrics are out of date.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobestale
       - alert: QuorumProbeScanErrors
         expr: max by (cluster, namespace, ensemble, statefulset, pod, reason) (increase(quorum_probe_scan_errors_total[10m])) > 0
@@ -301,16 +301,16 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} keeps reporting errors: {{ $labels.reason }}."
-          description: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} has counted {{ $labels.reason }} errors for 15 minutes. Its reports may be incomplete.
+          summary: 'The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} keeps reporting errors: {{ $labels.reason }}.'
+          description: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has counted {{ $labels.reason }} errors for 15 minutes. Its reports may be incomplete.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobescanerrors
       - alert: QuorumProbeLogDropped
         expr: max by (cluster, namespace, ensemble, statefulset, pod) (increase(quorum_probe_log_lines_dropped_total[15m])) > 0
         labels:
           severity: warning
         annotations:
-          summary: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} drops log lines.
-          description: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.pod }} dropped {{ $value | humanize }} log lines in 15 minutes because nothing reads its standard output or the disk is full.
+          summary: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} drops log lines.
+          description: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} dropped {{ $value | humanize }} log lines in 15 minutes because nothing reads its standard output or the disk is full.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobelogdropped
   - name: quorum-probe.deprecated
     rules:

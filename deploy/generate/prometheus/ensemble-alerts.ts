@@ -3,6 +3,7 @@ import { buildOutdatedPodsAlert } from './outdated-alert.ts';
 import { buildPartitionAlert } from './partition-alert.ts';
 import { getGroupingLabels } from './settings.ts';
 import { buildImpactTemplate } from './systems.ts';
+import { LISTED_POD } from './templates.ts';
 
 /** Alerts about an ensemble as a whole. */
 export function buildEnsembleAlerts(context: AlertContext): readonly Alert[] {
@@ -28,7 +29,7 @@ function buildAtRiskAlert({ settings, templates }: AlertContext): Alert {
     matchers: 'code="quorum-at-risk"',
     where: ' == 1',
     sortBy: 'pod',
-    shown: '{{ .Labels.pod }}',
+    shown: LISTED_POD,
     none: 'none now',
   });
   return {
@@ -56,7 +57,7 @@ function listPodsOutOfQuorum({ templates }: AlertContext): string {
     metric: 'quorum_probe_in_quorum',
     where: ' == 0',
     sortBy: 'pod',
-    shown: '{{ .Labels.pod }}',
+    shown: LISTED_POD,
     none: 'none seen',
   });
 }
@@ -68,7 +69,7 @@ function listCriticalFindings({ templates }: AlertContext): string {
     matchers: 'severity="critical"',
     where: ' == 1',
     sortBy: 'pod',
-    shown: '{{ .Labels.pod }} {{ .Labels.code }}',
+    shown: `${LISTED_POD} {{ .Labels.code }}`,
     none: 'none',
   });
 }
@@ -94,7 +95,7 @@ function buildLeaderAlerts({ settings, templates, records }: AlertContext): read
       matchers: `role="${role}"`,
       where: ' == 1',
       sortBy: 'pod',
-      shown: '{{ .Labels.pod }}',
+      shown: LISTED_POD,
       none: 'none seen',
     });
   return [
@@ -132,7 +133,7 @@ function buildMarginAlerts(context: AlertContext): readonly Alert[] {
     metric: 'quorum_probe_peer_linked',
     where: ' == 0',
     sortBy: 'pod',
-    shown: '{{ .Labels.pod }} to {{ .Labels.peer }}',
+    shown: `${LISTED_POD} to {{ .Labels.peer }}`,
     none: 'none seen',
   });
   return [

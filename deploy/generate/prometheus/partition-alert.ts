@@ -1,4 +1,5 @@
 import { type Alert, type AlertContext, maxBy } from './alert.ts';
+import { LISTED_POD } from './templates.ts';
 
 const FINDING = 'quorum_probe_finding';
 const CODE = 'code="partial-partition"';
@@ -10,7 +11,7 @@ export function buildPartitionAlert({ settings, templates }: AlertContext): Aler
     matchers: CODE,
     where: ' == 1',
     sortBy: 'pod',
-    shown: '{{ .Labels.pod }}',
+    shown: LISTED_POD,
     none: 'none seen',
   });
   return {

@@ -1,21 +1,19 @@
-import {
-  getGroupingLabels,
-  LEGACY_ENSEMBLE_LABEL,
-  type RuleSettings,
-  supportsLegacyLabel,
-} from './settings.ts';
+import { getGroupingLabels, type RuleSettings } from './settings.ts';
 
 /** Go template fragments for alert annotations. */
 export interface AnnotationTemplates {
-  /** Expands to `cluster/namespace/ensemble`. Missing labels are omitted. */
+  /** Expands to `cluster/namespace/ensemble`. Missing labels are omitted, and the job replaces a missing name. */
   readonly ensemble: string;
-  /** Expands to `cluster/namespace/pod`. */
+  /** Expands to `cluster/namespace/pod`. The instance or else the job replaces a missing pod. */
   readonly pod: string;
   /** Returns a template that lists the matching series of the alert's ensemble. */
   listInEnsemble(list: SeriesList): string;
   /** Returns a template that lists the matching series of the alert's pod. */
   listInPod(list: SeriesList): string;
 }
+
+/** Renders the pod of a listed series, or its instance if it has no `pod` label. */
+export const LISTED_POD = '{{ or .Labels.pod .Labels.instance }}';
 
 interface SeriesList {
   readonly metric: string;
@@ -33,15 +31,17 @@ interface SeriesList {
 export function buildAnnotationTemplates(settings: RuleSettings): AnnotationTemplates {
   const { by } = settings;
   const within = [...by.slice(0, -1), 'pod'];
-  const name = by.at(-1) ?? '';
+  const names = getGroupingLabels(settings)
+    .slice(by.length - 1)
+    .map((label) => `$labels.${label}`);
+  // Aggregation removes the label `job`, so the templates contain its configured value.
+  const { job } = settings;
   return {
-    ensemble: buildPathTemplate(
+    ensemble: buildPathTemplate(by.slice(0, -1), `or ${names.join(' ')} "${job}"`),
+    pod: buildPathTemplate(
       by.slice(0, -1),
-      supportsLegacyLabel(settings)
-        ? `or $labels.${name} $labels.${LEGACY_ENSEMBLE_LABEL}`
-        : `$labels.${name}`,
+      `or $labels.pod $labels.instance "a pod of job ${job}"`,
     ),
-    pod: buildPathTemplate(by.slice(0, -1), '$labels.pod'),
     listInEnsemble: (list) => buildListTemplate(list, getGroupingLabels(settings)),
     listInPod: (list) => buildListTemplate(list, within),
   };
