@@ -20,6 +20,8 @@ const GZIP_MAGIC = '1f8b';
 
 /** About a tenth of random bytes are control characters. */
 const MAX_CONTROL_SHARE = 0.04;
+/** A short log can exceed that share with a few control characters. */
+const ALWAYS_ALLOWED_CONTROLS = 4;
 
 const KUBECTL_ERROR =
   /^(?:Error from server\b|Unable to connect to the server|The connection to the server |unable to retrieve container logs|No resources found|error: (?:You must be logged in|error from server|container \S+ is not valid|a container name must|expected 'logs|unknown (?:shorthand )?flag|the server doesn't have|context |current-context|timed out waiting))/;
@@ -79,7 +81,7 @@ function describeBinaryInput(head: Buffer, start: string): string | null {
   // Null bytes do not count, because a log that was truncated during rotation starts with them.
   const text = start.replaceAll('\0', '');
   const controls = text.replaceAll('\u001b', '').replace(/[\P{Cc}\s]+/gu, '').length;
-  return controls > text.length * MAX_CONTROL_SHARE
+  return controls > Math.max(ALWAYS_ALLOWED_CONTROLS, text.length * MAX_CONTROL_SHARE)
     ? 'the input is binary data, not a log; pass the text that the server logged'
     : null;
 }

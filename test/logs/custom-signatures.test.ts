@@ -47,6 +47,7 @@ for (const [pattern, log] of [
   ['pod-7.*evicted', '{"pod":"pod-7","msg":"evicted"}'],
   ['lost#012quorum', 'lost#012quorum'],
   [String.raw`\.\.\. 4 more`, 'ERROR failed\n\t... 4 more'],
+  [String.raw`a\x01b`, 'ERROR a\u0001b'],
   ['^-- Reboot --', 'INFO running\n-- Reboot --'],
   ['lost\u00a0quorum', 'lost\u00a0quorum'],
   ['^pod-7,evicted', 'pod,message\npod-7,evicted\n'],
