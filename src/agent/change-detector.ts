@@ -1,7 +1,12 @@
 import type { QueryResults } from '../model/evidence.ts';
 import type { Observation } from '../model/observation.ts';
-import type { Profile } from '../model/profile.ts';
-import { formatFourTuple, type Socket } from '../model/socket.ts';
+import { listPeerPorts, type Profile } from '../model/profile.ts';
+import {
+  formatFourTuple,
+  type Socket,
+  type SocketRetentionFilter,
+  usesPort,
+} from '../model/socket.ts';
 
 /**
  * After the pod's sockets or a status response change, the member's health is re-evaluated on every
@@ -25,14 +30,19 @@ const TIMEOUT_FACTOR = 2;
 export const MANY_CONNECTIONS = 1_000;
 const MANY_CONNECTIONS_INTERVAL_MS = 4_000;
 
-/**
- * Creates a function that returns true if the latest sockets and query results could change the
- * member's health report. The agent saves CPU by skipping the evaluation otherwise.
- */
-export function createHealthInputChangeDetector({
-  ports,
-}: Profile): (observation: Observation) => boolean {
-  const heartbeats = ports.flatMap(({ heartbeat }) => heartbeat ?? []);
+interface HealthInputChangeDetector {
+  /**
+   * Returns true if the latest sockets and query results could change the member's health report.
+   * The agent saves CPU by skipping the evaluation otherwise.
+   */
+  hasChanged(observation: Observation, filter: SocketRetentionFilter): boolean;
+  /** Returns true if the members' sockets and the query results have not changed recently. */
+  isSettled(nowMs: number): boolean;
+}
+
+export function createHealthInputChangeDetector(profile: Profile): HealthInputChangeDetector {
+  const peerPorts = listPeerPorts(profile);
+  const heartbeats = profile.ports.flatMap(({ heartbeat }) => heartbeat ?? []);
   const fromMs = Math.max(MIN_SILENCE_MS, Math.min(...heartbeats.map(({ everyMs }) => everyMs)));
   const untilMs = TIMEOUT_FACTOR * Math.max(...heartbeats.map(({ bearsMs }) => bearsMs));
   const isSilent = ({ vitals }: Socket): boolean => {
@@ -43,8 +53,18 @@ export function createHealthInputChangeDetector({
   let changedMs = 0;
   let requestedMs = 0;
   let hadQueuedBytes = false;
-  return ({ table, asked, nowMs }) => {
-    const sockets = [...(table?.listeners ?? []), ...(table?.connections ?? [])];
+
+  const isSettled = (nowMs: number): boolean => nowMs - changedMs >= EVALUATE_AFTER_CHANGE_MS;
+
+  function hasChanged(
+    { table, asked, nowMs }: Observation,
+    { isMember }: SocketRetentionFilter,
+  ): boolean {
+    // A mesh proxy accepts the connections of clients on the same port as those of the members.
+    const connections = (table?.connections ?? []).filter(
+      (socket) => usesPort(socket, peerPorts) || (isMember?.(socket.remote.address) ?? true),
+    );
+    const sockets = [...(table?.listeners ?? []), ...connections];
     const current = [...sockets.map(fingerprintSocket), ...listQueryStates(asked)];
     const isSame =
       current.length === previous.length && current.every((value, at) => value === previous[at]);
@@ -58,12 +78,10 @@ export function createHealthInputChangeDetector({
     const hasQueuedBytes = sockets.some((socket) => socket.txQueueBytes + socket.rxQueueBytes > 0);
     const isQueueActive = hasQueuedBytes || hadQueuedBytes;
     hadQueuedBytes = hasQueuedBytes;
-    return (
-      isQueueActive ||
-      nowMs - changedMs < EVALUATE_AFTER_CHANGE_MS ||
-      (table?.connections.some(isSilent) ?? true)
-    );
-  };
+    return isQueueActive || !isSettled(nowMs) || table === null || connections.some(isSilent);
+  }
+
+  return { hasChanged, isSettled };
 }
 
 /**

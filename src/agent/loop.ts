@@ -144,6 +144,7 @@ export function createAgent(
       rowFilter,
       expectsMore: rescan !== 'none',
       confirms: needsConfirmation,
+      isHealthy: published.ready && published.verdict === 'healthy',
     });
     if (observation === null) return;
     const assessment = assessMemberHealth(observation, evaluatorState, settings);

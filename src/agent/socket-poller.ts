@@ -191,6 +191,8 @@ interface PollRequest {
    * report, and any report that is worse than the published one, needs such a second scan.
    */
   readonly confirms: boolean;
+  /** True if the published report is healthy and ready. */
+  readonly isHealthy: boolean;
 }
 
 /** Each known connection costs one netlink request, so many connections are reread less often. */
@@ -201,6 +203,9 @@ const MANY_CONNECTIONS_REFRESH_MS = 2_500;
  * changed. The function reads the whole socket table periodically and whenever the kernel's TCP
  * counters change, within a CPU budget. Other polls update only the known connections, if netlink
  * is available.
+ *
+ * The counters also change with every client connection. They are therefore ignored while the member
+ * is healthy and the known connections show that nothing has changed between the members.
  */
 export function createSocketPoller(
   profile: Profile,
@@ -208,33 +213,35 @@ export function createSocketPoller(
   deps: SocketPollerDependencies,
 ): (before: PollRequest) => Promise<Observation | null> {
   const { clock, totals, procRoot, sockets, ownConnections } = deps;
-  const hasChanged = createHealthInputChangeDetector(profile);
+  const detector = createHealthInputChangeDetector(profile);
   /**
    * The latest read of the whole socket table: its time, a fingerprint of the kernel's TCP counters
    * at that time, and whether a connection has changed since (`moved`).
    */
   let last: { atMs: number; fingerprint: string | null; moved: boolean } | null = null;
   let files = PROC_NET_TCP_FILES;
+  let counters = readKernelTcpCounters(procRoot);
   let costsMs: readonly number[] = [0];
   let wasFullScan = true;
   let evaluatedMs = 0;
   let nextRefreshMs = 0;
 
-  function chooseScanReason(
-    { confirms, expectsMore, context: { asked } }: PollRequest,
-    fingerprint: string | null,
-  ): ScanReason {
+  function haveCountersChanged(): boolean {
+    const fingerprint = fingerprintCounters(readConnectionCounters(procRoot), ownConnections());
+    return fingerprint === null || fingerprint !== last?.fingerprint;
+  }
+
+  function chooseScanReason(request: PollRequest): ScanReason {
+    const { confirms, expectsMore, isHealthy } = request;
+    const { asked } = request.context;
     if (last === null) return 'start';
     // Scan more often if status queries are enabled and netlink is unavailable. Without netlink, a
     // status response is not evaluated until the next full socket scan.
     const hasResponses =
       !sockets.canRefresh() && (asked.server ?? asked.peers ?? asked.envoy) !== null;
+    const isSteady = isHealthy && !confirms && sockets.canRefresh() && detector.isSettled(clock());
     const isChanged =
-      hasResponses ||
-      last.moved ||
-      expectsMore ||
-      fingerprint === null ||
-      fingerprint !== last.fingerprint;
+      hasResponses || last.moved || expectsMore || (!isSteady && haveCountersChanged());
     // Scan immediately if the local server has just started serving, because the server then has
     // new connections. The CPU budget still applies.
     const { server } = asked;
@@ -250,14 +257,14 @@ export function createSocketPoller(
   }
 
   return async (before) => {
-    const counters = readConnectionCounters(procRoot);
-    const fingerprint = fingerprintCounters(counters, ownConnections());
-    const reason = chooseScanReason(before, fingerprint);
+    const reason = chooseScanReason(before);
     wasFullScan = reason !== 'tick';
     if (!wasFullScan && !sockets.canRefresh()) return null;
     const isUrgent = wasFullScan || before.expectsMore || before.confirms;
     if (!isUrgent && clock() < nextRefreshMs) return null;
     if (last === null || wasFullScan) {
+      counters = readKernelTcpCounters(procRoot);
+      const fingerprint = fingerprintCounters(counters, ownConnections());
       last = { atMs: clock(), fingerprint, moved: false };
       if (deps.isLiveProc) files = listNonEmptySocketTables(procRoot);
     }
@@ -273,9 +280,11 @@ export function createSocketPoller(
       if (reason !== 'start') costsMs = [...costsMs, observation.scan.cpuMs].slice(-2);
     }
     const isStale = observation.nowMs - evaluatedMs >= scan.maxIntervalMs;
-    if (!hasChanged(observation) && !isUrgent && !isStale) return null;
+    if (!detector.hasChanged(observation, before.rowFilter) && !isUrgent && !isStale) return null;
     evaluatedMs = observation.nowMs;
-    return { ...observation, counters: readKernelTcpCounters(procRoot) };
+    return wasFullScan
+      ? observation
+      : { ...observation, counters: readKernelTcpCounters(procRoot) };
   };
 }
 

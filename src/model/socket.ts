@@ -199,6 +199,11 @@ export interface SocketRetentionFilter {
 
 export const KEEP_ALL_SOCKETS: SocketRetentionFilter = { uids: new Set(), isMember: null };
 
+/** Returns true if either end of the socket has one of the ports. */
+export function usesPort({ local, remote }: Socket, ports: readonly number[]): boolean {
+  return ports.includes(local.port) || ports.includes(remote.port);
+}
+
 /** Returns a key that uniquely identifies the socket. */
 export function formatFourTuple(row: Pick<Socket, 'local' | 'remote'>): string {
   return `${row.local.address}|${row.local.port}|${row.remote.address}|${row.remote.port}`;

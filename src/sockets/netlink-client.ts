@@ -53,7 +53,6 @@ const ENOENT = 2;
  * addresses and ports (`sock_diag_check_cookie` in `net/core/sock_diag.c`).
  */
 const ESTALE = 116;
-const EAGAIN = 11;
 
 export type NetlinkClient = ReturnType<typeof createNetlinkClient>;
 
@@ -166,17 +165,14 @@ export function createNetlinkClient(netlink: NetlinkSocket, littleEndian: boolea
     },
     /**
      * Reads the kernel's notifications about sockets that were closed since the last call, and
-     * passes those sockets to `sink`. Returns `'all'` if the list is complete, or `'some'` if
-     * notifications were lost or remain unread.
+     * passes those sockets to `sink`. Notifications can be lost, so the list may be incomplete.
      */
-    drain(sink: SocketEntryConsumer): 'all' | 'some' {
+    drain(sink: SocketEntryConsumer): void {
       for (let chunks = 0; chunks < MAX_EVENTS; chunks += 1) {
         const length = netlink.receiveEvent(buffer);
-        if (length === -EAGAIN) return 'all';
-        if (length < 0 || length > BUFFER_BYTES) return 'some';
+        if (length < 0 || length > BUFFER_BYTES) return;
         responses.read(buffer.subarray(0, length), NOTIFICATION_SEQUENCE, sink);
       }
-      return 'some';
     },
   };
 }

@@ -4,6 +4,7 @@ import {
   type ShortLivedConnection,
   type Socket,
   type SocketTable,
+  usesPort,
 } from '../model/socket.ts';
 import type { NetlinkSocket } from './netlink.ts';
 import {
@@ -143,14 +144,16 @@ async function refreshKnownSockets(
   nowMs: number,
 ): Promise<ScanResult> {
   const destroyed = createClosedSocketCollector(watched);
-  const missedSome = client.drain(destroyed) === 'some';
+  client.drain(destroyed);
   const listeners = createListeningSocketStore(rowCap, watched);
   const sink: SocketEntryConsumer = { keep: (row) => void listeners.offer(row), refuse() {} };
   for (const file of files) {
     await client.dump({ ...LISTENERS, family: ADDRESS_FAMILIES[file] }, sink, slices);
   }
   const now = await lookUpAll(client, before.connections, slices);
-  const changed = before.connections.some(({ state }, at) => now[at]?.state !== state);
+  const changed = before.connections.some(
+    (socket, at) => now[at]?.state !== socket.state && usesPort(socket, watched.peer),
+  );
   return {
     table: {
       ...before,
@@ -163,7 +166,7 @@ async function refreshKnownSockets(
         nowMs,
       ),
     },
-    moved: changed || missedSome || destroyed.sawWatched(),
+    moved: changed || destroyed.between().length > 0,
   };
 }
 
@@ -195,26 +198,16 @@ const SHORT_LIVED_RETENTION_MS = 60_000;
  * Creates a collector for the kernel's notifications about sockets that were closed since the
  * socket table was last read.
  */
-export function createClosedSocketCollector({
-  peer,
-  capture,
-}: Pick<WatchedPorts, 'peer' | 'capture'>) {
+export function createClosedSocketCollector({ peer }: Pick<WatchedPorts, 'peer'>) {
   const taken: Socket[] = [];
-  let saw = false;
   return {
     keep(row: SocketTableEntry): void {
-      const isOn = (ports: readonly number[]): boolean =>
-        ports.includes(row.localPort) || ports.includes(row.remotePort);
-      saw ||= isOn(peer) || isOn(capture);
-      if (!isOn(peer) || taken.length >= MAX_DESTROYED_PER_SCAN) return;
+      const isOnPeerPort = peer.includes(row.localPort) || peer.includes(row.remotePort);
+      if (!isOnPeerPort || taken.length >= MAX_DESTROYED_PER_SCAN) return;
       const socket = row.socket();
       if (typeof socket !== 'string') taken.push(socket);
     },
     refuse() {},
-    /**
-     * Returns true if any closed socket used a member-to-member port or a port of the mesh proxy.
-     */
-    sawWatched: () => saw,
     /**
      * Returns the closed sockets that used a member-to-member port, up to `MAX_DESTROYED_PER_SCAN`.
      */

@@ -80,8 +80,9 @@ export interface SocketTableReadRequest extends SocketTableBuilderOptions {
 export interface SocketSourceResult extends SocketTableReadResult {
   readonly source: SocketReadMethod;
   /**
-   * True if a partial scan noticed that connections have closed or changed state, so the whole
-   * socket table should be read again.
+   * True if a partial scan noticed that a connection on a member-to-member port has closed or changed
+   * state, so the whole socket table should be read again. A connection through a mesh proxy always
+   * has one socket on such a port.
    */
   readonly moved: boolean;
 }

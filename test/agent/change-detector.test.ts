@@ -4,6 +4,7 @@ import {
   createHealthInputChangeDetector,
   MANY_CONNECTIONS,
 } from '../../src/agent/change-detector.ts';
+import { KEEP_ALL_SOCKETS } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { buildTable, POD, row } from '../links/rows.ts';
 import { observe } from '../quorum/observation.ts';
@@ -17,11 +18,29 @@ function buildTableWithConnections(count: number) {
 
 test('many unchanged connections are evaluated less often, but a change is evaluated at once', () => {
   const listDecisions = (count: number) => {
-    const hasChanged = createHealthInputChangeDetector(zookeeper);
+    const { hasChanged } = createHealthInputChangeDetector(zookeeper);
     return [count, count, count, count, count, count + 1].map((connections, second) =>
-      hasChanged(observe(buildTableWithConnections(connections), { nowMs: second * 1_000 })),
+      hasChanged(
+        observe(buildTableWithConnections(connections), { nowMs: second * 1_000 }),
+        KEEP_ALL_SOCKETS,
+      ),
     );
   };
   assert.deepEqual(listDecisions(2), [true, true, true, true, true, true]);
   assert.deepEqual(listDecisions(MANY_CONNECTIONS), [true, false, false, false, true, true]);
+});
+
+test('behind a mesh proxy, only the connections of members count as a change', () => {
+  const filter = {
+    uids: new Set<number>(),
+    isMember: (address: string) => address === '10.97.0.1',
+  };
+  const isChange = (address: string) => {
+    const { hasChanged } = createHealthInputChangeDetector(zookeeper);
+    hasChanged(observe(buildTable([]), { nowMs: 0 }), filter);
+    const connections = [row(`${POD}:15006`, `${address}:40000`)];
+    return hasChanged(observe({ ...buildTable([]), connections }, { nowMs: 60_000 }), filter);
+  };
+  assert.equal(isChange('10.97.0.1'), true);
+  assert.equal(isChange('10.98.0.1'), false);
 });

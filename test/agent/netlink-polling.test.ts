@@ -157,6 +157,48 @@ test('a change in the TCP counters reveals a new connection, which later polls t
   assert.equal(harness.agent.report().links.length, 3);
 });
 
+/** Opens and closes a client connection every second, and returns the number of full scans. */
+async function countScansBesideClients(
+  { harness, setSocketsAndCounters }: Awaited<ReturnType<typeof createNetlinkHarness>>,
+  rows: readonly Socket[],
+  seconds: number,
+): Promise<number> {
+  const before = harness.scans.length;
+  for (let second = 0; second < seconds; second += 1) {
+    setSocketsAndCounters([...rows, row(`${POD}:2181`, `10.98.0.1:${30_000 + second}`)]);
+    await harness.pass(1_000);
+  }
+  return harness.scans.length - before;
+}
+
+test('clients of a healthy member cause no scan, and are counted within five seconds', async (t) => {
+  const pod = await createNetlinkHarness(t);
+  await startUntilReady(pod.harness);
+  await pod.harness.pass(20_000);
+  assert.equal(await countScansBesideClients(pod, LEARNER, 5), 1);
+  const client = pod.harness.agent.report().ports.find(({ port }) => port === 2181);
+  assert.equal(client?.states.established, 1);
+  assert.equal(await countScansBesideClients(pod, LEARNER, 30), 6);
+});
+
+test('a lost peer connection makes the TCP counters trigger scans again', async (t) => {
+  const pod = await createNetlinkHarness(t);
+  await startUntilReady(pod.harness);
+  await countScansBesideClients(pod, LEARNER, 20);
+  assert.ok((await countScansBesideClients(pod, LEARNER.slice(0, -1), 6)) >= 5);
+  assert.equal(pod.harness.agent.report().links.length, 2);
+  await countScansBesideClients(pod, LEARNER, 1);
+  assert.equal(pod.harness.agent.report().links.length, 3);
+});
+
+test('a member that is out of the quorum sees a new connection within a second', async (t) => {
+  const alone = [...LISTENERS, ...ELECTION];
+  const pod = await createNetlinkHarness(t, alone);
+  await pod.harness.agent.start();
+  await pod.harness.pass(61_000);
+  assert.equal(await countScansBesideClients(pod, alone, 10), 10);
+});
+
 test('full scans stay within their CPU budget under connection churn', async (t) => {
   const { harness, setSocketsAndCounters } = await createNetlinkHarness(t);
   await startUntilReady(harness);

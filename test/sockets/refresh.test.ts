@@ -177,14 +177,17 @@ test('only sockets destroyed on peer ports trigger a full scan', async () => {
   assert.equal((await sees()).moved, false);
 });
 
-test('lost or excessive notifications trigger a full scan', async () => {
-  const { destroys, sees } = await createNetlinkOnlySource();
-  destroys(-105);
-  assert.equal((await sees()).moved, true);
-  assert.equal((await sees()).moved, false);
+test('a flood of closing clients triggers no full scan and hides no lost peer', async () => {
+  const { destroys, shows, sees } = await createNetlinkOnlySource();
+  const ENOBUFS = -105;
   for (let event = 0; event < 100; event += 1) destroys({ ...CLIENT, state: 'close' });
-  assert.equal((await sees()).moved, true, 'the first 64');
+  assert.equal((await sees()).moved, false, 'the first 64');
   assert.equal((await sees()).moved, false, 'the rest');
+  destroys(ENOBUFS);
+  assert.equal((await sees()).moved, false);
+  destroys(ENOBUFS);
+  shows(ROWS.filter((one) => one !== LINK));
+  assert.equal((await sees()).moved, true);
 });
 
 test('the first scan and every /proc scan read the whole table', async (t) => {

@@ -64,12 +64,10 @@ test('short-lived connections expire after a minute and are limited in number', 
   assert.equal(recordShortLivedConnections([], crowd, [], 0).length, 256);
 });
 
-test('at most 64 destroyed sockets are kept, and only from watched ports', () => {
-  const sink = createClosedSocketCollector({ peer: [3888], capture: [15_006] });
+test('at most 64 destroyed sockets are kept, and only from peer ports', () => {
+  const sink = createClosedSocketCollector({ peer: [3888] });
   sink.keep(rowOf(row('10.96.8.10:8080', '10.0.0.1:1')));
-  assert.equal(sink.sawWatched(), false);
   sink.keep(rowOf(row('10.96.8.10:15006', '10.0.0.1:1')));
-  assert.equal(sink.sawWatched(), true);
   assert.deepEqual(sink.between(), []);
   for (let at = 0; at < 100; at += 1) sink.keep(rowOf(LINK));
   assert.equal(sink.between().length, 64);
