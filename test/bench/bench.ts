@@ -11,6 +11,7 @@ import { ACCURACY_FLAGS, ACCURACY_HELP, parseAccuracyOptions } from '../lab/accu
 import { formatSummary } from '../lab/accuracy/summary.ts';
 import { skipWithout } from '../support/tools.ts';
 import { openBusyNamespace } from './busy-namespace.ts';
+import { checkCpuCgroupSupport } from './cpu-cgroup.ts';
 import { benchEvaluation } from './evaluation.ts';
 import { benchFleet } from './fleet.ts';
 import { openIdlePods } from './idle.ts';
@@ -20,11 +21,13 @@ import { checkMemoryCgroupSupport } from './memory-cgroup.ts';
 import { checkNamespaceSupport } from './network.ts';
 import { imageMajor, measuredMajors, type NodeRelease, nodeRelease } from './node-release.ts';
 import { benchPage } from './page.ts';
+import { benchSaturatedNode } from './saturated.ts';
 import { benchScan } from './scan.ts';
 import { measureTicks, tickTable } from './tick.ts';
 
 const PARTS = [
   'installed',
+  'saturated',
   'scan',
   'tick',
   'judge',
@@ -47,6 +50,7 @@ const FULL = {
   // The warm-up is long because V8 keeps compiling and the heap keeps growing for several minutes.
   // The measurement includes the renewal of the peer connections, which happens every five minutes.
   installed: { warmUpMs: 240_000, durationMs: 120_000 },
+  saturated: { warmUpMs: 30_000, runs: 5, durationMs: 80_000 },
   idleMs: 60_000,
   pageMs: 30_000,
   memory: { scrapes: 6_000, readersSeconds: 60 },
@@ -60,6 +64,7 @@ const QUICK: typeof FULL = {
   tickRounds: 5,
   judge: { rounds: 3, every: 5 },
   installed: { warmUpMs: 25_000, durationMs: 30_000 },
+  saturated: { warmUpMs: 20_000, runs: 1, durationMs: 40_000 },
   idleMs: 15_000,
   pageMs: 5_000,
   memory: { scrapes: 600, readersSeconds: 10 },
@@ -75,9 +80,9 @@ const QUICK: typeof FULL = {
  */
 const WARM_UP_MS = 15_000;
 
-const HELP = `npm run bench -- [--only installed,scan,tick,judge,idle,page,memory,fleet,accuracy] [--against MAIN] [--quick]
+const HELP = `npm run bench -- [--only installed,saturated,scan,tick,judge,idle,page,memory,fleet,accuracy] [--against MAIN] [--quick]
   --only LIST     run only these parts; by default all but accuracy, which takes over an hour
-  --against MAIN  another build's dist/main.js, which the parts installed and memory also measure
+  --against MAIN  another build's dist/main.js, which the parts installed, saturated and memory also measure
   --members LIST  the ensemble sizes for the part installed (default: 3,9,30)
   --quick         fewer rounds: shows that it works, its figures are not to be quoted
 
@@ -115,7 +120,11 @@ function findUnmetRequirement(parts: ReadonlySet<string>): string | null {
     return error instanceof Error ? error.message : String(error);
   }
   if (!existsSync(BUILT_PROGRAM)) return `there is no ${BUILT_PROGRAM}: run "npm run build" first`;
-  return checkNamespaceSupport() ?? (parts.has('memory') ? checkMemoryCgroupSupport() : null);
+  return (
+    checkNamespaceSupport() ??
+    (parts.has('memory') ? checkMemoryCgroupSupport() : null) ??
+    (parts.has('saturated') ? checkCpuCgroupSupport() : null)
+  );
 }
 
 /**
@@ -146,14 +155,19 @@ async function bench(parts: ReadonlySet<string>, plan: typeof FULL): Promise<voi
   } finally {
     for (const step of undo.reverse()) await step();
   }
+  const builds = new Map([['gated probe', BUILT_PROGRAM]]);
+  if (values.against !== undefined) builds.set('the other build', values.against);
   if (parts.has('installed')) {
     const { name, path: node } = await nodeRelease(imageMajor());
-    const builds = new Map([['gated probe', BUILT_PROGRAM]]);
-    if (values.against !== undefined) builds.set('the other build', values.against);
     for (const members of values.members.split(',').map(Number)) {
       const table = await benchInstalled({ ...plan.installed, node, builds, members });
       printLine(`### As installed: ${members} members, ${name}\n\n${table}`);
     }
+  }
+  if (parts.has('saturated')) {
+    const { name, path: node } = await nodeRelease(imageMajor());
+    const table = await benchSaturatedNode({ ...plan.saturated, node, builds });
+    printLine(`### On a saturated node: ${name}\n\n${table}`);
   }
   if (parts.has('judge')) {
     const { rounds, every } = plan.judge;

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { removeCgroup, wrapInCgroup } from './cgroup.ts';
 
 /** A memory cgroup (v1 or v2) like the one that Kubernetes creates for a container. */
 export interface MemoryCgroup {
@@ -70,10 +70,7 @@ export function openMemoryCgroup(limitMiB: number): MemoryCgroup {
   mkdirSync(folder);
   writeFileSync(join(folder, version.limitFile), String(limitMiB * MIB));
   return {
-    inside: (command) => [
-      ...['sh', '-c', 'echo $$ > "$0" && exec "$@"', join(folder, 'cgroup.procs')],
-      ...command,
-    ],
+    inside: (command) => wrapInCgroup(folder, command),
     pids: () =>
       readFileSync(join(folder, 'cgroup.procs'), 'latin1').split('\n').filter(Boolean).map(Number),
     workingSetMiB() {
@@ -82,7 +79,7 @@ export function openMemoryCgroup(limitMiB: number): MemoryCgroup {
       return Math.max(0, usage - inactive) / MIB;
     },
     limitHits: () => version.hits(folder),
-    close: () => remove(folder),
+    close: () => removeCgroup(folder),
   };
 }
 
@@ -100,17 +97,4 @@ function readStatistic(file: string, key: string): number {
     .split('\n')
     .find((text) => text.startsWith(`${key} `));
   return Number(line?.slice(key.length + 1) ?? Number.NaN);
-}
-
-/** Removes a cgroup with retries, because a process remains in it for a moment after exiting. */
-async function remove(folder: string): Promise<void> {
-  for (let tries = 0; tries < 50; tries += 1) {
-    try {
-      rmdirSync(folder);
-      return;
-    } catch {
-      await sleep(100);
-    }
-  }
-  process.stderr.write(`bench: ${folder} could not be removed\n`);
 }

@@ -1,0 +1,118 @@
+/** Runs gated sidecars beside real ZooKeeper servers, with the requests that they get in a cluster. */
+import { mkdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Fabric, Pod } from '../lab/harness/fabric.ts';
+import { getPodDnsName, HEADLESS_SERVICE, startResolver } from '../lab/harness/resolver.ts';
+import { deleteNamespace, getWorkspace } from '../lab/harness/workspace.ts';
+import {
+  DEFAULT_SERVER_OPTIONS,
+  prepareServer,
+  startServer,
+} from '../lab/systems/zookeeper/zookeeper.ts';
+import { eventually } from '../support/eventually.ts';
+import { readStartFlags } from '../support/image-flags.ts';
+import { buildTestProgramCommand, run, startProgram } from '../support/programs.ts';
+import { PORT } from './pod.ts';
+
+/** Pods that run the same program, on a network of their own. */
+export interface Group {
+  readonly label: string;
+  readonly fabric: Fabric;
+  readonly pids: readonly number[];
+  /** The path that must return 200 for the measurement to be valid. */
+  readonly checkPath: string;
+}
+
+/** Thirty members that start at once overload a small machine until their quorum times out. */
+const START_INTERVAL_MS = 1_500;
+/** Two short client connections a second for each server. */
+export const CLIENT_INTERVAL_MS = 500;
+
+/** Starts servers that find each other through DNS, as the pods of a headless Service do. */
+export async function startZooKeeper(fabric: Fabric): Promise<void> {
+  const resolver = await startResolver(fabric);
+  await resolver.publish(fabric.pods);
+  const options = { ...DEFAULT_SERVER_OPTIONS, getHost: getPodDnsName };
+  for (const pod of fabric.pods) {
+    const directory = join(getWorkspace().directory, pod.namespace);
+    mkdirSync(directory);
+    await prepareServer(directory, pod, fabric, options);
+    startServer(directory, pod, options);
+    await sleep(START_INTERVAL_MS);
+  }
+}
+
+/** Each build runs with the Node.js flags and the gate settings of its own checkout. */
+export function buildProbeCommand(
+  node: string,
+  program: string,
+  fabric: Fabric,
+  pod: Pod,
+): string[] {
+  const checkout = dirname(dirname(program));
+  const gate = readFileSync(join(checkout, 'deploy/components/gate/gate.yaml'), 'utf8');
+  return [
+    node,
+    ...readStartFlags(join(checkout, 'package.json')),
+    program,
+    `--service=${HEADLESS_SERVICE}`,
+    `--replicas=${fabric.pods.length}`,
+    `--pod-name=${pod.name}`,
+    `--pod-ip=${pod.address}`,
+    '--bootstrap=false',
+    `--ask=${/QUORUM_PROBE_ASK\s+value: "?([a-z,]+)/.exec(gate)?.[1]}`,
+  ];
+}
+
+/** Starts the command in each pod, waits until all are ready, and scrapes them every 15 s. */
+export async function startGroup(
+  label: string,
+  fabric: Fabric,
+  checkPath: string,
+  getCommand: (pod: Pod) => string[],
+): Promise<Group> {
+  const pids: number[] = [];
+  for (const pod of fabric.pods) {
+    pids.push(startIn(pod.namespace, getCommand(pod)));
+    await sleep(START_INTERVAL_MS);
+  }
+  const group = { label, fabric, pids, checkPath };
+  await eventually({
+    what: `${label} is ready`,
+    withinMs: 300_000,
+    check: () => assertServing(group),
+  });
+  startRequests(fabric, '/metrics', 15_000);
+  return group;
+}
+
+export function startRequests(fabric: Fabric, path: string, intervalMs: number): void {
+  const urls = listUrls(fabric, path);
+  startIn(fabric.namespace, buildTestProgramCommand('bench/prober.ts', `${intervalMs}`, ...urls));
+}
+
+/** Each ZooKeeper server gets a new client session every `intervalMs`. */
+export function startClients({ namespace, pods }: Fabric, intervalMs: number): void {
+  const addresses = pods.map(({ address }) => address);
+  startIn(namespace, buildTestProgramCommand('bench/clients.ts', `${intervalMs}`, ...addresses));
+}
+
+export function removeGroup({ fabric }: Group): void {
+  // The clients stop first, so that they do not report the servers' shutdown as errors.
+  deleteNamespace(fabric.namespace);
+  fabric.remove();
+}
+
+function startIn(namespace: string, command: readonly string[]): number {
+  return startProgram(['ip', 'netns', 'exec', namespace, ...command]).pid;
+}
+
+export function listUrls({ pods }: Fabric, path: string): string[] {
+  return pods.map(({ address }) => `http://${address}:${PORT}${path}`);
+}
+
+export async function assertServing({ fabric, checkPath }: Group): Promise<void> {
+  const curl = ['curl', '-fsS', '--fail-early', '--noproxy', '*', '-m', '10'];
+  await run('ip', ['netns', 'exec', fabric.namespace, ...curl, ...listUrls(fabric, checkPath)]);
+}
