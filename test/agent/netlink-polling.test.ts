@@ -177,7 +177,7 @@ test('clients of a healthy member cause no scan, and are counted within five sec
   await pod.harness.pass(20_000);
   assert.equal(await countScansBesideClients(pod, LEARNER, 5), 1);
   const client = pod.harness.agent.report().ports.find(({ port }) => port === 2181);
-  assert.equal(client?.states.established, 1);
+  assert.equal(client?.states['established'], 1);
   assert.equal(await countScansBesideClients(pod, LEARNER, 30), 6);
 });
 
