@@ -14,6 +14,11 @@ interface ListenOptions {
   readonly limits?: ConnectionLimits;
   /** Creates the server. The default is Node's `http` module. */
   readonly factory?: ServerFactory;
+  /**
+   * Returns the whole response to a request that need not reach the listener, or `null`. A server from
+   * `factory` does not use it, because the response would precede the check of the client's certificate.
+   */
+  readonly shortcut?: (request: string) => string | null;
 }
 
 export interface ServerFactory {
@@ -63,6 +68,7 @@ export async function startHttpServer(
     onError,
     limits = DEFAULT_CONNECTION_LIMITS,
     factory = http,
+    shortcut = () => null,
   }: ListenOptions,
 ): Promise<HttpServer> {
   const { headersMs } = limits;
@@ -77,7 +83,9 @@ export async function startHttpServer(
     server,
     factory === http ? 'connection' : 'secureConnection',
     headersMs,
-    extractFirstRequest,
+    (received) =>
+      (factory === http ? shortcut(received.toString('latin1')) : null) ??
+      extractFirstRequest(received),
   );
   server.timeout = limits.idleMs;
   const clients = trackClients(server, limits.maxConnections);
@@ -113,7 +121,7 @@ const TIMEOUT_RESPONSE = 'HTTP/1.1 408 Request Timeout\r\nConnection: close\r\n\
 /**
  * Inspects the first bytes of each connection before Node handles it. `event` is the server event
  * on which Node starts to serve a connection. `inspect` returns the bytes to pass to Node, `null`
- * to wait for more data, or an error response to send before disconnecting.
+ * to wait for more data, or a response to send before disconnecting.
  */
 export function interceptFirstBytes(
   server: Server,
@@ -125,8 +133,8 @@ export function interceptFirstBytes(
   server.removeAllListeners(event);
   server.on(event, (socket: Socket) => {
     let received = Buffer.alloc(0);
-    const refuse = (text: string): void => void socket.end(text, () => socket.destroy());
-    const timer = setTimeout(refuse, timeoutMs, TIMEOUT_RESPONSE);
+    const respond = (text: string): void => void socket.write(text, () => socket.destroy());
+    const timer = setTimeout(respond, timeoutMs, TIMEOUT_RESPONSE);
     const cancelTimer = (): void => clearTimeout(timer);
     const ignoreError = (): void => {};
     const read = (chunk: Buffer): void => {
@@ -136,7 +144,7 @@ export function interceptFirstBytes(
       cancelTimer();
       socket.off('data', read);
       if (typeof result === 'string') {
-        refuse(result);
+        respond(result);
         return;
       }
       socket.off('close', cancelTimer).off('error', ignoreError).pause();

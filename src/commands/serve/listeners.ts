@@ -14,6 +14,7 @@ import {
   createStatusPageDataProvider,
   type StatusPageDependencies,
 } from '../../http/page/view.ts';
+import { createReadyShortcut } from '../../http/ready-shortcut.ts';
 import { createPeerReportPollingRouter } from '../../http/report-channel.ts';
 import { type HttpServer, type ServerFactory, startHttpServer } from '../../http/server.ts';
 import { buildEnsembleStatusDocument } from '../../model/ensemble.ts';
@@ -27,6 +28,8 @@ interface Apps {
   readonly app: RequestListener;
   /** Serves only the health endpoints, on `--listen-health`. */
   readonly healthApp: RequestListener;
+  /** Answers the most frequent request on both listeners. */
+  readonly shortcut: (request: string) => string | null;
 }
 
 interface ListenersOptions {
@@ -48,18 +51,26 @@ export async function openHttpListeners(
     listen: mainAddress,
     listenHealth: healthAddress,
   }: Pick<ServeCommandSettings, 'listen' | 'listenHealth'>,
-  { app, healthApp }: Apps,
+  { app, healthApp, shortcut }: Apps,
   { onError, factory }: ListenersOptions,
 ): Promise<HttpListeners> {
-  const main = await startHttpServer(app, { ...mainAddress, onError, ...(factory && { factory }) });
+  const main = await startHttpServer(app, {
+    ...mainAddress,
+    shortcut,
+    onError,
+    ...(factory && { factory }),
+  });
   if (healthAddress === null) return { ...main, healthPort: null };
   const option = '--listen-health';
-  const health = await startHttpServer(healthApp, { ...healthAddress, option, onError }).catch(
-    async (error: unknown) => {
-      await main.stop(0);
-      throw error;
-    },
-  );
+  const health = await startHttpServer(healthApp, {
+    ...healthAddress,
+    shortcut,
+    option,
+    onError,
+  }).catch(async (error: unknown) => {
+    await main.stop(0);
+    throw error;
+  });
   return {
     port: main.port,
     healthPort: health.port,
@@ -131,6 +142,7 @@ export function createHttpHandlers(sources: AppDependencies): Apps {
       ),
     }),
     healthApp: createHealthApp(agent, { ...sources, watched }),
+    shortcut: createReadyShortcut(agent),
   };
 }
 
