@@ -1,5 +1,10 @@
 import type { queryPeers } from '../collectors/peers.ts';
-import type { PeerQueryHistory, PeerQueryResults, QueryableMember } from '../model/evidence.ts';
+import type {
+  PeerQueryHistory,
+  PeerQueryResults,
+  PeerResponse,
+  QueryableMember,
+} from '../model/evidence.ts';
 import type { Address } from '../model/socket.ts';
 import {
   EMPTY_PEER_HISTORY,
@@ -35,6 +40,13 @@ export function choosePeerPollIntervalMs({ history }: PeerQueryResults): number 
   return [...history.values()].some(({ timeouts }) => timeouts === 1)
     ? RETRY_INTERVAL_MS
     : INTERVAL_MS;
+}
+
+/** Returns true if a peer has sent a different report, or has begun or ceased to respond. */
+export function hasPeerChanged(before: PeerQueryResults, { answers }: PeerQueryResults): boolean {
+  const describe = (response: PeerResponse | undefined) =>
+    response?.kind === 'answered' ? response.revision : response?.kind;
+  return [...answers].some(([name, now]) => describe(now) !== describe(before.answers.get(name)));
 }
 
 /**

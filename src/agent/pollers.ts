@@ -6,7 +6,12 @@ import {
   type EnvoyQueries,
 } from './envoy-poller.ts';
 import { expireQueryResults } from './expire-results.ts';
-import { choosePeerPollIntervalMs, type PeerPollerDependencies, pollPeers } from './peer-poller.ts';
+import {
+  choosePeerPollIntervalMs,
+  hasPeerChanged,
+  type PeerPollerDependencies,
+  pollPeers,
+} from './peer-poller.ts';
 import { createServerPoller, type ServerPollerDependencies } from './server-poller.ts';
 
 const RETRY_AFTER_FAULT_MS = 5_000;
@@ -35,8 +40,11 @@ export interface StatusPollers {
    * the server's state has changed.
    */
   refreshServer(): void;
-  /** Starts all enabled pollers. `probePort` is the HTTP port of the other members' sidecars. */
-  start(probePort: number, onServerChange?: () => void): void;
+  /**
+   * Starts all enabled pollers. `probePort` is the HTTP port of the other members' sidecars.
+   * `onChange` is called if a response should be evaluated without waiting for the next socket poll.
+   */
+  start(probePort: number, onChange?: () => void): void;
   stop(): void;
 }
 
@@ -74,18 +82,15 @@ export function createStatusPollers(dependencies: StatusPollerDependencies): Sta
       return results;
     },
     refreshServer: () => serverPoller?.refresh(),
-    start(probePort, onServerChange) {
-      notify = onServerChange;
+    start(probePort, onChange) {
+      notify = onChange;
       serverPoller?.refresh();
       if (peers !== null) {
         void repeat(async () => {
-          const answer = await pollPeers(
-            dependencies,
-            peers,
-            probePort,
-            results.peers?.answer ?? null,
-          );
+          const before = results.peers?.answer ?? null;
+          const answer = await pollPeers(dependencies, peers, probePort, before);
           update({ peers: { answer, atMs: clock() } });
+          if (before !== null && hasPeerChanged(before, answer)) notify?.();
           return choosePeerPollIntervalMs(answer);
         });
       }

@@ -1,5 +1,6 @@
 import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../links/mesh.ts';
 import type { ScanReason } from '../model/agent-view.ts';
+import { hasIntervalPassed } from '../model/aligned-timers.ts';
 import { getErrorMessage } from '../model/errors.ts';
 import type { NonSocketHealthInputs, Observation } from '../model/observation.ts';
 import type { Profile } from '../model/profile.ts';
@@ -248,7 +249,8 @@ export function createSocketPoller(
     const hasRecovered =
       server?.status.state === 'serving' && server.consecutive === 1 && server.atMs > last.atMs;
     const limits = hasRecovered ? { ...scan, minIntervalMs: 0 } : scan;
-    const isDue = clock() - last.atMs >= computeScanIntervalMs(isChanged, costsMs, limits);
+    const intervalMs = computeScanIntervalMs(isChanged, costsMs, limits);
+    const isDue = hasIntervalPassed(clock() - last.atMs, intervalMs);
     // Confirm a full scan with another full scan. A partial scan reads only known connections, so
     // it cannot find a missed socket.
     if (confirms && (isDue || wasFullScan || !sockets.canRefresh())) return 'confirm';

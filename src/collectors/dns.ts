@@ -1,5 +1,6 @@
 import { Resolver, lookup as systemLookup } from 'node:dns/promises';
 import { toCanonicalAddress } from '../config/hosts.ts';
+import { hasIntervalPassed } from '../model/aligned-timers.ts';
 import { getErrorMessage } from '../model/errors.ts';
 import {
   type DnsAnswer,
@@ -84,7 +85,7 @@ export function createDnsPoller({ lookup, isPodMissing, clock, onFailure }: DnsP
         : waiting
           ? WAITING_INTERVAL_MS
           : IDLE_INTERVAL_MS;
-      if (names.length === 0 || clock() - polledAtMs < intervalMs) return;
+      if (names.length === 0 || !hasIntervalPassed(clock() - polledAtMs, intervalMs)) return;
       polledAtMs = clock();
       const wanted = new Set(names);
       for (const name of received.keys()) if (!wanted.has(name)) received.delete(name);

@@ -41,7 +41,7 @@ const MEMBERS: readonly QueryableMember[] = [
 const TIMEOUT: PeerResponse = { kind: 'timeout', reason: 'no answer' };
 const createPeerResponse = (
   changes: Parameters<typeof createLeaderReport>[0] = {},
-): PeerResponse => ({
+): Extract<PeerResponse, { kind: 'answered' }> => ({
   kind: 'answered',
   rttMs: 1,
   report: toMemberReport(createLeaderReport(changes)),
@@ -365,3 +365,23 @@ for (const [how, fail] of [
     assert.equal(pollers.getResults(), after);
   });
 }
+
+test("a change of a peer's response is announced at once, and only once", async () => {
+  const time = createFakeClock();
+  const respond = (revision: number) => respondFromBoth({ ...createPeerResponse(), revision });
+  const peers = createFakeSource(time, respond(1));
+  let changes = 0;
+  createTestPollers(time, { peers: peers.ask }).start(4888, () => {
+    changes += 1;
+  });
+  for (const [responses, expected] of [
+    [respond(1), 0],
+    [respond(2), 1],
+    [respondFromBoth(TIMEOUT), 2],
+    [respond(2), 3],
+  ] as const) {
+    peers.says(responses);
+    await time.pass(5_000);
+    assert.equal(changes, expected);
+  }
+});

@@ -17,6 +17,7 @@ import { probePort } from '../../collectors/port-test.ts';
 import { watchMembersFile } from '../../collectors/zookeeper/members-file.ts';
 import type { ServeCommandSettings } from '../../config/settings.ts';
 import type { ScanError } from '../../model/agent-view.ts';
+import { alignDelayMs } from '../../model/aligned-timers.ts';
 import { getErrorMessage } from '../../model/errors.ts';
 import type { QueryableMember, QueryResults } from '../../model/evidence.ts';
 import { getClientPort, listPeerPorts } from '../../model/profile.ts';
@@ -58,9 +59,9 @@ export interface Collectors extends PodEnvironmentProvider {
   start(): void;
   /**
    * Starts the periodic network queries that `--ask` enables. `probePort` is the HTTP port of the
-   * other members' sidecars.
+   * other members' sidecars. `onChange` is called if the state of the server or of a peer changes.
    */
-  startPolling(probePort: number, onServerChange: () => void): void;
+  startPolling(probePort: number, onChange: () => void): void;
   stop(): void;
 }
 
@@ -101,7 +102,17 @@ export async function createCollectors(
   let last: SocketScanOutcome | null = null;
   let topology = '';
   let isUrgent = false;
-  let timers: readonly NodeJS.Timeout[] = [];
+  let isStopped = false;
+
+  function schedule(work: () => void, afterMs: number): void {
+    setTimeout(work, alignDelayMs(afterMs, clock())).unref();
+  }
+
+  function repeat(work: () => unknown, intervalMs: number): void {
+    if (isStopped) return;
+    schedule(() => repeat(work, intervalMs), intervalMs);
+    work();
+  }
 
   const getMembership = (): MemberContext => ({
     asked: pollers.getResults(),
@@ -130,7 +141,7 @@ export async function createCollectors(
     onFault,
     onFailedConnects,
     envoyAdmin: command.envoyAdmin,
-    schedule: (work, afterMs) => void setTimeout(work, afterMs).unref(),
+    schedule,
     // A service mesh proxy in this pod would accept a connection even if the destination is down. A
     // successful TCP connect therefore shows that a peer is reachable only if the last socket scan
     // found no mesh.
@@ -193,17 +204,13 @@ export async function createCollectors(
     listOtherMembers: () => listOtherMembers(podName, getMembership()),
     listObservers: () => listObservers(podName, getMembership()),
     start() {
-      read();
-      void readInterfacesAndLoad();
-      timers = [
-        setInterval(read, REFRESH_INTERVAL_MS),
-        setInterval(readInterfacesAndLoad, NODE_LOAD_INTERVAL_MS),
-      ];
+      repeat(read, REFRESH_INTERVAL_MS);
+      repeat(readInterfacesAndLoad, NODE_LOAD_INTERVAL_MS);
     },
     startPolling: pollers.start,
     stop() {
       pollers.stop();
-      for (const timer of timers) clearInterval(timer);
+      isStopped = true;
     },
   };
 }

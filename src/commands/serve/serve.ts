@@ -10,6 +10,7 @@ import {
   type ServeCommandSettings,
 } from '../../config/settings.ts';
 import type { ScanError } from '../../model/agent-view.ts';
+import { alignDelayMs } from '../../model/aligned-timers.ts';
 import { getErrorMessage } from '../../model/errors.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
 import { assertSocketTableReadable, detectLinuxOrGvisor } from '../../sockets/proc.ts';
@@ -126,7 +127,7 @@ async function start(
         open: open + outbound.open,
       };
     },
-    schedule: (work, afterMs) => void setTimeout(work, afterMs),
+    schedule: (work, afterMs) => void setTimeout(work, alignDelayMs(afterMs, clock())),
   });
   const history = trackHealthTransitions(agent, clock);
   logStateTransitions(history, agent.report, log, (work, afterMs) =>
