@@ -58,7 +58,7 @@ sidecars:
       failureThreshold: 6
     resources:
       requests:
-        cpu: 20m
+        cpu: 50m
         memory: 64Mi
       limits:
         memory: 128Mi

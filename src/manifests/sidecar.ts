@@ -144,10 +144,11 @@ export const SIDECAR_FIELD_PATHS: readonly FieldPath[] = [
 
 /**
  * The sidecar's resource requests and limits. There is no CPU limit, because a throttled sidecar
- * would respond late to health checks.
+ * would respond late to health checks. The CPU request exceeds the average use, because on a saturated
+ * node it decides how long a garbage collection or a scrape delays the next readiness probe.
  */
 export const SIDECAR_RESOURCES = {
-  requests: { cpu: '20m', memory: '64Mi' },
+  requests: { cpu: '50m', memory: '64Mi' },
   limits: { memory: '128Mi' },
 };
 

@@ -51,7 +51,7 @@ spec:
             failureThreshold: 6
           resources:
             requests:
-              cpu: 20m
+              cpu: 50m
               memory: 64Mi
             limits:
               memory: 128Mi

@@ -44,7 +44,7 @@
       failureThreshold: 6
     resources:
       requests:
-        cpu: 20m
+        cpu: 50m
         memory: 64Mi
       limits:
         memory: 128Mi
