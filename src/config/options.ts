@@ -368,7 +368,7 @@ export const DIAGNOSE_OPTIONS = {
     help: 'Analyze a folder that --save wrote, without contacting a cluster.',
   }),
   log: defineOption('log', createStringOptionType('FILE|-'), {
-    help: 'Explain a server log from a file or standard input, without contacting a cluster. The log can be text, JSON or CSV, in either order, and compressed with gzip. The exit code is 1 if a known cause is found, and 2 otherwise.',
+    help: 'Explain a server log from a file or standard input, without contacting a cluster. The log can be text, JSON or CSV, in either order, and compressed with gzip. The exit code is 1 if a known fault is found, and 2 otherwise. The standalone mode of a single server is not a fault.',
   }),
   output: defineOption('output', OUTPUT_OPTIONS.output.type, {
     short: 'o',
