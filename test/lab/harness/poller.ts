@@ -11,7 +11,8 @@ const INTERVALS_MS = { readyz: 100, report: 200, second: 500, metrics: 500, srvr
 const TIMEOUT_MS = 1000;
 
 /** The metrics that alerts depend on. */
-const WATCHED = /^quorum_probe_(ready|in_quorum|quorum_margin|stalled_links|listening)\b/;
+const WATCHED =
+  /^quorum_probe_(ready|in_quorum|quorum_margin|stalled_links|listening|peer_probe_up)\b/;
 const RAISED = /^quorum_probe_finding\{.*\} 1$/;
 
 const targets: Targets = JSON.parse(process.argv[2] ?? '');

@@ -27,6 +27,13 @@ describe('three members whose probes query the server and each other', { skip },
       await startTogether(ensemble);
       await waitUntilSettled(ensemble);
       const [follower] = groupByRole(ensemble).followers;
+      // A sidecar that has never responded may be absent, so its timeouts would prove nothing.
+      await ensemble.watch.until('the follower has heard from both peers', TIMEOUT_MS, (states) => {
+        const series = Object.entries(states[follower.pod.index]?.series ?? {});
+        return (
+          series.filter(([name, up]) => name.includes('peer_probe_up') && up === 1).length === 2
+        );
+      });
       // The poller still reaches the probe, because only traffic between pods is dropped.
       const detected = ensemble.watch.when(
         follower.pod.index,
