@@ -18,7 +18,7 @@ export interface SimulationResult {
   readonly subject: Subject;
   readonly runsBySystem: ReadonlyMap<string, number>;
   readonly counts: ReadonlyMap<string, number>;
-  readonly limits: ReadonlyMap<string, number>;
+  readonly harmfulSteps: ReadonlyMap<string, number>;
   readonly failures: readonly Failure[];
   readonly elapsedMs: number;
 }
@@ -40,7 +40,7 @@ export async function simulate(
   const startMs = performance.now();
   const runsBySystem = new Map<string, number>();
   const counts = new Map<string, number>();
-  const limits = new Map<string, number>();
+  const harmfulSteps = new Map<string, number>();
   const failures: Failure[] = [];
   const runOnce = subject === 'stops' ? runStopHistory : runRolloutScenario;
   let skipped = 0;
@@ -54,10 +54,10 @@ export async function simulate(
     onOutcome?.(seed, outcome);
     addCount(runsBySystem, system);
     for (const [name, count] of outcome.counts) addCount(counts, name, count);
-    for (const limit of outcome.limits) addCount(limits, limit);
+    for (const [name, count] of outcome.harmfulSteps) addCount(harmfulSteps, name, count);
     for (const violation of outcome.violations)
       failures.push({ ...violation, subject, seed, system, setup });
   }
   const elapsedMs = performance.now() - startMs;
-  return { subject, runsBySystem, counts, limits, failures, elapsedMs };
+  return { subject, runsBySystem, counts, harmfulSteps, failures, elapsedMs };
 }

@@ -13,7 +13,7 @@ export function formatExamples({ failures }: SimulationResult): string {
 }
 
 export function formatSummary(result: SimulationResult): string {
-  const { subject, runsBySystem, counts, limits, failures, elapsedMs } = result;
+  const { subject, runsBySystem, counts, harmfulSteps, failures, elapsedMs } = result;
   const runs = [...runsBySystem.values()].reduce((sum, count) => sum + count, 0);
   const violations = groupByKind(failures).map(({ kind, property, group }) => {
     const seeds = [...new Set(group.map(({ seed }) => seed))];
@@ -22,8 +22,8 @@ export function formatSummary(result: SimulationResult): string {
   return [
     `${subject}: ${runs} runs in ${(elapsedMs / 1_000).toFixed(1)} s (${formatCounts(runsBySystem).join(', ')})`,
     ...formatCounts(counts).map((line) => `  ${line}`),
-    `  unsafe steps within a named limit:${limits.size === 0 ? ' none' : ''}`,
-    ...formatCounts(limits).map((line) => `    ${line}`),
+    `  harmful steps that are not violations:${harmfulSteps.size === 0 ? ' none' : ''}`,
+    ...formatCounts(harmfulSteps).map((line) => `    ${line}`),
     `  violations:${failures.length === 0 ? ' none' : ''}`,
     ...violations,
   ].join('\n');

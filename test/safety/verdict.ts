@@ -19,10 +19,20 @@ export const VIOLATION_KINDS = {
 
 export type ViolationKind = keyof typeof VIOLATION_KINDS;
 
+/** The situations in which the hold may approve a harmful stop, because no delay would help. */
+export type ReleaseKind =
+  | 'at-most-two-voters'
+  | 'indispensable-member'
+  | 'no-quorum-for-long'
+  | 'all-members-stopping'
+  | 'most-voters-stopping';
+
 /** The oracle's opinion of one step. */
 export type Verdict =
   | { readonly kind: 'correct' }
   | { readonly kind: 'limit'; readonly limit: LimitName }
+  | { readonly kind: 'release'; readonly release: ReleaseKind }
+  | { readonly kind: 'harmful-timeout' }
   | { readonly kind: 'violation'; readonly violation: ViolationKind };
 
 export const CORRECT: Verdict = { kind: 'correct' };

@@ -1,5 +1,5 @@
 /** Judges the answers of `/stop-allowed`. */
-import { CORRECT, excuseAs, rejectAs, type Verdict } from '../verdict.ts';
+import { CORRECT, excuseAs, type ReleaseKind, rejectAs, type Verdict } from '../verdict.ts';
 import { findPartition, getVoterList, type Member, type World } from '../world/model.ts';
 import {
   areCompatible,
@@ -35,10 +35,12 @@ export interface StopCircumstances {
 export function judgeApproval(world: World, circumstances: StopCircumstances): Verdict {
   const { member, leaving, hasPeerReports, hasServerStatus, canKnowWeights } = circumstances;
   const harm = findHarm(world, member, leaving);
-  if (harm === null || isWaitingUseless(world, circumstances)) return CORRECT;
+  if (harm === null) return CORRECT;
+  const release = findRelease(world, circumstances);
+  if (release !== null) return { kind: 'release', release };
   if (isChangeTooRecent(world, circumstances)) return excuseAs('fault-just-before-stop');
   const stopping = [...circumstances.stopping, ...circumstances.seeminglyStopping];
-  if (isWaitingUseless(world, { ...circumstances, stopping }))
+  if (findRelease(world, { ...circumstances, stopping }) !== null)
     return excuseAs('stray-call-before-failure');
   if (getVoterList(world, member).groups !== null && !canKnowWeights)
     return excuseAs('weights-not-readable');
@@ -57,6 +59,12 @@ export function judgeApproval(world: World, circumstances: StopCircumstances): V
   return rejectAs(harm);
 }
 
+/** Judges the stop that the kubelet makes after a hook has timed out. */
+export function judgeTimeout(world: World, member: Member): Verdict {
+  const leaving = world.members.filter(({ pod }) => pod !== null && pod.shutdown !== null);
+  return findHarm(world, member, leaving) === null ? CORRECT : { kind: 'harmful-timeout' };
+}
+
 function isChangeTooRecent(world: World, { isDryRun }: StopCircumstances): boolean {
   // A waiting hook follows the announcements of other stops, so their exits do not surprise it.
   const exitsMs = isDryRun ? world.members.map(({ serverExitedMs }) => serverExitedMs) : [];
@@ -71,24 +79,26 @@ function isChangeTooRecent(world: World, { isDryRun }: StopCircumstances): boole
 }
 
 /** The hold can only delay a stop, so it may approve a harmful one if no delay would help. */
-function isWaitingUseless(world: World, circumstances: StopCircumstances): boolean {
+function findRelease(world: World, circumstances: StopCircumstances): ReleaseKind | null {
   const { member, stopping, withoutQuorumMs } = circumstances;
   const { voters } = getVoterList(world, member);
-  if (voters.length <= 2 || isIndispensable(world, member)) return true;
-  if (withoutQuorumMs >= GIVE_UP_AFTER_MS) return true;
+  if (voters.length <= 2) return 'at-most-two-voters';
+  if (isIndispensable(world, member)) return 'indispensable-member';
+  if (withoutQuorumMs >= GIVE_UP_AFTER_MS) return 'no-quorum-for-long';
   const areAllStopping = world.members.every((one) => one === member || stopping.includes(one));
-  if (areAllStopping && world.members.some(({ server }) => server === null)) return true;
+  if (areAllStopping && world.members.some(({ server }) => server === null))
+    return 'all-members-stopping';
   const stoppingVoters = world.members.filter(
     (one) =>
       (one === member || stopping.includes(one)) &&
       (world.system.agreement === 'shards' ? one.isMaster : voters.includes(one.id)),
   );
-  return (
+  const areMostStopping =
     stoppingVoters.length > Math.floor(voters.length / 2) + 1 &&
     stoppingVoters.some(
       (one) => one.server === null || findPartition(world, member, one) !== undefined,
-    )
-  );
+    );
+  return areMostStopping ? 'most-voters-stopping' : null;
 }
 
 /** Returns true if the member's own sockets show that too few members would remain. */

@@ -1,6 +1,6 @@
 /** Plays one generated history against the sidecars, and judges each of their stop decisions. */
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
-import { EVIDENCE_AGE_MS, judgeApproval, mustApprove } from '../oracle/hold.ts';
+import { EVIDENCE_AGE_MS, judgeApproval, judgeTimeout, mustApprove } from '../oracle/hold.ts';
 import type { Product, StopAnswer } from '../product.ts';
 import { createRandom } from '../random.ts';
 import { rejectAs } from '../verdict.ts';
@@ -61,7 +61,12 @@ export async function runStopHistory(
 
   function judge(member: Member, own: RunningSidecar, answer: StopAnswer, isDryRun: boolean): void {
     addCount(outcome.counts, 'stop decisions');
-    if (!answer.isApproved) return;
+    const source = isDryRun ? 'dry run' : 'waiting hook';
+    if (!answer.isApproved) {
+      const step = `the hook of ${member.name} times out`;
+      if (!isDryRun) recordVerdict(world, outcome, judgeTimeout(world, member), step, source);
+      return;
+    }
     addCount(outcome.counts, 'stop decisions approved');
     // A request without `wait` announces nothing, so it cannot rule out a simultaneous stop.
     const knownBeforeMs = world.nowMs - (isDryRun ? EVIDENCE_AGE_MS : 0);
@@ -87,7 +92,13 @@ export async function runStopHistory(
         hasMembersFile || own.received.voterList || (queries.server && isStarting(own)),
     });
     const request = isDryRun ? 'a dry run' : 'the hook';
-    recordVerdict(world, outcome, verdict, `${member.name} approves ${request}: ${answer.reason}`);
+    recordVerdict(
+      world,
+      outcome,
+      verdict,
+      `${member.name} approves ${request}: ${answer.reason}`,
+      source,
+    );
   }
 
   const canHavePeerReports = (): boolean =>
