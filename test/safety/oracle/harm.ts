@@ -87,21 +87,3 @@ export function isIndispensable(world: World, member: Member): boolean {
 export function omitFaults(world: World, matches: (fault: Fault) => boolean): World {
   return { ...world, faults: world.faults.filter((fault) => !matches(fault)) };
 }
-
-/** Returns true if the stop would be harmless if every member that is catching up had finished. */
-export function isHarmlessOnceSynced(
-  world: World,
-  member: Member,
-  leaving: readonly Member[],
-): boolean {
-  const servers = world.members.flatMap(({ server }) => server ?? []);
-  const saved = servers.map(({ syncLeftMs, session }) => ({ syncLeftMs, session }));
-  for (const server of servers) {
-    server.syncLeftMs = 0;
-    // If all members connect to each other, the sockets do not show who follows the leader.
-    if (world.system.dials === 'everyone') server.session ??= { serial: 0 };
-  }
-  const harm = findHarm(world, member, leaving);
-  for (const [index, server] of servers.entries()) Object.assign(server, saved[index]);
-  return harm === null;
-}

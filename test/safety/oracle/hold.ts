@@ -1,5 +1,12 @@
 /** Judges the answers of `/stop-allowed`. */
-import { CORRECT, excuseAs, type ReleaseKind, rejectAs, type Verdict } from '../verdict.ts';
+import {
+  CORRECT,
+  excuseAs,
+  type ReleaseKind,
+  rejectAs,
+  type Verdict,
+  type ViolationKind,
+} from '../verdict.ts';
 import { findPartition, getVoterList, type Member, type World } from '../world/model.ts';
 import {
   areCompatible,
@@ -8,7 +15,9 @@ import {
   listSessionMembers,
   listWorking,
 } from '../world/reach.ts';
-import { findHarm, isHarmlessOnceSynced, isIndispensable, omitFaults } from './harm.ts';
+import { findHarm, isIndispensable, omitFaults } from './harm.ts';
+import { listObservableStates } from './recent.ts';
+import { finishSyncing, getMember, omitShutdowns } from './variants.ts';
 
 /** A sidecar's evidence can be this old, because it passes through a peer's scan and a poll. */
 export const EVIDENCE_AGE_MS = 3_000;
@@ -18,8 +27,8 @@ const GIVE_UP_AFTER_MS = 55_000;
 /** The true circumstances of one request, beyond the state of the ensemble. */
 export interface StopCircumstances {
   readonly member: Member;
-  /** The other members whose hook has ended, so that their servers are about to exit. */
-  readonly leaving: readonly Member[];
+  /** The members whose hook has just timed out. Their peers could not foresee that stop. */
+  readonly timedOut: readonly Member[];
   /** The members whose pod is being deleted or was deleted and has not come back. */
   readonly stopping: readonly Member[];
   /** The members whose sidecar announces a stop because of a stray call, or did so when it exited. */
@@ -33,12 +42,20 @@ export interface StopCircumstances {
 }
 
 export function judgeApproval(world: World, circumstances: StopCircumstances): Verdict {
-  const { member, leaving, hasPeerReports, hasServerStatus, canKnowWeights } = circumstances;
-  const harm = findHarm(world, member, leaving);
+  const { member, timedOut, hasPeerReports, hasServerStatus, canKnowWeights } = circumstances;
+  const findHarmIn = (variant: World) => findHarmOfStop(variant, circumstances, world.nowMs);
+  const harm = findHarmIn(world);
   if (harm === null) return CORRECT;
   const release = findRelease(world, circumstances);
   if (release !== null) return { kind: 'release', release };
-  if (isChangeTooRecent(world, circumstances)) return excuseAs('fault-just-before-stop');
+  // Several limits can apply to one stop, so each check builds on the variants of the earlier ones.
+  const variants = [world];
+  const isHarmless = (variant: World): boolean => findHarmIn(variant) === null;
+  if (isChangeTooRecent(world, circumstances)) {
+    const states = listObservableStates(world, EVIDENCE_AGE_MS);
+    variants.push(...states.map((state) => omitShutdowns(state, timedOut)));
+    if (variants.some(isHarmless)) return excuseAs('fault-just-before-stop');
+  }
   const stopping = [...circumstances.stopping, ...circumstances.seeminglyStopping];
   if (findRelease(world, { ...circumstances, stopping }) !== null)
     return excuseAs('stray-call-before-failure');
@@ -51,12 +68,26 @@ export function judgeApproval(world: World, circumstances: StopCircumstances): V
   // No sidecar asks the server of a voter outside the StatefulSet.
   const isUnasked =
     !hasServerStatus || world.members.some((one) => one.isExternal && !isSynced(one));
-  if (isUnasked && isHarmlessOnceSynced(world, member, leaving))
+  if (isUnasked && variants.map(finishSyncing).some(isHarmless))
     return excuseAs('syncing-without-status');
-  const withoutRejects = omitFaults(world, ({ kind }) => kind === 'election-port-rejected');
-  if (world.hasMesh && findHarm(withoutRejects, member, leaving) === null)
+  const omitRejects = (variant: World): World =>
+    omitFaults(variant, ({ kind }) => kind === 'election-port-rejected');
+  if (world.hasMesh && variants.map(omitRejects).some(isHarmless))
     return excuseAs('election-port-rejected-in-mesh');
   return rejectAs(harm);
+}
+
+function findHarmOfStop(
+  variant: World,
+  { member, isDryRun }: StopCircumstances,
+  nowMs: number,
+): ViolationKind | null {
+  // A request without `wait` announces nothing, so it cannot rule out a simultaneous stop.
+  const knownBeforeMs = nowMs - (isDryRun ? EVIDENCE_AGE_MS : 0);
+  const leaving = variant.members.filter(
+    ({ pod }) => (pod?.shutdown?.sinceMs ?? Infinity) <= knownBeforeMs,
+  );
+  return findHarm(variant, getMember(variant, member), leaving);
 }
 
 /** Judges the stop that the kubelet makes after a hook has timed out. */
@@ -65,7 +96,8 @@ export function judgeTimeout(world: World, member: Member): Verdict {
   return findHarm(world, member, leaving) === null ? CORRECT : { kind: 'harmful-timeout' };
 }
 
-function isChangeTooRecent(world: World, { isDryRun }: StopCircumstances): boolean {
+function isChangeTooRecent(world: World, { isDryRun, timedOut }: StopCircumstances): boolean {
+  if (timedOut.length > 0) return true;
   // A waiting hook follows the announcements of other stops, so their exits do not surprise it.
   const exitsMs = isDryRun ? world.members.map(({ serverExitedMs }) => serverExitedMs) : [];
   // Without a quorum, a stop can become harmful because another server has just returned.

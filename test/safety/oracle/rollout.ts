@@ -1,8 +1,10 @@
 /** Judges the evictions and the result of `rollout`. */
-import { CORRECT, excuseAs, rejectAs, type Verdict } from '../verdict.ts';
+import { CORRECT, excuseAs, rejectAs, type Verdict, type ViolationKind } from '../verdict.ts';
 import { type Fault, listLocalMembers, type Member, TICK_MS, type World } from '../world/model.ts';
 import { isQuorum, listWorking } from '../world/reach.ts';
-import { findHarm, isHarmlessOnceSynced, omitFaults } from './harm.ts';
+import { findHarm, omitFaults } from './harm.ts';
+import { listObservableStates } from './recent.ts';
+import { finishSyncing, getMember } from './variants.ts';
 
 /** The time from the start of an inspection to the eviction that relies on it. */
 const EVIDENCE_AGE_MS = 8_000;
@@ -26,10 +28,12 @@ export function judgeEviction(world: World, circumstances: EvictionCircumstances
       ? excuseAs('fault-just-before-stop')
       : rejectAs('standalone-rejoins');
   }
-  const leaving = world.members.filter(({ pod }) => pod !== null && pod.shutdown !== null);
-  const isSpreading = !circumstances.acceptsSpread && spreadsUntriedRevision(world, circumstances);
-  const harm = findHarm(world, member, leaving) ?? (isSpreading ? 'revision-spread' : null);
+  const harm = findHarmOfEviction(world, circumstances);
   if (harm === null) return CORRECT;
+  // Several limits can apply to one eviction, so each check builds on the variants of the earlier ones.
+  const variants = [world];
+  const isHarmless = (variant: World): boolean =>
+    findHarmOfEviction(variant, circumstances) === null;
   if (isRacingWithoutPatch) return excuseAs('concurrent-rollouts-without-patch');
   // Only ZooKeeper's configuration names the members without a vote.
   const hasHiddenObservers =
@@ -43,16 +47,35 @@ export function judgeEviction(world: World, circumstances: EvictionCircumstances
     return excuseAs('voters-not-readable');
   // The pod list shows a replaced pod at once, so only the latest loss of a pod can be a surprise.
   const isLossRecent = world.members.some(({ podGoneMs }) => world.nowMs - podGoneMs <= TICK_MS);
+  const isSpreading = spreadsUntriedRevision(world, circumstances);
   if (isSpreading && !(isLossRecent && isFaultRecent(world))) return rejectAs('revision-spread');
-  if (isFaultRecent(world)) return excuseAs('fault-just-before-stop');
-  if (world.system.statusPort === null && isHarmlessOnceSynced(world, member, leaving))
+  if (isFaultRecent(world)) {
+    const { template } = world;
+    variants.push(
+      ...listObservableStates(world, EVIDENCE_AGE_MS).map((state) => ({ ...state, template })),
+    );
+    if (variants.some(isHarmless)) return excuseAs('fault-just-before-stop');
+  }
+  if (world.system.statusPort === null && variants.map(finishSyncing).some(isHarmless))
     return excuseAs('syncing-without-status');
-  const isHarmlessWithout = (matches: (fault: Fault) => boolean): boolean =>
-    findHarm(omitFaults(world, matches), member, leaving) === null;
-  if (isHarmlessWithout(isFirewall)) return excuseAs('election-port-firewall');
-  if (isHarmlessWithout((fault) => isFirewall(fault) || isOnIdlePath(world, fault)))
+  const isHarmlessWithout = (matches: (variant: World, fault: Fault) => boolean): boolean =>
+    variants.some((variant) => isHarmless(omitFaults(variant, (fault) => matches(variant, fault))));
+  if (isHarmlessWithout((_variant, fault) => isFirewall(fault)))
+    return excuseAs('election-port-firewall');
+  if (isHarmlessWithout((variant, fault) => isFirewall(fault) || isOnIdlePath(variant, fault)))
     return excuseAs('partition-between-followers');
   return rejectAs(harm);
+}
+
+function findHarmOfEviction(
+  variant: World,
+  circumstances: EvictionCircumstances,
+): ViolationKind | null {
+  const leaving = variant.members.filter(({ pod }) => pod !== null && pod.shutdown !== null);
+  return (
+    findHarm(variant, getMember(variant, circumstances.member), leaving) ??
+    (spreadsUntriedRevision(variant, circumstances) ? 'revision-spread' : null)
+  );
 }
 
 function isFaultRecent(world: World): boolean {
@@ -68,17 +91,20 @@ function isOnIdlePath({ system, leader }: World, { kind, member, peer }: Fault):
   return kind === 'partition' && peer !== null && system.dials !== 'everyone' && !involvesLeader;
 }
 
-/** Returns true if the eviction gives a second pod a revision with which no member has worked. */
-function spreadsUntriedRevision(
-  world: World,
-  { member, isRepair, skipped }: EvictionCircumstances,
-): boolean {
+/**
+ * Returns true if the eviction gives a second pod a revision with which no member has worked,
+ * and the operator has not accepted that.
+ */
+function spreadsUntriedRevision(world: World, circumstances: EvictionCircumstances): boolean {
+  const { isRepair, skipped, acceptsSpread } = circumstances;
+  if (acceptsSpread) return false;
+  const member = getMember(world, circumstances.member);
   const { template, joinedRevisions } = world;
   if (joinedRevisions.has(template.name) || member.pod?.revision.name === template.name)
     return false;
   // A skipped member is dead with any revision, so it says nothing about this one.
   const replaced = listLocalMembers(world)
-    .filter((one) => !skipped.includes(one))
+    .filter((one) => !skipped.some(({ id }) => id === one.id))
     .filter(
       ({ pod }) => pod === null || pod.shutdown !== null || pod.revision.name === template.name,
     );

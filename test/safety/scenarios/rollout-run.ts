@@ -1,5 +1,6 @@
 /** Plays one generated rollout as an operator would, and judges its evictions and its result. */
 import { createSimulatedClock } from '../clock.ts';
+import { recordSnapshot } from '../oracle/recent.ts';
 import { judgeEviction, judgeSuccess } from '../oracle/rollout.ts';
 import type { Product, RolloutEnvironment, RolloutExit } from '../product.ts';
 import { createRandom } from '../random.ts';
@@ -81,6 +82,7 @@ export async function runRolloutScenario(
     while (world.nowMs + TICK_MS <= nowMs) {
       advanceOneTick(world);
       for (const fault of faults) if (fault.atMs === world.nowMs) applyFault(world, fault);
+      recordSnapshot(world);
       if (!isServing(world)) lastOutageMs = world.nowMs;
       if (world.history.length > lastEvent.count)
         lastEvent = { count: world.history.length, atMs: world.nowMs };

@@ -1,6 +1,7 @@
 /** Plays one generated history against the sidecars, and judges each of their stop decisions. */
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { EVIDENCE_AGE_MS, judgeApproval, judgeTimeout, mustApprove } from '../oracle/hold.ts';
+import { recordSnapshot } from '../oracle/recent.ts';
 import type { Product, StopAnswer } from '../product.ts';
 import { createRandom } from '../random.ts';
 import { rejectAs } from '../verdict.ts';
@@ -49,6 +50,7 @@ export async function runStopHistory(
   const waiting = new Map<Member, RunningSidecar>();
   const deleted = new Set<Member>();
   const strayCalls: { member: Member; atMs: number }[] = [];
+  const timeouts: { member: Member; atMs: number }[] = [];
   let endMs = Math.max(...[...plan.faults, ...plan.actions].map(({ atMs }) => atMs)) + AFTERMATH_MS;
   let steadySinceMs = 0;
   let lastState = '';
@@ -68,14 +70,12 @@ export async function runStopHistory(
       return;
     }
     addCount(outcome.counts, 'stop decisions approved');
-    // A request without `wait` announces nothing, so it cannot rule out a simultaneous stop.
-    const knownBeforeMs = world.nowMs - (isDryRun ? EVIDENCE_AGE_MS : 0);
     const { queries, hasMembersFile } = plan.sidecars;
     const verdict = judgeApproval(world, {
       member,
-      leaving: world.members.filter(
-        (other) => other !== member && (other.pod?.shutdown?.sinceMs ?? Infinity) <= knownBeforeMs,
-      ),
+      timedOut: timeouts
+        .filter(({ atMs }) => world.nowMs - atMs < EVIDENCE_AGE_MS)
+        .map((timeout) => timeout.member),
       stopping: [...deleted],
       seeminglyStopping: strayCalls
         .filter(({ member: { server, serverExitedMs }, atMs }) => {
@@ -124,8 +124,7 @@ export async function runStopHistory(
       addCount(outcome.counts, 'stop decisions for a waiting hook');
       judge(member, own, answer, false);
       // The kubelet stops the server after a timeout too, which the peers could not foresee.
-      if (!answer.isApproved)
-        world.faultHiddenUntilMs = Math.max(world.faultHiddenUntilMs, world.nowMs);
+      if (!answer.isApproved) timeouts.push({ member, atMs: world.nowMs });
       waiting.delete(member);
       shutDownPod(world, member);
       noteChange();
@@ -190,6 +189,7 @@ export async function runStopHistory(
     while (world.nowMs < endMs || waiting.size > 0) {
       advanceOneTick(world);
       for (const fault of plan.faults) if (fault.atMs === world.nowMs) applyFault(world, fault);
+      recordSnapshot(world);
       fleet.followPods();
       trackTrueState();
       for (const { sidecar } of sampling.shuffle([...fleet.running.values()])) await sidecar.poll();

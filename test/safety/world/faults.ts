@@ -16,7 +16,7 @@ export interface PlannedFault {
  * once. A network partition needs several retransmissions or timeouts, and a hang must outlast a
  * garbage collection pause. A firewall shows only in the next check of the port.
  */
-const HIDDEN_FOR_MS: Readonly<Record<FaultKind, number>> = {
+export const HIDDEN_FOR_MS: Readonly<Record<FaultKind, number>> = {
   crash: 0,
   dead: 0,
   'pod-lost': 0,

@@ -1,0 +1,52 @@
+/**
+ * Builds variants of the true state. A limit excuses a step only if the step is harmless in the
+ * variant that lacks the limit's fault. A variant has its own members, so callers look them up by ID.
+ */
+import type { Member, World } from '../world/model.ts';
+
+/**
+ * Copies the world, and applies `change` to each copied member. The copy shares the pods, so an
+ * earlier copy shows which of its pods have been shut down since.
+ */
+export function copyWorld(world: World, change: (copy: Member) => Member = (copy) => copy): World {
+  const members = world.members.map((member) =>
+    change({ ...member, server: member.server && { ...member.server } }),
+  );
+  const find = (member: Member): Member => getMember({ members }, member);
+  return {
+    ...world,
+    members,
+    leader: world.leader && find(world.leader),
+    faults: world.faults.map((fault) => ({
+      ...fault,
+      member: find(fault.member),
+      peer: fault.peer && find(fault.peer),
+    })),
+  };
+}
+
+/** Returns the variant's own copy of a member. */
+export function getMember({ members }: Pick<World, 'members'>, { id }: Member): Member {
+  const member = members.find((one) => one.id === id);
+  if (member === undefined) throw new Error(`the world has no member ${id}`);
+  return member;
+}
+
+/** Returns a variant in which nothing shuts down the pods of `members`. */
+export function omitShutdowns(world: World, members: readonly Member[]): World {
+  return copyWorld(world, (copy) =>
+    members.some(({ id }) => id === copy.id)
+      ? { ...copy, pod: copy.pod && { ...copy.pod, shutdown: null } }
+      : copy,
+  );
+}
+
+/** Returns a variant in which every member that is catching up has finished. */
+export function finishSyncing(world: World): World {
+  // If all members connect to each other, the sockets do not show who follows the leader.
+  const assumedSession = world.system.dials === 'everyone' ? { serial: 0 } : null;
+  return copyWorld(world, ({ server, ...copy }) => ({
+    ...copy,
+    server: server && { ...server, syncLeftMs: 0, session: server.session ?? assumedSession },
+  }));
+}
