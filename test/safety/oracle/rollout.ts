@@ -123,9 +123,12 @@ function spreadsUntriedRevision(world: World, circumstances: EvictionCircumstanc
 export function judgeSuccess(world: World, selected: readonly Member[]): Verdict {
   if (selected.some(({ pod }) => pod !== null && pod.revision.name !== world.template.name))
     return rejectAs('false-success');
-  const working = listWorking(world);
-  const out = selected.filter((member) => !working.includes(member));
-  if (out.length === 0) return CORRECT;
-  if (isFaultRecent(world)) return excuseAs('fault-just-before-stop');
+  const doAllWork = (variant: World): boolean => {
+    const working = listWorking(variant);
+    return selected.every((member) => working.includes(getMember(variant, member)));
+  };
+  if (doAllWork(world)) return CORRECT;
+  if (isFaultRecent(world) && listObservableStates(world, EVIDENCE_AGE_MS).some(doAllWork))
+    return excuseAs('fault-just-before-stop');
   return rejectAs('false-success');
 }
