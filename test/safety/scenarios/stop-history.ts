@@ -79,8 +79,10 @@ export async function runStopHistory(
       stopping: [...deleted],
       seeminglyStopping: strayCalls
         .filter(({ member: { server, serverExitedMs }, atMs }) => {
-          const afterMs = (server === null ? serverExitedMs : world.nowMs) - atMs;
-          return afterMs >= 0 && afterMs <= ANNOUNCEMENT_EXPIRY_MS + EVIDENCE_AGE_MS;
+          const afterMs = serverExitedMs - atMs;
+          return (
+            server === null && afterMs >= 0 && afterMs <= ANNOUNCEMENT_EXPIRY_MS + EVIDENCE_AGE_MS
+          );
         })
         .map((call) => call.member),
       isDryRun,
