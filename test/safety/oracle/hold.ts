@@ -17,7 +17,7 @@ import {
 } from '../world/reach.ts';
 import { findHarm, isIndispensable, omitFaults } from './harm.ts';
 import { listObservableStates } from './recent.ts';
-import { finishSyncing, getMember, omitShutdowns } from './variants.ts';
+import { finishSyncing, getMember, omitShutdowns, omitWeights } from './variants.ts';
 
 /** A sidecar's evidence can be this old, because it passes through a peer's scan and a poll. */
 export const EVIDENCE_AGE_MS = 3_000;
@@ -59,8 +59,10 @@ export function judgeApproval(world: World, circumstances: StopCircumstances): V
   const stopping = [...circumstances.stopping, ...circumstances.seeminglyStopping];
   if (findRelease(world, { ...circumstances, stopping }) !== null)
     return excuseAs('stray-call-before-failure');
-  if (getVoterList(world, member).groups !== null && !canKnowWeights)
-    return excuseAs('weights-not-readable');
+  if (getVoterList(world, member).groups !== null && !canKnowWeights) {
+    variants.push(...variants.map(omitWeights));
+    if (variants.some(isHarmless)) return excuseAs('weights-not-readable');
+  }
   if (world.system.agreement === 'shards' && !hasServerStatus && world.members.length > 3)
     return excuseAs('shards-without-status');
   if (!hasPeerReports && !doOwnConnectionsShowHarm(world, member))

@@ -2,7 +2,7 @@
  * Builds variants of the true state. A limit excuses a step only if the step is harmless in the
  * variant that lacks the limit's fault. A variant has its own members, so callers look them up by ID.
  */
-import type { Member, World } from '../world/model.ts';
+import type { Member, Revision, VoterList, World } from '../world/model.ts';
 
 /**
  * Copies the world, and applies `change` to each copied member. The copy shares the pods, so an
@@ -49,4 +49,19 @@ export function finishSyncing(world: World): World {
     ...copy,
     server: server && { ...server, syncLeftMs: 0, session: server.session ?? assumedSession },
   }));
+}
+
+/** Returns a variant in which `change` has been applied to every voter list. */
+export function changeVoterLists(world: World, change: (list: VoterList) => VoterList): World {
+  const revise = (revision: Revision): Revision => ({ ...revision, list: change(revision.list) });
+  const variant = copyWorld(world, ({ pod, ...copy }) => ({
+    ...copy,
+    pod: pod && { ...pod, revision: revise(pod.revision) },
+  }));
+  return { ...variant, template: revise(world.template) };
+}
+
+/** Returns a variant in which a simple majority of the voters is a quorum. */
+export function omitWeights(world: World): World {
+  return changeVoterLists(world, (list) => ({ ...list, groups: null }));
 }
