@@ -17,7 +17,7 @@ import {
 } from '../world/reach.ts';
 import { findHarm, isIndispensable, omitFaults } from './harm.ts';
 import { listObservableStates } from './recent.ts';
-import { finishSyncing, getMember, omitShutdowns, omitWeights } from './variants.ts';
+import { finishSyncing, getMember, omitShards, omitShutdowns, omitWeights } from './variants.ts';
 
 /** A sidecar's evidence can be this old, because it passes through a peer's scan and a poll. */
 export const EVIDENCE_AGE_MS = 3_000;
@@ -63,8 +63,10 @@ export function judgeApproval(world: World, circumstances: StopCircumstances): V
     variants.push(...variants.map(omitWeights));
     if (variants.some(isHarmless)) return excuseAs('weights-not-readable');
   }
-  if (world.system.agreement === 'shards' && !hasServerStatus && world.members.length > 3)
-    return excuseAs('shards-without-status');
+  if (world.system.agreement === 'shards' && !hasServerStatus && world.members.length > 3) {
+    variants.push(...variants.map(omitShards));
+    if (variants.some(isHarmless)) return excuseAs('shards-without-status');
+  }
   if (!hasPeerReports && !doOwnConnectionsShowHarm(world, member))
     return excuseAs('no-peer-reports');
   // No sidecar asks the server of a voter outside the StatefulSet.

@@ -65,3 +65,8 @@ export function changeVoterLists(world: World, change: (list: VoterList) => Vote
 export function omitWeights(world: World): World {
   return changeVoterLists(world, (list) => ({ ...list, groups: null }));
 }
+
+/** Returns a variant in which every Redis node is a master, and no two nodes share a shard. */
+export function omitShards(world: World): World {
+  return copyWorld(world, (copy) => ({ ...copy, isMaster: true, shard: copy.id }));
+}
