@@ -8,16 +8,17 @@ import {
   type ViolationKind,
 } from '../verdict.ts';
 import { findPartition, getVoterList, type Member, type World } from '../world/model.ts';
-import {
-  areCompatible,
-  isQuorum,
-  isSynced,
-  listSessionMembers,
-  listWorking,
-} from '../world/reach.ts';
+import { isSynced, listWorking } from '../world/reach.ts';
 import { findHarm, isIndispensable, omitFaults } from './harm.ts';
 import { listObservableStates } from './recent.ts';
-import { finishSyncing, getMember, omitShards, omitShutdowns, omitWeights } from './variants.ts';
+import {
+  finishSyncing,
+  getMember,
+  omitShards,
+  omitShutdowns,
+  omitUnreportedFaults,
+  omitWeights,
+} from './variants.ts';
 
 /** A sidecar's evidence can be this old, because it passes through a peer's scan and a poll. */
 export const EVIDENCE_AGE_MS = 3_000;
@@ -67,8 +68,12 @@ export function judgeApproval(world: World, circumstances: StopCircumstances): V
     variants.push(...variants.map(omitShards));
     if (variants.some(isHarmless)) return excuseAs('shards-without-status');
   }
-  if (!hasPeerReports && !doOwnConnectionsShowHarm(world, member))
-    return excuseAs('no-peer-reports');
+  if (!hasPeerReports) {
+    variants.push(
+      ...variants.map((variant) => omitUnreportedFaults(variant, member, EVIDENCE_AGE_MS)),
+    );
+    if (variants.some(isHarmless)) return excuseAs('no-peer-reports');
+  }
   // No sidecar asks the server of a voter outside the StatefulSet.
   const isUnasked =
     !hasServerStatus || world.members.some((one) => one.isExternal && !isSynced(one));
@@ -135,22 +140,6 @@ function findRelease(world: World, circumstances: StopCircumstances): ReleaseKin
       (one) => one.server === null || findPartition(world, member, one) !== undefined,
     );
   return areMostStopping ? 'most-voters-stopping' : null;
-}
-
-/** Returns true if the member's own sockets show that too few members would remain. */
-function doOwnConnectionsShowHarm(world: World, member: Member): boolean {
-  const { system, members, leader } = world;
-  const list = getVoterList(world, member);
-  if (system.dials === 'nobody' || !listWorking(world).includes(member)) return false;
-  if (system.dials !== 'everyone') {
-    const followers = listSessionMembers(world).filter((other) => other !== member);
-    const isEstablished = world.nowMs - world.electedMs >= EVIDENCE_AGE_MS;
-    return member === leader && isEstablished && !isQuorum(list, followers);
-  }
-  const connected = members.filter((other) => other !== member && areCompatible(member, other));
-  if (system.agreement === 'everyone') return connected.length < members.length - 1;
-  if (system.agreement === 'leader') return !isQuorum(list, connected);
-  return 2 * connected.filter(({ isMaster }) => isMaster).length <= list.voters.length;
 }
 
 /**

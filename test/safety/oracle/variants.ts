@@ -2,7 +2,14 @@
  * Builds variants of the true state. A limit excuses a step only if the step is harmless in the
  * variant that lacks the limit's fault. A variant has its own members, so callers look them up by ID.
  */
-import type { Member, Revision, VoterList, World } from '../world/model.ts';
+import {
+  getVoterList,
+  type Member,
+  type Revision,
+  type VoterList,
+  type World,
+} from '../world/model.ts';
+import { omitFaults } from './harm.ts';
 
 /**
  * Copies the world, and applies `change` to each copied member. The copy shares the pods, so an
@@ -69,4 +76,33 @@ export function omitWeights(world: World): World {
 /** Returns a variant in which every Redis node is a master, and no two nodes share a shard. */
 export function omitShards(world: World): World {
   return copyWorld(world, (copy) => ({ ...copy, isMaster: true, shard: copy.id }));
+}
+
+/**
+ * Returns a variant in which everything is in order that only the peers' reports could show to
+ * `observer`. The variant keeps the closed and the partitioned connections of the observer itself.
+ */
+export function omitUnreportedFaults(world: World, observer: Member, evidenceAgeMs: number): World {
+  const own = getMember(world, observer);
+  const { system, leader } = world;
+  // The followers of a new leader may still be connecting.
+  const isEstablishedLeader = own === leader && world.nowMs - world.electedMs >= evidenceAgeMs;
+  const isFollower = (own.server?.session ?? null) !== null;
+  const isVisible = ({ id }: Member): boolean =>
+    id === own.id ||
+    system.dials === 'everyone' ||
+    (system.dials !== 'nobody' && (isEstablishedLeader || (isFollower && id === leader?.id)));
+  const withVisibleFaults = omitFaults(world, ({ kind, member, peer }) => {
+    const isOwnPath = peer === null || member === own || peer === own;
+    return kind !== 'partition' || !isOwnPath || !isVisible(member) || !isVisible(peer ?? own);
+  });
+  const variant = copyWorld(withVisibleFaults, (copy) => {
+    if (copy.id === own.id) return copy;
+    const server = isVisible(copy)
+      ? copy.server
+      : own.server && { ...own.server, session: { serial: 0 } };
+    return { ...copy, server };
+  });
+  const list = getVoterList(world, own);
+  return changeVoterLists(finishSyncing(omitShutdowns(variant, world.members)), () => list);
 }
