@@ -4,7 +4,7 @@ import { type Fault, listLocalMembers, type Member, TICK_MS, type World } from '
 import { isQuorum, listWorking } from '../world/reach.ts';
 import { findHarm, omitFaults } from './harm.ts';
 import { listObservableStates } from './recent.ts';
-import { finishSyncing, getMember } from './variants.ts';
+import { changeVoterLists, finishSyncing, getMember } from './variants.ts';
 
 /** The time from the start of an inspection to the eviction that relies on it. */
 const EVIDENCE_AGE_MS = 8_000;
@@ -43,8 +43,11 @@ export function judgeEviction(world: World, circumstances: EvictionCircumstances
     circumstances.isRepair &&
     hasHiddenObservers &&
     listWorking(world).length === 0
-  )
-    return excuseAs('voters-not-readable');
+  ) {
+    const voters = listLocalMembers(world).map(({ id }) => id);
+    const variant = changeVoterLists(world, () => ({ voters, observers: [], groups: null }));
+    if (!spreadsUntriedRevision(variant, circumstances)) return excuseAs('voters-not-readable');
+  }
   // The pod list shows a replaced pod at once, so only the latest loss of a pod can be a surprise.
   const isLossRecent = world.members.some(({ podGoneMs }) => world.nowMs - podGoneMs <= TICK_MS);
   const isSpreading = spreadsUntriedRevision(world, circumstances);
