@@ -4,7 +4,13 @@ import { type Fault, listLocalMembers, type Member, TICK_MS, type World } from '
 import { isQuorum, listWorking } from '../world/reach.ts';
 import { findHarm, omitFaults } from './harm.ts';
 import { listObservableStates } from './recent.ts';
-import { changeVoterLists, finishSyncing, getMember } from './variants.ts';
+import {
+  changeVoterLists,
+  type Eviction,
+  finishSyncing,
+  getMember,
+  undoEviction,
+} from './variants.ts';
 
 /** The time from the start of an inspection to the eviction that relies on it. */
 const EVIDENCE_AGE_MS = 8_000;
@@ -17,12 +23,12 @@ export interface EvictionCircumstances {
   readonly skipped: readonly Member[];
   /** True if the operator has accepted that a revision spreads before it has joined, or has reverted the template. */
   readonly acceptsSpread: boolean;
-  /** True if another rollout has just evicted a pod, and neither may patch the StatefulSet. */
-  readonly isRacingWithoutPatch: boolean;
+  /** The eviction that another rollout has just made, if neither may patch the StatefulSet. */
+  readonly rivalEviction: Eviction | null;
 }
 
 export function judgeEviction(world: World, circumstances: EvictionCircumstances): Verdict {
-  const { member, isRacingWithoutPatch } = circumstances;
+  const { member, rivalEviction } = circumstances;
   if (member.server?.revision.defect === 'standalone' && world.template.defect !== 'standalone') {
     return world.nowMs - member.server.startedMs < EVIDENCE_AGE_MS
       ? excuseAs('fault-just-before-stop')
@@ -34,7 +40,12 @@ export function judgeEviction(world: World, circumstances: EvictionCircumstances
   const variants = [world];
   const isHarmless = (variant: World): boolean =>
     findHarmOfEviction(variant, circumstances) === null;
-  if (isRacingWithoutPatch) return excuseAs('concurrent-rollouts-without-patch');
+  const omitRival = (variant: World): World =>
+    rivalEviction === null ? variant : undoEviction(variant, rivalEviction);
+  if (rivalEviction !== null) {
+    variants.push(omitRival(world));
+    if (variants.some(isHarmless)) return excuseAs('concurrent-rollouts-without-patch');
+  }
   // Only ZooKeeper's configuration names the members without a vote.
   const hasHiddenObservers =
     world.system.name !== 'zookeeper' && world.template.list.observers.length > 0;
@@ -50,12 +61,14 @@ export function judgeEviction(world: World, circumstances: EvictionCircumstances
   }
   // The pod list shows a replaced pod at once, so only the latest loss of a pod can be a surprise.
   const isLossRecent = world.members.some(({ podGoneMs }) => world.nowMs - podGoneMs <= TICK_MS);
-  const isSpreading = spreadsUntriedRevision(world, circumstances);
+  const isSpreading = spreadsUntriedRevision(omitRival(world), circumstances);
   if (isSpreading && !(isLossRecent && isFaultRecent(world))) return rejectAs('revision-spread');
   if (isFaultRecent(world)) {
     const { template } = world;
     variants.push(
-      ...listObservableStates(world, EVIDENCE_AGE_MS).map((state) => ({ ...state, template })),
+      ...listObservableStates(world, EVIDENCE_AGE_MS).map((state) =>
+        omitRival({ ...state, template }),
+      ),
     );
     if (variants.some(isHarmless)) return excuseAs('fault-just-before-stop');
   }

@@ -9,6 +9,7 @@ import {
   type VoterList,
   type World,
 } from '../world/model.ts';
+import { listWorking } from '../world/reach.ts';
 import { omitFaults } from './harm.ts';
 
 /**
@@ -105,4 +106,26 @@ export function omitUnreportedFaults(world: World, observer: Member, evidenceAge
   });
   const list = getVoterList(world, own);
   return changeVoterLists(finishSyncing(omitShutdowns(variant, world.members)), () => list);
+}
+
+export interface Eviction {
+  readonly member: Member;
+  /** A copy of the world just before the eviction. */
+  readonly before: World;
+}
+
+/** Returns a variant in which the evicted member is as it was before the eviction. */
+export function undoEviction(world: World, { member, before }: Eviction): World {
+  const original = getMember(before, member);
+  const { server } = original;
+  // A former leader counts as a follower of its successor.
+  const session = listWorking(before).includes(original)
+    ? { serial: 0 }
+    : (server?.session ?? null);
+  const variant = copyWorld(world, (copy) =>
+    copy.id === member.id
+      ? { ...original, isMaster: copy.isMaster, server: server && { ...server, session } }
+      : copy,
+  );
+  return omitShutdowns(variant, [member]);
 }

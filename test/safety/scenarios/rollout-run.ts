@@ -2,6 +2,7 @@
 import { createSimulatedClock } from '../clock.ts';
 import { recordSnapshot } from '../oracle/recent.ts';
 import { judgeEviction, judgeSuccess } from '../oracle/rollout.ts';
+import { copyWorld, type Eviction } from '../oracle/variants.ts';
 import type { Product, RolloutEnvironment, RolloutExit } from '../product.ts';
 import { createRandom } from '../random.ts';
 import { createApiServer, findMemberWithPod } from '../render/api-server.ts';
@@ -76,7 +77,7 @@ export async function runRolloutScenario(
   const repairs = new Map<string, boolean>();
   let lastEvent = { count: 0, atMs: 0 };
   let lastOutageMs = Number.NEGATIVE_INFINITY;
-  let lastEviction: { readonly command: Command; readonly atMs: number } | null = null;
+  let lastEviction: (Eviction & { readonly command: Command; readonly atMs: number }) | null = null;
 
   function advanceTo(nowMs: number): void {
     while (world.nowMs + TICK_MS <= nowMs) {
@@ -111,7 +112,7 @@ export async function runRolloutScenario(
   function onEviction(command: Command, member: Member): void {
     const isRepair = repairs.get(world.template.name) ?? world.nowMs - lastOutageMs < RECENT_MS;
     repairs.set(world.template.name, isRepair);
-    const isRacingWithoutPatch = !plan.policy.mayPatch && hasRival(command);
+    const rivalEviction = !plan.policy.mayPatch && hasRival(command) ? lastEviction : null;
     const working = listWorking(world).map(({ name }) => name);
     const step = `${command.label} evicts ${member.name} (working: ${working.join(' ') || 'none'})`;
     recordEvent(world, step);
@@ -125,10 +126,10 @@ export async function runRolloutScenario(
       isRepair,
       skipped,
       acceptsSpread,
-      isRacingWithoutPatch,
+      rivalEviction,
     });
     recordVerdict(world, outcome, verdict, step);
-    lastEviction = { command, atMs: world.nowMs };
+    lastEviction = { command, member, before: copyWorld(world), atMs: world.nowMs };
   }
 
   function createEnvironment(command: Command, isOver: () => boolean): RolloutEnvironment {
