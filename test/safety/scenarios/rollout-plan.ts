@@ -57,7 +57,7 @@ export function generateRolloutPlan(world: World): RolloutPlan {
   const hasExternals = members.some(({ isExternal }) => isExternal);
   const isPlain = !isResizing && !hasExternals;
   const special = isZooKeeper && isPlain ? 1 : 0;
-  const situation = random.pickWeighted<Situation>([
+  const drawn = random.pickWeighted<Situation>([
     ['healthy', 10],
     ['no-quorum', isPlain ? 2 : 0],
     ['dead-member', isPlain && members.length >= 3 ? 1.5 : 0],
@@ -69,6 +69,9 @@ export function generateRolloutPlan(world: World): RolloutPlan {
     ['undetected-client-port', special],
     ['leader-does-not-serve', 0.5 * special],
   ]);
+  // A single voter with `leaderServes=no` could serve no client, so nobody runs one.
+  const isUnusable = drawn === 'leader-does-not-serve' && template.list.voters.length === 1;
+  const situation = isUnusable ? 'healthy' : drawn;
   const defect = random.pickWeighted<Defect | null>([
     [null, 12],
     ['cannot-join', 4],
