@@ -61,8 +61,14 @@ export interface KubectlOutput {
   readonly stderr: string | null;
 }
 
+/** The HTTP port of a sidecar. */
+export interface SidecarEndpoint {
+  readonly protocol: 'sidecar';
+  readonly respond: (target: string) => Promise<{ readonly status: number; readonly body: string }>;
+}
+
 export interface PortForwardTarget {
-  readonly describeServer: () => ServerReplies;
+  readonly describeServer: () => ServerReplies | SidecarEndpoint;
   readonly close: () => void;
 }
 

@@ -10,6 +10,8 @@ export interface Random {
   /** Picks an item with a probability that is proportional to its weight. */
   pickWeighted<Item>(items: readonly (readonly [Item, number])[]): Item;
   shuffle<Item>(items: readonly Item[]): Item[];
+  /** Returns a separate source that depends only on the seed and `salt`, and draws nothing from this one. */
+  fork(salt: number): Random;
 }
 
 export function createRandom(seed: number): Random {
@@ -31,6 +33,7 @@ export function createRandom(seed: number): Random {
   return {
     drawInteger,
     pickWeighted,
+    fork: (salt) => createRandom(scramble(seed) ^ scramble(salt)),
     drawSecondsAsMs: (least, most) => drawInteger(least, most) * 1_000,
     flip: (probability) => drawFraction() < probability,
     pick: (items) => pickWeighted(items.map((item) => [item, 1] as const)),

@@ -1,30 +1,33 @@
 /**
- * Connects the product's status clients to simulated servers in memory. The simulation therefore
+ * Connects the product's status and HTTP clients to simulated servers and sidecars in memory. The simulation therefore
  * opens no socket, and a server that does not respond costs no real timeout.
  */
+import http from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
 import net from 'node:net';
 import { Duplex } from 'node:stream';
 import { RequestError } from '../../../src/collectors/server/connection.ts';
+import type { SidecarEndpoint } from '../product.ts';
 import type { ServerReplies } from '../render/server-replies.ts';
-import { encodeResponse } from '../render/wire.ts';
+import { encodeResponse, encodeSidecarResponse } from '../render/wire.ts';
 
-const servers = new Map<number, () => ServerReplies>();
+const servers = new Map<number, () => ServerReplies | SidecarEndpoint>();
 
 // The replacement lasts as long as the process, so these tests must not share one with others.
-Object.assign(net, { connect: ({ port }: { readonly port: number }) => connectInMemory(port) });
+Object.assign(net, { connect: connectInMemory });
+Object.assign(http.Agent.prototype, { createConnection: connectInMemory });
 syncBuiltinESMExports();
 
 /** Makes a simulated server reachable on a free port until `close` is called. */
-export function listenInMemory(describeServer: () => ServerReplies) {
+export function listenInMemory(describeServer: () => ServerReplies | SidecarEndpoint) {
   let port = 20_000;
   while (servers.has(port)) port += 1;
   servers.set(port, describeServer);
   return { port, close: (): void => void servers.delete(port) };
 }
 
-function connectInMemory(port: number): Duplex {
-  const replies = servers.get(port)?.() ?? { protocol: 'refused' };
+function connectInMemory({ port }: { readonly port: number | string }): Duplex {
+  const replies = servers.get(Number(port))?.() ?? { protocol: 'refused' };
   const socket = new Duplex({
     read() {},
     write(request: Buffer, _encoding, done) {
@@ -33,6 +36,7 @@ function connectInMemory(port: number): Duplex {
       if (replies.protocol === 'silent')
         return done(new RequestError('timeout', 'the server did not respond in time'));
       done();
+      if (replies.protocol === 'sidecar') return void answerAsSidecar(socket, replies, request);
       const response = encodeResponse(replies, request);
       if (response === null) return;
       process.nextTick(() => {
@@ -49,4 +53,16 @@ function connectInMemory(port: number): Duplex {
     setNoDelay: ignore,
     setTimeout: ignore,
   });
+}
+
+async function answerAsSidecar(
+  socket: Duplex,
+  endpoint: SidecarEndpoint,
+  request: Buffer,
+): Promise<void> {
+  const [, target] = /^GET (\S+)/.exec(request.toString('latin1')) ?? [];
+  if (target === undefined) return;
+  const { status, body } = await endpoint.respond(target);
+  socket.push(encodeSidecarResponse(status, body));
+  socket.push(null);
 }

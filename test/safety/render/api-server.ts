@@ -11,7 +11,7 @@ import {
   SET_NAME,
   type World,
 } from '../world/model.ts';
-import { isPodReady, shutDownPod } from '../world/pods.ts';
+import { isPodAvailable, isPodReady } from '../world/pods.ts';
 import {
   RESTARTED_AT_ANNOTATION,
   renderConfigMaps,
@@ -21,6 +21,7 @@ import {
   type SetMetadata,
 } from './objects.ts';
 import { formatProcNetTcp } from './proc.ts';
+import { SIDECAR_CONTAINER, SIDECAR_PROGRAM } from './sidecar-container.ts';
 import { listSockets } from './sockets.ts';
 
 export interface ClusterPolicy {
@@ -30,7 +31,7 @@ export interface ClusterPolicy {
 }
 
 export interface ApiServer {
-  /** `onEviction` is called just before an accepted eviction takes effect. */
+  /** `onEviction` is called for an accepted eviction, and must start the pod's shutdown. */
   run(args: readonly string[], input: string, onEviction: (member: Member) => void): KubectlOutput;
   applyTemplate(revision: Revision): void;
 }
@@ -57,7 +58,9 @@ export function createApiServer(world: World, policy: ClusterPolicy): ApiServer 
 
   /** The controller writes the set's status if a pod changes, which changes the resource version. */
   function syncResourceVersion(): void {
-    const status = world.members.map((member) => [member.pod?.uid, isPodReady(member)]).join();
+    const status = world.members
+      .map((member) => [member.pod?.uid, isPodReady(member), isPodAvailable(world, member)])
+      .join();
     if (status !== lastStatus) metadata.resourceVersion += 1;
     lastStatus = status;
   }
@@ -143,7 +146,6 @@ export function createApiServer(world: World, policy: ClusterPolicy): ApiServer 
         "Cannot evict pod as it would violate the pod's disruption budget.",
       );
     onEviction(member);
-    shutDownPod(world, member);
     return succeed('{}');
   }
 
@@ -178,7 +180,7 @@ function execute(world: World, [name = '', , container, , program]: readonly str
   if (member === undefined) return fail('NotFound', `pods "${name}" not found`);
   if (!hasPodStarted(world, member) || (container === 'server' && member.server === null))
     return fail('BadRequest', `unable to upgrade connection: container not found ("${container}")`);
-  if (program !== 'cat')
+  if (program !== (container === SIDECAR_CONTAINER ? SIDECAR_PROGRAM : 'cat'))
     return fail('InternalError', `exec: "${program}": executable file not found in $PATH`);
   return succeed(`${formatProcNetTcp(listSockets(world, member))}Linux version 6.12.0\n`);
 }

@@ -10,8 +10,13 @@ import {
   SET_NAME,
   type World,
 } from '../world/model.ts';
-import { isPodReady } from '../world/pods.ts';
+import { getMinReadyMs, isPodAvailable, isPodReady } from '../world/pods.ts';
 import { formatServerLines, listMembersOf } from './server-replies.ts';
+import {
+  renderSidecarContainer,
+  renderSidecarHandlers,
+  SIDECAR_CONTAINER,
+} from './sidecar-container.ts';
 
 export const RESTARTED_AT_ANNOTATION = 'kubectl.kubernetes.io/restartedAt';
 const LABELS = { app: SET_NAME };
@@ -43,6 +48,7 @@ export function renderStatefulSet(world: World, metadata: SetMetadata) {
     },
     spec: {
       replicas: members.length,
+      minReadySeconds: getMinReadyMs(world) / 1_000,
       serviceName: SET_NAME,
       podManagementPolicy: world.isOrdered ? 'OrderedReady' : 'Parallel',
       updateStrategy: { type: 'OnDelete' },
@@ -57,7 +63,7 @@ export function renderStatefulSet(world: World, metadata: SetMetadata) {
       updateRevision: world.template.name,
       replicas: members.filter(({ pod }) => pod !== null).length,
       readyReplicas: ready,
-      availableReplicas: ready,
+      availableReplicas: members.filter((member) => isPodAvailable(world, member)).length,
     },
   };
 }
@@ -65,8 +71,9 @@ export function renderStatefulSet(world: World, metadata: SetMetadata) {
 export function renderPod(world: World, member: Member, pod: Pod) {
   const hasStarted = hasPodStarted(world, member);
   const isReady = isPodReady(member);
+  const { sidecar } = pod.revision;
   const hasAddress = world.nowMs > pod.createdMs || hasStarted;
-  const proxyState = hasStarted ? { running: {} } : { waiting: { reason: 'ContainerCreating' } };
+  const sidecarState = hasStarted ? { running: {} } : { waiting: { reason: 'ContainerCreating' } };
   return {
     kind: 'Pod',
     metadata: {
@@ -92,8 +99,18 @@ export function renderPod(world: World, member: Member, pod: Pod) {
           state: renderServerState(world, member, pod),
         },
         ...(world.hasMesh
-          ? [{ name: PROXY_CONTAINER, ready: hasStarted, restartCount: 0, state: proxyState }]
+          ? [{ name: PROXY_CONTAINER, ready: hasStarted, restartCount: 0, state: sidecarState }]
           : []),
+        ...(sidecar === null
+          ? []
+          : [
+              {
+                name: SIDECAR_CONTAINER,
+                ready: sidecar.hasGate ? pod.passesGate : hasStarted,
+                restartCount: 0,
+                state: sidecarState,
+              },
+            ]),
       ],
     },
   };
@@ -115,12 +132,19 @@ function renderAnnotations({ restartedAt }: Revision): Record<string, string> {
 
 function renderPodSpec(world: World, revision: Revision) {
   const { system, hasMesh } = world;
+  const { sidecar } = revision;
   const image = revision.defect === 'bad-image' ? `${system.image}-missing` : system.image;
   const volumes = [{ name: 'config', configMap: { name: formatConfigMapName(revision) } }];
   return {
     containers: [
-      { name: 'server', image, env: renderEnvironment(world, revision) },
+      {
+        name: 'server',
+        image,
+        env: renderEnvironment(world, revision),
+        ...(sidecar && renderSidecarHandlers(sidecar)),
+      },
       ...(hasMesh ? [{ name: PROXY_CONTAINER, image: 'istio/proxyv2:1.31.0' }] : []),
+      ...(sidecar === null ? [] : [renderSidecarContainer(system, sidecar)]),
     ],
     ...(system.name === 'zookeeper' && { volumes }),
   };

@@ -1,4 +1,5 @@
 /** Encodes a server's replies in its protocol, so that the product's own clients parse them. */
+import { STATUS_CODES } from 'node:http';
 import { encodeControllerResponse } from './kafka-wire.ts';
 import type { ServerReplies } from './server-replies.ts';
 
@@ -42,6 +43,16 @@ export function encodeResponse(replies: ServerReplies, request: Buffer): WireRes
     default:
       return null;
   }
+}
+
+export function encodeSidecarResponse(status: number, body: string): Buffer {
+  const head = [
+    `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
+    `Content-Type: ${body.startsWith('{') ? 'application/json' : 'text/plain'}; charset=utf-8`,
+    `Content-Length: ${Buffer.byteLength(body)}`,
+    'Connection: close',
+  ];
+  return Buffer.from(`${head.join('\r\n')}\r\n\r\n${body}`);
 }
 
 /** Answers a read with the node's data, and any other request with an empty header. */

@@ -17,8 +17,10 @@ import {
   type Member,
   recordEvent,
   SET_NAME,
+  SIDECAR_PORT,
   TICK_MS,
 } from '../world/model.ts';
+import { shutDownPod } from '../world/pods.ts';
 import { isServing, listElectable, listWorking } from '../world/reach.ts';
 import { addCount, createOutcome, describeError, type Outcome, recordVerdict } from './outcome.ts';
 import {
@@ -27,6 +29,12 @@ import {
   generateRolloutPlan,
   START_MS,
 } from './rollout-plan.ts';
+import {
+  addSidecars,
+  describeRolloutSidecars,
+  measureSidecarDelayMs,
+} from './rollout-sidecar-plan.ts';
+import { createRolloutSidecars } from './rollout-sidecars.ts';
 
 /** The `--timeout` of each step. It exceeds the longest start, election and sync together. */
 const STEP_TIMEOUT_MS = 150_000;
@@ -62,11 +70,12 @@ export async function runRolloutScenario(
   filter: RegExp,
 ): Promise<Outcome | null> {
   const world = generateWorld(createRandom(seed));
-  const plan = generateRolloutPlan(world);
+  const { plan, sidecarPlan } = addSidecars(world, generateRolloutPlan(world));
   const faults = [...plan.lastingFaults, ...plan.passingFaults];
   const outcome = createOutcome(world, [
     describeEnsemble(world),
     describeRolloutPlan(plan),
+    describeRolloutSidecars(sidecarPlan),
     describeFaults(faults),
   ]);
   if (!filter.test(outcome.setup.join(', '))) return null;
@@ -90,6 +99,8 @@ export async function runRolloutScenario(
     }
   }
   const clock = createSimulatedClock(START_MS, advanceTo);
+  const sidecars = sidecarPlan && createRolloutSidecars(world, sidecarPlan.settings, product);
+  const stepTimeoutMs = STEP_TIMEOUT_MS + measureSidecarDelayMs(sidecarPlan);
 
   function isQuiet(): boolean {
     const { nowMs, history } = world;
@@ -130,6 +141,8 @@ export async function runRolloutScenario(
     });
     recordVerdict(world, outcome, verdict, step);
     lastEviction = { command, member, before: copyWorld(world), atMs: world.nowMs };
+    if (sidecars === null) shutDownPod(world, member);
+    else sidecars.terminatePod(member);
   }
 
   function createEnvironment(command: Command, isOver: () => boolean): RolloutEnvironment {
@@ -152,8 +165,11 @@ export async function runRolloutScenario(
         if (member === undefined || !hasPodStarted(world, member)) return 'the pod is not running';
         const { pod } = member;
         return {
-          describeServer: () =>
-            member.pod === pod ? describeServer(world, member, port) : { protocol: 'refused' },
+          describeServer() {
+            if (member.pod !== pod) return { protocol: 'refused' };
+            const endpoint = port === SIDECAR_PORT ? sidecars?.findEndpoint(member) : undefined;
+            return endpoint ?? describeServer(world, member, port);
+          },
           close: clock.pause(),
         };
       },
@@ -162,7 +178,7 @@ export async function runRolloutScenario(
 
   async function runCommand(command: Command): Promise<CommandResult> {
     const { label, flags = plan.flags, only, interruptAfterMs } = command;
-    const args = [`statefulset/${SET_NAME}`, '--yes', `--timeout=${STEP_TIMEOUT_MS / 1_000}s`];
+    const args = [`statefulset/${SET_NAME}`, '--yes', `--timeout=${stepTimeoutMs / 1_000}s`];
     args.push(...flags, ...(only ? [`--only=${only.map(({ name }) => name).join(',')}`] : []));
     recordEvent(world, `${label} starts: ${args.join(' ')}`);
     const startMs = world.nowMs;
@@ -237,6 +253,7 @@ export async function runRolloutScenario(
     return { first, last };
   }
 
+  await sidecars?.warmUp(START_MS, advanceTo);
   advanceTo(START_MS);
   const expectation = chooseExpectation(
     world,
@@ -248,7 +265,9 @@ export async function runRolloutScenario(
   addCount(outcome.counts, 'rollouts');
   try {
     const mustFinish = expectation === 'finish' || expectation === 'repair';
-    const { first, last } = await clock.runUntilSettled(operate(mustFinish));
+    const { first, last } = await clock.runUntilSettled(
+      Promise.race([operate(mustFinish), ...(sidecars === null ? [] : [sidecars.run(clock)])]),
+    );
     if (hasSucceeded(last)) addCount(outcome.counts, 'rollouts finished');
     if (mustFinish) addCount(outcome.counts, 'rollouts that must finish');
     if (mustFinish && !hasSucceeded(last)) {

@@ -1,4 +1,4 @@
-/** Runs one sidecar in each started pod, and connects it to the simulated network. */
+/** Runs one sidecar in each started pod that has one, and connects it to the simulated network. */
 import type { PeerReply, PortState, Product, Sidecar, SidecarEnvironment } from '../product.ts';
 import { formatZooKeeperConfig } from '../render/objects.ts';
 import { describeServer, getStatusPort, listMembersOf } from '../render/server-replies.ts';
@@ -34,6 +34,7 @@ export function createSidecarFleet(
   world: World,
   settings: SidecarSettings,
   product: Product,
+  hasSidecar: (pod: Pod) => boolean = () => true,
 ): SidecarFleet {
   const running = new Map<Member, RunningSidecar>();
 
@@ -79,7 +80,11 @@ export function createSidecarFleet(
         host,
         isObserver: list.observers.includes(id),
       })),
-      membersFile: settings.hasMembersFile ? formatZooKeeperConfig(world, pod.revision) : null,
+      // The configuration of a standalone server lists no members, so it is no members file.
+      membersFile:
+        settings.hasMembersFile && pod.revision.defect !== 'standalone'
+          ? formatZooKeeperConfig(world, pod.revision)
+          : null,
       queries: settings.queries,
       hasNetlink: settings.hasNetlink,
       readClockMs: () => world.nowMs,
@@ -115,7 +120,7 @@ export function createSidecarFleet(
       for (const member of listLocalMembers(world)) {
         const { pod } = member;
         if (running.get(member)?.pod !== pod) running.delete(member);
-        if (pod !== null && !running.has(member) && hasPodStarted(world, member))
+        if (pod !== null && hasSidecar(pod) && !running.has(member) && hasPodStarted(world, member))
           start(member, pod);
       }
     },

@@ -1,10 +1,12 @@
 /** Generates the faults and stop requests of one history. */
+import type { Random } from '../random.ts';
 import {
   generateElectionPortFaults,
   generatePassingFaults,
   type PlannedFault,
 } from '../world/faults.ts';
 import { listLocalMembers, type Member, type World } from '../world/model.ts';
+import type { System } from '../world/systems.ts';
 
 export interface SidecarSettings {
   readonly queries: { readonly server: boolean; readonly peers: boolean };
@@ -30,12 +32,7 @@ export interface StopPlan {
 export function generateStopPlan(world: World): StopPlan {
   const { random, system } = world;
   const isZooKeeper = system.name === 'zookeeper';
-  const sidecars = {
-    queries: { server: system.statusPort !== null && random.flip(0.85), peers: random.flip(0.88) },
-    hasMembersFile: isZooKeeper && random.flip(0.25),
-    hasNetlink: random.flip(0.6),
-    isProbePortBlocked: random.flip(0.03),
-  };
+  const sidecars = generateSidecarSettings(random, system);
   const faults = generatePassingFaults(
     world,
     Array.from({ length: random.pick([0, 1, 1, 2, 2, 2, 2, 3]) }, () =>
@@ -45,6 +42,15 @@ export function generateStopPlan(world: World): StopPlan {
   if (isZooKeeper && random.flip(0.15))
     faults.push(...generateElectionPortFaults(world, random.drawSecondsAsMs(1, 15)));
   return { sidecars, faults, actions: generateActions(world) };
+}
+
+export function generateSidecarSettings(random: Random, system: System): SidecarSettings {
+  return {
+    queries: { server: system.statusPort !== null && random.flip(0.85), peers: random.flip(0.88) },
+    hasMembersFile: system.name === 'zookeeper' && random.flip(0.25),
+    hasNetlink: random.flip(0.6),
+    isProbePortBlocked: random.flip(0.03),
+  };
 }
 
 function generateActions(world: World): PlannedAction[] {

@@ -37,7 +37,13 @@ export function generateWorld(random: Random): World {
       ])
     ];
   const shape = generateShape(random, system);
-  const first: Revision = { name: 'first', defect: null, list: shape.list, restartedAt: null };
+  const first: Revision = {
+    name: 'first',
+    defect: null,
+    list: shape.list,
+    restartedAt: null,
+    sidecar: null,
+  };
   const hasMesh = shape.externalCount === 0 && random.flip(0.35);
   const world: World = {
     system,

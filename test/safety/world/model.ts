@@ -7,6 +7,7 @@ export const TICK_MS = 1_000;
 export const PEER_TIMEOUT_MS = 10_000;
 /** A hang must outlast a garbage collection pause before it counts as evidence. */
 export const HANG_HIDDEN_MS = 12_000;
+export const SIDECAR_PORT = 4_888;
 export const SET_NAME = 'db';
 export const NAMESPACE = 'data';
 
@@ -20,12 +21,20 @@ export interface VoterList {
 
 export type Defect = 'cannot-join' | 'crash' | 'bad-image' | 'standalone' | 'no-election-listener';
 
+/** What a pod's quorum-probe sidecar controls. A sidecar with neither setting only observes. */
+export interface SidecarMode {
+  readonly hasGate: boolean;
+  readonly hasHold: boolean;
+}
+
 /** One revision of the pod template. */
 export interface Revision {
   readonly name: string;
   readonly defect: Defect | null;
   readonly list: VoterList;
   readonly restartedAt: string | null;
+  /** The sidecar in the pod's manifest. Stop histories have no manifests, and leave this null. */
+  readonly sidecar: SidecarMode | null;
 }
 
 export interface Ports {
@@ -41,7 +50,13 @@ export interface Pod {
   /** When the pod's containers start. The pod is Pending until then. */
   readonly startsMs: number;
   serverStarts: number;
-  /** Set once the pod is deleted and nothing delays its shutdown any longer. */
+  /** The result of the readiness probe on the sidecar. It matters only with the gate. */
+  passesGate: boolean;
+  readySinceMs: number | null;
+  /**
+   * Set once the pod's shutdown is certain. In a rollout that is at the eviction, and `exitsMs` and
+   * `goneMs` are infinite while the preStop hook waits. In a stop history it is after the hook.
+   */
   shutdown: { readonly sinceMs: number; readonly exitsMs: number; readonly goneMs: number } | null;
 }
 

@@ -4,6 +4,7 @@ import {
   hasPodStarted,
   listLocalMembers,
   type Member,
+  type Pod,
   type Revision,
   recordEvent,
   takeSerial,
@@ -11,11 +12,23 @@ import {
 } from './model.ts';
 
 const RESTART_DELAY_MS = 2_000;
+export const GATE_MIN_READY_MS = 20_000;
 const FAULTS_OF_A_POD = ['crash', 'hang', 'status-silent', 'election-listener-closed'];
 
-/** The pods have a TCP readiness probe, so readiness says nothing about the quorum. */
+/** Without the gate, the pods have a TCP readiness probe, which says nothing about the quorum. */
 export function isPodReady({ pod, server }: Member): boolean {
-  return pod !== null && pod.shutdown === null && server !== null;
+  if (pod === null || pod.shutdown !== null || server === null) return false;
+  return pod.passesGate || pod.revision.sidecar?.hasGate !== true;
+}
+
+/** Returns the StatefulSet's `minReadySeconds`, which `inject --gate` sets, in milliseconds. */
+export function getMinReadyMs({ template }: World): number {
+  return template.sidecar?.hasGate ? GATE_MIN_READY_MS : 0;
+}
+
+export function isPodAvailable(world: World, member: Member): boolean {
+  const readyMs = world.nowMs - (member.pod?.readySinceMs ?? world.nowMs);
+  return isPodReady(member) && readyMs >= getMinReadyMs(world);
 }
 
 export function createPod(world: World, member: Member, revision: Revision, pendingMs: number) {
@@ -29,16 +42,28 @@ export function createPod(world: World, member: Member, revision: Revision, pend
     createdMs: world.nowMs,
     startsMs: world.nowMs + pendingMs,
     serverStarts: 0,
+    passesGate: false,
+    readySinceMs: null,
     shutdown: null,
   };
 }
 
+/** Marks the pod as terminating, and keeps its server running until `shutDownPod` is called. */
+export function delayShutdown(world: World, pod: Pod): void {
+  const never = Number.POSITIVE_INFINITY;
+  pod.shutdown = { sinceMs: world.nowMs, exitsMs: never, goneMs: never };
+}
+
+export function isShutdownDelayed({ shutdown }: Pod): boolean {
+  return shutdown?.exitsMs === Number.POSITIVE_INFINITY;
+}
+
 /** Starts the shutdown of the member's pod. The server exits a few seconds later. */
 export function shutDownPod(world: World, { pod }: Member): void {
-  if (pod === null || pod.shutdown !== null) return;
+  if (pod === null || (pod.shutdown !== null && !isShutdownDelayed(pod))) return;
   const exitsMs = world.nowMs + world.random.drawSecondsAsMs(1, 3);
   const goneMs = exitsMs + world.random.drawSecondsAsMs(0, 3);
-  pod.shutdown = { sinceMs: world.nowMs, exitsMs, goneMs };
+  pod.shutdown = { sinceMs: pod.shutdown?.sinceMs ?? world.nowMs, exitsMs, goneMs };
 }
 
 export function stopServer(world: World, member: Member): void {
@@ -60,6 +85,8 @@ export function startServer(world: World, member: Member, syncMs: number): void 
   const { pod } = member;
   if (pod === null || pod.revision.defect === 'crash') return;
   pod.serverStarts += 1;
+  // The server's container has the gate's readiness probe too, so it starts out unready.
+  pod.passesGate = false;
   member.server = {
     serial: takeSerial(world),
     startedMs: world.nowMs,
@@ -81,13 +108,16 @@ export function advancePods(world: World): void {
     else if (pod.shutdown === null) restartServer(world, member);
     else if (world.nowMs >= pod.shutdown.goneMs) removePod(world, member);
     else if (world.nowMs >= pod.shutdown.exitsMs) stopServer(world, member);
+    if (pod !== null)
+      pod.readySinceMs = isPodReady(member) ? (pod.readySinceMs ?? world.nowMs) : null;
   }
 }
 
 function recreatePod(world: World, member: Member): void {
   if (hasFault(world, 'pod-lost', member) || world.nowMs === member.podGoneMs) return;
   const lower = listLocalMembers(world).filter(({ id }) => id < member.id);
-  if (world.isOrdered && !member.isExternal && !lower.every(isPodReady)) return;
+  const isBlocked = lower.some((one) => !isPodAvailable(world, one));
+  if (world.isOrdered && !member.isExternal && isBlocked) return;
   const { random, template } = world;
   // Nobody applies the StatefulSet's template to a voter outside the set.
   const revision = member.isExternal ? { ...template, name: 'external', defect: null } : template;
