@@ -1,0 +1,151 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createRandom } from '../random.ts';
+import { CORRECT, excuseAs, rejectAs, type Verdict } from '../verdict.ts';
+import { advanceOneTick } from '../world/advance.ts';
+import { applyFault } from '../world/faults.ts';
+import { describeEnsemble, generateWorld } from '../world/generate.ts';
+import type { FaultKind, Member, World } from '../world/model.ts';
+import { shutDownPod } from '../world/pods.ts';
+import { judgeApproval, judgeTimeout, type StopCircumstances } from './hold.ts';
+import { recordSnapshot } from './recent.ts';
+import { judgeEviction, judgeSuccess } from './rollout.ts';
+import { copyWorld, type Eviction } from './variants.ts';
+
+const TOO_FEW_VOTERS = rejectAs('too-few-voters');
+const RECENT_FAULT = excuseAs('fault-just-before-stop');
+
+/** Generates a healthy ensemble whose description matches. Its leader or first master is `member`. */
+function createEnsemble(description = /^zookeeper with 3 voters, Parallel/) {
+  for (let seed = 1; seed < 10_000; seed += 1) {
+    const world = generateWorld(createRandom(seed));
+    if (!description.test(describeEnsemble(world))) continue;
+    const member = world.leader ?? world.members[0];
+    const [second, third, ...rest] = world.members.filter((other) => other !== member);
+    assert.ok(member && second && third);
+    passSeconds(world, 20);
+    return { world, member, second, third, rest };
+  }
+  throw new Error(`no ensemble matches ${description}`);
+}
+
+function passSeconds(world: World, seconds: number): void {
+  for (let second = 0; second < seconds; second += 1) {
+    advanceOneTick(world);
+    recordSnapshot(world);
+  }
+}
+
+/** Applies a lasting fault in the next tick, and lets `seconds` pass afterwards. */
+function injectFault(world: World, kind: FaultKind, member: Member, seconds: number): void {
+  advanceOneTick(world);
+  applyFault(world, { kind, member, peer: null, atMs: world.nowMs, durationMs: Infinity });
+  recordSnapshot(world);
+  passSeconds(world, seconds);
+}
+
+function approve(world: World, member: Member, changes: Partial<StopCircumstances> = {}): Verdict {
+  return judgeApproval(world, {
+    member,
+    timedOut: [],
+    stopping: [],
+    seeminglyStopping: [],
+    isDryRun: false,
+    withoutQuorumMs: 0,
+    hasPeerReports: true,
+    hasServerStatus: true,
+    canKnowWeights: true,
+    ...changes,
+  });
+}
+
+function evict(world: World, member: Member, rivalEviction: Eviction | null = null): Verdict {
+  return judgeEviction(world, {
+    member,
+    rivalEviction,
+    isRepair: false,
+    skipped: [],
+    acceptsSpread: true,
+  });
+}
+
+test('a crash excuses an approval for 3 s and an eviction for 8 s', () => {
+  const { world, member, second } = createEnsemble();
+  injectFault(world, 'crash', second, 2);
+  assert.deepEqual(approve(world, member), RECENT_FAULT);
+  passSeconds(world, 1);
+  assert.deepEqual(approve(world, member), TOO_FEW_VOTERS);
+  passSeconds(world, 4);
+  assert.deepEqual(evict(world, member), RECENT_FAULT);
+  passSeconds(world, 1);
+  assert.deepEqual(evict(world, member), TOO_FEW_VOTERS);
+});
+
+test('a recent fault does not excuse a step that was already harmful', () => {
+  const { world, member, second, third } = createEnsemble();
+  injectFault(world, 'crash', second, 20);
+  injectFault(world, 'status-silent', third, 0);
+  assert.deepEqual(approve(world, member), TOO_FEW_VOTERS);
+  assert.deepEqual(evict(world, member), TOO_FEW_VOTERS);
+  assert.deepEqual(judgeSuccess(world, world.members), rejectAs('false-success'));
+});
+
+test('a hidden hang does not excuse a later crash that is visible', () => {
+  const { world, member, second } = createEnsemble();
+  injectFault(world, 'hang', second, 4);
+  assert.deepEqual(approve(world, member), RECENT_FAULT);
+  injectFault(world, 'crash', second, 3);
+  assert.deepEqual(approve(world, member), TOO_FEW_VOTERS);
+});
+
+test('missing peer reports do not excuse a partition of the own connection', () => {
+  const { world, member, second, third } = createEnsemble();
+  injectFault(world, 'partition', second, 8);
+  assert.deepEqual(approve(world, member, { hasPeerReports: false }), TOO_FEW_VOTERS);
+  assert.deepEqual(approve(world, third, { hasPeerReports: false }), excuseAs('no-peer-reports'));
+});
+
+test('unknown weights do not excuse the loss of a simple majority', () => {
+  const { world, member, second } = createEnsemble(/with 3 voters, weights \(0=1 1=1 2=1\)/);
+  injectFault(world, 'crash', second, 5);
+  assert.deepEqual(approve(world, member, { canKnowWeights: false }), TOO_FEW_VOTERS);
+});
+
+test('unknown shards do not excuse the loss of most nodes', () => {
+  const { world, member, rest } = createEnsemble(/^redis-cluster with 3 voters, 3 observers/);
+  const [ownReplica, otherReplica] = rest;
+  assert.ok(ownReplica && otherReplica);
+  const judge = (): Verdict => approve(world, member, { hasServerStatus: false });
+  injectFault(world, 'crash', ownReplica, 5);
+  assert.deepEqual(judge(), excuseAs('shards-without-status'));
+  injectFault(world, 'crash', otherReplica, 5);
+  assert.deepEqual(judge(), rejectAs('last-copy-of-shard'));
+});
+
+test("a rival's eviction excuses only the harm that it causes", () => {
+  const { world, second, third, rest } = createEnsemble(/^zookeeper with 5 voters, Parallel/);
+  const [fourth] = rest;
+  assert.ok(fourth);
+  injectFault(world, 'crash', second, 0);
+  injectFault(world, 'crash', third, 10);
+  assert.deepEqual(
+    evict(world, fourth, { member: second, before: copyWorld(world) }),
+    TOO_FEW_VOTERS,
+  );
+
+  const healthy = createEnsemble();
+  const rival = { member: healthy.second, before: copyWorld(healthy.world) };
+  shutDownPod(healthy.world, healthy.second);
+  passSeconds(healthy.world, 6);
+  assert.deepEqual(
+    evict(healthy.world, healthy.member, rival),
+    excuseAs('concurrent-rollouts-without-patch'),
+  );
+});
+
+test('a timeout is counted only if the stop does harm', () => {
+  const { world, member, second } = createEnsemble();
+  assert.deepEqual(judgeTimeout(world, member), CORRECT);
+  injectFault(world, 'crash', second, 5);
+  assert.deepEqual(judgeTimeout(world, member), { kind: 'harmful-timeout' });
+});
