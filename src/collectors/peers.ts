@@ -18,6 +18,7 @@ import { parseBoundedJson } from './bounded.ts';
 import { type HttpGetResult, sendHttpGetWithLimits } from './bounded-get.ts';
 import type { HttpClientConfig } from './client-connection.ts';
 import { getField, getList } from './json-fields.ts';
+import { extractHost } from './server/hosts.ts';
 
 /** The address of the quorum-probe sidecar in another member's pod. */
 export interface PeerTarget {
@@ -83,6 +84,7 @@ export function toPeerResponse(result: HttpGetResult): PeerResponse {
  */
 const MAX_REPORT_VALUES = 8_192;
 const MAX_REPORT_ENTRIES = 256;
+const MAX_HOSTS_PER_MEMBER = 2;
 
 /** Parses the JSON report that another member's sidecar returned. */
 export function parsePeerReportResponse(text: string, rttMs: number): PeerResponse {
@@ -179,6 +181,7 @@ function readSharedQuorumValues(
     leads: getField(report, 'quorum', 'leads') === true ? true : null,
     peerSidecars: readEnum(getField(report, 'quorum', 'peerSidecars'), PEER_SIDECARS_STATES),
     weights: weights.isWhole ? weights.entries : null,
+    serverMembers: readServerMembers(getField(report, 'quorum', 'serverMembers'), schema),
   };
 }
 
@@ -228,6 +231,21 @@ function readVoter(value: unknown): { name: string; isAvailable: boolean } | nul
   const isAvailable =
     getField(value, 'state') === 'working' && getField(value, 'stopping') !== true;
   return name === null ? null : { name, isAvailable };
+}
+
+/** Returns null unless every entry is valid, because a partial list would give a wrong majority. */
+function readServerMembers(
+  value: unknown,
+  schema: MemberReport['schema'],
+): MemberReport['serverMembers'] | null {
+  const { entries, isWhole } = readList(value, schema, (entry) => {
+    const voter = readBoolean(getField(entry, 'voter'));
+    const hosts = getList(entry, 'hosts')
+      .slice(0, MAX_HOSTS_PER_MEMBER)
+      .flatMap((host) => extractHost(readText(host, MAX_NAME_LENGTH) ?? '') ?? []);
+    return voter === null || hosts.length === 0 ? null : { hosts, voter };
+  });
+  return isWhole && entries.some(({ voter }) => voter) ? entries : null;
 }
 
 function readVoterWeight(value: unknown): NamedVoterWeight | null {

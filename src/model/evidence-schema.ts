@@ -239,6 +239,10 @@ export const memberReportSchema = z.strictObject({
   atRisk: z.literal(true).optional(),
   /** Present if the peer's server says that it is the leader. */
   leads: z.literal(true).optional(),
+  /** The member list of the peer's server. Present if it leads, and only a leader reports the list. */
+  serverMembers: z
+    .array(z.strictObject({ hosts: z.array(printableTextSchema), voter: z.boolean() }))
+    .optional(),
   /** Whether the peer reaches the other sidecars. Earlier releases do not report it. */
   peerSidecars: z.enum(PEER_SIDECARS_STATES).optional(),
   /** The number of entries that the peer's server held at a recent transaction. */

@@ -4,7 +4,7 @@ import type {
   memberReportSchema,
   srvrResponseSchema,
 } from './evidence-schema.ts';
-import type { TrackedServerStatus } from './server-status.ts';
+import type { ServerMember, TrackedServerStatus } from './server-status.ts';
 import type { Address } from './socket.ts';
 import type { Immutable } from './vocabulary.ts';
 
@@ -154,6 +154,8 @@ export interface QueryResults {
   readonly srvr: TimestampedResponse<SrvrResponse> | null;
   readonly envoy: TimestampedResponse<EnvoyResponse> | null;
   readonly peers: TimestampedResponse<PeerQueryResults> | null;
+  /** The last member list of a leader, in a system where only the leader reports it. It never expires. */
+  readonly leaderMembers?: readonly ServerMember[];
 }
 
 export const NO_QUERY_RESULTS: QueryResults = {

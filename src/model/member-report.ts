@@ -11,6 +11,7 @@ export const SHARED_QUORUM_FIELDS = [
   'weights',
   'dataReading',
   'peerSidecars',
+  'serverMembers',
 ] as const;
 
 type FieldName = (typeof SHARED_QUORUM_FIELDS)[number];

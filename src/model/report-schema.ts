@@ -506,10 +506,20 @@ export const reportSchema = z
         .describe(
           'Present if the votes are weighted. A quorum then needs more than half of the weight in more than half of the groups.',
         ),
+      serverMembers: list(
+        z.strictObject({
+          hosts: list(text).describe("The member's DNS names or IP addresses."),
+          voter: flag.describe('False if the member only observes.'),
+        }),
+      )
+        .optional()
+        .describe(
+          "The monitored server's member list. Present if the server is the leader of a system in which only the leader reports that list. The other members' sidecars then use it too.",
+        ),
       source: oneOf(['server'])
         .optional()
         .describe(
-          "Present if the list of voting members comes from the monitored server instead of quorum-probe's configuration.",
+          "Present if the list of voting members comes from the monitored server or its leader instead of quorum-probe's configuration.",
         ),
       configuredSize: nullableCount
         .optional()

@@ -32,5 +32,6 @@ export const serverStatusSchema = z.strictObject({
   noQuorum: printableTextSchema.optional(),
   deniedRequest: printableTextSchema.optional(),
   isMemberListDynamic: z.boolean().optional(),
+  isMemberListLeaderOnly: z.boolean().optional(),
   heartbeatMs: countSchema.optional(),
 });

@@ -88,6 +88,11 @@ export interface ServerStatus {
   readonly noQuorum?: string | undefined;
   /** True if the servers agree on `members` through the quorum, instead of each reading its own file. */
   readonly isMemberListDynamic?: boolean | undefined;
+  /**
+   * True if the servers replicate their membership but only the leader reports it, and `members` comes
+   * from the leader's latest response. The sidecar then shares the list with the other sidecars.
+   */
+  readonly isMemberListLeaderOnly?: boolean | undefined;
   /** The interval between heartbeats, if the server reveals that it is longer than the profile assumes. */
   readonly heartbeatMs?: number | undefined;
 }
@@ -135,12 +140,17 @@ export function createServerStatus(
 export function listServerHostNames(evidence: TrackedServerStatus | null): string[] {
   if (evidence === null) return [];
   const { members, leader, laggingVoters = [] } = evidence.status;
-  const hosts = [
-    ...(members ?? []).flatMap((member) => member.hosts),
-    ...(leader === null ? [] : [leader]),
-    ...laggingVoters,
-  ];
-  return hosts.filter((host) => !/^[\d.]+$|:/.test(host));
+  const hosts = [...(leader === null ? [] : [leader]), ...laggingVoters];
+  return [...listMemberHostNames(members), ...hosts.filter(isDnsName)];
+}
+
+/** Lists the DNS names in a member list. */
+export function listMemberHostNames(members: readonly ServerMember[] | null = null): string[] {
+  return (members ?? []).flatMap(({ hosts }) => hosts).filter(isDnsName);
+}
+
+function isDnsName(host: string): boolean {
+  return !/^[\d.]+$|:/.test(host);
 }
 
 /**
