@@ -52,6 +52,8 @@ export interface QuorumDescription {
   /** The end of the committed log, or -1 until the leader has committed a record. */
   readonly highWatermark: number;
   readonly voters: readonly VoterProgress[];
+  /** The brokers and controllers that have recently fetched the log without a vote. */
+  readonly observerIds: readonly number[];
   /** The voters' addresses. Empty before version 2 of the request (Kafka 3.9). */
   readonly controllers: readonly Controller[];
 }
@@ -133,15 +135,14 @@ function readQuorumDescription(reader: Reader, version: 1 | 2): QuorumDescriptio
 
   function readPartition(): Omit<QuorumDescription, 'controllers'> {
     reader.skip(4); // The partition's index.
-    const partition = {
+    return {
       errorCode: readErrorCode(),
       leaderId: reader.readInt32(),
       epoch: reader.readInt32(),
       highWatermark: reader.readInt64(),
       voters: reader.readStructs(readReplica),
+      observerIds: reader.readStructs(readReplica).map(({ id }) => id),
     };
-    reader.readStructs(readReplica); // The observers.
-    return partition;
   }
 
   function readController(): Controller {
@@ -156,8 +157,10 @@ function readQuorumDescription(reader: Reader, version: 1 | 2): QuorumDescriptio
   }
 
   const errorCode = readErrorCode();
-  if (errorCode !== 0)
-    return { errorCode, leaderId: -1, epoch: -1, highWatermark: -1, voters: [], controllers: [] };
+  if (errorCode !== 0) {
+    const unknown = { leaderId: -1, epoch: -1, highWatermark: -1 };
+    return { errorCode, ...unknown, voters: [], observerIds: [], controllers: [] };
+  }
   const [partition] = reader
     .readStructs(() => {
       reader.readString(); // The topic's name.

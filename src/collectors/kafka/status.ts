@@ -1,6 +1,7 @@
 import {
   createServerStatus,
   MAX_SERVER_MEMBERS,
+  type ServerMember,
   type ServerStatus,
 } from '../../model/server-status.ts';
 import { isLoopback } from '../../model/socket.ts';
@@ -48,10 +49,12 @@ export function deriveControllerStatus(
   if (quorum.errorCode === 0) {
     const findHost = (id: number): string | null =>
       findUniqueHost(quorum.controllers, id) ?? findUniqueHost(cluster.controllers, id);
+    const members = listMembers(cluster, quorum);
     return createServerStatus('serving', {
       role: 'leader',
       leader: findHost(quorum.leaderId),
       clusterId,
+      ...(members && { members, isMemberListLeaderOnly: true }),
       laggingVoters: listLaggingVoters(quorum, epochAgeMs)
         .slice(0, MAX_SERVER_MEMBERS)
         .flatMap(({ id }) => findHost(id) ?? []),
@@ -67,6 +70,35 @@ export function deriveControllerStatus(
   return cluster.controllers.length === 0
     ? createServerStatus('unknown', { reason: 'no controller has registered yet' })
     : createServerStatus('not-serving', { reason: 'the controller has no leader', clusterId });
+}
+
+/**
+ * Lists the voters and the controllers that only observe. Returns null if a voter has no host that
+ * identifies it, because a list without that voter would give a wrong majority.
+ */
+function listMembers(
+  cluster: ClusterDescription,
+  quorum: QuorumDescription,
+): ServerMember[] | null {
+  const voterIds = new Set(quorum.voters.map(({ id }) => id));
+  const size = voterIds.size + cluster.controllers.length;
+  if (!voterIds.has(quorum.leaderId) || size > MAX_SERVER_MEMBERS) return null;
+  // A registration outlives its controller, and brokers observe too. A controller without a vote is
+  // therefore a member only if it has registered and fetches the log.
+  const fetchingIds = new Set(quorum.observerIds);
+  const registered = cluster.controllers.filter(
+    ({ id }) => voterIds.has(id) || fetchingIds.has(id),
+  );
+  const members = [...new Set([...voterIds, ...registered.map(({ id }) => id)])].map((id) => {
+    const endpoint = findUniqueHost(quorum.controllers, id);
+    const otherVoters = quorum.controllers.filter((other) => other.id !== id);
+    const registration = findUniqueHost([...registered, ...otherVoters], id);
+    const hosts = [...new Set([endpoint, registration])].filter((host) => host !== null);
+    return { hosts, voter: voterIds.has(id), self: id === quorum.leaderId };
+  });
+  return members.some(({ hosts, voter }) => voter && hosts.length === 0)
+    ? null
+    : members.filter(({ hosts }) => hosts.length > 0);
 }
 
 /**

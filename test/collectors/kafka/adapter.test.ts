@@ -100,6 +100,53 @@ test('version 2 of DescribeQuorum supplies the hosts of the voters', async (t) =
   assert.deepEqual([status.role, status.leader], ['leader', '10.77.0.10']);
 });
 
+const observingSchema = z.object({
+  DescribeCluster: z.string(),
+  DescribeQuorumV1: z.string(),
+  DescribeQuorumV2: z.string(),
+});
+const OBSERVING = z
+  .object({ voter: observingSchema, observer: observingSchema })
+  .parse(
+    JSON.parse(
+      readFileSync(
+        new URL('../../fixtures/server-status/kafka-observers.json', import.meta.url),
+        'utf8',
+      ),
+    ),
+  );
+
+test('only the leader of a dynamic quorum lists the voter and the controllers that observe', async (t) => {
+  for (const version of [1, 2] as const) {
+    const query = (recorded: z.infer<typeof observingSchema>) =>
+      queryMock(t, {
+        [API_KEYS.apiVersions]: listVersions([55, version], [60, 1]),
+        [API_KEYS.describeCluster]: recorded.DescribeCluster,
+        [API_KEYS.describeQuorum]: recorded[`DescribeQuorumV${version}`],
+      });
+    const leader = await query(OBSERVING.voter);
+    assert.equal(leader.isMemberListLeaderOnly, true);
+    assert.deepEqual(leader.members, [
+      { hosts: ['10.77.1.10'], voter: true, self: true },
+      { hosts: ['10.77.2.10'], voter: false, self: false },
+      { hosts: ['10.77.3.10'], voter: false, self: false },
+    ]);
+    const observer = await query(OBSERVING.observer);
+    assert.deepEqual([observer.leader, observer.members], ['10.77.1.10', null]);
+  }
+});
+
+test('the leader of a static quorum lists every voter, including one that is cut off', async (t) => {
+  for (const name of ['healthy/m2', 'cut-leader/m2']) {
+    const { members } = await queryMock(t, getBodies(name));
+    assert.deepEqual(
+      members?.map(({ voter }) => voter),
+      [true, true, true],
+      name,
+    );
+  }
+});
+
 test('repeated polls use one connection and only the three documented requests', async (t) => {
   const received: number[] = [];
   let connections = 0;
@@ -178,7 +225,8 @@ function describeQuorum(logEndOffset: number, caughtUpAtMs: number): QuorumDescr
     { id: 0, logEndOffset: 1_001, caughtUpAtMs: 60_000 },
     { id: 1, logEndOffset, caughtUpAtMs },
   ];
-  return { errorCode: 0, leaderId: 0, epoch: 1, highWatermark: 1_000, voters, controllers: [] };
+  const leader = { leaderId: 0, epoch: 1, highWatermark: 1_000 };
+  return { errorCode: 0, ...leader, voters, observerIds: [], controllers: [] };
 }
 
 test('a voter lags only if it stays behind, or is far behind a new leader', () => {
@@ -201,6 +249,35 @@ test('a host that several controllers share identifies none of them', () => {
   const controllers = CONTROLLERS.map(({ id }) => ({ id, host: 'machine' }));
   const status = deriveControllerStatus({ ...CLUSTER, controllers }, describeQuorum(0, 0), 0);
   assert.deepEqual([status.leader, status.laggingVoters], [null, []]);
+});
+
+test('the member list is unknown unless every voter has a host that identifies it', () => {
+  const leader = { id: 0, host: 'a' };
+  for (const others of [[], ...[null, 'localhost', 'a'].map((host) => [{ id: 1, host }])]) {
+    const cluster = { ...CLUSTER, controllers: [leader, ...others] };
+    const status = deriveControllerStatus(cluster, describeQuorum(0, 0), 0);
+    assert.deepEqual([status.members, status.isMemberListLeaderOnly], [null, undefined]);
+    const quorum = { ...describeQuorum(0, 0), controllers: CONTROLLERS };
+    const { members } = deriveControllerStatus(cluster, quorum, 0);
+    assert.deepEqual(
+      members?.map(({ hosts }) => hosts),
+      [['a'], ['b']],
+    );
+  }
+});
+
+test('brokers, removed controllers and unidentified observers are not members', () => {
+  const others = [
+    { id: 2, host: 'removed' },
+    { id: 3, host: 'localhost' },
+  ];
+  const cluster = { ...CLUSTER, controllers: [...CONTROLLERS, ...others] };
+  // A voter whose disk was replaced also appears among the observers.
+  const quorum = { ...describeQuorum(0, 0), observerIds: [1, 3, 100] };
+  assert.deepEqual(deriveControllerStatus(cluster, quorum, 0).members, [
+    { hosts: ['a'], voter: true, self: true },
+    { hosts: ['b'], voter: true, self: false },
+  ]);
 });
 
 test('the parser waits for a truncated response, and fails cleanly on a damaged one', () => {
