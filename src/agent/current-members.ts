@@ -1,5 +1,6 @@
 import { memoizeLast } from '../model/collections.ts';
 import { NO_QUERY_RESULTS, type QueryableMember } from '../model/evidence.ts';
+import { findLeaderMembers } from '../quorum/members/leader-members.ts';
 import {
   listObserverNames,
   type Member,
@@ -42,7 +43,9 @@ export function listObservers(podName: string, context: MemberContext): Readonly
  */
 export function listOtherMembers(podName: string, context: MemberContext): QueryableMember[] {
   // If the server lists only itself, the configured members may still have a quorum without it.
-  const asked = isServerListedAlone(context) ? NO_QUERY_RESULTS : context.asked;
+  // A list that only the leader reports needs no exception, because it keeps the configured members.
+  const isAlone = isServerListedAlone(context) && findLeaderMembers(context.asked) === null;
+  const asked = isAlone ? NO_QUERY_RESULTS : context.asked;
   return listMembers(podName, { ...context, asked })
     .filter(({ self }) => !self)
     .map(({ name, addresses, observer }) => ({ name, addresses, voter: !observer }));

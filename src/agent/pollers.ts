@@ -1,5 +1,6 @@
 import type { queryPeers } from '../collectors/peers.ts';
 import { NO_QUERY_RESULTS, type QueryResults } from '../model/evidence.ts';
+import { rememberLeaderMembers } from '../quorum/members/leader-members.ts';
 import {
   createEnvoyPoller,
   type EnvoyPollerDependencies,
@@ -61,7 +62,7 @@ export function createStatusPollers(dependencies: StatusPollerDependencies): Sta
     server && createServerPoller({ ...dependencies, query: server, onResponse: update });
 
   function update(changes: Partial<QueryResults>): void {
-    results = { ...results, ...changes };
+    results = rememberLeaderMembers({ ...results, ...changes });
     const { server: latest } = changes;
     if (latest && (latest.consecutive === 1 || latest.stalledMs > 0)) notify?.();
   }

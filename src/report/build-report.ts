@@ -35,6 +35,7 @@ import { describeLocalVote } from '../quorum/ensemble/evaluate-ensemble.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import { toInQuorumFlag } from '../quorum/local/in-quorum.ts';
 import type { QuorumStatus } from '../quorum/local/quorum-status.ts';
+import { describeMembersForPeers } from '../quorum/members/leader-members.ts';
 import {
   countObservers,
   countVoters,
@@ -103,6 +104,7 @@ function reportQuorum(evaluation: Evaluation, findings: readonly Finding[]): Rep
     }),
     ...(!isOneShotScan(evaluation.history) && { peerSidecars: getPeerSidecarsState(evaluation) }),
     ...describeLocalVote(evaluation, evaluation.quorumStatus),
+    ...describeMembersForPeers(evaluation.observation.asked),
     ...(voterSource === 'server' && {
       source: voterSource,
       configuredSize: countVoters(configuredEnsemble),

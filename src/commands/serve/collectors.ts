@@ -22,7 +22,7 @@ import { getErrorMessage } from '../../model/errors.ts';
 import type { QueryableMember, QueryResults } from '../../model/evidence.ts';
 import { getClientPort, listPeerPorts } from '../../model/profile.ts';
 import type { NodeLoad } from '../../model/report.ts';
-import { listServerHostNames } from '../../model/server-status.ts';
+import { listMemberHostNames, listServerHostNames } from '../../model/server-status.ts';
 import type { Address } from '../../model/socket.ts';
 import { listNamesToResolve } from '../../quorum/members/resolve-members.ts';
 import {
@@ -164,6 +164,7 @@ export async function createCollectors(
         ...new Set([
           ...listNamesToResolve(members.ensemble()),
           ...listServerHostNames(pollers.getResults().server),
+          ...listMemberHostNames(pollers.getResults().leaderMembers),
         ]),
       ],
       last === null || needsFrequentDnsPolling(last),

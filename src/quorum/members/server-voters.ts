@@ -10,6 +10,7 @@ import type {
   HostName,
 } from '../../model/settings.ts';
 import { groupVoterWeights } from '../../model/vote-weights.ts';
+import { findLeaderMembers } from './leader-members.ts';
 import {
   findMemberByAddress,
   getCustomQuorumDefinition,
@@ -28,7 +29,8 @@ export interface VoterListDifference {
 }
 
 /**
- * Replaces the sidecar's configured members with the member list that the local server reports. A
+ * Replaces the sidecar's configured members with the member list that the local server reports, or
+ * that its leader reports if no other server does. A
  * member that is in both lists keeps its configured name. Returns `configured` unchanged if the
  * server reports no list, if its entries cannot be matched reliably to the configured members, or
  * if it lists only itself while another configured member leads a quorum.
@@ -39,7 +41,8 @@ export function preferServerReportedMembers(
   observation: Pick<Observation, 'asked' | 'names' | 'podAddresses'>,
 ): Ensemble {
   const status = observation.asked.server?.status;
-  const entries = status?.members ?? null;
+  const leaderMembers = findLeaderMembers(observation.asked);
+  const entries = leaderMembers ?? status?.members ?? null;
   if (configured.kind === 'unset' && entries === null && status?.role === 'standalone')
     return SINGLE_SERVER;
   if (isServerListedAlone(observation) && doesAnotherMemberLead(observation)) return configured;
@@ -55,14 +58,20 @@ export function preferServerReportedMembers(
     podName,
     observation.names,
     observation.podAddresses,
+    leaderMembers !== null,
   );
 }
 
 const SINGLE_SERVER: Ensemble = { kind: 'size', voters: 1, observers: 0 };
 
-/** Returns true if the local server's member list has only one entry. */
+/**
+ * Returns true if the local server's member list has only one entry. A list that the server reported
+ * during an earlier term as the leader does not count.
+ */
 export function isServerListedAlone({ asked }: Pick<Observation, 'asked'>): boolean {
-  return asked.server?.status.members?.length === 1;
+  const status = asked.server?.status;
+  const isOutdated = asked.leaderMembers !== undefined && status?.isMemberListLeaderOnly !== true;
+  return status?.members?.length === 1 && !isOutdated;
 }
 
 /**
@@ -85,6 +94,7 @@ function mergeMemberLists(
   podName: string,
   names: DnsAnswers,
   knownPodAddresses: Observation['podAddresses'],
+  isLeaderOnly: boolean,
 ): Ensemble {
   const podAddresses = knownPodAddresses ?? [];
   const known = configured.kind === 'members' ? configured.members : [];
@@ -115,11 +125,19 @@ function mergeMemberLists(
   // of its Service. Keep the configured list if that is possible.
   const mayBeAliases =
     added.length > 0 &&
-    known.some(({ name }) => !listedNames.has(name)) &&
+    known.some(({ name, observer }) => !listedNames.has(name) && !(isLeaderOnly && observer)) &&
     (matches.every((match) => match === undefined) ||
       added.some(({ name, literal }) => !literal && !names.has(name)));
   if (mayBeAliases || listedNames.size < listed.length) return configured;
-  if (self !== undefined && !listedNames.has(self.name)) listed.push({ ...self, observer: true });
+  const unlisted = known.filter(({ name }) => !listedNames.has(name));
+  // Another server's list does not mark the local member, so an unmatched voter may be that member.
+  const mayBeUnmatchedVoter =
+    self?.observer === false && unlisted.includes(self) && added.some(({ observer }) => !observer);
+  if (isLeaderOnly && mayBeUnmatchedVoter) return configured;
+  // A leader's list can omit members without a vote. The sidecar also has to keep polling every
+  // configured member, because any of them may be the next leader and have a newer list.
+  for (const member of unlisted)
+    if (isLeaderOnly || member === self) listed.push({ ...member, observer: true });
   const weights = groupVoterWeights(
     listed.flatMap(({ name }, index) => {
       const weight = entries[index]?.weight;
