@@ -28,6 +28,8 @@ export interface System {
   /** Whether the system's own tool reports the server as part of a working cluster. */
   readonly isServing: (place: Place) => Promise<boolean>;
   readonly pollIntervalMs: number;
+  /** The verdict of every probe if no fault is injected. The default is `healthy`. */
+  readonly verdict?: 'degraded';
 }
 
 /** A member's pod and data directory. */
@@ -94,16 +96,17 @@ export async function startSystem(
 
 const HEALTHY_TIMEOUT_MS = 120_000;
 
-/** Waits until every server is serving and every probe reports healthy. */
+/** Waits until every server is serving and every probe reports the system's usual verdict. */
 export async function waitUntilHealthy({
   watch,
   serverStatus,
   fabric,
   system,
 }: SystemEnsemble): Promise<void> {
+  const { verdict = 'healthy' } = system;
   await serverStatus.until(HEALTHY_TIMEOUT_MS, (serving) => serving.every(Boolean));
   await watch.until('every member is ready', HEALTHY_TIMEOUT_MS, (states) =>
-    states.every(({ readyz, report }) => readyz === 200 && report?.verdict === 'healthy'),
+    states.every(({ readyz, report }) => readyz === 200 && report?.verdict === verdict),
   );
   await assertSourcesAgree(watch, fabric, `${system.label}, whole`);
 }

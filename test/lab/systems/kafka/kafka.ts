@@ -43,27 +43,33 @@ export async function createTlsFiles(label: string): Promise<TlsFiles> {
   return { label, certificate, keyStore, clientConfig };
 }
 
-/** Three controllers, which can also be brokers. With `tls`, the controllers require mutual TLS. */
+/**
+ * Three controllers, which can also be brokers. With `tls`, the controllers require mutual TLS. With
+ * `dynamicVoters`, the quorum is dynamic and only that many controllers vote.
+ */
 export async function fetchKafka(
   roles: 'controller' | 'broker,controller',
   tls: TlsFiles | null = null,
+  dynamicVoters: number | null = null,
 ): Promise<System> {
   const classPath = (await fetchPinnedJars('kafka', VERSION)).join(':');
   const label = roles === 'controller' ? 'kafka-controllers' : 'kafka-combined';
   return {
     profile: 'kafka-kraft',
-    label: tls?.label ?? label,
+    label: tls?.label ?? (dynamicVoters === null ? label : `kafka-dynamic-${dynamicVoters}`),
     size: 3,
     observers: [],
     pollIntervalMs: 500,
     async prepare(place) {
-      await writeFile(join(place.directory, 'server.properties'), renderConfig(place, roles, tls));
+      const config = renderConfig(place, roles, tls, dynamicVoters !== null);
+      await writeFile(join(place.directory, 'server.properties'), config);
       const format = ['kafka.tools.StorageTool', 'format', '--cluster-id', CLUSTER_ID];
       await run('java', [
         '-Xmx128m',
         '-cp',
         classPath,
         ...format,
+        ...(dynamicVoters === null ? [] : listInitialControllers(place, dynamicVoters)),
         '--config',
         join(place.directory, 'server.properties'),
       ]);
@@ -72,6 +78,16 @@ export async function fetchKafka(
     form: async () => {},
     isServing: async (place) => (await accepts(place)) && isWithLeader(await readLastState(place)),
   };
+}
+
+/** Returns the arguments that format a controller of a dynamic quorum, in which the first pods vote. */
+function listInitialControllers({ pod, fabric }: Place, count: number): string[] {
+  if (pod.index >= count) return ['--no-initial-controllers'];
+  const voters = fabric.pods.slice(0, count).map(({ index, address }) => {
+    const directoryId = Buffer.alloc(16, index + 1).toString('base64url');
+    return `${index + 1}@${address}:9093:${directoryId}`;
+  });
+  return ['--initial-controllers', voters.join(',')];
 }
 
 /** Reads the last Raft state from the log, because the published jars have no tool to query it. */
@@ -110,13 +126,17 @@ function renderConfig(
   { directory, pod, fabric }: Place,
   roles: string,
   tls: TlsFiles | null,
+  isDynamic: boolean,
 ): string {
   const combined = roles !== 'controller';
   const voters = fabric.pods.map(({ index, address }) => `${index + 1}@${address}:9093`).join(',');
+  const seeds = fabric.pods.map(({ address }) => `${address}:9093`).join(',');
   const lines = [
     `process.roles=${roles}`,
     `node.id=${pod.index + 1}`,
-    `controller.quorum.voters=${voters}`,
+    isDynamic
+      ? `controller.quorum.bootstrap.servers=${seeds}`
+      : `controller.quorum.voters=${voters}`,
     'controller.listener.names=CONTROLLER',
     `listeners=${combined ? 'PLAINTEXT://:9092,' : ''}CONTROLLER://:9093`,
     `advertised.listeners=${combined ? `PLAINTEXT://${pod.address}:9092,` : ''}CONTROLLER://${pod.address}:9093`,
