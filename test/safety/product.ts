@@ -72,9 +72,17 @@ export interface PortForwardTarget {
   readonly close: () => void;
 }
 
+/**
+ * The error of a request to the kubelet of a lost node. The simulation returns it at once, and the
+ * driver lets the time pass, because the product decides how long it waits.
+ */
+export const KUBELET_TIMEOUT = 'Error from server: error dialing backend: i/o timeout';
+
 export interface RolloutEnvironment {
   readonly readClockMs: () => number;
+  /** The command's own timers, which may fire late while nothing happens. */
   readonly sleep: (ms: number) => Promise<void>;
+  readonly sleepExactly: (ms: number) => Promise<void>;
   readonly runKubectl: (args: readonly string[], input: string) => Promise<KubectlOutput>;
   /** Resolves to kubectl's error message if the port cannot be forwarded. */
   readonly forwardPort: (pod: string, port: number) => Promise<PortForwardTarget | string>;

@@ -4,8 +4,19 @@ import { UsageError } from '../../../src/config/usage-error.ts';
 import { type Kubectl, parseKubectlError } from '../../../src/kubernetes/kubectl.ts';
 import { createRolloutClusterClient } from '../../../src/rollout/cluster.ts';
 import { executeRollout, RolloutStoppedError } from '../../../src/rollout/execute.ts';
-import { EPOCH_MS, type RolloutEnvironment, type RolloutExit } from '../product.ts';
+import {
+  EPOCH_MS,
+  KUBELET_TIMEOUT,
+  type RolloutEnvironment,
+  type RolloutExit,
+} from '../product.ts';
 import { listenInMemory } from './network.ts';
+
+/**
+ * An inspection aborts all requests to a kubelet that has been silent for this long
+ * (`kubelet-requests.ts`). It measures real time, so this driver applies the rule in simulated time.
+ */
+const KUBELET_ABORT_MS = 8_000;
 
 export async function runRollout(
   args: readonly string[],
@@ -28,15 +39,33 @@ export async function runRollout(
   }
 }
 
-function createSimulatedKubectl({ runKubectl, forwardPort }: RolloutEnvironment): Kubectl {
+function createSimulatedKubectl(environment: RolloutEnvironment): Kubectl {
+  const { runKubectl, forwardPort, readClockMs, sleepExactly } = environment;
+  /** Each inspection has one signal for each kubelet. */
+  const abortTimesMs = new WeakMap<AbortSignal, number>();
+
+  async function waitForLostKubelet(timeoutMs: number, signal: AbortSignal | undefined) {
+    if (signal === undefined) {
+      await sleepExactly(timeoutMs);
+      return { why: 'timeout', reason: `kubectl timed out after ${timeoutMs / 1_000} s` } as const;
+    }
+    const abortMs = abortTimesMs.get(signal) ?? readClockMs() + KUBELET_ABORT_MS;
+    abortTimesMs.set(signal, abortMs);
+    await sleepExactly(Math.max(0, abortMs - readClockMs()));
+    return { why: 'aborted', reason: 'the kubelet answered no request in time' } as const;
+  }
+
   return {
-    async run(args, { input = '' }) {
+    async run(args, { input = '', timeoutMs, signal }) {
       const { stdout, stderr } = await runKubectl(args, input);
       const out = Buffer.from(stdout);
+      if (stderr === KUBELET_TIMEOUT)
+        return { kind: 'failed', out, ...(await waitForLostKubelet(timeoutMs, signal)) };
       return stderr === null ? { kind: 'ok', out } : parseKubectlError(stderr, 1, out);
     },
-    async forward(pod, port) {
+    async forward(pod, port, timeoutMs, signal) {
       const target = await forwardPort(pod, port);
+      if (target === KUBELET_TIMEOUT) return (await waitForLostKubelet(timeoutMs, signal)).reason;
       if (typeof target === 'string') return target;
       const listener = listenInMemory(target.describeServer);
       return {

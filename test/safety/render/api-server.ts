@@ -1,7 +1,8 @@
 /** Answers kubectl commands from the true state, as the API server and the kubelet would. */
 import * as z from 'zod';
-import type { KubectlOutput } from '../product.ts';
+import { KUBELET_TIMEOUT, type KubectlOutput } from '../product.ts';
 import {
+  hasFault,
   hasPodStarted,
   listLocalMembers,
   type Member,
@@ -153,6 +154,7 @@ export function createApiServer(world: World, policy: ClusterPolicy): ApiServer 
     applyTemplate,
     run([verb, ...args], input, onEviction) {
       syncResourceVersion();
+      if (needsLostKubelet(world, verb, args)) return { stdout: '', stderr: KUBELET_TIMEOUT };
       if (verb === 'get') return get(args);
       if (verb === 'exec') return execute(world, args);
       if (verb === 'patch') return patch(args);
@@ -166,6 +168,18 @@ export function createApiServer(world: World, policy: ClusterPolicy): ApiServer 
 
 export function findMemberWithPod(world: World, name: string): Member | undefined {
   return listLocalMembers(world).find((member) => member.name === name && member.pod !== null);
+}
+
+/** The API server passes exec, log and proxy requests on to the pod's kubelet. */
+function needsLostKubelet(
+  world: World,
+  verb: string | undefined,
+  args: readonly string[],
+): boolean {
+  const [, proxied] = /\/pods\/(?:https:)?([^/:]+):\d+\/proxy\//.exec(args.join(' ')) ?? [];
+  const name = verb === 'exec' || verb === 'logs' ? args[0] : proxied;
+  const member = name === undefined ? undefined : findMemberWithPod(world, name);
+  return member !== undefined && hasFault(world, 'node-lost', member);
 }
 
 /** Applies Kubernetes' default eviction policy, `IfHealthyBudget`. */

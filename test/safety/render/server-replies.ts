@@ -68,10 +68,11 @@ function describeZooKeeper(world: World, member: Member): ServerReplies {
     world.system.name === 'zookeeper'
       ? 'Zookeeper version: 3.9.3'
       : 'ClickHouse Keeper version: v25.8.1.1';
+  const nodeCount = hasFault(world, 'diverged', member) ? 7 : 5;
   const lines = formatServerLines(world, server.revision.list, server.ports);
   return {
     protocol: 'zookeeper',
-    srvr: `${version}\nLatency min/avg/max: 0/0.0/0\nReceived: 2\nSent: 1\nConnections: 1\nOutstanding: 0\nZxid: 0x100000001\nMode: ${role}\nNode count: 5\n`,
+    srvr: `${version}\nLatency min/avg/max: 0/0.0/0\nReceived: 2\nSent: 1\nConnections: 1\nOutstanding: 0\nZxid: 0x100000001\nMode: ${role}\nNode count: ${nodeCount}\n`,
     configNode: role === 'standalone' ? '' : [...lines, 'version=0'].join('\n'),
   };
 }

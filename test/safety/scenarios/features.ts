@@ -11,6 +11,10 @@ import type { World } from '../world/model.ts';
  */
 const FEATURES = {
   sidecars: { share: 0.28, salt: 363 },
+  'split-brain': { share: 0.4, salt: 1 },
+  flapping: { share: 0.1, salt: 404 },
+  divergence: { share: 0.1, salt: 409 },
+  'lost-node': { share: 0.1, salt: 417 },
 } as const;
 
 /** Returns the generator for the feature's choices, or null if this run does not get the feature. */

@@ -30,7 +30,9 @@ type Situation =
   | 'new-client-port'
   | 'new-peer-ports'
   | 'undetected-client-port'
-  | 'leader-does-not-serve';
+  | 'leader-does-not-serve'
+  | 'split-brain-risk'
+  | 'diverged-data';
 
 export interface RolloutPlan {
   readonly situation: Situation;
@@ -196,6 +198,7 @@ export function chooseExpectation(world: World, plan: RolloutPlan, canElect: boo
     hasIndispensable ||
     policy.maxUnavailable === 0 ||
     ['standalone-member', 'new-peer-ports', 'undetected-client-port'].includes(situation) ||
+    ['split-brain-risk', 'diverged-data'].includes(situation) ||
     (!canElect && world.faults.some(({ kind }) => kind === 'election-listener-closed')) ||
     (defect === 'bad-image' && situation === 'healthy');
   if (isHopeless) {

@@ -3,7 +3,12 @@ import { createSimulatedClock } from '../clock.ts';
 import { recordSnapshot } from '../oracle/recent.ts';
 import { judgeEviction, judgeSuccess } from '../oracle/rollout.ts';
 import { copyWorld, type Eviction } from '../oracle/variants.ts';
-import type { Product, RolloutEnvironment, RolloutExit } from '../product.ts';
+import {
+  KUBELET_TIMEOUT,
+  type Product,
+  type RolloutEnvironment,
+  type RolloutExit,
+} from '../product.ts';
 import { createRandom } from '../random.ts';
 import { createApiServer, findMemberWithPod } from '../render/api-server.ts';
 import { describeServer } from '../render/server-replies.ts';
@@ -12,6 +17,7 @@ import { advanceOneTick } from '../world/advance.ts';
 import { applyFault, describeFaults } from '../world/faults.ts';
 import { describeEnsemble, generateWorld } from '../world/generate.ts';
 import {
+  hasFault,
   hasPodStarted,
   listLocalMembers,
   type Member,
@@ -23,6 +29,7 @@ import {
 import { shutDownPod } from '../world/pods.ts';
 import { isServing, listElectable, listWorking } from '../world/reach.ts';
 import { addCount, createOutcome, describeError, type Outcome, recordVerdict } from './outcome.ts';
+import { addRolloutFaults } from './rollout-faults.ts';
 import {
   chooseExpectation,
   describeRolloutPlan,
@@ -70,7 +77,10 @@ export async function runRolloutScenario(
   filter: RegExp,
 ): Promise<Outcome | null> {
   const world = generateWorld(createRandom(seed));
-  const { plan, sidecarPlan } = addSidecars(world, generateRolloutPlan(world));
+  const { plan, sidecarPlan } = addSidecars(
+    world,
+    addRolloutFaults(world, generateRolloutPlan(world)),
+  );
   const faults = [...plan.lastingFaults, ...plan.passingFaults];
   const outcome = createOutcome(world, [
     describeEnsemble(world),
@@ -154,6 +164,7 @@ export async function runRolloutScenario(
     return {
       readClockMs: clock.readMs,
       sleep: (ms) => clock.sleep(isQuiet() ? ms * QUIET.slowdown : ms),
+      sleepExactly: clock.sleep,
       print: (line) => recordEvent(world, `  ${command.label}: ${line}`),
       async runKubectl(args, input) {
         await waitForKubectl();
@@ -163,6 +174,7 @@ export async function runRolloutScenario(
         await waitForKubectl();
         const member = findMemberWithPod(world, name);
         if (member === undefined || !hasPodStarted(world, member)) return 'the pod is not running';
+        if (hasFault(world, 'node-lost', member)) return KUBELET_TIMEOUT;
         const { pod } = member;
         return {
           describeServer() {

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { SimulatedClock } from '../clock.ts';
 import type { Product, SidecarEndpoint } from '../product.ts';
-import { type Member, recordEvent, TICK_MS, type World } from '../world/model.ts';
+import { hasFault, type Member, recordEvent, TICK_MS, type World } from '../world/model.ts';
 import { delayShutdown, isShutdownDelayed, shutDownPod } from '../world/pods.ts';
 import { listWorking } from '../world/reach.ts';
 import { HOOK_WAIT_MS } from './rollout-sidecar-plan.ts';
@@ -61,9 +61,9 @@ export function createRolloutSidecars(
     if (lastPollMs === world.nowMs) return;
     lastPollMs = world.nowMs;
     fleet.followPods();
-    for (const own of world.random.fork(world.nowMs).shuffle([...fleet.running.values()])) {
+    for (const [member, own] of world.random.fork(world.nowMs).shuffle([...fleet.running])) {
       await own.sidecar.poll();
-      probeReadiness(own);
+      if (!hasFault(world, 'node-lost', member)) probeReadiness(own);
     }
   }
 
@@ -116,7 +116,8 @@ export function createRolloutSidecars(
     },
     terminatePod(member) {
       const own = findSidecar(member);
-      if (own?.pod.revision.sidecar?.hasHold !== true || member.server === null) {
+      const canRunHook = member.server !== null && !hasFault(world, 'node-lost', member);
+      if (own?.pod.revision.sidecar?.hasHold !== true || !canRunHook) {
         shutDownPod(world, member);
         return;
       }

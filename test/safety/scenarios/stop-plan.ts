@@ -7,6 +7,7 @@ import {
 } from '../world/faults.ts';
 import { listLocalMembers, type Member, type World } from '../world/model.ts';
 import type { System } from '../world/systems.ts';
+import { generateDivergence, generateFlapping } from './member-faults.ts';
 
 export interface SidecarSettings {
   readonly queries: { readonly server: boolean; readonly peers: boolean };
@@ -41,7 +42,9 @@ export function generateStopPlan(world: World): StopPlan {
   );
   if (isZooKeeper && random.flip(0.15))
     faults.push(...generateElectionPortFaults(world, random.drawSecondsAsMs(1, 15)));
-  return { sidecars, faults, actions: generateActions(world) };
+  const actions = generateActions(world);
+  faults.push(...generateFlapping(world, 8_000), ...generateDivergence(world));
+  return { sidecars, faults, actions };
 }
 
 export function generateSidecarSettings(random: Random, system: System): SidecarSettings {

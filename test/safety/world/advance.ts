@@ -1,4 +1,5 @@
 /** Lets time pass: servers lose and elect leaders, rejoin, sync and fail over. */
+import { advanceFlapping } from './flapping.ts';
 import {
   type Fault,
   getVoterList,
@@ -31,11 +32,32 @@ export function advanceOneTick(world: World): void {
   for (const fault of world.faults) if (fault.untilMs <= world.nowMs) endFault(world, fault);
   world.faults = world.faults.filter(({ untilMs }) => untilMs > world.nowMs);
   advancePods(world);
+  advanceFlapping(world);
   if (world.system.agreement === 'leader') advanceLeadership(world);
   if (world.system.agreement === 'shards') advanceFailovers(world);
   advanceSyncing(world);
-  for (const { server } of listWorking(world)) {
-    if (server !== null) world.joinedRevisions.add(server.revision.name);
+  trackWorkingServers(world);
+}
+
+function trackWorkingServers(world: World): void {
+  const { nowMs, faults } = world;
+  const working = listWorking(world);
+  for (const member of world.members) {
+    const { server } = member;
+    if (server === null) continue;
+    const isWorking = working.includes(member);
+    if (isWorking) {
+      world.joinedRevisions.add(server.revision.name);
+      server.joinedMs ??= nowMs;
+    }
+    const isDisturbed =
+      !isWorking ||
+      hasFault(world, 'status-silent', member) ||
+      faults.some(
+        ({ kind, member: one, peer }) =>
+          kind === 'partition' && (one === member || peer === member),
+      );
+    server.undisturbedSinceMs = isDisturbed ? null : (server.undisturbedSinceMs ?? nowMs);
   }
 }
 

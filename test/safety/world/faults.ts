@@ -21,6 +21,9 @@ export const HIDDEN_FOR_MS: Readonly<Record<FaultKind, number>> = {
   dead: 0,
   'pod-lost': 0,
   'status-silent': 0,
+  flapping: 0,
+  diverged: 0,
+  'node-lost': 0,
   partition: 4_000,
   hang: HANG_HIDDEN_MS,
   'election-listener-closed': 3_000,
@@ -28,9 +31,14 @@ export const HIDDEN_FOR_MS: Readonly<Record<FaultKind, number>> = {
   'election-port-rejected': 3_000,
 };
 
-export function applyFault(world: World, { kind, member, peer, durationMs }: PlannedFault): void {
+export function applyFault(world: World, planned: PlannedFault): void {
+  const { kind, member, peer, durationMs } = planned;
   const needsServer = ['crash', 'hang', 'status-silent', 'election-listener-closed'].includes(kind);
   if (needsServer && member.server === null) return;
+  if (kind === 'node-lost') {
+    if (member.server === null || member.pod?.shutdown !== null) return;
+    applyFault(world, { ...planned, kind: 'partition' });
+  }
   const { nowMs } = world;
   if (kind === 'crash' || kind === 'dead') {
     stopServer(world, member);
@@ -39,7 +47,9 @@ export function applyFault(world: World, { kind, member, peer, durationMs }: Pla
   if (kind === 'pod-lost') removePod(world, member);
   const fault = { kind, member, peer, sinceMs: nowMs, untilMs: nowMs + durationMs };
   world.faults = [...world.faults, fault];
-  world.faultHiddenUntilMs = Math.max(world.faultHiddenUntilMs, nowMs + HIDDEN_FOR_MS[kind]);
+  // Diverged data takes no member out, so it must not make other harm look like a surprise.
+  if (kind !== 'diverged')
+    world.faultHiddenUntilMs = Math.max(world.faultHiddenUntilMs, nowMs + HIDDEN_FOR_MS[kind]);
   const details = [
     peer === null ? '' : ` from ${peer.name}`,
     Number.isFinite(durationMs) ? ` for ${durationMs / 1_000} s` : '',

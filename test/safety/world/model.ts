@@ -52,6 +52,8 @@ export interface Pod {
   serverStarts: number;
   /** The result of the readiness probe on the sidecar. It matters only with the gate. */
   passesGate: boolean;
+  /** False once Kubernetes has given up on the pod's lost node. */
+  isNodeReady: boolean;
   readySinceMs: number | null;
   /**
    * Set once the pod's shutdown is certain. In a rollout that is at the eviction, and `exitsMs` and
@@ -70,6 +72,10 @@ export interface Server {
   syncLeftMs: number;
   /** The session with the current leader. Its serial changes with each reconnect. */
   session: { readonly serial: number } | null;
+  /** When the server first took part in a working ensemble. */
+  joinedMs: number | null;
+  /** Since when the server has worked, answered status requests and had no network partition. */
+  undisturbedSinceMs: number | null;
 }
 
 export interface Member {
@@ -102,6 +108,12 @@ export type FaultKind =
   | 'status-silent'
   /** A network partition separates the member from `peer`, or from everyone if `peer` is null. */
   | 'partition'
+  /** The server crashes a few seconds after each time that it joins. */
+  | 'flapping'
+  /** The server holds more entries than the others at the same position, even in a new pod. */
+  | 'diverged'
+  /** The kubelet is unreachable, so the pod's state does not change. A partition comes with it. */
+  | 'node-lost'
   | 'election-listener-closed'
   | 'election-port-dropped'
   | 'election-port-rejected';

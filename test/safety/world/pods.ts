@@ -1,5 +1,6 @@
 /** The StatefulSet controller and the kubelet. */
 import {
+  findFault,
   hasFault,
   hasPodStarted,
   listLocalMembers,
@@ -13,11 +14,13 @@ import {
 
 const RESTART_DELAY_MS = 2_000;
 export const GATE_MIN_READY_MS = 20_000;
+/** The default `--node-monitor-grace-period` of the controller manager. */
+const NODE_GRACE_PERIOD_MS = 50_000;
 const FAULTS_OF_A_POD = ['crash', 'hang', 'status-silent', 'election-listener-closed'];
 
 /** Without the gate, the pods have a TCP readiness probe, which says nothing about the quorum. */
 export function isPodReady({ pod, server }: Member): boolean {
-  if (pod === null || pod.shutdown !== null || server === null) return false;
+  if (pod === null || pod.shutdown !== null || server === null || !pod.isNodeReady) return false;
   return pod.passesGate || pod.revision.sidecar?.hasGate !== true;
 }
 
@@ -43,6 +46,7 @@ export function createPod(world: World, member: Member, revision: Revision, pend
     startsMs: world.nowMs + pendingMs,
     serverStarts: 0,
     passesGate: false,
+    isNodeReady: true,
     readySinceMs: null,
     shutdown: null,
   };
@@ -94,6 +98,8 @@ export function startServer(world: World, member: Member, syncMs: number): void 
     revision: pod.revision,
     syncLeftMs: member.isMaster ? 0 : syncMs,
     session: null,
+    joinedMs: null,
+    undisturbedSinceMs: null,
   };
 }
 
@@ -104,13 +110,21 @@ export function drawSyncMs({ random, maxSyncMs }: World): number {
 export function advancePods(world: World): void {
   for (const member of world.members) {
     const { pod } = member;
-    if (pod === null) recreatePod(world, member);
-    else if (pod.shutdown === null) restartServer(world, member);
-    else if (world.nowMs >= pod.shutdown.goneMs) removePod(world, member);
-    else if (world.nowMs >= pod.shutdown.exitsMs) stopServer(world, member);
+    const loss = findFault(world, 'node-lost', member);
+    if (pod !== null)
+      pod.isNodeReady = world.nowMs - (loss?.sinceMs ?? world.nowMs) < NODE_GRACE_PERIOD_MS;
+    if (loss === undefined) advancePod(world, member);
     if (pod !== null)
       pod.readySinceMs = isPodReady(member) ? (pod.readySinceMs ?? world.nowMs) : null;
   }
+}
+
+function advancePod(world: World, member: Member): void {
+  const { pod } = member;
+  if (pod === null) recreatePod(world, member);
+  else if (pod.shutdown === null) restartServer(world, member);
+  else if (world.nowMs >= pod.shutdown.goneMs) removePod(world, member);
+  else if (world.nowMs >= pod.shutdown.exitsMs) stopServer(world, member);
 }
 
 function recreatePod(world: World, member: Member): void {

@@ -1,0 +1,26 @@
+/** Generates the optional faults of one voter that both stop histories and rollouts can have. */
+import type { PlannedFault } from '../world/faults.ts';
+import { listLocalMembers, type Member, type World } from '../world/model.ts';
+import { drawFeature } from './features.ts';
+
+export function generateFlapping(world: World, earliestMs: number): PlannedFault[] {
+  const random = drawFeature(world, 'flapping');
+  const voters = listLocalVoters(world);
+  if (random === null || world.system.agreement !== 'leader' || voters.length < 3) return [];
+  const atMs = earliestMs + random.drawSecondsAsMs(0, 15);
+  const durationMs = random.drawSecondsAsMs(40, 90);
+  return [{ kind: 'flapping', member: random.pick(voters), peer: null, atMs, durationMs }];
+}
+
+/** The ensemble is idle, so all members report the same zxid, and their node counts are comparable. */
+export function generateDivergence(world: World): PlannedFault[] {
+  const random = drawFeature(world, 'divergence');
+  const voters = listLocalVoters(world);
+  if (random === null || world.system.name !== 'zookeeper' || voters.length < 3) return [];
+  const durationMs = Number.POSITIVE_INFINITY;
+  return [{ kind: 'diverged', member: random.pick(voters), peer: null, atMs: 1_000, durationMs }];
+}
+
+function listLocalVoters(world: World): Member[] {
+  return listLocalMembers(world).filter(({ id }) => world.template.list.voters.includes(id));
+}

@@ -1,0 +1,52 @@
+/** Adds the optional faults to the plan of a rollout. */
+import type { PlannedFault } from '../world/faults.ts';
+import { startEnsemble } from '../world/generate.ts';
+import { listLocalMembers, type Revision, type World } from '../world/model.ts';
+import { drawFeature } from './features.ts';
+import { generateDivergence, generateFlapping } from './member-faults.ts';
+import { type RolloutPlan, START_MS } from './rollout-plan.ts';
+
+export function addRolloutFaults(world: World, plan: RolloutPlan): RolloutPlan {
+  if (plan.situation !== 'healthy') return plan;
+  if (prepareSplitBrainRisk(world, plan)) return { ...plan, situation: 'split-brain-risk' };
+  const lastingFaults = generateDivergence(world);
+  if (lastingFaults.length > 0) return { ...plan, situation: 'diverged-data', lastingFaults };
+  const flapping = generateFlapping(world, START_MS - 10_000);
+  const passingFaults = [...plan.passingFaults, ...flapping];
+  return { ...plan, passingFaults: [...passingFaults, ...generateNodeLoss(world, passingFaults)] };
+}
+
+/**
+ * Turns the ensemble into one that has just been scaled up by two voters. A majority of the old list
+ * and a majority of the new one then need no voter in common. Returns true if it did.
+ */
+function prepareSplitBrainRisk(world: World, { revision }: RolloutPlan): boolean {
+  const { template, members, system } = world;
+  const { voters, groups } = template.list;
+  const isSuitable =
+    system.name === 'zookeeper' &&
+    [5, 7].includes(voters.length) &&
+    groups === null &&
+    (revision?.defect ?? null) === null &&
+    members.length === voters.length &&
+    members.every(({ pod, isExternal }) => !isExternal && pod?.revision === template);
+  if (!isSuitable || drawFeature(world, 'split-brain') === null) return false;
+  const list = { ...template.list, voters: voters.slice(0, -2) };
+  const before: Revision = { ...template, name: 'before-scale-up', list };
+  startEnsemble(world, ({ id }) => (list.voters.includes(id) ? before : template));
+  return true;
+}
+
+/** The member has no other fault, because its kubelet could not report one. */
+function generateNodeLoss(world: World, others: readonly PlannedFault[]): PlannedFault[] {
+  const random = drawFeature(world, 'lost-node');
+  const members = listLocalMembers(world).filter((one) =>
+    others.every(({ member }) => member !== one),
+  );
+  // The model has no network partition for a single member, or for members without connections.
+  const canPartition = world.system.dials !== 'nobody' && world.members.length > 1;
+  if (random === null || members.length === 0 || !canPartition) return [];
+  const atMs = START_MS + random.drawSecondsAsMs(-15, 40);
+  const durationMs = random.drawSecondsAsMs(60, 120);
+  return [{ kind: 'node-lost', member: random.pick(members), peer: null, atMs, durationMs }];
+}
