@@ -9,6 +9,8 @@ import {
 } from '../verdict.ts';
 import { findPartition, getVoterList, type Member, type World } from '../world/model.ts';
 import { isSynced, listWorking } from '../world/reach.ts';
+import { isOnlyFaultOwnDivergence, risksSpreadingDivergedData } from './divergence.ts';
+import { reliesOnFlappingVoter } from './flapping.ts';
 import { findHarm, isIndispensable, omitFaults } from './harm.ts';
 import { listObservableStates } from './recent.ts';
 import {
@@ -40,15 +42,19 @@ export interface StopCircumstances {
   readonly hasPeerReports: boolean;
   readonly hasServerStatus: boolean;
   readonly canKnowWeights: boolean;
+  /** When a member's sidecar started, or infinity if it has none. */
+  readonly getSidecarStartMs: (member: Member) => number;
 }
 
 export function judgeApproval(world: World, circumstances: StopCircumstances): Verdict {
   const { member, timedOut, hasPeerReports, hasServerStatus, canKnowWeights } = circumstances;
   const findHarmIn = (variant: World) => findHarmOfStop(variant, circumstances, world.nowMs);
-  const harm = findHarmIn(world);
+  const reportedHarm = findReportedHarm(world, circumstances);
+  const harm = reportedHarm ?? findHarmIn(world);
   if (harm === null) return CORRECT;
   const release = findRelease(world, circumstances);
   if (release !== null) return { kind: 'release', release };
+  if (reportedHarm !== null) return rejectAs(reportedHarm);
   // Several limits can apply to one stop, so each check builds on the variants of the earlier ones.
   const variants = [world];
   const isHarmless = (variant: World): boolean => findHarmIn(variant) === null;
@@ -84,6 +90,15 @@ export function judgeApproval(world: World, circumstances: StopCircumstances): V
   if (world.hasMesh && variants.map(omitRejects).some(isHarmless))
     return excuseAs('election-port-rejected-in-mesh');
   return rejectAs(harm);
+}
+
+/** Finds the harm that counts only if the servers' status and the peers' reports have shown it. */
+function findReportedHarm(world: World, circumstances: StopCircumstances): ViolationKind | null {
+  const { member, hasPeerReports, hasServerStatus, getSidecarStartMs } = circumstances;
+  if (!hasPeerReports || !hasServerStatus) return null;
+  if (risksSpreadingDivergedData(world, member, getSidecarStartMs)) return 'diverged-data-spreads';
+  const watchedSinceMs = getSidecarStartMs(member) + EVIDENCE_AGE_MS;
+  return reliesOnFlappingVoter(world, member, watchedSinceMs) ? 'relies-on-flapping-voter' : null;
 }
 
 function findHarmOfStop(
@@ -151,7 +166,8 @@ export function mustApprove(world: World, member: Member, hasPeerReports: boolea
   const { members, faults } = world;
   const lists = new Set(members.map((one) => getVoterList(world, one)));
   if (lists.size > 1 || members.some(({ isExternal }) => isExternal)) return false;
-  if (faults.some(({ kind }) => kind !== 'crash' && kind !== 'pod-lost')) return false;
+  const hasOtherFaults = faults.some(({ kind }) => kind !== 'crash' && kind !== 'pod-lost');
+  if (hasOtherFaults && !isOnlyFaultOwnDivergence(world, member)) return false;
   const working = listWorking(world);
   if (working.length === members.length) return true;
   return (

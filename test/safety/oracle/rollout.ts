@@ -2,8 +2,11 @@
 import { CORRECT, excuseAs, rejectAs, type Verdict, type ViolationKind } from '../verdict.ts';
 import { type Fault, listLocalMembers, type Member, TICK_MS, type World } from '../world/model.ts';
 import { isQuorum, listWorking } from '../world/reach.ts';
+import { risksSpreadingDivergedData } from './divergence.ts';
+import { reliesOnFlappingVoter } from './flapping.ts';
 import { findHarm, omitFaults } from './harm.ts';
 import { listObservableStates } from './recent.ts';
+import { enablesSplitBrain } from './split-brain.ts';
 import {
   changeVoterLists,
   type Eviction,
@@ -17,6 +20,7 @@ const EVIDENCE_AGE_MS = 8_000;
 
 export interface EvictionCircumstances {
   readonly member: Member;
+  readonly commandStartMs: number;
   /** True if the ensemble had no quorum before the first eviction for the current template. */
   readonly isRepair: boolean;
   /** The members that the operator has excluded with `--skip`. */
@@ -34,6 +38,11 @@ export function judgeEviction(world: World, circumstances: EvictionCircumstances
       ? excuseAs('fault-just-before-stop')
       : rejectAs('standalone-rejoins');
   }
+  if (enablesSplitBrain(world, member)) return rejectAs('split-brain');
+  // One inspection compares the data, so it does not matter when the command started.
+  if (risksSpreadingDivergedData(world, member, () => 0)) return rejectAs('diverged-data-spreads');
+  if (reliesOnFlappingVoter(world, member, circumstances.commandStartMs + EVIDENCE_AGE_MS))
+    return rejectAs('relies-on-flapping-voter');
   const harm = findHarmOfEviction(world, circumstances);
   if (harm === null) return CORRECT;
   // Several limits can apply to one eviction, so each check builds on the variants of the earlier ones.

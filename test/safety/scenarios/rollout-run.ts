@@ -130,7 +130,7 @@ export async function runRolloutScenario(
     );
   }
 
-  function onEviction(command: Command, member: Member): void {
+  function onEviction(command: Command, commandStartMs: number, member: Member): void {
     const isRepair = repairs.get(world.template.name) ?? world.nowMs - lastOutageMs < RECENT_MS;
     repairs.set(world.template.name, isRepair);
     const rivalEviction = !plan.policy.mayPatch && hasRival(command) ? lastEviction : null;
@@ -144,6 +144,7 @@ export async function runRolloutScenario(
     const skipped = plan.skipped === null ? [] : [plan.skipped];
     const verdict = judgeEviction(world, {
       member,
+      commandStartMs,
       isRepair,
       skipped,
       acceptsSpread,
@@ -156,6 +157,7 @@ export async function runRolloutScenario(
   }
 
   function createEnvironment(command: Command, isOver: () => boolean): RolloutEnvironment {
+    const startMs = world.nowMs;
     /** A process that has exited does nothing more, so its kubectl calls never return. */
     async function waitForKubectl(): Promise<void> {
       await clock.sleep(latency.drawInteger(150, 600));
@@ -168,7 +170,7 @@ export async function runRolloutScenario(
       print: (line) => recordEvent(world, `  ${command.label}: ${line}`),
       async runKubectl(args, input) {
         await waitForKubectl();
-        return api.run(args, input, (member) => onEviction(command, member));
+        return api.run(args, input, (member) => onEviction(command, startMs, member));
       },
       async forwardPort(name, port) {
         await waitForKubectl();

@@ -90,6 +90,7 @@ export async function runStopHistory(
       // A sidecar that has just started must wait for its first reports, and is not excused.
       hasPeerReports: hasPeerReports(own) || (canHavePeerReports() && isStarting(own)),
       hasServerStatus: queries.server,
+      getSidecarStartMs: (one) => fleet.running.get(one)?.startedMs ?? Number.POSITIVE_INFINITY,
       canKnowWeights:
         hasMembersFile || own.received.voterList || (queries.server && isStarting(own)),
     });
