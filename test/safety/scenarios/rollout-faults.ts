@@ -8,7 +8,9 @@ import { type RolloutPlan, START_MS } from './rollout-plan.ts';
 
 export function addRolloutFaults(world: World, plan: RolloutPlan): RolloutPlan {
   if (plan.situation !== 'healthy') return plan;
-  if (prepareSplitBrainRisk(world, plan)) return { ...plan, situation: 'split-brain-risk' };
+  const splitBrainFaults = prepareSplitBrainRisk(world, plan);
+  if (splitBrainFaults !== null)
+    return { ...plan, situation: 'split-brain-risk', lastingFaults: splitBrainFaults };
   const lastingFaults = generateDivergence(world);
   if (lastingFaults.length > 0) return { ...plan, situation: 'diverged-data', lastingFaults };
   const flapping = generateFlapping(world, START_MS - 10_000);
@@ -18,9 +20,10 @@ export function addRolloutFaults(world: World, plan: RolloutPlan): RolloutPlan {
 
 /**
  * Turns the ensemble into one that has just been scaled up by two voters. A majority of the old list
- * and a majority of the new one then need no voter in common. Returns true if it did.
+ * and a majority of the new one then need no voter in common. Returns the faults that belong to
+ * the situation, or null if this run does not get it.
  */
-function prepareSplitBrainRisk(world: World, { revision }: RolloutPlan): boolean {
+function prepareSplitBrainRisk(world: World, { revision }: RolloutPlan): PlannedFault[] | null {
   const { template, members, system } = world;
   const { voters, groups } = template.list;
   const isSuitable =
@@ -30,11 +33,17 @@ function prepareSplitBrainRisk(world: World, { revision }: RolloutPlan): boolean
     (revision?.defect ?? null) === null &&
     members.length === voters.length &&
     members.every(({ pod, isExternal }) => !isExternal && pod?.revision === template);
-  if (!isSuitable || drawFeature(world, 'split-brain') === null) return false;
+  const random = drawFeature(world, 'split-brain');
+  if (random === null || !isSuitable) return null;
   const list = { ...template.list, voters: voters.slice(0, -2) };
   const before: Revision = { ...template, name: 'before-scale-up', list };
   startEnsemble(world, ({ id }) => (list.voters.includes(id) ? before : template));
-  return true;
+  if (random.flip(0.4)) return [];
+  // The replacement of a crashed member needs no quorum check, but it gives the new list a voter.
+  const member = random.pick(
+    members.filter((one) => list.voters.includes(one.id) && one !== world.leader),
+  );
+  return [{ kind: 'crash', member, peer: null, atMs: 1_000, durationMs: Number.POSITIVE_INFINITY }];
 }
 
 /** The member has no other fault, because its kubelet could not report one. */
