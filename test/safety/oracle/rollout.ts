@@ -21,6 +21,8 @@ const EVIDENCE_AGE_MS = 8_000;
 export interface EvictionCircumstances {
   readonly member: Member;
   readonly commandStartMs: number;
+  /** True if every pod has a sidecar that polls its peers and therefore tests their election ports. */
+  readonly hasPortTest: boolean;
   /** True if the ensemble had no quorum before the first eviction for the current template. */
   readonly isRepair: boolean;
   /** The members that the operator has excluded with `--skip`. */
@@ -85,9 +87,15 @@ export function judgeEviction(world: World, circumstances: EvictionCircumstances
     return excuseAs('syncing-without-status');
   const isHarmlessWithout = (matches: (variant: World, fault: Fault) => boolean): boolean =>
     variants.some((variant) => isHarmless(omitFaults(variant, (fault) => matches(variant, fault))));
-  if (isHarmlessWithout((_variant, fault) => isFirewall(fault)))
+  // Behind a mesh proxy, a port that rejects connections looks open to the sidecar too.
+  const isUnseenFirewall = (fault: Fault): boolean =>
+    isFirewall(fault) &&
+    (!circumstances.hasPortTest || (world.hasMesh && fault.kind === 'election-port-rejected'));
+  if (isHarmlessWithout((_variant, fault) => isUnseenFirewall(fault)))
     return excuseAs('election-port-firewall');
-  if (isHarmlessWithout((variant, fault) => isFirewall(fault) || isOnIdlePath(variant, fault)))
+  if (
+    isHarmlessWithout((variant, fault) => isUnseenFirewall(fault) || isOnIdlePath(variant, fault))
+  )
     return excuseAs('partition-between-followers');
   return rejectAs(harm);
 }

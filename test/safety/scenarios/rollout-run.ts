@@ -145,6 +145,7 @@ export async function runRolloutScenario(
     const verdict = judgeEviction(world, {
       member,
       commandStartMs,
+      hasPortTest: sidecars?.canTestElectionPorts() ?? false,
       isRepair,
       skipped,
       acceptsSpread,

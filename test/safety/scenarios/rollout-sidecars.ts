@@ -2,7 +2,14 @@
 import * as z from 'zod';
 import type { SimulatedClock } from '../clock.ts';
 import type { Product, SidecarEndpoint } from '../product.ts';
-import { hasFault, type Member, recordEvent, TICK_MS, type World } from '../world/model.ts';
+import {
+  hasFault,
+  listLocalMembers,
+  type Member,
+  recordEvent,
+  TICK_MS,
+  type World,
+} from '../world/model.ts';
 import { delayShutdown, isShutdownDelayed, shutDownPod } from '../world/pods.ts';
 import { listWorking } from '../world/reach.ts';
 import { HOOK_WAIT_MS } from './rollout-sidecar-plan.ts';
@@ -28,6 +35,7 @@ export interface RolloutSidecars {
   run(clock: SimulatedClock): Promise<never>;
   /** Starts the shutdown of an evicted pod. With the hold, the server runs until the hook ends. */
   terminatePod(member: Member): void;
+  canTestElectionPorts(): boolean;
   findEndpoint(member: Member): SidecarEndpoint | undefined;
 }
 
@@ -128,6 +136,10 @@ export function createRolloutSidecars(
         if (member.pod === own.pod) shutDownPod(world, member);
       });
     },
+    canTestElectionPorts: () =>
+      settings.queries.peers &&
+      !settings.isProbePortBlocked &&
+      listLocalMembers(world).every((member) => findSidecar(member) !== undefined),
     findEndpoint(member) {
       const own = findSidecar(member);
       if (own === undefined) return undefined;
