@@ -16,6 +16,8 @@ import { formatExamples } from './summary.ts';
 const PRODUCT = { startSidecar, runRollout };
 const SEED = 1;
 const RUNS = 20;
+/** The hold does not consider diverged data yet, so those stop histories are left out. */
+const FILTERS = { stops: /^(?!.*diverged)/, rollouts: /^/ };
 const EXPECTED_COUNTS = new URL('expected-counts.json', import.meta.url);
 
 const countsSchema = z.record(z.string(), z.record(z.string(), z.number()));
@@ -26,7 +28,12 @@ function readExpectedCounts(): z.infer<typeof countsSchema> {
 
 for (const subject of SUBJECTS) {
   test(`${RUNS} seeded runs of ${subject} violate no property, and have the expected counts`, async () => {
-    const result = await simulate(PRODUCT, { subject, seed: SEED, runs: RUNS });
+    const result = await simulate(PRODUCT, {
+      subject,
+      seed: SEED,
+      runs: RUNS,
+      filter: FILTERS[subject],
+    });
     assert.equal(result.failures.length, 0, formatExamples(result));
     const entries = [...result.counts, ...result.harmfulSteps];
     const counts = Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1)));

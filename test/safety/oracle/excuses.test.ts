@@ -46,6 +46,7 @@ function injectFault(world: World, kind: FaultKind, member: Member, seconds: num
 
 function approve(world: World, member: Member, changes: Partial<StopCircumstances> = {}): Verdict {
   return judgeApproval(world, {
+    getSidecarStartMs: () => 0,
     member,
     timedOut: [],
     stopping: [],
@@ -61,6 +62,8 @@ function approve(world: World, member: Member, changes: Partial<StopCircumstance
 
 function evict(world: World, member: Member, rivalEviction: Eviction | null = null): Verdict {
   return judgeEviction(world, {
+    commandStartMs: 0,
+    hasPortTest: false,
     member,
     rivalEviction,
     isRepair: false,
