@@ -42,7 +42,10 @@ const MAY_IMPORT = new Map<string, readonly string[]>([
       'logs',
     ],
   ],
-  ['rollout', ['model', 'util', 'config', 'links', 'quorum', 'kubernetes', 'inspection']],
+  [
+    'rollout',
+    ['model', 'util', 'config', 'links', 'collectors', 'quorum', 'kubernetes', 'inspection'],
+  ],
   [
     'commands',
     [

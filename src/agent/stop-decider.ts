@@ -1,17 +1,14 @@
 /** Collects the sidecar's evidence about the ensemble, and decides from it whether the server may stop. */
 import type { QueryResults } from '../model/evidence.ts';
+import { formatNameList } from '../model/lists.ts';
 import type { Profile } from '../model/profile.ts';
 import type { Report } from '../model/report.ts';
-import { doubtMember } from '../quorum/ensemble/member-facts.ts';
-import {
-  computeClusterQuorumState,
-  type EnsembleFacts,
-  reviseMembers,
-} from '../quorum/ensemble/quorum-model.ts';
+import { computeClusterQuorumState } from '../quorum/ensemble/quorum-model.ts';
 import { buildEnsembleView } from '../quorum/ensemble/view.ts';
-import { decideIfServerMayStop, type StopDecision } from '../quorum/stop/hold-policy.ts';
+import { decideIfServerMayStop, hold, type StopDecision } from '../quorum/stop/hold-policy.ts';
 import type { ElectionPortCheck } from './election-check.ts';
 import { MIN_STABLE_MS, trackRejoinedVoters } from './rejoined-voters.ts';
+import { collectStopEvidence } from './stop-evidence.ts';
 import { trackStoppingPeers } from './stopping-peers.ts';
 
 /** The peers are polled every second. Results of this age mean that the polling itself fails. */
@@ -41,7 +38,7 @@ export interface StopDeciderDependencies {
 type StopDecider = (rounds: number | null) => StopDecision & { readonly portTest?: Promise<void> };
 
 export function createStopDecider(dependencies: StopDeciderDependencies): StopDecider {
-  const { asked, clock, queries, electionCheck } = dependencies;
+  const { asked, clock, queries, profile, electionCheck } = dependencies;
   const listRejoined = trackRejoinedVoters(dependencies);
   const listStopping = trackStoppingPeers(asked, clock);
   let firstReportMs: number | null = null;
@@ -79,14 +76,18 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
     const own = dependencies.report();
     const history = [...(asked().peers?.answer.history.values() ?? [])];
     const outForMs = measureTimeOutOfQuorum(own, dependencies.wallClock());
+    const answers = asked().peers?.answer.answers ?? null;
+    const view = buildEnsembleView({ own, answers, profile, observers: dependencies.observers() });
     return decideIfServerMayStop({
-      facts: collectFacts(dependencies),
+      reported: computeClusterQuorumState(view, profile.quorum),
+      evidence: collectStopEvidence(view, asked(), {
+        rejoined: listRejoined(),
+        electionPortClosed,
+      }),
       name: own.member.name,
       configuredSize: own.quorum.configuredSize ?? null,
       outForMs: outForMs && Math.min(outForMs, clock() - quorumSeenMs),
       stopping: listStopping(rounds !== null || own.stopping?.state === 'held'),
-      rejoined: listRejoined(),
-      electionPortClosed,
       rounds: queries.peers ? rounds : null,
       role: own.role,
       hasPeerReports: history.some(({ lastAnswerMs }) => lastAnswerMs !== null),
@@ -95,42 +96,23 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
 
   return (rounds) => {
     const missing = describeMissingEvidence();
-    if (missing !== null) return { kind: 'held', reason: missing, reliesOnElection: false };
+    if (missing !== null) return hold(missing);
     const decision = decide(rounds, []);
     // The servers log every connection to their election port, so the ports are tested only if
     // nothing else prevents the stop.
     if (!decision.reliesOnElection || electionCheck === null) return decision;
     const portTest = electionCheck.refresh();
     const closed = electionCheck.listClosedVoters();
-    if (closed !== null)
-      return { ...(closed.length === 0 ? decision : decide(rounds, closed)), portTest };
-    const reason = "quorum-probe is still checking the other voters' election ports";
-    return { kind: 'held', reason, reliesOnElection: true, portTest };
+    if (closed === null)
+      return {
+        ...hold("quorum-probe is still checking the other voters' election ports"),
+        portTest,
+      };
+    const tested = closed.length === 0 ? decision : decide(rounds, closed);
+    if (tested.kind === 'allowed') return { ...tested, portTest };
+    const reason = `the election port of ${formatNameList(closed)} does not respond, so the remaining voters may be unable to elect a new leader; check the NetworkPolicies`;
+    return { ...hold(reason), portTest };
   };
-}
-
-function collectFacts(dependencies: StopDeciderDependencies): EnsembleFacts {
-  const { profile } = dependencies;
-  const asked = dependencies.asked();
-  const own = dependencies.report();
-  const answers = asked.peers?.answer.answers ?? null;
-  const view = buildEnsembleView({ own, answers, profile, observers: dependencies.observers() });
-  const stopRisk = asked.server?.status.stopRisk ?? null;
-  return reviseMembers(computeClusterQuorumState(view, profile.quorum), (member) => {
-    if (member.name === own.member.name) return { ...member, stopRisk };
-    return hasFallenSilent(asked, member.name) ? doubtMember(member) : member;
-  });
-}
-
-/**
- * Returns true if a peer's sidecar responded earlier, but its pod cannot be reached now. The leader
- * may not have noticed that yet. A refused request does not count, because it shows only that the
- * sidecar is restarting.
- */
-function hasFallenSilent({ peers }: QueryResults, name: string): boolean {
-  const history = peers?.answer.history.get(name);
-  if (history === undefined || history.lastAnswerMs === null) return false;
-  return history.timeouts > 0 || peers?.answer.answers.get(name)?.kind === 'not-asked';
 }
 
 /**

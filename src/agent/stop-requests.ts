@@ -1,4 +1,5 @@
 import type { ShutdownRequestStatus } from '../model/report.ts';
+import type { StopRelease } from '../model/vocabulary.ts';
 import { createStopDecider, type StopDeciderDependencies } from './stop-decider.ts';
 
 /**
@@ -26,6 +27,8 @@ const SAME_SHUTDOWN_MS = 5_000;
 export interface PreStopResponse {
   readonly kind: 'allowed' | 'held' | 'timed-out' | 'given-up';
   readonly reason: string;
+  /** Why a stop is allowed although it is not known to be safe. Null for every other response. */
+  readonly release: StopRelease | null;
 }
 
 interface StopDependencies extends StopDeciderDependencies {
@@ -132,13 +135,15 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
     const now = stop;
     // The first poll of the other members does not count, because it may have begun before this
     // member announced its shutdown.
-    const { kind, reason } = decide(Math.max(0, now.roundEnds - 1));
+    const { kind, reason, release } = decide(Math.max(0, now.roundEnds - 1));
     for (const request of [...waiting]) {
       const hasTimedOut = clock() >= request.untilMs;
       if (kind === 'held' && !hasTimedOut) continue;
       const timeoutReason = `the server could not be stopped safely within ${request.waitMs / 1000} s: ${reason}`;
       const answer: PreStopResponse =
-        kind === 'allowed' ? { kind, reason } : { kind: 'timed-out', reason: timeoutReason };
+        kind === 'allowed'
+          ? { kind, reason, release }
+          : { kind: 'timed-out', reason: timeoutReason, release: null };
       waiting.delete(request);
       now.answeredMs = clock();
       // The shutdown is announced before the preStop hook gets its response, so that the other
@@ -171,8 +176,8 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
     async decide() {
       const first = decide(null);
       await first.portTest;
-      const { kind, reason } = first.portTest === undefined ? first : decide(null);
-      return { kind, reason };
+      const { kind, reason, release } = first.portTest === undefined ? first : decide(null);
+      return { kind, reason, release };
     },
     hold(waitMs, answer) {
       const request: PendingRequest = { untilMs: clock() + waitMs, waitMs, answer };
@@ -194,7 +199,7 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
       if (stop !== null) publishState(stop, 'going', reason);
       for (const request of [...waiting]) {
         waiting.delete(request);
-        request.answer({ kind: 'given-up', reason });
+        request.answer({ kind: 'given-up', reason, release: null });
       }
     },
   };

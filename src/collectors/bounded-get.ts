@@ -20,6 +20,8 @@ export interface HttpGetOptions {
   readonly timeoutMs: number;
   /** The size limit for the response body. */
   readonly maxBytes: number;
+  /** A status besides 200 whose body is returned. */
+  readonly acceptedStatus?: number;
 }
 
 /** The body of a 200 response, or the reason why the request failed. */
@@ -78,7 +80,7 @@ export function sendHttpGetWithLimits(request: HttpGetOptions): Promise<HttpGetR
       settle({ kind: 'invalid', reason: 'the server sent an unexpected HTTP 1xx response' }),
     );
     outgoing.on('response', (response) => {
-      const failure = checkResponseHead(response, maxBytes);
+      const failure = checkResponseHead(response, request);
       if (failure !== null) return settle(failure);
       response.on('data', (chunk: Buffer) => {
         // The raw bytes on the socket are limited too, because chunked transfer encoding can make a
@@ -160,12 +162,16 @@ function classifyRequestTimeout(
 }
 
 /**
- * Returns a failure if the HTTP status is not 200 or Content-Length exceeds `maxBytes`, and null
+ * Returns a failure if the HTTP status is not accepted or Content-Length exceeds `maxBytes`, and null
  * otherwise.
  */
-function checkResponseHead(response: IncomingMessage, maxBytes: number): HttpGetResult | null {
+function checkResponseHead(
+  response: IncomingMessage,
+  { maxBytes, acceptedStatus }: HttpGetOptions,
+): HttpGetResult | null {
   const status = response.statusCode ?? 0;
-  if (status !== 200) return { kind: 'http-error', status, reason: `HTTP status ${status}` };
+  if (status !== 200 && status !== acceptedStatus)
+    return { kind: 'http-error', status, reason: `HTTP status ${status}` };
   const contentLength = Number(response.headers['content-length'] ?? 0);
   return contentLength > maxBytes ? createTooLongResult(maxBytes) : null;
 }

@@ -12,6 +12,7 @@ import {
   SERVER_FAULTS,
   type ServerFault,
   SHUTDOWN_REQUEST_STATES,
+  VOTE_EVIDENCE,
 } from '../model/vocabulary.ts';
 import type { NamedVoterWeight } from '../model/vote-weights.ts';
 import { parseBoundedJson } from './bounded.ts';
@@ -180,6 +181,7 @@ function readSharedQuorumValues(
     atRisk: getField(report, 'quorum', 'atRisk') === true ? true : null,
     leads: getField(report, 'quorum', 'leads') === true ? true : null,
     peerSidecars: readEnum(getField(report, 'quorum', 'peerSidecars'), PEER_SIDECARS_STATES),
+    evidence: readEnum(getField(report, 'quorum', 'evidence'), VOTE_EVIDENCE),
     weights: weights.isWhole ? weights.entries : null,
     serverMembers: readServerMembers(getField(report, 'quorum', 'serverMembers'), schema),
   };

@@ -147,7 +147,7 @@ function sendResult(
   }
 }
 
-function hasJsonParameter(request: Request): boolean {
+export function hasJsonParameter(request: Request): boolean {
   return request.query['format'] === 'json';
 }
 

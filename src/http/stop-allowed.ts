@@ -1,11 +1,15 @@
 import { type Request, type Response, Router } from 'express';
+import type { StopRelease } from '../model/vocabulary.ts';
 import { replaceControlCharacters } from '../util/terminal.ts';
+import { hasJsonParameter } from './health.ts';
 import { keepConnectionOpen } from './server.ts';
 
 /** The result of a request to `/stop-allowed`. */
 export interface StopAllowedResponse {
   readonly kind: 'allowed' | 'held' | 'timed-out' | 'given-up';
   readonly reason: string;
+  /** Why a stop is allowed although it is not known to be safe. Null for every other response. */
+  readonly release: StopRelease | null;
 }
 
 /** Decides whether the server in this pod can shut down without the ensemble losing its quorum. */
@@ -36,7 +40,8 @@ const MS_PER_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_0
  * Serves `GET /stop-allowed?wait=60s` for a container's `preStop.httpGet` hook. It responds with
  * 200 as soon as the other members can keep the quorum without this one, or with 503 after the
  * timeout. Without `wait`, the request is a dry run: it returns immediately, and the other sidecars
- * are not told that this member is about to stop.
+ * are not told that this member is about to stop. With `format=json`, the body also says whether an
+ * allowed stop is safe.
  */
 export function createStopAllowedRouter(handler: StopRequestHandler): Router {
   const router = Router({ caseSensitive: true });
@@ -59,6 +64,7 @@ export function createStopAllowedRouter(handler: StopRequestHandler): Router {
         answer({
           kind: 'given-up',
           reason: 'too many requests are waiting on /stop-allowed; retry later',
+          release: null,
         });
       },
     });
@@ -118,7 +124,11 @@ function parseWaitMs(value: unknown): number | null {
   return waitMs <= MAX_WAIT_MS ? waitMs : null;
 }
 
-function sendDecision(response: Response, { kind, reason }: StopAllowedResponse): void {
-  response.status(kind === 'allowed' ? 200 : 503).type('text/plain');
-  response.send(`${kind}: ${replaceControlCharacters(reason)}\n`);
+function sendDecision(response: Response, answer: StopAllowedResponse): void {
+  const { kind, release } = answer;
+  const reason = replaceControlCharacters(answer.reason);
+  response.status(kind === 'allowed' ? 200 : 503);
+  if (hasJsonParameter(response.req))
+    response.json({ result: kind, safe: kind === 'allowed' && release === null, release, reason });
+  else response.type('text/plain').send(`${kind}: ${reason}\n`);
 }

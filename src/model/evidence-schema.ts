@@ -11,6 +11,7 @@ import {
   SERVER_FAULTS,
   SERVER_MODES,
   SHUTDOWN_REQUEST_STATES,
+  VOTE_EVIDENCE,
 } from './vocabulary.ts';
 
 /** Untrusted text. Parsing replaces control characters, so the result is safe to print. */
@@ -245,6 +246,8 @@ export const memberReportSchema = z.strictObject({
     .optional(),
   /** Whether the peer reaches the other sidecars. Earlier releases do not report it. */
   peerSidecars: z.enum(PEER_SIDECARS_STATES).optional(),
+  /** How the peer shows that it works. Earlier releases do not report it. */
+  evidence: z.enum(VOTE_EVIDENCE).optional(),
   /** The number of entries that the peer's server held at a recent transaction. */
   dataReading: z.strictObject({ position: printableTextSchema, entries: countSchema }).optional(),
   mesh: z.enum(MESH_KINDS).nullable().default(null),

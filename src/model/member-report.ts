@@ -12,6 +12,7 @@ export const SHARED_QUORUM_FIELDS = [
   'dataReading',
   'peerSidecars',
   'serverMembers',
+  'evidence',
 ] as const;
 
 type FieldName = (typeof SHARED_QUORUM_FIELDS)[number];

@@ -18,6 +18,7 @@ import {
   SERVER_MODES,
   SEVERITIES,
   SHUTDOWN_REQUEST_STATES,
+  VOTE_EVIDENCE,
 } from './vocabulary.ts';
 
 const oneOf = z.enum;
@@ -489,6 +490,12 @@ export const reportSchema = z
         .optional()
         .describe(
           "Whether this member's data differs from that of a peer. Absent if no peer could be compared.",
+        ),
+      evidence: z
+        .enum(VOTE_EVIDENCE)
+        .optional()
+        .describe(
+          "How this member shows that it works: by its server's recent answer (`server`), by its sockets because the server is not asked (`sockets`) or has not answered (`unanswered`), or not at all (`none`). The other members' stop decisions rely on it.",
         ),
       leads: z
         .literal(true)

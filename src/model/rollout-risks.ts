@@ -9,6 +9,7 @@ export const ROLLOUT_RISKS = [
   'peer-ports-changed',
   'ran-standalone',
   'data-diverged',
+  'sidecar-objects',
   'image-pull-failed',
   'revision-not-joined',
   'budget-blocks-eviction',

@@ -95,6 +95,27 @@ export type Immutable<Value> =
     ? ReadonlyMap<Key, Immutable<Item>>
     : { readonly [Key in keyof Value]: Immutable<Value[Key]> };
 
+/** Why the hold lets a server stop although the stop is not known to be safe. */
+export type StopRelease =
+  | 'not-running'
+  | 'no-vote'
+  | 'not-in-cluster'
+  | 'indispensable'
+  | 'all-stopping'
+  | 'no-quorum'
+  | 'unconfirmed'
+  | 'unknown';
+
+/**
+ * How a member shows that it works.
+ * - `server`: its server has said so recently.
+ * - `sockets`: its sockets show it, and its server is not asked.
+ * - `unanswered`: its sockets show it, but its server has not answered.
+ * - `none`: nothing shows it.
+ */
+export const VOTE_EVIDENCE = ['server', 'sockets', 'unanswered', 'none'] as const;
+export type VoteEvidence = (typeof VOTE_EVIDENCE)[number];
+
 /** The result of a sidecar's latest requests to the other members' sidecars. */
 export const PEER_SIDECARS_STATES = ['reachable', 'unreachable', 'not-asked'] as const;
 export type PeerSidecarsState = (typeof PEER_SIDECARS_STATES)[number];

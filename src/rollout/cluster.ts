@@ -4,22 +4,21 @@
  */
 import { UsageError } from '../config/usage-error.ts';
 import { collectOrReportGap } from '../inspection/collect/gaps.ts';
-import {
-  type EnsembleKubernetesObjects,
-  fetchEnsembleKubernetesObjects,
-} from '../inspection/collect/locate.ts';
+import { fetchEnsembleKubernetesObjects } from '../inspection/collect/locate.ts';
 import { readPodEvents } from '../inspection/collect/pod-events.ts';
 import type { DataCollectionDependencies } from '../inspection/collect/read-pod.ts';
-import { inspectEnsemble } from '../inspection/inspect.ts';
+import { type EnsembleInspectionResult, inspectEnsemble } from '../inspection/inspect.ts';
 import { DEFAULT_KUBECTL_LIMITS, getObjects, type KubectlResult } from '../kubernetes/kubectl.ts';
 import {
   type DisruptionBudgetObject,
   parseDisruptionBudgets,
   parsePods,
 } from '../kubernetes/objects.ts';
+import { EMPTY_ROLLOUT_MEMORY, rememberInspection } from './evidence.ts';
 import { RECORD_ANNOTATION, type RolloutRecord } from './record.ts';
 import { isRepairing } from './revision-guard.ts';
 import type { RolloutSettings } from './settings.ts';
+import { askSidecarAboutStop, type SidecarAnswer } from './sidecar-veto.ts';
 import {
   buildRolloutState,
   findImageError,
@@ -52,6 +51,8 @@ export interface RolloutClusterClient {
     state: RolloutState,
     ignoresBudget?: boolean,
   ): Promise<EvictionRejection | null>;
+  /** Asks the pod's sidecar whether the server may stop. Resolves to null if the pod has no sidecar. */
+  askSidecar(pod: RolloutPod): Promise<SidecarAnswer | null>;
   /** Replaces the rollout's record on the StatefulSet, or removes it. */
   saveRecord(record: RolloutRecord | null): Promise<void>;
   /**
@@ -67,21 +68,18 @@ export function createRolloutClusterClient(
 ): RolloutClusterClient {
   const { kubectl, wallClock } = dependencies;
   const target = { kind: 'statefulset', name } as const;
-  // Once any server has responded to a status request, all later reads require such responses.
-  // Otherwise failed requests would make the rollout rely on sockets alone, which do not show
-  // whether a member is still syncing.
-  let requiresStatus = false;
+  let memory = EMPTY_ROLLOUT_MEMORY;
   let budgets: Promise<readonly DisruptionBudgetObject[] | null> | undefined;
   /** This rollout's latest record. It is kept here too, because the permission to patch is optional. */
   let own: { readonly record: RolloutRecord | null; readonly isSaved: boolean } | undefined;
-  let lastLocated: EnsembleKubernetesObjects | undefined;
+  let lastInspection: EnsembleInspectionResult | undefined;
 
   /**
    * Returns the StatefulSet's newest event about a missing pod if it is a FailedCreate. The event only
    * explains the wait, so a failure to read it, such as a missing permission, is not reported.
    */
   async function findCreationError(podName: string): Promise<string | null> {
-    const set = lastLocated?.set ?? null;
+    const set = lastInspection?.located.set ?? null;
     const [newest] = await collectOrReportGap(
       () => {},
       'the events',
@@ -135,7 +133,7 @@ export function createRolloutClusterClient(
       const request = { target, overrides, debugImage, explain: false };
       const inspection = await inspectEnsemble(request, dependencies);
       const { located } = inspection;
-      lastLocated = located;
+      lastInspection = inspection;
       const missing = located.names.filter(
         (each) => !located.pods.some(({ metadata }) => metadata.name === each),
       );
@@ -144,11 +142,15 @@ export function createRolloutClusterClient(
           missing.map(async (each) => [each, await findCreationError(each)] as const),
         ),
       );
-      const context = { requiresStatus, acceptedRisks, budgets: await budgets, creationErrors };
+      memory = rememberInspection(memory, inspection);
+      const context = { memory, acceptedRisks, budgets: await budgets, creationErrors };
       const state = buildRolloutState(inspection, context);
-      requiresStatus = state.hasServerStatus;
       const prefersOwn = own !== undefined && (!own.isSaved || state.record === null);
       return prefersOwn ? { ...state, record: own?.record ?? null } : state;
+    },
+
+    async askSidecar({ name: podName }) {
+      return lastInspection ? await askSidecarAboutStop(kubectl, lastInspection, podName) : null;
     },
 
     async isReplaced(pod) {

@@ -3,17 +3,22 @@
 import { UsageError } from '../config/usage-error.ts';
 import { formatDuration } from '../model/duration.ts';
 import { quoteShellArgument } from '../model/shell.ts';
-import { mayHaveQuorum } from '../quorum/ensemble/quorum-model.ts';
 import { joinWithAnd } from '../util/terminal.ts';
 import { type RolloutClusterClient, returnUsageErrorOrRethrow } from './cluster.ts';
 import { describeMemberRoleOrState, formatElapsed, formatPlan } from './format.ts';
-import { chooseNextStep, type RolloutStep } from './plan.ts';
+import { chooseNextStep } from './plan.ts';
 import { explainBlockedRepair, formatRefusal, type Refusal } from './refusals.ts';
 import { reviseRecord } from './revision-guard.ts';
 import { isLeftOut, listPodsToReplace, type RolloutPodSelection, selectPods } from './selection.ts';
 import type { RolloutSettings } from './settings.ts';
+import { createStabilityTimer, STABLE_MS } from './stability.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
-import { describeCompletion, listPlanWarnings, warnAboutSlowElection } from './warnings.ts';
+import {
+  describeCompletion,
+  listPlanWarnings,
+  warnAboutSlowElection,
+  warnAboutUnaskedSidecar,
+} from './warnings.ts';
 
 interface RolloutDependencies {
   readonly cluster: RolloutClusterClient;
@@ -35,14 +40,6 @@ const POLL_INTERVAL_MS = 2_000;
  * rollout inspects all members so that it can report the reason for the delay.
  */
 const MAX_REPLACEMENT_WAIT_MS = 60_000;
-/**
- * How long a possibly transient condition, such as a member being outside the quorum, must last
- * before the rollout evicts a pod because of it. The duration exceeds a leader election, so that an
- * election does not trigger an eviction.
- */
-const PRECONDITION_DURATION_MS = 30_000;
-/** The same duration if there is no quorum behind a service mesh, where an election can take longer. */
-const MESH_ELECTION_DURATION_MS = 60_000;
 /**
  * How long a finished rollout waits for the sidecars to confirm that their members work. An
  * inspection reads a sidecar's report before the mesh proxy and the server, so the report can be
@@ -66,7 +63,7 @@ export async function executeRollout(
   print(`statefulset/${options.name} in namespace ${state.namespace}: ${state.summary}`);
   if (selection.isResuming) print('Continuing the restart that is in progress.');
   for (const line of formatPlan(pending, step)) print(line);
-  for (const line of listPlanWarnings(state, pending, PRECONDITION_DURATION_MS)) print(line);
+  for (const line of listPlanWarnings(state, pending, STABLE_MS)) print(line);
   if (options.dryRun) print('This was a dry run. Nothing was changed.');
   if (options.dryRun) return;
   if (step.kind === 'done') return await removeRecord(state, cluster);
@@ -121,12 +118,11 @@ async function replacePods(
   const startMs = clock();
   const report = (message: string): void =>
     print(`[${formatElapsed(clock() - startMs)}] ${message}`);
-  const debounce = createDebouncer(clock);
-  const hasRejectionLasted = createConditionTimer(clock);
+  const timer = createStabilityTimer(clock);
   let deadlineMs = startMs + options.timeoutMs;
   let evicted = 0;
   let lastReason = '';
-  let lastWarning: string | null = null;
+  const warnings = new Set<string>();
   let sidecarDeadlineMs: number | undefined;
 
   function reportWait(reason: string): void {
@@ -151,14 +147,29 @@ async function replacePods(
     while (clock() < untilMs && !(await cluster.isReplaced(pod))) await delay(POLL_INTERVAL_MS);
   }
 
+  function warnOnce(warning: string | null): void {
+    if (warning === null || warnings.has(warning)) return;
+    warnings.add(warning);
+    report(warning);
+  }
+
+  /** Resolves to the reason if the pod's sidecar objects to the eviction. */
+  async function findVeto(pod: RolloutPod): Promise<string | null> {
+    if (options.acceptedRisks.includes('sidecar-objects')) return null;
+    const answer = await cluster.askSidecar(pod);
+    if (answer?.kind === 'failed') warnOnce(warnAboutUnaskedSidecar(pod, answer.reason));
+    return answer?.kind === 'held'
+      ? `the sidecar of ${pod.name} objects, because ${answer.reason} (if it is wrong, add --accept-risk=sidecar-objects)`
+      : null;
+  }
+
   /** Evicts the pod. Resolves to the reason if the rollout must wait instead. */
   async function evict(pod: RolloutPod, state: RolloutState): Promise<string | null> {
     const rejection = await cluster.evict(pod, state);
     // By default, Kubernetes evicts no unready pod while its budget is exceeded. The budget then
     // stays exceeded, because the broken pods cannot be replaced.
     const blocksRepair = rejection?.isByBudget === true && pod.vote === 'none' && !pod.isReady;
-    if (!hasRejectionLasted(blocksRepair ? pod.uid : null, PRECONDITION_DURATION_MS))
-      return rejection?.reason ?? null;
+    if (!blocksRepair || !timer.isStable()) return rejection?.reason ?? null;
     if (!options.acceptedRisks.includes('budget-blocks-repair'))
       throw createRefusal(explainBlockedRepair(pod));
     return (await cluster.evict(pod, state, true))?.reason ?? null;
@@ -166,6 +177,7 @@ async function replacePods(
 
   for (let state = initialState ?? (await readNextState()); ; state = await readNextState()) {
     if (state instanceof UsageError) {
+      timer.restart();
       reportWait(state.message);
       continue;
     }
@@ -175,7 +187,7 @@ async function replacePods(
       await cluster.saveRecord(record);
       continue;
     }
-    const step = debounce(chooseNextStep(state, selection), state);
+    const step = timer.delayUntilStable(chooseNextStep(state, selection), state);
     if (step.kind === 'done') {
       const objection = describeSidecarObjection(state, selection);
       sidecarDeadlineMs ??= Math.min(deadlineMs, clock() + MAX_SIDECAR_WAIT_MS);
@@ -192,10 +204,9 @@ async function replacePods(
       reportWait(step.reason);
       continue;
     }
-    const warning = warnAboutSlowElection(state, step.pod);
-    if (warning !== null && warning !== lastWarning) report(warning);
-    lastWarning = warning;
-    const rejection = await evict(step.pod, state);
+    warnOnce(warnAboutSlowElection(state, step.pod));
+    const veto = step.allowsVeto ? await findVeto(step.pod) : null;
+    const rejection = veto ?? (await evict(step.pod, state));
     if (rejection !== null) {
       reportWait(rejection);
       continue;
@@ -223,50 +234,6 @@ function describeSidecarObjection(
   return names.length === 0
     ? null
     : `the quorum-probe sidecar of ${joinWithAnd(names)} does not report its member in the quorum yet`;
-}
-
-/**
- * Returns a function that tells whether it has been called with the same condition for `durationMs`.
- * A null condition resets it.
- */
-function createConditionTimer(
-  clock: () => number,
-): (condition: string | null, durationMs: number) => boolean {
-  let latest: { readonly condition: string | null; readonly sinceMs: number } | undefined;
-  return (condition, durationMs) => {
-    if (latest?.condition !== condition) latest = { condition, sinceMs: clock() };
-    return condition !== null && clock() - latest.sinceMs >= durationMs;
-  };
-}
-
-/**
- * Returns a function that delays evictions that depend on a possibly transient condition, such as a
- * member being out of the quorum. The function returns a `wait` step until the same pod has been
- * proposed for the same reason for long enough. It delays the refusal `quorum-at-risk` in the same way.
- */
-function createDebouncer(
-  clock: () => number,
-): (step: RolloutStep, state: RolloutState) => RolloutStep {
-  const hasLasted = createConditionTimer(clock);
-  return (step, { hasMesh, facts, pods }) => {
-    const durationMs =
-      hasMesh && !mayHaveQuorum(facts) ? MESH_ELECTION_DURATION_MS : PRECONDITION_DURATION_MS;
-    // A new server can join before it has resolved its own name and opened its election port.
-    if (step.kind === 'refuse' && step.risk === 'quorum-at-risk') {
-      return hasLasted(step.risk, PRECONDITION_DURATION_MS)
-        ? step
-        : { kind: 'wait', reason: 'a member cannot take part in an election yet' };
-    }
-    if (step.kind !== 'evict' || step.precondition === null) {
-      hasLasted(null, durationMs);
-      return step;
-    }
-    // The time starts again if a hung member recovers, because an election can then succeed.
-    const hung = pods.filter(({ isHung }) => isHung).map(({ name }) => name);
-    if (hasLasted(`${step.pod.uid} ${step.precondition} ${hung}`, durationMs)) return step;
-    const reason = `${step.precondition}; ${step.pod.name} will be evicted if this condition lasts for ${formatDuration(durationMs)}`;
-    return { kind: 'wait', reason };
-  };
 }
 
 function createRefusal(refusal: Refusal): RolloutStoppedError {

@@ -1,7 +1,11 @@
 /** Decides which pod to replace next. The decision depends only on the current state of the cluster. */
 import { getVoterState } from '../quorum/ensemble/member-facts.ts';
 import { mayHaveQuorum } from '../quorum/ensemble/quorum-model.ts';
-import { assessStop } from '../quorum/stop/assess-stop.ts';
+import {
+  assessStop,
+  describePartitions,
+  describeUnconfirmedMembers,
+} from '../quorum/stop/assess-stop.ts';
 import {
   explainElectionRisk,
   explainUnsafeStop,
@@ -31,6 +35,11 @@ export type RolloutStep =
        * that the pod can be evicted immediately.
        */
       readonly precondition: string | null;
+      /**
+       * True if the pod's sidecar may veto the eviction. It may not keep a member without a vote from
+       * being repaired, and it would always object to a risk that a person has accepted.
+       */
+      readonly allowsVeto: boolean;
     };
 
 export function chooseNextStep(state: RolloutState, selection: RolloutPodSelection): RolloutStep {
@@ -83,7 +92,7 @@ function findIndispensablePod(
 
 /** A rollout that has replaced pods is complete only if they can take part in the next election. */
 function finishRollout(state: RolloutState, selection: RolloutPodSelection): RolloutStep {
-  const unable = state.pods.find((pod) => !pod.canElect && isPodSelected(pod, selection));
+  const unable = state.pods.find((pod) => pod.canElect === false && isPodSelected(pod, selection));
   const hasEvicted = state.record?.revision === state.revision;
   return unable === undefined || !hasEvicted || selection.acceptedRisks.includes('quorum-at-risk')
     ? { kind: 'done' }
@@ -105,15 +114,15 @@ function wait(reason: string): RolloutStep {
   return { kind: 'wait', reason };
 }
 
-function evict(
-  { pods, record }: RolloutState,
-  pod: RolloutPod,
-  precondition: string | null,
-): RolloutStep {
+function evict(state: RolloutState, pod: RolloutPod, condition: string | null): RolloutStep {
+  const { pods, record, facts, splitBrain } = state;
   // The other rollout may have been killed before its eviction, so its claim delays but does not block.
   const claimed = pods.find((other) => other !== pod && other.uid === record?.evicting);
   const rival = claimed && `another rollout has announced that it will evict ${claimed.name}`;
-  return { kind: 'evict', pod, precondition: precondition ?? rival ?? null };
+  const precondition = [condition ?? [], rival ?? []].flat().join('; ') || null;
+  const allowsVeto =
+    !pod.isAbsenceConfirmed && splitBrain === null && assessStop(facts, pod.name).kind === 'safe';
+  return { kind: 'evict', pod, precondition, allowsVeto };
 }
 
 /**
@@ -150,7 +159,7 @@ function replaceFailedMember(
     );
   }
   // Only a member that itself shows that it has no vote is replaced without a quorum check.
-  if (pod.vote !== 'none' || pod.running === null || pod.stopRisk !== null)
+  if (!pod.isAbsenceConfirmed || pod.stopRisk !== null)
     return replaceVotingMember(state, selection, pod, null);
   const mayBeStarting = selection.isResuming && !pod.isOutdated;
   const isSafe = !mayBeStarting && assessStop(state.facts, pod.name).kind === 'safe';
@@ -159,10 +168,11 @@ function replaceFailedMember(
 
 function replaceVotingMember(
   state: RolloutState,
-  { acceptedRisks, skip }: RolloutPodSelection,
+  selection: RolloutPodSelection,
   pod: RolloutPod,
   precondition: string | null,
 ): RolloutStep {
+  const { acceptedRisks, skip } = selection;
   const assessment = assessStop(state.facts, pod.name, { acceptedRisks });
   if (assessment.kind === 'refuse')
     return { kind: 'refuse', ...explainUnsafeStop(state, pod, assessment) };
@@ -171,9 +181,26 @@ function replaceVotingMember(
     state.pods.every((other) => other === pod || other.serving || skip.includes(other.name));
   if (assessment.kind !== 'safe' && !dependsOnOutsiders)
     return wait(`${pod.name} cannot stop safely: ${assessment.reason}`);
+  const faults = pod.serving === false ? [] : describeFaultsOfOthers(state, selection, pod);
+  if (faults.length > 0)
+    return wait(`${pod.name} stops only while all other members work; ${faults.join('; ')}`);
   if (dependsOnOutsiders && !acceptedRisks.includes('unseen-voters'))
     return { kind: 'refuse', ...explainUnseenVoters(pod) };
   if (pod.serving === null) return evict(state, pod, `the state of ${pod.name} is unknown`);
   const unverified = state.hasServerStatus ? null : 'the members are connected';
   return evict(state, pod, precondition ?? unverified);
+}
+
+/**
+ * Describes the other members that are not confirmed or cannot reach each other. A spare vote would
+ * allow the stop, but it is then gone if one of the confirmed members has a fault that nobody sees.
+ */
+function describeFaultsOfOthers(
+  { facts }: RolloutState,
+  selection: RolloutPodSelection,
+  pod: RolloutPod,
+): string[] {
+  const awaited = facts.members.filter((member) => !isLeftOut(member, selection));
+  const unconfirmed = awaited.filter(({ name, vote }) => name !== pod.name && vote !== 'confirmed');
+  return [...describeUnconfirmedMembers(facts, unconfirmed), ...describePartitions(facts, awaited)];
 }

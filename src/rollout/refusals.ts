@@ -68,7 +68,7 @@ export function explainElectionRisk(state: RolloutState, { name }: RolloutPod): 
 function describeRisk({ causes, pods }: RolloutState, risk: StopRisk): string {
   if (risk === 'too-few-voters')
     return 'Add voters first, or choose a time at which writes may pause during each restart.';
-  const unable = pods.filter(({ canElect }) => !canElect && risk === 'quorum-at-risk');
+  const unable = pods.filter(({ canElect }) => canElect === false && risk === 'quorum-at-risk');
   const cause =
     causes.find(({ code }) => code === risk) ??
     causes.find(
@@ -125,9 +125,9 @@ function checkSplitBrain({ splitBrain }: RolloutState): Refusal | null {
 }
 
 /** A restart can make the diverged member the leader, which then copies its data to the others. */
-function checkDivergence({ causes }: RolloutState): Refusal | null {
-  const cause = causes.find(({ code }) => code === 'data-diverged');
-  return cause === undefined ? null : { risk: 'data-diverged', text: describeCause(cause) };
+function checkDivergence(state: RolloutState): Refusal | null {
+  const risk = 'data-diverged';
+  return state.facts.data.kind === 'diverged' ? { risk, text: describeRisk(state, risk) } : null;
 }
 
 /**

@@ -52,7 +52,7 @@ export function isPodSelected(
 
 /** Returns true if the rollout neither replaces the pod nor waits for it. */
 export function isLeftOut(
-  { name }: RolloutPod,
+  { name }: Pick<RolloutPod, 'name'>,
   { departing, skip }: Pick<RolloutPodSelection, 'departing' | 'skip'>,
 ): boolean {
   return name === departing || skip.includes(name);
@@ -87,7 +87,7 @@ function rankPod(pod: RolloutPod): number {
     vote === 'none',
     serving === false && !isLeader,
     // The other members cannot be replaced while the next election depends on this one.
-    serving === false || !pod.canElect,
+    serving === false || pod.canElect === false,
     serving === null && !isLeader,
     !pod.isReady && !isLeader,
     !isLeader,

@@ -18,8 +18,9 @@ import type {
 } from '../kubernetes/objects.ts';
 import { isPodOutdated } from '../kubernetes/stateful-set.ts';
 import type { RolloutRisk } from '../model/rollout-risks.ts';
-import type { EnsembleFacts } from '../quorum/ensemble/quorum-model.ts';
+import type { StopFacts } from '../quorum/stop/stop-facts.ts';
 import { sanitizeLine } from '../util/terminal.ts';
+import type { RolloutMemory } from './evidence.ts';
 import { describeRolloutMembers, type RolloutMember } from './member-status.ts';
 import { type RolloutRecord, readRolloutRecord } from './record.ts';
 
@@ -55,7 +56,7 @@ export interface RolloutState {
   readonly namespace: string;
   /** The pods in ordinal order, including those that the controller has yet to create. */
   readonly pods: readonly RolloutPod[];
-  readonly facts: EnsembleFacts;
+  readonly facts: StopFacts;
   /** The revision of the current pod template. */
   readonly revision: string;
   readonly record: RolloutRecord | null;
@@ -94,8 +95,8 @@ export const RESTARTED_AT_ANNOTATION = 'kubectl.kubernetes.io/restartedAt';
 const LASTING_IMAGE_ERRORS = ['ImagePullBackOff', 'InvalidImageName', 'ErrImageNeverPull'];
 
 interface RolloutContext {
-  /** If true, a member counts as working only if its server has responded to a status request. */
-  readonly requiresStatus: boolean;
+  /** It includes the inspection from which the state is built. */
+  readonly memory: RolloutMemory;
   readonly acceptedRisks: readonly RolloutRisk[];
   readonly budgets: readonly DisruptionBudgetObject[] | null;
   /** Why the controller cannot create the missing pods, by pod name. */
@@ -105,9 +106,9 @@ interface RolloutContext {
 /** Builds the state from which the rollout chooses the next pod to evict. */
 export function buildRolloutState(
   inspection: EnsembleInspectionResult,
-  { requiresStatus, acceptedRisks, budgets, creationErrors }: RolloutContext,
+  { memory, acceptedRisks, budgets, creationErrors }: RolloutContext,
 ): RolloutState {
-  const { located, collection, diagnosis, parsed, splitBrain } = inspection;
+  const { located, diagnosis, parsed, splitBrain } = inspection;
   const { set, namespace } = located;
   if (set === null || namespace === null) {
     throw new UsageError(
@@ -115,9 +116,7 @@ export function buildRolloutState(
     );
   }
   const { spec, status, metadata } = set;
-  const hasServerStatus = requiresStatus || collection.pods.some(({ server }) => server !== null);
-  const { facts, members } = describeRolloutMembers(inspection, {
-    hasServerStatus,
+  const { facts, members } = describeRolloutMembers(inspection, memory, {
     trustsKnownPorts: acceptedRisks.includes('unknown-ports'),
   });
   const pods = members.map((member) => {
@@ -145,7 +144,7 @@ export function buildRolloutState(
     areReadyPodsAvailable:
       (spec.minReadySeconds ?? 0) === 0 ||
       (status?.availableReplicas ?? 0) >= pods.filter(({ isReady }) => isReady).length,
-    hasServerStatus,
+    hasServerStatus: memory.answeringPods.size > 0,
     hasMesh: diagnosis.mesh !== 'none' && diagnosis.mesh !== 'unknown',
     splitBrain,
     causes: diagnosis.causes,

@@ -27,6 +27,10 @@ export function warnAboutSlowElection({ causes }: RolloutState, pod: RolloutPod)
   return `Warning: evicting the leader ${pod.name} can stop writes for 20 to 60 s, because the mesh proxies do not retry connections to a new leader (slow-elections). Run quorum-probe explain slow-elections for the remedy.`;
 }
 
+export function warnAboutUnaskedSidecar({ name }: RolloutPod, reason: string): string {
+  return `Warning: the sidecar of ${name} cannot be asked whether the stop is safe (${reason}), so the rollout relies on its own checks.`;
+}
+
 /**
  * Describes the end of a rollout. The summary of a diagnosis ends with its main problems, which
  * would contradict "complete" in the same sentence, so they become separate warnings.

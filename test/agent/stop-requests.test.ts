@@ -181,7 +181,8 @@ test('a waiting request times out and reports why the shutdown was unsafe', () =
     {
       kind: 'timed-out',
       reason:
-        'the server could not be stopped safely within 5 s: 1 working voter would remain, and a majority needs 2; not confirmed: zk-0',
+        'the server could not be stopped safely within 5 s: 1 working voter would remain, and a majority needs 2; not confirmed: zk-0 (it has not shown that it works)',
+      release: null,
     },
   ]);
   // The kubelet stops the server anyway, so the peers must be told.

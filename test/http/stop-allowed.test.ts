@@ -14,7 +14,7 @@ const HOLD = formatRequest('/stop-allowed?wait=60s', 'GET', CLOSE);
 function createStopHandler() {
   const open = new Map<(answer: StopAllowedResponse) => void, number>();
   const all: StopRequestHandler = {
-    decide: async () => ({ kind: 'held', reason: 'one is missing' }),
+    decide: async () => ({ kind: 'held', reason: 'one is missing', release: null }),
     hold(waitMs, answer) {
       open.set(answer, waitMs);
       return () => void open.delete(answer);
@@ -23,8 +23,12 @@ function createStopHandler() {
   return {
     all,
     waits: () => [...open.values()],
-    answer(kind: StopAllowedResponse['kind'], reason: string) {
-      for (const give of open.keys()) give({ kind, reason });
+    answer(
+      kind: StopAllowedResponse['kind'],
+      reason: string,
+      release: StopAllowedResponse['release'] = null,
+    ) {
+      for (const give of open.keys()) give({ kind, reason, release });
     },
   };
 }
@@ -140,4 +144,21 @@ test('a flood of connections does not evict a waiting request', async (t) => {
   assert.equal(hook.isClosed(), false);
   answer('allowed', 'all are there');
   assert.match(await hook.closed(), /^HTTP\/1\.1 200 /);
+});
+
+test('the JSON response tells a safe stop from a release, with the same status codes', async (t) => {
+  const { get, waits, answer } = await startServer(t);
+  for (const [result, release, status, safe] of [
+    ['allowed', null, 200, true],
+    ['allowed', 'indispensable', 200, false],
+    ['timed-out', null, 503, false],
+  ] as const) {
+    const pending = get('/stop-allowed?wait=60s&format=json');
+    await waitUntil(() => waits().length === 1);
+    answer(result, 'a reason', release);
+    const response = await pending;
+    assert.equal(response.status, status);
+    assert.deepEqual(JSON.parse(response.body), { result, safe, release, reason: 'a reason' });
+    await waitUntil(() => waits().length === 0);
+  }
 });

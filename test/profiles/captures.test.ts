@@ -31,7 +31,10 @@ for (const [system, healthyOutput] of HEALTHY_OUTPUT) {
       assert.equal(report.ready, true);
       assert.equal(report.verdict, 'healthy');
       assert.equal(report.role, 'member');
-      assert.deepEqual(report.quorum, system === 'cassandra' ? UNCOUNTED : COUNTED);
+      assert.deepEqual(report.quorum, {
+        ...(system === 'cassandra' ? UNCOUNTED : COUNTED),
+        evidence: 'sockets',
+      });
       assert.deepEqual(report.findings, []);
       assert.ok(report.peers.every(({ status }: { status: string }) => status === 'linked'));
     });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
+import { collectStopEvidence } from '../../src/agent/stop-evidence.ts';
 import { parsePeerReportResponse } from '../../src/collectors/peers.ts';
-import type { PeerResponse } from '../../src/model/evidence.ts';
+import { NO_QUERY_RESULTS, type PeerResponse } from '../../src/model/evidence.ts';
 import { getQuorumPort, type Profile } from '../../src/model/profile.ts';
 import type { Report } from '../../src/model/report.ts';
 import { createServerStatus, recordServerStatus } from '../../src/model/server-status.ts';
@@ -11,6 +12,7 @@ import {
   computeClusterQuorumState,
 } from '../../src/quorum/ensemble/quorum-model.ts';
 import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
+import type { StopEvidence } from '../../src/quorum/stop/stop-facts.ts';
 import { listens, member, row, unanswered } from '../links/rows.ts';
 import { peers } from './asked-evidence.ts';
 import { listByAddress, scanOnce } from './scans.ts';
@@ -68,7 +70,7 @@ function listSockets(
 /** Evaluates every member twice: first alone, and then with the first reports of its peers. */
 export function simulate(
   scenario: Scenario,
-): (index: number) => { report: Report; model: ClusterQuorumState } {
+): (index: number) => { report: Report; model: ClusterQuorumState; evidence: StopEvidence } {
   const { profile = zookeeper, conditions, withoutProbe = [], listSizes = [] } = scenario;
   const addresses = conditions.map((_, index) => toAddress(index));
   const scan = (self: number, answers: ReadonlyMap<string, PeerResponse>): Report => {
@@ -105,6 +107,14 @@ export function simulate(
     );
     const report = scan(self, answers);
     const view = buildEnsembleView({ own: report, answers, profile, observers: new Set() });
-    return { report, model: computeClusterQuorumState(view, profile.quorum) };
+    const evidence = collectStopEvidence(
+      view,
+      { ...NO_QUERY_RESULTS, ...peers([], answers) },
+      {
+        rejoined: [],
+        electionPortClosed: [],
+      },
+    );
+    return { report, model: computeClusterQuorumState(view, profile.quorum), evidence };
   };
 }

@@ -98,3 +98,10 @@
     upgrade.
   gone: []
   after: 0.2.0
+- what: "`rollout` needs more evidence before it evicts a working member."
+  why: It could evict a needed voter while another one was syncing or hung, or while an election port was blocked.
+  do: >-
+    All other pods must work, so name a dead one in `--skip`. If the quorum depends on voters outside the StatefulSet, check them and add
+    `--accept-risk unseen-voters`. If the rollout corrects a sidecar that holds every stop, add `--accept-risk sidecar-objects`.
+  gone: []
+  after: 0.2.0

@@ -10,6 +10,7 @@ import {
 } from '../../src/rollout/execute.ts';
 import type { RolloutRecord } from '../../src/rollout/record.ts';
 import { isRepairing } from '../../src/rollout/revision-guard.ts';
+import type { SidecarAnswer } from '../../src/rollout/sidecar-veto.ts';
 import type { RolloutPod, RolloutState } from '../../src/rollout/state.ts';
 
 type PodFields = Partial<RolloutPod>;
@@ -27,6 +28,7 @@ interface Scenario {
   readonly disturb?: (nowMs: number) => readonly PodFields[];
   /** Returns temporary changes to the rest of the state at the given time. */
   readonly disturbSet?: (nowMs: number) => Partial<RolloutState>;
+  readonly askSidecar?: (nowMs: number, pod: RolloutPod) => SidecarAnswer;
   readonly rejectEviction?: (nowMs: number) => boolean;
 }
 
@@ -63,7 +65,9 @@ function createPod(fields: PodFields, ordinal: number): RolloutPod {
     stopRisk: null,
     standalone: null,
     usesUnknownPorts: false,
-    isHung: false,
+    symptoms: [],
+    missingEvidence: null,
+    isAbsenceConfirmed: fields.vote === 'none',
     hasOtherPeerPorts: false,
     ...fields,
   };
@@ -103,6 +107,8 @@ async function simulate(scenario: Scenario) {
         members: pods,
         voterList: { member: 'zk-0', voters, unnamed: 0, weights: null },
         unnamedVotes: 0,
+        connectedUnnamedVotes: 0,
+        data: { kind: 'not-compared' },
         countedVotes: null,
         unlistedVoters: [],
         unreachablePairs: [],
@@ -149,6 +155,7 @@ async function simulate(scenario: Scenario) {
     confirm: () => Promise.resolve(scenario.confirms ?? true),
     cluster: {
       readState,
+      askSidecar: (pod) => Promise.resolve(scenario.askSidecar?.(nowMs, pod) ?? null),
       isReplaced: () => Promise.resolve(true),
       markRestart() {
         restarts += 1;
@@ -453,6 +460,18 @@ const REFUSALS: readonly (readonly [RolloutOptions['acceptedRisks'][number], Sce
   ['too-few-voters', { pods: [LEADER] }],
   ['quorum-at-risk', { pods: [NO_ELECTION, LEADER, NO_ELECTION] }],
   ['split-brain-risk', { pods: HEALTHY, set: { splitBrain: SPLIT_BRAIN } }],
+  ['data-diverged', { pods: HEALTHY, facts: { data: { kind: 'diverged', minority: [] } } }],
+  [
+    'unseen-voters',
+    {
+      pods: [{}, LEADER],
+      facts: {
+        voterList: { ...WITH_OUTSIDERS, unnamed: 1 },
+        countedVotes: 3,
+        connectedUnnamedVotes: 1,
+      },
+    },
+  ],
   ['unseen-voters', { pods: [{}, {}], facts: { voterList: WITH_OUTSIDERS } }],
   ['ran-standalone', { pods: [{ ...OUT, standalone: 'confirmed' }, LEADER, {}] }],
   ['ran-standalone', { pods: [{ ...OUT, standalone: 'suspected' }, LEADER, {}] }],
@@ -603,4 +622,68 @@ test('a finished rollout waits a limited time for a sidecar that reports a broke
     assert.match(never.output.at(-2) ?? '', /complete: 3 of 3 voters in quorum$/);
     assert.match(never.output.at(-1) ?? '', /Warning: .* as broken/);
   }
+});
+
+test('a working member waits for all others, even if a vote is spare', async () => {
+  const five = [...HEALTHY, {}, {}];
+  const unknown = await simulate({ pods: [...HEALTHY, UNKNOWN, UNKNOWN, {}, {}] });
+  assert.deepEqual([unknown.code, unknown.order], [1, []]);
+  const partitioned = await simulate({
+    pods: five,
+    facts: { unreachablePairs: [['zk-3', 'zk-4']] },
+  });
+  assert.deepEqual([partitioned.code, partitioned.order], [1, []]);
+});
+
+test('without a quorum, a member is replaced only if it has itself shown that it is out', async () => {
+  const silent = { ...OUT, isAbsenceConfirmed: false };
+  assert.deepEqual((await simulate({ pods: [silent, silent, silent] })).order, []);
+});
+
+test('the wait for a repair starts again if any member changes or a reading fails', async () => {
+  const measureFirstEviction = async (disturb: (nowMs: number) => readonly PodFields[]) =>
+    (await simulate({ pods: [OUT, OUT, OUT], disturb })).evictions[0]?.atMs ?? 0;
+  const undisturbedMs = await measureFirstEviction(() => []);
+  assert.ok(undisturbedMs >= 30_000 && undisturbedMs < 40_000, `${undisturbedMs}`);
+  for (const change of [{ symptoms: ['zk-0'] }, { canElect: null }, { uid: 'other' }])
+    assert.ok(
+      (await measureFirstEviction((nowMs) => (nowMs > 20_000 ? [{}, {}, change] : []))) > 50_000,
+    );
+  const failOnce = (nowMs: number): PodFields[] => {
+    if (nowMs === 20_000) throw new UsageError('connection refused');
+    return [];
+  };
+  assert.ok((await measureFirstEviction(failOnce)) > 50_000);
+});
+
+test("a sidecar's objection delays an eviction, unless the risk is accepted", async () => {
+  const held = { kind: 'held', reason: 'the election port of zk-2 does not respond' } as const;
+  const late = await simulate({
+    pods: HEALTHY,
+    askSidecar: (nowMs) => (nowMs < 60_000 ? held : { kind: 'allowed' }),
+  });
+  assert.deepEqual([late.code, (late.evictions[0]?.atMs ?? 0) >= 60_000], [0, true]);
+  const never = await simulate({ pods: HEALTHY, askSidecar: () => held });
+  assert.deepEqual([never.code, never.order], [1, []]);
+  assert.match(never.message, /election port of zk-2.*--accept-risk=sidecar-objects/);
+  const options = { acceptedRisks: ['sidecar-objects'] } as const;
+  assert.equal((await simulate({ pods: HEALTHY, askSidecar: () => held, options })).code, 0);
+});
+
+test('a sidecar cannot veto a repair or an accepted risk', async () => {
+  const askSidecar = () => ({ kind: 'held', reason: 'no' }) as const;
+  const out = await simulate({ pods: [OUT, LEADER, {}], askSidecar });
+  assert.deepEqual(out.order, [0]);
+  const options = { acceptedRisks: ['too-few-voters'] } as const;
+  assert.equal((await simulate({ pods: [{}, LEADER], askSidecar, options })).code, 0);
+});
+
+test('a sidecar that cannot be asked causes one warning and no delay', async () => {
+  const { code, output, elapsedMs } = await simulate({
+    pods: HEALTHY,
+    askSidecar: (_, { name }) =>
+      name === 'zk-2' ? { kind: 'failed', reason: 'refused' } : { kind: 'allowed' },
+  });
+  assert.deepEqual([code, elapsedMs], [0, (await simulate({ pods: HEALTHY })).elapsedMs]);
+  assert.equal(output.filter((line) => /Warning: the sidecar of zk-2/.test(line)).length, 1);
 });

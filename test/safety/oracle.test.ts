@@ -42,11 +42,12 @@ async function evictEveryPod({ runKubectl, sleep }: RolloutEnvironment): Promise
   }
 }
 
-const REFUSES_EVERYTHING = createProduct({ isApproved: false, reason: 'never' }, () =>
-  Promise.resolve({ code: 1, message: 'never' }),
+const REFUSES_EVERYTHING = createProduct(
+  { isApproved: false, isSafe: false, reason: 'never' },
+  () => Promise.resolve({ code: 1, message: 'never' }),
 );
 const APPROVES_EVERYTHING = createProduct(
-  { isApproved: true, reason: 'always' },
+  { isApproved: true, isSafe: true, reason: 'always' },
   async (_args, environment) => {
     await evictEveryPod(environment);
     return { code: 0, message: '' };

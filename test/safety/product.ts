@@ -42,6 +42,8 @@ export interface SidecarEnvironment {
 
 export interface StopAnswer {
   readonly isApproved: boolean;
+  /** True if the sidecar calls the stop safe, as opposed to letting go of it. */
+  readonly isSafe: boolean;
   readonly reason: string;
 }
 

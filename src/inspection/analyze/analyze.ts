@@ -10,7 +10,7 @@ import { buildEnsembleView, toMemberReport } from '../../quorum/ensemble/view.ts
 import type { CollectedEnsembleData } from '../collect/collection.ts';
 import type { PortDifference } from '../collect/ports-in-use.ts';
 import { findRankedFailureCauses } from './causes.ts';
-import { completeEnsembleFacts } from './ensemble-facts.ts';
+import { describeUnreadEnsemble, listSteadyMembers } from './ensemble-facts.ts';
 import {
   type EvaluatedMember,
   evaluateMemberQuorumState,
@@ -51,6 +51,8 @@ export interface ParsedEnsembleData
 export interface EnsembleAnalysis {
   readonly diagnosis: EnsembleDiagnosis;
   readonly facts: EnsembleFacts;
+  /** The members in which the inspection found neither a hang nor packet loss. */
+  readonly steadyMembers: readonly string[];
   /** A split brain or the risk of one. It is also among the causes of the diagnosis. */
   readonly splitBrain: DiagnosedProblem | null;
 }
@@ -101,7 +103,8 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
   };
   return {
     diagnosis,
-    facts: completeEnsembleFacts(facts, context),
+    facts: facts ?? describeUnreadEnsemble(context),
+    steadyMembers: listSteadyMembers(context),
     splitBrain: findSplitBrain(context)[0] ?? null,
   };
 }

@@ -1,18 +1,15 @@
-import { doubtMember, type MemberFacts } from '../../quorum/ensemble/member-facts.ts';
-import { type EnsembleFacts, reviseMembers } from '../../quorum/ensemble/quorum-model.ts';
-import { type AnalysisContext, type EvaluatedMember, isMemberDown } from './evaluate-member.ts';
+/** Describes what an inspection of the pods shows about each member, for the decision to evict one. */
+import type { EnsembleFacts } from '../../quorum/ensemble/quorum-model.ts';
+import { type AnalysisContext, isMemberDown } from './evaluate-member.ts';
 import { findHungMembers } from './member-causes.ts';
 import { findNetworkFailureCauses } from './network-causes.ts';
 
 /**
- * Adds what only an inspection of the pods shows to the facts that their reports give. Two socket
- * snapshots reveal a hang or packet loss while the servers still count the affected member.
- * `reported` is null if no member has a usable report.
+ * Lists the members whose two socket snapshots show neither a hang nor packet loss. The servers keep
+ * counting a member with such a fault for several seconds. If a pod's sockets cannot be read, its
+ * sidecar's report stands in for them.
  */
-export function completeEnsembleFacts(
-  reported: EnsembleFacts | null,
-  context: AnalysisContext,
-): EnsembleFacts {
+export function listSteadyMembers(context: AnalysisContext): string[] {
   const { members, paths } = context;
   const hung = findHungMembers(context).flatMap((cause) => cause.members);
   const down = members.filter(isMemberDown).map(({ name }) => name);
@@ -22,32 +19,13 @@ export function completeEnsembleFacts(
     new Set([...down, ...hung]),
   );
   const faulty = new Set([...hung, ...lossy.flatMap((cause) => cause.members)]);
-  return reviseMembers(reported ?? describeUnreadEnsemble(context), (facts) => {
-    const member = members.find(({ name }) => name === facts.name);
-    if (member === undefined) return facts;
-    const completed = addStatusResponses(facts, member);
-    const isUnread = member.report === null && member.probe === null;
-    return isUnread || faulty.has(member.name) ? doubtMember(completed) : completed;
-  });
+  return members
+    .filter(({ name, report, probe }) => (report ?? probe) !== null && !faulty.has(name))
+    .map(({ name }) => name);
 }
 
-function addStatusResponses(
-  facts: MemberFacts,
-  { server, probe, report }: EvaluatedMember,
-): MemberFacts {
-  // If a server says that it is in a quorum, the sockets must have been misread.
-  const isDisputed =
-    facts.vote === 'none' && server?.state === 'serving' && server.role !== 'standalone';
-  return {
-    ...facts,
-    // A sidecar also sees faults of the cluster's DNS.
-    canElect: facts.canElect && probe?.atRisk !== true && report?.quorum.atRisk !== true,
-    stopRisk: server?.stopRisk ?? null,
-    ...(isDisputed && { running: true, vote: 'guessed', serving: null, reason: null }),
-  };
-}
-
-function describeUnreadEnsemble({ members, profile }: AnalysisContext): EnsembleFacts {
+/** Returns the facts of an ensemble in which no member has a usable report. */
+export function describeUnreadEnsemble({ members, profile }: AnalysisContext): EnsembleFacts {
   const [first] = members;
   const voters =
     first?.ensemble.kind === 'members'
@@ -64,9 +42,8 @@ function describeUnreadEnsemble({ members, profile }: AnalysisContext): Ensemble
       name: member.name,
       isVoter: voters?.includes(member.name) ?? true,
       isLeader: false,
-      canElect: true,
+      canElect: null,
       voterList: null,
-      stopRisk: null,
       ...(isMemberDown(member)
         ? { running: false, vote: 'none', serving: false, reason: 'absent' }
         : { running: null, vote: 'unknown', serving: null, reason: null }),

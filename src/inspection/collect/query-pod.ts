@@ -37,7 +37,7 @@ interface PodQuery extends DataCollectionDependencies {
   readonly reportGap: GapReporter;
 }
 
-const PORT_FORWARD_TIMEOUT_MS = 12_000;
+export const PORT_FORWARD_TIMEOUT_MS = 12_000;
 const SERVER_TIMEOUT_MS = 3_000;
 
 /**

@@ -15,7 +15,7 @@ const PROBE_TIMEOUT_MS = 3_000;
  * verified, because the request contains no secret and `kubectl port-forward` already connects to
  * the right pod.
  */
-const UNVERIFIED_TLS: HttpClientConfig = {
+export const UNVERIFIED_TLS: HttpClientConfig = {
   tls: { serverName: null, isUnverified: true },
   authorization: null,
 };

@@ -2,8 +2,10 @@ import type { EnsembleView } from '../../model/ensemble.ts';
 import type { MemberReport } from '../../model/evidence.ts';
 import { createMemberReport, type SharedQuorumFields } from '../../model/member-report.ts';
 import { getElectionPort } from '../../model/profile.ts';
+import type { VoteEvidence } from '../../model/vocabulary.ts';
 import { listVoterWeights } from '../../model/vote-weights.ts';
 import { getConditionAge, type TrackedConditionKey } from '../conditions.ts';
+import { getAcceptQueueKey, isQueueStuck } from '../connections/queues.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import { getConnectedVoterCount, getListenerState, toInQuorumFlag } from '../local/in-quorum.ts';
 import type { ConfiguredPeer, QuorumStatus } from '../local/quorum-status.ts';
@@ -166,14 +168,16 @@ function isElectionPortClosed({ settings, sockets, members }: QuorumEvaluationIn
 /** Returns the optional fields with which a report describes the local member's part in the quorum. */
 export function describeLocalVote(
   input: QuorumEvaluationInput,
-  { role }: Pick<QuorumStatus, 'role'>,
+  status: QuorumStatus,
 ): Omit<SharedQuorumFields, 'fault'> {
+  const { role } = status;
   const { settings, members } = input;
   const definition = getCustomQuorumDefinition(settings.ensemble);
   const ownName = members.find(({ self }) => self)?.name;
   const dataReading = getFreshServerStatus(input.observation)?.data?.shared;
   const hasJoined = role === 'leader' || role === 'learner';
   return {
+    evidence: findVoteEvidence(input, status),
     ...(hasJoined && isElectionPortClosed(input) && { atRisk: true }),
     ...(dataReading && { dataReading }),
     ...(isLeaderByServerStatus(input) === true && { leads: true }),
@@ -184,4 +188,21 @@ export function describeLocalVote(
       ),
     }),
   };
+}
+
+function findVoteEvidence(
+  { observation, sockets, history }: QuorumEvaluationInput,
+  { inQuorum, fault }: QuorumStatus,
+): VoteEvidence {
+  // A server whose client port is closed can vote, although nobody can ask it.
+  if (fault === 'port-closed') return 'sockets';
+  if (fault !== null) return 'none';
+  const state = getFreshServerStatus(observation)?.status.state;
+  // Without a fault, only a leader that is configured to serve no clients answers "not serving".
+  if (state === 'serving' || state === 'not-serving') return 'server';
+  if (inQuorum.kind !== 'in') return 'none';
+  // The kernel keeps the connections of a hung server open, but nobody accepts new ones.
+  if (sockets.listeners.some(({ port }) => isQueueStuck(history, getAcceptQueueKey(port))))
+    return 'none';
+  return observation.asked.server === null ? 'sockets' : 'unanswered';
 }

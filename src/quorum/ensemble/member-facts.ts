@@ -1,6 +1,6 @@
 /**
- * Describes each member once. The report, the preStop hook, `diagnose` and `rollout` all read these
- * facts, so they cannot disagree about a member.
+ * Describes each member once, as well as the reports allow. The report and `diagnose` show these facts,
+ * and the hold and `rollout` use the part that `stop/stop-facts.ts` confirms.
  */
 import { groupBy } from '../../model/collections.ts';
 import type {
@@ -44,15 +44,13 @@ export interface MemberFacts {
    *   connection to the member.
    */
   readonly reason: 'absent' | 'not-joined' | 'syncing' | 'disconnected' | null;
-  /** False if the member is known to be unable to take part in the next election. */
-  readonly canElect: boolean;
+  /** Whether the member can take part in the next election. Null without its own report. */
+  readonly canElect: boolean | null;
   /**
    * The list against which the member counts votes. Null if it is unknown, or if the system
    * replicates its membership, so that the members cannot have lists of their own.
    */
   readonly voterList: VoterList | null;
-  /** Why the member's server says that it must not stop even if a majority remains. */
-  readonly stopRisk: string | null;
 }
 
 /** Converts the facts to the state that reports show. */
@@ -60,13 +58,6 @@ export function getVoterState({ serving, reason }: MemberFacts): VoterState {
   if (serving === null) return 'unknown';
   if (serving) return 'working';
   return reason === 'syncing' ? 'syncing' : 'out';
-}
-
-/** Stops relying on a member, because other evidence contradicts or cannot confirm its vote. */
-export function doubtMember(member: MemberFacts): MemberFacts {
-  return member.vote === 'confirmed'
-    ? { ...member, vote: 'guessed', serving: member.serving === false ? false : null }
-    : member;
 }
 
 /**
@@ -141,17 +132,17 @@ export function describeMembers(
   return view.members.map((member) => {
     const { name, voter, report } = member;
     const voters = rule.kind === 'hub' ? report?.voters : null;
+    const isObserved = report !== null && report.verdict !== 'unknown';
     return {
       name,
       isVoter: voter,
       isLeader: leaders.includes(name),
-      running: report === null || report.verdict === 'unknown' ? null : report.role !== 'absent',
+      running: isObserved ? report.role !== 'absent' : null,
       ...evaluateParticipation(member),
-      canElect: view.reports.get(name)?.atRisk !== true,
+      canElect: view.reports.get(name)?.atRisk !== true && (isObserved || null),
       voterList: voters
         ? { member: name, voters, unnamed: 0, weights: readVoteWeights(view, name) }
         : null,
-      stopRisk: null,
     };
   });
 }

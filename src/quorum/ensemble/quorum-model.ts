@@ -95,14 +95,6 @@ export function computeClusterQuorumState(
   };
 }
 
-/** Returns a copy of the facts in which evidence from another source has changed some members. */
-export function reviseMembers(
-  facts: EnsembleFacts,
-  revise: (member: MemberFacts) => MemberFacts,
-): EnsembleFacts {
-  return { ...facts, members: facts.members.map(revise) };
-}
-
 /** Returns false if no member is known or suspected to take part in a quorum. */
 export function mayHaveQuorum({ members }: EnsembleFacts): boolean {
   return members.some(({ vote }) => vote === 'confirmed' || vote === 'guessed');
@@ -230,7 +222,7 @@ function computeMargin(
     majority === null
       ? countSpareVotes(voterList, { names: new Set(working.map(({ name }) => name)), unnamed })
       : workingVoters - majority;
-  const electing = working.filter(({ canElect }) => canElect);
+  const electing = working.filter(({ canElect }) => canElect !== false);
   const votes = { names: selectConnectedVoters(facts, electing), unnamed: Math.max(0, unnamed) };
   const lists = listApplicableVoterLists(working, voterList);
   const spare = Math.min(...lists.map((list) => countSpareVotes(list, votes)));

@@ -5,9 +5,7 @@
 import { formatNameList } from '../../model/lists.ts';
 import { createNameShortener } from '../../model/member-names.ts';
 import { holdsShards, needsMajority } from '../../model/profile.ts';
-import type { MemberFacts } from '../ensemble/member-facts.ts';
 import {
-  type EnsembleFacts,
   listApplicableVoterLists,
   listOwnVoterLists,
   selectConnectedVoters,
@@ -20,14 +18,16 @@ import {
   type VoterList,
   type Votes,
 } from '../ensemble/voter-list.ts';
+import type { StopFacts, StopMember } from './stop-facts.ts';
 
 /**
  * The faults that make a stop unsafe until a person acts.
  * - `too-few-voters`: no quorum exists without the member, even if all other voters work.
  * - `quorum-at-risk`: the remaining voters could not hold an election.
  * - `split-brain-risk`: the remaining members' voter lists allow two separate quorums.
+ * - `data-diverged`: a member with different data could become the leader and spread that data.
  */
-export type StopRisk = 'too-few-voters' | 'quorum-at-risk' | 'split-brain-risk';
+export type StopRisk = 'too-few-voters' | 'quorum-at-risk' | 'split-brain-risk' | 'data-diverged';
 
 /** `reason` is phrased so that it can follow "because" in a message. */
 export type StopAssessment = { readonly reason: string } & (
@@ -48,11 +48,11 @@ interface StopCircumstances {
 
 /** A stop under assessment. */
 interface Stop extends Required<StopCircumstances> {
-  readonly facts: EnsembleFacts;
+  readonly facts: StopFacts;
   readonly name: string;
-  readonly remaining: readonly MemberFacts[];
+  readonly remaining: readonly StopMember[];
   /** The remaining members whose vote is confirmed. */
-  readonly confirmed: readonly MemberFacts[];
+  readonly confirmed: readonly StopMember[];
 }
 
 /**
@@ -61,14 +61,19 @@ interface Stop extends Required<StopCircumstances> {
  * without a majority rule, all other members must work.
  */
 export function assessStop(
-  facts: EnsembleFacts,
+  facts: StopFacts,
   name: string,
   { ahead = [], acceptedRisks = [] }: StopCircumstances = {},
 ): StopAssessment {
-  const { rule, members, voterList } = facts;
+  const { rule, members, voterList, data } = facts;
   const self = members.find((member) => member.name === name);
   const stopRisk = self?.stopRisk ?? null;
   if (stopRisk !== null) return { kind: 'wait', reason: stopRisk };
+  const risksData = data.kind === 'diverged' && !data.minority.includes(name);
+  if (risksData && !acceptedRisks.includes('data-diverged')) {
+    const reason = "the members' data differs, and a restart could spread the wrong data";
+    return { kind: 'refuse', risk: 'data-diverged', reason };
+  }
   const remaining = members.filter((one) => one.name !== name && !ahead.includes(one.name));
   const confirmed = remaining.filter(({ vote }) => vote === 'confirmed');
   const stop = { facts, name, ahead, acceptedRisks, remaining, confirmed };
@@ -82,7 +87,7 @@ export function assessStop(
   // The server notices a failing copy of its shard later than the connections and sidecars show it.
   const doubtful = holdsShards(rule) ? remaining.filter(({ vote }) => vote === 'guessed') : [];
   if (doubtful.length > 0) {
-    const details = describeUnconfirmedMembers(stop, doubtful);
+    const details = describeUnconfirmedMembers(facts, doubtful);
     return {
       kind: 'wait',
       reason: ['another copy of the data may be failing', ...details].join('; '),
@@ -97,10 +102,10 @@ function assessByAllMembers(stop: Stop): StopAssessment {
   const { facts, remaining } = stop;
   const unconfirmed = remaining.filter(({ vote }) => vote !== 'confirmed');
   if (unconfirmed.some(({ vote }) => vote !== 'unknown')) {
-    const details = describeUnconfirmedMembers(stop, unconfirmed);
+    const details = describeUnconfirmedMembers(facts, unconfirmed);
     return { kind: 'wait', reason: ['all other members must work', ...details].join('; ') };
   }
-  const [partition] = describePartitions(stop, facts.members);
+  const [partition] = describePartitions(facts, facts.members);
   if (partition !== undefined) return { kind: 'wait', reason: partition };
   const { voterList, unnamedVotes } = facts;
   return unconfirmed.length > 0 || voterList === null || voterList.unnamed > unnamedVotes
@@ -133,19 +138,19 @@ function assessByQuorum(stop: Stop, local: VoterList): StopAssessment {
       isQuorum(unmet, collectVotes(facts, remaining)) &&
       remaining.every(({ vote }) => vote !== 'none');
     return (
-      (mayAllVote ? assessElection(stop, lists, remaining) : null) ??
+      (mayAllVote ? refuseFailingElection(stop, lists, remaining) : null) ??
       assessShortfall(stop, lists, unmet)
     );
   }
-  return (
-    assessElection(stop, lists, confirmed) ?? {
-      kind: 'safe',
-      reason: describeVotes(lists[0] ?? local, votes),
-    }
-  );
+  const refusal = refuseFailingElection(stop, lists, confirmed);
+  if (refusal !== null) return refusal;
+  const unconfirmed = confirmed.filter(({ canElect }) => canElect !== true);
+  return survivesElectionWithout(stop, lists, confirmed, unconfirmed)
+    ? { kind: 'safe', reason: describeVotes(lists[0] ?? local, votes) }
+    : { kind: 'unknown', reason: 'it is unknown whether the remaining voters can elect a leader' };
 }
 
-function collectVotes(facts: EnsembleFacts, members: readonly MemberFacts[]): Votes {
+function collectVotes(facts: StopFacts, members: readonly StopMember[]): Votes {
   return { names: selectConnectedVoters(facts, members), unnamed: facts.unnamedVotes };
 }
 
@@ -155,21 +160,31 @@ export function isIndispensable(list: VoterList, name: string): boolean {
   return !isQuorum(list, { names, unnamed: list.unnamed });
 }
 
-/** Returns a refusal if `voters` would be no quorum after an election. */
-function assessElection(
+/** Returns true if `voters` are a quorum after an election in which `unable` take no part. */
+function survivesElectionWithout(
   { facts, acceptedRisks }: Stop,
   lists: readonly VoterList[],
-  voters: readonly MemberFacts[],
-): StopAssessment | null {
-  const unable = voters.filter(({ canElect }) => !canElect);
-  if (unable.length === 0 || acceptedRisks.includes('quorum-at-risk')) return null;
+  voters: readonly StopMember[],
+  unable: readonly StopMember[],
+): boolean {
+  if (unable.length === 0 || acceptedRisks.includes('quorum-at-risk')) return true;
   const votes = collectVotes(
     facts,
-    voters.filter(({ canElect }) => canElect),
+    voters.filter((voter) => !unable.includes(voter)),
   );
   // A restarted member joins through an election too, in which it must hear from the leader.
-  if (lists.every((list) => isQuorum(list, votes)) && !unable.some(({ isLeader }) => isLeader))
-    return null;
+  return lists.every((list) => isQuorum(list, votes)) && !unable.some(({ isLeader }) => isLeader);
+}
+
+/** Returns a refusal if `voters` are known to be no quorum after an election. */
+function refuseFailingElection(
+  stop: Stop,
+  lists: readonly VoterList[],
+  voters: readonly StopMember[],
+): StopAssessment | null {
+  const { facts } = stop;
+  const unable = voters.filter(({ canElect }) => canElect === false);
+  if (survivesElectionWithout(stop, lists, voters, unable)) return null;
   const names = formatNameList(unable.map(({ name }) => createNameShortener(facts.members)(name)));
   const reason = `${names} cannot take part in an election, so the quorum would not survive the next one`;
   return { kind: 'refuse', risk: 'quorum-at-risk', reason };
@@ -187,13 +202,13 @@ function assessShortfall(
   );
   const reason = [
     describeVotes(unmet, collectVotes(facts, confirmed)),
-    ...describeUnconfirmedMembers(stop, unconfirmed),
-    ...describePartitions(stop, confirmed).slice(0, 1),
+    ...describeUnconfirmedMembers(facts, unconfirmed),
+    ...describePartitions(facts, confirmed).slice(0, 1),
   ].join('; ');
   return { kind: lists.every((list) => mayKeepQuorum(stop, list)) ? 'unknown' : 'wait', reason };
 }
 
-function describePartitions({ facts }: Stop, members: readonly MemberFacts[]): string[] {
+export function describePartitions(facts: StopFacts, members: readonly StopMember[]): string[] {
   const shorten = createNameShortener(facts.members);
   return facts.unreachablePairs
     .filter((pair) => pair.every((name) => members.some((member) => member.name === name)))
@@ -204,9 +219,8 @@ function describePartitions({ facts }: Stop, members: readonly MemberFacts[]): s
 function mayKeepQuorum({ facts, remaining }: Stop, list: VoterList): boolean {
   const { members, countedVotes, voterList } = facts;
   const possible = remaining.filter(({ vote }) => vote === 'confirmed' || vote === 'unknown');
-  const { names, unnamed } = collectVotes(facts, possible);
-  if (!isQuorum(list, { names, unnamed: countedVotes === null ? list.unnamed : unnamed }))
-    return false;
+  const unnamed = countedVotes === null ? list.unnamed : facts.connectedUnnamedVotes;
+  if (!isQuorum(list, { names: selectConnectedVoters(facts, possible), unnamed })) return false;
   if (countedVotes === null || voterList === null || voterList.weights !== null) return true;
   // A mesh proxy can hide which follower is missing, but the leader still counts the others.
   const counted = members.filter(
@@ -224,7 +238,10 @@ function describeVotes(list: VoterList, votes: Votes): string {
 }
 
 /** Names the members that the stop cannot rely on, grouped by what is known about them. */
-function describeUnconfirmedMembers({ facts }: Stop, members: readonly MemberFacts[]): string[] {
+export function describeUnconfirmedMembers(
+  facts: StopFacts,
+  members: readonly StopMember[],
+): string[] {
   const shorten = createNameShortener(facts.members);
   const labels = [
     ['none', 'not working'],
@@ -232,7 +249,11 @@ function describeUnconfirmedMembers({ facts }: Stop, members: readonly MemberFac
     ['unknown', 'state unknown'],
   ] as const;
   return labels.flatMap(([vote, label]) => {
-    const names = members.filter((member) => member.vote === vote).map(({ name }) => shorten(name));
+    const names = members
+      .filter((member) => member.vote === vote)
+      .map(({ name, missingEvidence: why }) =>
+        why === null ? shorten(name) : `${shorten(name)} (${why})`,
+      );
     return names.length === 0 ? [] : [`${label}: ${formatNameList(names)}`];
   });
 }

@@ -2,15 +2,19 @@
  * Decides what the preStop hook does with the assessment of a stop. A hook can only delay a stop, so
  * it also lets the server go if waiting cannot help the quorum.
  */
-import { formatNameList } from '../../model/lists.ts';
 import { compareNames } from '../../model/member-names.ts';
 import { holdsShards, needsMajority } from '../../model/profile.ts';
-import type { MemberRole } from '../../model/vocabulary.ts';
-import { doubtMember, type MemberFacts } from '../ensemble/member-facts.ts';
-import { type EnsembleFacts, mayHaveQuorum, reviseMembers } from '../ensemble/quorum-model.ts';
+import type { MemberRole, StopRelease } from '../../model/vocabulary.ts';
+import { type EnsembleFacts, mayHaveQuorum } from '../ensemble/quorum-model.ts';
 import { isQuorum, type VoterList } from '../ensemble/voter-list.ts';
 import { computeMajorityThreshold } from '../members/resolve-members.ts';
-import { assessStop, isIndispensable, type StopAssessment } from './assess-stop.ts';
+import { assessStop, isIndispensable } from './assess-stop.ts';
+import {
+  buildStopFacts,
+  type StopEvidence,
+  type StopFacts,
+  type StopMember,
+} from './stop-facts.ts';
 
 /** Another member whose sidecar has announced that its server is about to stop. */
 export interface StoppingPeer {
@@ -25,8 +29,10 @@ export interface StoppingPeer {
 }
 
 export interface StopDecisionInput {
-  readonly facts: EnsembleFacts;
-  /** The name of the member whose pod is terminating, as it appears in `facts.members`. */
+  /** The ensemble as the sidecar's report shows it. */
+  readonly reported: EnsembleFacts;
+  readonly evidence: StopEvidence;
+  /** The name of the member whose pod is terminating, as it appears in `reported.members`. */
   readonly name: string;
   /**
    * The number of voters in the sidecar's configuration. It can exceed the number that the server
@@ -36,13 +42,6 @@ export interface StopDecisionInput {
   /** How long the member has been out without seeing a quorum, or null if it is not known to be out. */
   readonly outForMs: number | null;
   readonly stopping: readonly StoppingPeer[];
-  /**
-   * The voters that rejoined the quorum moments ago. They are not relied on yet, because a voter
-   * that keeps joining and dropping out looks healthy for a second at a time.
-   */
-  readonly rejoined: readonly string[];
-  /** The voters whose election port rejects or ignores connections from this pod. */
-  readonly electionPortClosed: readonly string[];
   /**
    * How many times this sidecar has polled all other sidecars since its server was asked to stop.
    * Null if it does not poll them, or for a dry run.
@@ -60,8 +59,15 @@ export interface StopDecisionInput {
 export interface StopDecision {
   readonly kind: 'allowed' | 'held';
   readonly reason: string;
+  /** Why the server may stop although the stop is not known to be safe. Null if it is safe or held. */
+  readonly release: StopRelease | null;
   /** True if the stop is allowed because the other voters can elect a leader without this one. */
   readonly reliesOnElection: boolean;
+}
+
+/** A request, with the facts as they are if the members that cannot be asked work as they seem to. */
+interface HoldRequest extends StopDecisionInput {
+  readonly facts: StopFacts;
 }
 
 /**
@@ -79,26 +85,38 @@ const MAX_ELECTION_MS = 60_000;
  * Decides whether the server of a terminating pod may stop now or must wait to preserve the quorum.
  * If several pods terminate at once, the one whose name sorts first stops first.
  */
-export function decideIfServerMayStop(input: StopDecisionInput): StopDecision {
-  const { facts, name, rounds, stopping } = input;
+export function decideIfServerMayStop(request: StopDecisionInput): StopDecision {
+  const { reported, evidence, name, rounds, stopping } = request;
+  const facts = buildStopFacts(reported, evidence, { trustsConnections: true });
+  const input = { ...request, facts };
   const self = facts.members.find((member) => member.name === name);
-  if (self?.running === false) return allow('the server is not running');
-  if (self !== undefined && !mayAffectOthers(facts, self)) return allow('this member has no vote');
+  if (self?.running === false) return release('not-running', 'the server is not running');
+  if (self !== undefined && !mayAffectOthers(facts, self))
+    return release('no-vote', 'this member has no vote');
   const ahead = stopping.filter(
     ({ pod, state }) => state !== 'held' || compareNames(pod, name) < 0,
   );
-  const assessment = assessWithDoubts(input, ahead);
+  const circumstances = { ahead: ahead.map((peer) => peer.name) };
+  const assessment = assessStop(facts, name, circumstances);
   // Only the member's own list can release it, because a peer's list may be wrong or outdated.
   const isNeeded = facts.voterList !== null && isIndispensable(facts.voterList, name);
   if (isNeeded && assessment.kind === 'refuse' && assessment.risk === 'too-few-voters')
     return decideForIndispensableMember(input, assessment.reason);
   if (rounds !== null && rounds < MIN_ROUNDS)
     return hold('quorum-probe is still checking whether other members are also stopping');
-  if (assessment.kind === 'safe') return { ...allow(assessment.reason), reliesOnElection: true };
-  const release = findReasonToRelease(input, self);
-  if (release !== null) return release;
+  if (assessment.kind === 'safe') {
+    const { reason } = assessment;
+    return assessStop(buildStopFacts(reported, evidence), name, circumstances).kind === 'safe'
+      ? { kind: 'allowed', reason, release: null, reliesOnElection: true }
+      : {
+          ...release('unconfirmed', `${reason}, judging by connections alone`),
+          reliesOnElection: true,
+        };
+  }
+  const released = findReasonToRelease(input, self);
+  if (released !== null) return released;
   if (assessment.kind === 'unknown' && !canStateBecomeKnown(input))
-    return allow(`it is unknown whether the stop is safe: ${assessment.reason}`);
+    return release('unknown', `it is unknown whether the stop is safe: ${assessment.reason}`);
   const first = ahead.at(-1);
   return hold(`${assessment.reason}${first === undefined ? '' : `; ${first.pod} stops first`}`);
 }
@@ -107,7 +125,7 @@ export function decideIfServerMayStop(input: StopDecisionInput): StopDecision {
  * Returns false if no evidence about the other members can be expected. A follower connects only to
  * its leader, whereas a leader, or a member that connects to everyone, would see the others if they worked.
  */
-function canStateBecomeKnown({ facts, role, hasPeerReports }: StopDecisionInput): boolean {
+function canStateBecomeKnown({ facts, role, hasPeerReports }: HoldRequest): boolean {
   const { rule, voterList } = facts;
   if (voterList === null) return false;
   const expectsConnections = 'port' in rule && (role === 'leader' || role === 'member');
@@ -115,7 +133,7 @@ function canStateBecomeKnown({ facts, role, hasPeerReports }: StopDecisionInput)
 }
 
 /** Returns false for an observer that no member counts as a voter and that holds no shard. */
-function mayAffectOthers(facts: EnsembleFacts, { name, isVoter, stopRisk }: MemberFacts): boolean {
+function mayAffectOthers(facts: StopFacts, { name, isVoter, stopRisk }: StopMember): boolean {
   return (
     isVoter ||
     stopRisk !== null ||
@@ -124,28 +142,7 @@ function mayAffectOthers(facts: EnsembleFacts, { name, isVoter, stopRisk }: Memb
   );
 }
 
-/** Assesses the stop, and then again without the voters that only this sidecar has reason to doubt. */
-function assessWithDoubts(
-  { facts, name, rejoined, electionPortClosed }: StopDecisionInput,
-  peers: readonly StoppingPeer[],
-): StopAssessment {
-  const circumstances = { ahead: peers.map((peer) => peer.name) };
-  const plain = assessStop(facts, name, circumstances);
-  if (plain.kind !== 'safe') return plain;
-  const stable = reviseMembers(facts, (member) =>
-    rejoined.includes(member.name) ? doubtMember(member) : member,
-  );
-  if (assessStop(stable, name, circumstances).kind !== 'safe')
-    return { kind: 'wait', reason: 'a voter that the quorum needs rejoined only moments ago' };
-  const tested = reviseMembers(stable, (member) =>
-    electionPortClosed.includes(member.name) ? { ...member, canElect: false } : member,
-  );
-  if (assessStop(tested, name, circumstances).kind === 'safe') return plain;
-  const reason = `the election port of ${formatNameList(electionPortClosed)} does not respond, so the remaining voters may be unable to elect a new leader; check the NetworkPolicies`;
-  return { kind: 'refuse', risk: 'quorum-at-risk', reason };
-}
-
-function decideForIndispensableMember(input: StopDecisionInput, reason: string): StopDecision {
+function decideForIndispensableMember(input: HoldRequest, reason: string): StopDecision {
   const { facts, configuredSize } = input;
   // Some servers remove a failed voter from their list, but the stop must still wait for that voter
   // to return.
@@ -154,23 +151,26 @@ function decideForIndispensableMember(input: StopDecisionInput, reason: string):
   return awaitsVoter
     ? (releaseIfSetIsDeleted(input) ??
         hold(`${reason}, and the other configured voters have not joined`))
-    : allow(`${reason}, so waiting would not help`);
+    : release('indispensable', `${reason}, so waiting would not help`);
 }
 
 /** Allows an unsafe stop if waiting cannot help. Returns null if it can. */
 function findReasonToRelease(
-  input: StopDecisionInput,
-  self: MemberFacts | undefined,
+  input: HoldRequest,
+  self: StopMember | undefined,
 ): StopDecision | null {
   const { facts, outForMs } = input;
   const deleted = releaseIfSetIsDeleted(input);
   if (deleted !== null || self === undefined || self.stopRisk !== null) return deleted;
   if (self.vote !== 'none') return null;
   if (!needsMajority(facts.rule) && facts.members.some(({ vote }) => vote === 'confirmed'))
-    return allow('this member is not in the cluster');
+    return release('not-in-cluster', 'this member is not in the cluster');
   if (mayHaveQuorum(facts) || facts.voterList === null) return null;
   if (outForMs !== null && outForMs >= MAX_ELECTION_MS)
-    return allow(`this member has been out of the quorum for ${Math.round(outForMs / 1000)} s`);
+    return release(
+      'no-quorum',
+      `this member has been out of the quorum for ${Math.round(outForMs / 1000)} s`,
+    );
   return needsMajority(facts.rule) ? releaseIfElectionIsImpossible(facts, facts.voterList) : null;
 }
 
@@ -179,7 +179,7 @@ function findReasonToRelease(
  * announce a stop, so announcements alone prove nothing: one member must really be gone, and a member
  * that keeps running after its answer does not count.
  */
-function releaseIfSetIsDeleted({ facts, stopping }: StopDecisionInput): StopDecision | null {
+function releaseIfSetIsDeleted({ facts, stopping }: HoldRequest): StopDecision | null {
   const { members, voterList } = facts;
   const counted = stopping.filter(
     ({ name }) =>
@@ -192,7 +192,10 @@ function releaseIfSetIsDeleted({ facts, stopping }: StopDecisionInput): StopDeci
   const count = 1 + counted.filter(({ state }) => state !== 'going').length;
   const threshold = holdsShards(facts.rule) ? size : computeMajorityThreshold(size);
   return count > Math.min(threshold, size - 1)
-    ? allow(`${count} of the ${size} voters are stopping, so waiting cannot preserve the quorum`)
+    ? release(
+        'all-stopping',
+        `${count} of the ${size} voters are stopping, so waiting cannot preserve the quorum`,
+      )
     : null;
 }
 
@@ -207,13 +210,13 @@ function releaseIfElectionIsImpossible(
   const possible = members.filter(({ running }) => running !== false).map(({ name }) => name);
   return isQuorum(list, { names: new Set(possible), unnamed: list.unnamed })
     ? null
-    : allow('too few voters are running to form a quorum, even with this member');
+    : release('no-quorum', 'too few voters are running to form a quorum, even with this member');
 }
 
-function allow(reason: string): StopDecision {
-  return { kind: 'allowed', reason, reliesOnElection: false };
+function release(cause: StopRelease, reason: string): StopDecision {
+  return { kind: 'allowed', reason, release: cause, reliesOnElection: false };
 }
 
-function hold(reason: string): StopDecision {
-  return { kind: 'held', reason, reliesOnElection: false };
+export function hold(reason: string): StopDecision {
+  return { kind: 'held', reason, release: null, reliesOnElection: false };
 }

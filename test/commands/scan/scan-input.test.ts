@@ -73,7 +73,13 @@ test('the repaired pod leads two followers behind a mesh proxy and is ready', as
   assert.equal(code, 0);
   assert.equal(report.role, 'leader');
   assert.equal(report.ready, true);
-  assert.deepEqual(report.quorum, { size: 3, majority: 2, votes: 3, margin: 1 });
+  assert.deepEqual(report.quorum, {
+    size: 3,
+    majority: 2,
+    votes: 3,
+    margin: 1,
+    evidence: 'sockets',
+  });
   assert.equal(report.mesh.inbound, 'passthrough');
   assert.deepEqual(
     report.links.map(({ role, direction, peer }) => `${role} ${direction} ${peer}`).sort(),

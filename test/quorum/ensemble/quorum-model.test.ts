@@ -7,6 +7,7 @@ import { getVoterState } from '../../../src/quorum/ensemble/member-facts.ts';
 import { findSplitBrainRisk } from '../../../src/quorum/ensemble/split-brain.ts';
 import { computeMajorityThreshold } from '../../../src/quorum/members/resolve-members.ts';
 import { assessStop } from '../../../src/quorum/stop/assess-stop.ts';
+import { buildStopFacts } from '../../../src/quorum/stop/stop-facts.ts';
 import { listCodes } from '../scans.ts';
 import { MEMBER_CONDITIONS, simulate, toAddress } from '../simulated-ensemble.ts';
 
@@ -28,7 +29,7 @@ const scenarios = fc.integer({ min: 2, max: 5 }).chain((size) => {
 test('a report never contradicts itself', () => {
   fc.assert(
     fc.property(scenarios, ({ isHub, self, ...scenario }) => {
-      const { report, model } = simulate({
+      const { report, model, evidence } = simulate({
         ...scenario,
         profile: isHub ? zookeeper : redisSentinel,
       })(self);
@@ -44,7 +45,12 @@ test('a report never contradicts itself', () => {
       assert.ok((ensemble.spare ?? 0) >= 0);
       if (ensemble.verdict === 'healthy') assert.ok(ready && failed.length === 0);
       if (ensemble.verdict === 'broken') assert.ok(!ready && (quorum.margin ?? -1) < 0);
-      if ((ensemble.spare ?? 0) > 0) assert.equal(assessStop(model, toAddress(self)).kind, 'safe');
+      if ((ensemble.spare ?? 0) > 0)
+        assert.equal(
+          assessStop(buildStopFacts(model, evidence, { trustsConnections: true }), toAddress(self))
+            .kind,
+          'safe',
+        );
       if (!ready) return;
       assert.ok((quorum.margin ?? 0) >= 0);
       assert.ok(
@@ -61,8 +67,8 @@ test('a report never contradicts itself', () => {
 test('a stop keeps the quorum only if a healthy majority that can reach each other remains', () => {
   fc.assert(
     fc.property(scenarios, ({ conditions, stalls, self }) => {
-      const { model } = simulate({ profile: redisSentinel, conditions, stalls })(self);
-      if (assessStop(model, toAddress(self)).kind !== 'safe') return;
+      const { model, evidence } = simulate({ profile: redisSentinel, conditions, stalls })(self);
+      if (assessStop(buildStopFacts(model, evidence), toAddress(self)).kind !== 'safe') return;
       const healthy = conditions.flatMap((condition, index) =>
         condition === 'healthy' && index !== self ? [index] : [],
       );
@@ -126,10 +132,10 @@ test('a pod that is added in a step from three to five voters stays unready, and
     [true, true, true, false],
   );
   assert.notEqual(unsafe(3).model.splitBrainRisk, null);
-  const { report, model } = simulate({
+  const { report, model, evidence } = simulate({
     conditions: conditions.slice(0, 4),
     listSizes: [3, 3, 3, 4],
   })(3);
   assert.deepEqual([report.ready, model.splitBrainRisk], [true, null]);
-  assert.equal(assessStop(model, toAddress(1)).kind, 'safe');
+  assert.equal(assessStop(buildStopFacts(model, evidence), toAddress(1)).kind, 'safe');
 });

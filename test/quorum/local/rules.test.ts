@@ -206,7 +206,13 @@ test('the active controller is the member with the most inbound connections', ()
     ...links('to', SECOND, 9093),
   ]);
   assert.equal(active.role, 'leader');
-  assert.deepEqual(active.quorum, { size: 3, majority: 2, votes: 3, margin: 1 });
+  assert.deepEqual(active.quorum, {
+    size: 3,
+    majority: 2,
+    votes: 3,
+    margin: 1,
+    evidence: 'sockets',
+  });
   const follower = scanMember(kafkaKraft, [
     ...listening(kafkaKraft),
     ...links('to', FIRST, 9093, 2),
@@ -230,7 +236,13 @@ test('if the leader opens the connections, the member with the most outbound con
     ...links('from', FIRST, 8300),
   ]);
   assert.equal(leader.role, 'leader');
-  assert.deepEqual(leader.quorum, { size: 3, majority: 2, votes: 3, margin: 1 });
+  assert.deepEqual(leader.quorum, {
+    size: 3,
+    majority: 2,
+    votes: 3,
+    margin: 1,
+    evidence: 'sockets',
+  });
   assert.equal(leader.ready, true);
   const follower = scanMember(consul, [
     ...listening(consul),

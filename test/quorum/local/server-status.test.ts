@@ -103,6 +103,7 @@ test("the server's voter list replaces an outdated configuration", () => {
   const grown = scanOnce(rows, {}, withVoters(POD, ...PEERS, '10.0.0.4', '10.0.0.5'));
   assert.equal(grown.ready, false);
   assert.deepEqual(grown.quorum, {
+    evidence: 'server',
     size: 5,
     majority: 3,
     votes: 2,

@@ -3,37 +3,55 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import type { ShutdownRequestState } from '../../../src/model/vocabulary.ts';
 import { redisSentinel } from '../../../src/profiles/redis-sentinel.ts';
-import { doubtMember } from '../../../src/quorum/ensemble/member-facts.ts';
-import { reviseMembers } from '../../../src/quorum/ensemble/quorum-model.ts';
+import type { MemberFacts } from '../../../src/quorum/ensemble/member-facts.ts';
+import type { EnsembleFacts } from '../../../src/quorum/ensemble/quorum-model.ts';
 import {
   decideIfServerMayStop,
   type StopDecisionInput,
   type StoppingPeer,
 } from '../../../src/quorum/stop/hold-policy.ts';
+import type { MemberEvidence, StopEvidence } from '../../../src/quorum/stop/stop-facts.ts';
 import { MEMBER_CONDITIONS, type Scenario, simulate, toAddress } from '../simulated-ensemble.ts';
 
 const THREE: Scenario = { conditions: ['healthy', 'healthy', 'healthy'] };
 const FIVE: Scenario = { conditions: [...THREE.conditions, 'healthy', 'healthy'] };
 const ONE_DEAD: Scenario = { conditions: ['healthy', 'healthy', 'dead'] };
 
-function decide(
-  scenario: Scenario,
-  self: number,
-  changes: Partial<StopDecisionInput> = {},
-): string {
+function assess(scenario: Scenario, self: number, changes: Partial<StopDecisionInput> = {}) {
+  const { reported, evidence } = changes;
+  const simulated = reported && evidence ? { model: reported, evidence } : simulate(scenario)(self);
   return decideIfServerMayStop({
-    facts: changes.facts ?? simulate(scenario)(self).model,
+    reported: simulated.model,
+    evidence: simulated.evidence,
     name: toAddress(self),
     configuredSize: null,
     outForMs: null,
     stopping: [],
     role: 'learner',
     hasPeerReports: true,
-    rejoined: [],
-    electionPortClosed: [],
     rounds: 2,
     ...changes,
-  }).kind;
+  });
+}
+
+function decide(...input: Parameters<typeof assess>): string {
+  return assess(...input).kind;
+}
+
+function changeEvidence(
+  evidence: StopEvidence,
+  indexes: readonly number[],
+  changes: Partial<MemberEvidence>,
+): StopEvidence {
+  const names = indexes.map(toAddress);
+  const members = [...evidence.members].map(
+    ([name, one]) => [name, names.includes(name) ? { ...one, ...changes } : one] as const,
+  );
+  return { ...evidence, members: new Map(members) };
+}
+
+function changeMembers(facts: EnsembleFacts, change: (member: MemberFacts) => MemberFacts) {
+  return { ...facts, members: facts.members.map(change) };
 }
 
 function requestStop(index: number, state: StoppingPeer['state'] = 'held') {
@@ -79,11 +97,50 @@ test("the leader's vote count covers members whose sidecars are unavailable", ()
   }
 });
 
-test('a doubted member does not count, even if the leader still counts it', () => {
-  const facts = reviseMembers(simulate(THREE)(1).model, (member) =>
-    member.name === toAddress(2) ? doubtMember(member) : member,
-  );
-  assert.equal(decide(THREE, 1, { facts }), 'held');
+test('a connected member counts only with evidence of its own', () => {
+  const { evidence } = simulate(THREE)(1);
+  for (const changes of [{ vote: 'none' }, { vote: 'unanswered' }, { isSteady: false }] as const)
+    assert.equal(decide(THREE, 1, { evidence: changeEvidence(evidence, [2], changes) }), 'held');
+  assert.equal(decide(THREE, 1, { evidence: { ...evidence, members: new Map() } }), 'held');
+});
+
+test('the sockets confirm the members if no server answers status requests', () => {
+  const unanswered = changeEvidence(simulate(THREE)(1).evidence, [0, 1, 2], { vote: 'unanswered' });
+  const { kind, release } = assess(THREE, 1, { evidence: { ...unanswered, usesStatus: false } });
+  assert.deepEqual([kind, release], ['allowed', null]);
+});
+
+test('a voter whose election port fails its test holds the stop', () => {
+  const evidence = changeEvidence(simulate(THREE)(1).evidence, [2], {
+    passesElectionChecks: false,
+  });
+  assert.equal(decide(THREE, 1, { evidence }), 'held');
+});
+
+test('only the member with different data may stop while the data is diverged', () => {
+  const listDecisions = (minority: readonly string[]) =>
+    [0, 1, 2].map((self) => {
+      const data = { kind: 'diverged', minority } as const;
+      return decide(THREE, self, { evidence: { ...simulate(THREE)(self).evidence, data } });
+    });
+  assert.deepEqual(listDecisions([toAddress(2)]), ['held', 'held', 'allowed']);
+  assert.deepEqual(listDecisions([]), ['held', 'held', 'held']);
+});
+
+test('every allowed stop that is not safe names its release', () => {
+  const stopping = [requestStop(0, 'gone'), requestStop(2)];
+  for (const [expected, ...input] of [
+    [null, THREE, 1, {}],
+    ['not-running', ONE_DEAD, 2, {}],
+    ['indispensable', { conditions: ['healthy', 'healthy'] }, 1, {}],
+    ['all-stopping', THREE, 1, { stopping }],
+    ['no-quorum', { conditions: ['dead', 'looking', 'dead'] }, 1, {}],
+    ['unconfirmed', { ...THREE, withoutProbe: [2] }, 1, {}],
+    ['unknown', { ...THREE, withoutProbe: [0, 2] }, 1, { hasPeerReports: false }],
+  ] as const) {
+    const { kind, release } = assess(input[0], input[1], input[2]);
+    assert.deepEqual([kind, release], ['allowed', expected]);
+  }
 });
 
 test('an unknown state holds a stop only if it can become known', () => {
@@ -91,16 +148,16 @@ test('an unknown state holds a stop only if it can become known', () => {
   assert.equal(decide(unseen, 1, { hasPeerReports: false }), 'allowed');
   assert.equal(decide(unseen, 1, { hasPeerReports: true }), 'held');
   const { model } = simulate(ONE_DEAD)(1);
-  assert.equal(decide(ONE_DEAD, 1, { facts: { ...model, voterList: null } }), 'allowed');
+  assert.equal(decide(ONE_DEAD, 1, { reported: { ...model, voterList: null } }), 'allowed');
 });
 
 test('a member that no list counts as a voter may stop', () => {
-  const facts = reviseMembers(simulate(ONE_DEAD)(1).model, (member) => ({
+  const reported = changeMembers(simulate(ONE_DEAD)(1).model, (member) => ({
     ...member,
     voterList: null,
     isVoter: member.name !== toAddress(1),
   }));
-  assert.equal(decide(ONE_DEAD, 1, { facts }), 'allowed');
+  assert.equal(decide(ONE_DEAD, 1, { reported }), 'allowed');
 });
 
 test('a stop must leave a quorum by the list of every remaining member', () => {
@@ -113,9 +170,9 @@ test('without a majority rule, a stop is held while any other member is out', ()
     profile: redisSentinel,
     conditions: [...THREE.conditions, 'healthy', 'dead'],
   })(1);
-  assert.equal(decide(FIVE, 1, { facts: model }), 'allowed');
+  assert.equal(decide(FIVE, 1, { reported: model }), 'allowed');
   assert.equal(
-    decide(FIVE, 1, { facts: { ...model, rule: { kind: 'gossip', port: 'peer' } } }),
+    decide(FIVE, 1, { reported: { ...model, rule: { kind: 'gossip', port: 'peer' } } }),
     'held',
   );
 });
@@ -127,11 +184,8 @@ test('an ensemble of two is held only if the server has dropped a configured vot
 });
 
 test('a stop is held if the server reports a risk, and until two rounds of peer requests have ended', () => {
-  const facts = reviseMembers(simulate(THREE)(1).model, (member) => ({
-    ...member,
-    stopRisk: 'the shard has no replica',
-  }));
-  for (const changes of [{ facts }, { rounds: 0 }, { rounds: 1 }]) {
+  const evidence = changeEvidence(simulate(THREE)(1).evidence, [1], { stopRisk: 'no replica' });
+  for (const changes of [{ evidence }, { rounds: 0 }, { rounds: 1 }]) {
     assert.equal(decide(THREE, 1, changes), 'held');
   }
 });
@@ -172,7 +226,7 @@ test('a member is held for up to a minute while an election needs it', () => {
 });
 
 test('a majority remains in any interleaving of stop requests', () => {
-  const { model } = simulate(FIVE)(0);
+  const { model: reported, evidence: healthy } = simulate(FIVE)(0);
   fc.assert(
     fc.property(fc.array(fc.nat(4), { minLength: 40, maxLength: 60 }), (steps) => {
       const requests = new Map<number, ShutdownRequestState>();
@@ -186,10 +240,9 @@ test('a majority remains in any interleaving of stop requests', () => {
           const stopping = [...requests]
             .filter(([index]) => index !== self)
             .map((request) => requestStop(...request));
-          const facts = reviseMembers(model, (member) =>
-            [...stopped].map(toAddress).includes(member.name) ? doubtMember(member) : member,
-          );
-          if (decide(FIVE, self, { facts, stopping }) === 'allowed') requests.set(self, 'going');
+          const evidence = changeEvidence(healthy, [...stopped], { vote: 'none' });
+          if (decide(FIVE, self, { reported, evidence, stopping }) === 'allowed')
+            requests.set(self, 'going');
         } else if (!stopped.delete(self) && requests.size < 3) requests.set(self, 'held');
         assert.ok(
           stopped.size + [...requests.values()].filter((value) => value === 'going').length <= 2,

@@ -22,6 +22,7 @@ import { getClientPort, type Profile } from '../../../src/model/profile.ts';
 import type { Report, ShutdownRequestStatus } from '../../../src/model/report.ts';
 import type { Ensemble } from '../../../src/model/settings.ts';
 import type { Socket, SocketTable } from '../../../src/model/socket.ts';
+import { rememberLeaderMembers } from '../../../src/quorum/members/leader-members.ts';
 import { STATE_BEFORE_FIRST_SCAN } from '../../../src/quorum/state.ts';
 import { assessMemberHealth } from '../../../src/report/assess.ts';
 import { createProcNetTcpParser } from '../../../src/sockets/proc.ts';
@@ -62,7 +63,7 @@ export function startSidecar(environment: SidecarEnvironment): Sidecar {
   }
 
   const pollServer = createServerPolling(profile, environment, (results) => {
-    asked = { ...asked, ...results };
+    asked = rememberLeaderMembers({ ...asked, ...results });
   });
   const electionDependencies = {
     clock,
@@ -105,7 +106,7 @@ export function startSidecar(environment: SidecarEnvironment): Sidecar {
         ]),
       );
     const answer = await pollPeers(dependencies, query, PROBE_PORT, asked.peers?.answer ?? null);
-    asked = { ...asked, peers: { answer, atMs: clock() } };
+    asked = rememberLeaderMembers({ ...asked, peers: { answer, atMs: clock() } });
   }
 
   return {
@@ -122,12 +123,20 @@ export function startSidecar(environment: SidecarEnvironment): Sidecar {
     },
     readPeerView: () => serializeOnce(report),
     async decide() {
-      const { kind, reason } = await stops.decide();
-      return { isApproved: kind === 'allowed', reason };
+      const { kind, reason, release } = await stops.decide();
+      return {
+        isApproved: kind === 'allowed',
+        isSafe: kind === 'allowed' && release === null,
+        reason,
+      };
     },
     hold(waitMs, onAnswer) {
-      stops.hold(waitMs, ({ kind, reason }) =>
-        onAnswer({ isApproved: kind === 'allowed', reason }),
+      stops.hold(waitMs, ({ kind, reason, release }) =>
+        onAnswer({
+          isApproved: kind === 'allowed',
+          isSafe: kind === 'allowed' && release === null,
+          reason,
+        }),
       );
     },
   };

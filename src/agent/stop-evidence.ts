@@ -1,0 +1,67 @@
+/** Converts what the sidecar has observed to the evidence from which the stop facts are built. */
+import type { EnsembleView } from '../model/ensemble.ts';
+import type { QueryResults } from '../model/evidence.ts';
+import { compareDataWithPeers, findDivergence } from '../quorum/ensemble/divergence.ts';
+import type { DataAgreement, MemberEvidence, StopEvidence } from '../quorum/stop/stop-facts.ts';
+
+interface OwnObservations {
+  /**
+   * The voters that rejoined the quorum moments ago. They are not relied on yet, because a voter
+   * that keeps joining and dropping out looks healthy for a second at a time.
+   */
+  readonly rejoined: readonly string[];
+  /** The voters whose election port rejects or ignores connections from this pod. */
+  readonly electionPortClosed: readonly string[];
+}
+
+export function collectStopEvidence(
+  view: EnsembleView,
+  asked: QueryResults,
+  { rejoined, electionPortClosed }: OwnObservations,
+): StopEvidence {
+  const { server } = asked;
+  const members = view.members.map(({ name, self }): [string, MemberEvidence] => [
+    name,
+    {
+      vote: readVoteEvidence(view, asked, name),
+      isSteady: self || !rejoined.includes(name),
+      absence: self ? 'confirmed' : 'unknown',
+      passesElectionChecks: !electionPortClosed.includes(name),
+      stopRisk: self ? (server?.status.stopRisk ?? null) : null,
+    },
+  ]);
+  const state = server?.status.state;
+  const hasServerAnswered = state === 'serving' || state === 'not-serving' || server?.wasReadable;
+  return {
+    members: new Map(members),
+    usesStatus: hasServerAnswered || members.some(([, { vote }]) => vote === 'server'),
+    data: compareData(view, asked),
+  };
+}
+
+function readVoteEvidence(
+  { reports }: EnsembleView,
+  { peers }: QueryResults,
+  name: string,
+): MemberEvidence['vote'] {
+  const report = reports.get(name);
+  // The sidecars of earlier releases do not say what their report rests on.
+  if (report !== undefined) return report.evidence ?? 'sockets';
+  const history = peers?.answer.history.get(name);
+  if (history === undefined || history.lastAnswerMs === null) return 'unavailable';
+  // A sidecar that has responded before counts as removed or blocked only if its pod still responds.
+  // Otherwise the pod may be cut off, and the leader may not have noticed that yet.
+  const kind = peers?.answer.answers.get(name)?.kind;
+  const doesPodRespond =
+    kind === 'timeout' ? history.timeouts === 0 : REJECTIONS.some((one) => one === kind);
+  return doesPodRespond ? 'unavailable' : 'none';
+}
+
+const REJECTIONS = ['refused', 'reset', 'http-error', 'not-understood'] as const;
+
+function compareData(view: EnsembleView, { server }: QueryResults): DataAgreement {
+  const offsets = compareDataWithPeers(view, server?.data?.stable ?? []);
+  const divergence = findDivergence(offsets, view.members.length);
+  if (divergence !== null) return { kind: 'diverged', minority: divergence.minority };
+  return { kind: offsets.length === view.members.length ? 'equal' : 'not-compared' };
+}

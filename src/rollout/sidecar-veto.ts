@@ -1,0 +1,60 @@
+/**
+ * Asks a pod's sidecar whether its server may stop. Only the sidecar can test the other voters' election
+ * ports, and only it has watched the ensemble between two inspections.
+ */
+import { sendHttpGetWithLimits } from '../collectors/bounded-get.ts';
+import { findQuorumProbeSidecarPort } from '../inspection/collect/detect-profile.ts';
+import { PORT_FORWARD_TIMEOUT_MS } from '../inspection/collect/query-pod.ts';
+import { UNVERIFIED_TLS } from '../inspection/collect/query-sidecar.ts';
+import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
+import type { Kubectl } from '../kubernetes/kubectl.ts';
+import { sanitizeLine } from '../util/terminal.ts';
+
+/** `failed` means that the sidecar cannot be asked, for example because it crashes or needs a certificate. */
+export type SidecarAnswer =
+  | { readonly kind: 'allowed' }
+  | { readonly kind: 'held' | 'failed'; readonly reason: string };
+
+/** The request has no `wait` parameter, so it announces nothing. The test of the ports takes a second. */
+const REQUEST = {
+  host: '127.0.0.1',
+  path: '/stop-allowed',
+  timeoutMs: 5_000,
+  maxBytes: 16_384,
+  acceptedStatus: 503,
+};
+
+/** Resolves to null if the pod has no sidecar. */
+export async function askSidecarAboutStop(
+  kubectl: Kubectl,
+  { located, parsed }: EnsembleInspectionResult,
+  podName: string,
+): Promise<SidecarAnswer | null> {
+  const pod = located.pods.find(({ metadata }) => metadata.name === podName);
+  const port = pod && findQuorumProbeSidecarPort(pod, parsed.settings.profile);
+  if (port === undefined || port === null) return null;
+  const forward = await kubectl.forward(podName, port, PORT_FORWARD_TIMEOUT_MS);
+  if (typeof forward === 'string') return { kind: 'failed', reason: forward };
+  try {
+    const request = { ...REQUEST, port: forward.port };
+    let result = await sendHttpGetWithLimits(request);
+    // A sidecar that uses TLS responds to plain HTTP with status 400 (`http/tls.ts`).
+    if (result.kind === 'http-error' && result.status === 400)
+      result = await sendHttpGetWithLimits({ ...request, client: UNVERIFIED_TLS });
+    if (result.kind === 'body') return parseAnswer(result.text);
+    // A sidecar that has just sent its report can answer, so a timeout is no reason to skip it.
+    const hasReported = parsed.members.some(
+      ({ name, probe }) => name === podName && probe !== null,
+    );
+    const isLate = hasReported && (result.kind === 'timeout' || result.kind === 'not-asked');
+    return { kind: isLate ? 'held' : 'failed', reason: result.reason };
+  } finally {
+    forward.close();
+  }
+}
+
+function parseAnswer(text: string): SidecarAnswer {
+  return text.startsWith('allowed:')
+    ? { kind: 'allowed' }
+    : { kind: 'held', reason: sanitizeLine(text.replace(/^held: /, '').trim()) };
+}

@@ -1,0 +1,56 @@
+/**
+ * Measures how long the ensemble has been unchanged. A member that waits for an election looks like a
+ * dead one, so every step that rests on a lasting condition waits for this one timer.
+ */
+import { formatDuration } from '../model/duration.ts';
+import { mayHaveQuorum } from '../quorum/ensemble/quorum-model.ts';
+import type { RolloutStep } from './plan.ts';
+import type { RolloutState } from './state.ts';
+
+/** The duration exceeds a leader election, so that an election does not trigger an eviction. */
+export const STABLE_MS = 30_000;
+/** The same duration if there is no quorum behind a service mesh, where an election can take longer. */
+const MESH_ELECTION_MS = 60_000;
+
+interface StabilityTimer {
+  /** Records a reading. Returns `step`, or a `wait` step if its condition has not lasted long enough. */
+  delayUntilStable(step: RolloutStep, state: RolloutState): RolloutStep;
+  /** Returns true if the readings have been the same for `STABLE_MS`. */
+  isStable(): boolean;
+  /** Starts the time again after a failed reading, because anything may have happened since the last one. */
+  restart(): void;
+}
+
+export function createStabilityTimer(clock: () => number): StabilityTimer {
+  let latest: { readonly fingerprint: string; readonly sinceMs: number } | null = null;
+  const isStable = (durationMs = STABLE_MS): boolean =>
+    latest !== null && clock() - latest.sinceMs >= durationMs;
+  return {
+    isStable,
+    restart() {
+      latest = null;
+    },
+    delayUntilStable(step, state) {
+      const fingerprint = fingerprintReading(step, state);
+      if (latest?.fingerprint !== fingerprint) latest = { fingerprint, sinceMs: clock() };
+      // A new server can join before it has resolved its own name and opened its election port.
+      if (step.kind === 'refuse' && step.risk === 'quorum-at-risk' && !isStable())
+        return { kind: 'wait', reason: 'a member cannot take part in an election yet' };
+      const durationMs =
+        state.hasMesh && !mayHaveQuorum(state.facts) ? MESH_ELECTION_MS : STABLE_MS;
+      if (step.kind !== 'evict' || step.precondition === null || isStable(durationMs)) return step;
+      const reason = `${step.precondition}; ${step.pod.name} will be evicted if nothing changes for ${formatDuration(durationMs)}`;
+      return { kind: 'wait', reason };
+    },
+  };
+}
+
+/** The fingerprint covers all facts, so that no list of relevant changes can be incomplete. */
+function fingerprintReading(step: RolloutStep, { facts, pods }: RolloutState): string {
+  return JSON.stringify([
+    step.kind === 'evict' ? [step.pod.name, step.precondition] : step.kind,
+    facts.members,
+    facts.unreachablePairs,
+    pods.map(({ uid, symptoms }) => [uid, symptoms]),
+  ]);
+}
