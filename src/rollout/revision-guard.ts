@@ -54,10 +54,10 @@ export function findUnprovenReplacement(
     (pod) => pod.lifecycle === 'missing' && !isLeftOut(pod, selection),
   );
   const isRepair = isRepairing(state);
-  const hasEvicted = state.record?.revision === state.revision;
-  // Waiting for a pod that the candidate keeps from being created would be a deadlock.
+  // A missing pod will get the untried revision too. Only a repair does not wait for a pod that the
+  // candidate keeps from being created, because it has no quorum to lose.
   const awaited = missing.filter(
-    (pod) => (hasEvicted && !isRepair) || findCreationBlocker(state, pod) !== candidate,
+    (pod) => !isRepair || findCreationBlocker(state, pod) !== candidate,
   );
   const { voterList } = state.facts;
   const names = new Set(unjoined.map(({ name }) => name));

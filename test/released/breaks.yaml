@@ -103,5 +103,6 @@
   do: >-
     All other pods must work, so name a dead one in `--skip`. If the quorum depends on voters outside the StatefulSet, check them and add
     `--accept-risk unseen-voters`. If the rollout corrects a sidecar that holds every stop, add `--accept-risk sidecar-objects`.
+    If an unready pod keeps the controller from creating later pods while the others have a quorum, add `--accept-risk revision-not-joined`.
   gone: []
   after: 0.2.0

@@ -26,6 +26,10 @@ const SEEDS = {
     'only the last pod can never stop': 1352050235,
     'a single server ignores status requests': 2818427222,
     'a hung member recovers just before an eviction': 2514818988,
+    'a crashed member keeps a lost pod from being created': 2242402243,
+    'an outside voter is still syncing': 680221203,
+    'an outside voter hangs': 3287344834,
+    'a partition ends just before a repair': 2599608123,
     'all election ports are closed': 987247216,
   },
 };
