@@ -17,16 +17,28 @@ export function trackStoppingPeers(
   clock: () => number,
 ): (isWaiting: boolean) => StoppingPeer[] {
   const known = new Map<string, StoppingPeer & { readonly seenMs: number }>();
+  /** For each peer whose hook waits, the poll that first showed that. */
+  const heldSinceMs = new Map<string, number>();
   return (isWaiting) => {
     for (const [name, peer] of known) {
       if (!isWaiting && clock() - peer.seenMs >= REMEMBER_GONE_MS) known.delete(name);
-      else known.set(name, { ...peer, state: 'gone' });
+      else known.set(name, { ...peer, state: 'gone', keepsWaiting: false });
     }
-    for (const [name, response] of asked().peers?.answer.answers ?? []) {
+    const { peers } = asked();
+    const polledMs = peers?.atMs ?? 0;
+    for (const [name, response] of peers?.answer.answers ?? []) {
       if (response.kind !== 'answered') continue;
       const { member, stopping } = response.report;
+      const sinceMs = heldSinceMs.get(name) ?? polledMs;
+      if (stopping === 'held') heldSinceMs.set(name, sinceMs);
+      else heldSinceMs.delete(name);
+      const peer = {
+        name,
+        pod: member.name ?? name,
+        keepsWaiting: stopping === 'held' && polledMs > sinceMs,
+      };
       if (stopping === null) known.delete(name);
-      else known.set(name, { name, pod: member.name ?? name, state: stopping, seenMs: clock() });
+      else known.set(name, { ...peer, state: stopping, seenMs: clock() });
     }
     return [...known.values()];
   };

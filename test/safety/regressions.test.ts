@@ -15,6 +15,8 @@ const SEEDS = {
     'observers stop too': 1717363043,
     'two new sidecars cannot reach each other': 2409646609,
     'a member returns from a partition during an election': 1873287161,
+    'a stray call follows the loss of a pod': 4128480752,
+    'a NiFi node hangs and no server is asked': 3586430768,
     'a Cassandra node has lost a peer': 661276952,
     'a mesh hides the followers of a weighted leader': 3489820565,
   },

@@ -26,6 +26,8 @@ export interface StoppingPeer {
    * that its sidecar has stopped responding since.
    */
   readonly state: 'held' | 'going' | 'gone';
+  /** True if two polls in a row have shown its hook waiting. A stray request with a short wait never does. */
+  readonly keepsWaiting: boolean;
 }
 
 export interface StopDecisionInput {
@@ -189,7 +191,8 @@ function releaseIfSetIsDeleted({ facts, stopping }: HoldRequest): StopDecision |
   const size = holdsShards(facts.rule)
     ? members.length
     : voterList.voters.length + voterList.unnamed;
-  const count = 1 + counted.filter(({ state }) => state !== 'going').length;
+  const count =
+    1 + counted.filter(({ state, keepsWaiting }) => state === 'gone' || keepsWaiting).length;
   const threshold = holdsShards(facts.rule) ? size : computeMajorityThreshold(size);
   return count > Math.min(threshold, size - 1)
     ? release(

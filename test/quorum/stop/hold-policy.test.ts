@@ -55,7 +55,7 @@ function changeMembers(facts: EnsembleFacts, change: (member: MemberFacts) => Me
 }
 
 function requestStop(index: number, state: StoppingPeer['state'] = 'held') {
-  return { name: toAddress(index), pod: toAddress(index), state };
+  return { name: toAddress(index), pod: toAddress(index), state, keepsWaiting: state === 'held' };
 }
 
 test('one of three members may stop only while both others work', () => {
@@ -206,6 +206,8 @@ test('no member is held if more than a majority is stopping and one of them is g
 });
 
 test('announcements alone do not release a stop', () => {
+  const stray = { ...requestStop(2), keepsWaiting: false };
+  assert.equal(decide(THREE, 1, { stopping: [requestStop(0, 'gone'), stray] }), 'held');
   for (const states of [
     ['held', 'held'],
     ['going', 'going'],
