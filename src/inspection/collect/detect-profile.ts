@@ -75,6 +75,8 @@ function detectPorts(
   const profile = getBuiltInProfile(name);
   const servers = pods
     .flatMap(listLongRunningContainers)
+    // A sidecar's settings name the system too, but its ports are not the server's.
+    .filter((one) => !isQuorumProbeContainer(one))
     .filter((one) => isContainerRunningSystem(name, summarizeContainer(one)));
   const [own, files] = readServerSettings(servers, configMaps, configMaps);
   return readDeclaredPorts(profile, [own, files], servers.flatMap(listDeclaredPorts)).ports;
