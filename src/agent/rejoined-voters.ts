@@ -39,6 +39,27 @@ export function trackRejoinedVoters({
 }
 
 /**
+ * Returns a function that lists the voters that a peer has recently reported as unavailable. It
+ * serves for the voters that only the peers know, such as one that a resize is adding.
+ */
+export function trackVotersMissedByPeers({
+  onReport,
+  clock,
+  asked,
+}: TrackerDependencies): () => string[] {
+  let missedAtMs = new Map<string, number>();
+  const listRecent = () => [...missedAtMs].filter(([, atMs]) => clock() - atMs <= MIN_STABLE_MS);
+  onReport(() => {
+    const missed = [...(asked().peers?.answer.answers.values() ?? [])].flatMap((response) => {
+      const { voters, availableVoters } = response.kind === 'answered' ? response.report : {};
+      return (voters ?? []).filter((name) => !availableVoters?.includes(name));
+    });
+    missedAtMs = new Map([...listRecent(), ...missed.map((name) => [name, clock()] as const)]);
+  });
+  return () => listRecent().map(([name]) => name);
+}
+
+/**
  * How long a peer's missing reports count against its recovery. After this time, the peer's sidecar
  * has probably been removed or blocked by a NetworkPolicy.
  */

@@ -7,12 +7,18 @@ import { computeClusterQuorumState } from '../quorum/ensemble/quorum-model.ts';
 import { buildEnsembleView } from '../quorum/ensemble/view.ts';
 import { decideIfServerMayStop, hold, type StopDecision } from '../quorum/stop/hold-policy.ts';
 import type { ElectionPortCheck } from './election-check.ts';
-import { MIN_STABLE_MS, trackRejoinedVoters } from './rejoined-voters.ts';
+import { MIN_STABLE_MS, trackRejoinedVoters, trackVotersMissedByPeers } from './rejoined-voters.ts';
 import { collectStopEvidence } from './stop-evidence.ts';
 import { trackStoppingPeers } from './stopping-peers.ts';
 
 /** The peers are polled every second. Results of this age mean that the polling itself fails. */
 const MAX_PEER_RESULTS_AGE_MS = 10_000;
+
+/**
+ * A difference in the data holds stops for this long, unless all members are compared again. It must
+ * expire, because constant writes can prevent every later comparison.
+ */
+const DIVERGENCE_MEMORY_MS = 300_000;
 
 export interface StopDeciderDependencies {
   readonly report: () => Report;
@@ -40,6 +46,7 @@ type StopDecider = (rounds: number | null) => StopDecision & { readonly portTest
 export function createStopDecider(dependencies: StopDeciderDependencies): StopDecider {
   const { asked, clock, queries, profile, electionCheck } = dependencies;
   const listRejoined = trackRejoinedVoters(dependencies);
+  const listMissedByPeers = trackVotersMissedByPeers(dependencies);
   const listStopping = trackStoppingPeers(asked, clock);
   let firstReportMs: number | null = null;
   const noteFirstScan = ({ scan }: Report): void => {
@@ -47,8 +54,10 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
   };
   let quorumSeenMs = clock();
   let respondingPeers = 0;
+  let divergedMs = Number.NEGATIVE_INFINITY;
   dependencies.onReport((report) => {
     noteFirstScan(report);
+    if (report.quorum.dataDiverged === true) divergedMs = clock();
     const responses = [...(asked().peers?.answer.answers.values() ?? [])];
     const responding = responses.filter(({ kind }) => kind === 'answered').length;
     // The peers may have had a quorum while this sidecar could not reach them.
@@ -82,6 +91,8 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
       reported: computeClusterQuorumState(view, profile.quorum),
       evidence: collectStopEvidence(view, asked(), {
         rejoined: listRejoined(),
+        missedByPeers: listMissedByPeers(),
+        wasDiverged: clock() - divergedMs < DIVERGENCE_MEMORY_MS,
         electionPortClosed,
       }),
       name: own.member.name,

@@ -2,7 +2,12 @@
 import type { EnsembleView } from '../model/ensemble.ts';
 import type { QueryResults } from '../model/evidence.ts';
 import { compareDataWithPeers, findDivergence } from '../quorum/ensemble/divergence.ts';
-import type { DataAgreement, MemberEvidence, StopEvidence } from '../quorum/stop/stop-facts.ts';
+import {
+  type DataAgreement,
+  type MemberEvidence,
+  NO_EVIDENCE,
+  type StopEvidence,
+} from '../quorum/stop/stop-facts.ts';
 
 interface OwnObservations {
   /**
@@ -10,6 +15,10 @@ interface OwnObservations {
    * that keeps joining and dropping out looks healthy for a second at a time.
    */
   readonly rejoined: readonly string[];
+  /** The same according to the peers, in their own spelling. */
+  readonly missedByPeers: readonly string[];
+  /** True if this sidecar has recently found that the members' data differs. */
+  readonly wasDiverged: boolean;
   /** The voters whose election port rejects or ignores connections from this pod. */
   readonly electionPortClosed: readonly string[];
 }
@@ -17,7 +26,7 @@ interface OwnObservations {
 export function collectStopEvidence(
   view: EnsembleView,
   asked: QueryResults,
-  { rejoined, electionPortClosed }: OwnObservations,
+  { rejoined, missedByPeers, wasDiverged, electionPortClosed }: OwnObservations,
 ): StopEvidence {
   const { server } = asked;
   const members = view.members.map(({ name, self }): [string, MemberEvidence] => [
@@ -30,12 +39,19 @@ export function collectStopEvidence(
       stopRisk: self ? (server?.status.stopRisk ?? null) : null,
     },
   ]);
+  const missed = missedByPeers.map(view.resolveName);
+  const listedByPeers = [...view.reports.values()]
+    .flatMap(({ voters }) => (voters ?? []).map(view.resolveName))
+    .map((name): [string, MemberEvidence] => [
+      name,
+      { ...NO_EVIDENCE, vote: 'unavailable', isSteady: !missed.includes(name) },
+    ]);
   const state = server?.status.state;
   const hasServerAnswered = state === 'serving' || state === 'not-serving' || server?.wasReadable;
   return {
-    members: new Map(members),
+    members: new Map([...listedByPeers, ...members]),
     usesStatus: hasServerAnswered || members.some(([, { vote }]) => vote === 'server'),
-    data: compareData(view, asked),
+    data: compareData(view, asked, wasDiverged),
   };
 }
 
@@ -59,9 +75,17 @@ function readVoteEvidence(
 
 const REJECTIONS = ['refused', 'reset', 'http-error', 'not-understood'] as const;
 
-function compareData(view: EnsembleView, { server }: QueryResults): DataAgreement {
+function compareData(
+  view: EnsembleView,
+  { server }: QueryResults,
+  wasDiverged: boolean,
+): DataAgreement {
   const offsets = compareDataWithPeers(view, server?.data?.stable ?? []);
   const divergence = findDivergence(offsets, view.members.length);
   if (divergence !== null) return { kind: 'diverged', minority: divergence.minority };
-  return { kind: offsets.length === view.members.length ? 'equal' : 'not-compared' };
+  if (offsets.length === view.members.length) return { kind: 'equal' };
+  // A server that stops answering takes its reading with it, but the difference remains.
+  const isKnown =
+    wasDiverged || [...view.reports.values()].some(({ dataDiverged }) => dataDiverged);
+  return isKnown ? { kind: 'diverged', minority: [] } : { kind: 'not-compared' };
 }

@@ -181,6 +181,7 @@ function readSharedQuorumValues(
     atRisk: getField(report, 'quorum', 'atRisk') === true ? true : null,
     leads: getField(report, 'quorum', 'leads') === true ? true : null,
     peerSidecars: readEnum(getField(report, 'quorum', 'peerSidecars'), PEER_SIDECARS_STATES),
+    dataDiverged: readBoolean(getField(report, 'quorum', 'dataDiverged')),
     evidence: readEnum(getField(report, 'quorum', 'evidence'), VOTE_EVIDENCE),
     weights: weights.isWhole ? weights.entries : null,
     serverMembers: readServerMembers(getField(report, 'quorum', 'serverMembers'), schema),

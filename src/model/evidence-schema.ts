@@ -246,6 +246,8 @@ export const memberReportSchema = z.strictObject({
     .optional(),
   /** Whether the peer reaches the other sidecars. Earlier releases do not report it. */
   peerSidecars: z.enum(PEER_SIDECARS_STATES).optional(),
+  /** Whether the peer's data differs from that of another member. Absent if it could not compare. */
+  dataDiverged: z.boolean().optional(),
   /** How the peer shows that it works. Earlier releases do not report it. */
   evidence: z.enum(VOTE_EVIDENCE).optional(),
   /** The number of entries that the peer's server held at a recent transaction. */

@@ -13,6 +13,7 @@ export const SHARED_QUORUM_FIELDS = [
   'peerSidecars',
   'serverMembers',
   'evidence',
+  'dataDiverged',
 ] as const;
 
 type FieldName = (typeof SHARED_QUORUM_FIELDS)[number];

@@ -112,6 +112,8 @@ export function simulate(
       { ...NO_QUERY_RESULTS, ...peers([], answers) },
       {
         rejoined: [],
+        missedByPeers: [],
+        wasDiverged: false,
         electionPortClosed: [],
       },
     );

@@ -16,8 +16,6 @@ import { formatExamples } from './summary.ts';
 const PRODUCT = { startSidecar, runRollout };
 const SEED = 1;
 const RUNS = 20;
-/** The hold does not consider diverged data yet, so those stop histories are left out. */
-const FILTERS = { stops: /^(?!.*diverged)/, rollouts: /^/ };
 const EXPECTED_COUNTS = new URL('expected-counts.json', import.meta.url);
 
 const countsSchema = z.record(z.string(), z.record(z.string(), z.number()));
@@ -32,7 +30,6 @@ for (const subject of SUBJECTS) {
       subject,
       seed: SEED,
       runs: RUNS,
-      filter: FILTERS[subject],
     });
     assert.equal(result.failures.length, 0, formatExamples(result));
     const entries = [...result.counts, ...result.harmfulSteps];

@@ -17,6 +17,9 @@ const SEEDS = {
     'a member returns from a partition during an election': 1873287161,
     'a stray call follows the loss of a pod': 4128480752,
     'a NiFi node hangs and no server is asked': 3586430768,
+    'the data is diverged': 3189411974,
+    'a server stops answering while the data is diverged': 806809908,
+    'a voter that only the peers list keeps rejoining': 3800493371,
     'a Cassandra node has lost a peer': 661276952,
     'a mesh hides the followers of a weighted leader': 3489820565,
   },
@@ -32,6 +35,7 @@ const SEEDS = {
     'an outside voter is still syncing': 680221203,
     'an outside voter hangs': 3287344834,
     'a partition ends just before a repair': 2599608123,
+    'ClickHouse Keeper has a sidecar': 2377615302,
     'all election ports are closed': 987247216,
   },
 };

@@ -57,7 +57,7 @@ export interface StopFacts extends EnsembleFacts {
   readonly data: DataAgreement;
 }
 
-const NO_EVIDENCE: MemberEvidence = {
+export const NO_EVIDENCE: MemberEvidence = {
   vote: 'none',
   isSteady: false,
   absence: 'unknown',
@@ -117,7 +117,9 @@ export function buildStopFacts(
     members: reported.members.map(confirmMember),
     unnamedVotes: doConnectionsSuffice ? reported.unnamedVotes : 0,
     connectedUnnamedVotes: reported.unnamedVotes,
-    unlistedVoters: doConnectionsSuffice ? reported.unlistedVoters : [],
+    unlistedVoters: reported.unlistedVoters.filter(
+      (name) => describeMissingEvidence(members.get(name) ?? NO_EVIDENCE) === null,
+    ),
     data,
   };
 }
