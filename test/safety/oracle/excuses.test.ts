@@ -52,6 +52,7 @@ function approve(world: World, member: Member, changes: Partial<StopCircumstance
     stopping: [],
     seeminglyStopping: [],
     isDryRun: false,
+    isCalledSafe: false,
     withoutQuorumMs: 0,
     hasPeerReports: true,
     hasServerStatus: true,

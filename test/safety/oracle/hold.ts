@@ -38,6 +38,8 @@ export interface StopCircumstances {
   readonly seeminglyStopping: readonly Member[];
   /** True for a request without `wait`, which is answered from the evidence at hand. */
   readonly isDryRun: boolean;
+  /** True if the sidecar called the stop safe. What it knows that it cannot see is then no excuse. */
+  readonly isCalledSafe: boolean;
   readonly withoutQuorumMs: number;
   readonly hasPeerReports: boolean;
   readonly hasServerStatus: boolean;
@@ -74,7 +76,7 @@ export function judgeApproval(world: World, circumstances: StopCircumstances): V
     variants.push(...variants.map(omitShards));
     if (variants.some(isHarmless)) return excuseAs('shards-without-status');
   }
-  if (!hasPeerReports) {
+  if (!hasPeerReports && !circumstances.isCalledSafe) {
     variants.push(
       ...variants.map((variant) => omitUnreportedFaults(variant, member, EVIDENCE_AGE_MS)),
     );
@@ -136,7 +138,8 @@ function isChangeTooRecent(world: World, { isDryRun, timedOut }: StopCircumstanc
 
 /** The hold can only delay a stop, so it may approve a harmful one if no delay would help. */
 function findRelease(world: World, circumstances: StopCircumstances): ReleaseKind | null {
-  const { member, stopping, withoutQuorumMs } = circumstances;
+  const { member, stopping, withoutQuorumMs, isCalledSafe } = circumstances;
+  if (isCalledSafe) return null;
   const { voters } = getVoterList(world, member);
   if (voters.length <= 2) return 'at-most-two-voters';
   if (isIndispensable(world, member)) return 'indispensable-member';

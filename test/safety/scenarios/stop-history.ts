@@ -86,6 +86,7 @@ export async function runStopHistory(
         })
         .map((call) => call.member),
       isDryRun,
+      isCalledSafe: answer.isSafe,
       withoutQuorumMs: world.nowMs - lastQuorumMs,
       // A sidecar that has just started must wait for its first reports, and is not excused.
       hasPeerReports: hasPeerReports(own) || (canHavePeerReports() && isStarting(own)),
