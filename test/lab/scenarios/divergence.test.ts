@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { buildTestProgramCommand, run } from '../../support/programs.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { groupByRole, waitUntilSettled } from '../harness/scenario.ts';
 import { getWorkspace } from '../harness/workspace.ts';
@@ -11,7 +12,9 @@ import { startComparingEnsemble, writeBurst } from './shared/divergence.ts';
 const TIMEOUT_MS = 90_000;
 const skip = await checkRequirements(NEEDS.ensemble);
 
-test('a member that ran standalone and rejoined is named, and stays ready', { skip }, async (t) => {
+test('a member that ran standalone and rejoined is named, stays ready, and holds stops', {
+  skip,
+}, async (t) => {
   const ensemble = await startComparingEnsemble('divergence');
   t.after(() => ensemble.stop());
   const { leader, followers } = groupByRole(ensemble);
@@ -43,5 +46,11 @@ test('a member that ran standalone and rejoined is named, and stays ready', { sk
   assert.deepEqual(
     ensemble.watch.states.map(({ readyz }) => readyz),
     [200, 200, 200],
+  );
+  const client = buildTestProgramCommand('lab/harness/stop-client.ts', '8s', leader.pod.address);
+  const answer = await run('ip', ['netns', 'exec', ensemble.fabric.namespace, ...client]);
+  assert.match(answer, / 503 /, "the leader's stop must be held");
+  await ensemble.watch.until('the leader reports the reason', TIMEOUT_MS, (states) =>
+    /data differs/.test(states[leader.pod.index]?.report?.stopping?.reason ?? ''),
   );
 });
