@@ -20,6 +20,8 @@ const SEEDS = {
     'the data is diverged': 3189411974,
     'a server stops answering while the data is diverged': 806809908,
     'a voter that only the peers list keeps rejoining': 3800493371,
+    'an observer stops while the data is diverged': 3966743748,
+    'the only other Cassandra node has just stopped': 2053525627,
     'a Cassandra node has lost a peer': 661276952,
     'a mesh hides the followers of a weighted leader': 3489820565,
   },

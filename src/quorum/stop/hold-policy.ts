@@ -134,11 +134,15 @@ function canStateBecomeKnown({ facts, role, hasPeerReports }: HoldRequest): bool
   return hasPeerReports || (expectsConnections && voterList.unnamed === 0);
 }
 
-/** Returns false for an observer that no member counts as a voter and that holds no shard. */
+/**
+ * Returns false for an observer that no member counts as a voter and that holds no shard. While the
+ * data is diverged, an observer's copy matters too, because a restart can replace it with the wrong one.
+ */
 function mayAffectOthers(facts: StopFacts, { name, isVoter, stopRisk }: StopMember): boolean {
   return (
     isVoter ||
     stopRisk !== null ||
+    facts.data.kind === 'diverged' ||
     holdsShards(facts.rule) ||
     facts.members.some(({ voterList }) => voterList?.voters.includes(name))
   );
@@ -161,11 +165,13 @@ function findReasonToRelease(
   input: HoldRequest,
   self: StopMember | undefined,
 ): StopDecision | null {
-  const { facts, outForMs } = input;
+  const { facts, outForMs, stopping } = input;
   const deleted = releaseIfSetIsDeleted(input);
   if (deleted !== null || self === undefined || self.stopRisk !== null) return deleted;
   if (self.vote !== 'none') return null;
-  if (!needsMajority(facts.rule) && facts.members.some(({ vote }) => vote === 'confirmed'))
+  // The last report of a stopping member can still show a cluster that ended with its exit.
+  const staying = facts.members.filter(({ name }) => !stopping.some((peer) => peer.name === name));
+  if (!needsMajority(facts.rule) && staying.some(({ vote }) => vote === 'confirmed'))
     return release('not-in-cluster', 'this member is not in the cluster');
   if (mayHaveQuorum(facts) || facts.voterList === null) return null;
   if (outForMs !== null && outForMs >= MAX_ELECTION_MS)
