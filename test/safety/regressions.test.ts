@@ -1,4 +1,5 @@
-// Each seed once found a fault of the product. A change of the generators gives it another history.
+// Each seed once found a fault of the product, or gives a violation if one safety rule is removed.
+// A change of the generators gives it another history.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runRollout } from './drivers/rollout.ts';
@@ -24,6 +25,9 @@ const SEEDS = {
     'the only other Cassandra node has just stopped': 2053525627,
     'a Cassandra node has lost a peer': 661276952,
     'a mesh hides the followers of a weighted leader': 3489820565,
+    'the other copy of a Redis shard has crashed': 1943594537,
+    'several pods of a healthy ensemble are deleted at once': 1782811230,
+    'a firewall rejects connections to election ports': 4202011965,
   },
   rollouts: {
     'the last Redis replica is still syncing': 3086891946,
@@ -39,6 +43,11 @@ const SEEDS = {
     'a partition ends just before a repair': 2599608123,
     'ClickHouse Keeper has a sidecar': 2377615302,
     'all election ports are closed': 987247216,
+    'a member runs standalone': 2330561110,
+    'a member crashes while the voter lists allow a split brain': 15195796,
+    'a replaced Kafka controller is still syncing': 3737110916,
+    'an election ends an outage in the middle of a rollout': 3480790823,
+    'only the sidecars can see that election ports are blocked': 3773789215,
   },
 };
 
