@@ -51,7 +51,7 @@ export interface RolloutClusterClient {
     state: RolloutState,
     ignoresBudget?: boolean,
   ): Promise<EvictionRejection | null>;
-  /** Asks the pod's sidecar whether the server may stop. Resolves to null if the pod has no sidecar. */
+  /** Asks the pod's sidecar whether the server may stop. Resolves to null if it is not asked. */
   askSidecar(pod: RolloutPod): Promise<SidecarAnswer | null>;
   /** Replaces the rollout's record on the StatefulSet, or removes it. */
   saveRecord(record: RolloutRecord | null): Promise<void>;

@@ -24,15 +24,27 @@ const REQUEST = {
   acceptedStatus: 503,
 };
 
-/** Resolves to null if the pod has no sidecar. */
+/**
+ * Resolves to null if the pod has no sidecar, or while a rollout adds, removes or secures the sidecars.
+ * A sidecar would then object only because it cannot read the other members' reports.
+ */
 export async function askSidecarAboutStop(
   kubectl: Kubectl,
-  { located, parsed }: EnsembleInspectionResult,
+  { located, parsed, steadyMembers }: EnsembleInspectionResult,
   podName: string,
 ): Promise<SidecarAnswer | null> {
-  const pod = located.pods.find(({ metadata }) => metadata.name === podName);
-  const port = pod && findQuorumProbeSidecarPort(pod, parsed.settings.profile);
-  if (port === undefined || port === null) return null;
+  const sidecars = located.pods.map((pod) => ({
+    name: pod.metadata.name,
+    port: findQuorumProbeSidecarPort(pod, parsed.settings.profile),
+    hasReported: parsed.members.some(
+      ({ name, probe }) => name === pod.metadata.name && probe !== null,
+    ),
+  }));
+  const { port = null, hasReported = false } = sidecars.find(({ name }) => name === podName) ?? {};
+  const areAlike = sidecars
+    .filter(({ name }) => steadyMembers.includes(name))
+    .every((other) => other.port === port && other.hasReported === hasReported);
+  if (port === null || !areAlike) return null;
   const forward = await kubectl.forward(podName, port, PORT_FORWARD_TIMEOUT_MS);
   if (typeof forward === 'string') return { kind: 'failed', reason: forward };
   try {
@@ -43,9 +55,6 @@ export async function askSidecarAboutStop(
       result = await sendHttpGetWithLimits({ ...request, client: UNVERIFIED_TLS });
     if (result.kind === 'body') return parseAnswer(result.text);
     // A sidecar that has just sent its report can answer, so a timeout is no reason to skip it.
-    const hasReported = parsed.members.some(
-      ({ name, probe }) => name === podName && probe !== null,
-    );
     const isLate = hasReported && (result.kind === 'timeout' || result.kind === 'not-asked');
     return { kind: isLate ? 'held' : 'failed', reason: result.reason };
   } finally {
