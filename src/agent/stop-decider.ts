@@ -8,7 +8,7 @@ import { buildEnsembleView } from '../quorum/ensemble/view.ts';
 import { decideIfServerMayStop, hold, type StopDecision } from '../quorum/stop/hold-policy.ts';
 import type { ElectionPortCheck } from './election-check.ts';
 import { MIN_STABLE_MS, trackRejoinedVoters, trackVotersMissedByPeers } from './rejoined-voters.ts';
-import { collectStopEvidence } from './stop-evidence.ts';
+import { collectStopEvidence, haveVotersResponded } from './stop-evidence.ts';
 import { trackStoppingPeers } from './stopping-peers.ts';
 
 /** The peers are polled every second. Results of this age mean that the polling itself fails. */
@@ -83,7 +83,6 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
 
   function decide(rounds: number | null, electionPortClosed: readonly string[]): StopDecision {
     const own = dependencies.report();
-    const history = [...(asked().peers?.answer.history.values() ?? [])];
     const outForMs = measureTimeOutOfQuorum(own, dependencies.wallClock());
     const answers = asked().peers?.answer.answers ?? null;
     const view = buildEnsembleView({ own, answers, profile, observers: dependencies.observers() });
@@ -101,7 +100,7 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
       stopping: listStopping(rounds !== null || own.stopping?.state === 'held'),
       rounds: queries.peers ? rounds : null,
       role: own.role,
-      hasPeerReports: history.some(({ lastAnswerMs }) => lastAnswerMs !== null),
+      hasPeerReports: haveVotersResponded(asked().peers),
     });
   }
 

@@ -63,14 +63,24 @@ function readVoteEvidence(
   const report = reports.get(name);
   // The sidecars of earlier releases do not say what their report rests on.
   if (report !== undefined) return report.evidence ?? 'sockets';
+  const kind = peers?.answer.answers.get(name)?.kind;
   const history = peers?.answer.history.get(name);
-  if (history === undefined || history.lastAnswerMs === null) return 'unavailable';
+  if (kind === undefined || history === undefined || !haveVotersResponded(peers))
+    return 'unavailable';
+  // If other sidecars respond, a member that never has shows nothing. It may run outside the cluster.
+  if (history.lastAnswerMs === null) return 'none';
   // A sidecar that has responded before counts as removed or blocked only if its pod still responds.
   // Otherwise the pod may be cut off, and the leader may not have noticed that yet.
-  const kind = peers?.answer.answers.get(name)?.kind;
   const doesPodRespond =
     kind === 'timeout' ? history.timeouts === 0 : REJECTIONS.some((one) => one === kind);
   return doesPodRespond ? 'unavailable' : 'none';
+}
+
+/** Returns true if the sidecar of any other voter responds or has responded. */
+export function haveVotersResponded(peers: QueryResults['peers']): boolean {
+  return [...(peers?.answer.history.values() ?? [])].some(
+    ({ lastAnswerMs }) => lastAnswerMs !== null,
+  );
 }
 
 const REJECTIONS = ['refused', 'reset', 'http-error', 'not-understood'] as const;
@@ -83,9 +93,10 @@ function compareData(
   const offsets = compareDataWithPeers(view, server?.data?.stable ?? []);
   const divergence = findDivergence(offsets, view.members.length);
   if (divergence !== null) return { kind: 'diverged', minority: divergence.minority };
-  if (offsets.length === view.members.length) return { kind: 'equal' };
-  // A server that stops answering takes its reading with it, but the difference remains.
-  const isKnown =
-    wasDiverged || [...view.reports.values()].some(({ dataDiverged }) => dataDiverged);
-  return isKnown ? { kind: 'diverged', minority: [] } : { kind: 'not-compared' };
+  const areAllEqual = offsets.length === view.members.length;
+  // A peer may have compared a member that this sidecar cannot. A server that stops answering takes
+  // its reading with it, but the difference remains.
+  const isReported = [...view.reports.values()].some(({ dataDiverged }) => dataDiverged);
+  if (isReported || (wasDiverged && !areAllEqual)) return { kind: 'diverged', minority: [] };
+  return { kind: areAllEqual ? 'equal' : 'not-compared' };
 }

@@ -184,7 +184,9 @@ function replaceVotingMember(
   const faults = pod.serving === false ? [] : describeFaultsOfOthers(state, selection, pod);
   if (faults.length > 0)
     return wait(`${pod.name} stops only while all other members work; ${faults.join('; ')}`);
-  if (dependsOnOutsiders && !acceptedRisks.includes('unseen-voters'))
+  const { voterList, unnamedVotes } = state.facts;
+  const hasUnseenVoters = pod.serving !== false && (voterList?.unnamed ?? 0) > unnamedVotes;
+  if ((dependsOnOutsiders || hasUnseenVoters) && !acceptedRisks.includes('unseen-voters'))
     return { kind: 'refuse', ...explainUnseenVoters(pod) };
   if (pod.serving === null) return evict(state, pod, `the state of ${pod.name} is unknown`);
   const unverified = state.hasServerStatus ? null : 'the members are connected';

@@ -81,7 +81,7 @@ function describeRisk({ causes, pods }: RolloutState, risk: StopRisk): string {
 export function explainUnseenVoters(pod: RolloutPod): Refusal {
   return {
     risk: 'unseen-voters',
-    text: `The quorum would depend on members outside this StatefulSet while ${pod.name} restarts, and these pods do not show whether those members work. Check them with diagnose where they run.`,
+    text: `${pod.name} may stop only while all other members work, but some voters run outside this StatefulSet, and these pods do not show whether those members work. Check them with diagnose where they run.`,
   };
 }
 

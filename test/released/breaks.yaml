@@ -101,7 +101,7 @@
 - what: "`rollout` needs more evidence before it evicts a working member."
   why: It could evict a needed voter while another one was syncing or hung, or while an election port was blocked.
   do: >-
-    All other pods must work, so name a dead one in `--skip`. If the quorum depends on voters outside the StatefulSet, check them and add
+    All other pods must work, so name a dead one in `--skip`. If voters run outside the StatefulSet, check them and add
     `--accept-risk unseen-voters`. If the rollout corrects a sidecar that holds every stop, add `--accept-risk sidecar-objects`.
     If an unready pod keeps the controller from creating later pods while the others have a quorum, add `--accept-risk revision-not-joined`.
   gone: []

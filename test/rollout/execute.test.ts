@@ -67,6 +67,7 @@ function createPod(fields: PodFields, ordinal: number): RolloutPod {
     usesUnknownPorts: false,
     symptoms: [],
     missingEvidence: null,
+    hasAnswered: true,
     isAbsenceConfirmed: fields.vote === 'none',
     hasOtherPeerPorts: false,
     ...fields,
@@ -460,6 +461,10 @@ const REFUSALS: readonly (readonly [RolloutOptions['acceptedRisks'][number], Sce
   ['too-few-voters', { pods: [LEADER] }],
   ['quorum-at-risk', { pods: [NO_ELECTION, LEADER, NO_ELECTION] }],
   ['split-brain-risk', { pods: HEALTHY, set: { splitBrain: SPLIT_BRAIN } }],
+  [
+    'unseen-voters',
+    { pods: [...HEALTHY, {}], facts: { voterList: { ...WITH_OUTSIDERS, ...FOUR, unnamed: 1 } } },
+  ],
   ['data-diverged', { pods: HEALTHY, facts: { data: { kind: 'diverged', minority: [] } } }],
   [
     'unseen-voters',

@@ -81,9 +81,10 @@ export function assessStop(
   // copies of one shard, and neither server's status shows the other stop in time.
   if (ahead.length > 0 && (!needsMajority(rule) || holdsShards(rule)))
     return { kind: 'wait', reason: 'the members of this system must stop one at a time' };
-  // A server that does not serve may be unable to tell whether it holds the last copy of its shard.
-  if (!needsMajority(rule) || (holdsShards(rule) && self?.vote === 'guessed'))
-    return assessByAllMembers(stop);
+  // Only a server that serves can tell whether it holds the last copy of its shard.
+  const mayBeLastCopy =
+    self?.vote === 'guessed' || (self?.vote === 'confirmed' && !self.hasAnswered);
+  if (!needsMajority(rule) || (holdsShards(rule) && mayBeLastCopy)) return assessByAllMembers(stop);
   // The server notices a failing copy of its shard later than the connections and sidecars show it.
   const doubtful = holdsShards(rule) ? remaining.filter(({ vote }) => vote === 'guessed') : [];
   if (doubtful.length > 0) {

@@ -82,6 +82,8 @@ const MIN_ROUNDS = 2;
  * stop, because further waiting is unlikely to restore the quorum.
  */
 const MAX_ELECTION_MS = 60_000;
+/** After this time out of the cluster, the peers' reports are newer than the loss of the connections. */
+const MIN_OUT_MS = 5_000;
 
 /**
  * Decides whether the server of a terminating pod may stop now or must wait to preserve the quorum.
@@ -169,9 +171,11 @@ function findReasonToRelease(
   const deleted = releaseIfSetIsDeleted(input);
   if (deleted !== null || self === undefined || self.stopRisk !== null) return deleted;
   if (self.vote !== 'none') return null;
-  // The last report of a stopping member can still show a cluster that ended with its exit.
+  // The last report of a stopping or crashed member can still show a cluster that ended with its exit.
   const staying = facts.members.filter(({ name }) => !stopping.some((peer) => peer.name === name));
-  if (!needsMajority(facts.rule) && staying.some(({ vote }) => vote === 'confirmed'))
+  const isClusterWorking =
+    (outForMs ?? 0) >= MIN_OUT_MS && staying.some(({ vote }) => vote === 'confirmed');
+  if (!needsMajority(facts.rule) && isClusterWorking)
     return release('not-in-cluster', 'this member is not in the cluster');
   if (mayHaveQuorum(facts) || facts.voterList === null) return null;
   if (outForMs !== null && outForMs >= MAX_ELECTION_MS)

@@ -44,6 +44,8 @@ export interface StopEvidence {
 export interface StopMember extends MemberFacts {
   /** Why the vote of a member that seems to work is not confirmed, as a clause. */
   readonly missingEvidence: string | null;
+  /** True if the server has answered, so that a missing `stopRisk` means that it sees none. */
+  readonly hasAnswered: boolean;
   /** True if the server is not running, or has itself shown that it has no vote. */
   readonly isAbsenceConfirmed: boolean;
   /** Why the member's server says that it must not stop even if a majority remains. */
@@ -106,6 +108,7 @@ export function buildStopFacts(
       }),
       canElect: evidence.passesElectionChecks && canElect,
       missingEvidence,
+      hasAnswered: evidence.vote === 'server',
       isAbsenceConfirmed: hasNoVote && evidence.absence === 'confirmed',
       stopRisk: evidence.stopRisk,
     };
