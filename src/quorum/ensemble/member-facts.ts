@@ -195,7 +195,9 @@ function evaluateVoteWithoutService(
   isQuorumReported: boolean,
 ): MemberFacts['vote'] {
   // Without lasting connections to peers, nothing shows whether a server that ignores status requests works.
-  if (!('port' in rule) || quorum.size === 1) return fault === 'hung' ? 'guessed' : 'none';
+  // A single voter has such connections only with observers, which suffice to show a hidden client port.
+  if (!('port' in rule) || (quorum.size === 1 && fault !== 'port-closed'))
+    return fault === 'hung' ? 'guessed' : 'none';
   const peers = links.entries
     .filter((link) => link.role === rule.port && link.state === 'up')
     .map(({ peer }, index) => peer ?? index);
