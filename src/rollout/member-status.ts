@@ -69,11 +69,13 @@ export function describeRolloutMembers(
 
 function listSymptoms({ name, report }: DiagnosedMember, { causes }: EnsembleDiagnosis): string[] {
   const isHung = causes.some(({ code, members }) => code === 'hung' && members.includes(name));
-  const connected = (report?.peers ?? []).filter(({ status }) => status === 'linked');
-  return [
-    isHung ? 'hung' : (report?.quorum.fault ?? 'no fault'),
-    ...connected.map((peer) => peer.name),
-  ];
+  const { peers = [], links = [] } = report ?? {};
+  // If some voters run outside the StatefulSet, the report has no peers, but its links have addresses.
+  const connected =
+    peers.length > 0
+      ? peers.filter(({ status }) => status === 'linked').map((peer) => peer.name)
+      : links.filter(({ state }) => state === 'up').map(({ peer }) => peer ?? 'unknown');
+  return [isHung ? 'hung' : (report?.quorum.fault ?? 'no fault'), ...new Set(connected.toSorted())];
 }
 
 function detectStandalone(
@@ -88,7 +90,8 @@ function detectStandalone(
   if (countsOnlyItself && diagnosis.members.some((other) => (other.voters?.length ?? 0) > 1))
     return 'confirmed';
   const hasOnlyClientPort = report?.role === 'unknown' && report.inQuorum === false;
-  return server === null && hasOnlyClientPort ? 'suspected' : null;
+  const hasAnswered = server !== null && server.state !== 'unresponsive';
+  return !hasAnswered && hasOnlyClientPort ? 'suspected' : null;
 }
 
 function describeProblem(

@@ -48,6 +48,8 @@ const SEEDS = {
     'a partition ends just before a repair': 2599608123,
     'ClickHouse Keeper has a sidecar': 2377615302,
     'a single voter with observers has an undetected client port': 3738397126,
+    'a standalone server hangs': 4070420731,
+    'an outside voter returns just before a repair': 3278211119,
     'all election ports are closed': 987247216,
     'a member runs standalone': 2330561110,
     'a member crashes while the voter lists allow a split brain': 15195796,
