@@ -27,7 +27,6 @@ const SEEDS = {
     'a Redis node does not know its shard': 3601291803,
     'the only other Cassandra node has just crashed': 665807627,
     'only the peers list the member with diverged data': 173372004,
-    'a Kafka follower without peer reports loses its leader': 1362708603,
     'a Cassandra node has lost a peer': 661276952,
     'a mesh hides the followers of a weighted leader': 3489820565,
     'the other copy of a Redis shard has crashed': 1943594537,

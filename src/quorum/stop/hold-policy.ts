@@ -119,7 +119,7 @@ export function decideIfServerMayStop(request: StopDecisionInput): StopDecision 
   }
   const released = findReasonToRelease(input, self);
   if (released !== null) return released;
-  if (assessment.kind === 'unknown' && !canStateBecomeKnown(input, self))
+  if (assessment.kind === 'unknown' && !canStateBecomeKnown(input))
     return release('unknown', `it is unknown whether the stop is safe: ${assessment.reason}`);
   const first = ahead.at(-1);
   return hold(`${assessment.reason}${first === undefined ? '' : `; ${first.pod} stops first`}`);
@@ -129,14 +129,9 @@ export function decideIfServerMayStop(request: StopDecisionInput): StopDecision 
  * Returns false if no evidence about the other members can be expected. A follower connects only to
  * its leader, whereas a leader, or a member that connects to everyone, would see the others if they worked.
  */
-function canStateBecomeKnown(
-  { facts, role, hasPeerReports }: HoldRequest,
-  self: StopMember | undefined,
-): boolean {
+function canStateBecomeKnown({ facts, role, hasPeerReports }: HoldRequest): boolean {
   const { rule, voterList } = facts;
   if (voterList === null) return false;
-  // A member that has lost its leader learns more if it rejoins, and an election may need its vote.
-  if (self?.vote === 'none' || self?.vote === 'guessed') return true;
   const expectsConnections = 'port' in rule && (role === 'leader' || role === 'member');
   return hasPeerReports || (expectsConnections && voterList.unnamed === 0);
 }
