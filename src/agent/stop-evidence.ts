@@ -15,7 +15,7 @@ interface OwnObservations {
    * that keeps joining and dropping out looks healthy for a second at a time.
    */
   readonly rejoined: readonly string[];
-  /** The same according to the peers, in their own spelling. */
+  /** The voters that a peer has recently reported as unavailable, under that peer's names for them. */
   readonly missedByPeers: readonly string[];
   /** True if this sidecar has recently found that the members' data differs. */
   readonly wasDiverged: boolean;
@@ -67,7 +67,7 @@ function readVoteEvidence(
   const history = peers?.answer.history.get(name);
   if (kind === undefined || history === undefined || !haveVotersResponded(peers))
     return 'unavailable';
-  // If other sidecars respond, a member that never has shows nothing. It may run outside the cluster.
+  // Other sidecars respond but this one never has, so the member may run outside the StatefulSet.
   if (history.lastAnswerMs === null) return 'none';
   // A sidecar that has responded before counts as removed or blocked only if its pod still responds.
   // Otherwise the pod may be cut off, and the leader may not have noticed that yet.

@@ -17,7 +17,7 @@ export function trackStoppingPeers(
   clock: () => number,
 ): (isWaiting: boolean) => StoppingPeer[] {
   const known = new Map<string, StoppingPeer & { readonly seenMs: number }>();
-  /** For each peer whose hook waits, the poll that first showed that. */
+  /** When this sidecar first saw each peer's preStop hook waiting, by peer name. */
   const heldSinceMs = new Map<string, number>();
   return (isWaiting) => {
     for (const [name, peer] of known) {

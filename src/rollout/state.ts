@@ -95,7 +95,7 @@ export const RESTARTED_AT_ANNOTATION = 'kubectl.kubernetes.io/restartedAt';
 const LASTING_IMAGE_ERRORS = ['ImagePullBackOff', 'InvalidImageName', 'ErrImageNeverPull'];
 
 interface RolloutContext {
-  /** It includes the inspection from which the state is built. */
+  /** What this rollout has learned so far, including from the current inspection. */
   readonly memory: RolloutMemory;
   readonly acceptedRisks: readonly RolloutRisk[];
   readonly budgets: readonly DisruptionBudgetObject[] | null;

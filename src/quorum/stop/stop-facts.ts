@@ -96,7 +96,8 @@ export function buildStopFacts(
     const evidence = members.get(member.name) ?? NO_EVIDENCE;
     const missingEvidence = member.vote === 'confirmed' ? describeMissingEvidence(evidence) : null;
     const hasNoVote = member.vote === 'none';
-    // Only the rule `hub` has an election port. In other systems, a member that votes can also elect.
+    // Only systems with the quorum rule `hub` use a separate port for elections. In the others, the
+    // connections that carry a member's vote also carry its part in an election.
     const canElect = member.canElect ?? (reported.rule.kind !== 'hub' || trustsConnections || null);
     return {
       ...member,
