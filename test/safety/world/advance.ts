@@ -63,11 +63,12 @@ function trackWorkingServers(world: World): void {
 
 function endFault(world: World, { kind, member }: Fault): void {
   recordEvent(world, `${kind} of ${member.name} ends`);
-  // A pod shows its own recovery at once, but nothing shows that of a voter outside the set.
-  if (kind !== 'partition' && !member.isExternal) return;
+  // The pod list shows a restarted server at once. It shows neither the end of a partition or a hang,
+  // nor the recovery of a voter outside the set.
+  if (kind !== 'partition' && kind !== 'hang' && !member.isExternal) return;
   // The peers can observe a hang only after the partition. Without a quorum, the member's return
   // can also make its stop harmful.
-  const isHung = hasFault(world, 'hang', member);
+  const isHung = kind !== 'hang' && hasFault(world, 'hang', member);
   if (!isHung && listWorking(world).length > 0) return;
   const untilMs = world.nowMs + (isHung ? HANG_HIDDEN_MS : 0);
   world.faultHiddenUntilMs = Math.max(world.faultHiddenUntilMs, untilMs);
