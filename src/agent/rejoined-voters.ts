@@ -1,8 +1,6 @@
 import type { QueryResults } from '../model/evidence.ts';
 import type { Report } from '../model/report.ts';
-
-/** How long a recovered voter must stay healthy before the preStop check counts its vote. */
-export const MIN_STABLE_MS = 5_000;
+import { MIN_STABLE_MS } from '../quorum/stop/stop-facts.ts';
 
 interface TrackerDependencies {
   readonly onReport: (listener: (report: Report) => void) => unknown;

@@ -6,8 +6,9 @@ import type { Report } from '../model/report.ts';
 import { computeClusterQuorumState } from '../quorum/ensemble/quorum-model.ts';
 import { buildEnsembleView } from '../quorum/ensemble/view.ts';
 import { decideIfServerMayStop, hold, type StopDecision } from '../quorum/stop/hold-policy.ts';
+import { MIN_STABLE_MS } from '../quorum/stop/stop-facts.ts';
 import type { ElectionPortCheck } from './election-check.ts';
-import { MIN_STABLE_MS, trackRejoinedVoters, trackVotersMissedByPeers } from './rejoined-voters.ts';
+import { trackRejoinedVoters, trackVotersMissedByPeers } from './rejoined-voters.ts';
 import { collectStopEvidence, haveVotersResponded } from './stop-evidence.ts';
 import { trackStoppingPeers } from './stopping-peers.ts';
 

@@ -66,7 +66,7 @@ export function createRolloutClusterClient(
   { name, overrides, debugImage, acceptedRisks }: RolloutSettings,
   dependencies: DataCollectionDependencies,
 ): RolloutClusterClient {
-  const { kubectl, wallClock } = dependencies;
+  const { kubectl, clock, wallClock } = dependencies;
   const target = { kind: 'statefulset', name } as const;
   let memory = EMPTY_ROLLOUT_MEMORY;
   let budgets: Promise<readonly DisruptionBudgetObject[] | null> | undefined;
@@ -142,7 +142,7 @@ export function createRolloutClusterClient(
           missing.map(async (each) => [each, await findCreationError(each)] as const),
         ),
       );
-      memory = rememberInspection(memory, inspection);
+      memory = rememberInspection(memory, inspection, clock());
       const context = { memory, acceptedRisks, budgets: await budgets, creationErrors };
       const state = buildRolloutState(inspection, context);
       const prefersOwn = own !== undefined && (!own.isSaved || state.record === null);

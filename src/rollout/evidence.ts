@@ -10,7 +10,11 @@ import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
 import { MESH_DETECTION_PORTS } from '../links/mesh.ts';
 import type { Report } from '../model/report.ts';
 import type { VoterList } from '../quorum/ensemble/voter-list.ts';
-import type { MemberEvidence, StopEvidence } from '../quorum/stop/stop-facts.ts';
+import {
+  type MemberEvidence,
+  MIN_STABLE_MS,
+  type StopEvidence,
+} from '../quorum/stop/stop-facts.ts';
 
 /** What the inspections of one rollout have shown so far. A failed request must not undo it. */
 export interface RolloutMemory {
@@ -18,13 +22,26 @@ export interface RolloutMemory {
   readonly answeringPods: ReadonlySet<string>;
   /** The latest voter list that a server has stated. */
   readonly voterList: VoterList | null;
+  /** The restarts of each pod's server, by the pod's UID. */
+  readonly restarts: ReadonlyMap<string, RestartHistory>;
 }
 
-export const EMPTY_ROLLOUT_MEMORY: RolloutMemory = { answeringPods: new Set(), voterList: null };
+interface RestartHistory {
+  readonly count: number;
+  /** The time from which the server's vote may be relied on. It is null if that is the case now. */
+  readonly steadyAtMs: number | null;
+}
+
+export const EMPTY_ROLLOUT_MEMORY: RolloutMemory = {
+  answeringPods: new Set(),
+  voterList: null,
+  restarts: new Map(),
+};
 
 export function rememberInspection(
   memory: RolloutMemory,
   inspection: EnsembleInspectionResult,
+  nowMs: number,
 ): RolloutMemory {
   const { parsed, facts } = inspection;
   const answering = parsed.members.filter(({ server }) => server !== null);
@@ -35,7 +52,40 @@ export function rememberInspection(
       ...answering.map(({ name }) => getPodUid(inspection, name)),
     ]),
     voterList: isStated ? facts.voterList : memory.voterList,
+    restarts: new Map(
+      parsed.members.map((member) => {
+        const uid = getPodUid(inspection, member.name);
+        const count = countServerRestarts(inspection, member);
+        const isServing = facts.members.some(
+          ({ name, serving }) => name === member.name && serving,
+        );
+        return [uid, updateRestartHistory(memory.restarts.get(uid), count, isServing, nowMs)];
+      }),
+    ),
   };
+}
+
+function countServerRestarts(
+  { located }: EnsembleInspectionResult,
+  member: ParsedMemberData,
+): number {
+  const pod = located.pods.find(({ metadata }) => metadata.name === member.name);
+  const serverName = findServerContainerState(member)?.name;
+  return pod?.status.containerStatuses?.find(({ name }) => name === serverName)?.restartCount ?? 0;
+}
+
+/** A server that has crashed and rejoined may crash again, so its vote counts only after a while. */
+function updateRestartHistory(
+  previous: RestartHistory | undefined,
+  count: number,
+  isServing: boolean,
+  nowMs: number,
+): RestartHistory {
+  if (count > 0 && !isServing) return { count, steadyAtMs: Number.POSITIVE_INFINITY };
+  if (previous === undefined) return { count, steadyAtMs: null };
+  const earlierMs = count > previous.count ? Number.POSITIVE_INFINITY : previous.steadyAtMs;
+  const isSteady = earlierMs === null || earlierMs <= nowMs;
+  return { count, steadyAtMs: isSteady ? null : Math.min(earlierMs, nowMs + MIN_STABLE_MS) };
 }
 
 function getPodUid({ located }: EnsembleInspectionResult, name: string): string {
@@ -45,19 +95,20 @@ function getPodUid({ located }: EnsembleInspectionResult, name: string): string 
 /** `onUnknownPorts` names the members that may vote on ports that are not watched. */
 export function collectStopEvidence(
   inspection: EnsembleInspectionResult,
-  { answeringPods, voterList }: RolloutMemory,
+  { answeringPods, voterList, restarts }: RolloutMemory,
   onUnknownPorts: readonly string[],
 ): StopEvidence {
   const { parsed, diagnosis, steadyMembers } = inspection;
   const members = parsed.members.map((member): [string, MemberEvidence] => {
     const { name, server, probe } = member;
     const report = diagnosis.members.find((each) => each.name === name)?.report ?? null;
-    const hasAnswered = answeringPods.has(getPodUid(inspection, name));
+    const uid = getPodUid(inspection, name);
+    const hasAnswered = answeringPods.has(uid);
     return [
       name,
       {
         vote: readVoteEvidence(member, report),
-        isSteady: steadyMembers.includes(name),
+        isSteady: steadyMembers.includes(name) && restarts.get(uid)?.steadyAtMs === null,
         absence: onUnknownPorts.includes(name)
           ? 'disputed'
           : readAbsence(member, report, hasAnswered),

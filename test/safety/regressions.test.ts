@@ -35,6 +35,7 @@ const SEEDS = {
     'the other copy of a Redis shard has crashed': 1943594537,
     'several pods of a healthy ensemble are deleted at once': 1782811230,
     'a firewall rejects connections to election ports': 4202011965,
+    'most voters seem to stop while the data is diverged': 3129327709,
   },
   rollouts: {
     'the last Redis replica is still syncing': 3086891946,
@@ -60,6 +61,8 @@ const SEEDS = {
     'an election ends an outage in the middle of a rollout': 3480790823,
     'a mesh hides which follower a weighted leader misses': 3207884419,
     'only the sidecars can see that election ports are blocked': 3773789215,
+    'a flapping member has just rejoined': 2380815269,
+    'a hang ends in the second of a repair': 218273593,
   },
 };
 

@@ -197,11 +197,13 @@ function findReasonToRelease(
 /**
  * Allows the stop if the StatefulSet is being deleted or scaled down. Anyone can make a sidecar
  * announce a stop, so announcements alone prove nothing: one member must really be gone, and a member
- * that keeps running after its answer does not count.
+ * that keeps running after its answer does not count. While the data is diverged, a wrong guess could
+ * spread the wrong data, whereas waiting only delays a deletion until the hook's timeout.
  */
 function releaseIfSetIsDeleted(request: HoldRequest): StopDecision | null {
   const { facts, stopping } = request;
-  const { members, voterList } = facts;
+  const { members, voterList, data } = facts;
+  if (data.kind === 'diverged') return null;
   const isCounted = ({ name }: { readonly name: string }): boolean =>
     holdsShards(facts.rule) || !members.some((one) => one.name === name && !one.isVoter);
   const counted = stopping.filter(isCounted);

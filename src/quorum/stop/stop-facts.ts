@@ -7,6 +7,9 @@ import type { MemberFacts } from '../ensemble/member-facts.ts';
 import type { EnsembleFacts } from '../ensemble/quorum-model.ts';
 import type { VoterList } from '../ensemble/voter-list.ts';
 
+/** How long a recovered voter must keep working before a stop may rely on its vote. */
+export const MIN_STABLE_MS = 5_000;
+
 /** What a caller has observed about one member itself, as opposed to what other members say about it. */
 export interface MemberEvidence {
   /**
