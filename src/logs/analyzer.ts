@@ -1,25 +1,15 @@
 import type { LogRules } from '../model/log-schema.ts';
-import { sanitizeLine } from '../util/terminal.ts';
+import { quoteUntrustedLine } from '../util/terminal.ts';
+import { EXCEPTION, EXIT_NOTICE, findLevel, MAX_SEARCHED_CHARS } from './line-kinds.ts';
 import { copyText } from './lines.ts';
 import { createLogScanner, type LogScanner, type LogScanResult } from './scanner.ts';
+import { createLogTail, MAX_QUOTE_LENGTH, type NumberedLine } from './tail.ts';
 
-const MAX_QUOTE_LENGTH = 280;
-/** The level and the name of an exception are near the start of a line. */
-const MAX_SEARCHED_CHARS = 1_000;
-
-/** The first level in a line. The alternatives cover words, brackets, JSON, logfmt and single letters. */
-const LEVEL =
-  /\b(TRACE|DEBUG|INFO|NOTICE|WARN|WARNING|ERROR|SEVERE|FATAL|CRITICAL|PANIC)\b|(?:^|\[|<|level=|"level":")([Dd]ebug|[Ii]nfo|Information|Note|notice|[Ww]arn|[Ww]arning|[Ee]rror|[Ff]atal|critical|panic|INF|WRN|ERR|FTL)[\]>:" ]|\d (?:([DINWEC]) \||([*#])) /;
 const ERROR_LEVEL = /^(?:e|err|error|severe)$/i;
 const FATAL_LEVEL = /^(?:c|ftl|fatal|critical|panic)$/i;
 const FATAL_TEXT =
   /\b(?:fatal|exiting|aborting|unrecoverable|boot failed|during startup|startup failed|fail(?:ed|ure) to (?:start|launch))\b/i;
 const FATAL_WITHOUT_LEVEL = /^(?:Exception in thread "main"|\W{0,4}(?:fatal|boot failed))/i;
-/** A line that reports only the exit, and must not replace the error that caused it. */
-const EXIT_NOTICE =
-  /Exiting JVM with code|did not exit normally|exited unexpectedly|died while starting|\] Aborting$|^Invalid config, exiting|BOOT FAILED/;
-const EXCEPTION =
-  /^\s*(?:Caused by: |Exception in thread "[^"]{0,200}" )?(?:[a-z]\w{0,60}\.){1,12}[A-Z][\w$]{0,120}(?:Exception|Error)(?::|\s*$)/;
 const STACK_FRAME = /^\s+(?:at |\.\.\. \d)/;
 /** A line of a Bitnami image's start script, which ignores the server's log level. */
 const START_SCRIPT_LINE = /^[\w-]{0,40} ?\d\d:\d\d:\d\d\.\d\d /;
@@ -27,6 +17,8 @@ const START_SCRIPT_LINE = /^[\w-]{0,40} ?\d\d:\d\d:\d\d\.\d\d /;
 export interface LogAnalysis extends LogScanResult {
   /** The last error that no signature explains, followed by its root exception if it has one. */
   readonly unrecognized?: readonly string[];
+  /** The last meaningful lines, with or without a log level. There are at most four, oldest first. */
+  readonly tail?: readonly string[];
   /** Present if the server logged no line below the level ERROR. */
   readonly hasOnlyErrors?: boolean;
 }
@@ -46,16 +38,17 @@ interface LoggedError {
 
 /** Returns whether a line has a log level or names an exception. */
 export function isLogLine(line: string): boolean {
-  const start = line.slice(0, MAX_SEARCHED_CHARS);
-  return LEVEL.test(start) || EXCEPTION.test(start);
+  return findLevel(line) !== undefined || EXCEPTION.test(line);
 }
 
 /**
  * Creates an analyzer for one server's log. It adds to the search for known errors: it quotes the
- * root exception of a known error, and it finds the last error that no signature explains.
+ * root exception of a known error, and it finds the last error that no signature explains. Without
+ * rules, it reads the log of any container, and still returns the last error and the tail.
  */
 export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnalyzer {
   const scanner = createLogScanner(rules);
+  const tail = createLogTail();
   let lineNumber = 0;
   let hasLowerLevels = false;
   // The error to which the next exception belongs.
@@ -78,7 +71,7 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
     sinceLast = createLogScanner({ ...rules, signatures: [] });
   }
 
-  function trackErrors(line: string): void {
+  function trackErrors(line: string, level: string | undefined): void {
     if (EXCEPTION.test(line) && !line.startsWith('Exception in thread')) {
       if (current !== null) current.rootException = quoteLine(line);
       else {
@@ -87,7 +80,6 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
       }
       return;
     }
-    const level = LEVEL.exec(line.slice(0, MAX_SEARCHED_CHARS))?.slice(1).find(Boolean);
     const hasErrorLevel = ERROR_LEVEL.test(level ?? '');
     // Some servers mark both warnings and fatal errors with `#`.
     const isFatal =
@@ -107,7 +99,7 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
     const core = quote.replace(/^…|…$/g, '');
     // A crash-looping server repeats the matched line, and the root exception may then differ.
     const isCandidate = quote !== matched?.quote || line.includes(core);
-    if (isCandidate && sanitizeLine(line, MAX_SEARCHED_CHARS).includes(core)) {
+    if (isCandidate && quoteUntrustedLine(line, MAX_SEARCHED_CHARS).includes(core)) {
       matched = { quote, lineNumber, error: current };
     }
   }
@@ -125,12 +117,16 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
   return {
     push(line, original = '') {
       const text = STACK_FRAME.test(line) ? '' : line;
+      const wasJoined = scanner.getResult().state === 'joined';
       scanner.push(text, original);
+      if (!wasJoined && scanner.getResult().state === 'joined') tail.forgetException();
       sinceLast?.push(text, original);
       if (sinceLast?.getResult().state === 'joined') [last, sinceLast] = [null, null];
       if (text === '') return;
       lineNumber += 1;
-      trackErrors(text);
+      const level = findLevel(text);
+      tail.push({ lineNumber, text }, level);
+      trackErrors(text, level);
       trackMatch(text);
       if (original !== '' && original !== text) trackMatch(original);
     },
@@ -139,14 +135,20 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
       const { state, match } = result;
       const root = matched?.quote === match?.lines.at(-1) ? matched?.error?.rootException : null;
       const error = findUnrecognized(result);
+      const lastLines = tail.getLines(last === null ? [] : listErrorLines(last));
       return {
         state,
         match: match && { ...match, lines: appendRoot(match.lines, root ?? null) },
         ...(error && { unrecognized: appendRoot([error.quote], error.rootException) }),
+        ...(lastLines.length > 0 && { tail: lastLines }),
         ...(lineNumber > 0 && !hasLowerLevels && state !== 'joined' && { hasOnlyErrors: true }),
       };
     },
   };
+}
+
+function listErrorLines({ lineNumber, quote, rootException }: LoggedError): NumberedLine[] {
+  return appendRoot([quote], rootException).map((text) => ({ lineNumber, text }));
 }
 
 function appendRoot(lines: readonly string[], root: string | null): readonly string[] {
@@ -157,5 +159,5 @@ function appendRoot(lines: readonly string[], root: string | null): readonly str
 }
 
 function quoteLine(line: string): string {
-  return copyText(sanitizeLine(line, MAX_QUOTE_LENGTH));
+  return copyText(quoteUntrustedLine(line, MAX_QUOTE_LENGTH));
 }

@@ -5,10 +5,11 @@ import {
   compileProfilePattern,
   type ProfilePattern,
 } from '../util/profile-pattern.ts';
+import { maskSecrets } from '../util/secrets.ts';
 import { sanitizeLine } from '../util/terminal.ts';
-import { maskUrlPasswords } from '../util/url-passwords.ts';
 import { copyText } from './lines.ts';
 import type { LogLine } from './original.ts';
+import { MAX_QUOTE_LENGTH } from './tail.ts';
 
 /** Whether the member was in the cluster at the end of its log. */
 export const LOGGED_MEMBERSHIP_STATES = ['joined', 'out', 'unknown'] as const;
@@ -51,7 +52,6 @@ interface RankedMatch extends LogErrorMatch {
  */
 const MAX_RECENT_SYMPTOMS = 4;
 
-const MAX_QUOTE_LENGTH = 280;
 const STACK_FRAME = /^\s+at /;
 
 /**
@@ -240,10 +240,10 @@ function replenishBudget(budget: BacktrackingBudget): void {
 
 /**
  * Shortens a long log line to an excerpt that includes the text that matches `pattern`. Passwords
- * are masked first, because the excerpt may start in the middle of a URL.
+ * are masked first, because the excerpt may start in the middle of a URL or after a flag.
  */
 function quoteLine(line: string, pattern: ProfilePattern, budget: BacktrackingBudget): string {
-  const masked = maskUrlPasswords(line);
+  const masked = maskSecrets(line);
   const start =
     masked.length <= MAX_QUOTE_LENGTH
       ? 0

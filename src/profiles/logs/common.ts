@@ -60,3 +60,26 @@ export const DATA_DIR_NOT_WRITABLE: Omit<LogSignature, 'pattern'> = {
   remedy:
     "Set the pod's securityContext.fsGroup to the server's group, or correct the owner of the directory. Check that the volume is mounted at the data directory and is not readOnly.",
 };
+
+/**
+ * Matches the lines that servers log when a health check sends a status request, or opens a port and
+ * closes it again. Some of them have the level ERROR, but a healthy server logs them too.
+ */
+export const HEALTH_CHECK_NOISE = new RegExp(
+  [
+    // ZooKeeper. The session 0x0 belongs to a connection that never sent a request.
+    /Processing [a-z]{4} command from|The list of (?:known|enabled) four letter word commands/,
+    /Unsuccessful handshake with session 0x0\b|Unable to read additional data from client/,
+    /Accepted socket connection from|no session established for client/,
+    // etcd and other Go servers.
+    /rejected connection.{0,200}"error\W{1,3}EOF|rejected connection from \S{1,80} \(error "EOF"/,
+    /TLS handshake error from \S{1,80} EOF/,
+    // Redis and RabbitMQ.
+    /Error accepting a client connection: .{0,80}(?:unexpected eof|Connection reset|\(null\)|Success)/,
+    /\{handshake_timeout, ?handshake\}|connection_closed_with_no_data_received/,
+    // The access log of an HTTP server.
+    /kube-probe\/|ELB-HealthChecker\/|GET \/(?:healthz?|readyz?|livez|ping) HTTP\/[\d.]{1,3}" 200/,
+  ]
+    .map(({ source }) => source)
+    .join('|'),
+);
