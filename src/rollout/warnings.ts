@@ -1,5 +1,5 @@
 /** The warnings that `rollout` prints. None of them affects which pod is evicted, or when. */
-import { isWarningOrCritical } from '../inspection/analyze/causes.ts';
+import { isWarningOrCritical } from '../inspection/analyze/ranking.ts';
 import { formatDuration } from '../model/duration.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 

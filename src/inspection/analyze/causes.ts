@@ -1,7 +1,14 @@
+/** The kinds of causes that `diagnose` reports, and how they relate to each other. */
 import { SYMPTOM_FINDING_CODES } from '../../model/findings.ts';
-import { joinWithAnd } from '../../util/terminal.ts';
 import { findDivergedData } from './divergence-causes.ts';
-import { type AnalysisContext, createDiagnosedProblem, isInQuorum } from './evaluate-member.ts';
+import {
+  type DnsSources,
+  findHiddenMembers,
+  findNamingMistakes,
+  isDnsError,
+  suspectHiddenMembers,
+} from './dns-causes.ts';
+import { type AnalysisContext, createDiagnosedProblem } from './evaluate-member.ts';
 import {
   findDownMembers,
   findFailuresReportedBySidecars,
@@ -14,21 +21,149 @@ import {
   findScaledDownVoters,
   findSplitBrain,
 } from './membership-causes.ts';
-import { classifyMeshCauses } from './mesh-causes.ts';
+import { classifyMeshCauses, type MeshCauses } from './mesh-causes.ts';
 import { findNetworkFailureCauses } from './network-causes.ts';
 import { findPlacementRisks } from './placement-causes.ts';
 import { findUnreadyPods } from './pod-causes.ts';
+import { type CauseRule, collectMembers, isWarningOrCritical, rankCauses } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
 import { findUnreachableSidecars } from './sidecar-causes.ts';
 
-/**
- * The problem codes for Kubernetes misconfigurations that keep the members from resolving each
- * other's DNS names.
- */
-const DNS_MISCONFIGURATION_CODES: ReadonlySet<string> = new Set([
-  'service-missing',
-  'names-of-no-pod',
-]);
+/** The results that several rules select from. */
+interface CauseSources extends DnsSources {
+  readonly down: readonly DiagnosedProblem[];
+  readonly hung: readonly DiagnosedProblem[];
+  /** The findings of the running members. */
+  readonly findings: readonly DiagnosedProblem[];
+  readonly mesh: MeshCauses;
+}
+
+type CauseKind =
+  | 'split-brain'
+  | 'diverged-data'
+  | 'proven-mesh-fault'
+  | 'pod-failure'
+  | 'scaled-down'
+  | 'wrong-voter-list'
+  | 'naming-mistake'
+  | 'hidden-from-dns'
+  | 'possibly-hidden-from-dns'
+  | 'dns-error'
+  | 'logged-symptom'
+  | 'down'
+  | 'hung'
+  | 'network-fault'
+  | 'differing-voter-lists'
+  | 'suspected-mesh-fault'
+  | 'finding'
+  | 'mesh-symptom'
+  | 'unready-pod'
+  | 'suspected-object'
+  | 'symptom-finding'
+  | 'sidecar-report'
+  | 'object-warning'
+  | 'unreachable-sidecars'
+  | 'note';
+
+/** What the sockets and the status show about a member that fails for some reason. */
+const EFFECTS: readonly CauseKind[] = [
+  'down',
+  'hung',
+  'network-fault',
+  'differing-voter-lists',
+  'suspected-mesh-fault',
+  'finding',
+];
+
+export const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
+  { kind: 'split-brain', role: 'root', find: findSplitBrain },
+  { kind: 'diverged-data', role: 'root', find: findDivergedData },
+  // A stopped member may have started the outage, but its return cannot end it in a broken mesh.
+  { kind: 'proven-mesh-fault', role: 'root', find: ({ mesh }) => mesh.proven },
+  {
+    kind: 'pod-failure',
+    role: 'root',
+    find: ({ podCauses }) => podCauses.filter((cause) => !cause.follows && !isDnsError(cause)),
+    explainsOnItsMembers: EFFECTS,
+  },
+  { kind: 'scaled-down', role: 'root', find: findScaledDownVoters, explainsOnItsMembers: EFFECTS },
+  {
+    kind: 'wrong-voter-list',
+    role: 'root',
+    find: findMembersWithWrongList,
+    explainsOnItsMembers: EFFECTS,
+    ruledOutBy: ['split-brain'],
+  },
+  { kind: 'naming-mistake', role: 'root', find: findNamingMistakes, explains: ['dns-error'] },
+  { kind: 'hidden-from-dns', role: 'root', find: findHiddenMembers },
+  {
+    kind: 'possibly-hidden-from-dns',
+    role: 'root',
+    find: suspectHiddenMembers,
+    ruledOutBy: [
+      'proven-mesh-fault',
+      'pod-failure',
+      'naming-mistake',
+      'hidden-from-dns',
+      'dns-error',
+      'hung',
+      'network-fault',
+      'suspected-mesh-fault',
+      'finding',
+    ],
+  },
+  {
+    kind: 'dns-error',
+    role: 'root',
+    find: ({ podCauses }) => podCauses.filter((cause) => !cause.follows && isDnsError(cause)),
+    explainsOnItsMembers: EFFECTS,
+  },
+  {
+    kind: 'logged-symptom',
+    role: 'symptom',
+    find: ({ podCauses }) => podCauses.filter(({ follows }) => follows),
+    explains: ['symptom-finding'],
+  },
+  { kind: 'down', role: 'root', find: ({ down }) => down },
+  { kind: 'hung', role: 'root', find: ({ hung }) => hung },
+  {
+    kind: 'network-fault',
+    role: 'root',
+    find: (sources) =>
+      findNetworkFailureCauses(sources, collectMembers([...sources.down, ...sources.hung])),
+  },
+  {
+    kind: 'differing-voter-lists',
+    role: 'root',
+    find: findDifferingVoterLists,
+    ruledOutBy: ['split-brain', 'wrong-voter-list'],
+  },
+  { kind: 'suspected-mesh-fault', role: 'root', find: ({ mesh }) => mesh.suspected },
+  { kind: 'finding', role: 'root', find: ({ mesh }) => mesh.unrelated },
+  { kind: 'mesh-symptom', role: 'symptom', find: ({ mesh }) => mesh.consequences },
+  { kind: 'unready-pod', role: 'root', find: findUnreadyPods },
+  { kind: 'suspected-object', role: 'root', find: findSuspectedObjects },
+  { kind: 'symptom-finding', role: 'symptom', find: ({ findings }) => findings.filter(isSymptom) },
+  {
+    kind: 'sidecar-report',
+    role: 'aside',
+    find: ({ members }, named) => findFailuresReportedBySidecars(members, named),
+  },
+  {
+    kind: 'object-warning',
+    role: 'aside',
+    find: ({ resources }) => resources.filter(isWarningOrCritical),
+  },
+  { kind: 'unreachable-sidecars', role: 'aside', find: findUnreachableSidecars },
+  {
+    kind: 'note',
+    role: 'aside',
+    find: (sources) =>
+      [...sources.findings, ...sources.resources, ...findPlacementRisks(sources)].filter(
+        (cause) => !isWarningOrCritical(cause),
+      ),
+  },
+];
 
 /**
  * Finds all problems of an ensemble, and sorts them so that root causes come before their symptoms.
@@ -39,145 +174,30 @@ export function findRankedFailureCauses(
   podCauses: readonly DiagnosedProblem[],
 ): DiagnosedProblem[] {
   const down = findDownMembers(context);
-  const hung = findHungMembers(context);
   const findings = groupMemberProblemsByCode(context, collectMembers(down));
-  const resources = context.surroundings.map((finding) =>
-    createDiagnosedProblem({ ...finding, certainty: 'suspected', members: [] }),
+  const failures = findings.filter((cause) => isWarningOrCritical(cause) && !isSymptom(cause));
+  return rankCauses(CAUSE_RULES, {
+    ...context,
+    podCauses,
+    down,
+    hung: findHungMembers(context),
+    findings,
+    mesh: classifyMeshCauses(context, failures),
+    resources: context.surroundings.map((finding) =>
+      createDiagnosedProblem({ ...finding, certainty: 'suspected', members: [] }),
+    ),
+  });
+}
+
+/** Any misconfigured Kubernetes object is a possible root cause if there is no quorum. */
+function findSuspectedObjects(sources: CauseSources): DiagnosedProblem[] {
+  if (sources.hasQuorum) return [];
+  const naming = findNamingMistakes(sources);
+  return sources.resources.filter(
+    (cause) => isWarningOrCritical(cause) && !naming.some(({ code }) => code === cause.code),
   );
-  const podRoots = podCauses.filter(({ follows }) => !follows);
-  const splitBrain = findSplitBrain(context);
-  const scaledDown = findScaledDownVoters(context);
-  const wrongList = splitBrain.length > 0 ? [] : findMembersWithWrongList(context);
-  const differing =
-    splitBrain.length + wrongList.length > 0 ? [] : findDifferingVoterLists(context);
-  const explained = collectMembers([...podRoots, ...scaledDown, ...wrongList]);
-  const isUnexplained = ({ members }: DiagnosedProblem) =>
-    members.some((name) => !explained.has(name));
-  const outages = [
-    ...down,
-    ...hung,
-    ...findNetworkFailureCauses(context, collectMembers([...down, ...hung])),
-  ];
-  const failures = findings.filter(
-    (cause) => isWarningOrCritical(cause) && !SYMPTOM_FINDING_CODES.has(cause.code),
-  );
-  const mesh = classifyMeshCauses(context, failures);
-  const classified = new Set([...mesh.proven, ...mesh.suspected, ...mesh.consequences]);
-  const otherFailures = failures.filter((cause) => !classified.has(cause));
-  const observed = [...outages, ...failures].filter((cause) => !down.includes(cause));
-  // A misconfigured Kubernetes object, such as a Service, is considered a possible root cause only
-  // if the ensemble has no known quorum, or if it explains the DNS errors in a member's log.
-  const suspects = !context.hasQuorum ? resources.filter(isWarningOrCritical) : [];
-  const dnsErrors = podCauses.filter(isDnsError);
-  const naming =
-    dnsErrors.length > 0
-      ? resources
-          .filter(
-            ({ code }) => DNS_MISCONFIGURATION_CODES.has(code) || code === 'service-without-member',
-          )
-          .map((cause) => addEvidenceOfDnsErrors(cause, dnsErrors))
-      : suspects.filter(({ code }) => DNS_MISCONFIGURATION_CODES.has(code));
-  const roots = [
-    ...splitBrain,
-    ...findDivergedData(context),
-    // A stopped member may have started the outage, but its return cannot end it in a broken mesh.
-    ...mesh.proven,
-    ...podRoots.filter((cause) => !isDnsError(cause)),
-    ...scaledDown,
-    ...wrongList,
-    ...naming,
-    ...findMembersMissingFromDns(context, resources, podCauses, [
-      ...podRoots,
-      ...naming,
-      ...observed,
-    ]),
-    ...(naming.length > 0 ? [] : podRoots.filter(isDnsError)),
-    ...[...outages, ...differing, ...mesh.suspected, ...otherFailures].filter(isUnexplained),
-    ...findUnreadyPods(context),
-    ...suspects.filter((cause) => !naming.some(({ code }) => code === cause.code)),
-  ];
-  const symptoms = [
-    ...podCauses,
-    ...down,
-    ...observed,
-    ...findings.filter(({ code }) => SYMPTOM_FINDING_CODES.has(code)),
-  ].filter((cause) => !roots.includes(cause));
-  const hasExplanation = (cause: DiagnosedProblem) =>
-    roots.length > 0 || (podCauses.length > 0 && !podCauses.includes(cause));
-  const ranked = [
-    ...roots,
-    ...symptoms.map((cause) => ({ ...cause, follows: hasExplanation(cause) })),
-  ];
-  const rest = [...findings, ...resources].filter(
-    ({ code }) => !ranked.some((cause) => cause.code === code),
-  );
-  return [
-    ...ranked,
-    ...findFailuresReportedBySidecars(context.members, collectMembers(ranked)),
-    ...rest.filter(isWarningOrCritical),
-    ...findUnreachableSidecars(context),
-    ...rest.filter((cause) => !isWarningOrCritical(cause)),
-    ...findPlacementRisks(context),
-  ];
 }
 
-/**
- * Reports unready members that have no DNS record because the headless Service lacks
- * `publishNotReadyAddresses`. A member outside the quorum is reported in either of two cases:
- * - The member's log shows DNS errors.
- * - The ensemble has no quorum, and no other cause was found.
- */
-function findMembersMissingFromDns(
-  { members, hasQuorum }: AnalysisContext,
-  resources: readonly DiagnosedProblem[],
-  podCauses: readonly DiagnosedProblem[],
-  otherRoots: readonly DiagnosedProblem[],
-): DiagnosedProblem[] {
-  const note = resources.find(({ code }) => code === 'service-hides-unready');
-  const failing = collectMembers(podCauses.filter((cause) => !cause.follows && !isDnsError(cause)));
-  const dnsErrors = podCauses.filter(isDnsError);
-  const withDnsErrors = collectMembers(dnsErrors);
-  const isUnexplained = !hasQuorum && otherRoots.length === 0;
-  const hidden = members
-    .filter(
-      (member) =>
-        member.ready === false && isInQuorum(member) !== true && !failing.has(member.name),
-    )
-    .filter(({ name, report }) => withDnsErrors.has(name) || (isUnexplained && report !== null))
-    .map(({ name }) => name);
-  if (note === undefined || hidden.length === 0) return [];
-  return [
-    {
-      ...note,
-      severity: 'critical',
-      certainty: dnsErrors.length > 0 ? 'confirmed' : 'suspected',
-      members: hidden,
-      headline: `the headless Service lacks publishNotReadyAddresses, so DNS hides ${joinWithAnd(hidden)}`,
-      evidence: [...note.evidence, ...dnsErrors.flatMap(({ evidence }) => evidence)],
-    },
-  ];
-}
-
-function addEvidenceOfDnsErrors(
-  cause: DiagnosedProblem,
-  dnsErrors: readonly DiagnosedProblem[],
-): DiagnosedProblem {
-  return {
-    ...cause,
-    severity: 'critical',
-    members: [...collectMembers(dnsErrors)],
-    evidence: [...cause.evidence, ...dnsErrors.flatMap(({ evidence }) => evidence)],
-  };
-}
-
-function isDnsError({ code }: DiagnosedProblem): boolean {
-  return code === 'own-name-unresolved' || code === 'peer-name-unresolved';
-}
-
-export function isWarningOrCritical({ severity }: DiagnosedProblem): boolean {
-  return severity !== 'info';
-}
-
-function collectMembers(causes: readonly DiagnosedProblem[]): Set<string> {
-  return new Set(causes.flatMap(({ members }) => members));
+function isSymptom({ code }: DiagnosedProblem): boolean {
+  return SYMPTOM_FINDING_CODES.has(code);
 }

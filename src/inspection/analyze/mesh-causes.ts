@@ -12,14 +12,15 @@ const CONSEQUENCE_CODES: ReadonlySet<string> = new Set<FindingCode>([
 ]);
 
 /** The faults that a proxy's configuration shows, and the other findings that they explain. */
-interface MeshCauses {
+export interface MeshCauses {
   /** The faults that keep the members from connecting, whatever else has failed. */
   readonly proven: readonly DiagnosedProblem[];
   readonly suspected: readonly DiagnosedProblem[];
   readonly consequences: readonly DiagnosedProblem[];
+  readonly unrelated: readonly DiagnosedProblem[];
 }
 
-/** Selects from the members' warnings and critical findings those that concern the mesh. */
+/** Divides the members' warnings and critical findings by how they relate to the mesh. */
 export function classifyMeshCauses(
   { members }: AnalysisContext,
   failures: readonly DiagnosedProblem[],
@@ -51,5 +52,6 @@ export function classifyMeshCauses(
     proven,
     suspected: distinct.filter((fault) => !proven.includes(fault)),
     consequences: [...repeated, ...states],
+    unrelated: failures.filter((cause) => !faults.includes(cause) && !states.includes(cause)),
   };
 }

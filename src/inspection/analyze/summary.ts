@@ -2,8 +2,8 @@ import { type EnsembleStatusDocument, formatEnsembleHealthLine } from '../../mod
 import { joinWithAnd } from '../../util/terminal.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
 import { describeMissingProgram } from '../collect/read-pod.ts';
-import { isWarningOrCritical } from './causes.ts';
 import { type EvaluatedMember, isMemberDown } from './evaluate-member.ts';
+import { isWarningOrCritical } from './ranking.ts';
 import type { DiagnosedProblem, Health } from './schema.ts';
 
 interface SummaryInput extends Pick<CollectedEnsembleData, 'damage' | 'size'> {

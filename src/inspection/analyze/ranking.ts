@@ -1,0 +1,81 @@
+/** Orders causes by what each kind of cause declares about the others. `causes.ts` has the table. */
+import type { DiagnosedProblem } from './schema.ts';
+
+/** A kind of cause. Among causes with the same role, the order of the table decides. */
+export interface CauseRule<Kind extends string, Sources> {
+  readonly kind: Kind;
+  /**
+   * A `root` is listed first, unless another cause explains it. A `symptom` is the effect of any
+   * root. An `aside` does not explain the failure, and is listed last.
+   */
+  readonly role: 'root' | 'symptom' | 'aside';
+  /** `named` has the members that the roots and symptoms of the earlier rules name. */
+  readonly find: (sources: Sources, named: ReadonlySet<string>) => readonly DiagnosedProblem[];
+  /** A cause of these kinds is a symptom if it concerns only members that such rules name. */
+  readonly explainsOnItsMembers?: readonly Kind[];
+  /** A cause of these kinds is a symptom, whichever members it concerns. */
+  readonly explains?: readonly Kind[];
+  /** This cause is omitted if a cause of these kinds is found. */
+  readonly ruledOutBy?: readonly Kind[];
+}
+
+interface Candidate<Kind extends string> {
+  readonly rule: Omit<CauseRule<Kind, never>, 'find'>;
+  readonly cause: DiagnosedProblem;
+}
+
+/** Returns the root causes, followed by their symptoms and then by everything else. */
+export function rankCauses<Kind extends string, Sources>(
+  rules: readonly CauseRule<Kind, Sources>[],
+  sources: Sources,
+): DiagnosedProblem[] {
+  const found = findCandidates(rules, sources);
+  const candidates = found.filter(
+    ({ rule }) => !found.some((other) => rule.ruledOutBy?.includes(other.rule.kind)),
+  );
+  const relevant = candidates.filter(({ rule }) => rule.role !== 'aside');
+  const roots = relevant.filter((one) => one.rule.role === 'root' && !isExplained(one, candidates));
+  const symptoms = relevant
+    .filter((one) => !roots.includes(one))
+    .map((one) => ({ ...one.cause, follows: roots.length > 0 || isExplained(one, candidates) }));
+  const asides = candidates.filter(
+    ({ rule, cause }) =>
+      rule.role === 'aside' && !relevant.some((other) => other.cause.code === cause.code),
+  );
+  return [...roots.map(getCause), ...symptoms, ...asides.map(getCause)];
+}
+
+function findCandidates<Kind extends string, Sources>(
+  rules: readonly CauseRule<Kind, Sources>[],
+  sources: Sources,
+): Candidate<Kind>[] {
+  const found: Candidate<Kind>[] = [];
+  for (const rule of rules) {
+    const named = collectMembers(found.filter((one) => one.rule.role !== 'aside').map(getCause));
+    found.push(...rule.find(sources, named).map((cause) => ({ rule, cause })));
+  }
+  return found;
+}
+
+function isExplained<Kind extends string>(
+  { rule: { kind }, cause }: Candidate<Kind>,
+  candidates: readonly Candidate<Kind>[],
+): boolean {
+  if (candidates.some(({ rule }) => rule.explains?.includes(kind))) return true;
+  const explained = collectMembers(
+    candidates.filter(({ rule }) => rule.explainsOnItsMembers?.includes(kind)).map(getCause),
+  );
+  return cause.members.length > 0 && cause.members.every((name) => explained.has(name));
+}
+
+function getCause<Kind extends string>({ cause }: Candidate<Kind>): DiagnosedProblem {
+  return cause;
+}
+
+export function collectMembers(causes: readonly DiagnosedProblem[]): Set<string> {
+  return new Set(causes.flatMap(({ members }) => members));
+}
+
+export function isWarningOrCritical({ severity }: DiagnosedProblem): boolean {
+  return severity !== 'info';
+}
