@@ -120,6 +120,7 @@ function decodeMember(
     ),
     probe: pod.report,
     details: pod.details ?? convertLegacyPodStatus(pod.facts),
+    hasDetails: pod.details !== null,
     log: updateLoggedSymptom(pod.log, profile),
     server: pod.server?.status ?? null,
     firstDataReading: pod.srvr && readDataReading(convertSrvrToStatus(pod.srvr)),

@@ -14,6 +14,7 @@ import type { CollectedEnsembleData } from './collect/collection.ts';
 import { resolveProfile } from './collect/detect-profile.ts';
 import { type KubeletRequests, trackKubeletRequests } from './collect/kubelet-requests.ts';
 import {
+  addReleasedPods,
   type EnsembleKubernetesObjects,
   fetchEnsembleKubernetesObjects,
 } from './collect/locate.ts';
@@ -58,7 +59,9 @@ async function collectAndAnalyze(
 ): Promise<EnsembleInspectionResult> {
   const { target, overrides } = request;
   dependencies.onProgress(`looking up ${formatTarget(target)}`);
-  const located = await fetchEnsembleKubernetesObjects(dependencies.kubectl, target);
+  const owned = await fetchEnsembleKubernetesObjects(dependencies.kubectl, target);
+  // A rollout must not evict a pod that the StatefulSet does not own, so only a diagnosis includes it.
+  const located = request.explain ? await addReleasedPods(dependencies.kubectl, owned) : owned;
   const collection = applyDetectionOverrides(
     await collectEnsembleData(located, request, kubelets, dependencies),
     overrides,

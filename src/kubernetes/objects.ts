@@ -57,10 +57,21 @@ const container = z.looseObject({
   lifecycle: maybe(z.looseObject({ preStop: z.unknown().optional() })),
   ports: list(z.looseObject({ name: text, containerPort: z.coerce.number().catch(0) })),
   securityContext: runAs,
+  volumeMounts: list(
+    z.looseObject({
+      name: text,
+      mountPath: text,
+      readOnly: flag,
+      subPath: text,
+      subPathExpr: text,
+    }),
+  ),
 });
 
 const podSpec = z.looseObject({
   nodeName: text,
+  schedulerName: text,
+  dnsPolicy: text,
   hostNetwork: flag,
   securityContext: runAs,
   terminationGracePeriodSeconds: number,
@@ -68,8 +79,11 @@ const podSpec = z.looseObject({
   initContainers: list(container),
   volumes: list(
     z.looseObject({
+      name: text,
       configMap: configMapRef,
-      persistentVolumeClaim: maybe(z.looseObject({ claimName: text })),
+      persistentVolumeClaim: maybe(z.looseObject({ claimName: text, readOnly: flag })),
+      hostPath: maybe(z.looseObject({ path: text })),
+      nfs: maybe(z.looseObject({ server: text, path: text, readOnly: flag })),
       projected: maybe(
         z.looseObject({ sources: list(z.looseObject({ configMap: configMapRef })) }),
       ),
@@ -98,6 +112,7 @@ const containerStatus = z.looseObject({
 const event = z.looseObject({
   kind: z.literal('Event'),
   involvedObject: z.looseObject({ kind: text, name: text, uid: text }),
+  type: text,
   reason: z.string(),
   message: z.string(),
   lastTimestamp: text,
@@ -118,6 +133,7 @@ const pod = z.looseObject({
       z.looseObject({
         type: z.string(),
         status: z.string(),
+        reason: text,
         message: text,
         lastTransitionTime: text,
       }),
@@ -176,7 +192,7 @@ const service = z.looseObject({
     clusterIP: text,
     publishNotReadyAddresses: flag,
     selector: labels,
-    ports: list(z.looseObject({ port: numberOrText, targetPort: numberOrText })),
+    ports: list(z.looseObject({ name: text, port: numberOrText, targetPort: numberOrText })),
   }),
 });
 
@@ -193,7 +209,15 @@ const disruptionBudget = z.looseObject({
 const endpointSlice = z.looseObject({
   kind: z.literal('EndpointSlice'),
   metadata,
-  endpoints: list(z.looseObject({ addresses: list(z.string()) })),
+  ports: list(z.looseObject({ name: text, port: number })),
+  endpoints: list(
+    z.looseObject({
+      addresses: list(z.string()),
+      hostname: text,
+      conditions: maybe(z.looseObject({ ready: flag, terminating: flag })),
+      targetRef: maybe(z.looseObject({ name: text })),
+    }),
+  ),
 });
 
 const configMap = z.looseObject({ kind: z.literal('ConfigMap'), metadata, data: labels });

@@ -1,3 +1,4 @@
+import { isCauseUnknown } from '../../inspection/analyze/observations.ts';
 import type {
   DiagnosedMember,
   DiagnosedProblem,
@@ -58,10 +59,17 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalForm
     const bullets = items.flatMap((item) => wrapWithIndent('- ', '  ', sanitize(item), width));
     return items.length === 0 ? [] : [[title, ...bullets]];
   };
+  const isUnknown = isCauseUnknown(causes);
+  const observations = formatObservations(members, isUnknown, form);
+  const details = main.map((cause) => formatCause(cause, form));
   const blocks = [
     // The first line is never wrapped, because scripts read it on its own.
     [formatHealthSummaryLine(diagnosis, form).trimEnd()],
-    ...main.map((cause) => formatCause(cause, form)),
+    // The observations must be on the first screen, and lead it if no cause says more than they do.
+    ...(isUnknown ? observations : []),
+    ...details.slice(0, 1),
+    ...(isUnknown ? [] : observations),
+    ...details.slice(1),
     ...list('Further causes (-o json shows their remedies):', summarize(false)),
     ...list(`${SYMPTOMS_HEADING}:`, summarize(true)),
     ...(members.length === 0
@@ -81,6 +89,39 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalForm
     ...list('Data that could not be collected:', mergeMissingDataMessages(gaps, members)),
   ];
   return `${blocks.map((block) => block.join('\n')).join('\n\n')}\n`;
+}
+
+/** The number of members whose observations are printed. The JSON output contains all of them. */
+const MAX_OBSERVED_MEMBERS = 3;
+
+/** Formats the raw facts about the failing members as one block. Members with the same facts share them. */
+function formatObservations(
+  members: readonly DiagnosedMember[],
+  isUnknown: boolean,
+  form: TerminalFormat,
+): string[][] {
+  const observed = members
+    .filter(({ observations }) => observations.length > 0)
+    // A member that is down has probably taken the others' quorum with it.
+    .toSorted((a, b) => Number(isRunning(a)) - Number(isRunning(b)));
+  const groups = [
+    ...groupBy(observed, ({ observations }) => observations.join().replace(/\d+/g, '')).values(),
+  ];
+  const rows = groups
+    .slice(0, MAX_OBSERVED_MEMBERS)
+    .flatMap(([first, ...others]) => [
+      ...(first?.observations ?? []).map((line) => `  ${first?.name}: ${sanitize(line)}`),
+      ...(others.length === 0
+        ? []
+        : [`  Similar for ${joinWithAnd(others.map(({ name }) => name))}.`]),
+    ]);
+  const title = `${isUnknown ? 'Cause unknown. ' : ''}Kubernetes and the logs show:`;
+  const more = groups.length > MAX_OBSERVED_MEMBERS ? ['  -o json shows the other members.'] : [];
+  return rows.length === 0 ? [] : [[applyStyle(title, form, 'bold'), ...rows, ...more]];
+}
+
+function isRunning({ report }: DiagnosedMember): boolean {
+  return report !== null && report.role !== 'absent';
 }
 
 /**

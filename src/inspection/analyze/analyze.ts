@@ -14,11 +14,13 @@ import { describeUnreadEnsemble, listSteadyMembers } from './ensemble-facts.ts';
 import {
   type EvaluatedMember,
   evaluateMemberQuorumState,
+  isFailing,
   isLeader,
   isMemberDown,
   type ParsedMemberData,
 } from './evaluate-member.ts';
 import { findSplitBrain } from './membership-causes.ts';
+import { listObservations } from './observations.ts';
 import { analyzeNetworkPaths } from './paths.ts';
 import { findPodFailureCauses } from './pod-causes.ts';
 import type { DiagnosedMember, DiagnosedProblem, EnsembleDiagnosis, Health } from './schema.ts';
@@ -31,7 +33,7 @@ import { summarizeDiagnosis } from './summary.ts';
 export interface ParsedEnsembleData
   extends Pick<
     CollectedEnsembleData,
-    'at' | 'target' | 'namespace' | 'size' | 'surroundings' | 'gaps' | 'damage'
+    'at' | 'target' | 'namespace' | 'size' | 'surroundings' | 'clientServices' | 'gaps' | 'damage'
   > {
   /** All members in pod ordinal order, including those whose sockets could not be read. */
   readonly members: readonly ParsedMemberData[];
@@ -53,6 +55,8 @@ export interface EnsembleAnalysis {
   readonly facts: EnsembleFacts;
   /** The members in which the inspection found neither a hang nor packet loss. */
   readonly steadyMembers: readonly string[];
+  /** The members whose logs may explain a failure. */
+  readonly failingMembers: readonly string[];
   /** A split brain or the risk of one. It is also among the causes of the diagnosis. */
   readonly splitBrain: DiagnosedProblem | null;
 }
@@ -63,7 +67,7 @@ export interface EnsembleAnalysis {
  * analyzed later.
  */
 export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis {
-  const { at, target, namespace, size, surroundings, settings } = evidence;
+  const { at, target, namespace, size, surroundings, clientServices, settings } = evidence;
   const { profile } = settings;
   const members = evaluateMembers(evidence.members, settings);
   const paths = analyzeNetworkPaths(
@@ -76,7 +80,7 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
   const { ensemble = null, facts = null } = mergeReports(members, evidence) ?? {};
   const hasQuorum = ensemble?.verdict === 'healthy' || ensemble?.verdict === 'degraded';
   const voterList = facts?.voterList ?? null;
-  const context = { members, paths, surroundings, profile, hasQuorum, voterList };
+  const context = { members, paths, surroundings, clientServices, profile, hasQuorum, voterList };
   // Determine the health without logs and Kubernetes events, because these sources can explain a
   // failure but cannot prove one.
   const health = determineHealth(evidence, members, ensemble, findRankedFailureCauses(context, []));
@@ -96,7 +100,9 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
         : { members: null, by: size.reason },
     mesh: kinds.find((kind) => kind !== 'none' && kind !== 'unknown') ?? kinds[0] ?? 'unknown',
     causes,
-    members: members.map(toDiagnosedMember),
+    members: members.map((member) =>
+      toDiagnosedMember(member, listObservations(member, context, causes)),
+    ),
     paths,
     ensemble,
     gaps: [...evidence.damage, ...listMissingData(evidence, members)],
@@ -105,6 +111,7 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
     diagnosis,
     facts: facts ?? describeUnreadEnsemble(context),
     steadyMembers: listSteadyMembers(context),
+    failingMembers: members.filter((one) => isFailing(one, members)).map(({ name }) => name),
     splitBrain: findSplitBrain(context)[0] ?? null,
   };
 }
@@ -205,7 +212,10 @@ function createAbsentReport({ name, addresses }: EvaluatedMember): MemberReport 
   });
 }
 
-function toDiagnosedMember(member: EvaluatedMember): DiagnosedMember {
+function toDiagnosedMember(
+  member: EvaluatedMember,
+  observations: readonly string[],
+): DiagnosedMember {
   const {
     name,
     addresses,
@@ -230,6 +240,7 @@ function toDiagnosedMember(member: EvaluatedMember): DiagnosedMember {
     unread,
     container,
     report,
+    observations,
     voters: member.list?.voters ?? null,
     seenBy: report !== null ? 'tables' : probe !== null ? 'probe' : 'nothing',
     probe: probe && { verdict: probe.verdict, role: probe.role, inQuorum: probe.inQuorum },

@@ -1,10 +1,12 @@
 /** The kinds of causes that `diagnose` reports, and how they relate to each other. */
 import { SYMPTOM_FINDING_CODES } from '../../model/findings.ts';
+import { findClientServiceFaults } from './client-service-causes.ts';
 import { findDivergedData } from './divergence-causes.ts';
 import {
   type DnsSources,
   findHiddenMembers,
   findNamingMistakes,
+  findResolverFaults,
   isDnsError,
   suspectHiddenMembers,
 } from './dns-causes.ts';
@@ -13,6 +15,8 @@ import {
   findDownMembers,
   findFailuresReportedBySidecars,
   findHungMembers,
+  findOrderedStartDeadlock,
+  findReleasedPods,
   groupMemberProblemsByCode,
 } from './member-causes.ts';
 import {
@@ -28,6 +32,7 @@ import { findUnreadyPods } from './pod-causes.ts';
 import { type CauseRule, collectMembers, isWarningOrCritical, rankCauses } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
 import { findUnreachableSidecars } from './sidecar-causes.ts';
+import { advisesChangingFiles, findSharedVolumes } from './volume-causes.ts';
 
 /** The results that several rules select from. */
 interface CauseSources extends DnsSources {
@@ -43,13 +48,17 @@ type CauseKind =
   | 'diverged-data'
   | 'proven-mesh-fault'
   | 'pod-failure'
+  | 'shared-volume'
+  | 'released-pod'
   | 'scaled-down'
   | 'wrong-voter-list'
   | 'naming-mistake'
+  | 'resolver-fault'
   | 'hidden-from-dns'
   | 'possibly-hidden-from-dns'
   | 'dns-error'
   | 'logged-symptom'
+  | 'start-deadlock'
   | 'down'
   | 'hung'
   | 'network-fault'
@@ -58,6 +67,7 @@ type CauseKind =
   | 'finding'
   | 'mesh-symptom'
   | 'unready-pod'
+  | 'client-service'
   | 'suspected-object'
   | 'symptom-finding'
   | 'sidecar-report'
@@ -86,7 +96,26 @@ export const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
     find: ({ podCauses }) => podCauses.filter((cause) => !cause.follows && !isDnsError(cause)),
     explainsOnItsMembers: EFFECTS,
   },
-  { kind: 'scaled-down', role: 'root', find: findScaledDownVoters, explainsOnItsMembers: EFFECTS },
+  {
+    kind: 'shared-volume',
+    role: 'root',
+    find: findSharedVolumes,
+    explainsOnItsMembers: EFFECTS,
+    contradicts: advisesChangingFiles,
+  },
+  {
+    kind: 'released-pod',
+    role: 'root',
+    find: findReleasedPods,
+    contradicts: (other) => other.code === 'service-without-member' || isDnsError(other),
+  },
+  {
+    kind: 'scaled-down',
+    role: 'root',
+    find: findScaledDownVoters,
+    explainsOnItsMembers: EFFECTS,
+    contradicts: ({ code }) => code === 'names-of-no-pod',
+  },
   {
     kind: 'wrong-voter-list',
     role: 'root',
@@ -95,6 +124,14 @@ export const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
     ruledOutBy: ['split-brain'],
   },
   { kind: 'naming-mistake', role: 'root', find: findNamingMistakes, explains: ['dns-error'] },
+  {
+    kind: 'resolver-fault',
+    role: 'root',
+    find: findResolverFaults,
+    explainsOnItsMembers: EFFECTS,
+    // A restarted server would resolve nothing either.
+    contradicts: (other) => other.code === 'stale-peer-address' || isDnsError(other),
+  },
   { kind: 'hidden-from-dns', role: 'root', find: findHiddenMembers },
   {
     kind: 'possibly-hidden-from-dns',
@@ -104,6 +141,7 @@ export const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
       'proven-mesh-fault',
       'pod-failure',
       'naming-mistake',
+      'resolver-fault',
       'hidden-from-dns',
       'dns-error',
       'hung',
@@ -124,6 +162,14 @@ export const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
     find: ({ podCauses }) => podCauses.filter(({ follows }) => follows),
     explains: ['symptom-finding'],
   },
+  {
+    kind: 'start-deadlock',
+    role: 'root',
+    find: findOrderedStartDeadlock,
+    explainsOnItsMembers: ['down'],
+    // These keep the pod unready for a reason of their own.
+    ruledOutBy: ['pod-failure', 'naming-mistake', 'resolver-fault', 'dns-error', 'hung', 'finding'],
+  },
   { kind: 'down', role: 'root', find: ({ down }) => down },
   { kind: 'hung', role: 'root', find: ({ hung }) => hung },
   {
@@ -142,6 +188,7 @@ export const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
   { kind: 'finding', role: 'root', find: ({ mesh }) => mesh.unrelated },
   { kind: 'mesh-symptom', role: 'symptom', find: ({ mesh }) => mesh.consequences },
   { kind: 'unready-pod', role: 'root', find: findUnreadyPods },
+  { kind: 'client-service', role: 'root', find: findClientServiceFaults },
   { kind: 'suspected-object', role: 'root', find: findSuspectedObjects },
   { kind: 'symptom-finding', role: 'symptom', find: ({ findings }) => findings.filter(isSymptom) },
   {

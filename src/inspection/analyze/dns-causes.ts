@@ -1,6 +1,12 @@
 /** Finds out why the members cannot resolve each other's names. */
 import { joinWithAnd } from '../../util/terminal.ts';
-import { type AnalysisContext, type EvaluatedMember, isInQuorum } from './evaluate-member.ts';
+import {
+  type AnalysisContext,
+  createDiagnosedProblem,
+  type EvaluatedMember,
+  isInQuorum,
+} from './evaluate-member.ts';
+import { REPLACE_POD_ADVICE } from './pod-causes.ts';
 import { collectMembers } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
@@ -39,6 +45,84 @@ export function findNamingMistakes({
     members: [...collectMembers(errors)],
     evidence: [...cause.evidence, ...errors.flatMap(({ evidence }) => evidence)],
   }));
+}
+
+/**
+ * Reports members whose resolver is at fault. If a name that belongs to a running, published pod does
+ * not resolve, the server list and the Service are right.
+ */
+export function findResolverFaults(sources: DnsSources): DiagnosedProblem[] {
+  const affected = sources.members.filter((member) => hasFailingResolver(member, sources));
+  if (affected.length === 0) return [];
+  const names = affected.map(({ name }) => name);
+  const resolvers = affected.flatMap(({ details }) => details.resolver ?? []);
+  const ownSettings = resolvers.find((one) => one.ownSettings !== null)?.ownSettings;
+  const isClusterDnsDown = resolvers.some(({ hasClusterDns }) => hasClusterDns === false);
+  const isConfirmed = isClusterDnsDown || resolvers.some(({ lookup }) => lookup === 'failed');
+  return [
+    createDiagnosedProblem({
+      code: 'dns-unavailable',
+      certainty: isConfirmed ? 'confirmed' : 'suspected',
+      members: names,
+      headline: isClusterDnsDown
+        ? "the cluster's DNS has no ready pod"
+        : `DNS does not work in ${joinWithAnd(names)}, although the names belong to running pods`,
+      summary: `${joinWithAnd(names)} cannot resolve the names of running pods, so the server list is not the cause.`,
+      ...explainResolver(isClusterDnsDown, ownSettings ?? null),
+      evidence: affected.flatMap(({ name, log }) =>
+        (log?.match?.lines ?? []).map((line) => `${name}: ${line}`),
+      ),
+    }),
+  ];
+}
+
+const CHECK_CLUSTER_DNS = 'kubectl -n kube-system get pods -l k8s-app=kube-dns';
+const NO_RESTART = 'Restart no member meanwhile, because it would resolve nothing either.';
+
+function explainResolver(
+  isClusterDnsDown: boolean,
+  ownSettings: string | null,
+): Pick<DiagnosedProblem, 'cause' | 'remedy'> {
+  if (isClusterDnsDown) {
+    return {
+      cause: 'The DNS Service in kube-system has no ready endpoint.',
+      remedy: `Restore CoreDNS (${CHECK_CLUSTER_DNS}). ${NO_RESTART}`,
+    };
+  }
+  if (ownSettings !== null) {
+    return {
+      cause: `The pod has ${ownSettings}, so it does not use the cluster's DNS.`,
+      remedy: `Set dnsPolicy: ClusterFirst, or ClusterFirstWithHostNet with hostNetwork. ${REPLACE_POD_ADVICE}`,
+    };
+  }
+  return {
+    cause:
+      "The cluster's DNS is down, a NetworkPolicy or firewall blocks port 53, or the pod's dnsPolicy bypasses that DNS.",
+    remedy: `Check CoreDNS (${CHECK_CLUSTER_DNS}), and that egress rules allow port 53 over UDP and TCP. ${NO_RESTART}`,
+  };
+}
+
+function hasFailingResolver(member: EvaluatedMember, sources: DnsSources): boolean {
+  const { log, details } = member;
+  if (!log?.match || !isDnsError(log.match.signature)) return false;
+  if (!collectMembers(sources.podCauses.filter(isDnsError)).has(member.name)) return false;
+  const { lookup = 'unknown', hasClusterDns = null } = details.resolver ?? {};
+  if (lookup !== 'unknown') return lookup === 'failed';
+  if (hasClusterDns === false) return true;
+  const hosts = log.match.lines.flatMap((line) => line.toLowerCase().match(HOST_NAME) ?? []);
+  return (
+    findNamingMistakes(sources).length === 0 &&
+    sources.members.some((peer) => hosts.some((host) => isPublishedAs(peer, host)))
+  );
+}
+
+const HOST_NAME = /[a-z0-9][a-z0-9.-]*/g;
+
+/** Without the EndpointSlices, only a ready pod is known to be published. */
+function isPublishedAs({ name, dnsName, ready }: EvaluatedMember, host: string): boolean {
+  if (!host.startsWith(`${name}.`)) return false;
+  if (dnsName === undefined) return ready === true;
+  return `${dnsName}.`.startsWith(`${host}.`) || host === `${dnsName}.cluster.local`;
 }
 
 /** Reports members that log DNS errors while the headless Service hides them because they are unready. */

@@ -12,6 +12,7 @@ import type { VoterList } from '../../quorum/ensemble/voter-list.ts';
 import { STATE_BEFORE_FIRST_SCAN } from '../../quorum/state.ts';
 import { assessMemberHealth } from '../../report/assess.ts';
 import type {
+  ClientService,
   CollectedPod,
   ContainerState,
   KubernetesResourceProblem,
@@ -56,6 +57,8 @@ export interface ParsedMemberData extends PodStatusSummary {
    */
   readonly probe: MemberReport | null;
   readonly details: PodFailureDetails;
+  /** False for data from a release that saved neither conditions nor events. */
+  readonly hasDetails: boolean;
   readonly server: ServerStatus | null;
   /** The reading in the first status response. `server` is the last response. */
   readonly firstDataReading: DataReading | null;
@@ -138,6 +141,25 @@ export function isInQuorum(member: EvaluatedMember): boolean | null {
   return isMemberDown(member) || report?.verdict === 'broken' ? false : (report?.inQuorum ?? null);
 }
 
+/**
+ * Returns true unless all sources agree that the member works. The sockets of a member that rejoins
+ * and fails in a tight loop look connected, but its leader misses it or its server does not answer.
+ */
+export function isFailing(member: EvaluatedMember, all: readonly EvaluatedMember[]): boolean {
+  const isSilent = member.server === null && all.some(({ server }) => server !== null);
+  return isInQuorum(member) !== true || isSilent || isMissedByLeader(member, all);
+}
+
+export function isMissedByLeader(
+  { name }: EvaluatedMember,
+  all: readonly EvaluatedMember[],
+): boolean {
+  return all
+    .filter(isLeader)
+    .flatMap(({ report }) => report?.peers ?? [])
+    .some((peer) => peer.name === name && peer.status !== 'linked' && peer.status !== 'unknown');
+}
+
 /** Returns the sockets that show that the server process is hung, or an empty list. */
 export function findSocketsOfHungServer(
   { reads }: EvaluatedMember,
@@ -192,6 +214,7 @@ export interface AnalysisContext {
   readonly members: readonly EvaluatedMember[];
   readonly paths: readonly NetworkPath[];
   readonly surroundings: readonly KubernetesResourceProblem[];
+  readonly clientServices: readonly ClientService[];
   readonly profile: Profile;
   /** True if a majority of the voters is known to be working. */
   readonly hasQuorum: boolean;

@@ -18,6 +18,9 @@ function isBeingCreated({ phase, addresses }: EvaluatedMember): boolean {
   return phase === 'Pending' && addresses.length === 0;
 }
 
+export const RESTORE_NODE_ADVICE =
+  'Restore the node. Force-delete the pod only after the node is powered off, because otherwise two servers can run with one identity.';
+
 const EVENT_RULES: readonly EventRule[] = [
   {
     code: 'pod-creation-failed',
@@ -26,7 +29,7 @@ const EVENT_RULES: readonly EventRule[] = [
     title: 'the pod cannot be created',
     cause: 'A quota, a Pod Security level or an admission webhook rejects the pod.',
     remedy:
-      'Change the pod template, or the quota or policy that the FailedCreate event names. The StatefulSet controller retries automatically.',
+      'Change the pod template, or the quota or policy that the FailedCreate event names. If a call to a webhook failed, restore the pods of that webhook. The StatefulSet controller retries automatically.',
   },
   {
     code: 'storage-class-missing',
@@ -91,8 +94,7 @@ const EVENT_RULES: readonly EventRule[] = [
       member.ready === false && member.details.containers.every(({ isReady }) => isReady),
     title: "the pod's node is not ready",
     cause: 'The node is down, or its kubelet cannot reach the API server.',
-    remedy:
-      'Restore the node. Force-delete the pod only after the node is powered off, because otherwise two servers can run with one identity.',
+    remedy: RESTORE_NODE_ADVICE,
   },
   {
     code: 'liveness-probe-failed',
@@ -117,7 +119,7 @@ function formatEvent({ reason, message }: PodEvent): string {
   return `${reason}: ${message}`;
 }
 
-/** Returns true if an event can explain a failing pod. Other events are not collected. */
+/** Returns true if an event can explain a failing pod. */
 export function isPodFailureEvent(event: PodEvent): boolean {
   const text = formatEvent(event);
   return READINESS_FAILURE.test(text) || EVENT_RULES.some(({ pattern }) => pattern.test(text));
@@ -130,6 +132,20 @@ export function findReadinessFailure({ details }: EvaluatedMember): string | nul
   return (
     details.events.find((event) => READINESS_FAILURE.test(formatEvent(event)))?.message ?? null
   );
+}
+
+/**
+ * Returns the newest event that may still apply. A restart back-off is left out, because the
+ * container's state shows it.
+ */
+export function findNewestWarning(member: EvaluatedMember): string | null {
+  const isCurrent = (event: string): boolean => {
+    const rule = EVENT_RULES.find(({ pattern }) => pattern.test(event));
+    if (rule !== undefined) return rule.appliesTo(member);
+    if (READINESS_FAILURE.test(event)) return member.ready === false && !isMemberDown(member);
+    return !event.startsWith('BackOff: Back-off restarting');
+  };
+  return member.details.events.map(formatEvent).find(isCurrent) ?? null;
 }
 
 export function explainEvents(member: EvaluatedMember): MemberFailureExplanation | null {

@@ -21,10 +21,11 @@ export function explainLog(
     unrecognized,
   );
   if (isInQuorum(member) === false) return explanation;
-  // It is unknown whether this member is in the quorum. Report the logged error only if the log or
-  // an unready pod suggests an ongoing failure. Skip a single-member ensemble, because its server
+  // This member may be in the quorum. Report the logged error only if the log, an
+  // unready pod or the doubt about a connected member suggests an ongoing failure. Skip a single-member ensemble, because its server
   // has no cluster to join.
-  const seemsOut = log.state === 'out' || (member.ready === false && !explanation.follows);
+  const isDoubted = member.ready === false || isInQuorum(member) === true;
+  const seemsOut = log.state === 'out' || (isDoubted && !explanation.follows);
   return seemsOut && ensembleSize > 1 ? { ...explanation, certainty: 'suspected' } : null;
 }
 

@@ -5,7 +5,11 @@ import {
 } from '../../quorum/ensemble/partition.ts';
 import { explainPartition, PARTITION_REMEDY } from '../../report/findings/ensemble.ts';
 import { describeOtherMembers, joinWithAnd } from '../../util/terminal.ts';
-import { type AnalysisContext, createDiagnosedProblem } from './evaluate-member.ts';
+import {
+  type AnalysisContext,
+  createDiagnosedProblem,
+  type EvaluatedMember,
+} from './evaluate-member.ts';
 import type { DiagnosedProblem, NetworkPath } from './schema.ts';
 
 /**
@@ -25,7 +29,10 @@ export function findNetworkFailureCauses(
   const partial = findPartialPartitionCause(between, context);
   const reported = new Set([...groups.flatMap(({ lost }) => lost), ...partial.paths]);
   return [
-    ...groups.map(describePartitionedGroup),
+    ...groups.map((group) => ({
+      ...describePartitionedGroup(group),
+      ...describeBlockedPort(group, members),
+    })),
     ...partial.causes,
     ...between
       .filter((path) => LOSSY_PATH_KINDS.has(path.kind) && !reported.has(path))
@@ -53,6 +60,37 @@ function describePartitionedGroup({
       'A network partition silently drops packets between the pods. Typical reasons are a NetworkPolicy, a disconnected node or a missing route.',
     remedy: NETWORK_REMEDY,
   });
+}
+
+/**
+ * Describes a partition in which only new connections to one port are lost, while connections on
+ * another port are open and have nothing to retransmit. Returns null for any other partition.
+ */
+function describeBlockedPort(
+  { members: inside, others }: PartitionedGroup,
+  members: readonly EvaluatedMember[],
+): Pick<DiagnosedProblem, 'headline' | 'summary' | 'cause' | 'remedy'> | null {
+  const listSockets = (from: readonly string[], to: readonly string[]) => {
+    const addresses = members.flatMap((one) => (to.includes(one.name) ? one.addresses : []));
+    return members
+      .filter(({ name }) => from.includes(name))
+      .flatMap(({ reads }) => reads.at(-1)?.table.connections ?? [])
+      .filter(({ remote }) => addresses.includes(remote.address));
+  };
+  const sockets = [...listSockets(inside, others), ...listSockets(others, inside)];
+  const attempts = sockets.filter(({ state }) => state === 'syn_sent');
+  const open = sockets.filter(({ state }) => state !== 'syn_sent');
+  const [port, otherPort] = new Set(attempts.map(({ remote }) => remote.port));
+  const isOnlyPort = otherPort === undefined && open.every(({ retransmits }) => retransmits === 0);
+  if (port === undefined || !isOnlyPort || !open.some(({ state }) => state === 'established'))
+    return null;
+  const between = `between ${joinWithAnd(inside)} and ${describeOtherMembers(others)}`;
+  return {
+    headline: `new connections to port ${port} are dropped ${between}`,
+    summary: `Connection attempts to port ${port} ${between} get no answer, while their other connections are open.`,
+    cause: `A NetworkPolicy or a firewall probably drops port ${port}. The open connections may be idle, so the whole path may be down too.`,
+    remedy: `Allow port ${port} between the members in the NetworkPolicies and firewalls. If it is allowed, check the routes of the nodes.`,
+  };
 }
 
 function describeLossyPath(path: NetworkPath): DiagnosedProblem {

@@ -1,15 +1,18 @@
 import { quoteShellArgument } from '../../model/shell.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import type { ContainerState } from '../collect/collection.ts';
+import { describeContainerState, isContainerFailing } from './containers.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,
   type EvaluatedMember,
   findServerContainerState,
+  isFailing,
   isInQuorum,
   isMemberDown,
+  isMissedByLeader,
 } from './evaluate-member.ts';
-import { explainEvents, findReadinessFailure } from './event-causes.ts';
+import { explainEvents, findReadinessFailure, RESTORE_NODE_ADVICE } from './event-causes.ts';
 import { type MemberFailureExplanation, mergeFailureExplanationsByCode } from './explanations.ts';
 import { explainLog } from './log-causes.ts';
 import type { DiagnosedProblem } from './schema.ts';
@@ -20,23 +23,73 @@ import type { DiagnosedProblem } from './schema.ts';
  */
 export function findPodFailureCauses({ members }: AnalysisContext): DiagnosedProblem[] {
   const explanations = members.flatMap((member) => {
-    if (isInQuorum(member) === true) return [];
+    if (!isFailing(member, members)) return [];
     // Ignore an earlier crash if the server is running and has recovered. A server has recovered if
-    // its log shows that it joined the cluster, or if its pod is ready and its quorum state is
-    // unknown.
+    // its log shows that it joined the cluster, or if its pod is ready and it is not known to be
+    // out of the quorum.
     const hasRecovered =
-      member.log?.state === 'joined' || (member.ready === true && isInQuorum(member) === null);
+      member.log?.state === 'joined' || (member.ready === true && isInQuorum(member) !== false);
     const fromContainers = !isMemberDown(member) && hasRecovered ? null : explainContainers(member);
     const fromEvents = member.ready === true ? null : explainEvents(member);
     // A pod on a lost node also stays Terminating, and the node is then the cause.
     if (member.details.isTerminating)
       return fromEvents?.code === 'node-not-ready' ? fromEvents : explainTermination(member);
     const fromLog = explainLog(member, members.length);
-    const fromKubernetes = explainCpuThrottling(member) ?? fromEvents;
+    const fromKubernetes =
+      explainCpuThrottling(member) ??
+      fromEvents ??
+      explainPendingPod(member) ??
+      explainSilentNode(member, members);
     const isLogConclusive = fromLog?.follows === false && fromLog.code !== 'unrecognized-error';
     return fromContainers ?? (isLogConclusive ? fromLog : (fromKubernetes ?? fromLog)) ?? [];
   });
   return mergeFailureExplanationsByCode(explanations);
+}
+
+/** A scheduler that rejects a pod says so in an event and a condition, so this pod has had no scheduler. */
+function explainPendingPod({
+  name,
+  phase,
+  node,
+  details,
+  hasDetails,
+}: EvaluatedMember): MemberFailureExplanation | null {
+  if (phase !== 'Pending' || node !== null || !hasDetails || details.events.length > 0) return null;
+  const { scheduler } = details;
+  const subject = scheduler === undefined ? 'its scheduler' : `the scheduler ${scheduler}`;
+  return {
+    member: name,
+    code: 'scheduler-missing',
+    certainty: 'suspected',
+    title: `the pod has no node, and ${subject} has not handled it`,
+    summary: `${name} is Pending, and no scheduler has placed or rejected it.`,
+    cause: 'The scheduler that spec.schedulerName names is not installed or is not running.',
+    remedy: `Start that scheduler, or remove schedulerName from the pod template to use the default one. ${REPLACE_POD_ADVICE}`,
+    evidence: scheduler === undefined ? [] : [`schedulerName: ${scheduler}`],
+  };
+}
+
+const UNANSWERED_REQUEST = /timed out|answered no request|has stopped reporting/;
+
+/** Kubernetes shows a lost node as Ready for about 50 s, but neither the leader nor kubectl reaches it. */
+function explainSilentNode(
+  member: EvaluatedMember,
+  members: readonly EvaluatedMember[],
+): MemberFailureExplanation | null {
+  const { name, node, failure, unread } = member;
+  const isSilent = failure === 'unreadable' && UNANSWERED_REQUEST.test(unread ?? '');
+  const isNodeRead = members.some((other) => other.node === node && other.reads.length > 0);
+  if (!isSilent || isNodeRead || !isMissedByLeader(member, members)) return null;
+  return {
+    member: name,
+    code: 'node-not-ready',
+    certainty: 'suspected',
+    title: `the pod's node ${node} does not answer`,
+    summary: `Neither the leader nor kubectl gets an answer from ${name} on node ${node}.`,
+    cause: 'The node is down or cut off. Kubernetes shows such a node as Ready for about 50 s.',
+    remedy: `${RESTORE_NODE_ADVICE} Do not drain another node meanwhile.`,
+    evidence: unread === null ? [] : [unread],
+  };
 }
 
 function explainTermination(member: EvaluatedMember): MemberFailureExplanation {
@@ -98,29 +151,12 @@ function explainCpuThrottling({
 function explainContainers(member: EvaluatedMember): MemberFailureExplanation | null {
   const server = findServerContainerState(member);
   const blocker =
-    server?.reason === 'PodInitializing' ? member.details.containers.find(isFailing) : undefined;
+    server?.reason === 'PodInitializing'
+      ? member.details.containers.find(isContainerFailing)
+      : undefined;
   if (blocker !== undefined)
     return explainContainer(member.name, blocker) ?? describeCrash(member.name, blocker);
   return server === undefined ? null : explainContainer(member.name, server);
-}
-
-const STARTING_REASONS = ['', 'ContainerCreating', 'PodInitializing'];
-
-function isFailing({ role, isReady, reason, lastExit }: ContainerState): boolean {
-  if (isReady || (role === 'init' && reason === 'Completed')) return false;
-  return lastExit !== null || !STARTING_REASONS.includes(reason);
-}
-
-export function describeContainerState({
-  name,
-  isRunning,
-  reason,
-  lastExit,
-}: ContainerState): string {
-  const state = isRunning ? 'has restarted' : `is not running (${reason})`;
-  const exit =
-    lastExit === null ? '' : `; its last exit was ${lastExit.reason} with code ${lastExit.code}`;
-  return `container ${name} ${state}${exit}`;
 }
 
 /**
@@ -175,7 +211,7 @@ function explainContainer(
  * Advice that follows every fix to the pod template. The user must delete the pods, because the
  * StatefulSet controller does not replace an unready pod when its template changes.
  */
-const REPLACE_POD_ADVICE =
+export const REPLACE_POD_ADVICE =
   'After a change to the template, delete the failing pods one at a time, lowest ordinal first, and wait until each has rejoined.';
 
 function describeCrash(member: string, container: ContainerState): MemberFailureExplanation {
@@ -186,7 +222,7 @@ function describeCrash(member: string, container: ContainerState): MemberFailure
     summary: `In ${member}, ${describeContainerState(container)}.`,
     cause: 'The server starts only after all init containers have succeeded.',
     remedy: `Fix the error that kubectl logs ${quoteShellArgument(member)} -c ${quoteShellArgument(container.name)} --previous shows. ${REPLACE_POD_ADVICE}`,
-    evidence: [],
+    evidence: container.logTail ?? [],
   };
 }
 
@@ -207,7 +243,7 @@ export function findUnreadyPods({ members, profile }: AnalysisContext): Diagnose
   const sidecars = unready.flatMap((member): MemberFailureExplanation[] => {
     const { name, details } = member;
     const sidecar = details.containers.find(
-      (container) => container.role === 'sidecar' && isFailing(container),
+      (container) => container.role === 'sidecar' && isContainerFailing(container),
     );
     // A running quorum-probe sidecar is unready on purpose while its member is outside the quorum,
     // so that is not a sidecar failure.

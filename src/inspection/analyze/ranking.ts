@@ -15,6 +15,8 @@ export interface CauseRule<Kind extends string, Sources> {
   readonly explainsOnItsMembers?: readonly Kind[];
   /** A cause of these kinds is a symptom, whichever members it concerns. */
   readonly explains?: readonly Kind[];
+  /** Returns true for a cause whose remedy would be wrong or harmful while this cause is present. */
+  readonly contradicts?: (other: DiagnosedProblem) => boolean;
   /** This cause is omitted if a cause of these kinds is found. */
   readonly ruledOutBy?: readonly Kind[];
 }
@@ -30,9 +32,10 @@ export function rankCauses<Kind extends string, Sources>(
   sources: Sources,
 ): DiagnosedProblem[] {
   const found = findCandidates(rules, sources);
-  const candidates = found.filter(
+  const possible = found.filter(
     ({ rule }) => !found.some((other) => rule.ruledOutBy?.includes(other.rule.kind)),
   );
+  const candidates = possible.map((one) => withdrawContradictedRemedy(one, possible));
   const relevant = candidates.filter(({ rule }) => rule.role !== 'aside');
   const roots = relevant.filter((one) => one.rule.role === 'root' && !isExplained(one, candidates));
   const symptoms = relevant
@@ -55,6 +58,19 @@ function findCandidates<Kind extends string, Sources>(
     found.push(...rule.find(sources, named).map((cause) => ({ rule, cause })));
   }
   return found;
+}
+
+/** A contradicted cause becomes a symptom, and its remedy refers to the cause that contradicts it. */
+function withdrawContradictedRemedy<Kind extends string>(
+  candidate: Candidate<Kind>,
+  candidates: readonly Candidate<Kind>[],
+): Candidate<Kind> {
+  const { rule, cause } = candidate;
+  const other = candidates.find((one) => one.rule !== rule && one.rule.contradicts?.(cause));
+  if (other === undefined) return candidate;
+  const remedy = `Resolve ${other.cause.code} first. The usual remedy does not apply while that cause is present.`;
+  const role = rule.role === 'aside' ? 'aside' : 'symptom';
+  return { rule: { ...rule, role }, cause: { ...cause, remedy, follows: true } };
 }
 
 function isExplained<Kind extends string>(

@@ -58,6 +58,9 @@ const member = z.strictObject({
   troubles: texts.describe(
     'The name and reason of each waiting or terminated container, such as `server: CrashLoopBackOff`.',
   ),
+  observations: texts.describe(
+    "For a failing member without a confirmed cause: its containers' states, its newest warning event and the last lines of its log. The list is empty for other members.",
+  ),
   voters: texts
     .nullable()
     .describe(

@@ -30,7 +30,7 @@ import {
   type DataCollectionDependencies,
   isPodRunning,
 } from './read-pod.ts';
-import { findKubernetesMisconfigurations } from './resource-checks.ts';
+import { findKubernetesMisconfigurations, NO_RESOURCE_CHECKS } from './resource-checks.ts';
 
 export interface DataCollectionOptions {
   readonly target: DiagnoseTarget;
@@ -155,7 +155,7 @@ export async function collectEnsembleData(
     collecting,
     explain
       ? findKubernetesMisconfigurations(kubectl, located, profile, countVoters)
-      : { surroundings: [], gaps: [] },
+      : NO_RESOURCE_CHECKS,
     fetchingNodes,
   ]);
   return {
@@ -168,10 +168,16 @@ export async function collectEnsembleData(
         ? located.size
         : { kind: 'known', members: overrides.members.length, by: SIZE_OVERRIDES.members },
     pods: pods.map(({ collected }) => {
-      const zone = nodes.find(({ name }) => name === collected.facts.node)?.zone ?? null;
-      return zone === null ? collected : { ...collected, facts: { ...collected.facts, zone } };
+      const { facts } = collected;
+      const zone = nodes.find(({ name }) => name === facts.node)?.zone;
+      const dnsName = resources.dnsNames.get(facts.name);
+      return {
+        ...collected,
+        facts: { ...facts, ...(zone && { zone }), ...(dnsName && { dnsName }) },
+      };
     }),
     surroundings: resources.surroundings,
+    clientServices: resources.clientServices,
     gaps: [...located.gaps, ...pods.flatMap((pod) => pod.gaps), ...resources.gaps, ...gaps],
     damage: [],
   };

@@ -76,6 +76,8 @@ const facts = z.strictObject({
   node: printableTextSchema.nullable(),
   /** The zone of the pod's node. It is missing if it is unknown. */
   zone: printableTextSchema.optional(),
+  /** The name under which the headless Service publishes the pod. It is missing if that is not known. */
+  dnsName: printableTextSchema.optional(),
   hostNetwork: z.boolean(),
   /** The pod phase, or `Absent` if the pod does not exist. */
   phase: printableTextSchema,
@@ -96,10 +98,20 @@ const containerState = z.strictObject({
   reason: printableTextSchema,
   message: printableTextSchema,
   /** The last termination. Null if there was none, or if the container has been running for a long time since. */
-  lastExit: z.strictObject({ reason: printableTextSchema, code: z.number() }).nullable(),
+  lastExit: z
+    .strictObject({
+      reason: printableTextSchema,
+      code: z.number(),
+      message: printableTextSchema.optional(),
+    })
+    .nullable(),
   memoryLimit: printableTextSchema.nullable(),
+  /** The last log lines of a failing container other than the server's. */
+  logTail: printableLinesSchema.optional(),
 });
 export type ContainerState = Immutable<z.infer<typeof containerState>>;
+
+export const MAX_VOLUMES = 32;
 
 /** The Kubernetes status that explains why a pod is failing. */
 const podDetails = z.strictObject({
@@ -107,6 +119,26 @@ const podDetails = z.strictObject({
   isTerminating: z.boolean(),
   /** The finalizers of a terminating pod. */
   finalizers: printableLinesSchema.optional(),
+  /** The scheduler that a pod without a node waits for. */
+  scheduler: printableTextSchema.optional(),
+  /** If the StatefulSet has released the pod, the labels of its selector that the pod lacks. */
+  missingLabels: printableLinesSchema.optional(),
+  /** The writable mounts of the server's container whose storage outlives the pod. */
+  volumes: z
+    .array(z.strictObject({ source: printableTextSchema, path: printableTextSchema }))
+    .max(MAX_VOLUMES)
+    .optional(),
+  /** The state of the pod's DNS resolver. It is checked only if the log shows a DNS error. */
+  resolver: z
+    .strictObject({
+      /** The result of looking up a published name in the server's container. */
+      lookup: z.enum(['resolved', 'failed', 'unknown']),
+      /** False if the cluster's DNS Service has no ready pod, and null if that is unknown. */
+      hasClusterDns: z.boolean().nullable(),
+      /** The pod's DNS settings if they bypass the cluster's DNS. */
+      ownSettings: printableTextSchema.nullable(),
+    })
+    .optional(),
   /** How many CFS periods the server's container has run in, and in how many it reached its CPU limit. */
   cpu: z
     .strictObject({
@@ -177,6 +209,26 @@ const resourceFinding = z.strictObject({
   remedy: printableTextSchema,
 });
 export type KubernetesResourceProblem = Immutable<z.infer<typeof resourceFinding>>;
+
+export const MAX_CLIENT_SERVICES = 16;
+export const MAX_ENDPOINTS = 256;
+
+/** A Service that leads clients to the members, and its ready endpoints. */
+const clientService = z.strictObject({
+  name: printableTextSchema,
+  selector: printableTextSchema,
+  endpoints: z
+    .array(
+      z.strictObject({
+        address: printableTextSchema,
+        pod: printableTextSchema.nullable(),
+        /** The target ports of the Service's client ports. A named port that the pod lacks is missing. */
+        ports: z.array(z.number()),
+      }),
+    )
+    .max(MAX_ENDPOINTS),
+});
+export type ClientService = Immutable<z.infer<typeof clientService>>;
 
 const unknown = z.strictObject({ kind: z.literal('unknown'), reason: printableTextSchema });
 
@@ -265,6 +317,7 @@ export const savedEnsembleDataSchema = z.strictObject({
   /** The members in ordinal order, including members whose pod is missing. */
   pods,
   surroundings: z.array(resourceFinding).max(64),
+  clientServices: z.array(clientService).max(MAX_CLIENT_SERVICES).default([]),
   /**
    * One message for each piece of data that could not be collected, such as a log that RBAC forbids
    * reading.

@@ -74,6 +74,23 @@ export async function fetchEnsembleKubernetesObjects(
   return { ...found, configMaps: objects, gaps: [...found.gaps, ...gaps] };
 }
 
+/**
+ * Adds the members whose pod exists although the StatefulSet's selector does not list it. The
+ * controller releases a pod that loses one of these labels, but its server keeps running and voting.
+ */
+export async function addReleasedPods(
+  kubectl: Kubectl,
+  located: EnsembleKubernetesObjects,
+): Promise<EnsembleKubernetesObjects> {
+  const existing = listPodNames(located.pods);
+  const missing = located.names.filter((name) => !existing.includes(name));
+  if (missing.length === 0) return located;
+  // kubectl prints the pods that exist even if it fails because of the others.
+  const { objects } = await getObjects(kubectl, ['pods', ...missing], parsePods);
+  const found = objects.filter(({ metadata }) => missing.includes(metadata.name));
+  return { ...located, pods: [...located.pods, ...found] };
+}
+
 /** Returns the pods, or the StatefulSet's pod template if no pod has been created. */
 export function listPodSpecs({
   pods,

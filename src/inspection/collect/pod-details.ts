@@ -10,7 +10,7 @@ import { REVISION_LABEL } from '../../kubernetes/stateful-set.ts';
 import type { Profile } from '../../model/profile.ts';
 import { ADMIN_PORT_BY_MESH_CONTAINER, isContainerRunningSystem } from '../../profiles/detect.ts';
 import { readDeclaredVoters, readDeclaredWeights } from '../../profiles/from-settings.ts';
-import { sanitizeLine } from '../../util/terminal.ts';
+import { quoteUntrustedLine, sanitizeLine } from '../../util/terminal.ts';
 import type {
   CollectedPod,
   ContainerState,
@@ -18,6 +18,7 @@ import type {
   PodStatusSummary,
 } from './collection.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
+import { listPersistentMounts } from './volumes.ts';
 
 /**
  * `diagnose` ignores a running container's previous exit after this time. The value is twice the
@@ -75,7 +76,7 @@ export function createMissingPodPlaceholder(name: string): CollectedPod {
  */
 export function extractPodStatusAndConfig(
   pod: PodObject,
-  { configMaps, surplus }: EnsembleKubernetesObjects,
+  { configMaps, surplus, set }: EnsembleKubernetesObjects,
   profile: Profile,
   at: string,
 ) {
@@ -96,9 +97,17 @@ export function extractPodStatusAndConfig(
     self: false,
     ...(weights.has(host) && { weight: weights.get(host) }),
   }));
+  const missingLabels = Object.entries(set?.spec.selector?.matchLabels ?? {})
+    .filter(([key, value]) => pod.metadata.labels?.[key] !== value)
+    .map((pair) => sanitizeLine(pair.join('=')));
+  const volumes = listPersistentMounts(pod, server);
   return {
     facts: summarizePodStatus(pod),
-    details: readPodDetails(pod, profile.name, Date.parse(at)),
+    details: {
+      ...readPodDetails(pod, profile.name, Date.parse(at)),
+      ...(missingLabels.length > 0 && { missingLabels }),
+      ...(volumes.length > 0 && { volumes }),
+    },
     configuredMembers: isComplete ? members : null,
     revision: pod.metadata.labels?.[REVISION_LABEL] ?? null,
     isSurplus: surplus.includes(pod.metadata.name),
@@ -107,14 +116,16 @@ export function extractPodStatusAndConfig(
 }
 
 function readPodDetails(pod: PodObject, profileName: string, nowMs: number): PodFailureDetails {
-  const { metadata, status } = pod;
+  const { metadata, spec, status } = pod;
   const findFailedCondition = (type: string) =>
     status.conditions?.find((condition) => condition.type === type && condition.status === 'False');
-  // The pod status also shows scheduling failures and evictions. Unlike the corresponding events,
+  const unready = findFailedCondition('Ready');
+  // The pod status also shows scheduling failures, evictions and readiness gates. Unlike the corresponding events,
   // the status does not expire and needs no further RBAC permission.
   const events = [
     { reason: 'FailedScheduling', message: findFailedCondition('PodScheduled')?.message },
     { reason: status.reason, message: status.message },
+    ...(unready?.reason === 'ReadinessGatesNotReady' ? [unready] : []),
   ];
   return {
     containers: readContainerStates(pod, profileName, nowMs),
@@ -124,9 +135,12 @@ function readPodDetails(pod: PodObject, profileName: string, nowMs: number): Pod
         .slice(0, MAX_FINALIZERS)
         .map((one) => sanitizeLine(one)),
     }),
-    unreadyMs: getAgeMs(findFailedCondition('Ready')?.lastTransitionTime, nowMs),
+    ...(!spec.nodeName && spec.schedulerName && { scheduler: sanitizeLine(spec.schedulerName) }),
+    unreadyMs: getAgeMs(unready?.lastTransitionTime, nowMs),
     events: events.flatMap(({ reason, message }) =>
-      reason && message ? [{ reason: sanitizeLine(reason), message: sanitizeLine(message) }] : [],
+      reason && message
+        ? [{ reason: sanitizeLine(reason), message: quoteUntrustedLine(message) }]
+        : [],
     ),
   };
 }
@@ -143,8 +157,8 @@ function readContainerStates(pod: PodObject, profileName: string, nowMs: number)
     const isRunning = Boolean(state?.running);
     const exit = state?.terminated ?? lastState?.terminated;
     const isRelevant = exit && (!isRunning || getAgeMs(exit.finishedAt, nowMs) < RECENT_EXIT_MS);
-    // Keep the termination message only for a StartError. Other termination messages can contain
-    // the container's log, which `diagnose --save` must not store.
+    // A termination message can be the end of the container's log, whose last line matters most.
+    const exitMessage = quoteUntrustedLine(exit?.message?.trimEnd().split('\n').at(-1) ?? '');
     const message = exit?.reason === 'StartError' ? exit.message : state?.waiting?.message;
     return {
       name: sanitizeLine(name),
@@ -152,9 +166,13 @@ function readContainerStates(pod: PodObject, profileName: string, nowMs: number)
       isRunning,
       isReady: ready ?? isRunning,
       reason: sanitizeLine((state?.waiting ?? state?.terminated)?.reason ?? ''),
-      message: sanitizeLine(message ?? ''),
+      message: quoteUntrustedLine(message ?? ''),
       lastExit: isRelevant
-        ? { reason: sanitizeLine(exit.reason ?? 'Error'), code: exit.exitCode ?? 0 }
+        ? {
+            reason: sanitizeLine(exit.reason ?? 'Error'),
+            code: exit.exitCode ?? 0,
+            ...(exitMessage !== '' && { message: exitMessage }),
+          }
         : null,
       memoryLimit: spec?.resources?.limits?.memory?.toString() ?? null,
     };

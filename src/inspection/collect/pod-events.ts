@@ -1,13 +1,18 @@
 import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
 import { type PodObject, parseEvents } from '../../kubernetes/objects.ts';
-import { sanitizeLine } from '../../util/terminal.ts';
-import type { PodFailureDetails } from './collection.ts';
+import { quoteUntrustedLine } from '../../util/terminal.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
 
 export interface EvidenceReader {
   readonly kubectl: Kubectl;
   /** Collects one message for each piece of evidence that cannot be read. */
   readonly gaps: Set<string>;
+}
+
+export interface PodEvent {
+  readonly reason: string;
+  readonly message: string;
+  readonly isWarning: boolean;
 }
 
 type KubernetesEvent = ReturnType<typeof parseEvents>[number];
@@ -20,7 +25,7 @@ export async function readPodEvents(
   reader: EvidenceReader,
   { pods, set }: Pick<EnsembleKubernetesObjects, 'pods' | 'set'>,
   podName: string,
-): Promise<PodFailureDetails['events']> {
+): Promise<readonly PodEvent[]> {
   const pod = pods.find(({ metadata }) => metadata.name === podName);
   const owner = (pod ?? set)?.metadata;
   if (owner === undefined) return [];
@@ -48,7 +53,11 @@ export async function readPodEvents(
     .flat()
     .reverse()
     .sort((a, b) => getTime(b).localeCompare(getTime(a)))
-    .map(({ reason, message }) => ({ reason, message: sanitizeLine(message) }));
+    .map(({ type, reason, message }) => ({
+      reason,
+      message: quoteUntrustedLine(message),
+      isWarning: type === 'Warning',
+    }));
 }
 
 function listClaimsOfUnscheduledPod(pod: PodObject | undefined): string[] {

@@ -21,7 +21,7 @@ import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../profiles/detect.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import { checkDisruptionBudget } from './budget-checks.ts';
 import { type ClusterResources, createResourceFinding } from './cluster-resources.ts';
-import type { KubernetesResourceProblem } from './collection.ts';
+import type { ClientService, KubernetesResourceProblem } from './collection.ts';
 import { checkConfiguredNames } from './configured-names.ts';
 import { collectOrReportGap } from './gaps.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
@@ -30,6 +30,8 @@ import {
   checkPublishedMembers,
   checkPublishNotReadyAddresses,
   checkServiceExists,
+  listClientServices,
+  listPublishedNames,
 } from './service-checks.ts';
 
 /** The checks for misconfigured Kubernetes objects, in the order in which problems are reported. */
@@ -46,20 +48,33 @@ const CHECKS: readonly ((resources: ClusterResources) => KubernetesResourceProbl
   checkOutdatedPods,
 ];
 
+interface ResourceCheckResults {
+  /** The problems that were found. */
+  readonly surroundings: readonly KubernetesResourceProblem[];
+  readonly clientServices: readonly ClientService[];
+  /** The DNS names of the published pods, by pod name. */
+  readonly dnsNames: ReadonlyMap<string, string>;
+  /** An error message for each kind of object that could not be read. */
+  readonly gaps: readonly string[];
+}
+
+export const NO_RESOURCE_CHECKS: ResourceCheckResults = {
+  surroundings: [],
+  clientServices: [],
+  dnsNames: new Map(),
+  gaps: [],
+};
+
 /**
  * Checks the StatefulSet, Services, ConfigMaps and PodDisruptionBudgets for settings that endanger
- * the quorum. Returns the problems found (`surroundings`), and an error message for each kind of
- * object that could not be read (`gaps`). `countVoters` resolves to the number of voters, if it is known.
+ * the quorum. `countVoters` resolves to the number of voters, if it is known.
  */
 export async function findKubernetesMisconfigurations(
   kubectl: Kubectl,
   located: EnsembleKubernetesObjects,
   profile: Profile,
   countVoters: () => Promise<number | null>,
-): Promise<{
-  readonly surroundings: readonly KubernetesResourceProblem[];
-  readonly gaps: readonly string[];
-}> {
+): Promise<ResourceCheckResults> {
   const gaps: string[] = [];
   const reportGap = (message: string) => gaps.push(message);
   const get = <T>(kind: string, read: (objects: readonly unknown[]) => T[]) =>
@@ -95,7 +110,12 @@ export async function findKubernetesMisconfigurations(
       ),
     ),
   );
-  return { surroundings: problems.filter((problem) => problem !== null), gaps };
+  return {
+    surroundings: problems.filter((problem) => problem !== null),
+    clientServices: listClientServices(resources),
+    dnsNames: listPublishedNames(resources),
+    gaps,
+  };
 }
 
 /**

@@ -5,11 +5,16 @@ import type {
   ServiceObject,
   StatefulSetObject,
 } from '../../kubernetes/objects.ts';
-import { isPeerPort } from '../../model/profile.ts';
+import { isPeerPort, type Profile } from '../../model/profile.ts';
 import { quoteShellArgument } from '../../model/shell.ts';
 import { joinWithAnd, sanitizeLine } from '../../util/terminal.ts';
 import { type ClusterResources, createResourceFinding } from './cluster-resources.ts';
-import type { KubernetesResourceProblem } from './collection.ts';
+import {
+  type ClientService,
+  type KubernetesResourceProblem,
+  MAX_CLIENT_SERVICES,
+  MAX_ENDPOINTS,
+} from './collection.ts';
 import { summarizePodStatus } from './pod-details.ts';
 
 /**
@@ -63,6 +68,22 @@ function listSlicesOfService(
   service: string,
 ): EndpointSliceObject[] {
   return slices.filter(({ metadata }) => metadata.labels?.[SERVICE_LABEL] === service);
+}
+
+/** Returns the DNS name of each pod that the headless Service publishes, without the cluster's domain. */
+export function listPublishedNames({
+  set,
+  slices,
+  namespace,
+}: ClusterResources): Map<string, string> {
+  const service = set?.spec.serviceName;
+  if (!service || slices === null || namespace === null) return new Map();
+  const hostnames = listSlicesOfService(slices, service)
+    .flatMap(({ endpoints }) => endpoints ?? [])
+    .flatMap(({ hostname, conditions }) =>
+      hostname && conditions?.ready !== false ? hostname : [],
+    );
+  return new Map(hostnames.map((name) => [name, `${name}.${service}.${namespace}.svc`]));
 }
 
 /** Reports running members whose address is not an endpoint of the headless Service. */
@@ -134,21 +155,10 @@ export function checkClientService({
 }: ClusterResources): KubernetesResourceProblem | null {
   const [pod] = pods;
   if (set === null || pod === undefined || services === null || slices === null) return null;
-  const clientPorts = profile.ports
-    .filter((spec) => !isPeerPort(spec))
-    .flatMap(({ ports }) => ports);
-  const forClients = services.filter(
-    ({ metadata, spec }) =>
-      metadata.name !== set.spec.serviceName &&
-      spec.selector &&
-      spec.selector[POD_NAME_LABEL] === undefined &&
-      spec.ports?.some(({ port, targetPort }) =>
-        clientPorts.some((one) => one === port || one === targetPort),
-      ),
+  const forClients = listServicesForClients(services, profile).filter(
+    ({ metadata }) => metadata.name !== set.spec.serviceName,
   );
-  const selectsMember = ({ spec }: ServiceObject): boolean =>
-    pods.some(({ metadata }) => matchesSelector(spec.selector, metadata.labels));
-  if (forClients.some(selectsMember)) return null;
+  if (forClients.some((service) => selectsMember(service, pods))) return null;
   const empty = forClients.find(
     (service) =>
       isMeantFor(service, set) && listEndpointAddresses(slices, service.metadata.name).length === 0,
@@ -163,6 +173,81 @@ export function checkClientService({
     cause: 'The Service has no endpoints, so clients that use it cannot reach any member.',
     remedy: `Change spec.selector of the Service ${name} to the labels of the pods. If no client uses the Service, delete it.`,
   });
+}
+
+function listServicesForClients(
+  services: readonly ServiceObject[],
+  profile: Profile,
+): ServiceObject[] {
+  return services.filter(
+    (service) =>
+      service.spec.selector &&
+      service.spec.selector[POD_NAME_LABEL] === undefined &&
+      listClientPortNames(service, profile).length > 0,
+  );
+}
+
+/** Lists the names of a Service's ports that lead to a client port. A single port may have an empty name. */
+function listClientPortNames({ spec }: ServiceObject, profile: Profile): string[] {
+  const clientPorts = profile.ports.filter((one) => !isPeerPort(one)).flatMap(({ ports }) => ports);
+  return (spec.ports ?? [])
+    .filter(({ port, targetPort }) => clientPorts.some((one) => one === port || one === targetPort))
+    .map(({ name }) => name ?? '');
+}
+
+function selectsMember({ spec }: ServiceObject, pods: readonly PodObject[]): boolean {
+  return pods.some(({ metadata }) => matchesSelector(spec.selector, metadata.labels));
+}
+
+/**
+ * Lists where the Services send the members' clients, so that the analysis can compare that with the
+ * sockets. The headless Service counts only if clients have no other one.
+ */
+export function listClientServices({
+  set,
+  pods,
+  services,
+  slices,
+  profile,
+}: ClusterResources): ClientService[] {
+  const selecting = listServicesForClients(services ?? [], profile).filter((service) =>
+    selectsMember(service, pods),
+  );
+  const dedicated = selecting.filter(({ metadata }) => metadata.name !== set?.spec.serviceName);
+  return (dedicated.length > 0 ? dedicated : selecting)
+    .slice(0, MAX_CLIENT_SERVICES)
+    .map((service) => {
+      const portNames = listClientPortNames(service, profile);
+      const { name } = service.metadata;
+      const labels = Object.entries(service.spec.selector ?? {}).map((pair) => pair.join('='));
+      const endpoints = listSlicesOfService(slices ?? [], name).flatMap((slice) =>
+        listReadyEndpoints(slice, portNames),
+      );
+      return {
+        name,
+        selector: sanitizeLine(labels.join(',')),
+        endpoints: endpoints.slice(0, MAX_ENDPOINTS),
+      };
+    });
+}
+
+function listReadyEndpoints(
+  { endpoints, ports }: EndpointSliceObject,
+  portNames: readonly string[],
+): ClientService['endpoints'] {
+  const targets = (ports ?? []).flatMap(({ name, port }) =>
+    port && portNames.includes(name ?? '') ? port : [],
+  );
+  return (endpoints ?? [])
+    .filter(({ conditions }) => conditions?.ready !== false && conditions?.terminating !== true)
+    .flatMap(({ addresses, targetRef }) =>
+      // Kubernetes uses only the first address of an endpoint.
+      (addresses ?? []).slice(0, 1).map((address) => ({
+        address: sanitizeLine(address),
+        pod: targetRef?.name ?? null,
+        ports: targets,
+      })),
+    );
 }
 
 /** The label with which Helm marks the objects of one release. */

@@ -154,7 +154,7 @@ function detectUnresolvedMembers(evaluation: Evaluation): FindingWithoutSeverity
   return {
     code: 'members-unresolved',
     certainty: isOneShotScan(evaluation.history) || isDnsFailing ? 'suspected' : 'confirmed',
-    summary: `These member names have not resolved since quorum-probe started: ${formatNameList(unresolved.map(({ name }) => name))}.`,
+    summary: `These member names have not resolved${isOneShotScan(evaluation.history) ? '' : ' since quorum-probe started'}: ${formatNameList(unresolved.map(({ name }) => name))}.`,
     evidence: formatDnsResults(unresolved),
     cause: isDnsFailing
       ? 'DNS lookups of these names fail, so quorum-probe cannot tell whether the members exist.'

@@ -7,7 +7,7 @@ import { type TestContext, test } from 'node:test';
 import { diagnosisSchema } from '../../../src/inspection/analyze/schema.ts';
 import { createTempFolder, runDiagnoseWith } from '../../inspection/fake-cluster.ts';
 
-/** Release 6d21a2e7 saved the first five incidents, 0d8ea12c those in a mesh, and e5a6a741 the others. */
+/** Release 6d21a2e7 saved the first five incidents, 0d8ea12c those in a mesh and the last five, and e5a6a741 the others. */
 const INCIDENTS = [
   { name: 'unread-bytes', code: undefined, summary: /^3 of 3/ },
   { name: 'probes-crashing', code: 'sidecar-failing', summary: /^3 of 3.*no endpoints/ },
@@ -43,6 +43,11 @@ const INCIDENTS = [
   { name: 'istio-deny-2888', code: 'followers-missing', summary: /too few followers/ },
   { name: 'istio-deny-3888', code: 'peer-closes-connections', summary: /election connections/ },
   { name: 'mesh-delivery-changed', code: 'mesh-loopback-delivery', summary: /to loopback/ },
+  { name: 'coredns-down', code: 'dns-unavailable', summary: /DNS does not work in zk-1/ },
+  { name: 'firewall-2888', code: 'partition', summary: /port 2888 are dropped/ },
+  { name: 'first-install-deadlock', code: 'ordered-start-deadlock', summary: /never created/ },
+  { name: 'node-lost-early', code: 'node-not-ready', summary: /qp-node3 does not answer/ },
+  { name: 'wrong-scheduler', code: 'scheduler-missing', summary: /has no node/ },
 ];
 
 async function diagnoseSavedIncident(t: TestContext, name: string, edit = (_folder: string) => {}) {

@@ -250,3 +250,57 @@ test('a note lists the pods that an OnDelete StatefulSet has not updated', async
     /zookeeper-0 and zookeeper-2\. Run quorum-probe rollout/,
   );
 });
+
+function diagnoseClientService(port: number, endpoints: readonly (readonly [string, string])[]) {
+  const slice = {
+    ...createSlice('clients', []),
+    ports: [{ name: '', port }],
+    endpoints: endpoints.map(([name, address]) => ({ addresses: [address], targetRef: { name } })),
+  };
+  const services = [createService(), createClientService('clients', LABELS)];
+  return diagnoseAsJson(withObjects(healthy(), { services, endpointslices: [slice] }));
+}
+
+test('an ensemble is healthy only if its client Service leads to listening members', async () => {
+  const members = ADDRESSES.slice(0, 3).map((address, at) => [`zookeeper-${at}`, address] as const);
+  for (const [port, endpoints, expected] of [
+    [2181, members, []],
+    [2181, [...members, ['other-0', '10.9.9.9']], ['client-service-foreign-endpoints']],
+    [2182, members, ['client-service-wrong-port']],
+  ] as const) {
+    const { exitCode, codes } = await diagnoseClientService(port, endpoints);
+    assert.deepEqual([exitCode, codes], [expected.length, expected]);
+  }
+});
+
+test('a pod that has lost its label is found by name, and counts as a running member', async () => {
+  const metadata = { name: 'zookeeper-0', namespace: 'zk', labels: {} };
+  const cluster = withPods(healthy(), (index) => (index === 0 ? { metadata } : {}));
+  const { summary, codes, causes } = await diagnoseAsJson(cluster);
+  assert.match(summary, /^3 of 3/);
+  assert.deepEqual(codes, ['pod-not-selected']);
+  assert.match(causes[0]?.remedy ?? '', /kubectl label pod zookeeper-0 --overwrite app=zookeeper/);
+});
+
+test('no advice about myid or data is given if the pods share their data volume', async () => {
+  const diagnose = (getClaim: (index: number) => string, log: string) => {
+    const down = loadCapturedCluster('none-basic', 'follower-down-3s', 'follower-down-3s');
+    const cluster = withPods(down, (index) => ({
+      spec: {
+        nodeName: 'node-a',
+        containers: [{ ...SERVER, volumeMounts: [{ name: 'data', mountPath: '/data' }] }],
+        volumes: [{ name: 'data', persistentVolumeClaim: { claimName: getClaim(index) } }],
+      },
+    }));
+    return diagnoseAsJson(withPod(cluster, 'zookeeper-0', { log: readLogFixture(log) }));
+  };
+  for (const log of ['own-address-not-local', 'corrupt-snapshot', 'epoch-mismatch']) {
+    const shared = await diagnose(() => 'shared', log);
+    assert.equal(shared.codes[0], 'shared-volume');
+    assert.match(
+      shared.causes.find(({ code }) => code === log)?.remedy ?? '',
+      /^Resolve shared-volume/,
+    );
+    assert.equal((await diagnose((index) => `data-${index}`, log)).codes[0], log);
+  }
+});

@@ -201,12 +201,30 @@ test('a working member whose pod stays unready is reported', async () => {
   assert.deepEqual(codes, ['pod-not-ready']);
 });
 
-test('--save keeps only the matching log line, and --from gives the same diagnosis', async (t) => {
+test('--save keeps only the error and the end of the log, and --from gives the same diagnosis', async (t) => {
   const folder = createTempFolder(t);
   const cluster = stopFirstServer({ status: createCrashLoop(), log: 'epoch-mismatch' });
   const live = await runDiagnose(cluster, ['statefulset/zookeeper', '--save', folder]);
   const saved = readFileSync(join(folder, 'collection.json'), 'utf8');
   assert.match(saved, /The current epoch, 0/);
-  assert.doesNotMatch(saved, /INFO|Exiting JVM/);
+  const { match, tail } = JSON.parse(saved).pods[0].log;
+  assert.ok(match.lines.length + tail.length <= 6);
   assert.equal((await runDiagnoseWith(['--from', folder])).out, live.out);
+});
+
+test('an unexplained crash starts with the state, the newest warning and the log, without passwords', async (t) => {
+  const event = {
+    type: 'Warning',
+    reason: 'FailedPostStartHook',
+    message: 'redis-cli -a hunter2 ping',
+  };
+  const cluster = withPod(stopFirstServer({ status: createCrashLoop(3), event }), NAME, {
+    log: 'Preparing the node\nthe licence server says no\n',
+  });
+  const folder = createTempFolder(t);
+  const { out } = await runDiagnose(cluster, ['statefulset/zookeeper', '--save', folder]);
+  const screen = out.split('\n').slice(0, 12).join(' ');
+  assert.match(screen, /Cause unknown.*code 3.*FailedPostStartHook.*the licence server says no/);
+  assert.doesNotMatch(out, /restart the server/);
+  assert.doesNotMatch(out + readFileSync(join(folder, 'collection.json'), 'utf8'), /hunter2/);
 });

@@ -1,0 +1,52 @@
+/** Finds members that store their data in the same folder. */
+import { groupBy } from '../../model/collections.ts';
+import { joinWithAnd } from '../../util/terminal.ts';
+import type { DnsSources } from './dns-causes.ts';
+import { createDiagnosedProblem, isFailing } from './evaluate-member.ts';
+import type { DiagnosedProblem } from './schema.ts';
+
+/** Members may share a volume on purpose, for example for backups, so its path must suggest data. */
+const DATA_PATH = /data|repositor|^\/(?:var\/lib|bitnami)\//i;
+
+const FILE_ADVICE = /\b(?:myid|move|delete the (?:file|data)|backup folder|empty the)\b/i;
+
+/** Returns true if the remedy moves or edits files of one member, which would then affect all of them. */
+export function advisesChangingFiles({ code, remedy }: DiagnosedProblem): boolean {
+  return code === 'data-diverged' || FILE_ADVICE.test(remedy);
+}
+
+/** Reports a volume that several members write to, if one of them fails. */
+export function findSharedVolumes({ members, podCauses }: DnsSources): DiagnosedProblem[] {
+  const mounts = members.flatMap((member) =>
+    (member.details.volumes ?? []).map((volume) => ({ ...volume, member })),
+  );
+  const withFileFaults = podCauses.filter(advisesChangingFiles).flatMap((cause) => cause.members);
+  const shared = [...groupBy(mounts, ({ source }) => source).values()].find(
+    (group) =>
+      new Set(group.map(({ member }) => member)).size > 1 &&
+      group.some(
+        ({ member, path }) =>
+          isFailing(member, members) &&
+          (DATA_PATH.test(path) ||
+            // Without a volume of its own, the member can keep its files only on this one.
+            (withFileFaults.includes(member.name) && member.details.volumes?.length === 1)),
+      ),
+  );
+  const [first] = shared ?? [];
+  if (shared === undefined || first === undefined) return [];
+  const names = [...new Set(shared.map(({ member }) => member.name))];
+  return [
+    createDiagnosedProblem({
+      code: 'shared-volume',
+      certainty: 'suspected',
+      members: names,
+      headline: `${joinWithAnd(names)} share one volume at ${first.path}`,
+      summary: `${joinWithAnd(names)} write to ${first.source}.`,
+      cause:
+        "Servers on one data directory read the same identity and overwrite each other's files.",
+      remedy:
+        'Give each pod its own volume with volumeClaimTemplates, or revert the change that replaced those volumes. Do not edit, move or delete files on the shared volume, because that affects every member.',
+      evidence: shared.map(({ member, source, path }) => `${member.name}: ${path} is ${source}`),
+    }),
+  ];
+}

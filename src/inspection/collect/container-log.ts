@@ -1,0 +1,27 @@
+import { createLogAnalyzer } from '../../logs/analyzer.ts';
+import { readLogLines } from '../../logs/lines.ts';
+import type { ContainerState } from './collection.ts';
+import { LOG_LIMITS } from './divergence-log.ts';
+import type { EvidenceReader } from './pod-events.ts';
+
+/** Returns the last meaningful log lines of an init container or a sidecar. */
+export async function readContainerLogTail(
+  { kubectl, gaps }: EvidenceReader,
+  pod: string,
+  { name, isRunning, lastExit }: ContainerState,
+): Promise<readonly string[]> {
+  if (!isRunning && lastExit === null) return [];
+  // The log of a waiting container is that of its last run, but a restarted one has a new log.
+  const previous = isRunning && lastExit !== null ? ['--previous'] : [];
+  const result = await kubectl.run(
+    ['logs', pod, '-c', name, '--tail=200', ...previous],
+    LOG_LIMITS,
+  );
+  if (result.kind === 'failed') {
+    gaps.add(`${pod}: the log of container ${name} cannot be read: ${result.reason}`);
+    return [];
+  }
+  const analyzer = createLogAnalyzer();
+  await readLogLines([result.out], analyzer.push);
+  return analyzer.getResult().tail ?? [];
+}

@@ -1,0 +1,51 @@
+/** Collects the evidence that tells a fault of DNS itself from a wrong name. */
+import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
+import { type PodObject, parseEndpointSlices } from '../../kubernetes/objects.ts';
+import type { PodFailureDetails } from './collection.ts';
+
+export type ResolverState = NonNullable<PodFailureDetails['resolver']>;
+
+/**
+ * Returns whether the cluster's DNS Service has a ready pod. A failure gives null and is not reported,
+ * because few users may read kube-system, and some distributions run their DNS elsewhere.
+ */
+export async function checkClusterDns(kubectl: Kubectl): Promise<boolean | null> {
+  const { objects } = await getObjects(
+    kubectl,
+    ['endpointslices', '--namespace=kube-system', '-l', 'k8s-app=kube-dns'],
+    parseEndpointSlices,
+  );
+  const slices = objects.filter(({ metadata }) => metadata.labels?.['k8s-app'] === 'kube-dns');
+  if (slices.length === 0) return null;
+  return slices.some(({ endpoints }) =>
+    endpoints?.some(({ conditions }) => conditions?.ready !== false),
+  );
+}
+
+/** Looks up a published name in a running container. The result is unknown if the image lacks `getent`. */
+export async function lookUpInContainer(
+  kubectl: Kubectl,
+  pod: string,
+  container: string,
+  dnsName: string,
+): Promise<ResolverState['lookup']> {
+  // glibc would otherwise wait 10 s for each search domain if the queries are dropped.
+  const command = ['env', 'RES_OPTIONS=timeout:1 attempts:1', 'getent', 'ahosts', dnsName];
+  const result = await kubectl.run(
+    ['exec', pod, '-c', container, '--', ...command],
+    DEFAULT_KUBECTL_LIMITS,
+  );
+  if (result.kind === 'ok') return 'resolved';
+  // getent exits with 2 if it finds no address.
+  return /terminated with exit code 2$/.test(result.reason) ? 'failed' : 'unknown';
+}
+
+/** Describes the pod's DNS settings if they bypass the cluster's DNS. */
+export function describeOwnDnsSettings({ spec }: PodObject): string | null {
+  const policy = spec.dnsPolicy ?? 'ClusterFirst';
+  if (policy === 'Default') return 'dnsPolicy: Default';
+  if (policy === 'None') return 'dnsPolicy: None';
+  return policy === 'ClusterFirst' && spec.hostNetwork
+    ? 'hostNetwork with dnsPolicy: ClusterFirst'
+    : null;
+}
