@@ -37,7 +37,6 @@ function explainDownMember(
   member: EvaluatedMember,
   members: readonly EvaluatedMember[],
 ): Pick<DiagnosedProblem, 'cause' | 'remedy'> {
-  const pod = quoteShellArgument(member.name);
   const server = findServerContainerState(member);
   if (member.phase === 'Absent') {
     const blocker = findCreationBlocker(member, members);
@@ -54,18 +53,18 @@ function explainDownMember(
   if (server?.lastExit || server?.reason === 'CrashLoopBackOff') {
     return {
       cause: 'It is unknown why the server exits. Kubernetes already restarts it.',
-      remedy: `Read the whole log with kubectl logs ${pod} --previous. If the failure began with a change to the pod template or the configuration, revert that change.`,
+      remedy: `Read the whole log with kubectl logs ${quoteShellArgument(member.name)} --previous. If the failure began with a change to the pod template or the configuration, revert that change.`,
     };
   }
   return server?.isRunning
     ? {
         cause:
           'The container runs, but it is unknown why the server does not listen. It may still be starting, or its start script may be waiting.',
-        remedy: `Follow the log with kubectl logs ${pod} -f. If the server uses other ports, set --ports.`,
+        remedy: `Follow the log with kubectl logs ${quoteShellArgument(member.name)} -f. If the server uses other ports, set --ports.`,
       }
     : {
         cause: "The server's container has not started, and the reason is unknown.",
-        remedy: `Read all events and conditions with kubectl describe pod ${pod}.`,
+        remedy: `Read all events and conditions with kubectl describe pod ${quoteShellArgument(member.name)}.`,
       };
 }
 
