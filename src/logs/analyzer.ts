@@ -1,5 +1,5 @@
 import type { LogRules } from '../model/log-schema.ts';
-import { quoteUntrustedLine } from '../util/terminal.ts';
+import { quoteUntrustedLine } from '../util/secrets.ts';
 import { EXCEPTION, EXIT_NOTICE, findLevel, MAX_SEARCHED_CHARS } from './line-kinds.ts';
 import { copyText } from './lines.ts';
 import { createLogScanner, type LogScanner, type LogScanResult } from './scanner.ts';

@@ -1,4 +1,4 @@
-import { quoteUntrustedLine } from '../util/terminal.ts';
+import { quoteUntrustedLine } from '../util/secrets.ts';
 import { maskUrlPasswords } from '../util/url-passwords.ts';
 import {
   EXCEPTION,

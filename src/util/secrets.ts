@@ -1,6 +1,5 @@
-import { maskUrlPasswords } from './url-passwords.ts';
-
-const MASK = '***';
+import { sanitizeLine } from './terminal.ts';
+import { MASK, maskUrlPasswords } from './url-passwords.ts';
 
 /** The last word of the name of a password. A name such as `PASSWORD_FILE` does not hold a secret. */
 const PASSWORD = String.raw`(?:(?:pass(?:words?|wd|phrase)|pwd|(?:\b|_|store|key|require)pass)(?:[_.-]?(?:\d{1,3}|hash))?|masterauth|primaryauth|_auth|superdigest)`;
@@ -10,7 +9,7 @@ const SECRET_NAME = `(?:${PASSWORD}|${TOKEN})`;
 
 /** An optional quotation mark, which is escaped if the text is part of a JSON string. */
 const QUOTE = String.raw`(?:\\?["'])?`;
-/** The space between two arguments, which may be printed as a list. */
+/** The separator between two arguments of a command, as in `-a X` or `["-a", "X"]`. */
 const ARGUMENT_GAP = String.raw`(?:${QUOTE},[ \t]{0,8}(?=\\?["'])|["']?[ \t]{1,40})`;
 /** A quoted value extends to the end of the line if the line was truncated. */
 const QUOTED_VALUE = String.raw`"(?:[^"\\\n]|\\.)*"?|\\"(?:(?!\\").)*(?:\\")?|'[^'\n]*'?`;
@@ -108,6 +107,11 @@ export function maskSecrets(text: string): string {
     if (start >= 0) masked = masked.slice(0, start) + applyRule(masked.slice(start), rule);
   }
   return RULES.reduce(applyRule, masked);
+}
+
+/** Prepares a line that another program wrote, such as a log line or an event, to be shown or saved. */
+export function quoteUntrustedLine(text: string, maxChars?: number): string {
+  return sanitizeLine(maskSecrets(text), maxChars);
 }
 
 function applyRule(text: string, rule: RegExp): string {

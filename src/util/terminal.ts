@@ -1,4 +1,3 @@
-import { maskSecrets } from './secrets.ts';
 import { wrapTextToWidth, wrapWithIndent } from './text-layout.ts';
 import { maskUrlPasswords } from './url-passwords.ts';
 
@@ -91,11 +90,6 @@ export function sanitizeLine(text: string, maxChars = MAX_LINE_CHARS): string {
     .replace(/[^\P{C}]/gu, '?')
     .trim();
   return line.length > maxChars ? `${line.slice(0, maxChars)}…` : line;
-}
-
-/** Prepares a line that another program wrote, such as a log line or an event, to be shown or saved. */
-export function quoteUntrustedLine(text: string, maxChars = MAX_LINE_CHARS): string {
-  return sanitizeLine(maskSecrets(text), maxChars);
 }
 
 export const COLUMN_GAP = '  ';

@@ -1,4 +1,4 @@
-const MASK = '***';
+export const MASK = '***';
 
 /** Matches the `://` of a URL, also with the slashes escaped as some JSON encoders do. */
 const SCHEME_SEPARATOR = /(:\\?\/\\?\/)/;

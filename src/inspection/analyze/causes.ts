@@ -3,20 +3,21 @@ import { SYMPTOM_FINDING_CODES } from '../../model/findings.ts';
 import { findClientServiceFaults } from './client-service-causes.ts';
 import { findDivergedData } from './divergence-causes.ts';
 import {
-  type DnsSources,
   findHiddenMembers,
   findNamingMistakes,
   findResolverFaults,
   isDnsError,
   suspectHiddenMembers,
 } from './dns-causes.ts';
-import { type AnalysisContext, createDiagnosedProblem } from './evaluate-member.ts';
 import {
-  findDownMembers,
+  type AnalysisContext,
+  type CauseContext,
+  createDiagnosedProblem,
+} from './evaluate-member.ts';
+import { findDownMembers, findOrderedStartDeadlock, findReleasedPods } from './lifecycle-causes.ts';
+import {
   findFailuresReportedBySidecars,
   findHungMembers,
-  findOrderedStartDeadlock,
-  findReleasedPods,
   groupMemberProblemsByCode,
 } from './member-causes.ts';
 import {
@@ -35,7 +36,7 @@ import { findUnreachableSidecars } from './sidecar-causes.ts';
 import { advisesChangingFiles, findSharedVolumes } from './volume-causes.ts';
 
 /** The results that several rules select from. */
-interface CauseSources extends DnsSources {
+interface CauseSources extends CauseContext {
   readonly down: readonly DiagnosedProblem[];
   readonly hung: readonly DiagnosedProblem[];
   /** The findings of the running members. */
@@ -85,7 +86,7 @@ const EFFECTS: readonly CauseKind[] = [
   'finding',
 ];
 
-export const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
+const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
   { kind: 'split-brain', role: 'root', find: findSplitBrain },
   { kind: 'diverged-data', role: 'root', find: findDivergedData },
   // A stopped member may have started the outage, but its return cannot end it in a broken mesh.
@@ -167,7 +168,7 @@ export const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
     role: 'root',
     find: findOrderedStartDeadlock,
     explainsOnItsMembers: ['down'],
-    // These keep the pod unready for a reason of their own.
+    // Each of these faults would keep the pod unready even if its readiness check needed no quorum.
     ruledOutBy: ['pod-failure', 'naming-mistake', 'resolver-fault', 'dns-error', 'hung', 'finding'],
   },
   { kind: 'down', role: 'root', find: ({ down }) => down },

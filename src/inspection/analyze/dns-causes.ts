@@ -1,7 +1,7 @@
 /** Finds out why the members cannot resolve each other's names. */
 import { joinWithAnd } from '../../util/terminal.ts';
 import {
-  type AnalysisContext,
+  type CauseContext,
   createDiagnosedProblem,
   type EvaluatedMember,
   isInQuorum,
@@ -9,13 +9,6 @@ import {
 import { REPLACE_POD_ADVICE } from './pod-causes.ts';
 import { collectMembers } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
-
-export interface DnsSources extends AnalysisContext {
-  /** The problems in the Kubernetes objects. */
-  readonly resources: readonly DiagnosedProblem[];
-  /** The problems in container states, events and logs. */
-  readonly podCauses: readonly DiagnosedProblem[];
-}
 
 export function isDnsError({ code }: Pick<DiagnosedProblem, 'code'>): boolean {
   return code === 'own-name-unresolved' || code === 'peer-name-unresolved';
@@ -29,7 +22,7 @@ export function findNamingMistakes({
   resources,
   podCauses,
   hasQuorum,
-}: DnsSources): DiagnosedProblem[] {
+}: CauseContext): DiagnosedProblem[] {
   const errors = podCauses.filter(isDnsError);
   const mistakes = resources.filter(
     ({ code }) =>
@@ -51,8 +44,11 @@ export function findNamingMistakes({
  * Reports members whose resolver is at fault. If a name that belongs to a running, published pod does
  * not resolve, the server list and the Service are right.
  */
-export function findResolverFaults(sources: DnsSources): DiagnosedProblem[] {
-  const affected = sources.members.filter((member) => hasFailingResolver(member, sources));
+export function findResolverFaults(sources: CauseContext): DiagnosedProblem[] {
+  const withErrors = collectMembers(sources.podCauses.filter(isDnsError));
+  const affected = sources.members.filter(
+    (member) => withErrors.has(member.name) && hasFailingResolver(member, sources),
+  );
   if (affected.length === 0) return [];
   const names = affected.map(({ name }) => name);
   const resolvers = affected.flatMap(({ details }) => details.resolver ?? []);
@@ -102,14 +98,13 @@ function explainResolver(
   };
 }
 
-function hasFailingResolver(member: EvaluatedMember, sources: DnsSources): boolean {
-  const { log, details } = member;
-  if (!log?.match || !isDnsError(log.match.signature)) return false;
-  if (!collectMembers(sources.podCauses.filter(isDnsError)).has(member.name)) return false;
+function hasFailingResolver({ log, details }: EvaluatedMember, sources: CauseContext): boolean {
   const { lookup = 'unknown', hasClusterDns = null } = details.resolver ?? {};
   if (lookup !== 'unknown') return lookup === 'failed';
   if (hasClusterDns === false) return true;
-  const hosts = log.match.lines.flatMap((line) => line.toLowerCase().match(HOST_NAME) ?? []);
+  const hosts = (log?.match?.lines ?? []).flatMap(
+    (line) => line.toLowerCase().match(HOST_NAME) ?? [],
+  );
   return (
     findNamingMistakes(sources).length === 0 &&
     sources.members.some((peer) => hosts.some((host) => isPublishedAs(peer, host)))
@@ -126,18 +121,18 @@ function isPublishedAs({ name, dnsName, ready }: EvaluatedMember, host: string):
 }
 
 /** Reports members that log DNS errors while the headless Service hides them because they are unready. */
-export function findHiddenMembers(sources: DnsSources): DiagnosedProblem[] {
+export function findHiddenMembers(sources: CauseContext): DiagnosedProblem[] {
   const withErrors = collectMembers(sources.podCauses.filter(isDnsError));
   return describeHiddenMembers(sources, ({ name }) => withErrors.has(name));
 }
 
 /** Suspects the same fault in an ensemble without a quorum whose logs show no DNS error. */
-export function suspectHiddenMembers(sources: DnsSources): DiagnosedProblem[] {
+export function suspectHiddenMembers(sources: CauseContext): DiagnosedProblem[] {
   return sources.hasQuorum ? [] : describeHiddenMembers(sources, ({ report }) => report !== null);
 }
 
 function describeHiddenMembers(
-  { members, resources, podCauses }: DnsSources,
+  { members, resources, podCauses }: CauseContext,
   isAffected: (member: EvaluatedMember) => boolean,
 ): DiagnosedProblem[] {
   const note = resources.find(({ code }) => code === 'service-hides-unready');

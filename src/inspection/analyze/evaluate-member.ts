@@ -222,6 +222,14 @@ export interface AnalysisContext {
   readonly voterList: VoterList | null;
 }
 
+/** The context together with the problems that have been found outside the sockets. */
+export interface CauseContext extends AnalysisContext {
+  /** The problems in the Kubernetes objects. */
+  readonly resources: readonly DiagnosedProblem[];
+  /** The problems in container states, events and logs. */
+  readonly podCauses: readonly DiagnosedProblem[];
+}
+
 /**
  * Creates a problem entry for the `diagnose` output. By default, the problem is critical,
  * confirmed, and not a symptom of another problem.

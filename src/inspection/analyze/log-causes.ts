@@ -21,9 +21,10 @@ export function explainLog(
     unrecognized,
   );
   if (isInQuorum(member) === false) return explanation;
-  // This member may be in the quorum. Report the logged error only if the log, an
-  // unready pod or the doubt about a connected member suggests an ongoing failure. Skip a single-member ensemble, because its server
-  // has no cluster to join.
+  // This member may be in the quorum. Report the logged error only if the log or an unready pod
+  // suggests an ongoing failure. A member whose sockets show it in the quorum gets here only if its
+  // leader misses it or its server does not answer, which suggests the same. Skip a single-member
+  // ensemble, because its server has no cluster to join.
   const isDoubted = member.ready === false || isInQuorum(member) === true;
   const seemsOut = log.state === 'out' || (isDoubted && !explanation.follows);
   return seemsOut && ensembleSize > 1 ? { ...explanation, certainty: 'suspected' } : null;

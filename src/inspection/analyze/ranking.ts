@@ -11,9 +11,9 @@ export interface CauseRule<Kind extends string, Sources> {
   readonly role: 'root' | 'symptom' | 'aside';
   /** `named` has the members that the roots and symptoms of the earlier rules name. */
   readonly find: (sources: Sources, named: ReadonlySet<string>) => readonly DiagnosedProblem[];
-  /** A cause of these kinds is a symptom if it concerns only members that such rules name. */
+  /** The kinds of causes that this cause turns into symptoms, if all their members are explained. */
   readonly explainsOnItsMembers?: readonly Kind[];
-  /** A cause of these kinds is a symptom, whichever members it concerns. */
+  /** The kinds of causes that this cause turns into symptoms, also if they concern other members. */
   readonly explains?: readonly Kind[];
   /** Returns true for a cause whose remedy would be wrong or harmful while this cause is present. */
   readonly contradicts?: (other: DiagnosedProblem) => boolean;

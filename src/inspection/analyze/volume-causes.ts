@@ -1,8 +1,7 @@
 /** Finds members that store their data in the same folder. */
 import { groupBy } from '../../model/collections.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
-import type { DnsSources } from './dns-causes.ts';
-import { createDiagnosedProblem, isFailing } from './evaluate-member.ts';
+import { type CauseContext, createDiagnosedProblem, isFailing } from './evaluate-member.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 /** Members may share a volume on purpose, for example for backups, so its path must suggest data. */
@@ -16,7 +15,7 @@ export function advisesChangingFiles({ code, remedy }: DiagnosedProblem): boolea
 }
 
 /** Reports a volume that several members write to, if one of them fails. */
-export function findSharedVolumes({ members, podCauses }: DnsSources): DiagnosedProblem[] {
+export function findSharedVolumes({ members, podCauses }: CauseContext): DiagnosedProblem[] {
   const mounts = members.flatMap((member) =>
     (member.details.volumes ?? []).map((volume) => ({ ...volume, member })),
   );

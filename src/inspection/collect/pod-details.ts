@@ -10,7 +10,8 @@ import { REVISION_LABEL } from '../../kubernetes/stateful-set.ts';
 import type { Profile } from '../../model/profile.ts';
 import { ADMIN_PORT_BY_MESH_CONTAINER, isContainerRunningSystem } from '../../profiles/detect.ts';
 import { readDeclaredVoters, readDeclaredWeights } from '../../profiles/from-settings.ts';
-import { quoteUntrustedLine, sanitizeLine } from '../../util/terminal.ts';
+import { quoteUntrustedLine } from '../../util/secrets.ts';
+import { sanitizeLine } from '../../util/terminal.ts';
 import type {
   CollectedPod,
   ContainerState,
@@ -120,8 +121,8 @@ function readPodDetails(pod: PodObject, profileName: string, nowMs: number): Pod
   const findFailedCondition = (type: string) =>
     status.conditions?.find((condition) => condition.type === type && condition.status === 'False');
   const unready = findFailedCondition('Ready');
-  // The pod status also shows scheduling failures, evictions and readiness gates. Unlike the corresponding events,
-  // the status does not expire and needs no further RBAC permission.
+  // The pod status also shows scheduling failures, evictions and readiness gates. Unlike the
+  // corresponding events, the status does not expire and needs no further RBAC permission.
   const events = [
     { reason: 'FailedScheduling', message: findFailedCondition('PodScheduled')?.message },
     { reason: status.reason, message: status.message },
@@ -157,7 +158,8 @@ function readContainerStates(pod: PodObject, profileName: string, nowMs: number)
     const isRunning = Boolean(state?.running);
     const exit = state?.terminated ?? lastState?.terminated;
     const isRelevant = exit && (!isRunning || getAgeMs(exit.finishedAt, nowMs) < RECENT_EXIT_MS);
-    // A termination message can be the end of the container's log, whose last line matters most.
+    // With terminationMessagePolicy FallbackToLogsOnError, the message is the end of the log, so
+    // only its last line is kept.
     const exitMessage = quoteUntrustedLine(exit?.message?.trimEnd().split('\n').at(-1) ?? '');
     const message = exit?.reason === 'StartError' ? exit.message : state?.waiting?.message;
     return {

@@ -1,6 +1,6 @@
 import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
 import { type PodObject, parseEvents } from '../../kubernetes/objects.ts';
-import { quoteUntrustedLine } from '../../util/terminal.ts';
+import { quoteUntrustedLine } from '../../util/secrets.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
 
 export interface EvidenceReader {
