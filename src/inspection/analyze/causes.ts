@@ -102,7 +102,8 @@ const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
     role: 'root',
     find: findSharedVolumes,
     explainsOnItsMembers: EFFECTS,
-    contradicts: advisesChangingFiles,
+    // The shared volume is only suspected, and clients must stop during a split brain in any case.
+    contradicts: (other) => other.code !== 'split-brain' && advisesChangingFiles(other),
   },
   {
     kind: 'released-pod',

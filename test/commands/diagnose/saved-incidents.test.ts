@@ -148,3 +148,25 @@ test('no working member is deleted for a resize while another member has no conn
   assert.ok(diagnosis.causes.some(({ code }) => code === 'voter-lists-differ'));
   for (const { remedy } of diagnosis.causes) assert.doesNotMatch(remedy, /delete pod/);
 });
+
+test('a suspected shared volume does not demote a split brain', async (t) => {
+  const { diagnosis } = await diagnoseSavedIncident(t, 'split-brain', (folder) => {
+    const path = join(folder, 'collection.json');
+    const collection = JSON.parse(readFileSync(path, 'utf8'));
+    const volumes = [{ source: 'persistentvolumeclaim/shared', path: '/data' }];
+    for (const pod of collection.pods)
+      pod.details = { containers: [], isTerminating: false, unreadyMs: 0, events: [], volumes };
+    const failed = { kind: 'failed', why: 'not-running', reason: 'the container is not running' };
+    collection.pods.push({
+      ...collection.pods[0],
+      facts: { ...collection.pods[0].facts, name: 'zk-9', addresses: [] },
+      reads: [failed, failed],
+      srvr: null,
+      report: null,
+    });
+    writeFileSync(path, JSON.stringify(collection));
+  });
+  assert.ok(diagnosis.causes.some(({ code }) => code === 'shared-volume'));
+  assert.equal(diagnosis.causes[0]?.code, 'split-brain');
+  assert.match(diagnosis.causes[0]?.remedy ?? '', /^Stop all clients/);
+});
