@@ -36,6 +36,8 @@ export interface RecordedPod {
   readonly exec?: string;
   /** The contents of the container's cpu.stat. */
   readonly cpuStat?: string;
+  /** The exit code of `getent`. By default, the image lacks that program. */
+  readonly getentExitCode?: number;
   readonly log?: string;
   readonly previousLog?: string;
   /** Returns the output of `pilot-agent request` for an admin path. */
@@ -312,6 +314,12 @@ function exec(
   if (one.exec !== undefined) return parseKubectlError(one.exec, 1, EMPTY_OUTPUT);
   if (program === 'pilot-agent' && one.admin !== undefined) {
     return { kind: 'ok', out: Buffer.from(one.admin(args.at(-1) ?? '')) };
+  }
+  if (args.includes('getent')) {
+    const code = one.getentExitCode ?? 127;
+    return code === 0
+      ? { kind: 'ok', out: EMPTY_OUTPUT }
+      : parseKubectlError(`command terminated with exit code ${code}`, code, EMPTY_OUTPUT);
   }
   const isProbe = container.startsWith('quorum-probe');
   const has = program === 'cat' ? (one.containers?.includes(container) ?? !isProbe) : isProbe;

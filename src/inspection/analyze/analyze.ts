@@ -33,7 +33,15 @@ import { summarizeDiagnosis } from './summary.ts';
 export interface ParsedEnsembleData
   extends Pick<
     CollectedEnsembleData,
-    'at' | 'target' | 'namespace' | 'size' | 'surroundings' | 'clientServices' | 'gaps' | 'damage'
+    | 'at'
+    | 'target'
+    | 'namespace'
+    | 'size'
+    | 'isParallel'
+    | 'surroundings'
+    | 'clientServices'
+    | 'gaps'
+    | 'damage'
   > {
   /** All members in pod ordinal order, including those whose sockets could not be read. */
   readonly members: readonly ParsedMemberData[];
@@ -67,7 +75,8 @@ export interface EnsembleAnalysis {
  * analyzed later.
  */
 export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis {
-  const { at, target, namespace, size, surroundings, clientServices, settings } = evidence;
+  const { at, target, namespace, size, isParallel, surroundings, clientServices, settings } =
+    evidence;
   const { profile } = settings;
   const members = evaluateMembers(evidence.members, settings);
   const paths = analyzeNetworkPaths(
@@ -80,7 +89,16 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
   const { ensemble = null, facts = null } = mergeReports(members, evidence) ?? {};
   const hasQuorum = ensemble?.verdict === 'healthy' || ensemble?.verdict === 'degraded';
   const voterList = facts?.voterList ?? null;
-  const context = { members, paths, surroundings, clientServices, profile, hasQuorum, voterList };
+  const context = {
+    members,
+    paths,
+    isParallel,
+    surroundings,
+    clientServices,
+    profile,
+    hasQuorum,
+    voterList,
+  };
   // Determine the health without logs and Kubernetes events, because these sources can explain a
   // failure but cannot prove one.
   const health = determineHealth(evidence, members, ensemble, findRankedFailureCauses(context, []));

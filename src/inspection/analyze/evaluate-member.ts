@@ -214,6 +214,7 @@ export interface AnalysisContext {
   readonly members: readonly EvaluatedMember[];
   readonly paths: readonly NetworkPath[];
   readonly surroundings: readonly KubernetesResourceProblem[];
+  readonly isParallel: boolean;
   readonly clientServices: readonly ClientService[];
   readonly profile: Profile;
   /** True if a majority of the voters is known to be working. */

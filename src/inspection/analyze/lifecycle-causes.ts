@@ -13,7 +13,8 @@ import {
 import { findReadinessFailure } from './event-causes.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
-export function findDownMembers({ members, profile }: AnalysisContext): DiagnosedProblem[] {
+export function findDownMembers(context: AnalysisContext): DiagnosedProblem[] {
+  const { members, profile } = context;
   const down = members.filter(isMemberDown);
   const [first] = down;
   if (first === undefined) return [];
@@ -25,7 +26,7 @@ export function findDownMembers({ members, profile }: AnalysisContext): Diagnose
       headline: `${joinWithAnd(names)} ${names.length === 1 ? 'is' : 'are'} not running`,
       summary: `${profile.title} is not running in ${joinWithAnd(names)}.`,
       evidence: down.map((member) => `${member.name}: ${describeDownMember(member)}`),
-      ...explainDownMember(first, members),
+      ...explainDownMember(first, context),
     }),
   ];
 }
@@ -33,11 +34,11 @@ export function findDownMembers({ members, profile }: AnalysisContext): Diagnose
 /** Says what is known about a member that is down for an unknown reason. A restart never helps it. */
 function explainDownMember(
   member: EvaluatedMember,
-  members: readonly EvaluatedMember[],
+  context: AnalysisContext,
 ): Pick<DiagnosedProblem, 'cause' | 'remedy'> {
   const server = findServerContainerState(member);
   if (member.phase === 'Absent') {
-    const blocker = findCreationBlocker(member, members);
+    const blocker = findCreationBlocker(member, context);
     return blocker === undefined
       ? {
           cause: 'The pod was deleted, and it is unknown why it has not been created again.',
@@ -69,8 +70,9 @@ function explainDownMember(
 /** Returns the unready pod for which an OrderedReady StatefulSet would wait before it creates `missing`. */
 function findCreationBlocker(
   missing: EvaluatedMember,
-  members: readonly EvaluatedMember[],
+  { members, isParallel }: AnalysisContext,
 ): EvaluatedMember | undefined {
+  if (isParallel) return undefined;
   return members.slice(0, members.indexOf(missing)).find(({ ready }) => ready === false);
 }
 
@@ -81,13 +83,11 @@ const DEADLOCK_GRACE_MS = 30_000;
  * Reports a StatefulSet that waits for a running pod to become ready, while the pods that exist are
  * too few for a quorum.
  */
-export function findOrderedStartDeadlock({
-  members,
-  profile,
-}: AnalysisContext): DiagnosedProblem[] {
+export function findOrderedStartDeadlock(context: AnalysisContext): DiagnosedProblem[] {
+  const { members, profile } = context;
   const missing = members.filter(({ phase }) => phase === 'Absent');
   const [first] = missing;
-  const blocker = first && findCreationBlocker(first, members);
+  const blocker = first && findCreationBlocker(first, context);
   const isWaitingForPeers =
     blocker?.report?.findings.some(({ code }) => code === 'no-quorum') === true &&
     blocker.details.unreadyMs > DEADLOCK_GRACE_MS &&

@@ -1,4 +1,5 @@
 import { quote, UsageError } from '../../config/usage-error.ts';
+import { hasParallelPodManagement } from '../../kubernetes/stateful-set.ts';
 import { type DetectionOverrides, type DiagnoseTarget, formatTarget } from '../request.ts';
 import {
   type CollectedEnsembleData,
@@ -176,6 +177,7 @@ export async function collectEnsembleData(
         facts: { ...facts, ...(zone && { zone }), ...(dnsName && { dnsName }) },
       };
     }),
+    isParallel: located.set !== null && hasParallelPodManagement(located.set),
     surroundings: resources.surroundings,
     clientServices: resources.clientServices,
     gaps: [...located.gaps, ...pods.flatMap((pod) => pod.gaps), ...resources.gaps, ...gaps],

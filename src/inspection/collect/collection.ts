@@ -316,6 +316,8 @@ export const savedEnsembleDataSchema = z.strictObject({
   size,
   /** The members in ordinal order, including members whose pod is missing. */
   pods,
+  /** True if the StatefulSet creates its pods without waiting for the earlier ones. */
+  isParallel: z.boolean().default(false),
   surroundings: z.array(resourceFinding).max(64),
   clientServices: z.array(clientService).max(MAX_CLIENT_SERVICES).default([]),
   /**

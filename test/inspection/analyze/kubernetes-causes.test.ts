@@ -304,3 +304,83 @@ test('no advice about myid or data is given if the pods share their data volume'
     assert.equal((await diagnose((index) => `data-${index}`, log)).codes[0], log);
   }
 });
+
+test('a lookup in the container confirms or rules out a fault of the resolver', async () => {
+  const endpointslices = [
+    {
+      ...createSlice('zookeeper-headless', []),
+      endpoints: ADDRESSES.slice(0, 3).map((address, at) => ({
+        addresses: [address],
+        hostname: `zookeeper-${at}`,
+      })),
+    },
+  ];
+  const diagnose = (getentExitCode: number) =>
+    diagnoseAsJson(
+      withPod(withObjects(breakFirstPod({}), { endpointslices }), 'zookeeper-0', {
+        log: readLogFixture('peer-name-unresolved'),
+        getentExitCode,
+      }),
+    );
+  const failed = await diagnose(2);
+  assert.deepEqual(
+    [failed.codes[0], failed.causes[0]?.certainty],
+    ['dns-unavailable', 'confirmed'],
+  );
+  assert.ok(failed.calls.some((call) => call.endsWith('zookeeper-1.zookeeper-headless.zk.svc')));
+  assert.ok(!(await diagnose(0)).codes.includes('dns-unavailable'));
+});
+
+test('a DNS Service without a ready pod is named', async () => {
+  const dns = {
+    kind: 'EndpointSlice',
+    metadata: { name: 'kube-dns-a', labels: { 'k8s-app': 'kube-dns' } },
+    endpoints: [{ addresses: ['10.0.0.10'], conditions: { ready: false } }],
+  };
+  const endpointslices = [createSlice('zookeeper-headless', ADDRESSES), dns];
+  const { summary } = await diagnoseAsJson(
+    withPod(withObjects(breakFirstPod({}), { endpointslices }), 'zookeeper-0', {
+      log: readLogFixture('peer-name-unresolved'),
+    }),
+  );
+  assert.match(summary, /the cluster's DNS has no ready pod/);
+});
+
+test('the log of a failing init container is quoted without its password', async () => {
+  const cluster = breakFirstPod({
+    spec: { nodeName: 'node-a', initContainers: [{ name: 'setup' }], containers: [SERVER] },
+    status: {
+      phase: 'Pending',
+      conditions: [UNREADY],
+      initContainerStatuses: [{ name: 'setup', state: { terminated: { exitCode: 1 } } }],
+    },
+  });
+  const { out } = await runDiagnose(
+    withPod(cluster, 'zookeeper-0', { log: 'cannot log in with password=hunter2\n' }),
+    ['statefulset/zookeeper'],
+  );
+  assert.match(out, /cannot log in with password=/);
+  assert.doesNotMatch(out, /hunter2/);
+});
+
+test('only an OrderedReady StatefulSet is said to wait for an unready pod', async () => {
+  const explain = async (podManagementPolicy: string) => {
+    const set = {
+      kind: 'StatefulSet',
+      metadata: { name: 'zookeeper', namespace: 'zk' },
+      spec: { replicas: 3, podManagementPolicy, selector: { matchLabels: LABELS } },
+    };
+    const [first = '', second = ''] = ADDRESSES;
+    const status = {
+      phase: 'Running',
+      podIP: first,
+      conditions: [UNREADY],
+      containerStatuses: [RUNNING],
+    };
+    const pods = [pod('zookeeper-0', first, { status }), pod('zookeeper-1', second)];
+    const { causes } = await diagnoseAsJson(withObjects(healthy(), { statefulset: [set], pods }));
+    return causes.find(({ code }) => code === 'member-down')?.cause ?? '';
+  };
+  assert.match(await explain('OrderedReady'), /only after zookeeper-0 is Ready/);
+  assert.match(await explain('Parallel'), /unknown why it has not been created/);
+});
