@@ -12,8 +12,10 @@ export function readCodeBlocks(page: string, heading: string, language: string):
   const [line, level = ''] = start;
   const nextHeading = new RegExp(`^#{2,${level.length}} `, 'm');
   const [section = ''] = text.slice(start.index + line.length).split(nextHeading);
-  return [...section.matchAll(/^```(\w*)\n(.*?)\n```/gms)].flatMap(([, name, block = '']) =>
-    name === language ? [block] : [],
+  // A block inside a list item is indented.
+  return [...section.matchAll(/^( *)```(\w*)\n(.*?)\n\1```/gms)].flatMap(
+    ([, indent, name, block = '']) =>
+      name === language ? [block.replace(new RegExp(`^${indent}`, 'gm'), '')] : [],
   );
 }
 

@@ -50,13 +50,14 @@ const SHELL = [
   'mkdir',
   'chmod',
   'hostname',
+  'getent',
 ];
 const ZOOKEEPER_USER = 1000;
 
 const RECIPES: readonly Recipe[] = [
   { file: 'pause-1.tar', name: IMAGES.pause, fill: installPause },
   { file: 'coredns-2.tar', name: 'localhost/coredns:test', fill: installCoreDns },
-  { file: `zookeeper-${ZOOKEEPER}-2.tar`, name: IMAGES.zookeeper, fill: installZooKeeper },
+  { file: `zookeeper-${ZOOKEEPER}-3.tar`, name: IMAGES.zookeeper, fill: installZooKeeper },
   { file: 'etcd-2.tar', name: IMAGES.etcd, fill: createInstaller(['etcd', 'etcdctl', 'cat']) },
   { file: 'redis-1.tar', name: IMAGES.redis, fill: createInstaller(['redis-server', 'redis-cli']) },
   {
