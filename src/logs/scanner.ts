@@ -1,4 +1,4 @@
-import type { LogRules, LogSignature } from '../model/log-schema.ts';
+import { isOutage, type LogRules, type LogSignature } from '../model/log-schema.ts';
 import { isBuiltInLogPattern } from '../profiles/patterns.ts';
 import {
   type BacktrackingBudget,
@@ -30,11 +30,19 @@ export interface LogScanResult {
    * if there is none.
    */
   readonly match: LogErrorMatch | null;
+  /** The signature of an unresolved outage. It is also in `match` if the log shows nothing else. */
+  readonly outage?: LogSignature;
 }
 
+/** A change in the server's life cycle, named after the pattern in the rules that shows it. */
+export type LogEvent = 'started' | 'running' | 'joined' | 'reachedLeader' | 'left';
+
 export interface LogScanner {
-  /** Custom patterns also match `original`, which is the line with the text that the reader removed. */
-  push(line: string, original?: string): void;
+  /**
+   * Returns the event that the line shows, if any. Custom patterns also match `original`, which is
+   * the line with the text that the reader removed.
+   */
+  push(line: string, original?: string): LogEvent | null;
   getResult(): LogScanResult;
 }
 
@@ -44,6 +52,7 @@ interface RankedMatch extends LogErrorMatch {
    * more specific and takes precedence.
    */
   readonly rank: number;
+  readonly until: LogPattern | null;
 }
 
 /**
@@ -88,6 +97,7 @@ export function createLogScanner(rules: LogRules): LogScanner {
     context: compile(signature.context),
     after: compile(signature.after),
     unless: compile(signature.unless),
+    until: compile(signature.until),
   }));
   let state: LogScanResult['state'] = 'unknown';
   const contexts = new Set(matchers.flatMap(({ context }) => context ?? []));
@@ -99,9 +109,11 @@ export function createLogScanner(rules: LogRules): LogScanner {
   const previousExcerpts = new Map<LogPattern, string>();
   let cause: RankedMatch | null = null;
   let symptoms: RankedMatch[] = [];
-  // The error that was logged before the server last restarted. It is kept as a fallback because a
-  // crash-looping server may not have logged the error again yet.
+  // The error or symptom that was logged before the server last restarted. It is kept as a fallback
+  // because a crash-looping server may not have logged the error again yet.
   let previousRunCause: RankedMatch | null = null;
+  // An outage is kept apart from the symptoms, because its frequent lines would displace them.
+  let outage: RankedMatch | null = null;
   // A notice outlasts the `started` line, because a start script or a launcher may log it first.
   let notice: RankedMatch | null = null;
   // True from the server's start until its first join.
@@ -111,7 +123,7 @@ export function createLogScanner(rules: LogRules): LogScanner {
     findMatchingForm(pattern ?? null, line, budget) !== null;
 
   function findMatch(line: LogLine): RankedMatch | null {
-    for (const { signature, rank, pattern, context, after, unless } of matchers) {
+    for (const { signature, rank, pattern, context, after, unless, until } of matchers) {
       if (signature.onlyWhileOut && state === 'joined') continue;
       if (after !== null && !metPreconditions.has(after)) continue;
       const form = findMatchingForm(pattern, line, budget);
@@ -119,9 +131,10 @@ export function createLogScanner(rules: LogRules): LogScanner {
       // Removed text, such as a pod's name, must not cancel a match in the server's own output.
       if (matches(unless, form === line.text ? { text: form, original: '' } : line)) continue;
       const quoted = quoteLine(form, pattern, budget);
-      if (context === null || matches(context, line)) return { signature, rank, lines: [quoted] };
+      if (context === null || matches(context, line))
+        return { signature, rank, until, lines: [quoted] };
       const previous = previousExcerpts.get(context);
-      if (previous !== undefined) return { signature, rank, lines: [previous, quoted] };
+      if (previous !== undefined) return { signature, rank, until, lines: [previous, quoted] };
     }
     return null;
   }
@@ -137,11 +150,31 @@ export function createLogScanner(rules: LogRules): LogScanner {
     }
   }
 
-  function updateState(line: LogLine): void {
-    const hasJoined = matches(joined, line);
-    if (hasJoined || matches(started, line)) {
-      state = hasJoined ? 'joined' : 'out';
-      previousRunCause = hasJoined ? null : (cause ?? previousRunCause);
+  function forgetResolved(line: LogLine): void {
+    if (matches(cause?.until, line)) cause = null;
+    if (matches(previousRunCause?.until, line)) previousRunCause = null;
+    if (matches(outage?.until, line)) outage = null;
+    if (symptoms.length > 0) symptoms = symptoms.filter(({ until }) => !matches(until, line));
+  }
+
+  function findEvent(line: LogLine): LogEvent | null {
+    if (matches(joined, line)) return 'joined';
+    if (matches(started, line)) return 'started';
+    if (matches(left, line)) return 'left';
+    if (matches(reachedLeader, line)) return 'reachedLeader';
+    return matches(running, line) ? 'running' : null;
+  }
+
+  function findBestSymptom(): RankedMatch | null {
+    return symptoms.toSorted((a, b) => a.rank - b.rank)[0] ?? null;
+  }
+
+  function applyEvent(event: LogEvent): void {
+    const hasJoined = event === 'joined';
+    if (hasJoined || event === 'started') {
+      // A replica can sync with its master while their cluster is still down.
+      state = hasJoined && outage === null ? 'joined' : 'out';
+      previousRunCause = hasJoined ? null : (cause ?? findBestSymptom() ?? previousRunCause);
       // An election does not resolve a persistent cause, such as an alarm. A starting server may
       // only have replayed that line from its history.
       const isRejoin = hasJoined && !isStarting;
@@ -150,14 +183,23 @@ export function createLogScanner(rules: LogRules): LogScanner {
       symptoms = [];
       metPreconditions.clear();
       if (hasJoined) notice = null;
-    } else if (matches(left, line)) {
+    } else if (event === 'left') {
       state = 'out';
       notice = null;
-    } else if (matches(reachedLeader, line)) {
+    } else if (event === 'reachedLeader') {
       symptoms = symptoms.filter(({ signature }) => signature.persistent);
-    } else if (matches(running, line)) {
+      if (previousRunCause?.signature.symptom) previousRunCause = null;
+    } else {
       previousRunCause = null;
     }
+  }
+
+  function recordMatch(match: RankedMatch): void {
+    const { signature, rank } = match;
+    if (signature.notice) notice = match;
+    else if (isOutage(signature)) outage = outage !== null && outage.rank < rank ? outage : match;
+    else if (signature.symptom) symptoms = [match, ...symptoms].slice(0, MAX_RECENT_SYMPTOMS);
+    else if (cause === null || rank < cause.rank) cause = match;
   }
 
   return {
@@ -166,22 +208,21 @@ export function createLogScanner(rules: LogRules): LogScanner {
         text: STACK_FRAME.test(text) ? '' : text,
         original: original === text || STACK_FRAME.test(original) ? '' : original,
       };
-      if (line.text === '' && line.original === '') return;
+      if (line.text === '' && line.original === '') return null;
       if (line.text !== '') replenishBudget(budget);
       if (line.original !== '') replenishBudget(budget);
-      updateState(line);
+      forgetResolved(line);
+      const event = findEvent(line);
+      if (event !== null) applyEvent(event);
       const match = findMatch(line);
       rememberContexts(line);
-      if (match === null) return;
-      if (match.signature.notice) notice = match;
-      else if (match.signature.symptom)
-        symptoms = [match, ...symptoms].slice(0, MAX_RECENT_SYMPTOMS);
-      else if (cause === null || match.rank < cause.rank) cause = match;
+      if (match !== null) recordMatch(match);
+      return event;
     },
     getResult() {
-      const [symptom] = symptoms.toSorted((a, b) => a.rank - b.rank);
-      const best = cause ?? symptom ?? previousRunCause ?? notice;
-      return { state, match: best && { signature: best.signature, lines: best.lines } };
+      const best = cause ?? findBestSymptom() ?? previousRunCause ?? outage ?? notice;
+      const match = best && { signature: best.signature, lines: best.lines };
+      return outage === null ? { state, match } : { state, match, outage: outage.signature };
     },
   };
 }

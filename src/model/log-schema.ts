@@ -42,6 +42,11 @@ export const logSignatureSchema = z.strictObject(
     unless: pattern
       .optional()
       .describe('If set, a line that also matches this expression is ignored.'),
+    until: pattern
+      .optional()
+      .describe(
+        'If set, a later line that matches this expression resolves the error. If symptom and persistent are also true, the signature describes an outage, such as a lost quorum. Only this expression then resolves it, every other error is reported first, and only --log reports it.',
+      ),
     title: text.describe(
       'A short clause that names the problem in the first line of the diagnosis, such as "the data volume is full".',
     ),
@@ -107,3 +112,8 @@ export const logRulesSchema = z
 /** A log pattern with the cause and the remedy that it indicates. */
 export type LogSignature = Immutable<z.infer<typeof logSignatureSchema>>;
 export type LogRules = Immutable<z.infer<typeof logRulesSchema>>;
+
+/** Returns whether a signature shows only that the cluster does not serve, and not why. */
+export function isOutage({ symptom, persistent, until }: LogSignature): boolean {
+  return symptom === true && persistent === true && until !== undefined;
+}

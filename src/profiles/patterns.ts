@@ -15,11 +15,12 @@ function listLogPatterns({ logs }: Profile): readonly (string | undefined)[] {
   const { signatures, ...events } = logs;
   return [
     ...Object.values(events),
-    ...signatures.flatMap(({ pattern, context, after, unless }) => [
+    ...signatures.flatMap(({ pattern, context, after, unless, until }) => [
       pattern,
       context,
       after,
       unless,
+      until,
     ]),
   ];
 }

@@ -18,6 +18,15 @@ export const SHARED_EXAMPLES: readonly Example[] = [
     'java.lang.OutOfMemoryError: unable to create new native thread\n-XX:+ExitOnOutOfMemoryError',
     'java.lang.OutOfMemoryError: Java heap space',
   ],
+  [
+    'jvm-option-refused',
+    'OpenJDK 64-Bit Server VM warning: Ignoring option UseConcMarkSweepGC; support was removed in 14.0\nError: Could not create the Java Virtual Machine.',
+    "Unrecognized VM option 'UseConcMarkSweepGC'",
+    'Unrecognized option: --add-opens',
+    'Invalid maximum heap size: -Xmx1Gi',
+    'Error occurred during initialization of VM\nInitial heap size set to a larger value than the maximum heap size',
+    'Error opening zip file or JAR manifest missing : /agents/jmx.jar',
+  ],
   ['too-many-open-files', 'max open files: 1048576', 'accept: too many open files'],
 ];
 
@@ -38,6 +47,26 @@ const FLOW_NOT_REPLACED = `${FLOW_REFUSED_BECAUSE}Proposed flow is not inheritab
 
 export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   zookeeper: [
+    [
+      'data-dirs-mixed-up',
+      'dataLogDir set to /datalog',
+      'org.apache.zookeeper.server.persistence.FileTxnSnapLog$SnapDirContentCheckException: Snapshot directory has log files. Check if dataLogDir and dataDir configuration is correct.',
+      'FileTxnSnapLog$LogDirContentCheckException: Log directory has snapshot files.',
+    ],
+    [
+      'behind-clients',
+      'as it has seen zxid 0x2100000340 our last zxid is 0x210000033f client must try another server\nas it has seen zxid 0x2200000000 our last zxid is 0x2100000340 client',
+      'as it has seen zxid 0x2100000340 our last zxid is 0x200000004 client',
+      'as it has seen zxid 0x100000002 our last zxid is 0x0 client',
+      'as it has seen zxid 0x340 our last zxid is 0x4 client',
+    ],
+    [
+      'no-leader',
+      'ZooKeeperServer not running\nUsing checkIntervalMs=60000\nZK down\nEstablished session 0x1\nNotification time out: 400',
+      'following - broadcast\nNotification time out: 60000 ms',
+      'Close of session 0x0\njava.io.IOException: ZooKeeperServer not running',
+      'java.io.IOException: ZK down',
+    ],
     ['data-dir-not-writable', '/logs/zookeeper.log (Permission denied)'],
     ['myid-not-in-server-list', 'New election. My id = 1, proposed zxid=0x0'],
     ['myid-invalid', 'Creating the myid file'],
@@ -92,6 +121,12 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['request-too-large', 'Len error 1195725856'],
   ],
   etcd: [
+    [
+      'no-leader',
+      `${LEADER_LOST}\n${LEADER_ELECTED}`,
+      `${ETCD_STARTED}\n${LEADER_LOST}`,
+      '71c0de55aa3b9f02 is starting a new election at term 310',
+    ],
     [
       'data-dir-not-writable',
       'failed to apply request key:/service/pg/members/pg-0 error: auth: permission denied',
@@ -149,6 +184,22 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ],
   ],
   'redis-cluster': [
+    [
+      'cluster-state-fail',
+      'Cluster state changed: fail\nCluster state changed: ok',
+      'Cluster state changed: fail\nDB saved on disk\nMASTER <-> REPLICA sync: Finished with success',
+      'Cluster state changed: fail\nRedis is starting\nReady to accept connections',
+    ],
+    [
+      'failover-aborted',
+      '-failover-abort-not-elected master a 10.0.0.1 6379\n+switch-master a 10.0.0.1 6379 10.0.0.2 6379',
+      '-failover-abort-no-good-slave master a 10.0.0.1 6379\n+odown master a 10.0.0.1 6379 #quorum 2/2',
+    ],
+    [
+      'master-down',
+      '+sdown master a 10.0.0.1 6379\n-sdown master a 10.0.0.1 6379\n+sdown slave b',
+      '+sdown master a 10.0.0.1 6379\n-sdown slave b',
+    ],
     ['data-dir-not-writable', 'Failed to write PID file: Permission denied'],
     [
       'configured-name-unresolved',
@@ -207,6 +258,12 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ],
   ],
   elasticsearch: [
+    [
+      'no-leader',
+      'master not discovered yet\nmaster node changed {previous [], current [{a}]}',
+      'master node changed {previous [{a}], current []}, term: 3',
+      'cluster-manager not discovered yet: have discovered [{a}]',
+    ],
     ['data-dir-not-writable', 'AccessDeniedException: /proc/sys/vm'],
     ['bootstrap-check-failed', 'publishing to a non-loopback address, enforcing bootstrap checks'],
     ['cluster-id-mismatch', 'cluster UUID set to [abc]'],
@@ -247,9 +304,18 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
       'Startup complete\nClusterName mismatch from /10.0.0.2:7000 a!=b',
       'ClusterName mismatch from /10.0.0.2:7000 a!=b',
     ],
-    ['seeds-unreachable', 'Unable to gossip with any peers but continuing anyway'],
+    [
+      'seeds-unreachable',
+      'Unable to gossip with any peers but continuing anyway\nUnable to gossip with any seeds but continuing since node is in its own seed list',
+    ],
   ],
   'kafka-kraft': [
+    [
+      'no-leader',
+      'In the new epoch 4, the leader is (none).\nIn the new epoch 5, the leader is 2.',
+      'Completed transition to Leader(localId=1)\nIn the new epoch 4, the leader is (none).',
+      'Election has timed out, backing off for 1000ms',
+    ],
     [
       'data-dir-not-writable',
       '/logs/server.log (Permission denied)',
@@ -317,6 +383,11 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   rabbitmq: [
     [
+      'paused-in-minority',
+      'Cluster minority/secondary status detected - awaiting recovery\nServer startup complete',
+      'Server startup complete\nCluster minority/secondary status detected - awaiting recovery',
+    ],
+    [
       'cookie-file-unusable',
       'cookie hash : abc',
       'Cookie file /var/lib/rabbitmq/.erlang.cookie must be accessible by owner only',
@@ -355,6 +426,11 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ],
   ],
   nifi: [
+    [
+      'no-leader',
+      "There is currently no Cluster Coordinator.\nSetting Flow Controller's Node ID: a:8443",
+      'No node has yet been elected Cluster Coordinator. Cannot establish connection to cluster',
+    ],
     [
       'sensitive-key-missing',
       'Generating Random Sensitive Properties Key [nifi.sensitive.props.key]',

@@ -65,6 +65,50 @@ test('a remedy checks the quorum before it moves data, and never deletes data', 
   }
 });
 
+test('every profile with signatures tracks starting, joining and leaving', () => {
+  for (const { name, logs } of PROFILES.values()) {
+    if (logs !== undefined) assert.ok(logs.started && logs.joined && logs.left, name);
+  }
+});
+
+for (const [profile, join, leave] of [
+  ['cassandra', 'Startup complete', 'Announcing shutdown'],
+  ['nifi', 'Node reconnected.', 'Node disconnected due to Lack of Heartbeat'],
+  ['rabbitmq', 'Server startup complete', 'RabbitMQ is asked to stop...'],
+  ['redis-cluster', 'Cluster state changed: ok', 'Cluster state changed: fail'],
+  ['redis-sentinel', '-sdown master a\n-odown master a', '+odown master a 10.0.0.2 1'],
+  ['redis-sentinel', '+switch-master a 10.0.0.1 1 10.0.0.2 1', '+odown master a 10.0.0.2 1'],
+] as const) {
+  test(`a ${profile} member leaves, and joins with ${JSON.stringify(join)}`, async () => {
+    assert.equal((await scan([Buffer.from(`${join}\n${leave}`)], profile)).state, 'out');
+    const result = await scan([Buffer.from(`${leave}\n${join}`)], profile);
+    assert.deepEqual(result, { state: 'joined', match: null });
+  });
+}
+
+test('a saved snapshot resolves a full disk, but it is not a join', async () => {
+  const log = Buffer.from('No space left on device\nDB saved on disk');
+  assert.deepEqual(await scan([log], 'redis-cluster'), { state: 'unknown', match: null });
+});
+
+test('a symptom outlasts a restart and the lines of an outage, until the leader is reached', async () => {
+  const refused = 'ZooKeeperServer not running\n'.repeat(9);
+  const log = `Connect timed out\n${refused}Reading configuration from: zoo.cfg\n`;
+  assert.equal((await scan([Buffer.from(log)])).match?.signature.code, 'peer-unreachable');
+  const { match } = await scan([Buffer.from(`${log}LEADER ELECTION TOOK`)]);
+  assert.equal(match, null);
+});
+
+test('a refused JVM option is resolved once the server starts', async () => {
+  const log = "Unrecognized VM option 'X'\nReading configuration from: zoo.cfg";
+  assert.equal((await scan([Buffer.from(log)])).match, null);
+});
+
+test('a refused JVM option outranks the error of the previous run', async () => {
+  const log = "No space left on device\nUnrecognized VM option 'X'";
+  assert.equal((await scan([Buffer.from(log)])).match?.signature.code, 'jvm-option-refused');
+});
+
 test('a successful join supersedes earlier errors', async () => {
   assert.equal(await findCode('peer-name-unresolved', 'healthy.follower'), undefined);
   assert.equal(await findCode('corrupt-snapshot', 'healthy.leader'), undefined);

@@ -1,10 +1,20 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { DATA_DIR_NOT_WRITABLE, JVM_RESOURCE_SIGNATURES } from './common.ts';
+import {
+  createJvmOptionSignature,
+  DATA_DIR_NOT_WRITABLE,
+  JVM_RESOURCE_SIGNATURES,
+} from './common.ts';
+
+const STARTED = /Configuration location:/.source;
 
 export const CASSANDRA_LOG_RULES: LogRules = {
-  started: /Configuration location:/.source,
-  joined: /Startup complete|Starting listening for CQL clients/.source,
+  started: STARTED,
+  joined: /Startup complete|Starting listening for CQL clients|Starting gossip by operator request/
+    .source,
+  // Gossiper announces every stop of gossip, also one by nodetool or by the disk failure policy.
+  left: /Announcing shutdown|Stopping gossip|Stop listening for CQL clients/.source,
   signatures: [
+    createJvmOptionSignature(STARTED),
     ...JVM_RESOURCE_SIGNATURES,
     {
       ...DATA_DIR_NOT_WRITABLE,
@@ -25,8 +35,7 @@ export const CASSANDRA_LOG_RULES: LogRules = {
       pattern: /CommitLogRe(?:ad|play)Exception/.source,
       title: 'a commit log segment is corrupt',
       cause: 'A commit log segment was damaged, for example by a crash or a full disk.',
-      remedy:
-        'First check that the other members have a quorum: nodetool status must show them as UN. Only then move the segment that the log names to a backup folder, restart the pod, and run nodetool repair.',
+      remedy: `First check that the other members have a quorum: nodetool status must show them as UN. Only then move the segment that the log names to a backup folder, restart the pod, and run nodetool repair.`,
     },
     // StorageService.checkForEndpointCollision throws this error.
     {
@@ -53,8 +62,9 @@ export const CASSANDRA_LOG_RULES: LogRules = {
     {
       code: 'seeds-unreachable',
       pattern: /Unable to gossip with any (?:peers|seeds)|seed provider lists no seeds/.source,
-      // The first seed logs the same words on every normal start.
-      unless: /but continuing anyway/.source,
+      // The first seed logs the same words on every normal start. Gossiper then adds "but continuing
+      // anyway", or "but continuing since" in older releases.
+      unless: /but continuing/.source,
       title: 'no seed node is reachable',
       cause: 'The seeds are down, their names do not resolve, or the storage port is blocked.',
       remedy:

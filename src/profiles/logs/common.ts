@@ -1,5 +1,8 @@
 import type { LogSignature } from '../../model/log-schema.ts';
 
+/** The flags of a signature that shows an outage without its reason. It also needs `until`. */
+export const OUTAGE = { symptom: true, persistent: true } as const;
+
 export const DISK_FULL: LogSignature = {
   code: 'disk-full',
   pattern: /[Nn]o space left on device|[Dd]isk quota exceeded/.source,
@@ -50,6 +53,37 @@ export const JVM_RESOURCE_SIGNATURES: readonly LogSignature[] = [
 ];
 
 /**
+ * The messages with which HotSpot refuses an option. "Could not create the Java Virtual Machine" is
+ * not among them, because the launcher also prints it after other failures.
+ */
+const REFUSED_JVM_OPTION = [
+  /Unrecognized VM option|Unrecognized option: -|Improperly specified VM option/,
+  /(?:Missing|Unexpected) \+\/- setting (?:for|in) VM option|VM option '.{1,100}' is (?:experimental|diagnostic)/,
+  /Invalid (?:initial|maximum|minimum) heap size|Invalid thread stack size|Too small (?:initial|maximum) heap/,
+  /Initial heap size set to a larger value than|Incompatible (?:minimum|initial) and \w{7} heap sizes/,
+  /Multiple garbage collectors selected|Conflicting collector combinations|Invalid -Xlog option/,
+  /Error opening zip file or JAR manifest missing|Could not find agent library/,
+];
+
+/**
+ * Creates the signature for a JVM that refuses to start. `started` matches the server's first line,
+ * which proves that the JVM has accepted its options since. The signature must be the first of its
+ * profile, because no `started` line separates it from the errors of the previous run.
+ */
+export function createJvmOptionSignature(started: string): LogSignature {
+  return {
+    code: 'jvm-option-refused',
+    pattern: REFUSED_JVM_OPTION.map(({ source }) => source).join('|'),
+    until: started,
+    title: 'the JVM refuses its options',
+    cause:
+      'An option is misspelled, has an invalid value, conflicts with another one, names a file that cannot be opened, or does not exist in this Java version. The JVM exits before the server starts.',
+    remedy:
+      "Correct the option that the log names, or leave it out. It is set in the container's environment (such as JAVA_TOOL_OPTIONS) or in the server's JVM settings. If the image has changed, check that its Java version supports the option.",
+  };
+}
+
+/**
  * The diagnosis for an unwritable data directory. Each system adds its own log pattern, because a
  * generic "Permission denied" would also match harmless errors about other files.
  */
@@ -57,8 +91,7 @@ export const DATA_DIR_NOT_WRITABLE: Omit<LogSignature, 'pattern'> = {
   code: 'data-dir-not-writable',
   title: 'the data directory is not writable',
   cause: "The volume is read-only, or the server's user has no permission to write to it.",
-  remedy:
-    "Set the pod's securityContext.fsGroup to the server's group, or correct the owner of the directory. Check that the volume is mounted at the data directory and is not readOnly.",
+  remedy: `Set the pod's securityContext.fsGroup to the server's group, or correct the owner of the directory. Check that the volume is mounted at the data directory and is not readOnly.`,
 };
 
 /**

@@ -21,7 +21,7 @@ export const LOG_DETECTION_RULES: readonly LogDetectionRule[] = [
   {
     profile: 'etcd',
     pattern:
-      /\b(?:etcdserver|etcdmain|rafthttp|embed|mvcc|v3rpc)(?:\/[\w/]{1,60}\.go:\d)|\| (?:etcdserver|etcdmain|rafthttp|embed|mvcc|raft)[:/]|go\.etcd\.io\/(?:etcd\/server|bbolt)|^etcd \d\d:\d\d/,
+      /\b(?:etcdserver|etcdmain|rafthttp|embed|mvcc|v3rpc)(?:\/[\w/]{1,60}\.go:\d)|\| (?:etcdserver|etcdmain|rafthttp|embed|mvcc|raft)[:/]|go\.etcd\.io\/(?:etcd\/server|bbolt)|^etcd \d\d:\d\d|\betcd\[\d{1,7}\]: |\b(?:coreos|go\.etcd\.io)\/etcd\/(?!client)|\b(?:etcdserver|etcdmain|rafthttp): (?:publish|starting|etcd Version|health check)|\braft\d{4}\/\d\d\/\d\d |\braft\.node: [0-9a-f]|\b[0-9a-f]{12,16} (?:is starting a new election|became (?:pre-candidate|candidate|follower|leader)) at term|health check for peer [0-9a-f]|\blocal-member-id\b/,
     levelSetting: '--log-level=info',
   },
   {

@@ -1,18 +1,30 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { DATA_DIR_NOT_WRITABLE, JVM_RESOURCE_SIGNATURES } from './common.ts';
+import {
+  createJvmOptionSignature,
+  DATA_DIR_NOT_WRITABLE,
+  JVM_RESOURCE_SIGNATURES,
+  OUTAGE,
+} from './common.ts';
 
 /** The words with which ClusterFormationFailureHelper says that no node is missing. */
 const QUORUM_DISCOVERED = /which is a quorum|have discovered possible quorum/.source;
+
+const STARTED = /version\[\d[^\]]{0,40}\], pid\[/.source;
+
+const JOINED = /node changed \{previous \[.{0,2000}current \[\{/.source;
+
+const LEFT = /current \[\]\}|(?:master|manager) not discovered/.source;
 
 /**
  * The patterns that identify problems in an Elasticsearch log. They also match OpenSearch, which
  * calls the master a cluster manager.
  */
 export const ELASTICSEARCH_LOG_RULES: LogRules = {
-  started: /version\[\d[^\]]{0,40}\], pid\[/.source,
-  joined: /node changed \{previous \[.{0,2000}current \[\{/.source,
-  left: /current \[\]\}|(?:master|manager) not discovered/.source,
+  started: STARTED,
+  joined: JOINED,
+  left: LEFT,
   signatures: [
+    createJvmOptionSignature(STARTED),
     ...JVM_RESOURCE_SIGNATURES,
     {
       ...DATA_DIR_NOT_WRITABLE,
@@ -36,8 +48,7 @@ export const ELASTICSEARCH_LOG_RULES: LogRules = {
       title: 'two nodes have different cluster UUIDs',
       cause:
         'One node bootstrapped its own cluster, or the master nodes lost their data. Both sides log this error.',
-      remedy:
-        'Find the faulty side first: compare cluster_uuid in GET / and _cat/indices on every node. If the nodes with your indices have a quorum, move the data directory of the node that differs to a backup folder, remove cluster.initial_master_nodes, and restart it. If the master nodes lost their data, restore their volumes instead.',
+      remedy: `Find the faulty side first: compare cluster_uuid in GET / and _cat/indices on every node. If the nodes with your indices have a quorum, move the data directory of the node that differs to a backup folder, remove cluster.initial_master_nodes, and restart it. If the master nodes lost their data, restore their volumes instead.`,
       onlyWhileOut: true,
       suspected: true,
     },
@@ -104,6 +115,18 @@ export const ELASTICSEARCH_LOG_RULES: LogRules = {
         'The disk usage is above the flood-stage watermark, so indices on that node are read-only.',
       remedy:
         'Expand the PersistentVolumeClaim of the node that the log names. The write block ends when the usage falls below the high watermark.',
+    },
+    {
+      ...OUTAGE,
+      code: 'no-leader',
+      pattern: `${LEFT}|(?:Master|ClusterManager)NotDiscoveredException|SERVICE_UNAVAILABLE/2/no (?:master|cluster-manager)`,
+      until: JOINED,
+      title: 'the node knows no elected master',
+      cause:
+        'The cluster elects a master only if a majority of the master-eligible nodes reach each other. These lines do not show what prevents that.',
+      remedy:
+        'Check that a majority of the master-eligible nodes run, and that this node reaches them on the transport port (9300). Then read their logs.',
+      onlyWhileOut: true,
     },
   ],
 };

@@ -1,8 +1,7 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { DATA_DIR_NOT_WRITABLE, DISK_FULL, TOO_MANY_OPEN_FILES } from './common.ts';
+import { DATA_DIR_NOT_WRITABLE, DISK_FULL, OUTAGE, TOO_MANY_OPEN_FILES } from './common.ts';
 
-const REPLACE_MEMBER =
-  "First check that the other members have a quorum: etcdctl endpoint health must succeed on them. Only then move this member's data directory to a backup folder, register it again with etcdctl member remove and member add, and start it with --initial-cluster-state=existing.";
+const REPLACE_MEMBER = `First check that the other members have a quorum: etcdctl endpoint health must succeed on them. Only then move this member's data directory to a backup folder, register it again with etcdctl member remove and member add, and start it with --initial-cluster-state=existing.`;
 
 /** etcd quotes the keys of slow and failed requests, and a key can contain any text. */
 const CLIENT_REQUEST = /auth: permission denied|etcdserver: permission denied|took too long|key:/
@@ -15,14 +14,20 @@ function matchPeerError(error: RegExp): string {
   return `(?:${operation.source}).{0,500}(?:${error.source})`;
 }
 
+const JOINED =
+  /published local member|ready to serve client requests|elected leader [0-9a-f]|changed leader from/
+    .source;
+
+const LEFT =
+  /lost leader [0-9a-f]|is starting a new election at term|failed to publish local member|etcdserver: publish error/
+    .source;
+
 export const ETCD_LOG_RULES: LogRules = {
   started: /starting an etcd server|etcd Version:/.source,
   // The raft library (node.go) logs each change of the leader. A member publishes itself only once
   // after its start, and a failure to do so shows that it hears a leader but cannot commit.
-  joined:
-    /published local member|ready to serve client requests|elected leader [0-9a-f]|changed leader from/
-      .source,
-  left: /lost leader [0-9a-f]|failed to publish local member|etcdserver: publish error/.source,
+  joined: JOINED,
+  left: LEFT,
   // rafthttp (peer_status.go) logs this line.
   reachedLeader: /became active/.source,
   signatures: [
@@ -42,8 +47,7 @@ export const ETCD_LOG_RULES: LogRules = {
           .source,
       title: 'the member was removed from the cluster',
       cause: 'The data directory belongs to an etcd member ID that the cluster has removed.',
-      remedy:
-        "First check that the other members have a quorum, and that etcdctl member list on them lacks this member's ID. Only then move this member's data directory to a backup folder, register it with etcdctl member add, and start it with --initial-cluster-state=existing.",
+      remedy: `First check that the other members have a quorum, and that etcdctl member list on them lacks this member's ID. Only then move this member's data directory to a backup folder, register it with etcdctl member add, and start it with --initial-cluster-state=existing.`,
     },
     {
       code: 'member-data-lost',
@@ -69,8 +73,7 @@ export const ETCD_LOG_RULES: LogRules = {
       title: 'this member and a peer have different cluster IDs',
       cause:
         'One of the two was bootstrapped separately, or an etcd of another cluster dials this address. Both sides log this error, so this member may be healthy.',
-      remedy:
-        "Find the faulty side first: compare the cluster ID in each member's log or in etcdctl endpoint status -w json. Leave the members with the majority's ID alone. If they have a quorum and your data, move only the differing member's data directory to a backup folder and add it again. If the peer is not one of your members, correct its peer URLs.",
+      remedy: `Find the faulty side first: compare the cluster ID in each member's log or in etcdctl endpoint status -w json. Leave the members with the majority's ID alone. If they have a quorum and your data, move only the differing member's data directory to a backup folder and add it again. If the peer is not one of your members, correct its peer URLs.`,
       onlyWhileOut: true,
       suspected: true,
     },
@@ -166,6 +169,19 @@ export const ETCD_LOG_RULES: LogRules = {
       remedy: 'Read the log of the peer at the quoted address, and check its --listen-peer-urls.',
       onlyWhileOut: true,
       symptom: true,
+    },
+    {
+      ...OUTAGE,
+      code: 'no-leader',
+      pattern: `${LEFT}|etcdserver: no leader|RAFT NO LEADER`,
+      unless: /key:/.source,
+      until: JOINED,
+      title: 'the member is not in a quorum',
+      cause:
+        'The member commits nothing until it reaches a leader that a majority follows. These lines do not show what prevents that.',
+      remedy:
+        'Check that a majority of the members run, and that they reach each other on the peer port (2380). Then read the logs of the other members.',
+      onlyWhileOut: true,
     },
   ],
 };

@@ -1,5 +1,10 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { DATA_DIR_NOT_WRITABLE, JVM_RESOURCE_SIGNATURES } from './common.ts';
+import {
+  createJvmOptionSignature,
+  DATA_DIR_NOT_WRITABLE,
+  JVM_RESOURCE_SIGNATURES,
+  OUTAGE,
+} from './common.ts';
 
 /**
  * The lines that show a working quorum. "Kafka Server started" is not one of them, because a
@@ -17,28 +22,43 @@ const JOIN_LINES = [
   /\[BrokerServer id=\d+\] Transition from STARTING to STARTED/,
 ];
 
+const JOINED = JOIN_LINES.map(({ source }) => source).join('|');
+
+/** QuorumController and KafkaRaftClient log these lines while they know no leader. */
+const NO_LEADER =
+  /the leader is \(none\)|Election has timed out|Insufficient remaining votes to become leader|Did not receive fetch request from the majority/
+    .source;
+
+const REACHED_LEADER =
+  /Completed transition to FollowerState|the leader is \d|Becoming the active controller/.source;
+
 /** Matches a line of a client in the server's process, such as a metrics reporter. */
 const EMBEDDED_CLIENT = /\[(?:Producer|Consumer|AdminClient) clientId=/.source;
 
 /**
- * Builds a pattern for an error on a connection to another node. KafkaRaftClient numbers the entries
- * of `controller.quorum.bootstrap.servers` from -2 downwards, and only clients use -1.
+ * Matches the start of another node's ID. KafkaRaftClient numbers the entries of
+ * `controller.quorum.bootstrap.servers` from -2 downwards, and only clients use -1.
  */
+const NODE_ID = /(?:\d|-[2-9]|-1\d)/.source;
+
+/** Builds a pattern for an error on a connection to another node. */
 function matchConnectionError(error: string): string {
-  return String.raw`Connection to node (?:\d|-[2-9]|-1\d).{0,300} ${error}`;
+  return `Connection to node ${NODE_ID}.{0,300} ${error}`;
 }
 
+const STARTED = /Registered .?kafka:type=kafka\.Log4jController|Starting controller/.source;
+
 export const KAFKA_LOG_RULES: LogRules = {
-  started: /Registered .?kafka:type=kafka\.Log4jController|Starting controller/.source,
+  started: STARTED,
   running: /Kafka Server started/.source,
-  joined: JOIN_LINES.map(({ source }) => source).join('|'),
+  joined: JOINED,
   // A broker without controllers stays in FollowerState, so only its heartbeats show the loss.
-  left: /Completed transition to (?:Unattached|Voted|Prospective|Candidate|Resigned)|Unable to send a heartbeat because/
-    .source,
+  left: `Completed transition to (?:Unattached|Voted|Prospective|Candidate|Resigned)|Unable to send a heartbeat because|${NO_LEADER}`,
   // A follower that reaches its previous leader again logs the same line as after a failed pre-vote.
   // If the leader is still unreachable, the connection errors continue at once.
-  reachedLeader: /Completed transition to FollowerState/.source,
+  reachedLeader: REACHED_LEADER,
   signatures: [
+    createJvmOptionSignature(STARTED),
     ...JVM_RESOURCE_SIGNATURES,
     {
       ...DATA_DIR_NOT_WRITABLE,
@@ -53,8 +73,7 @@ export const KAFKA_LOG_RULES: LogRules = {
       title: 'the storage is not formatted',
       cause:
         'The log directories have no meta.properties. The volume is new, or it is not mounted at log.dirs.',
-      remedy:
-        "Check first that the right volume is mounted at log.dirs and metadata.log.dir. Only for a new node, run kafka-storage.sh format with the cluster's ID. A controller that lost its data must wait until the other controllers have a quorum.",
+      remedy: `Check first that the right volume is mounted at log.dirs and metadata.log.dir. Only for a new node, run kafka-storage.sh format with the cluster's ID. A controller that lost its data must wait until the other controllers have a quorum.`,
     },
     {
       code: 'node-id-mismatch',
@@ -136,12 +155,11 @@ export const KAFKA_LOG_RULES: LogRules = {
     },
     {
       code: 'peer-unreachable',
-      pattern: matchConnectionError('could not be established'),
+      pattern: String.raw`${matchConnectionError('could not be established')}|Disconnecting from node ${NODE_ID}\d{0,9} due to socket connection setup timeout`,
       unless: EMBEDDED_CLIENT,
       title: 'another node is not reachable',
       cause: 'The node is down, its address is wrong, or the network blocks the port.',
-      remedy:
-        'Read the log of the node at the quoted address, and allow its port between the pods.',
+      remedy: 'Read the log of the quoted node, and allow its port between the pods.',
       onlyWhileOut: true,
       symptom: true,
     },
@@ -155,6 +173,19 @@ export const KAFKA_LOG_RULES: LogRules = {
       remedy:
         'Check the quorum with kafka-metadata-quorum.sh describe --status, and check the controller addresses of this broker.',
       symptom: true,
+    },
+    // MetadataLoader repeats its line until the quorum has committed a record.
+    {
+      ...OUTAGE,
+      code: 'no-leader',
+      pattern: `${NO_LEADER}|Completed transition to (?:Prospective|Candidate)|still don't know the high water mark`,
+      until: `${JOINED}|${REACHED_LEADER}|finished catching up`,
+      title: 'the node knows no leader of the controller quorum',
+      cause:
+        'The controllers elect a leader only if a majority of them reach each other. These lines do not show what prevents that.',
+      remedy:
+        'Check that a majority of the controllers run, that they have the same voter list, and that they reach each other on the controller port. Then read the logs of the other controllers.',
+      onlyWhileOut: true,
     },
   ],
 };

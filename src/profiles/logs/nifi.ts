@@ -1,12 +1,21 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { JVM_RESOURCE_SIGNATURES } from './common.ts';
+import { createJvmOptionSignature, JVM_RESOURCE_SIGNATURES, OUTAGE } from './common.ts';
+
+/** StandardFlowService logs these lines after the node has taken the cluster's flow. */
+const JOINED = /Setting Flow Controller's Node ID|Node reconnected\./.source;
+
+const STARTED = /Starting NiFi \d|Launching NiFi/.source;
 
 export const NIFI_LOG_RULES: LogRules = {
-  started: /Starting NiFi \d|Launching NiFi/.source,
+  started: STARTED,
   // ClusterProtocolHeartbeater logs this line after the coordinator has answered a heartbeat.
   reachedLeader: /Heartbeat created at/.source,
-  running: /Started Application/.source,
+  running: /Started Application|Controller initialization took/.source,
+  joined: JOINED,
+  left: /Disconnecting node due to|Node disconnected due to|Cluster State changed from Clustered to Not Clustered/
+    .source,
   signatures: [
+    createJvmOptionSignature(STARTED),
     ...JVM_RESOURCE_SIGNATURES,
     // NiFiPropertiesLoader and PropertyEncryptorFactory log this error.
     {
@@ -65,8 +74,7 @@ export const NIFI_LOG_RULES: LogRules = {
       pattern: /Proposed Authorizer is not inheritable/.source,
       title: "the node's users and policies differ from the cluster's",
       cause: "A node takes the cluster's users, groups and policies only while it starts.",
-      remedy:
-        "Check that the connected nodes have the users and policies that you want, and that authorizers.xml is the same on all nodes. Then back up this node's users.xml and authorizations.xml, and restart the pod.",
+      remedy: `Check that the connected nodes have the users and policies that you want, and that authorizers.xml is the same on all nodes. Then back up this node's users.xml and authorizations.xml, and restart the pod.`,
     },
     {
       code: 'connector-mode-mismatch',
@@ -124,6 +132,18 @@ export const NIFI_LOG_RULES: LogRules = {
       remedy:
         'Check nifi.cluster.node.address and nifi.cluster.node.protocol.port on every node, and allow that port between the pods.',
       symptom: true,
+    },
+    {
+      ...OUTAGE,
+      code: 'no-leader',
+      pattern: /currently no Cluster Coordinator|No node has yet been elected Cluster Coordinator/
+        .source,
+      until: `${JOINED}|Heartbeat created at|Determined that Cluster Coordinator is located`,
+      title: 'the node knows no cluster coordinator',
+      cause:
+        'The nodes elect the coordinator through ZooKeeper or a Kubernetes Lease. These lines do not show what prevents that.',
+      remedy:
+        'Check that ZooKeeper has a quorum and that this node reaches it. If the nodes use Leases, check the RBAC permissions of their service account.',
     },
   ],
 };

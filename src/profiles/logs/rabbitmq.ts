@@ -1,9 +1,15 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { DISK_FULL } from './common.ts';
+import { DISK_FULL, OUTAGE } from './common.ts';
+
+/** rabbit_node_monitor logs this line before it pauses the node. */
+const IN_MINORITY = /Cluster minority\/secondary status detected/.source;
+
+const JOINED = /Server startup complete/.source;
 
 export const RABBITMQ_LOG_RULES: LogRules = {
   started: /Starting RabbitMQ \d/.source,
-  joined: /Server startup complete/.source,
+  joined: JOINED,
+  left: `${IN_MINORITY}|RabbitMQ is asked to stop`,
   signatures: [
     DISK_FULL,
     // Erlang's auth module logs these errors.
@@ -14,8 +20,7 @@ export const RABBITMQ_LOG_RULES: LogRules = {
       title: 'the Erlang cookie file has the wrong permissions',
       cause:
         "The file must be readable by the server's user and by nobody else. fsGroup adds group permissions when the volume is mounted.",
-      remedy:
-        "Set the owner of .erlang.cookie to the server's user and its mode to 600 in an init container.",
+      remedy: `Set the owner of .erlang.cookie to the server's user and its mode to 600 in an init container.`,
     },
     // rabbit_prelaunch_errors logs this error.
     {
@@ -104,6 +109,17 @@ export const RABBITMQ_LOG_RULES: LogRules = {
         'Start all pods together with podManagementPolicy: Parallel, and check that they can reach each other. Avoid force_boot, because it can lose recent changes.',
       onlyWhileOut: true,
       symptom: true,
+    },
+    {
+      ...OUTAGE,
+      code: 'paused-in-minority',
+      pattern: IN_MINORITY,
+      until: JOINED,
+      title: 'the node has paused because it does not reach a majority',
+      cause:
+        'The other nodes are down, or a network partition separates them from this node. cluster_partition_handling then stops the node to prevent a split brain.',
+      remedy:
+        'Check that the other nodes run, and that this node reaches them on ports 4369 and 25672. The node resumes by itself, so do not reset it.',
     },
   ],
 };

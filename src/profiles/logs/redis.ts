@@ -1,5 +1,5 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { DATA_DIR_NOT_WRITABLE, DISK_FULL } from './common.ts';
+import { DATA_DIR_NOT_WRITABLE, DISK_FULL, OUTAGE } from './common.ts';
 
 const CHECK_FAILOVER =
   'First check that the other members have a quorum and that one of them is now the master of this data (CLUSTER NODES or SENTINEL MASTER).';
@@ -7,20 +7,30 @@ const CHECK_FAILOVER =
 const RDB_READ_ERROR =
   /Short read or OOM loading DB|Wrong RDB checksum|Internal error in RDB reading/.source;
 
+/** A save shows that the disk works, but it says nothing about the cluster. */
+const SAVED = /DB saved on disk/.source;
+
+/** A Sentinel that restarts or is reset forgets that the master was down. */
+const MASTER_IS_BACK = /(?:-sdown|\+reset-master|-monitor) master |\+switch-master |Sentinel ID is/
+  .source;
+
 export const REDIS_LOG_RULES: LogRules = {
   started: /(?:Redis|Valkey) is starting/.source,
   joined:
-    /Ready to accept connections|Cluster state changed: ok|sync: Finished with success|DB saved on disk|accepted a Partial Resynchronization/
+    /Ready to accept connections|Cluster state changed: ok|sync: Finished with success|accepted a Partial Resynchronization|\+sentinel sentinel |\+switch-master |-odown master /
       .source,
+  running: String.raw`${SAVED}|\+monitor master `,
+  left: /Cluster state changed: fail|\+odown master |is now ready to exit/.source,
   // A Sentinel logs -sdown when an instance answers again. If the instance returns before it counts
   // as down, the Sentinel logs only its new run ID (+reboot) or its new address.
   reachedLeader:
     /replied to PING|(?:MASTER|PRIMARY) MODE enabled|(?:-sdown|\+reboot|\+sentinel-address-switch) (?:master|slave|sentinel) /
       .source,
   signatures: [
-    DISK_FULL,
+    { ...DISK_FULL, until: SAVED },
     {
       ...DATA_DIR_NOT_WRITABLE,
+      until: SAVED,
       pattern:
         /(?:Can't (?:open|chdir)|Failed opening|is not writable).{0,300}(?:Permission denied|Read-only file system)/
           .source,
@@ -50,8 +60,7 @@ export const REDIS_LOG_RULES: LogRules = {
         .source,
       title: 'the server has no permission to read its data file',
       cause: 'The file is intact, but it belongs to another user.',
-      remedy:
-        "Set the pod's securityContext.fsGroup to the server's group, or correct the owner of the file.",
+      remedy: `Set the pod's securityContext.fsGroup to the server's group, or correct the owner of the file.`,
     },
     // rdbLoadRio (rdb.c) logs this error for a local file and for the data of a master.
     {
@@ -73,8 +82,7 @@ export const REDIS_LOG_RULES: LogRules = {
       title: 'the server does not recognize the format of the data',
       cause:
         'Redis and Valkey 8 cannot read the RDB format of Valkey 9, although the data is intact. A file with a damaged header gives the same error.',
-      remedy:
-        'Keep the files unchanged, and check the header of the RDB file with head -c 9. If it starts with VALKEY, or if the data comes from a Valkey 9 master, run Valkey 9 or later. Otherwise, back up the file and restore an intact copy.',
+      remedy: `Keep the files unchanged, and check the header of the RDB file with head -c 9. If it starts with VALKEY, or if the data comes from a Valkey 9 master, run Valkey 9 or later. Otherwise, back up the file and restore an intact copy.`,
       suspected: true,
     },
     // replication.c logs the `after` line before it loads the data of the master, so no local file
@@ -148,6 +156,9 @@ export const REDIS_LOG_RULES: LogRules = {
     {
       code: 'replication-buffer-exceeded',
       pattern: /flags=S\b.{0,1000}overcoming of output buffer limits/.source,
+      until:
+        /Synchronization with (?:replica|slave) .{1,300} succeeded|Partial resynchronization request from .{1,300} accepted/
+          .source,
       title: 'the master disconnects a replica that falls behind',
       cause: "The writes that wait for the replica exceed the master's output buffer limit.",
       remedy:
@@ -176,6 +187,42 @@ export const REDIS_LOG_RULES: LogRules = {
       remedy:
         'Check the name, set publishNotReadyAddresses: true on the headless Service, and set sentinel resolve-hostnames yes.',
       symptom: true,
+    },
+    // clusterUpdateState logs each change. A node starts in the state "fail" without logging it, so a
+    // restart does not end the outage.
+    {
+      ...OUTAGE,
+      code: 'cluster-state-fail',
+      pattern: /Cluster state changed: fail|Cluster is currently down/.source,
+      until: /Cluster state changed: ok|Running mode=standalone/.source,
+      title: 'the cluster is down',
+      cause:
+        'A hash slot has no working master, or this node does not reach a majority of the masters.',
+      remedy:
+        'Run CLUSTER NODES on this node, and look for masters with the flag fail or fail?. Start them with their original volumes, and check that the nodes reach each other on the cluster bus port (16379).',
+    },
+    // sentinel.c logs these events.
+    {
+      ...OUTAGE,
+      code: 'failover-aborted',
+      pattern: /-failover-abort-(?:not-elected|no-good-slave|slave-timeout)/.source,
+      until: MASTER_IS_BACK,
+      title: 'a failover of the master does not complete',
+      cause:
+        'The event not-elected means that no majority of the Sentinels voted for this one. The other events mean that no replica could be promoted.',
+      remedy:
+        'Run SENTINEL CKQUORUM and SENTINEL REPLICAS for this master. Start the missing Sentinels or replicas, and check that the listed addresses are current.',
+    },
+    {
+      ...OUTAGE,
+      code: 'master-down',
+      pattern: /\+[so]down master /.source,
+      until: MASTER_IS_BACK,
+      title: 'the Sentinel has no working master',
+      cause:
+        'The master does not answer this Sentinel, and no failover has followed. A failover needs the agreement of enough Sentinels.',
+      remedy:
+        'Check that the master runs at the quoted address, and run SENTINEL CKQUORUM to see whether enough Sentinels are reachable.',
     },
   ],
 };

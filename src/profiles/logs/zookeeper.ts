@@ -1,11 +1,32 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { DATA_DIR_NOT_WRITABLE, JVM_RESOURCE_SIGNATURES } from './common.ts';
+import {
+  createJvmOptionSignature,
+  DATA_DIR_NOT_WRITABLE,
+  JVM_RESOURCE_SIGNATURES,
+  OUTAGE,
+} from './common.ts';
 
-const RESYNC =
+const RESYNC_STEPS =
   'First check that the other members have a quorum: srvr on one of them must show "Mode: leader". Only then move version-2 in this member\'s dataDir and dataLogDir to a backup folder, keep myid, and restart the pod. It copies the data from the leader. A single server needs a backup instead.';
+
+const RESYNC = `${RESYNC_STEPS}`;
 
 const CHECK_NAMES =
   'Correct the Service name, the namespace and the cluster domain (usually cluster.local) in the server.N lines. The headless Service needs publishNotReadyAddresses: true.';
+
+const REACHED_LEADER = /n\.state:LEADING|LEADING \(n\.state\)|LEADER ELECTION TOOK/.source;
+
+const STARTED = /Reading configuration from/.source;
+
+const JOINED =
+  /(?:leading|following|observing) - broadcast|Have quorum of supporters|Learner received UPTODATE|Learner@\d+\] - Getting a (?:diff|snapshot)|Committing global session/
+    .source;
+
+/**
+ * ContainerManager logs the first line after a standalone server or a leader has loaded its data.
+ * Release 3.4 has no ContainerManager, but it logs each session that it grants.
+ */
+const RUNNING = /Using checkIntervalMs=|Established session 0x/.source;
 
 /**
  * The patterns that identify problems in a ZooKeeper log. Since 3.6, a member logs a line such as
@@ -13,17 +34,15 @@ const CHECK_NAMES =
  * older releases.
  */
 export const ZOOKEEPER_LOG_RULES: LogRules = {
-  started: /Reading configuration from/.source,
-  // ContainerManager logs this line after a standalone server or a leader has loaded its data.
-  running: /Using checkIntervalMs=/.source,
-  joined:
-    /(?:leading|following|observing) - broadcast|Have quorum of supporters|Learner received UPTODATE|Learner@\d+\] - Getting a (?:diff|snapshot)|Committing global session/
-      .source,
-  reachedLeader: /n\.state:LEADING|LEADING \(n\.state\)|LEADER ELECTION TOOK/.source,
-  left: /Peer state changed: looking|PeerState set to LOOKING|New election\. My id|Notification time out|Exception when (?:following|observing) the leader/
+  started: STARTED,
+  running: RUNNING,
+  joined: JOINED,
+  reachedLeader: REACHED_LEADER,
+  left: /Peer state changed: looking|PeerState set to LOOKING|New election\. My id|Notification time out|Not sufficient followers synced|Exception when (?:following|observing) the leader/
     .source,
   diverged: /First digest mismatch on txn|Digests are not matching/.source,
   signatures: [
+    createJvmOptionSignature(STARTED),
     ...JVM_RESOURCE_SIGNATURES,
     {
       ...DATA_DIR_NOT_WRITABLE,
@@ -37,16 +56,14 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'myid is not in the server list',
       cause:
         'No server.N line has the number in the myid file. Either myid is wrong, or the server list is outdated.',
-      remedy:
-        "Set myid to the N of this pod's server.N line. If that line is missing, add it to zoo.cfg, or to the zoo.cfg.dynamic file on the volume.",
+      remedy: `Set myid to the N of this pod's server.N line. If that line is missing, add it to zoo.cfg, or to the zoo.cfg.dynamic file on the volume.`,
     },
     {
       code: 'myid-invalid',
       pattern: /myid file is missing|serverid .{0,100} is not a number/.source,
       title: 'the myid file is missing or invalid',
       cause: 'The myid file in dataDir must contain only the number of this server.',
-      remedy:
-        "Write the N of this pod's server.N line to myid, and check the script or variable that creates the file.",
+      remedy: `Write the N of this pod's server.N line to myid, and check the script or variable that creates the file.`,
     },
     {
       code: 'invalid-configuration',
@@ -65,6 +82,18 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
         'If you run one server on purpose, change nothing. Otherwise give every member the same server.N lines. Standalone servers hold different data, so back up each dataDir and decide which one to keep before you restart them.',
       notice: true,
     },
+    // FileTxnSnapLog throws these errors only if dataDir and dataLogDir differ. A server that starts
+    // without its transaction logs silently loses the writes since its last snapshot.
+    {
+      code: 'data-dirs-mixed-up',
+      pattern:
+        /(?:Snap|Log)DirContentCheckException|Snapshot directory has log files|Log directory has snapshot files/
+          .source,
+      title: 'dataDir and dataLogDir do not match the files on the volume',
+      cause:
+        'dataLogDir was added or changed, or the two settings were swapped. The data is intact.',
+      remedy: `Revert the dataDir and dataLogDir settings. To keep the new ones instead, check that the other members have a quorum, back up both directories, and move log.* to dataLogDir/version-2 and the other files of version-2 to dataDir/version-2, one member at a time. Keep every log.* file, because it holds recent writes.`,
+    },
     {
       code: 'epoch-mismatch',
       pattern:
@@ -81,8 +110,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: "the member's epoch is newer than the leader's",
       cause:
         'The volume comes from another ensemble, or the other members lost their data. In that case this member has the only copy.',
-      remedy:
-        "Find the faulty side first: check with zkCli.sh whether the leader has your recent data. If it does not, back up this member's volume and change nothing on it. If it does and the other members have a quorum, move version-2 in this member's dataDir and dataLogDir to a backup folder, keep myid, and restart the pod.",
+      remedy: `Find the faulty side first: check with zkCli.sh whether the leader has your recent data. If it does not, back up this member's volume and change nothing on it. If it does and the other members have a quorum, move version-2 in this member's dataDir and dataLogDir to a backup folder, keep myid, and restart the pod.`,
       suspected: true,
     },
     {
@@ -90,7 +118,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       pattern: /No snapshot found, but there are log entries/.source,
       title: 'the snapshot is missing or truncated',
       cause: 'The data directory has transaction logs but no complete snapshot.',
-      remedy: `${RESYNC} After an upgrade from 3.4, set snapshot.trust.empty=true instead.`,
+      remedy: `${RESYNC_STEPS} After an upgrade from 3.4, set snapshot.trust.empty=true instead.`,
     },
     {
       code: 'corrupt-snapshot',
@@ -116,8 +144,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'a record is larger than jute.maxbuffer',
       cause:
         'The data contains a record larger than jute.maxbuffer, or a corrupt file has a wrong record length.',
-      remedy:
-        'Set -Djute.maxbuffer above the logged length on all members. The record may come from the leader, so this member\'s files are at fault only if it still logs "Unable to load database on disk". In that case check that the other members have a quorum, then move version-2 in its dataDir and dataLogDir to a backup folder and restart the pod.',
+      remedy: `Set -Djute.maxbuffer above the logged length on all members. The record may come from the leader, so this member's files are at fault only if it still logs "Unable to load database on disk". In that case check that the other members have a quorum, then move version-2 in its dataDir and dataLogDir to a backup folder and restart the pod.`,
     },
     {
       code: 'database-unreadable',
@@ -133,8 +160,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       context: /Unexpected exception, exiting abnormally/.source,
       title: 'a transaction log is empty or truncated',
       cause: 'A full disk or a crash can leave a transaction log without a header.',
-      remedy:
-        'Back up dataDir and dataLogDir, and look for a log.* file of zero bytes in version-2. If the server has peers, check that they have a quorum. Then move only that empty file to a backup folder and restart the pod. If no file is empty, restore a backup.',
+      remedy: `Back up dataDir and dataLogDir, and look for a log.* file of zero bytes in version-2. If the server has peers, check that they have a quorum. Then move only that empty file to a backup folder and restart the pod. If no file is empty, restore a backup.`,
       suspected: true,
     },
     {
@@ -153,8 +179,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: "myid selects an address that is not this pod's",
       cause:
         "myid is wrong or a duplicate of another member's, or the server.N line names a Service IP.",
-      remedy:
-        "Set myid to the N of this pod's own server.N line. If that line names a ClusterIP Service on purpose, set quorumListenOnAllIPs=true.",
+      remedy: `Set myid to the N of this pod's own server.N line. If that line names a ClusterIP Service on purpose, set quorumListenOnAllIPs=true.`,
     },
     {
       code: 'port-in-use',
@@ -178,8 +203,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'two members have the same myid',
       cause:
         'A peer connected with the ID of this server. myid is a duplicate, or two server.N lines lead to one pod.',
-      remedy:
-        'The member with the right ID also logs this error, so find the faulty side first: compare myid in each pod with the N of its own server.N line. Correct and restart only the pod that differs. Use quorumListenOnAllIPs=true instead of 0.0.0.0 in the server list.',
+      remedy: `The member with the right ID also logs this error, so find the faulty side first: compare myid in each pod with the N of its own server.N line. Correct and restart only the pod that differs. Use quorumListenOnAllIPs=true instead of 0.0.0.0 in the server list.`,
       suspected: true,
     },
     {
@@ -246,9 +270,10 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       code: 'peer-unreachable',
       pattern: /[Cc]onnect(?:ion)? timed out|NoRouteToHostException|Network is unreachable/.source,
       title: 'connections to a peer time out or have no route',
-      cause: 'A NetworkPolicy, a firewall or a fault in the pod network drops the packets.',
+      cause:
+        'The peer is gone, or a NetworkPolicy, a firewall or a network partition drops the packets.',
       remedy:
-        'Allow the quorum and election ports (2888 and 3888) between the members in both directions, and check the network of their nodes.',
+        'Check that the peer runs at the quoted address. If it does, allow the quorum and election ports (2888 and 3888) between the members in both directions, and check the network of their nodes.',
       onlyWhileOut: true,
       symptom: true,
     },
@@ -328,6 +353,38 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       remedy:
         'Make the client send smaller requests, or raise -Djute.maxbuffer on all members and clients.',
       symptom: true,
+    },
+    // ZooKeeperServer logs this line. A healthy follower can be a few transactions behind a client, so
+    // the pattern needs another epoch, which is the part of a zxid before its last eight digits. A
+    // new leader reports the counter 0 before any follower has a transaction of its epoch. A standalone
+    // server has no epoch, and it is never behind.
+    {
+      code: 'behind-clients',
+      pattern:
+        /has seen zxid 0x(?:([0-9a-f]{1,8})(?!0{8})[0-9a-f]{8} our last zxid is 0x(?!\1[0-9a-f]{8}\b)|[0-9a-f]{1,8} our last zxid)/
+          .source,
+      title: 'clients have seen newer data than this server has',
+      cause:
+        'This server is behind the rest of the ensemble, or the ensemble lost data or was recreated while the clients kept running.',
+      remedy:
+        'Compare Zxid in the output of srvr on all members. If another member is ahead, keep its volume unchanged and find out why this one does not follow it. If all are behind, check that they mount their original volumes. Restart the clients only if you accept the older data.',
+      symptom: true,
+    },
+    // FastLeaderElection doubles its timeout, and a normal election ends before it reaches a second.
+    // NIOServerCnxn and NettyServerCnxn refuse clients with "not running" and "ZK down".
+    {
+      ...OUTAGE,
+      code: 'no-leader',
+      pattern:
+        /Notification time out: \d{4}|Not sufficient followers synced|ZooKeeperServer not running|\bZK down|instance is not currently serving requests/
+          .source,
+      until: `${JOINED}|${RUNNING}|${REACHED_LEADER}|Getting a (?:diff|snapshot) from`,
+      title: 'the member is not in a quorum',
+      cause:
+        'The member serves no clients until a majority has elected a leader. These lines do not show what prevents that.',
+      remedy:
+        'Check that a majority of the members run, that they have the same server.N lines, and that they reach each other on the election and quorum ports (3888 and 2888). Then read the logs of the other members.',
+      onlyWhileOut: true,
     },
   ],
 };
