@@ -17,6 +17,7 @@ import {
   mergeFailureExplanationsByCode,
 } from './analyze/explanations.ts';
 import { explainUnrecognizedError } from './analyze/log-causes.ts';
+import { listLogNotes } from './analyze/log-notes.ts';
 import type { DiagnosedProblem, EnsembleDiagnosis } from './analyze/schema.ts';
 
 const PROFILE_SOURCES: Readonly<Record<SystemChoice['by'], string>> = {
@@ -91,14 +92,17 @@ function explainServers({
   }
   const known = mergeKnownErrors(servers);
   const unrecognized = mergeFailureExplanationsByCode(
-    servers.flatMap(({ name, unrecognized: lines }) =>
-      lines === undefined ? [] : [explainUnrecognizedError(name, lines)],
-    ),
+    servers.toSorted(compareFatalFirst).flatMap(explainUnrecognized),
   );
   // A fatal error ranks after a known cause, but before a symptom or a routine notice.
   const isCause = (cause: DiagnosedProblem): boolean =>
     !cause.follows && cause.severity === 'critical';
-  const causes = [...known.filter(isCause), ...unrecognized, ...known.filter((c) => !isCause(c))];
+  const causes = [
+    ...known.filter(isCause),
+    ...unrecognized.filter(isCause),
+    ...known.filter((cause) => !isCause(cause)),
+    ...unrecognized.filter((cause) => !isCause(cause)),
+  ];
   const [first] = causes;
   if (causes.length === 0 && !hasLogLines && main.system.by === 'assumed') {
     return {
@@ -114,9 +118,12 @@ function explainServers({
       : '';
   return {
     health: known.some(({ severity }) => severity === 'critical') ? 'not-healthy' : 'unknown',
-    summary: `${first?.headline ?? describeNoCause(servers)} (${describeSystem(system)})${levelAdvice}`,
+    summary: `${first ? describeCause(first, subject) : describeNoCause(servers)} (${describeSystem(system)})${levelAdvice}`,
     profile: { name: system.profile?.name ?? DEFAULT_PROFILE, by: PROFILE_SOURCES[system.by] },
-    causes: causes.map((cause) => ({ ...cause, follows: cause.follows && cause !== first })),
+    causes: [
+      ...causes.map((cause) => ({ ...cause, follows: cause.follows && cause !== first })),
+      ...listLogNotes(servers),
+    ],
     gaps:
       ignoredContainers.length === 0
         ? []
@@ -151,9 +158,40 @@ function explainKnownError(
   return [{ ...explanation, certainty: 'suspected', remedy }];
 }
 
+/** Orders the servers so that a merged problem gets the severity of its worst error. */
+function compareFatalFirst(a: ServerLog, b: ServerLog): number {
+  return Number(b.isFatal === true) - Number(a.isFatal === true);
+}
+
+/** An error that the server survived is only a warning, because clients can cause such errors. */
+function explainUnrecognized(server: ServerLog): MemberFailureExplanation[] {
+  const { name, unrecognized, isFatal } = server;
+  if (unrecognized === undefined) return [];
+  const severity = isFatal ? 'critical' : 'warning';
+  return [{ ...explainUnrecognizedError(name, unrecognized), severity }];
+}
+
+/** A symptom, such as an unreachable peer, does not tell whether the quorum is lost, so that is added. */
+function describeCause(first: DiagnosedProblem, { outage }: ServerLog): string {
+  const { code, headline, follows } = first;
+  if (outage === undefined || !follows) return headline;
+  return `${headline}; ${outage.code === code ? 'cause unknown' : outage.title}`;
+}
+
 function describeNoCause(servers: readonly ServerLog[]): string {
-  return servers.some(({ state }) => state === 'joined')
-    ? 'the log shows no known error after the member last joined the cluster'
+  const out = servers.filter(({ state, isUp }) => state === 'out' && !isUp);
+  if (out.length > 0) {
+    const names = joinWithAnd(out.map(({ name }) => name).filter(Boolean)) || 'the member';
+    return `the log shows no join after ${names} last started or left the cluster; cause unknown; if the server has restarted, try kubectl logs --previous`;
+  }
+  const earlier = servers.some(({ dismissed }) => dismissed !== undefined)
+    ? ', but it shows an earlier error'
+    : '';
+  if (servers.some(({ state }) => state === 'joined')) {
+    return `the log shows no known error after the member last joined the cluster${earlier}`;
+  }
+  return servers.some(({ isUp }) => isUp)
+    ? `the log shows no known error after the server last started${earlier}`
     : 'the log shows no known error; if the server has restarted, try kubectl logs --previous';
 }
 

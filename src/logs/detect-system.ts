@@ -3,10 +3,10 @@ import {
   LOG_DETECTION_RULES,
   type LogDetectionRule,
 } from '../profiles/logs/detection.ts';
+import { MAX_SEARCHED_CHARS, removeQuotePrefix } from './line-kinds.ts';
 
 /** The detector stops after this many matches, because further lines would only cost time. */
 const MAX_MATCHES = 200;
-const MAX_SEARCHED_CHARS = 1_000;
 
 export interface DetectedSystem {
   /** The name of the profile, or null if a program without a profile wrote the log. */
@@ -28,7 +28,7 @@ export function createSystemDetector(): SystemDetector {
   return {
     push(line) {
       if (matches >= MAX_MATCHES) return;
-      const start = line.slice(0, MAX_SEARCHED_CHARS);
+      const start = removeQuotePrefix(line).slice(0, MAX_SEARCHED_CHARS);
       if (CLIENT_LIBRARY_LINE.test(start)) {
         clientLines += 1;
         return;

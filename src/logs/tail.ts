@@ -1,13 +1,5 @@
 import { quoteUntrustedLine } from '../util/secrets.ts';
-import { maskUrlPasswords } from '../util/url-passwords.ts';
-import {
-  EXCEPTION,
-  EXIT_NOTICE,
-  isDebugLevel,
-  isHealthCheckNoise,
-  MAX_SEARCHED_CHARS,
-} from './line-kinds.ts';
-import { copyText } from './lines.ts';
+import { EXCEPTION, EXIT_NOTICE } from './line-kinds.ts';
 
 export const MAX_QUOTE_LENGTH = 280;
 const MAX_TAIL_LINES = 4;
@@ -30,7 +22,8 @@ export interface NumberedLine {
 }
 
 export interface LogTail {
-  push(line: NumberedLine, level: string | undefined): void;
+  /** The caller omits debug lines and health checks, and limits the length of the text. */
+  push(line: NumberedLine): void;
   /** Stops preferring the last exception, because the server has recovered from it. */
   forgetException(): void;
   /**
@@ -45,43 +38,31 @@ export function createLogTail(): LogTail {
   // The latest occurrence of each message, oldest first.
   const candidates = new Map<string, NumberedLine>();
   let exception: NumberedLine | null = null;
-  // A library may log DEBUG lines and health checks long after an error, so they are not counted.
-  let linesSinceException = 0;
   let lastLineNumber = 0;
 
   return {
-    push({ lineNumber, text }, level) {
-      if (isDebugLevel(level)) return;
-      // A URL whose end is cut off is no longer recognizable, so it is masked first.
-      const start =
-        text.length > MAX_SEARCHED_CHARS
-          ? maskUrlPasswords(text).slice(0, MAX_SEARCHED_CHARS)
-          : text;
-      if (!/[\p{L}\d]/u.test(start) || isHealthCheckNoise(start)) return;
-      if (level === undefined && STACK_TRACE_LINE.test(start)) return;
-      const line = { lineNumber, text: copyText(start) };
-      const key = removeNumbers(line.text);
+    push(line) {
+      const { lineNumber, text } = line;
+      if (!/[\p{L}\d]/u.test(text) || STACK_TRACE_LINE.test(text)) return;
+      const key = removeNumbers(text);
       candidates.delete(key);
       candidates.set(key, line);
       if (candidates.size > MAX_CANDIDATES) candidates.delete(candidates.keys().next().value ?? '');
       lastLineNumber = lineNumber;
-      linesSinceException += 1;
-      if (EXCEPTION.test(start)) [exception, linesSinceException] = [line, 0];
-      else if (linesSinceException > MAX_LINES_AFTER_ERROR) exception = null;
+      if (EXCEPTION.test(text)) exception = line;
     },
     forgetException() {
       exception = null;
     },
     getLines(errorLines) {
-      const errors = errorLines.filter(
+      const hasRoot = errorLines.some(({ text }) => EXCEPTION.test(text));
+      const errors = [...errorLines, ...(exception === null || hasRoot ? [] : [exception])].filter(
         ({ lineNumber, text }) =>
           lastLineNumber - lineNumber <= MAX_LINES_AFTER_ERROR && !isExitMessage(text),
       );
-      const hasRoot = errors.some(({ text }) => EXCEPTION.test(text));
       const newestFirst = [...candidates.values()].reverse();
       const byPreference = [
         ...errors,
-        ...(exception === null || hasRoot ? [] : [exception]),
         // The last line is always shown, because it tells how the log ends.
         ...newestFirst.slice(0, 1),
         ...newestFirst.filter(({ text }) => !isExitMessage(text)),
@@ -101,7 +82,8 @@ export function createLogTail(): LogTail {
   };
 }
 
-function removeNumbers(text: string): string {
+/** Replaces timestamps, counters and IDs, so that the repeats of a message are equal. */
+export function removeNumbers(text: string): string {
   return text.replace(NUMBER, '0');
 }
 

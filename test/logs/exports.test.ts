@@ -19,7 +19,10 @@ async function explain(t: TestContext, log: string | Buffer, ...args: readonly s
   writeFileSync(path, log);
   const { code, out } = await runDiagnoseWith(['--log', path, '--json', ...args]);
   const diagnosis = diagnosisSchema.parse(JSON.parse(out));
-  const found = diagnosis.causes.map((cause) => [cause.code, ...cause.members].join(' ')).join();
+  const found = diagnosis.causes
+    .filter(({ severity }) => severity !== 'info')
+    .map((cause) => [cause.code, ...cause.members].join(' '))
+    .join();
   return { ...diagnosis, code, found };
 }
 

@@ -27,16 +27,21 @@ const CRASH_LOOP = {
   },
 };
 
-test('diagnose quotes the unrecognized error of a crashed member, also from a saved folder', async (t) => {
+function createCrashedCluster(previousLog: string) {
   const pods = ADDRESSES.slice(0, 3).map((address, at) =>
     pod(`zookeeper-${at}`, address, at === 0 ? CRASH_LOOP : {}),
   );
   const captured = loadCapturedCluster('none-basic', 'follower-down-3s', 'follower-down-3s');
-  const cluster = withPod(withObjects(captured, { pods }), 'zookeeper-0', {
+  return withPod(withObjects(captured, { pods }), 'zookeeper-0', {
     exec: 'error: container not found',
-    previousLog:
-      'ERROR Unexpected exception, exiting abnormally\njava.lang.IllegalStateException: odd\n',
+    previousLog,
   });
+}
+
+test('diagnose quotes the unrecognized error of a crashed member, also from a saved folder', async (t) => {
+  const cluster = createCrashedCluster(
+    'ERROR Unexpected exception, exiting abnormally\njava.lang.IllegalStateException: odd\n',
+  );
   const folder = createTempFolder(t);
   const live = await runDiagnose(cluster, ['statefulset/zookeeper', '--save', folder]);
   const saved = await runDiagnoseWith(['--from', folder]);
@@ -44,3 +49,26 @@ test('diagnose quotes the unrecognized error of a crashed member, also from a sa
     assert.match(out, /unrecognized-error.*IllegalStateException:\s+odd.*member-down/s);
   }
 });
+
+test('diagnose quotes a logged outage, but does not present it as the cause of a crash', async () => {
+  const cluster = createCrashedCluster('INFO Notification time out: 60000\n');
+  const { out } = await runDiagnose(cluster, ['statefulset/zookeeper']);
+  assert.match(out, /cause unknown.*Notification time out/is);
+  assert.doesNotMatch(out, /no-leader/);
+});
+
+for (const [code, log] of [
+  [
+    'jvm-option-refused',
+    "Unrecognized VM option 'UseConcMarkSweepGC'\nError: Could not create the Java Virtual Machine.\nError: A fatal exception has occurred. Program will exit.\n",
+  ],
+  [
+    'data-dirs-mixed-up',
+    'ERROR Unable to access datadir, exiting abnormally\norg.apache.zookeeper.server.persistence.FileTxnSnapLog$SnapDirContentCheckException: Snapshot directory has log files.\nERROR Exiting JVM with code 3\n',
+  ],
+] as const) {
+  test(`diagnose confirms ${code} from the log of a crashed member`, async () => {
+    const { out } = await runDiagnose(createCrashedCluster(log), ['statefulset/zookeeper']);
+    assert.match(out, new RegExp(`^${code} \\(critical(?!, suspected)`, 'm'));
+  });
+}

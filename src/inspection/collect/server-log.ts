@@ -1,6 +1,7 @@
 import { createLogAnalyzer, type LogAnalysis } from '../../logs/analyzer.ts';
 import { describeLogLevel } from '../../logs/detect-system.ts';
 import { readLogLines } from '../../logs/lines.ts';
+import { isOutage } from '../../model/log-schema.ts';
 import type { Profile } from '../../model/profile.ts';
 import { PatternTimeoutError } from '../../util/profile-pattern.ts';
 import type { PodFailureDetails } from './collection.ts';
@@ -40,7 +41,14 @@ export async function scanServerLog(
     gaps.add(`${pod}: the log cannot be searched: ${error.message}`);
     return null;
   }
-  const { hasOnlyErrors, ...analysis } = analyzer.getResult();
-  if (hasOnlyErrors && analysis.match === null) gaps.add(`${pod}: ${describeLogLevel(name)}`);
-  return analysis;
+  const { state, match, unrecognized, tail, hasOnlyErrors } = analyzer.getResult();
+  // The inspection sees an outage by itself, and must not present it as the cause. The tail quotes it.
+  const error = match !== null && isOutage(match.signature) ? null : match;
+  if (hasOnlyErrors && error === null) gaps.add(`${pod}: ${describeLogLevel(name)}`);
+  return {
+    state,
+    match: error,
+    ...(unrecognized && { unrecognized }),
+    ...(tail && { tail }),
+  };
 }
