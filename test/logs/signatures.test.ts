@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { readLogLines } from '../../src/logs/lines.ts';
 import { createLogScanner } from '../../src/logs/scanner.ts';
+import { VOLUME_REPAIR_HINT } from '../../src/model/volume-repair.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { LOG_FIXTURES, readLogFixture } from '../inspection/fake-cluster.ts';
 
@@ -63,6 +64,14 @@ test('a remedy checks the quorum before it moves data, and never deletes data', 
     assert.doesNotMatch(remedy, /\b(?:delete|rm)\b/i, code);
     if (/\bmove\b/.test(remedy)) assert.match(remedy, /have a quorum.*\bmove\b/, code);
   }
+});
+
+test('a remedy that changes a file on the volume says how to reach the volume', () => {
+  const changesFile =
+    /\b(?:move|rename|edit|delete)\b|\b(?:set|write|correct)\b[^.]*\b(?:myid|owner)\b|restore an? (?:intact copy|backup)|\.sh format|--fix/i;
+  const changing = SIGNATURES.filter(({ remedy }) => changesFile.test(remedy));
+  assert.ok(changing.length > 20);
+  for (const { code, remedy } of changing) assert.ok(remedy.endsWith(VOLUME_REPAIR_HINT), code);
 });
 
 test('every profile with signatures tracks starting, joining and leaving', () => {

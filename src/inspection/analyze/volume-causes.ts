@@ -1,5 +1,7 @@
 /** Finds members that store their data in the same folder. */
 import { groupBy } from '../../model/collections.ts';
+import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
+import { PROFILES } from '../../profiles/index.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import { type CauseContext, createDiagnosedProblem, isFailing } from './evaluate-member.ts';
 import type { DiagnosedProblem } from './schema.ts';
@@ -7,11 +9,19 @@ import type { DiagnosedProblem } from './schema.ts';
 /** Members may share a volume on purpose, for example for backups, so its path must suggest data. */
 const DATA_PATH = /data|repositor|^\/(?:var\/lib|bitnami)\//i;
 
-const FILE_ADVICE = /\b(?:myid|move|delete the (?:file|data)|backup folder|empty the)\b/i;
+/** A folder that an earlier release saved holds the remedies of these signatures without the hint. */
+const VOLUME_REPAIR_CODES: ReadonlySet<string> = new Set(
+  [...PROFILES.values()]
+    .flatMap(({ logs }) => logs?.signatures ?? [])
+    .filter(({ remedy }) => remedy.includes(VOLUME_REPAIR_HINT))
+    .map(({ code }) => code),
+);
 
 /** Returns true if the remedy moves or edits files of one member, which would then affect all of them. */
 export function advisesChangingFiles({ code, remedy }: DiagnosedProblem): boolean {
-  return code === 'data-diverged' || FILE_ADVICE.test(remedy);
+  return (
+    code === 'data-diverged' || remedy.includes(VOLUME_REPAIR_HINT) || VOLUME_REPAIR_CODES.has(code)
+  );
 }
 
 /** Reports a volume that several members write to, if one of them fails. */

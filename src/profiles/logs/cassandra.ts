@@ -1,4 +1,5 @@
 import type { LogRules } from '../../model/log-schema.ts';
+import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
@@ -35,7 +36,7 @@ export const CASSANDRA_LOG_RULES: LogRules = {
       pattern: /CommitLogRe(?:ad|play)Exception/.source,
       title: 'a commit log segment is corrupt',
       cause: 'A commit log segment was damaged, for example by a crash or a full disk.',
-      remedy: `First check that the other members have a quorum: nodetool status must show them as UN. Only then move the segment that the log names to a backup folder, restart the pod, and run nodetool repair.`,
+      remedy: `First check that the other members have a quorum: nodetool status must show them as UN. Only then move the segment that the log names to a backup folder, restart the pod, and run nodetool repair. ${VOLUME_REPAIR_HINT}`,
     },
     // StorageService.checkForEndpointCollision throws this error.
     {

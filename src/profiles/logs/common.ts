@@ -1,4 +1,5 @@
 import type { LogSignature } from '../../model/log-schema.ts';
+import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
 
 /** The flags of a signature that shows an outage without its reason. It also needs `until`. */
 export const OUTAGE = { symptom: true, persistent: true } as const;
@@ -91,7 +92,7 @@ export const DATA_DIR_NOT_WRITABLE: Omit<LogSignature, 'pattern'> = {
   code: 'data-dir-not-writable',
   title: 'the data directory is not writable',
   cause: "The volume is read-only, or the server's user has no permission to write to it.",
-  remedy: `Set the pod's securityContext.fsGroup to the server's group, or correct the owner of the directory. Check that the volume is mounted at the data directory and is not readOnly.`,
+  remedy: `Set the pod's securityContext.fsGroup to the server's group, or correct the owner of the directory. Check that the volume is mounted at the data directory and is not readOnly. ${VOLUME_REPAIR_HINT}`,
 };
 
 /**

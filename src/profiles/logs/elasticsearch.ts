@@ -1,4 +1,5 @@
 import type { LogRules } from '../../model/log-schema.ts';
+import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
@@ -48,7 +49,7 @@ export const ELASTICSEARCH_LOG_RULES: LogRules = {
       title: 'two nodes have different cluster UUIDs',
       cause:
         'One node bootstrapped its own cluster, or the master nodes lost their data. Both sides log this error.',
-      remedy: `Find the faulty side first: compare cluster_uuid in GET / and _cat/indices on every node. If the nodes with your indices have a quorum, move the data directory of the node that differs to a backup folder, remove cluster.initial_master_nodes, and restart it. If the master nodes lost their data, restore their volumes instead.`,
+      remedy: `Find the faulty side first: compare cluster_uuid in GET / and _cat/indices on every node. If the nodes with your indices have a quorum, move the data directory of the node that differs to a backup folder, remove cluster.initial_master_nodes, and restart it. If the master nodes lost their data, restore their volumes instead. ${VOLUME_REPAIR_HINT}`,
       onlyWhileOut: true,
       suspected: true,
     },

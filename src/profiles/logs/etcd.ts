@@ -1,7 +1,8 @@
 import type { LogRules } from '../../model/log-schema.ts';
+import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
 import { DATA_DIR_NOT_WRITABLE, DISK_FULL, OUTAGE, TOO_MANY_OPEN_FILES } from './common.ts';
 
-const REPLACE_MEMBER = `First check that the other members have a quorum: etcdctl endpoint health must succeed on them. Only then move this member's data directory to a backup folder, register it again with etcdctl member remove and member add, and start it with --initial-cluster-state=existing.`;
+const REPLACE_MEMBER = `First check that the other members have a quorum: etcdctl endpoint health must succeed on them. Only then move this member's data directory to a backup folder, register it again with etcdctl member remove and member add, and start it with --initial-cluster-state=existing. ${VOLUME_REPAIR_HINT}`;
 
 /** etcd quotes the keys of slow and failed requests, and a key can contain any text. */
 const CLIENT_REQUEST = /auth: permission denied|etcdserver: permission denied|took too long|key:/
@@ -47,7 +48,7 @@ export const ETCD_LOG_RULES: LogRules = {
           .source,
       title: 'the member was removed from the cluster',
       cause: 'The data directory belongs to an etcd member ID that the cluster has removed.',
-      remedy: `First check that the other members have a quorum, and that etcdctl member list on them lacks this member's ID. Only then move this member's data directory to a backup folder, register it with etcdctl member add, and start it with --initial-cluster-state=existing.`,
+      remedy: `First check that the other members have a quorum, and that etcdctl member list on them lacks this member's ID. Only then move this member's data directory to a backup folder, register it with etcdctl member add, and start it with --initial-cluster-state=existing. ${VOLUME_REPAIR_HINT}`,
     },
     {
       code: 'member-data-lost',
@@ -73,7 +74,7 @@ export const ETCD_LOG_RULES: LogRules = {
       title: 'this member and a peer have different cluster IDs',
       cause:
         'One of the two was bootstrapped separately, or an etcd of another cluster dials this address. Both sides log this error, so this member may be healthy.',
-      remedy: `Find the faulty side first: compare the cluster ID in each member's log or in etcdctl endpoint status -w json. Leave the members with the majority's ID alone. If they have a quorum and your data, move only the differing member's data directory to a backup folder and add it again. If the peer is not one of your members, correct its peer URLs.`,
+      remedy: `Find the faulty side first: compare the cluster ID in each member's log or in etcdctl endpoint status -w json. Leave the members with the majority's ID alone. If they have a quorum and your data, move only the differing member's data directory to a backup folder and add it again. If the peer is not one of your members, correct its peer URLs. ${VOLUME_REPAIR_HINT}`,
       onlyWhileOut: true,
       suspected: true,
     },

@@ -1,4 +1,5 @@
 import type { LogRules } from '../../model/log-schema.ts';
+import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
@@ -73,7 +74,7 @@ export const KAFKA_LOG_RULES: LogRules = {
       title: 'the storage is not formatted',
       cause:
         'The log directories have no meta.properties. The volume is new, or it is not mounted at log.dirs.',
-      remedy: `Check first that the right volume is mounted at log.dirs and metadata.log.dir. Only for a new node, run kafka-storage.sh format with the cluster's ID. A controller that lost its data must wait until the other controllers have a quorum.`,
+      remedy: `Check first that the right volume is mounted at log.dirs and metadata.log.dir. Only for a new node, run kafka-storage.sh format with the cluster's ID. A controller that lost its data must wait until the other controllers have a quorum. ${VOLUME_REPAIR_HINT}`,
     },
     {
       code: 'node-id-mismatch',

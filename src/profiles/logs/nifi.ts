@@ -1,4 +1,5 @@
 import type { LogRules } from '../../model/log-schema.ts';
+import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
 import { createJvmOptionSignature, JVM_RESOURCE_SIGNATURES, OUTAGE } from './common.ts';
 
 /** StandardFlowService logs these lines after the node has taken the cluster's flow. */
@@ -74,7 +75,7 @@ export const NIFI_LOG_RULES: LogRules = {
       pattern: /Proposed Authorizer is not inheritable/.source,
       title: "the node's users and policies differ from the cluster's",
       cause: "A node takes the cluster's users, groups and policies only while it starts.",
-      remedy: `Check that the connected nodes have the users and policies that you want, and that authorizers.xml is the same on all nodes. Then back up this node's users.xml and authorizations.xml, and restart the pod.`,
+      remedy: `Check that the connected nodes have the users and policies that you want, and that authorizers.xml is the same on all nodes. Then back up this node's users.xml and authorizations.xml, and restart the pod. ${VOLUME_REPAIR_HINT}`,
     },
     {
       code: 'connector-mode-mismatch',

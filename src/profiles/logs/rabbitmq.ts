@@ -1,4 +1,5 @@
 import type { LogRules } from '../../model/log-schema.ts';
+import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
 import { DISK_FULL, OUTAGE } from './common.ts';
 
 /** rabbit_node_monitor logs this line before it pauses the node. */
@@ -20,7 +21,7 @@ export const RABBITMQ_LOG_RULES: LogRules = {
       title: 'the Erlang cookie file has the wrong permissions',
       cause:
         "The file must be readable by the server's user and by nobody else. fsGroup adds group permissions when the volume is mounted.",
-      remedy: `Set the owner of .erlang.cookie to the server's user and its mode to 600 in an init container.`,
+      remedy: `Set the owner of .erlang.cookie to the server's user and its mode to 600 in an init container. ${VOLUME_REPAIR_HINT}`,
     },
     // rabbit_prelaunch_errors logs this error.
     {

@@ -1,4 +1,5 @@
 import type { LogRules } from '../../model/log-schema.ts';
+import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
 import { DATA_DIR_NOT_WRITABLE, DISK_FULL, OUTAGE } from './common.ts';
 
 const CHECK_FAILOVER =
@@ -60,7 +61,7 @@ export const REDIS_LOG_RULES: LogRules = {
         .source,
       title: 'the server has no permission to read its data file',
       cause: 'The file is intact, but it belongs to another user.',
-      remedy: `Set the pod's securityContext.fsGroup to the server's group, or correct the owner of the file.`,
+      remedy: `Set the pod's securityContext.fsGroup to the server's group, or correct the owner of the file. ${VOLUME_REPAIR_HINT}`,
     },
     // rdbLoadRio (rdb.c) logs this error for a local file and for the data of a master.
     {
@@ -82,7 +83,7 @@ export const REDIS_LOG_RULES: LogRules = {
       title: 'the server does not recognize the format of the data',
       cause:
         'Redis and Valkey 8 cannot read the RDB format of Valkey 9, although the data is intact. A file with a damaged header gives the same error.',
-      remedy: `Keep the files unchanged, and check the header of the RDB file with head -c 9. If it starts with VALKEY, or if the data comes from a Valkey 9 master, run Valkey 9 or later. Otherwise, back up the file and restore an intact copy.`,
+      remedy: `Keep the files unchanged, and check the header of the RDB file with head -c 9. If it starts with VALKEY, or if the data comes from a Valkey 9 master, run Valkey 9 or later. Otherwise, back up the file and restore an intact copy. ${VOLUME_REPAIR_HINT}`,
       suspected: true,
     },
     // replication.c logs the `after` line before it loads the data of the master, so no local file
@@ -106,28 +107,28 @@ export const REDIS_LOG_RULES: LogRules = {
       title: 'the base of the append-only file is corrupt',
       cause:
         'The RDB part of the append-only files is truncated or damaged. The server does not load dump.rdb.',
-      remedy: `${CHECK_FAILOVER} Only then move all append-only files (appendonlydir) to a backup folder and restart the pod. If no other member has the data, restore a backup.`,
+      remedy: `${CHECK_FAILOVER} Only then move all append-only files (appendonlydir) to a backup folder and restart the pod. If no other member has the data, restore a backup. ${VOLUME_REPAIR_HINT}`,
     },
     {
       code: 'corrupt-append-only-file',
       pattern: /(?:Bad file format|Unexpected end of file) reading the append only file/.source,
       title: 'the append-only file is corrupt',
       cause: 'The append-only file was damaged, for example by a crash or a full disk.',
-      remedy: `${CHECK_FAILOVER} Only then move the append-only files to a backup folder and restart the pod. If no other member has the data, run redis-check-aof --fix on a copy.`,
+      remedy: `${CHECK_FAILOVER} Only then move the append-only files to a backup folder and restart the pod. If no other member has the data, run redis-check-aof --fix on a copy. ${VOLUME_REPAIR_HINT}`,
     },
     {
       code: 'corrupt-snapshot',
       pattern: RDB_READ_ERROR,
       title: 'the RDB snapshot is corrupt',
       cause: 'The snapshot file is truncated or damaged.',
-      remedy: `${CHECK_FAILOVER} Only then move dump.rdb to a backup folder and restart the pod. If no other member has the data, restore a backup.`,
+      remedy: `${CHECK_FAILOVER} Only then move dump.rdb to a backup folder and restart the pod. If no other member has the data, restore a backup. ${VOLUME_REPAIR_HINT}`,
     },
     {
       code: 'corrupt-cluster-config',
       pattern: /corrupted cluster config file/.source,
       title: 'nodes.conf is corrupt',
       cause: 'The file that stores the node ID and the cluster membership is damaged.',
-      remedy: `${CHECK_FAILOVER} Only then move nodes.conf and the data files to a backup folder, restart the pod, and add it with CLUSTER MEET and CLUSTER REPLICATE.`,
+      remedy: `${CHECK_FAILOVER} Only then move nodes.conf and the data files to a backup folder, restart the pod, and add it with CLUSTER MEET and CLUSTER REPLICATE. ${VOLUME_REPAIR_HINT}`,
     },
     {
       code: 'replication-auth-failed',

@@ -1,4 +1,5 @@
 import type { LogRules } from '../../model/log-schema.ts';
+import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
@@ -9,7 +10,7 @@ import {
 const RESYNC_STEPS =
   'First check that the other members have a quorum: srvr on one of them must show "Mode: leader". Only then move version-2 in this member\'s dataDir and dataLogDir to a backup folder, keep myid, and restart the pod. It copies the data from the leader. A single server needs a backup instead.';
 
-const RESYNC = `${RESYNC_STEPS}`;
+const RESYNC = `${RESYNC_STEPS} ${VOLUME_REPAIR_HINT}`;
 
 const CHECK_NAMES =
   'Correct the Service name, the namespace and the cluster domain (usually cluster.local) in the server.N lines. The headless Service needs publishNotReadyAddresses: true.';
@@ -56,14 +57,14 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'myid is not in the server list',
       cause:
         'No server.N line has the number in the myid file. Either myid is wrong, or the server list is outdated.',
-      remedy: `Set myid to the N of this pod's server.N line. If that line is missing, add it to zoo.cfg, or to the zoo.cfg.dynamic file on the volume.`,
+      remedy: `Set myid to the N of this pod's server.N line. If that line is missing, add it to zoo.cfg, or to the zoo.cfg.dynamic file on the volume. ${VOLUME_REPAIR_HINT}`,
     },
     {
       code: 'myid-invalid',
       pattern: /myid file is missing|serverid .{0,100} is not a number/.source,
       title: 'the myid file is missing or invalid',
       cause: 'The myid file in dataDir must contain only the number of this server.',
-      remedy: `Write the N of this pod's server.N line to myid, and check the script or variable that creates the file.`,
+      remedy: `Write the N of this pod's server.N line to myid, and check the script or variable that creates the file. ${VOLUME_REPAIR_HINT}`,
     },
     {
       code: 'invalid-configuration',
@@ -92,7 +93,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'dataDir and dataLogDir do not match the files on the volume',
       cause:
         'dataLogDir was added or changed, or the two settings were swapped. The data is intact.',
-      remedy: `Revert the dataDir and dataLogDir settings. To keep the new ones instead, check that the other members have a quorum, back up both directories, and move log.* to dataLogDir/version-2 and the other files of version-2 to dataDir/version-2, one member at a time. Keep every log.* file, because it holds recent writes.`,
+      remedy: `Revert the dataDir and dataLogDir settings. To keep the new ones instead, check that the other members have a quorum, back up both directories, and move log.* to dataLogDir/version-2 and the other files of version-2 to dataDir/version-2, one member at a time. Keep every log.* file, because it holds recent writes. ${VOLUME_REPAIR_HINT}`,
     },
     {
       code: 'epoch-mismatch',
@@ -110,7 +111,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: "the member's epoch is newer than the leader's",
       cause:
         'The volume comes from another ensemble, or the other members lost their data. In that case this member has the only copy.',
-      remedy: `Find the faulty side first: check with zkCli.sh whether the leader has your recent data. If it does not, back up this member's volume and change nothing on it. If it does and the other members have a quorum, move version-2 in this member's dataDir and dataLogDir to a backup folder, keep myid, and restart the pod.`,
+      remedy: `Find the faulty side first: check with zkCli.sh whether the leader has your recent data. If it does not, back up this member's volume and change nothing on it. If it does and the other members have a quorum, move version-2 in this member's dataDir and dataLogDir to a backup folder, keep myid, and restart the pod. ${VOLUME_REPAIR_HINT}`,
       suspected: true,
     },
     {
@@ -118,7 +119,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       pattern: /No snapshot found, but there are log entries/.source,
       title: 'the snapshot is missing or truncated',
       cause: 'The data directory has transaction logs but no complete snapshot.',
-      remedy: `${RESYNC_STEPS} After an upgrade from 3.4, set snapshot.trust.empty=true instead.`,
+      remedy: `${RESYNC_STEPS} After an upgrade from 3.4, set snapshot.trust.empty=true instead. ${VOLUME_REPAIR_HINT}`,
     },
     {
       code: 'corrupt-snapshot',
@@ -144,7 +145,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'a record is larger than jute.maxbuffer',
       cause:
         'The data contains a record larger than jute.maxbuffer, or a corrupt file has a wrong record length.',
-      remedy: `Set -Djute.maxbuffer above the logged length on all members. The record may come from the leader, so this member's files are at fault only if it still logs "Unable to load database on disk". In that case check that the other members have a quorum, then move version-2 in its dataDir and dataLogDir to a backup folder and restart the pod.`,
+      remedy: `Set -Djute.maxbuffer above the logged length on all members. The record may come from the leader, so this member's files are at fault only if it still logs "Unable to load database on disk". In that case check that the other members have a quorum, then move version-2 in its dataDir and dataLogDir to a backup folder and restart the pod. ${VOLUME_REPAIR_HINT}`,
     },
     {
       code: 'database-unreadable',
@@ -160,7 +161,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       context: /Unexpected exception, exiting abnormally/.source,
       title: 'a transaction log is empty or truncated',
       cause: 'A full disk or a crash can leave a transaction log without a header.',
-      remedy: `Back up dataDir and dataLogDir, and look for a log.* file of zero bytes in version-2. If the server has peers, check that they have a quorum. Then move only that empty file to a backup folder and restart the pod. If no file is empty, restore a backup.`,
+      remedy: `Back up dataDir and dataLogDir, and look for a log.* file of zero bytes in version-2. If the server has peers, check that they have a quorum. Then move only that empty file to a backup folder and restart the pod. If no file is empty, restore a backup. ${VOLUME_REPAIR_HINT}`,
       suspected: true,
     },
     {
@@ -179,7 +180,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: "myid selects an address that is not this pod's",
       cause:
         "myid is wrong or a duplicate of another member's, or the server.N line names a Service IP.",
-      remedy: `Set myid to the N of this pod's own server.N line. If that line names a ClusterIP Service on purpose, set quorumListenOnAllIPs=true.`,
+      remedy: `Set myid to the N of this pod's own server.N line. If that line names a ClusterIP Service on purpose, set quorumListenOnAllIPs=true. ${VOLUME_REPAIR_HINT}`,
     },
     {
       code: 'port-in-use',
@@ -203,7 +204,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'two members have the same myid',
       cause:
         'A peer connected with the ID of this server. myid is a duplicate, or two server.N lines lead to one pod.',
-      remedy: `The member with the right ID also logs this error, so find the faulty side first: compare myid in each pod with the N of its own server.N line. Correct and restart only the pod that differs. Use quorumListenOnAllIPs=true instead of 0.0.0.0 in the server list.`,
+      remedy: `The member with the right ID also logs this error, so find the faulty side first: compare myid in each pod with the N of its own server.N line. Correct and restart only the pod that differs. Use quorumListenOnAllIPs=true instead of 0.0.0.0 in the server list. ${VOLUME_REPAIR_HINT}`,
       suspected: true,
     },
     {
