@@ -40,7 +40,7 @@ export function explainUnrecognizedError(
     code: 'unrecognized-error',
     title: 'the log shows an error that is not recognized',
     summary: `The log${member === '' ? '' : ` of ${member}`} shows an error that is not recognized: ${lines.at(-1)}`,
-    cause: 'No known error matches the quoted lines, so they may or may not be the cause.',
+    cause: 'No signature matches the quoted lines, so they may or may not be the cause.',
     remedy:
       "Read the log around the quoted lines, and look up the error in the server's documentation.",
     evidence: lines,

@@ -1,6 +1,7 @@
 import { groupBy } from '../../model/collections.ts';
 import { getQuorumPort } from '../../model/profile.ts';
 import { quoteShellArgument } from '../../model/shell.ts';
+import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
 import { findSplitBrainRisk, type SplitBrainRisk } from '../../quorum/ensemble/split-brain.ts';
 import { computeMajorityThreshold } from '../../quorum/members/resolve-members.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
@@ -38,8 +39,7 @@ export function findSplitBrain(context: AnalysisContext): DiagnosedProblem[] {
         byLeader.length > 1
           ? 'The members have different voter lists, so each side of the split brain has a majority according to its own list.'
           : 'The groups of members were bootstrapped as separate clusters and have different cluster IDs.',
-      remedy:
-        'Stop all clients and back up the data of both sides. Choose the side to keep, and check that it has a quorum. Then stop the members of the other side, move their data to a backup folder, and start them with the member list of the side that you keep. Writes that only the other side accepted must be restored from the backup.',
+      remedy: `Stop all clients and back up the data of both sides. Choose the side to keep, and check that it has a quorum. Then stop the members of the other side, move their data to a backup folder, and start them with the member list of the side that you keep. Writes that only the other side accepted must be restored from the backup. ${VOLUME_REPAIR_HINT}`,
       evidence: describeVoterLists(listMembersWithOwnList(context)),
     }),
   ];
