@@ -167,7 +167,10 @@ function detectLoopbackClientPort({
   // Skip the check if a mesh proxy may forward clients to loopback, because the port would then be
   // reachable.
   if (sockets.mesh.inbound === 'loopback' || sockets.mesh.inbound === 'unknown') return null;
-  const spec = listRequiredPorts(settings.profile, members).find((port) => !isPeerPort(port));
+  // An optional client port is checked too, unless the system binds it to loopback by default.
+  const spec =
+    listRequiredPorts(settings.profile, members).find((port) => !isPeerPort(port)) ??
+    settings.profile.ports.find((port) => !isPeerPort(port) && port.defaultBind !== 'loopback');
   const listeners = sockets.listeners.filter(({ role }) => role === spec?.role);
   if (
     spec === undefined ||
