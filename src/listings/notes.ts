@@ -2,7 +2,7 @@ import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../links/mesh.ts';
 import { findMostFrequent } from '../model/collections.ts';
 import { isPeerPort, type Profile } from '../model/profile.ts';
 import type { SocketListingSummary } from '../model/report.ts';
-import type { SocketScanCompleteness } from '../model/socket.ts';
+import type { Socket, SocketScanCompleteness } from '../model/socket.ts';
 import { joinWithAnd } from '../util/terminal.ts';
 import type { IncompleteOutputReason } from './contradictions.ts';
 import type { SocketListCompleteness } from './coverage.ts';
@@ -14,6 +14,9 @@ import { hasSocketRows } from './section.ts';
 
 const FIRST_UNPRIVILEGED_PORT = 1024;
 
+/** Returns the name of the profile that a host's listening sockets identify, or null if none does. */
+export type DetectProfile = (listeners: readonly Socket[]) => string | null;
+
 /**
  * Builds the part of a scan report that describes the pasted input: how many sockets were parsed,
  * what the input leaves out, and which command would print the rest.
@@ -23,6 +26,7 @@ export function buildInputCompletenessReport(
   { coverage, gaps, filtered }: SocketListCompleteness,
   profile: Profile,
   probePort: number,
+  detectProfile: DetectProfile,
 ): SocketListingSummary {
   const unread = host.sections.flatMap((section) => section.unread);
   const tools = [...new Set(host.sections.flatMap((section) => [...section.tools]))];
@@ -33,11 +37,21 @@ export function buildInputCompletenessReport(
   const isMissing = gaps.size > 0 || (usesNoProfilePort && coverage.kind !== 'whole');
   const run = isMissing ? suggestCommand(tools, gaps) : null;
   const isAssumed = coverage.kind === 'listing' && coverage.basis === 'assumed' && gaps.size === 0;
+  const detected = usesNoProfilePort
+    ? detectProfile(host.sockets.filter(({ state }) => state === 'listen'))
+    : null;
+  const otherProfile = detected === profile.name ? null : detected;
   const notes = [
     host.earlier > 0 &&
       'The input lists the sockets of this host more than once. Only the last output is evaluated.',
     ...describeIncompleteOutput(host, gaps, profile, filtered),
-    usesNoProfilePort && describeUnmatchedPorts(host, profile, probePort),
+    otherProfile !== null &&
+      `No parsed row is on a port of ${profile.name} (${formatList(ports)}), but the listening ports are those of ${otherProfile}. To evaluate that system, add --profile ${otherProfile} or --profile auto.`,
+    // A row that could not be parsed may be on one of the ports.
+    usesNoProfilePort &&
+      otherProfile === null &&
+      unread.length === 0 &&
+      describeUnmatchedPorts(host, profile, probePort),
     isAssumed &&
       `The input does not show which command produced it, so quorum-probe assumes that it includes every socket on ports ${formatList(ports)}.`,
     run !== null &&
@@ -74,7 +88,7 @@ function describeUnmatchedPorts(
   const role = profile.ports.find(isPeerPort)?.role ?? 'ROLE';
   const port = another === undefined ? 'PORT' : shared;
   const own = formatList(groupServerPortsByPurpose(profile).all);
-  return `No row is on a port of ${profile.name} (${own}), so the input shows none of its sockets. If the servers use non-default ports, specify them, for example with --ports ${role}=${port}.`;
+  return `No row is on a port of ${profile.name} (${own}), so the input shows none of its sockets. If the servers use non-default ports, specify them, for example with --ports ${role}=${port}. If they run another system, specify it with --profile.`;
 }
 
 function serializeCoverage(

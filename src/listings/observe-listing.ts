@@ -20,7 +20,7 @@ import { isOwnedByPortForwarder } from './host-setups.ts';
 import { groupOutputsByHost, type HostSocketList } from './hosts.ts';
 import { detectBinaryFormat } from './lines.ts';
 import { parseSocketToolOutput } from './listing.ts';
-import { buildInputCompletenessReport } from './notes.ts';
+import { buildInputCompletenessReport, type DetectProfile } from './notes.ts';
 import { computeRowLimit } from './size-limit.ts';
 
 /** The name and the sockets of one host, in the form that the quorum evaluation takes as input. */
@@ -41,11 +41,12 @@ export function scanSocketToolOutput(
   command: ScanCommandSettings,
   path: string,
   bytes: Uint8Array,
+  detectProfile: DetectProfile,
 ): ScannedHost[] {
   const startMs = performance.now();
   return parseHosts(path, bytes).map((host, at) => ({
     name: host.name ?? `host ${at + 1}`,
-    observation: observe(host, command, startMs),
+    observation: observe(host, command, startMs, detectProfile),
   }));
 }
 
@@ -91,6 +92,7 @@ function observe(
   host: HostSocketList,
   { evaluation, podAddresses, listen }: ScanCommandSettings,
   startMs: number,
+  detectProfile: DetectProfile,
 ): Observation {
   const watched = getWatchedPorts(evaluation.profile);
   const votersKnown = evaluation.ensemble.kind === 'members';
@@ -118,7 +120,13 @@ function observe(
       source: 'listing',
       durationMs: performance.now() - startMs,
       truncated: completeness.gaps.has('truncated'),
-      listing: buildInputCompletenessReport(host, completeness, evaluation.profile, listen.port),
+      listing: buildInputCompletenessReport(
+        host,
+        completeness,
+        evaluation.profile,
+        listen.port,
+        detectProfile,
+      ),
     },
   };
 }

@@ -102,7 +102,14 @@ async function observeHosts(
   const { scanSocketToolOutput: observeListing } = await import(
     '../../listings/observe-listing.ts'
   );
-  return observeListing(command, source.path, await read(source.path));
+  return observeListing(command, source.path, await read(source.path), findProfileName);
+}
+
+function findProfileName(listeners: readonly Listener[]): string | null {
+  const found = detectSystemFromListeningPorts([
+    listeners.slice(0, MAX_LISTENING_SOCKETS_FOR_DETECTION),
+  ]);
+  return found.kind === 'known' ? found.name : null;
 }
 
 /** Formats the report of each host in the requested output format. */

@@ -22,11 +22,14 @@ interface Capture {
   readonly args: readonly string[];
 }
 
+/** The cases whose arguments deliberately do not name their system. */
+const UNNAMED_SYSTEMS = new Map([['other-system-read-as-zookeeper', 'etcd']]);
+
 const pasted: readonly Capture[] = caseNames.map((name) => {
   const { args } = readExpectation(name);
   const at = args.indexOf('--profile');
   return {
-    system: at < 0 ? 'zookeeper' : (args[at + 1] ?? ''),
+    system: at < 0 ? (UNNAMED_SYSTEMS.get(name) ?? 'zookeeper') : (args[at + 1] ?? ''),
     args: ['--input', join(FIXTURES, 'cases', name, 'input.txt')],
   };
 });
