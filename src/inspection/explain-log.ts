@@ -1,6 +1,7 @@
 import { describeFileError, UsageError } from '../config/usage-error.ts';
 import { describeLogLevel } from '../logs/detect-system.ts';
 import { decodeLogInput } from '../logs/input.ts';
+import { describeOmissions } from '../logs/omissions.ts';
 import {
   analyzeExportedLog,
   type ExportedLog,
@@ -37,6 +38,7 @@ export async function diagnoseLogFile(
   profile: Profile | null,
 ): Promise<EnsembleDiagnosis> {
   const log = await readLog(path, profile);
+  const result = typeof log === 'string' ? { summary: log } : explainServers(log);
   return {
     schemaVersion: 1,
     at: new Date().toISOString(),
@@ -55,7 +57,8 @@ export async function diagnoseLogFile(
     paths: [],
     ensemble: null,
     gaps: [],
-    ...(typeof log === 'string' ? { summary: log } : explainServers(log)),
+    ...result,
+    ...(typeof log !== 'string' && describeOmissions(log.omissions, result)),
   };
 }
 

@@ -1,5 +1,17 @@
-import { tryParseJson } from '../kubernetes/objects.ts';
 import { stripEscapeSequences } from '../util/terminal.ts';
+import {
+  classifyField,
+  type FieldKind,
+  findSource,
+  isStatefulPodName,
+  type LogField,
+  parseJsonFields,
+  parseLabels,
+  selectFields,
+  selectMessages,
+  unwrapFields,
+} from './fields.ts';
+import type { ReportOmission } from './omissions.ts';
 import type { LogLine } from './original.ts';
 import { findTimestampMs } from './timestamps.ts';
 
@@ -8,20 +20,23 @@ export interface LogEntry {
   /** The pod, host or file that the entry came from. It is empty if the log does not name one. */
   readonly pod: string;
   readonly container: string;
+  readonly namespace?: string | undefined;
+  /** A value that may name the pod. It is empty if the entry has fields, but none with such a value. */
+  readonly possiblePod?: string | undefined;
   /** The time that the exporting tool recorded. */
   readonly timeMs: number | null;
+  /** Whether the entry is the result of a query to a log store, which may return any order. */
+  readonly isQueryResult?: boolean;
   /** The server's own output, which can have several lines. */
   readonly text: string;
   /** The lines of `text` with their original form. They are present only for custom patterns. */
   readonly lines?: readonly LogLine[] | undefined;
 }
 
-const MAX_JSON_DEPTH = 4;
-const MAX_NAME_LENGTH = 253;
-
 const ISO_TIME = String.raw`\d{4}-\d\d-\d\dT[\d:.]{8,18}(?:Z|[+-]\d\d:?\d\d)`;
 const POD = String.raw`(?<pod>[a-z][a-z0-9.-]{0,240}(?:\d|-[a-z0-9]{5}))`;
 const CONTAINER = '(?<container>[a-z][a-z0-9-]{0,62})';
+const NAMESPACE = '(?<namespace>[a-z][a-z0-9-]{0,62})';
 
 /** The prefixes that name a source, and that a server's own lines do not resemble. */
 const SOURCE_PREFIXES = [
@@ -42,7 +57,7 @@ const SOURCE_PREFIXES = [
 /** The prefixes that ordinary text can resemble. One applies only if most lines of a log have it. */
 const AMBIGUOUS_PREFIXES = [
   // stern, with and without the namespace
-  new RegExp(`^[a-z][a-z0-9-]{0,62} ${POD} ${CONTAINER}(?: |$)`),
+  new RegExp(`^${NAMESPACE} ${POD} ${CONTAINER}(?: |$)`),
   new RegExp(`^${POD} ${CONTAINER}(?: |$)`),
   // kubetail
   new RegExp(String.raw`^\[${POD}(?: ${CONTAINER})?\] ?`),
@@ -52,6 +67,23 @@ const AMBIGUOUS_PREFIXES = [
   /^(?<pod>(?:[A-Za-z./][\w./-]{0,200}?)?[A-Za-z-]\d[\w./-]{0,50}|\d{1,3}(?:\.\d{1,3}){3}): ?/,
   new RegExp(`^${POD} `),
 ];
+
+const EXPORT_TIME = String.raw`(?<time>\d{4}-\d\d-\d\d[T ][\d:.,]{8,18}(?:Z|[+-]\d\d:?\d\d)?|\d{13,19})`;
+/** k9s and `aws logs tail` write the source after a timestamp. A server may name a thread there. */
+const PREFIXES_AFTER_TIME = [
+  ...[
+    String.raw`\[pod/(?<pod>[^/\]]{1,253})/${CONTAINER}\] ?`,
+    String.raw`${POD} +\| ?`,
+    String.raw`\[${POD}(?: ${CONTAINER})?\] ?`,
+    `${NAMESPACE} ${POD} ${CONTAINER}(?: |$)`,
+    String.raw`(?:${NAMESPACE}/)?${POD}[ \t:/]${CONTAINER}(?:[ \t]|$)`,
+    String.raw`(?:${NAMESPACE}/)?${POD}:?(?:[ \t]|$)`,
+    String.raw`(?:\S{0,200}containers\.)?${POD}_${NAMESPACE}_${CONTAINER}-[0-9a-f]{12,64}(?:\.log)?(?: |$)`,
+    String.raw`(?<pod>[\w./-]{0,200}[/-][0-9a-f]{17,64})(?: |$)`,
+  ].map((source) => new RegExp(String.raw`^${EXPORT_TIME}[ \t]{1,20}(?!\S{0,99}thread)${source}`)),
+  // A table without a header, or with unknown column names
+  new RegExp(`^"?${EXPORT_TIME}"?[,;|]"?${POD}"?[,;|]"?`),
+];
 const MIN_PREFIXED_SHARE = 0.7;
 
 /** The prefix of `kubectl logs --timestamps`, a container runtime's log file, or a Loki download. */
@@ -59,24 +91,13 @@ const TIMESTAMP_PREFIX = new RegExp(
   String.raw`^(?:\d{13,19}\t)?(?:${ISO_TIME}[ \t]|\d{4}-\d\d-\d\d [\d:.]{8,18}\t)(?:std(?:out|err) [FP] )?|^\d{13,19}\t`,
 );
 
-/** The names that log shippers give to fields. Nested names are joined with dots. */
-const POD_FIELD = /(?:^|[._])pod(?:[._]?name)?(?:\.keyword)?$/i;
-const HOST_FIELD = /^(?:_HOSTNAME|(?:(?:fields|labels)\.)?(?:host|hostname|host\.name|instance))$/;
-const CONTAINER_FIELD = /(?:^|[._])container(?:[._]?name)?(?:\.keyword)?$|^SYSLOG_IDENTIFIER$/i;
-const TIME_FIELD = /^(?:@?timestamp|time|ts|date|__REALTIME_TIMESTAMP)$/i;
-/** The fields in which a shipper stores the server's whole line. */
-const LINE_FIELD = /^(?:log|line|Line|textPayload|MESSAGE)$/;
-/** A position in the source code, which logging libraries also store in a field named `line`. */
-const SOURCE_POSITION = /^(?:[\w./-]{1,253}:)?\d{1,9}$/;
-const MESSAGE_FIELD = /^@?(?:message|msg|content)$/i;
-const METADATA_FIELD = /^(?:kubernetes|k8s|resource|labels|namespace|nodeName|stream)(?:\.|$)/;
-
-export type LogField = readonly [name: string, value: string];
-
-/** Returns whether a column with this name holds the server's output. */
-export function isMessageField(name: string): boolean {
-  return LINE_FIELD.test(name) || MESSAGE_FIELD.test(name);
-}
+/** The start of a JSON entry, or of a line in a stack trace. */
+const JSON_OR_STACK_TRACE =
+  /^(?:\{[\s"]|\s+(?:at |\.\.\. \d)|Caused by: |(?:[a-z]\w{0,60}\.){1,12}[A-Z][\w$]{0,120}(?::|\s*$))/;
+/** A server writes its timestamp within this many characters from the start of a line. */
+const MAX_TIMESTAMP_END = 50;
+/** The kinds of fields that the server wrote, as opposed to those that a shipper added. */
+const CONTENT_KINDS: FieldKind[] = ['line', 'message', 'level', 'error', 'other'];
 
 /** Returns the ambiguous prefix that most of the given lines have, if there is one. */
 export function detectPrefix(sample: readonly string[]): RegExp | undefined {
@@ -84,34 +105,61 @@ export function detectPrefix(sample: readonly string[]): RegExp | undefined {
   const lines = sample
     .map(normalizeText)
     .filter((line) => !/^(?:[+-] |--$|Will tail |\S*$)/.test(line));
-  return AMBIGUOUS_PREFIXES.find(
-    (prefix) =>
-      lines.filter((line) => prefix.test(line)).length > lines.length * MIN_PREFIXED_SHARE,
+  const isFrequent = (prefix: RegExp): boolean =>
+    lines.filter((line) => prefix.test(line)).length > lines.length * MIN_PREFIXED_SHARE;
+  return (
+    AMBIGUOUS_PREFIXES.find(isFrequent) ??
+    PREFIXES_AFTER_TIME.find((prefix) => isFrequent(prefix) && namesPods(prefix, lines))
   );
 }
 
+/**
+ * Returns whether the names after the timestamps are pods rather than threads. They are pods if most
+ * lines continue with a whole line of the server, or if the names differ only in their ordinals.
+ */
+function namesPods(prefix: RegExp, lines: readonly string[]): boolean {
+  const matches = lines.map((line) => prefix.exec(line)).filter((match) => match !== null);
+  const wholeLines = matches.filter((match) => isWholeLine(match.input.slice(match[0].length)));
+  const names = lines.map((line) => prefix.exec(line)?.groups?.['pod'] ?? '');
+  return (
+    wholeLines.length > matches.length / 2 ||
+    (names.every(isStatefulPodName) && new Set(names.map(removeOrdinals)).size === 1)
+  );
+}
+
+/** Returns the part of a name that the members of an ensemble have in common. */
+export function removeOrdinals(name: string): string {
+  return name.replace(/\d+/g, '#');
+}
+
 /** Removes prefixes and colors from a line, and unpacks it if it is JSON. */
-export function parseLine(raw: string, detectedPrefix?: RegExp): LogEntry {
+export function parseLine(raw: string, detectedPrefix?: RegExp, report?: ReportOmission): LogEntry {
   const plain = normalizeText(raw);
   const prefix = SOURCE_PREFIXES.find((pattern) => pattern.test(plain)) ?? detectedPrefix;
   const match = prefix?.exec(plain);
-  const { pod, container, time, labels = '' } = match?.groups ?? {};
-  const labelFields = [...labels.matchAll(/(\w+)="([^"]*)"/g)].map(
-    ([, name = '', value = '']): LogField => [name, value],
-  );
+  const { pod, namespace, container, time, labels } = match?.groups ?? {};
   const rest = plain.slice(match?.[0].length ?? 0);
   const [timestamp = ''] = TIMESTAMP_PREFIX.exec(rest) ?? [];
   // syslog writes the line breaks and tabs of a message as octal escapes.
   const text = rest.slice(timestamp.length).replaceAll('#012', '\n').replaceAll('#011', '\t');
-  const fields = parseJsonFields(text);
-  const inner = fields === null ? null : parseFields(fields);
-  const labelled = findSource(labelFields);
-  return {
-    pod: pod ?? (labelled.pod || (inner?.pod ?? '')),
-    container: container ?? (labelled.container || (inner?.container ?? '')),
+  const fields = parseJsonFields(text, report);
+  const inner = fields === null ? null : parseFields(fields, { isExport: false, report });
+  const labelled = labels === undefined ? null : findSource(parseLabels(labels), true);
+  const entry = {
+    pod: pod ?? (labelled?.pod || inner?.pod || labelled?.host || ''),
+    namespace: namespace ?? (labelled?.namespace || inner?.namespace),
+    possiblePod: labelled?.possiblePod || inner?.possiblePod,
+    container: container ?? (labelled?.container || inner?.container || ''),
     timeMs: findTimestampMs(time ?? timestamp) ?? inner?.timeMs ?? null,
     text: inner?.text ?? text,
   };
+  return labelled !== null || inner?.isQueryResult ? { ...entry, isQueryResult: true } : entry;
+}
+
+interface FieldOptions {
+  /** Whether the fields come from a table or a list of entries, which a log store exported. */
+  readonly isExport: boolean;
+  readonly report: ReportOmission | undefined;
 }
 
 /**
@@ -119,60 +167,67 @@ export function parseLine(raw: string, detectedPrefix?: RegExp): LogEntry {
  * values are joined into one text, because every logging library names its fields differently. The
  * separator `: ` produces `ExceptionClass: message`, so the patterns for plain-text logs also match.
  */
-export function parseFields(fields: readonly LogField[]): LogEntry {
-  const source = findSource(fields);
-  const isMetadata = (name: string): boolean =>
-    source.pod !== '' &&
-    [METADATA_FIELD, POD_FIELD, CONTAINER_FIELD, TIME_FIELD].some((field) => field.test(name));
-  const hasMessage = fields.some(([name]) => MESSAGE_FIELD.test(name) && !LINE_FIELD.test(name));
-  const candidates = fields.filter(
-    ([name, value]) => name !== 'line' || !SOURCE_POSITION.test(value),
+export function parseFields(
+  wrapped: readonly LogField[],
+  { isExport, report }: FieldOptions,
+): LogEntry {
+  const fields = unwrapFields(wrapped);
+  const { pod, namespace, container, host, possiblePod } = findSource(fields, isExport);
+  const isShipped = isExport || pod !== '' || host !== '' || possiblePod !== '';
+  const messages = selectMessages(fields);
+  if (messages.length === 0) report?.('no-message');
+  const mayHoldLine = isShipped || selectFields(fields, 'level').length === 0;
+  const line =
+    (mayHoldLine ? messages.find(([, value]) => isWholeLine(value)) : undefined) ??
+    (messages.every(([name]) => classifyField(name) === 'line') ? messages[0] : undefined);
+  const content = isShipped ? selectFields(fields, ...CONTENT_KINDS) : fields;
+  const text = normalizeText(line?.[1] ?? joinValues(content));
+  const nested = parseJsonFields(text, report);
+  const inner = nested === null ? null : parseFields(nested, { isExport: false, report });
+  // A shipper may move the exception out of the line into a field of its own.
+  const errors = line === undefined || inner !== null ? [] : selectFields(fields, 'error');
+  const [timeMs = null] = selectFields(fields, 'time').flatMap(
+    ([, value]) => findTimestampMs(value.trim()) ?? [],
   );
-  const line = hasMessage ? undefined : findField(candidates, LINE_FIELD);
-  const text = normalizeText(line ?? joinValues(fields.filter(([name]) => !isMetadata(name))));
-  const nested = parseJsonFields(text);
   return {
-    ...source,
-    timeMs: findTimestampMs(findField(fields, TIME_FIELD) ?? ''),
-    text: nested === null ? text : joinValues(nested),
+    pod: pod || inner?.pod || host,
+    namespace: pod === '' ? inner?.namespace : namespace,
+    possiblePod: possiblePod || (inner?.possiblePod ?? ''),
+    container: container || (inner?.container ?? ''),
+    timeMs: timeMs ?? inner?.timeMs ?? null,
+    isQueryResult: isShipped,
+    text: inner?.text ?? [text, ...errors.map(([, value]) => normalizeText(value))].join('\n'),
   };
 }
 
-function findSource(fields: readonly LogField[]): Pick<LogEntry, 'pod' | 'container'> {
-  // A server's own entry has a level, and its field `host` may name a peer.
-  const isShipped = !fields.some(([name]) => name === 'level' || name === '@level');
-  const pod = findField(fields, POD_FIELD) ?? (isShipped ? findField(fields, HOST_FIELD) : '');
+/** Converts an entry of an export, whose message may still have a prefix such as the runtime's. */
+export function parseRecord(fields: readonly LogField[], report: ReportOmission): LogEntry {
+  const entry = parseFields(fields, { isExport: true, report });
+  const isJson = entry.text.startsWith('{');
+  const inner = parseLine(entry.text, undefined, isJson ? undefined : report);
   return {
-    pod: (pod ?? '').slice(0, MAX_NAME_LENGTH),
-    container: (findField(fields, CONTAINER_FIELD) ?? '').slice(0, MAX_NAME_LENGTH),
+    ...entry,
+    pod: entry.pod || inner.pod,
+    namespace: entry.pod === '' ? inner.namespace : entry.namespace,
+    container: entry.pod === '' ? entry.container || inner.container : entry.container,
+    timeMs: entry.timeMs ?? inner.timeMs,
+    text: inner.text,
   };
 }
 
-function findField(fields: readonly LogField[], pattern: RegExp): string | undefined {
-  return fields.find(([name]) => pattern.test(name))?.[1];
+/** Returns whether a message is a line as the server wrote it, rather than one field of that line. */
+export function isWholeLine(message: string): boolean {
+  const start = normalizeText(message.slice(0, 1_000));
+  return (
+    JSON_OR_STACK_TRACE.test(start) || findTimestampMs(start.slice(0, MAX_TIMESTAMP_END)) !== null
+  );
 }
 
-function joinValues(fields: readonly LogField[]): string {
+export function joinValues(fields: readonly LogField[]): string {
   return fields
     .map(([, value]) => value.trimEnd())
     .filter((value) => value !== '')
     .join(': ');
-}
-
-function parseJsonFields(text: string): LogField[] | null {
-  const json = /^\{[\s"]/.test(text) ? tryParseJson(text) : null;
-  return json === null ? null : listFields(json, '', 0);
-}
-
-function listFields(value: unknown, name: string, depth: number): LogField[] {
-  if (typeof value === 'string') return [[name, value]];
-  if (typeof value === 'number' && TIME_FIELD.test(name)) return [[name, String(value)]];
-  if (typeof value !== 'object' || value === null || depth >= MAX_JSON_DEPTH) return [];
-  // Kibana exports each document in the field `_source`.
-  const parent = name === '' || name === '_source' ? '' : `${name}.`;
-  return Object.entries(value).flatMap(([key, inner]) =>
-    listFields(inner, parent + key.slice(0, MAX_NAME_LENGTH), depth + 1),
-  );
 }
 
 /** Removes colors, and restores the spaces that a web page or a chat turned into no-break spaces. */

@@ -1,13 +1,10 @@
 import { TextDecoder } from 'node:util';
 import { detectEncoding } from '../util/regular-file.ts';
 import { parseLine } from './entry.ts';
+import { MAX_LINE_LENGTH, type ReportOmission } from './omissions.ts';
 import { pairWithOriginal } from './original.ts';
 
-/**
- * The length at which a log line is truncated. The limit is large enough for a JSON entry with a
- * stack trace.
- */
-export const MAX_LINE_LENGTH = 65_536;
+export { copyText } from './copy-text.ts';
 
 export type ByteChunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
@@ -40,16 +37,25 @@ export async function* decodeChunks(chunks: ByteChunks): AsyncGenerator<string> 
 }
 
 /** Creates a splitter that passes on each line that is not empty. */
-export function createLineSplitter(onLine: (line: string) => void): TextSplitter {
+export function createLineSplitter(
+  onLine: (line: string) => void,
+  report?: ReportOmission,
+): TextSplitter {
   let partial = '';
+  const finishLine = (line: string): void => {
+    if (line.length > MAX_LINE_LENGTH) report?.('long-line');
+    if (line !== '') onLine(line.slice(0, MAX_LINE_LENGTH));
+  };
   return {
     write(text) {
       const lines = (partial + text).split(/[\r\n]+/);
-      partial = (lines.pop() ?? '').slice(0, MAX_LINE_LENGTH);
-      for (const line of lines) if (line !== '') onLine(line.slice(0, MAX_LINE_LENGTH));
+      // One more character than the limit shows that the line was cut.
+      partial = (lines.pop() ?? '').slice(0, MAX_LINE_LENGTH + 1);
+      for (const line of lines) finishLine(line);
     },
     end() {
-      if (partial !== '') onLine(partial);
+      finishLine(partial);
+      partial = '';
     },
   };
 }
@@ -57,12 +63,4 @@ export function createLineSplitter(onLine: (line: string) => void): TextSplitter
 /** Returns the lines of `text` that are not blank. */
 export function splitLines(text: string): string[] {
   return text.split(/[\r\n]+/).filter((line) => line.trim() !== '');
-}
-
-/**
- * Copies a part of a line that is kept for later. V8 represents a substring as a reference to the
- * original string, which would keep a whole chunk of the log in memory.
- */
-export function copyText(text: string): string {
-  return Buffer.from(text, 'utf16le').toString('utf16le');
 }

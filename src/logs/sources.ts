@@ -10,6 +10,8 @@ import { createSystemDetector, type SystemDetector } from './detect-system.ts';
 import type { LogEntry } from './entry.ts';
 import { createEntrySplitter } from './export-formats.ts';
 import { copyText, splitLines } from './lines.ts';
+import type { OmissionKind, Omissions } from './omissions.ts';
+import { createPodNamer } from './pod-names.ts';
 import { findTimestampMs } from './timestamps.ts';
 
 const MAX_PODS = 256;
@@ -33,6 +35,8 @@ export interface ExportedLog {
   readonly ignoredContainers: readonly string[];
   /** Whether any line has a timestamp, a log level or an exception. */
   readonly hasLogLines: boolean;
+  /** The parts of the input that were cut or not understood. */
+  readonly omissions: Omissions;
 }
 
 /** The lines of one container. */
@@ -58,6 +62,7 @@ export async function analyzeExportedLog(
   const serverIds = new Set<string>();
   let serverId: string | undefined;
   let hasLogLines = false;
+  const namer = createPodNamer();
 
   function getSource(pod: string, container: string): Source {
     const key = `${pod}\n${container}`;
@@ -78,8 +83,10 @@ export async function analyzeExportedLog(
     return source;
   }
 
-  function preview({ pod, container, text, timeMs }: LogEntry): void {
+  function preview(entry: LogEntry): void {
+    const { pod, container, text, timeMs } = entry;
     const { detector } = getSource(pod, container);
+    namer.preview(entry);
     for (const line of splitLines(text)) {
       detector.push(line);
       hasLogLines ||= timeMs !== null || findTimestampMs(line) !== null || isLogLine(line);
@@ -88,11 +95,14 @@ export async function analyzeExportedLog(
     }
   }
 
-  function consume({ pod, container, text, lines }: LogEntry): void {
-    const origin = getSource(pod, container);
+  function consume(entry: LogEntry): void {
+    const { container, text, lines } = entry;
+    const origin = getSource(entry.pod, container);
+    const pod = namer.getName(entry);
+    const named = pod === entry.pod ? origin : getSource(pod, container);
     const pairs = lines ?? splitLines(text).map((line) => ({ text: line, original: '' }));
     for (const { text: line, original } of pairs) {
-      let source = origin;
+      let source = named;
       if (pod === '' && serverIds.size > 1) {
         // A line without an ID, such as an exception, belongs to the server that logged last.
         serverId = SERVER_ID.pattern.exec(line)?.[1] ?? serverId ?? [...serverIds][0];
@@ -108,15 +118,22 @@ export async function analyzeExportedLog(
     }
   }
 
-  const buffer = createChronologicalBuffer({ preview, consume });
+  const omissions = new Map<OmissionKind, number>();
+  function report(kind: OmissionKind): void {
+    omissions.set(kind, (omissions.get(kind) ?? 0) + 1);
+  }
+
+  const buffer = createChronologicalBuffer({ preview, consume, report });
   const splitter = createEntrySplitter(start, {
     onEntry: buffer.push,
+    report,
     keepsOriginal: given !== null && hasCustomLogPatterns(given),
   });
   for await (const text of texts) splitter.write(text);
   splitter.end();
   buffer.end();
-  return { ...selectServers([...sources.values()], given), hasLogLines };
+  if (namer.hasDoubt() && serverIds.size < 2) report('unknown-source');
+  return { ...selectServers([...sources.values()], given), hasLogLines, omissions };
 }
 
 function chooseSystem(source: Source, all: readonly Source[], given: Profile | null): SystemChoice {
@@ -144,7 +161,7 @@ function findMainProfile(sources: readonly Source[]): string | undefined {
 function selectServers(
   sources: readonly Source[],
   given: Profile | null,
-): Omit<ExportedLog, 'hasLogLines'> {
+): Omit<ExportedLog, 'hasLogLines' | 'omissions'> {
   const getDetected = ({ detector }: Source) => detector.getResult()?.profile ?? null;
   const mainProfile = given?.name ?? findMainProfile(sources) ?? DEFAULT_PROFILE;
   const isMain = (source: Source): boolean => getDetected(source) === mainProfile;
@@ -154,7 +171,10 @@ function selectServers(
     ({ container }: Source) => serverNames.has(container),
     (source: Source) => getDetected(source) !== null,
   ];
-  const analyzed = sources.filter(({ analysis }) => analysis !== undefined);
+  const hasPods = sources.some(({ pod }) => pod !== '');
+  const analyzed = sources.filter(
+    (source) => source.analysis !== undefined && !(hasPods && isSurroundingText(source)),
+  );
   const ignored = new Set<string>();
   const servers = [...groupBy(analyzed, ({ pod }) => pod).values()].flatMap((containers) => {
     const selected = containers.filter(criteria.find((test) => containers.some(test)) ?? Boolean);
@@ -175,4 +195,11 @@ function selectServers(
     servers: servers.sort((a, b) => rank(a) - rank(b)),
     ignoredContainers: [...ignored].filter(Boolean),
   };
+}
+
+/** Returns whether a source is only text around the entries, such as a title or a shell prompt. */
+function isSurroundingText({ pod, detector, analysis }: Source): boolean {
+  if (pod !== '' || detector.getResult() !== null) return false;
+  const result = analysis?.analyzer.getResult();
+  return result?.state === 'unknown' && result.match === null && result.unrecognized === undefined;
 }
