@@ -209,7 +209,7 @@ const disruptionBudget = z.looseObject({
 const endpointSlice = z.looseObject({
   kind: z.literal('EndpointSlice'),
   metadata,
-  ports: list(z.looseObject({ name: text, port: number })),
+  ports: list(z.looseObject({ name: text, port: number, protocol: text })),
   endpoints: list(
     z.looseObject({
       addresses: list(z.string()),

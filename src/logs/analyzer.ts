@@ -84,6 +84,10 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
   let isUp = false;
   // The last line, if it is an error of the start script or of one of its commands.
   let scriptError: LoggedMessage | null = null;
+  // The first error of a command since the server's own last message.
+  let commandError: string | null = null;
+  // That error at the server's last start. It may be the origin of the server's own error.
+  let errorBeforeStart: string | null = null;
   // The message to which the next exception belongs.
   let current: LoggedMessage | null = null;
   // The last error since the server joined or finished its start.
@@ -133,9 +137,11 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
       scriptError = COMMAND_ERROR.test(text)
         ? { ...line, isFatal: !isUp, rootException: null }
         : null;
+      commandError ??= scriptError?.text ?? null;
       return;
     }
     const isFromScript = START_SCRIPT_LINE.test(text);
+    if (!isFromScript) commandError = null;
     hasLowerLevels ||= !isError && !isFromScript;
     current = { ...line, isFatal, rootException: null };
     scriptError = isFromScript && isError ? { ...current, isFatal: !isUp } : null;
@@ -172,6 +178,7 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
     if (event === 'reachedLeader') return;
     isUp = event === 'joined' || event === 'running';
     if (event === 'left') return;
+    errorBeforeStart = isUp ? null : commandError;
     rememberErrors(match);
     if (!isUp) return;
     last = null;
@@ -237,7 +244,8 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
     },
     getResult() {
       const { state, match, outage } = scanned;
-      const lines = match === null ? [] : completeLines(match);
+      const origin = errorBeforeStart === null ? [] : [quoteLine(errorBeforeStart)];
+      const lines = match === null ? [] : [...new Set([...origin, ...completeLines(match)])];
       const error = findUnrecognized(match);
       const unrecognized = error === null ? [] : quoteMessage(error);
       const dismissed = listDismissed(match, [...lines, ...unrecognized]);

@@ -97,15 +97,18 @@ function findClosedTargetPorts(
   const names = [...new Set(closed.map(({ member }) => member.name))];
   const { ports } = first.endpoint;
   const target =
-    ports.length === 0 ? 'a named port that the pods do not declare' : `port ${ports.join(', ')}`;
+    ports.length === 0
+      ? 'an undeclared named port or a port without TCP'
+      : `port ${ports.join(', ')}`;
   return [
     createDiagnosedProblem({
       code: 'client-service-wrong-port',
       members: [],
       headline: `the client Service ${name} sends clients to ${target}, on which ${joinWithAnd(names)} ${names.length === 1 ? 'does' : 'do'} not listen`,
       summary: `Clients that use the Service ${name} cannot connect to ${joinWithAnd(names)}.`,
-      cause: "The Service's targetPort differs from the port on which the server accepts clients.",
-      remedy: `Set targetPort of the Service ${name} to the server's client port. No pod needs a restart.`,
+      cause:
+        "The Service's targetPort or protocol differs from that on which the server accepts clients.",
+      remedy: `Set targetPort of the Service ${name} to the server's client port, and protocol to TCP. No pod needs a restart.`,
       evidence: closed.map(({ member, open }) => `${member.name}: listens on ${open.join(', ')}`),
     }),
   ];

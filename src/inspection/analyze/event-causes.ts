@@ -52,6 +52,15 @@ const EVENT_RULES: readonly EventRule[] = [
   },
   {
     code: 'pod-unschedulable',
+    pattern: /^FailedScheduling:.* scheduling gates/,
+    appliesTo: ({ node }) => node === null,
+    title: 'a scheduling gate holds the pod back',
+    cause: 'The scheduler ignores a pod until a controller has removed its spec.schedulingGates.',
+    remedy:
+      'Repair the controller that the gate names, or remove the gate from the pod and from its template.',
+  },
+  {
+    code: 'pod-unschedulable',
     pattern: /^FailedScheduling:/,
     appliesTo: ({ node }) => node === null,
     title: 'the pod cannot be scheduled',

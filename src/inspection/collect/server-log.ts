@@ -8,6 +8,9 @@ import type { PodFailureDetails } from './collection.ts';
 import { LOG_LIMITS, LOG_TAIL_FLAG } from './divergence-log.ts';
 import type { EvidenceReader } from './pod-events.ts';
 
+/** The kubelet sends this text in place of the log of a container that it has already removed. */
+const MISSING_LOG = /^unable to retrieve container logs for /;
+
 /**
  * Searches the end of the server container's log for errors. If the container exited
  * recently, the output of `kubectl logs --previous` is searched first.
@@ -34,7 +37,8 @@ export async function scanServerLog(
   const analyzer = createLogAnalyzer(rules);
   try {
     for (const result of [previous, current]) {
-      if (result?.kind === 'ok') await readLogLines([result.out], analyzer.push);
+      if (result?.kind !== 'ok' || MISSING_LOG.test(result.out.toString('utf8', 0, 64))) continue;
+      await readLogLines([result.out], analyzer.push);
     }
   } catch (error) {
     if (!(error instanceof PatternTimeoutError)) throw error;

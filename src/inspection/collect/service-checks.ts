@@ -189,10 +189,14 @@ function listServicesForClients(
 
 /** Lists the names of a Service's ports that lead to a client port. A single port may have an empty name. */
 function listClientPortNames({ spec }: ServiceObject, profile: Profile): string[] {
-  const clientPorts = profile.ports.filter((one) => !isPeerPort(one)).flatMap(({ ports }) => ports);
+  const clientPorts = listClientPorts(profile);
   return (spec.ports ?? [])
     .filter(({ port, targetPort }) => clientPorts.some((one) => one === port || one === targetPort))
     .map(({ name }) => name ?? '');
+}
+
+function listClientPorts(profile: Profile): number[] {
+  return profile.ports.filter((one) => !isPeerPort(one)).flatMap(({ ports }) => ports);
 }
 
 function selectsMember({ spec }: ServiceObject, pods: readonly PodObject[]): boolean {
@@ -221,7 +225,13 @@ export function listClientServices({
       const { name } = service.metadata;
       const labels = Object.entries(service.spec.selector ?? {}).map((pair) => pair.join('='));
       const endpoints = listSlicesOfService(slices ?? [], name).flatMap((slice) =>
-        listReadyEndpoints(slice, portNames),
+        listReadyEndpoints(
+          slice,
+          // The clients of a headless Service connect to the pods directly, whatever ports it declares.
+          service.spec.clusterIP === 'None'
+            ? listClientPorts(profile)
+            : listTargetPorts(slice, portNames),
+        ),
       );
       return {
         name,
@@ -231,13 +241,16 @@ export function listClientServices({
     });
 }
 
-function listReadyEndpoints(
-  { endpoints, ports }: EndpointSliceObject,
-  portNames: readonly string[],
-): ClientService['endpoints'] {
-  const targets = (ports ?? []).flatMap(({ name, port }) =>
-    port && portNames.includes(name ?? '') ? port : [],
+function listTargetPorts({ ports }: EndpointSliceObject, names: readonly string[]): number[] {
+  return (ports ?? []).flatMap(({ name, port, protocol }) =>
+    port && (protocol ?? 'TCP') === 'TCP' && names.includes(name ?? '') ? port : [],
   );
+}
+
+function listReadyEndpoints(
+  { endpoints }: EndpointSliceObject,
+  targets: number[],
+): ClientService['endpoints'] {
   return (endpoints ?? [])
     .filter(({ conditions }) => conditions?.ready !== false && conditions?.terminating !== true)
     .flatMap(({ addresses, targetRef }) =>

@@ -251,10 +251,14 @@ test('a note lists the pods that an OnDelete StatefulSet has not updated', async
   );
 });
 
-function diagnoseClientService(port: number, endpoints: readonly (readonly [string, string])[]) {
+function diagnoseClientService(
+  port: number,
+  endpoints: readonly (readonly [string, string])[],
+  protocol = 'TCP',
+) {
   const slice = {
     ...createSlice('clients', []),
-    ports: [{ name: '', port }],
+    ports: [{ name: '', port, protocol }],
     endpoints: endpoints.map(([name, address]) => ({ addresses: [address], targetRef: { name } })),
   };
   const services = [createService(), createClientService('clients', LABELS)];
@@ -271,6 +275,8 @@ test('an ensemble is healthy only if its client Service leads to listening membe
     const { exitCode, codes } = await diagnoseClientService(port, endpoints);
     assert.deepEqual([exitCode, codes], [expected.length, expected]);
   }
+  const udp = await diagnoseClientService(2181, members, 'UDP');
+  assert.deepEqual(udp.codes, ['client-service-wrong-port']);
 });
 
 test('a pod that has lost its label is found by name, and counts as a running member', async () => {
@@ -383,4 +389,44 @@ test('only an OrderedReady StatefulSet is said to wait for an unready pod', asyn
   };
   assert.match(await explain('OrderedReady'), /only after zookeeper-0 is Ready/);
   assert.match(await explain('Parallel'), /unknown why it has not been created/);
+});
+
+test('the target port of a headless Service does not concern its clients', async () => {
+  const endpointslices = [
+    {
+      ...createSlice('zookeeper-headless', ADDRESSES.slice(0, 3)),
+      ports: [{ name: '', port: 2182 }],
+    },
+  ];
+  const services = [createService({ ports: [{ port: 2181, targetPort: 2182 }] })];
+  const { codes } = await diagnoseAsJson(withObjects(healthy(), { services, endpointslices }));
+  assert.deepEqual(codes, []);
+});
+
+test('a scheduling gate is not blamed on the nodes', async () => {
+  const message = 'Scheduling is blocked due to non-empty scheduling gates';
+  const cluster = breakFirstPod({
+    spec: { containers: [SERVER] },
+    status: { phase: 'Pending', conditions: [{ type: 'PodScheduled', status: 'False', message }] },
+  });
+  assert.match((await diagnoseAsJson(cluster)).summary, /a scheduling gate holds the pod back/);
+});
+
+test("a known error is quoted with the start script's error before it", async () => {
+  const log = [
+    'bash: line 1: zoo.cfg: Read-only file system',
+    'Using config: /data/zoo.cfg',
+    '06:15:35.707 [main] INFO QuorumPeerConfig - Reading configuration from: /data/zoo.cfg',
+    '06:15:35.709 [main] ERROR QuorumPeerMain - Invalid config, exiting abnormally',
+    'org.apache.zookeeper.server.quorum.QuorumPeerConfig$ConfigException: Error processing /data/zoo.cfg',
+  ].join('\n');
+  const { causes } = await diagnoseAsJson(withPod(breakFirstPod({}), 'zookeeper-0', { log }));
+  assert.equal(causes[0]?.code, 'invalid-configuration');
+  assert.match(causes[0]?.evidence[0] ?? '', /Read-only file system/);
+});
+
+test("the kubelet's notice of a removed log is not quoted as a log line", async () => {
+  const log = 'unable to retrieve container logs for containerd://81a2e3dea4cf';
+  const cluster = withPod(breakFirstPod({}), 'zookeeper-0', { log });
+  assert.doesNotMatch((await runDiagnose(cluster, ['statefulset/zookeeper'])).out, /retrieve/);
 });
