@@ -31,7 +31,13 @@ const { values: options, positionals: wanted } = parseArgs({
 const SCENARIOS = join(import.meta.dirname, 'scenarios');
 
 /** The files that contain the quick cases. */
-const QUICK = ['story.test.ts', 'gate.test.ts', 'rollout.test.ts', 'rollout-job.test.ts'];
+const QUICK = [
+  'story.test.ts',
+  'gate.test.ts',
+  'guide.test.ts',
+  'rollout.test.ts',
+  'rollout-job.test.ts',
+];
 
 /** This file runs behind a stand-in proxy if Istio's source is unavailable. */
 const STORY = 'story.test.ts';

@@ -65,7 +65,7 @@ async function runDemo(options: DemoOptions): Promise<void> {
 function checkRequirements(program: string): void {
   if (process.platform !== 'linux') {
     throw new Error(
-      `the probe reads the socket table of Linux, but this system is ${process.platform}`,
+      `the sidecar reads the socket table of Linux, but this system is ${process.platform}`,
     );
   }
   if (!existsSync(program)) {
@@ -84,11 +84,11 @@ async function playUntilQuit(
   const quit = () =>
     stopping.abort(once ? new DetectionError('interrupted before the last scenario') : null);
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, quit);
-  // A closed pipe, as in `npm run demo | head`, must also stop the probes.
+  // A closed pipe, as in `npm run demo | head`, must also stop the sidecars.
   process.stdout.on('error', quit);
   for (const { url, exited } of agents) {
     void exited.then((code) =>
-      stopping.abort(new DetectionError(`the probe at ${url} exited (${code ?? 'signal'})`)),
+      stopping.abort(new DetectionError(`the sidecar at ${url} exited (${code ?? 'signal'})`)),
     );
   }
   const restoreTerminal = listenForKeys((key) => {

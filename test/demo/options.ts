@@ -9,12 +9,12 @@ const SCENARIO_NAMES = SCENARIOS.map(({ name }) => name).join(', ');
 export const HELP = `npm run demo -- [options]
   --scenario NAME      Show one scenario and stay there: ${SCENARIO_NAMES}.
                        By default, the demo plays all of them in a loop.
-  --once               Play once without pauses. Exit with 0 if the probe detected every
+  --once               Play once without pauses. Exit with 0 if the sidecar detected every
                        fault and recovery, and with 1 if it did not.
   --timeout SECONDS    How long to wait for each detection (default 60).
   --ports LIST         Use client=PORT,quorum=PORT,election=PORT instead of ZooKeeper's ports.
-  --listen-port PORT   The probes' port (default 4888, or a free port if that is in use).
-  --program FILE       The probe's main file (default dist/main.js).
+  --listen-port PORT   The sidecars' port (default 4888, or a free port if that is in use).
+  --program FILE       The sidecar's main file (default dist/main.js).
   --help               Show this help.`;
 
 export interface DemoOptions {

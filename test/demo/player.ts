@@ -9,7 +9,7 @@ import { printHeading, printInstructions, printReport, printText } from './termi
 const POLL_MS = 250;
 const READING_MS = 15_000;
 
-/** The probe did not report the state that the scenario created. */
+/** The sidecar did not report the state that the scenario created. */
 export class DetectionError extends Error {}
 
 export interface Player {
@@ -40,7 +40,7 @@ export function createPlayer(
     }
     if (report !== null) printReport(report);
     throw new DetectionError(
-      `the probe did not report the expected state within ${options.timeoutMs / 1_000} s`,
+      `the sidecar did not report the expected state within ${options.timeoutMs / 1_000} s`,
     );
   }
 
@@ -58,7 +58,7 @@ export function createPlayer(
     },
   };
 
-  /** Prints the URL only after the probe has responded, so that it works as soon as it is shown. */
+  /** Prints the URL only after the sidecar has responded, so that it works as soon as it is shown. */
   async function printUrlOnce(): Promise<void> {
     if (hasPrintedUrl) return;
     await waitForReport(() => true);

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
 import { FINDING_CODES } from '../../src/model/findings.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { deployFolder } from './render.ts';
-import { readLinks, readSections, type Section } from './runbook.ts';
+import { readSections, type Section } from './runbook.ts';
 
 const page = readFileSync(join(deployFolder, 'RUNBOOK.md'), 'utf8');
 const sections = readSections('RUNBOOK.md');
@@ -88,19 +88,6 @@ test('the runbook has the expected chapters, and its findings and systems all ex
   );
   assert.equal(new Set(sections.map(({ anchor }) => anchor)).size, sections.length);
 });
-
-for (const page of ['RUNBOOK.md', 'READINESS.md', 'README.md']) {
-  test(`every local link in ${page} has a target`, () => {
-    const links = readLinks(page);
-    assert.ok(links.length > 0);
-    for (const { path, anchor } of links) {
-      assert.ok(existsSync(join(deployFolder, path)), path);
-      if (anchor === null) continue;
-      const anchors = readSections(path).map((section) => section.anchor);
-      assert.ok(anchors.includes(anchor), `${path}#${anchor}`);
-    }
-  });
-}
 
 test('the recovery from crashing probes starts at the lowest ordinal and waits for each pod', () => {
   assert.match(

@@ -34,6 +34,15 @@ export function readSections(page: string): Section[] {
   ];
 }
 
+/** Reads every anchor of a page in `deploy/`: those of its headings, and the explicit ones. */
+export function readAnchors(page: string): string[] {
+  const text = readFileSync(join(deployFolder, page), 'utf8').replace(/^ *```.*?^ *```/gms, '');
+  return [
+    ...[...text.matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) => buildAnchor(heading)),
+    ...[...text.matchAll(/<a id="([\w-]+)">/g)].map(([, anchor = '']) => anchor),
+  ];
+}
+
 /** A page's link to something in this repository: a path below `deploy/`, and the anchor in it, if any. */
 export interface LocalLink {
   readonly path: string;

@@ -10,7 +10,7 @@ import { PROFILES } from '../../src/profiles/index.ts';
 import { listCheckNames } from '../../src/report/checks.ts';
 import { invoke } from '../config/invocation.ts';
 import { deployFolder } from '../deploy/render.ts';
-import { readLinks, readSections } from '../deploy/runbook.ts';
+import { readAnchors, readLinks } from '../deploy/runbook.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const readme = readPage('README.md');
@@ -25,6 +25,7 @@ const PAGES = [
   'deploy/DIAGNOSE.md',
   'deploy/LOG-CODES.md',
   'deploy/MEASURED.md',
+  'deploy/OPERATIONS.md',
   'deploy/PROFILES.md',
   'deploy/REFERENCE.md',
   'deploy/README.md',
@@ -107,8 +108,7 @@ for (const page of PAGES) {
       const target = path === below ? below : join(dirname(below), path);
       assert.ok(existsSync(join(deployFolder, target)), target);
       if (anchor === null) continue;
-      const anchors = readSections(target).map((section) => section.anchor);
-      assert.ok(anchors.includes(anchor), `${target}#${anchor}`);
+      assert.ok(readAnchors(target).includes(anchor), `${target}#${anchor}`);
     }
   });
 }
@@ -124,6 +124,17 @@ for (const page of PAGES) {
     assert.deepEqual(twice, []);
   });
 }
+
+test('every page and anchor of release 0.2.0 still exists', () => {
+  const released = z
+    .record(z.string(), z.string())
+    .parse(JSON.parse(readPage('test/docs/released-anchors.json')));
+  for (const [page, anchors] of Object.entries(released)) {
+    const current = readAnchors(`../${page}`);
+    const missing = anchors.split(' ').filter((anchor) => !current.includes(anchor));
+    assert.deepEqual(missing, [], page);
+  }
+});
 
 /** Headings within their section, and longer parts; without code, and without what `npm run docs` writes. */
 function partsOf(page: string): readonly { readonly text: string; readonly section: string }[] {

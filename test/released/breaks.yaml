@@ -37,7 +37,7 @@
     Either move the set to `OrderedReady`, while its pods keep running: `kubectl delete statefulset NAME
     --cascade=orphan`, then apply the new manifest. Or keep `podManagementPolicy: Parallel` in your own manifest, with
     `updateStrategy: {type: OnDelete}`, and replace pods with `quorum-probe rollout`. [Both, step by
-    step](deploy/READINESS.md#sets-that-an-earlier-gate-made-parallel).
+    step](deploy/OPERATIONS.md#moving-to-orderedready).
   gone:
     - /manifests/components/gate/podManagementPolicy
     - /manifests/components/native-sidecar-gate/podManagementPolicy

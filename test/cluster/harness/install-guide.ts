@@ -1,0 +1,48 @@
+// Carries out the sections of the installation guide, with their files and commands as printed.
+import assert from 'node:assert/strict';
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { deployFolder } from '../../deploy/render.ts';
+import { IMAGES } from './images.ts';
+import { readCodeBlocks } from './manual.ts';
+import { openShell } from './shell.ts';
+
+export const GUIDE = 'deploy/README.md';
+
+/** A user's folder with a checkout in `quorum-probe`. A chart that a test writes goes into `CHART`. */
+export interface GuideReader {
+  write(path: string, text: string): void;
+  run(commands: string): Promise<string>;
+  /** Saves the section's kustomization, if it has one, and returns the output of its commands. */
+  follow(heading: string, page?: string): Promise<string>;
+}
+
+export async function openGuide(namespace: string): Promise<GuideReader> {
+  const shell = await openShell(namespace);
+  const folder = join(shell.folder, 'app');
+  cpSync(deployFolder, join(folder, 'quorum-probe/deploy'), { recursive: true });
+  const write = (path: string, text: string): void => {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), text);
+  };
+  const run = (commands: string) => shell.run(`cd app\n${commands}`);
+  return {
+    write,
+    run,
+    follow(heading, page = GUIDE) {
+      const [kustomization] = readCodeBlocks(page, heading, 'yaml');
+      if (kustomization !== undefined) write('kustomization.yaml', useTestImage(kustomization));
+      const blocks = readCodeBlocks(page, heading, 'sh');
+      assert.ok(blocks.length > 0, `"${heading}" has no commands`);
+      return run(blocks.join('\n'));
+    },
+  };
+}
+
+function useTestImage(kustomization: string): string {
+  const [, name, tag] = /^(.*):([^:/]*)$/.exec(IMAGES.probe) ?? [];
+  return kustomization.replace(
+    'newName: registry.example.com/quorum-probe',
+    `newName: ${name}\n    newTag: "${tag}"`,
+  );
+}
