@@ -1,6 +1,6 @@
 import { HEALTH_CHECK_NOISE } from '../profiles/logs/common.ts';
 import { maskUrlPasswords } from '../util/url-passwords.ts';
-import { copyText } from './lines.ts';
+import { copyText } from './copy-text.ts';
 
 /** The level and the name of an exception are near the start of a line. */
 export const MAX_SEARCHED_CHARS = 1_000;

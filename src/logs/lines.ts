@@ -4,8 +4,6 @@ import { parseLine } from './entry.ts';
 import { MAX_LINE_LENGTH, type ReportOmission } from './omissions.ts';
 import { pairWithOriginal } from './original.ts';
 
-export { copyText } from './copy-text.ts';
-
 export type ByteChunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
 /** Splits a stream of text into records, such as lines. */

@@ -7,7 +7,7 @@ import {
 } from '../util/profile-pattern.ts';
 import { maskSecrets } from '../util/secrets.ts';
 import { sanitizeLine } from '../util/terminal.ts';
-import { copyText } from './lines.ts';
+import { copyText } from './copy-text.ts';
 import type { LogLine } from './original.ts';
 import { MAX_QUOTE_LENGTH } from './tail.ts';
 

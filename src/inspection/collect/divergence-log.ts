@@ -1,13 +1,11 @@
-import { DEFAULT_KUBECTL_LIMITS, type Kubectl } from '../../kubernetes/kubectl.ts';
+import type { Kubectl } from '../../kubernetes/kubectl.ts';
 import type { PodObject } from '../../kubernetes/objects.ts';
 import { readLogLines } from '../../logs/lines.ts';
 import { createDivergenceScanner } from '../../logs/scanner.ts';
 import type { Profile } from '../../model/profile.ts';
 import { PatternTimeoutError } from '../../util/profile-pattern.ts';
+import { LOG_LIMITS, LOG_TAIL_FLAG } from './container-log.ts';
 import { findServerContainer } from './pod-details.ts';
-
-export const LOG_TAIL_FLAG = '--tail=5000';
-export const LOG_LIMITS = { ...DEFAULT_KUBECTL_LIMITS, maxBytes: 16 * 1024 * 1024 };
 
 /**
  * Returns the line in which a running server logged that its data differs from the leader's. Returns

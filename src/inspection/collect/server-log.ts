@@ -5,11 +5,8 @@ import { isOutage } from '../../model/log-schema.ts';
 import type { Profile } from '../../model/profile.ts';
 import { PatternTimeoutError } from '../../util/profile-pattern.ts';
 import type { PodFailureDetails } from './collection.ts';
-import { LOG_LIMITS, LOG_TAIL_FLAG } from './divergence-log.ts';
+import { isLogMissing, LOG_LIMITS, LOG_TAIL_FLAG } from './container-log.ts';
 import type { EvidenceReader } from './pod-events.ts';
-
-/** The kubelet sends this text in place of the log of a container that it has already removed. */
-const MISSING_LOG = /^unable to retrieve container logs for /;
 
 /**
  * Searches the end of the server container's log for errors. If the container exited
@@ -37,7 +34,7 @@ export async function scanServerLog(
   const analyzer = createLogAnalyzer(rules);
   try {
     for (const result of [previous, current]) {
-      if (result?.kind !== 'ok' || MISSING_LOG.test(result.out.toString('utf8', 0, 64))) continue;
+      if (result?.kind !== 'ok' || isLogMissing(result.out)) continue;
       await readLogLines([result.out], analyzer.push);
     }
   } catch (error) {

@@ -30,8 +30,9 @@ export interface VoterListDifference {
 
 /**
  * Replaces the sidecar's configured members with the member list that the local server reports, or
- * that its leader reports if no other server does. A
- * member that is in both lists keeps its configured name. Returns `configured` unchanged if the
+ * that its leader reports if no other server does.
+ *
+ * A member that is in both lists keeps its configured name. Returns `configured` unchanged if the
  * server reports no list, if its entries cannot be matched reliably to the configured members, or
  * if it lists only itself while another configured member leads a quorum.
  */
