@@ -274,7 +274,11 @@ const FAULTS: readonly Fault[] = [
   },
   {
     name: 'an etcd member that has lost its data',
-    stage: () => run('delete', 'pod/etcd-2', 'pvc/data-etcd-2'),
+    async stage() {
+      // If the pod were deleted first, its successor could hold on to the claim for ever.
+      await run('delete', 'pvc/data-etcd-2', '--wait=false');
+      await run('delete', 'pod/etcd-2');
+    },
     code: 'member-data-lost',
     screen: /member remove/,
     target: ETCD,
