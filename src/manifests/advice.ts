@@ -1,10 +1,7 @@
 import * as z from 'zod';
 import { getBuiltInProfile } from '../config/values.ts';
 import type { ContainerObject } from '../kubernetes/objects.ts';
-import {
-  hasParallelPodManagement,
-  requiresManualPodReplacement,
-} from '../kubernetes/stateful-set.ts';
+import { hasParallelPodManagement } from '../kubernetes/stateful-set.ts';
 import {
   findTiebreakerSetting,
   readDeclaredVoters,
@@ -14,16 +11,11 @@ import { OPERATORS } from '../profiles/operators.ts';
 import { listAccessRequirements } from '../profiles/status-access.ts';
 import { hasMajority, warnAboutDisruptionBudgets, warnAboutTooFewVoters } from './availability.ts';
 import { listMissingConfigMaps, listServerSettings, type Manifests } from './declared-config.ts';
-import {
-  findHeadlessService,
-  findServerContainer,
-  formatObjectName,
-  listAppContainers,
-  type StatefulSet,
-} from './manifest.ts';
+import { findServerContainer, listAppContainers, type StatefulSet } from './manifest.ts';
 import { suggestConnectRetryEnvoyFilter } from './mesh.ts';
 import { type Advice, createNote } from './messages.ts';
 import { warnAboutBlockingNetworkPolicies } from './network-policy.ts';
+import { adviseOnHeadlessService } from './services.ts';
 import {
   getHealthCheckPort,
   SERVER_CREDENTIALS_SECRET_KEY,
@@ -31,11 +23,8 @@ import {
   type SidecarPlan,
   WEB_CONFIG_SECRET_KEYS,
 } from './sidecar.ts';
-import {
-  formatRolloutCommand,
-  formatRolloutStatusCommand,
-  listUpdateStrategyInstructions,
-} from './update-strategy.ts';
+import { warnAboutWaitingForPeers } from './start-scripts.ts';
+import { listUpdateStrategyInstructions } from './update-strategy.ts';
 
 /**
  * Lists the warnings that `inject` prints about settings that the user should change or check.
@@ -50,11 +39,12 @@ export function listInjectionWarnings(
   const { objects, networkPolicies } = manifests;
   return [
     adviseOnOwner(set),
-    ...adviseOnService(set, plan, manifests),
+    ...adviseOnHeadlessService(set, plan.gate, manifests),
+    plan.gate && warnAboutWaitingForPeers(set, manifests),
     warnAboutTooFewVoters(set, plan, manifests),
     warnAboutTiebreaker(set, plan, manifests),
     ...warnAboutDisruptionBudgets(set, plan, manifests),
-    ...adviseOnRollout(set, plan, switchesToOnDelete),
+    ...adviseOnUpdateStrategy(set, plan, switchesToOnDelete),
     ...warnAboutBlockingNetworkPolicies(set, plan, networkPolicies),
     adviseOnConfigMaps(set, plan, manifests),
     adviseOnKustomizeNames(objects),
@@ -95,36 +85,9 @@ function adviseOnOwner({ metadata }: StatefulSet): Advice {
   return `${owner.kind} ${owner.name} owns this StatefulSet, so its operator will probably revert these changes and may restart the pods to do so. ${alternative}`;
 }
 
-function adviseOnService(
+function adviseOnUpdateStrategy(
   set: StatefulSet,
   { gate }: SidecarPlan,
-  { services }: Manifests,
-): readonly Advice[] {
-  const { serviceName } = set.spec;
-  if (!serviceName) {
-    return [
-      'the StatefulSet has no serviceName, so its pods have no DNS names. Set serviceName to a headless Service',
-    ];
-  }
-  const service = findHeadlessService(set, services);
-  const consequence = `Otherwise DNS does not resolve the name of an unready pod, so the other members cannot connect to that pod${gate ? '. With --gate, no pod would ever become ready' : ''}`;
-  if (!service) {
-    return [
-      `Service ${serviceName} is not in the input. Make sure that it is headless and has publishNotReadyAddresses: true. ${consequence}`,
-    ];
-  }
-  const title = formatObjectName(service);
-  return [
-    service.spec.clusterIP !== 'None' &&
-      `${title} is not headless, so the pods have no DNS names. Set clusterIP: None`,
-    service.spec.publishNotReadyAddresses !== true &&
-      `${title} should have publishNotReadyAddresses: true. ${consequence}`,
-  ];
-}
-
-function adviseOnRollout(
-  set: StatefulSet,
-  { gate, profile }: SidecarPlan,
   switchesToOnDelete: boolean,
 ): readonly Advice[] {
   if (switchesToOnDelete) {
@@ -142,30 +105,7 @@ function adviseOnRollout(
       `rollingUpdate.maxUnavailable: ${maxUnavailable} lets a rollout stop several members at once. Set it to 1`,
     Boolean(partition) &&
       `rollingUpdate.partition: ${partition} keeps that many pods on the old template, so they do not get the quorum-probe sidecar until you lower the partition`,
-    !gate && hasMajority(profile) && warnAboutUnsafeRollingUpdate(set),
-    gate &&
-      !requiresManualPodReplacement(set) && {
-        level: 'note',
-        text: 'Kubernetes updates the pods after you apply the manifest. To follow the rollout, run',
-        command: formatRolloutStatusCommand(set),
-        isNextStep: true,
-      },
   ];
-}
-
-/**
- * Returns a warning that applying the manifest starts a rolling update, which can stop the next pod
- * before the previous one has rejoined the quorum. Returns `null` if pods are replaced manually or
- * there is at most one replica.
- */
-export function warnAboutUnsafeRollingUpdate(set: StatefulSet): Advice {
-  if (requiresManualPodReplacement(set) || (set.spec.replicas ?? 1) <= 1) return null;
-  return {
-    level: 'warning',
-    text: 'if the StatefulSet is already running, applying this replaces its pods without waiting for the quorum. To replace them safely, add --on-delete, apply the result, and run',
-    command: formatRolloutCommand(set),
-    isNextStep: true,
-  };
 }
 
 function adviseOnConfigMaps(set: StatefulSet, plan: SidecarPlan, manifests: Manifests): Advice {

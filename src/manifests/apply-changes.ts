@@ -4,11 +4,11 @@ import { isRecord } from '../config/config-file.ts';
 import { UsageError } from '../config/usage-error.ts';
 import {
   createUneditableManifestError,
+  formatLocatedObjectName,
+  type ObjectInDocument,
   parseEditedDocument,
-  type StatefulSetInDocument,
 } from './documents.ts';
 import { formatListEntry, formatMapEntry, formatValueAsYamlFragment } from './format.ts';
-import { formatObjectName } from './manifest.ts';
 import { type FieldChange, type FieldPath, type Json, SIDECAR_FIELD_PATHS } from './sidecar.ts';
 import { formatFieldName, INJECTED_ANNOTATION_PATH, type UndoRecord } from './undo-record.ts';
 import { expandYamlAliasesOnPath } from './yaml/aliases.ts';
@@ -30,23 +30,23 @@ import {
   type TextEdit,
 } from './yaml/text-edits.ts';
 
-/** The fields that `inject` will set in one StatefulSet of a YAML document. */
-export interface StatefulSetChanges extends StatefulSetInDocument {
+/** The fields that `inject` will set in one object of a YAML document. */
+export type ObjectChanges = ObjectInDocument & {
   readonly changes: readonly FieldChange[];
   /**
    * The initial content of the annotation from which `inject --remove` restores the original
    * manifest. If it is `null`, no annotation is written.
    */
   readonly annotation: UndoRecord | null;
-}
+};
 
-interface Target extends StatefulSetChanges {
+type Target = ObjectChanges & {
   /**
    * The information that `inject --remove` needs to revert the edits. Each edit adds the fields
    * that it created or replaced.
    */
   readonly record: UndoRecord;
-}
+};
 
 const LIST_FIELDS = ['containers', 'initContainers', 'volumes'];
 /**
@@ -56,20 +56,20 @@ const LIST_FIELDS = ['containers', 'initContainers', 'volumes'];
 const UNRECORDED_FIELDS = [...SIDECAR_FIELD_PATHS, INJECTED_ANNOTATION_PATH].map(formatFieldName);
 
 /**
- * Applies changes to the StatefulSets of one document and leaves all other text as it is. Throws a
+ * Applies changes to the objects of one document and leaves all other text as it is. Throws a
  * UsageError if the edited text does not parse to the intended objects.
  */
-export function applyStatefulSetChanges(text: string, sets: readonly StatefulSetChanges[]): string {
-  const targets = sets.map((set): Target => ({ ...set, record: { ...set.annotation } }));
+export function applyObjectChanges(text: string, objects: readonly ObjectChanges[]): string {
+  const targets = objects.map((one): Target => ({ ...one, record: { ...one.annotation } }));
   const edited = applyYamlEditSteps(copySharedNodes(text, targets), targets.map(listEditSteps));
-  let expected = parseEditedDocument(text, sets);
+  let expected = parseEditedDocument(text, objects);
   for (const target of targets) {
     for (const { path, value } of listAllChanges(target)) {
       expected = setValue(expected, [...target.path, ...path], value);
     }
   }
-  if (!isDeepStrictEqual(parseEditedDocument(edited, sets), expected))
-    throw createUneditableManifestError(sets);
+  if (!isDeepStrictEqual(parseEditedDocument(edited, objects), expected))
+    throw createUneditableManifestError(objects);
   return edited;
 }
 
@@ -119,7 +119,7 @@ function listEditSteps(target: Target): readonly YamlEditStep[] {
 }
 
 /**
- * Returns the text edits that set one StatefulSet field, including any missing parent fields. It
+ * Returns the text edits that set one field of an object, including any missing parent fields. It
  * saves the previous state in `target.record`, so that `inject --remove` can restore it.
  */
 function setField(source: YamlSource, target: Target, change: FieldChange): readonly TextEdit[] {
@@ -140,7 +140,7 @@ function setField(source: YamlSource, target: Target, change: FieldChange): read
     }
     if (parent.items.filter((item) => getYamlEntryKey(item) === key).length > 1) {
       throw new UsageError(
-        `${formatObjectName(target.set)}: duplicate key ${name} in the manifest; remove one of the entries`,
+        `${formatLocatedObjectName(target)}: duplicate key ${name} in the manifest; remove one of the entries`,
       );
     }
     const child = getYamlEntryValue(entry);
@@ -183,7 +183,7 @@ function nestValue([key = '', ...rest]: FieldPath, leaf: Json): Json {
 
 /**
  * Returns a copy of a parsed document with the value at one path replaced.
- * `applyStatefulSetChanges` uses the copy as the expected result of its text edits.
+ * `applyObjectChanges` uses the copy as the expected result of its text edits.
  */
 function setValue(data: unknown, [step, ...rest]: YamlPath, value: Json): unknown {
   if (step === undefined) return value;

@@ -5,7 +5,6 @@ import {
   type DisruptionBudgetObject,
   parseConfigMaps,
   parseDisruptionBudgets,
-  parseServices,
   type ServiceObject,
 } from '../kubernetes/objects.ts';
 import { listConfigMapNames, listDeclaredPorts, summarizeContainer } from '../kubernetes/pods.ts';
@@ -26,6 +25,7 @@ import {
   formatObjectName,
   isSameNamespace,
   listAppContainers,
+  POD_NAME_LABEL,
   type StatefulSet,
 } from './manifest.ts';
 import { type NetworkPolicy, parseNetworkPolicies } from './network-policy.ts';
@@ -69,12 +69,13 @@ export interface Manifests {
 
 export function groupManifestsByKind(
   sets: readonly StatefulSet[],
+  services: readonly ServiceObject[],
   objects: readonly unknown[],
 ): Manifests {
   return {
     sets,
     objects,
-    services: parseServices(objects),
+    services,
     configMaps: parseConfigMaps(objects),
     networkPolicies: parseNetworkPolicies(objects),
     budgets: parseDisruptionBudgets(objects),
@@ -167,7 +168,7 @@ interface Pod extends Member {
 }
 
 /** Lists the pods of a StatefulSet. A set that is scaled to zero counts as having one pod. */
-function listPods(set: StatefulSet): Pod[] {
+export function listPods(set: StatefulSet): Pod[] {
   const { replicas, ordinals, serviceName } = set.spec;
   const first = ordinals?.start ?? 0;
   const domain = serviceName ? `.${serviceName}` : '';
@@ -184,7 +185,7 @@ function listPods(set: StatefulSet): Pod[] {
  * Finds the pods that a host name in the server's configured member list refers to. The host name
  * may be that of a pod or of a Service in the input manifests.
  */
-function resolvePods(host: string, set: StatefulSet, { sets, services }: Manifests): Pod[] {
+export function resolvePods(host: string, set: StatefulSet, { sets, services }: Manifests): Pod[] {
   // In a member list, 0.0.0.0 means the server itself. This notation is common if each member has
   // its own StatefulSet.
   if (host === '0.0.0.0') return listPods(set);
@@ -195,7 +196,7 @@ function resolvePods(host: string, set: StatefulSet, { sets, services }: Manifes
   const selector = services.find((one) => one.metadata.name === label && isSameNamespace(one, set))
     ?.spec.selector;
   return pods.filter(({ name, set: { spec } }) => {
-    const own = { 'statefulset.kubernetes.io/pod-name': stripDomain(name) };
+    const own = { [POD_NAME_LABEL]: stripDomain(name) };
     return selector
       ? matchesSelector(selector, { ...spec.template.metadata?.labels, ...own })
       : spec.serviceName === label;
@@ -313,7 +314,7 @@ function expandSeedList(
 }
 
 /** Lists the pods of all StatefulSets in the namespace that run voting servers of this system. */
-function listVotingPods(set: StatefulSet, profile: string, manifests: Manifests): Pod[] {
+export function listVotingPods(set: StatefulSet, profile: string, manifests: Manifests): Pod[] {
   return manifests.sets
     .filter(
       (one) =>

@@ -2,15 +2,17 @@ import { Lexer } from 'yaml';
 import * as z from 'zod';
 import { describeCopyPasteError } from '../config/config-file.ts';
 import { UsageError } from '../config/usage-error.ts';
+import { parseServices, type ServiceObject } from '../kubernetes/objects.ts';
 import { getErrorMessage } from '../model/errors.ts';
 import { formatObjectName, parseStatefulSet, type StatefulSet } from './manifest.ts';
 import { parseYamlSource, type YamlPath } from './yaml/source.ts';
 
 /** One YAML document of the input. Concatenating the texts of all documents gives the input. */
-interface ManifestDocument {
+export interface ManifestDocument {
   readonly text: string;
   /** The document itself if it is a StatefulSet, or the StatefulSets among the items of a List. */
   readonly sets: readonly StatefulSetInDocument[];
+  readonly services: readonly ServiceInDocument[];
   /** All objects in the document, with Lists flattened. */
   readonly objects: readonly unknown[];
 }
@@ -19,6 +21,19 @@ interface ManifestDocument {
 export interface StatefulSetInDocument {
   readonly path: YamlPath;
   readonly set: StatefulSet;
+}
+
+/** A Service and its position in a document. */
+export interface ServiceInDocument {
+  readonly path: YamlPath;
+  readonly service: ServiceObject;
+}
+
+/** An object that `inject` can edit, and its position in a document. */
+export type ObjectInDocument = StatefulSetInDocument | ServiceInDocument;
+
+export function formatLocatedObjectName(located: ObjectInDocument): string {
+  return formatObjectName('set' in located ? located.set : located.service);
 }
 
 /**
@@ -45,6 +60,9 @@ export function parseManifests(
         const set = parseStatefulSet(value);
         return set === null ? [] : [{ path, set }];
       }),
+      services: objects.flatMap(({ path, value }) =>
+        parseServices([value]).map((service) => ({ path, service })),
+      ),
       objects: objects.map(({ value }) => value),
     };
   });
@@ -124,15 +142,15 @@ function flattenLists(
 
 /**
  * Parses a YAML document after `inject` has edited its text. If the edit made the YAML invalid,
- * this function throws a UsageError that names the StatefulSets in `sets`.
+ * this function throws a UsageError that names the `edited` objects.
  */
-export function parseEditedDocument(text: string, sets: readonly StatefulSetInDocument[]): unknown {
+export function parseEditedDocument(text: string, edited: readonly ObjectInDocument[]): unknown {
   const { document } = parseYamlSource(text);
-  if (document.errors.length > 0) throw createUneditableManifestError(sets);
+  if (document.errors.length > 0) throw createUneditableManifestError(edited);
   try {
     return document.toJS();
   } catch {
-    throw createUneditableManifestError(sets);
+    throw createUneditableManifestError(edited);
   }
 }
 
@@ -150,8 +168,8 @@ export function reparseStatefulSets<Previous extends StatefulSetInDocument>(
   });
 }
 
-export function createUneditableManifestError(sets: readonly StatefulSetInDocument[]): UsageError {
-  const names = sets.map(({ set }) => formatObjectName(set)).join(', ');
+export function createUneditableManifestError(edited: readonly ObjectInDocument[]): UsageError {
+  const names = edited.map(formatLocatedObjectName).join(', ');
   return new UsageError(
     `${names}: the manifest has YAML syntax or a field type that inject cannot edit in place; normalize it first with kubectl create --dry-run=client -o yaml -f FILE`,
   );

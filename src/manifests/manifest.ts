@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { matchesSelector } from '../kubernetes/label-selector.ts';
 import {
   type ContainerObject,
   parseStatefulSetManifests,
@@ -8,6 +9,9 @@ import {
 import { isQuorumProbeContainer, summarizeContainer } from '../kubernetes/pods.ts';
 import { isContainerRunningSystem } from '../profiles/detect.ts';
 import { SIDECAR_POD_LABEL } from './sidecar.ts';
+
+/** The label in which the StatefulSet controller stores a pod's name. */
+export const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name';
 
 /** A StatefulSet manifest whose pod template defines containers, as opposed to a partial patch. */
 export type StatefulSet = StatefulSetManifest;
@@ -61,6 +65,21 @@ export function findHeadlessService(
   return services.find(
     (service) => service.metadata.name === set.spec.serviceName && isSameNamespace(service, set),
   );
+}
+
+/** Whether the Service governs the StatefulSet or selects at least one of its pods. */
+export function isServiceOfSet(service: ServiceObject, set: StatefulSet): boolean {
+  if (!isSameNamespace(service, set)) return false;
+  if (service.metadata.name === set.spec.serviceName) return true;
+  const { selector } = service.spec;
+  const pod = selector?.[POD_NAME_LABEL];
+  const podLabel = pod?.replace(/-\d+$/, '') === set.metadata.name && { [POD_NAME_LABEL]: pod };
+  return matchesSelector(selector, { ...set.spec.template.metadata?.labels, ...podLabel });
+}
+
+/** Whether the readiness of the pods depends on a quorum-probe sidecar. */
+export function isGated(set: StatefulSet): boolean {
+  return listQuorumProbeContainers(set).some(({ readinessProbe }) => Boolean(readinessProbe));
 }
 
 /** Returns the labels that the pods have after the sidecar is added. */

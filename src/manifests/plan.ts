@@ -91,7 +91,7 @@ export function findInjectedSidecar(set: StatefulSet): InjectedSidecarSettings |
  * The decision for one StatefulSet: either add the sidecar with the profile of a given system, or
  * leave the StatefulSet unchanged for the given reason.
  */
-type InjectOrSkipDecision =
+export type InjectOrSkipDecision =
   | { readonly kind: 'add'; readonly profile: string; readonly by: string }
   | { readonly kind: 'leave'; readonly reason: string };
 

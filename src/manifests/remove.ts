@@ -2,8 +2,8 @@
 import { UsageError } from '../config/usage-error.ts';
 import { usesOnDeleteStrategy } from '../kubernetes/stateful-set.ts';
 import { quoteShellArgument } from '../model/shell.ts';
-import { adviseOnApplying, warnAboutUnsafeRollingUpdate } from './advice.ts';
-import { applyStatefulSetChanges } from './apply-changes.ts';
+import { adviseOnApplying } from './advice.ts';
+import { applyObjectChanges } from './apply-changes.ts';
 import { type Ensemble, warnAboutTooFewVoters } from './availability.ts';
 import {
   findNonVotingRoleSetting,
@@ -12,14 +12,17 @@ import {
 } from './declared-config.ts';
 import { reparseStatefulSets, type StatefulSetInDocument } from './documents.ts';
 import { formatObjectName, listQuorumProbeContainers, type StatefulSet } from './manifest.ts';
-import { type Advice, createNote, type InjectResult, listMessagesAbout } from './messages.ts';
+import { type Advice, createNote, listMessagesAbout } from './messages.ts';
 import { detectSystemOfSet, findInjectedSidecar } from './plan.ts';
+import type { EditedDocument } from './restarts.ts';
+import { warnAboutServiceOnRemoval } from './services.ts';
 import { revertSidecarInjection } from './undo-changes.ts';
 import { readUndoRecord } from './undo-record.ts';
 import { listChangesForOnDeleteStrategy } from './update-strategy.ts';
 
 /** What `inject --remove` does with the selected StatefulSets of the whole input. */
 export interface Removal {
+  readonly kind: 'remove';
   readonly targets: readonly StatefulSet[];
   /**
    * True if no selected StatefulSet has an injected sidecar. A user who piped `inject` into kubectl
@@ -40,7 +43,8 @@ export function planRemoval(
   manifests: Manifests,
 ): Removal {
   const injected = selected.filter((set) => findInjectedSidecar(set) !== null);
-  if (injected.length > 0) return { targets: injected, isOriginalManifest: false, onDelete };
+  if (injected.length > 0)
+    return { kind: 'remove', targets: injected, isOriginalManifest: false, onDelete };
   const candidates = selected.filter((set) => listQuorumProbeContainers(set).length === 0);
   // With --profile, inject accepts the only StatefulSet of an input whatever that set runs.
   const targets = candidates.filter(
@@ -52,7 +56,7 @@ export function planRemoval(
       `--on-delete: the input does not show which StatefulSet has the sidecar in the cluster; select it with --statefulset=NAME. Available StatefulSets: ${names}`,
     );
   }
-  return { targets, isOriginalManifest: true, onDelete };
+  return { kind: 'remove', targets, isOriginalManifest: true, onDelete };
 }
 
 function runsVotingServers(set: StatefulSet, manifests: Manifests): boolean {
@@ -66,12 +70,12 @@ export function removeSidecars(
   sets: readonly StatefulSetInDocument[],
   removal: Removal,
   manifests: Manifests,
-): InjectResult {
+): EditedDocument {
   const targets = sets.filter(({ set }) => removal.targets.includes(set));
   const skipped = sets
     .filter((located) => removal.isOriginalManifest && !targets.includes(located))
     .flatMap(({ set }) => listMessagesAbout(formatObjectName(set), [explainSkip(set, removal)]));
-  if (targets.length === 0) return { text, messages: skipped };
+  if (targets.length === 0) return { text, messages: skipped, edited: [] };
   let result = revertSidecarInjection(text, targets);
   if (removal.onDelete) {
     const switches = reparseStatefulSets(result, targets)
@@ -81,18 +85,25 @@ export function removeSidecars(
         changes: listChangesForOnDeleteStrategy(),
         annotation: null,
       }));
-    result = applyStatefulSetChanges(result, switches);
+    result = applyObjectChanges(result, switches);
   }
-  const messages = reparseStatefulSets(result, targets).flatMap(({ set, previous }) => {
-    const ensemble = usesOnDeleteStrategy(set) ? findEnsemble(previous.set, manifests) : null;
-    return listMessagesAbout(formatObjectName(set), [
-      createNote(summarizeRemoval(previous.set, set, removal)),
-      ensemble !== null && warnAboutTooFewVoters(set, ensemble, manifests),
-      ...adviseOnApplying(previous.set, set),
-      warnAboutUnsafeRollingUpdate(set),
-    ]);
-  });
-  return { text: result, messages: [...skipped, ...messages] };
+  const edited = reparseStatefulSets(result, targets).map(({ set, previous }) => ({
+    input: previous.set,
+    output: set,
+    ensemble: findEnsemble(previous.set, manifests),
+    needsQuorumCheck: true,
+  }));
+  const messages = edited.flatMap(({ input, output, ensemble }) =>
+    listMessagesAbout(formatObjectName(output), [
+      createNote(summarizeRemoval(input, output, removal)),
+      ensemble !== null &&
+        usesOnDeleteStrategy(output) &&
+        warnAboutTooFewVoters(output, ensemble, manifests),
+      warnAboutServiceOnRemoval(input, removal.isOriginalManifest, manifests),
+      ...adviseOnApplying(input, output),
+    ]),
+  );
+  return { text: result, messages: [...skipped, ...messages], edited };
 }
 
 function explainSkip(set: StatefulSet, { onDelete }: Removal): Advice {

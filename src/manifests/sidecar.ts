@@ -159,6 +159,9 @@ export const SIDECAR_RESOURCES = {
  */
 export const STATEFULSET_READINESS_SETTINGS = { minReadySeconds: 20 };
 
+/** The Service field that keeps unready pods in DNS, where gated members must find each other. */
+export const PUBLISH_NOT_READY_PATH: FieldPath = ['spec', 'publishNotReadyAddresses'];
+
 /** Returns the port to which the kubelet sends its probes and preStop requests. */
 export function getHealthCheckPort({ healthPort }: Pick<SidecarPlan, 'healthPort'>): number {
   return healthPort ?? SIDECAR_HTTP_PORT;

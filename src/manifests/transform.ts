@@ -1,43 +1,60 @@
 /** Adds the quorum-probe sidecar to the StatefulSets of one YAML document. */
-import { isDeepStrictEqual } from 'node:util';
 import { adviseOnApplying, listInjectionWarnings } from './advice.ts';
-import { applyStatefulSetChanges, type StatefulSetChanges } from './apply-changes.ts';
+import { applyObjectChanges, type ObjectChanges } from './apply-changes.ts';
+import { hasMajority } from './availability.ts';
 import type { Manifests } from './declared-config.ts';
-import {
-  parseEditedDocument,
-  reparseStatefulSets,
-  type StatefulSetInDocument,
-} from './documents.ts';
+import { reparseStatefulSets, type StatefulSetInDocument } from './documents.ts';
 import { formatObjectName, listAppContainers, type StatefulSet } from './manifest.ts';
 import { planPeerQueriesInMesh } from './mesh.ts';
-import { createNote, type InjectResult, listMessagesAbout, type Message } from './messages.ts';
+import { createNote, listMessagesAbout, type Message } from './messages.ts';
 import type { AddSidecarOptions, InjectSettings } from './options.ts';
 import {
   chooseProfileForStatefulSet,
   findInjectedSidecar,
   type InjectionPlan,
+  type InjectOrSkipDecision,
   listSidecarFieldChanges,
   planInjection,
 } from './plan.ts';
+import type { EditedDocument } from './restarts.ts';
 import type { SidecarPlan } from './sidecar.ts';
 import { revertSidecarInjection } from './undo-changes.ts';
 import { listChangesForOnDeleteStrategy, shouldSwitchToOnDelete } from './update-strategy.ts';
 
-export function addSidecars(
-  text: string,
-  sets: readonly StatefulSetInDocument[],
+/** What `inject` does with the selected StatefulSets of the whole input. */
+export interface Addition {
+  readonly kind: 'add';
+  /** The StatefulSets that get the sidecar. */
+  readonly targets: readonly StatefulSet[];
+  readonly choices: ReadonlyMap<StatefulSet, InjectOrSkipDecision>;
+  readonly options: AddSidecarOptions;
+  readonly isHelm: boolean;
+}
+
+export function planAddition(
+  selected: readonly StatefulSet[],
   options: AddSidecarOptions,
   { statefulSets, isHelm }: InjectSettings,
   manifests: Manifests,
-): InjectResult {
+): Addition {
+  const isNamed = statefulSets.length > 0;
+  const choices = new Map(
+    selected.map((set) => [set, chooseProfileForStatefulSet(set, options, isNamed, manifests)]),
+  );
+  const targets = selected.filter((set) => choices.get(set)?.kind === 'add');
+  return { kind: 'add', targets, choices, options, isHelm };
+}
+
+export function addSidecars(
+  text: string,
+  sets: readonly StatefulSetInDocument[],
+  { choices, options, isHelm }: Addition,
+  manifests: Manifests,
+): EditedDocument {
   const messages: Message[] = [];
   const chosen = sets.flatMap((located) => {
-    const choice = chooseProfileForStatefulSet(
-      located.set,
-      options,
-      statefulSets.length > 0,
-      manifests,
-    );
+    const choice = choices.get(located.set);
+    if (choice === undefined) return [];
     if (choice.kind === 'add') return [{ ...located, choice }];
     messages.push(
       ...listMessagesAbout(formatObjectName(located.set), [
@@ -46,7 +63,7 @@ export function addSidecars(
     );
     return [];
   });
-  if (chosen.length === 0) return { text, messages };
+  if (chosen.length === 0) return { text, messages, edited: [] };
 
   const withoutSidecars = revertSidecarInjection(text, chosen);
   const targets = reparseStatefulSets(withoutSidecars, chosen).map(({ path, set, previous }) => {
@@ -55,7 +72,7 @@ export function addSidecars(
     const { plan, derived } = injection;
     const onDelete = shouldSwitchToOnDelete(set, options, isHelm);
     const peerPort = planPeerQueriesInMesh(set, plan, manifests);
-    const target: StatefulSetChanges = {
+    const target = {
       path,
       set,
       changes: [
@@ -64,7 +81,7 @@ export function addSidecars(
         ...(onDelete ? listChangesForOnDeleteStrategy() : []),
       ],
       annotation: Object.keys(derived).length > 0 ? { said: derived } : {},
-    };
+    } satisfies ObjectChanges;
     const lines = [
       createNote(summarizeInjection(set, injection, choice.by)),
       ...injection.unclear,
@@ -72,10 +89,11 @@ export function addSidecars(
       peerPort.advice,
       ...listInjectionWarnings(set, plan, onDelete, manifests),
     ];
-    return { ...target, input, lines };
+    return { ...target, input, plan, lines };
   });
-  const result = applyStatefulSetChanges(withoutSidecars, targets);
-  for (const { set, previous } of reparseStatefulSets(result, targets)) {
+  const result = applyObjectChanges(withoutSidecars, targets);
+  const injected = reparseStatefulSets(result, targets);
+  for (const { set, previous } of injected) {
     messages.push(
       ...listMessagesAbout(formatObjectName(set), [
         ...previous.lines,
@@ -83,13 +101,13 @@ export function addSidecars(
       ]),
     );
   }
-  // If the manifest already has an identical sidecar, the original text is returned so that its
-  // formatting is preserved.
-  const isUnchanged = isDeepStrictEqual(
-    parseEditedDocument(result, chosen),
-    parseEditedDocument(text, chosen),
-  );
-  return { text: isUnchanged ? text : result, messages };
+  const edited = injected.map(({ set, previous: { input, plan } }) => ({
+    input,
+    output: set,
+    ensemble: plan,
+    needsQuorumCheck: !plan.gate && hasMajority(plan.profile),
+  }));
+  return { text: result, messages, edited };
 }
 
 function listDroppedSettings(

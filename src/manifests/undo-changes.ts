@@ -3,13 +3,20 @@ import * as z from 'zod';
 import { tryParseJson } from '../kubernetes/objects.ts';
 import {
   createUneditableManifestError,
+  type ObjectInDocument,
   parseEditedDocument,
+  type ServiceInDocument,
   type StatefulSetInDocument,
 } from './documents.ts';
 import { formatMapEntry } from './format.ts';
 import { listAppContainers } from './manifest.ts';
 import { EXCLUDED_PORTS_PATH, listPortsExcludedByUser, listsSamePorts } from './peer-port.ts';
-import { type FieldPath, POD_SPEC_PATH, SIDECAR_FIELD_PATHS } from './sidecar.ts';
+import {
+  type FieldPath,
+  POD_SPEC_PATH,
+  PUBLISH_NOT_READY_PATH,
+  SIDECAR_FIELD_PATHS,
+} from './sidecar.ts';
 import {
   formatFieldName,
   INJECTED_ANNOTATION_PATH,
@@ -48,9 +55,7 @@ const SHARED_CONTAINER_FIELDS: readonly FieldPath[] = [
   ['lifecycle', 'preStop'],
 ];
 
-interface Target extends StatefulSetInDocument {
-  readonly record: UndoRecord;
-}
+type Target<Located = ObjectInDocument> = Located & { readonly record: UndoRecord };
 
 /**
  * Removes the sidecar from the StatefulSets of one YAML document and restores the fields that
@@ -60,19 +65,44 @@ export function revertSidecarInjection(
   text: string,
   sets: readonly StatefulSetInDocument[],
 ): string {
-  const targets = sets.flatMap((located): Target[] => {
+  const targets = sets.flatMap((located) => {
     const record = readUndoRecord(located.set);
     return record === null ? [] : [{ ...located, record }];
   });
-  const withoutSidecars = applyYamlEditSteps(text, targets.map(listUndoSteps));
+  return revertTargets(text, targets, listUndoSteps);
+}
+
+/** Restores the Services of one YAML document that `inject --gate` changed. */
+export function revertServiceChanges(text: string, services: readonly ServiceInDocument[]): string {
+  const targets = services.flatMap((located) => {
+    const record = readUndoRecord(located.service);
+    return record === null ? [] : [{ ...located, record }];
+  });
+  return revertTargets(text, targets, listServiceUndoSteps);
+}
+
+function revertTargets<Located extends Target>(
+  text: string,
+  targets: readonly Located[],
+  listSteps: (target: Located) => readonly YamlEditStep[],
+): string {
+  const reverted = applyYamlEditSteps(text, targets.map(listSteps));
   const copies = targets.flatMap(({ record }) => record.copies ?? []);
   return applyYamlEditSteps(
-    withoutSidecars,
+    reverted,
     copies.map((copy) => [(source) => restoreYamlAlias(source, copy)]),
   );
 }
 
-function listUndoSteps(target: Target): readonly YamlEditStep[] {
+function listServiceUndoSteps(target: Target<ServiceInDocument>): readonly YamlEditStep[] {
+  // Any other value than `true` is the user's own later edit.
+  const isAsInjected = target.service.spec.publishNotReadyAddresses === true;
+  return [...(isAsInjected ? [PUBLISH_NOT_READY_PATH] : []), INJECTED_ANNOTATION_PATH].map(
+    (path) => (source) => undoField(source, target, path),
+  );
+}
+
+function listUndoSteps(target: Target<StatefulSetInDocument>): readonly YamlEditStep[] {
   const containerFields = listAppContainers(target.set).flatMap(({ name }) =>
     SHARED_CONTAINER_FIELDS.map((field) => [...POD_SPEC_PATH, 'containers', name, ...field]),
   );
@@ -91,7 +121,9 @@ function listUndoSteps(target: Target): readonly YamlEditStep[] {
  * Removes the sidecar's port from Istio's list of excluded ports. If the user has edited the list
  * since `inject` ran, the other ports stay, because the quorum may depend on them.
  */
-function listPortExclusionUndoSteps(target: Target): readonly YamlEditStep[] {
+function listPortExclusionUndoSteps(
+  target: Target<StatefulSetInDocument>,
+): readonly YamlEditStep[] {
   const ports = listPortsExcludedByUser(target.set);
   if (ports === null) return [];
   const name = formatFieldName(EXCLUDED_PORTS_PATH);

@@ -1,12 +1,12 @@
 import * as z from 'zod';
 import { UsageError } from '../config/usage-error.ts';
-import { tryParseJson } from '../kubernetes/objects.ts';
+import { type ServiceObject, tryParseJson } from '../kubernetes/objects.ts';
 import { formatObjectName, type StatefulSet } from './manifest.ts';
 import type { FieldPath } from './sidecar.ts';
 
 /**
- * The annotation that marks a StatefulSet to which `inject` added the sidecar. Its JSON value
- * records the changes, so that `inject --remove` can revert them.
+ * The annotation that marks a StatefulSet or Service that `inject` changed. Its JSON value records
+ * the changes to that object, so that `inject --remove` can revert them.
  */
 const INJECTED_ANNOTATION = 'quorum-probe/injected';
 export const INJECTED_ANNOTATION_PATH: FieldPath = ['metadata', 'annotations', INJECTED_ANNOTATION];
@@ -56,16 +56,17 @@ const undoRecordSchema = z.strictObject({
 export type UndoRecord = z.infer<typeof undoRecordSchema>;
 
 /**
- * Reads the annotation in which `inject` recorded its changes to a StatefulSet. Returns `null` if
+ * Reads the annotation in which `inject` recorded its changes to an object. Returns `null` if
  * the annotation is missing, and throws a UsageError if it is invalid.
  */
-export function readUndoRecord(set: StatefulSet): UndoRecord | null {
-  const annotation = set.metadata.annotations?.[INJECTED_ANNOTATION];
+export function readUndoRecord(object: StatefulSet | ServiceObject): UndoRecord | null {
+  const annotation = object.metadata.annotations?.[INJECTED_ANNOTATION];
   if (annotation === undefined) return null;
   const { data } = undoRecordSchema.safeParse(tryParseJson(String(annotation)));
   if (data !== undefined) return data;
+  const addition = object.kind === 'Service' ? 'publishNotReadyAddresses' : 'the sidecar';
   throw new UsageError(
-    `${formatObjectName(set)}: the annotation ${INJECTED_ANNOTATION} has an invalid value, so inject cannot revert its earlier changes; restore the original value, or remove the annotation and the sidecar manually`,
+    `${formatObjectName(object)}: the annotation ${INJECTED_ANNOTATION} has an invalid value, so inject cannot revert its earlier changes; restore the original value, or remove the annotation and ${addition} manually`,
   );
 }
 

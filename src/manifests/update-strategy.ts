@@ -47,9 +47,13 @@ export function listChangesForOnDeleteStrategy(): readonly FieldChange[] {
   }));
 }
 
-function formatTarget({ metadata: { name, namespace } }: StatefulSetObject): string {
-  const target = quoteShellArgument(`statefulset/${name}`);
-  return namespace ? `${target} -n ${quoteShellArgument(namespace)}` : target;
+/** Returns ` -n NAMESPACE` for a printed command, or nothing if the manifest has no namespace. */
+export function formatNamespaceFlag({ metadata: { namespace } }: StatefulSetObject): string {
+  return namespace ? ` -n ${quoteShellArgument(namespace)}` : '';
+}
+
+function formatTarget(set: StatefulSetObject): string {
+  return quoteShellArgument(`statefulset/${set.metadata.name}`) + formatNamespaceFlag(set);
 }
 
 export function formatRolloutCommand(set: StatefulSetObject): string {
@@ -66,8 +70,8 @@ function formatPatchCommand(set: StatefulSetObject, updateStrategy: object): str
 }
 
 /**
- * Returns the commands that the user must run if the edited StatefulSet uses `updateStrategy:
- * OnDelete` or switches back to RollingUpdate.
+ * Returns the commands that the user must run if the edited StatefulSet switches to
+ * `updateStrategy: OnDelete` or back to RollingUpdate.
  */
 export function listUpdateStrategyInstructions(
   before: StatefulSet,
@@ -87,11 +91,5 @@ export function listUpdateStrategyInstructions(
         text: 'updateStrategy returns to RollingUpdate; add --on-delete to keep OnDelete. With server-side apply, run this command once before you apply the manifest',
         command: formatPatchCommand(after, { type: 'RollingUpdate' }),
       },
-    usesOnDeleteStrategy(after) && {
-      level: 'note',
-      text: 'updateStrategy is OnDelete, so Kubernetes does not replace pods automatically. Every later change to the pod template also needs `quorum-probe rollout`, or the Job in deploy/ROLLOUT.md#running-it-as-a-job. After you apply the manifest, run',
-      command: formatRolloutCommand(after),
-      isNextStep: true,
-    },
   ];
 }

@@ -61,7 +61,13 @@ export const nifi: Profile = {
 
 export const nifiDetectionRules: DetectionRules = {
   listening: [['client', 'cluster']],
-  containers: [{ image: /^nifi$/ }, { text: /\bnifi\.sh\b/ }],
+  containers: [
+    { image: /^(?:apache-)?nifi$/ },
+    // Custom builds often keep `nifi` in the image's name, but so do NiFi Registry, the toolkit and
+    // exporters. Only a node has cluster settings.
+    { image: /nifi/, text: /^nifi[._]cluster[._](?:is[._]node|node[._]protocol[._]port)=/im },
+    { text: /\bnifi\.sh\b/ },
+  ],
   ports: {
     client: { name: /^https?$|^web/, key: /nifi\.web\.https?\.port$/ },
     cluster: { name: /cluster|protocol/, key: /cluster\.node\.protocol\.port$/ },

@@ -5,6 +5,7 @@ import { isRecord } from '../../config/config-file.ts';
 import { describeFileError, UsageError } from '../../config/usage-error.ts';
 import { groupManifestsByKind } from '../../manifests/declared-config.ts';
 import { parseManifests } from '../../manifests/documents.ts';
+import { editDocuments } from '../../manifests/edit.ts';
 import { findStatefulSetsWithInvalidReplicas, type StatefulSet } from '../../manifests/manifest.ts';
 import {
   createNote,
@@ -17,8 +18,8 @@ import {
   generateAdmissionPolicies,
   warnAboutUneditableCustomResources,
 } from '../../manifests/policy.ts';
-import { planRemoval, removeSidecars } from '../../manifests/remove.ts';
-import { addSidecars } from '../../manifests/transform.ts';
+import { planRemoval } from '../../manifests/remove.ts';
+import { planAddition } from '../../manifests/transform.ts';
 import { TooManyReplicasError } from '../../model/input-limits.ts';
 import { decodeText, detectEncoding, readInput } from '../../util/regular-file.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
@@ -138,27 +139,23 @@ export function injectIntoManifests(
   }
   if (action.kind === 'add' && action.policy)
     return generateAdmissionPolicies(objects, source, action);
-  const manifests = groupManifestsByKind(sets, objects);
-  const isSelected = (set: StatefulSet) => !isNamed || names.includes(set.metadata.name);
+  const services = documents.flatMap((document) => document.services.map(({ service }) => service));
+  const manifests = groupManifestsByKind(sets, services, objects);
+  const selected = sets.filter((set) => !isNamed || names.includes(set.metadata.name));
   const change =
     action.kind === 'remove'
-      ? planRemoval(sets.filter(isSelected), isNamed, action.onDelete, manifests)
-      : action;
-  const results = documents.map((document) => {
-    const selected = document.sets.filter(({ set }) => isSelected(set));
-    return 'targets' in change
-      ? removeSidecars(document.text, selected, change, manifests)
-      : addSidecars(document.text, selected, change, settings, manifests);
-  });
+      ? planRemoval(selected, isNamed, action.onDelete, manifests)
+      : planAddition(selected, action, settings, manifests);
+  const result = editDocuments(documents, change, isNamed, manifests);
   const messages = [
-    ...results.flatMap((one) => one.messages),
+    ...result.messages,
     ...findStatefulSetsWithInvalidReplicas(objects).flatMap(({ name, why }) =>
       listMessagesAbout(`StatefulSet ${name}`, [`unchanged: ${why}`]),
     ),
     ...warnAboutUneditableCustomResources(objects),
   ];
   return {
-    text: mark + results.map((one) => one.text).join(''),
+    text: mark + result.text,
     messages:
       messages.length > 0 ? messages : [explainUnchangedInput(inputObjects, source, settings)],
   };

@@ -1,0 +1,68 @@
+/** Applies an addition or a removal of the sidecar to all documents of the input. */
+import { isDeepStrictEqual } from 'node:util';
+import { applyObjectChanges } from './apply-changes.ts';
+import type { Manifests } from './declared-config.ts';
+import { type ManifestDocument, parseEditedDocument } from './documents.ts';
+import type { InjectResult } from './messages.ts';
+import { type Removal, removeSidecars } from './remove.ts';
+import { adviseOnRestarts } from './restarts.ts';
+import { planServicePublication, planServiceRestoration } from './services.ts';
+import { PUBLISH_NOT_READY_PATH } from './sidecar.ts';
+import { type Addition, addSidecars } from './transform.ts';
+import { revertServiceChanges } from './undo-changes.ts';
+
+/**
+ * Edits the StatefulSets and their Services, which may be in different documents. A Service is
+ * restored before the StatefulSets are edited and changed after them, because the objects of a List
+ * can share YAML anchors, whose copies must be undone in reverse order.
+ */
+export function editDocuments(
+  documents: readonly ManifestDocument[],
+  change: Addition | Removal,
+  isNamed: boolean,
+  manifests: Manifests,
+): InjectResult {
+  const gate = change.kind === 'add' && change.options.gate;
+  const includesUnused = change.kind === 'remove' && !isNamed;
+  const restoration = planServiceRestoration(change.targets, includesUnused, manifests);
+  const results = documents.map((document) => {
+    const restored = document.services.filter(({ service }) => restoration.services.has(service));
+    const text = revertServiceChanges(document.text, restored);
+    const result =
+      change.kind === 'add'
+        ? addSidecars(text, document.sets, change, manifests)
+        : removeSidecars(text, document.sets, change, manifests);
+    return { ...result, document };
+  });
+  const edited = results.flatMap((result) => result.edited);
+  const publication = gate ? planServicePublication(edited, restoration, manifests) : null;
+  const texts = results.map(({ document, text }) => {
+    const changes = document.services
+      .filter(({ service }) => publication?.services.has(service))
+      .map((located) => ({
+        ...located,
+        changes: [{ path: PUBLISH_NOT_READY_PATH, value: true }],
+        annotation: {},
+      }));
+    const result = changes.length === 0 ? text : applyObjectChanges(text, changes);
+    // If the manifest already has an identical sidecar, the original text is returned so that its
+    // formatting is preserved.
+    return change.kind === 'add' && hasSameObjects(document, result) ? document.text : result;
+  });
+  return {
+    text: texts.join(''),
+    messages: [
+      ...results.flatMap(({ messages }) => messages),
+      ...(publication ?? restoration).messages,
+      ...adviseOnRestarts(edited, manifests),
+    ],
+  };
+}
+
+function hasSameObjects({ text, sets, services }: ManifestDocument, edited: string): boolean {
+  const objects = [...sets, ...services];
+  return (
+    edited === text ||
+    isDeepStrictEqual(parseEditedDocument(edited, objects), parseEditedDocument(text, objects))
+  );
+}

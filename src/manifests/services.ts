@@ -1,0 +1,290 @@
+/**
+ * Decides what happens to the Services through which the members find each other.
+ *
+ * With the gate, a member without a quorum is unready. DNS hides an unready pod unless its Service
+ * has `publishNotReadyAddresses: true`, so the members could then never form a quorum again.
+ */
+import { UsageError } from '../config/usage-error.ts';
+import type { ServiceObject } from '../kubernetes/objects.ts';
+import { formatNameList } from '../model/lists.ts';
+import { quoteShellArgument } from '../model/shell.ts';
+import { readDeclaredVoters } from '../profiles/from-settings.ts';
+import { listServerSettings, type Manifests } from './declared-config.ts';
+import {
+  findHeadlessService,
+  formatObjectName,
+  isGated,
+  isServiceOfSet,
+  type StatefulSet,
+} from './manifest.ts';
+import { type Advice, createNote, listMessagesAbout, type Message } from './messages.ts';
+import { type EditedSet, findSplitEnsemble } from './restarts.ts';
+import { findServiceLookup } from './start-scripts.ts';
+import { readUndoRecord } from './undo-record.ts';
+import { formatNamespaceFlag } from './update-strategy.ts';
+
+/** The predecessor of `publishNotReadyAddresses`. EndpointSlices, and therefore DNS, ignore it. */
+const LEGACY_ANNOTATION = 'service.alpha.kubernetes.io/tolerate-unready-endpoints';
+
+const SETTING = 'publishNotReadyAddresses: true';
+
+const RESTORATION_ORDER =
+  'Gated pods need that setting to find each other after a leader election. If such pods are running, apply only the StatefulSet first, and apply the Service after all pods have been replaced';
+
+/** The Services that one step of `inject` edits, and the messages about that step. */
+interface ServicePlan {
+  readonly services: ReadonlySet<ServiceObject>;
+  readonly messages: readonly Message[];
+}
+
+function isHeadless({ spec }: ServiceObject): boolean {
+  return spec.clusterIP === 'None';
+}
+
+function publishesUnreadyPods({ spec }: ServiceObject): boolean {
+  return spec.publishNotReadyAddresses === true;
+}
+
+function hasLegacyAnnotation({ metadata }: ServiceObject): boolean {
+  return String(metadata.annotations?.[LEGACY_ANNOTATION]) === 'true';
+}
+
+/**
+ * Chooses the Services whose change by an earlier `inject --gate` is undone when the sidecars of
+ * `targets` are removed or replaced. With `includesUnused`, a Service is also restored if none of
+ * its StatefulSets is in the input.
+ */
+export function planServiceRestoration(
+  targets: readonly StatefulSet[],
+  includesUnused: boolean,
+  manifests: Manifests,
+): ServicePlan {
+  const services = new Set<ServiceObject>();
+  const messages = manifests.services.flatMap((service) => {
+    if (readUndoRecord(service) === null) return [];
+    const users = manifests.sets.filter((set) => isServiceOfSet(service, set));
+    const stillGated = users.filter((set) => isGated(set) && !targets.includes(set));
+    const isAffected =
+      users.some((set) => targets.includes(set)) || (includesUnused && stillGated.length === 0);
+    if (!isAffected) return [];
+    if (stillGated.length > 0) {
+      const names = formatNameList(stillGated.map(formatObjectName));
+      return listMessagesAbout(formatObjectName(service), [
+        createNote(`the Service keeps ${SETTING}, because the gate of ${names} still needs it`),
+      ]);
+    }
+    services.add(service);
+    return listMessagesAbout(formatObjectName(service), [
+      `inject removed ${SETTING}, which inject --gate had added. ${RESTORATION_ORDER}`,
+    ]);
+  });
+  return { services, messages };
+}
+
+/**
+ * Chooses the Services on which `--gate` sets `publishNotReadyAddresses`, including those that were
+ * restored for this run. Throws a UsageError if a Service rules out the gate.
+ */
+export function planServicePublication(
+  gated: readonly EditedSet[],
+  restoration: ServicePlan,
+  manifests: Manifests,
+): ServicePlan {
+  const services = new Set([...restoration.services].filter(publishesUnreadyPods));
+  for (const edited of gated) {
+    const { input } = edited;
+    checkHeadlessService(input, manifests);
+    for (const service of listPeerServices(edited, manifests)) {
+      if (publishesUnreadyPods(service) || services.has(service)) continue;
+      const obstacle = findPublicationObstacle(service, manifests);
+      if (obstacle !== null) {
+        throw createRefusal(
+          input,
+          `gated members can find each other only if ${formatObjectName(service)} publishes unready pods, but ${obstacle}`,
+        );
+      }
+      services.add(service);
+    }
+  }
+  const messages = [...services].flatMap((service) =>
+    listMessagesAbout(formatObjectName(service), [
+      describePublication(service),
+      adviseOnClients(service, services, manifests),
+    ]),
+  );
+  return { services, messages };
+}
+
+function createRefusal(set: StatefulSet, reason: string): UsageError {
+  return new UsageError(`${formatObjectName(set)}: --gate: ${reason}`);
+}
+
+function checkHeadlessService(set: StatefulSet, manifests: Manifests): void {
+  const { serviceName } = set.spec;
+  if (!serviceName) return;
+  const service = findHeadlessService(set, manifests.services);
+  if (service !== undefined) {
+    if (isHeadless(service)) return;
+    throw createRefusal(
+      set,
+      `${formatObjectName(service)} is not headless, so the pods do not have the DNS names that the gate needs. Omit --gate, or set clusterIP: None, for which an existing Service must be deleted and created again`,
+    );
+  }
+  const script = findServiceLookup(set, serviceName, manifests);
+  if (script === null) return;
+  throw createRefusal(
+    set,
+    `gated members can find each other only if Service ${serviceName} publishes unready pods, but ${describeLookup(script)}. Omit --gate, or add the Service to the input if it already has ${SETTING}`,
+  );
+}
+
+function describeLookup(script: string): string {
+  return `${script} looks up that Service, and may take an answer to mean that an ensemble already exists`;
+}
+
+/**
+ * Explains why `inject` must not make a Service publish unready pods, and what the user can do.
+ * Returns `null` if the Service merely omits the setting.
+ */
+function findPublicationObstacle(service: ServiceObject, manifests: Manifests): string | null {
+  const owner = service.metadata.ownerReferences?.find(({ controller }) => controller);
+  if (owner !== undefined) {
+    return `${owner.kind} ${owner.name} owns that Service, and its operator would probably revert the change. Omit --gate, or make the operator set ${SETTING}`;
+  }
+  const remedy = `Omit --gate, or set ${SETTING} yourself once no start script or client depends on unready pods being hidden`;
+  if (service.spec.publishNotReadyAddresses === false)
+    return `that Service hides them on purpose with publishNotReadyAddresses: false. ${remedy}`;
+  // The annotation shows that the start scripts were written for a Service that publishes all pods.
+  if (hasLegacyAnnotation(service)) return null;
+  const [script] = manifests.sets
+    .filter((set) => isServiceOfSet(service, set))
+    .flatMap((set) => findServiceLookup(set, service.metadata.name, manifests) ?? []);
+  return script === undefined ? null : `${describeLookup(script)}. ${remedy}`;
+}
+
+/** Matches the settings that name a Service for peer discovery without listing members. */
+const DISCOVERY_KEY = /discovery|seed|service\.dns|cluster\.formation/;
+
+/** Lists the governing Service, and the Services of these pods that the members use for discovery. */
+function listPeerServices(edited: EditedSet, manifests: Manifests): ServiceObject[] {
+  const { input, ensemble } = edited;
+  const sets = findSplitEnsemble(edited, manifests)?.sets ?? [input];
+  const hosts =
+    ensemble === null ? [] : sets.flatMap((set) => listPeerHosts(set, ensemble.profile, manifests));
+  const names = new Set(hosts.map((host) => host.replace(/^(?:_[\w-]+\.)*|\..*$/g, '')));
+  const governing = findHeadlessService(input, manifests.services);
+  return manifests.services.filter(
+    (service) =>
+      service === governing ||
+      (service.metadata.name !== input.spec.serviceName &&
+        names.has(service.metadata.name) &&
+        isServiceOfSet(service, input)),
+  );
+}
+
+function listPeerHosts(set: StatefulSet, profile: string, manifests: Manifests): string[] {
+  const settings = listServerSettings(set, profile, manifests);
+  return [
+    ...readDeclaredVoters(profile, settings).listed.flatMap((one) => [one.host, ...one.otherHosts]),
+    ...settings
+      .filter(({ key }) => DISCOVERY_KEY.test(key))
+      .flatMap(({ value }) => value.match(/[\w.-]+/g) ?? []),
+  ];
+}
+
+function describePublication(service: ServiceObject): Message {
+  return createNote(
+    [
+      `inject set ${SETTING}, because the members find each other through this Service, and a gated pod is unready until it has a quorum`,
+      hasLegacyAnnotation(service)
+        ? `Current Kubernetes ignores the Service's annotation ${LEGACY_ANNOTATION}`
+        : 'Omit --gate if a start script in the image expects the Service to resolve only while a member is ready',
+      'The change restarts no pod. Apply the Service before or together with the StatefulSet',
+    ].join('. '),
+  );
+}
+
+/** Says that the gate does not protect the clients of a Service that publishes unready pods. */
+function adviseOnClients(
+  service: ServiceObject,
+  published: ReadonlySet<ServiceObject>,
+  { sets, services }: Manifests,
+): Advice {
+  const users = sets.filter((set) => isServiceOfSet(service, set));
+  const alternatives = services.filter(
+    (other) =>
+      !published.has(other) &&
+      !publishesUnreadyPods(other) &&
+      users.some((set) => isServiceOfSet(other, set)),
+  );
+  const remedy =
+    alternatives.length === 0
+      ? 'The input has no other Service that hides unready pods, so create one for the clients'
+      : `Clients should use a Service that hides unready pods (in the input: ${formatNameList(alternatives.map(({ metadata }) => metadata.name))})`;
+  return {
+    level: alternatives.length > 0 && isHeadless(service) ? 'note' : 'warning',
+    text: `clients that connect through this Service will also reach unready pods, including members without a quorum. ${remedy}`,
+  };
+}
+
+/** Warns about faults of the governing Service that `inject` neither corrects nor refuses. */
+export function adviseOnHeadlessService(
+  set: StatefulSet,
+  gate: boolean,
+  manifests: Manifests,
+): readonly Advice[] {
+  const { serviceName } = set.spec;
+  if (!serviceName) {
+    return [
+      'the StatefulSet has no serviceName, so its pods have no DNS names. Set serviceName to a headless Service',
+    ];
+  }
+  const service = findHeadlessService(set, manifests.services);
+  const consequence =
+    'Otherwise DNS does not resolve the name of an unready pod, so the other members cannot connect to that pod';
+  if (!service) {
+    const ifGated = gate
+      ? '. With --gate, no pod would ever become ready. If you add the Service to the input, inject checks and corrects it'
+      : '';
+    return [
+      findServiceLookup(set, serviceName, manifests) === null &&
+        `Service ${serviceName} is not in the input. Make sure that it is headless and has ${SETTING}. ${consequence}${ifGated}`,
+    ];
+  }
+  if (gate) return [];
+  const title = formatObjectName(service);
+  return [
+    !isHeadless(service) &&
+      `${title} is not headless, so the pods have no DNS names. Set clusterIP: None`,
+    !publishesUnreadyPods(service) &&
+      findPublicationObstacle(service, manifests) === null &&
+      `${title} should have ${SETTING}. ${consequence}`,
+  ];
+}
+
+/** Explains what `--remove` means for a governing Service whose undo record is not in the input. */
+export function warnAboutServiceOnRemoval(
+  set: StatefulSet,
+  isOriginalManifest: boolean,
+  manifests: Manifests,
+): Advice {
+  const { serviceName } = set.spec;
+  if (!serviceName) return null;
+  const service = findHeadlessService(set, manifests.services);
+  if (service !== undefined) {
+    return (
+      isOriginalManifest &&
+      !publishesUnreadyPods(service) &&
+      findPublicationObstacle(service, manifests) === null &&
+      `if you installed the sidecar with --gate, applying this manifest also removes ${SETTING} from ${formatObjectName(service)}. ${RESTORATION_ORDER}`
+    );
+  }
+  const namespace = formatNamespaceFlag(set);
+  return (
+    isGated(set) && {
+      level: 'note',
+      text: `Service ${serviceName} is not in the input, so it keeps ${SETTING} if inject --gate added that. The same holds for a discovery Service. To restore a Service, wait until no gated pod uses it any more, and run`,
+      command: `kubectl get ${quoteShellArgument(`service/${serviceName}`)}${namespace} -o yaml | quorum-probe inject --remove | kubectl replace -f -`,
+    }
+  );
+}
