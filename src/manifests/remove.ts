@@ -24,6 +24,8 @@ import { listChangesForOnDeleteStrategy } from './update-strategy.ts';
 export interface Removal {
   readonly kind: 'remove';
   readonly targets: readonly StatefulSet[];
+  /** The selected StatefulSets of an original manifest that stay unchanged. */
+  readonly skipped: readonly StatefulSet[];
   /**
    * True if no selected StatefulSet has an injected sidecar. A user who piped `inject` into kubectl
    * has only such a manifest, and applying it removes the sidecar from the live StatefulSet.
@@ -44,7 +46,7 @@ export function planRemoval(
 ): Removal {
   const injected = selected.filter((set) => findInjectedSidecar(set) !== null);
   if (injected.length > 0)
-    return { kind: 'remove', targets: injected, isOriginalManifest: false, onDelete };
+    return { kind: 'remove', targets: injected, skipped: [], isOriginalManifest: false, onDelete };
   const candidates = selected.filter((set) => listQuorumProbeContainers(set).length === 0);
   // With --profile, inject accepts the only StatefulSet of an input whatever that set runs.
   const targets = candidates.filter(
@@ -56,7 +58,8 @@ export function planRemoval(
       `--on-delete: the input does not show which StatefulSet has the sidecar in the cluster; select it with --statefulset=NAME. Available StatefulSets: ${names}`,
     );
   }
-  return { kind: 'remove', targets, isOriginalManifest: true, onDelete };
+  const skipped = selected.filter((set) => !targets.includes(set));
+  return { kind: 'remove', targets, skipped, isOriginalManifest: true, onDelete };
 }
 
 function runsVotingServers(set: StatefulSet, manifests: Manifests): boolean {
@@ -64,7 +67,7 @@ function runsVotingServers(set: StatefulSet, manifests: Manifests): boolean {
   return found.kind === 'known' && findNonVotingRoleSetting(set, found.profile, manifests) === null;
 }
 
-/** Applies a removal to the selected StatefulSets of one YAML document. */
+/** Applies a removal to the StatefulSets of one YAML document. */
 export function removeSidecars(
   text: string,
   sets: readonly StatefulSetInDocument[],
@@ -73,7 +76,7 @@ export function removeSidecars(
 ): EditedDocument {
   const targets = sets.filter(({ set }) => removal.targets.includes(set));
   const skipped = sets
-    .filter((located) => removal.isOriginalManifest && !targets.includes(located))
+    .filter(({ set }) => removal.skipped.includes(set))
     .flatMap(({ set }) => listMessagesAbout(formatObjectName(set), [explainSkip(set, removal)]));
   if (targets.length === 0) return { text, messages: skipped, edited: [] };
   let result = revertSidecarInjection(text, targets);

@@ -44,9 +44,6 @@ interface SplitEnsemble {
   readonly outsiders: number;
 }
 
-const ON_DELETE_NOTE =
-  'updateStrategy is OnDelete, so Kubernetes does not replace pods automatically. Every later change to the pod template also needs `quorum-probe rollout`';
-
 /** Lists the steps that replace the pods, with one sequence of steps for each ensemble. */
 export function adviseOnRestarts(edited: readonly EditedSet[], manifests: Manifests): Message[] {
   const advised = new Set<EditedSet>();
@@ -65,7 +62,7 @@ function adviseOnSingleSet({ output, needsQuorumCheck }: EditedSet): Advice {
   if (usesOnDeleteStrategy(output)) {
     return {
       level: 'note',
-      text: `${ON_DELETE_NOTE}, or the Job in deploy/ROLLOUT.md#running-it-as-a-job. After you apply the manifest, run`,
+      text: 'updateStrategy is OnDelete, so Kubernetes does not replace pods automatically. Every later change to the pod template also needs `quorum-probe rollout`, or the Job in deploy/ROLLOUT.md#running-it-as-a-job. After you apply the manifest, run',
       command: formatRolloutCommand(output),
       isNextStep: true,
     };
@@ -171,7 +168,7 @@ function adviseOnSplitEnsemble(
       : `replaces the pods of ${rollingNames} without checking the other members`;
   const text =
     rolling.length === 0
-      ? `${layout}. ${ON_DELETE_NOTE}. After you apply the manifest, take the following steps in order`
+      ? `${layout}. With this updateStrategy, Kubernetes does not replace pods automatically. After you apply this manifest or any later change to the pod templates, take the following steps in order`
       : `${layout}. If the ensemble is already running, do not apply this output, because that ${danger}. Instead, add --on-delete, apply the result, and take the following steps in order`;
   return [
     ...listMessagesAbout(title, [

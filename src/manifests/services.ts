@@ -23,13 +23,16 @@ import { findServiceLookup } from './start-scripts.ts';
 import { readUndoRecord } from './undo-record.ts';
 import { formatNamespaceFlag } from './update-strategy.ts';
 
-/** The predecessor of `publishNotReadyAddresses`. EndpointSlices, and therefore DNS, ignore it. */
+/**
+ * The predecessor of `publishNotReadyAddresses`. EndpointSlices never supported it, and Kubernetes
+ * 1.24 removed it (kubernetes/kubernetes#108020).
+ */
 const LEGACY_ANNOTATION = 'service.alpha.kubernetes.io/tolerate-unready-endpoints';
 
 const SETTING = 'publishNotReadyAddresses: true';
 
 const RESTORATION_ORDER =
-  'Gated pods need that setting to find each other after a leader election. If such pods are running, apply only the StatefulSet first, and apply the Service after all pods have been replaced';
+  'Gated pods need that setting to find each other after a leader election. If such pods are running, apply only the StatefulSet first, and apply the Service after all pods have been replaced. See "Services and the gate" in deploy/REFERENCE.md';
 
 /** The Services that one step of `inject` edits, and the messages about that step. */
 interface ServicePlan {
@@ -75,7 +78,11 @@ export function planServiceRestoration(
     }
     services.add(service);
     return listMessagesAbout(formatObjectName(service), [
-      `inject removed ${SETTING}, which inject --gate had added. ${RESTORATION_ORDER}`,
+      publishesUnreadyPods(service)
+        ? `inject removed ${SETTING}, which inject --gate had added. ${RESTORATION_ORDER}`
+        : createNote(
+            'publishNotReadyAddresses was edited after inject --gate, so it stays as it is',
+          ),
     ]);
   });
   return { services, messages };
@@ -171,6 +178,7 @@ function listPeerServices(edited: EditedSet, manifests: Manifests): ServiceObjec
   const sets = findSplitEnsemble(edited, manifests)?.sets ?? [input];
   const hosts =
     ensemble === null ? [] : sets.flatMap((set) => listPeerHosts(set, ensemble.profile, manifests));
+  // The Service's name is the first label of a host name, or follows the `_port._tcp` of an SRV name.
   const names = new Set(hosts.map((host) => host.replace(/^(?:_[\w-]+\.)*|\..*$/g, '')));
   const governing = findHeadlessService(input, manifests.services);
   return manifests.services.filter(

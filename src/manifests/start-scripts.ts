@@ -17,8 +17,10 @@ interface StartScript {
   readonly lines: readonly string[];
 }
 
-/** Longer lines hold data instead of commands. The limit also bounds the expansion of variables. */
+/** Longer lines hold data instead of commands. */
 const MAX_LINE_LENGTH = 2_000;
+/** These two limits keep variables that refer to each other from expanding without bound. */
+const MAX_EXPANDED_LENGTH = 262_144;
 const MAX_EXPANSION_DEPTH = 4;
 const MAX_LOOP_LINES = 30;
 
@@ -28,9 +30,11 @@ const WAIT_COMMAND = /\bwait-for(?:-it|-port)?(?:\.sh)?\s|\bdockerize\s+-wait\s/
 const ASSIGNMENT = /(?:^|[\s;])(\w+)=("[^"]*"|'[^']*'|[^\s;]+)/g;
 /** Matches a `for` loop over names. A loop over numbers, such as `$(seq 0 2)`, does not match. */
 const LOOP_OVER_NAMES = /\bfor\s+(\w+)\s+in\s+(?!\$\(seq|`seq|[\d{])([^;]+)/g;
-const VARIABLE_REFERENCE = /\$(?:(\w+)|\((\w+)\)|\{(\w+)[^{}]*\})/g;
+const VARIABLE_REFERENCE = /\$(?:(\w+)|\((\w+)\)|\{(\w+)\b(?::?[-=]([^{}]*)|[^{}]*)\})/g;
 /** Matches the commands that print the pod's DNS domain, which is the governing Service's name. */
 const OWN_DOMAIN = /(?:\$\(|`)\s*(?:hostname\s+(?:-d|--domain)|dnsdomainname)\s*[)`]/g;
+/** Matches the pod's name without its ordinal, which is the StatefulSet's name. */
+const OWN_SET_NAME = /\$\{(?:HOSTNAME|\w*POD_NAME)%-\*\}/g;
 
 /**
  * Returns the start script that looks up a Service's own name, or `null` if there is none. While the
@@ -83,7 +87,7 @@ function refersToLaterPods(statement: string, { metadata, spec }: StatefulSet): 
   const words = statement.split(/[^\w.${}-]+/);
   const prefix = `${metadata.name}-`;
   const namesLaterPod = words.map(stripDomain).some((label) => {
-    // A script may compute the StatefulSet's name, as in `${NAME}-${i}`.
+    // A script may compute the StatefulSet's name in an unknown way, as in `${NAME}-${i}`.
     const ordinal = label.startsWith(prefix)
       ? label.slice(prefix.length)
       : (/^\$[\w{}$]+-(\$.*)$/.exec(label)?.[1] ?? '');
@@ -129,7 +133,11 @@ function listStartScripts(set: StatefulSet, { configMaps }: Manifests): StartScr
     .map(({ map, key, text }) => ({ title: `the script ${key} in ConfigMap ${map}`, text }));
   const scripts = [...commands, ...files].map(({ title, text }) => ({
     title,
-    lines: splitScript(text.replace(OWN_DOMAIN, () => set.spec.serviceName ?? '')),
+    lines: splitScript(
+      text
+        .replace(OWN_DOMAIN, () => set.spec.serviceName ?? '')
+        .replace(OWN_SET_NAME, () => set.metadata.name),
+    ),
   }));
   const variables = new Map([
     ...entries.map(({ key, text }) => [key, text] as const),
@@ -144,7 +152,7 @@ function listStartScripts(set: StatefulSet, { configMaps }: Manifests): StartScr
   ]);
   return scripts.map(({ title, lines }) => ({
     title,
-    lines: lines.map((line) => expandVariables(line, variables)),
+    lines: splitScript(expandVariables(lines.join('\n'), variables)),
   }));
 }
 
@@ -176,17 +184,16 @@ function listAssignments(line: string): (readonly [name: string, value: string])
   );
 }
 
-function expandVariables(line: string, variables: ReadonlyMap<string, string>): string {
-  let text = line;
-  for (let depth = 0; depth < MAX_EXPANSION_DEPTH; depth += 1) {
-    text = text
-      .replace(
-        VARIABLE_REFERENCE,
-        (reference, bare?: string, parenthesized?: string, braced?: string) =>
-          variables.get(bare ?? parenthesized ?? braced ?? '')?.slice(0, MAX_LINE_LENGTH) ??
-          reference,
-      )
-      .slice(0, MAX_LINE_LENGTH);
-  }
+function expandVariables(script: string, variables: ReadonlyMap<string, string>): string {
+  let { length } = script;
+  const expand = (reference: string, ...groups: (string | undefined)[]): string => {
+    const [bare, parenthesized, braced, fallback] = groups;
+    const value = variables.get(bare ?? parenthesized ?? braced ?? '') ?? fallback;
+    length += value?.length ?? 0;
+    return value === undefined || length > MAX_EXPANDED_LENGTH ? reference : value;
+  };
+  let text = script;
+  for (let depth = 0; depth < MAX_EXPANSION_DEPTH; depth += 1)
+    text = text.replace(VARIABLE_REFERENCE, expand);
   return text;
 }

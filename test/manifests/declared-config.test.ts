@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import * as z from 'zod';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { parseManifestText } from '../deploy/render.ts';
-import { runInject } from './fixtures.ts';
+import { readManifestCase, runInject } from './fixtures.ts';
 
 const GIVEN = /^QUORUM_PROBE_(PORTS|MEMBERS|OBSERVERS|REPLICAS|PROFILE)$/;
 
@@ -661,3 +661,10 @@ for (const [storage, isRefused] of [
     runInject(text, '--ask=server');
   });
 }
+
+test('an image with nifi in its name is no NiFi node without cluster settings', () => {
+  const text = readManifestCase('nifi-image-with-own-name')
+    .replace('nifi-custom', 'nifi-registry')
+    .replace(/ +nifi\.cluster\..*\n/g, '');
+  assert.equal(runInject(text).text, text);
+});

@@ -24,6 +24,11 @@ export function readFixture(name: string): string {
   return text;
 }
 
+/** Reads the input of a case in `fixtures/manifests`. */
+export function readManifestCase(name: string): string {
+  return readFileSync(join(TESTS, 'fixtures/manifests', name, 'input.yaml'), 'utf8');
+}
+
 /** Runs `inject` in-process on a text. `report` has each message and its command on one line. */
 export function runInject(text: string, ...args: string[]) {
   const result = injectIntoManifests(

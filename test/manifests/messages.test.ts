@@ -82,6 +82,7 @@ test('--remove --on-delete leaves unrelated StatefulSets alone, and fails if it 
   assert.ok(runInject(both, ...UNINSTALL).text.endsWith(OTHER));
   assert.match(getWarnings(both, ...UNINSTALL), /--statefulset=web/);
   assert.ok(runInject(both, ...UNINSTALL, '--statefulset=web').text.startsWith(THREE));
+  assert.doesNotMatch(getWarnings(both, ...UNINSTALL, '--statefulset=coord'), /StatefulSet web/);
   const second = THREE.replaceAll('coord', 'second');
   assert.ok(
     runInject(`${runInject(THREE).text}---\n${second}`, ...UNINSTALL).text.endsWith(second),
