@@ -106,3 +106,19 @@
     If an unready pod keeps the controller from creating later pods while the others have a quorum, add `--accept-risk revision-not-joined`.
   gone: []
   after: 0.2.0
+- what: "`inject --gate` sets `publishNotReadyAddresses: true` on the headless Service and on discovery Services in its input."
+  why: Without the setting, gated members cannot find each other, so no pod becomes ready.
+  do: >-
+    If clients connect through such a Service, give them a separate Service, because they would also reach unready pods. See
+    [Services and the gate](deploy/REFERENCE.md#services-and-the-gate).
+  gone: []
+  after: 0.2.0
+- what: "`inject --gate` exits with 2 if the governing Service is not headless, or if it cannot safely make a Service publish unready pods."
+  why: >-
+    It used to print a manifest whose pods could never become ready. It does not change a Service that has
+    `publishNotReadyAddresses: false`, that an operator owns, or whose name a start script looks up.
+  do: >-
+    Omit `--gate`. Alternatively, check that no start script or client depends on hidden pods, give the Service `clusterIP: None` and
+    `publishNotReadyAddresses: true`, and include it in the input.
+  gone: []
+  after: 0.2.0
