@@ -275,7 +275,7 @@ const FAULTS: readonly Fault[] = [
   {
     name: 'an etcd member that has lost its data',
     async stage() {
-      // If the pod were deleted first, its successor could hold on to the claim for ever.
+      // The controller creates a claim with the same name at once, and kubectl can then wait for ever.
       await run('delete', 'pvc/data-etcd-2', '--wait=false');
       await run('delete', 'pod/etcd-2');
     },
