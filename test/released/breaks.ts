@@ -13,7 +13,7 @@ const intendedBreak = z.strictObject({
   do: z.string(),
   /** The affected paths in the release records, or prefixes of them. */
   gone: z.array(z.string().startsWith('/')),
-  /** The last version without the change. It selects the section of the changelog. */
+  /** The last version without the change. It selects the section of the changelog. `earlier-builds` precede e5a6a741. */
   after: z.string().default('0.1.0'),
 });
 

@@ -2,7 +2,7 @@
 # `npm run docs` copies the list into CHANGELOG.md.
 - what: A reload no longer removes passwords, credentials or TLS settings.
   why: An empty or half-written file had the same effect.
-  do: Restart the probe after you remove them from a web or client configuration, or after you lower `min_version`.
+  do: Restart the sidecar after you remove them from a web or client configuration, or after you lower `min_version`.
   gone: []
 - what: The `startupProbe` is a TCP probe instead of an HTTP probe.
   why: A TCP probe also succeeds with TLS.
@@ -20,14 +20,17 @@
   gone:
     - /manifests/components/hold/QUORUM_PROBE_ASK
     - /manifests/examples/zookeeper-istio/QUORUM_PROBE_ASK
+  after: earlier-builds
 - what: "`inject --policy --gate` refuses operators whose pods cannot be gated safely."
   why: Their StatefulSets would hang at the first pod, or lose the quorum in a rollout.
   do: Follow the error message, or omit `--gate`.
   gone: []
+  after: earlier-builds
 - what: "`inject --gate` always gives a Parallel StatefulSet `OnDelete` instead of a partition."
   why: A later apply could reset the partition without notice.
   do: Replace pods with `quorum-probe rollout`. In a Helm post-renderer, confirm the change with `--on-delete`.
   gone: []
+  after: earlier-builds
 - what: The gate no longer sets `podManagementPolicy`.
   why: >-
     With `Parallel`, Kubernetes 1.37 may delete all members at once in a rollout. A StatefulSet that was gated
@@ -45,6 +48,7 @@
     - /manifests/helm/zookeeper-gate-values.yaml/podManagementPolicy
     - /manifests/helm/zookeeper-values.yaml/podManagementPolicy
     - /manifests/helm/extra-containers-values.yaml/podManagementPolicy
+  after: earlier-builds
 - what: The default Helm values no longer enable the gate.
   why: The gate can block a rollout, so it is opt-in.
   do: To keep the gate, use `deploy/helm/zookeeper-gate-values.yaml` instead of `zookeeper-values.yaml`.
@@ -53,7 +57,8 @@
     - /manifests/helm/zookeeper-values.yaml/probe /readyz
     - /manifests/helm/extra-containers-values.yaml/QUORUM_PROBE_ASK
     - /manifests/helm/extra-containers-values.yaml/probe /readyz
-- what: The gate also queries the other members' probes.
+  after: earlier-builds
+- what: The gate also queries the other members' sidecars.
   why: Querying the peers detects a network partition before the rollout replaces the next pod.
   do: >-
     If a NetworkPolicy restricts the members' traffic, allow port 4888 between them. Without it the gate works
@@ -62,11 +67,13 @@
     - /manifests/components/gate/QUORUM_PROBE_ASK
     - /manifests/components/native-sidecar-gate/QUORUM_PROBE_ASK
     - /manifests/helm/zookeeper-gate-values.yaml/QUORUM_PROBE_ASK
+  after: earlier-builds
 - what: Known connections are polled once a second instead of four times.
-  why: This reduces the CPU use of an idle probe.
+  why: This reduces the CPU use of an idle sidecar.
   do: To notice a lost connection up to 0.8 s sooner, set `--scan-hint-interval=250ms`.
   gone:
     - /commands/serve/--scan-hint-interval/default
+  after: earlier-builds
 - what: The log's `level` is a name, such as `warn`, instead of a number.
   why: Log collectors filter by level names.
   do: Replace a filter such as `level >= 40` with one that matches `warn` and `error`.
@@ -74,16 +81,19 @@
     - /log/watching/level
     - /log/transition/level
     - /log/stopping/level
+  after: earlier-builds
 - what: "`scan --ensemble` exits with 0 only if the whole ensemble is healthy."
   why: It used to exit with 0 if this member was ready, even if others were missing.
   do: To get 0 whenever there is a quorum, add `--allow-degraded`.
   gone: []
+  after: earlier-builds
 - what: "`QuorumMeshLoopbackDelivery` and `QuorumProcessHung` are warnings."
   why: A fault of one member should not page anyone while the quorum holds. `QuorumLost` pages if it does not.
   do: To be paged as before, route these two names to your pager.
   gone:
     - /rules/QuorumMeshLoopbackDelivery/severity
     - /rules/QuorumProcessHung/severity
+  after: earlier-builds
 - what: With `--ask peers`, `--gate` or `--hold`, `inject` excludes port 4888 from Istio's proxy with a pod annotation.
   why: STRICT mTLS reset the requests between the sidecars, and `inject` cannot see whether a namespace is in a mesh.
   do: >-

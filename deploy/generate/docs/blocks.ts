@@ -25,6 +25,7 @@ export interface GeneratedBlock {
 }
 
 export const GENERATED_BLOCKS: readonly GeneratedBlock[] = [
+  { page: 'CHANGELOG.md', name: 'earlier-builds', text: renderUpgradeNotes('earlier-builds') },
   { page: 'CHANGELOG.md', name: 'upgrading', text: renderUpgradeNotes('0.1.0') },
   { page: 'CHANGELOG.md', name: 'upgrading-from-0.2.0', text: renderUpgradeNotes('0.2.0') },
   { page: 'README.md', name: 'statefulset', text: renderStatefulSetFields() },

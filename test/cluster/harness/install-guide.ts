@@ -25,7 +25,11 @@ export async function openGuide(namespace: string): Promise<GuideReader> {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
     writeFileSync(join(folder, path), text);
   };
-  const run = (commands: string) => shell.run(`cd app\n${commands}`);
+  const run = async (commands: string): Promise<string> => {
+    const { code, output } = await shell.attempt(`cd app\n${commands}`);
+    assert.equal(code, 0, `${commands}\n${output}`);
+    return output;
+  };
   return {
     write,
     run,
