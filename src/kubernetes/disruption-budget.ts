@@ -18,6 +18,62 @@ export function countEvictablePods({ spec }: DisruptionBudgetObject, podCount: n
     : resolvePodCount(maxUnavailable, podCount, Math.ceil);
 }
 
+/** The existing pods of an ensemble, and the names of its members, including those without a pod. */
+export interface EnsemblePods {
+  readonly pods: readonly PodObject[];
+  readonly names: readonly string[];
+}
+
+/** The bounds of how many pods a budget allows to be evicted if all pods that it selects are ready. */
+interface EvictionAllowance {
+  readonly min: number;
+  readonly max: number;
+  /** How many pods the budget counts. Null if the budget has no current status. */
+  readonly podCount: number | null;
+}
+
+/** Kubernetes supports no larger cluster (https://kubernetes.io/docs/setup/best-practices/cluster-large/). */
+const MAX_CLUSTER_PODS = 150_000;
+
+/**
+ * Computes the allowance of a budget in a live cluster. A budget can also select the pods of other
+ * workloads, and only its status shows how many there are. Without a current status, the result
+ * covers every possible number of such pods, because further pods never lower the allowance.
+ */
+export function computeEvictionAllowance(
+  budget: DisruptionBudgetObject,
+  { pods, names }: EnsemblePods,
+): EvictionAllowance {
+  const missing = names.filter((name) => !pods.some(({ metadata }) => metadata.name === name));
+  const selected = pods.filter((pod) => findBudgetsOfPod([budget], pod).length > 0);
+  const knownPodCount = selected.length + missing.length;
+  const status = readCurrentStatus(budget);
+  if (status === null) {
+    return {
+      min: countEvictablePods(budget, knownPodCount),
+      max: countEvictablePods(budget, MAX_CLUSTER_PODS),
+      podCount: null,
+    };
+  }
+  // For an integer minAvailable, the disruption controller counts the pods that exist. For every
+  // other limit, it adds up the replicas of their controllers, which include the missing pods.
+  const podCount =
+    typeof budget.spec.minAvailable === 'number'
+      ? Math.max(status.expectedPods + missing.length, knownPodCount)
+      : status.expectedPods;
+  const evictable = podCount - status.desiredHealthy;
+  return { min: evictable, max: evictable, podCount };
+}
+
+/** Returns null if the disruption controller has not counted any pods for the latest spec. */
+function readCurrentStatus({ metadata, status }: DisruptionBudgetObject) {
+  const { observedGeneration, expectedPods, desiredHealthy } = status ?? {};
+  const isCurrent = (observedGeneration ?? 0) >= (metadata.generation ?? 1);
+  return isCurrent && expectedPods && typeof desiredHealthy === 'number'
+    ? { expectedPods, desiredHealthy }
+    : null;
+}
+
 /** Returns how many voters a budget may allow to be evicted without costing them their majority. */
 export function countToleratedFailures(voters: number): number {
   return Math.floor((voters - 1) / 2);

@@ -204,6 +204,9 @@ const disruptionBudget = z.looseObject({
     minAvailable: numberOrText,
     selector: labelSelectorSchema.catch(null),
   }),
+  status: maybe(
+    z.looseObject({ observedGeneration: number, expectedPods: number, desiredHealthy: number }),
+  ),
 });
 
 const endpointSlice = z.looseObject({

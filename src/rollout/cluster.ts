@@ -9,17 +9,14 @@ import { readPodEvents } from '../inspection/collect/pod-events.ts';
 import type { DataCollectionDependencies } from '../inspection/collect/read-pod.ts';
 import { type EnsembleInspectionResult, inspectEnsemble } from '../inspection/inspect.ts';
 import { DEFAULT_KUBECTL_LIMITS, getObjects, type KubectlResult } from '../kubernetes/kubectl.ts';
-import {
-  type DisruptionBudgetObject,
-  parseDisruptionBudgets,
-  parsePods,
-} from '../kubernetes/objects.ts';
+import { parseDisruptionBudgets, parsePods } from '../kubernetes/objects.ts';
 import { EMPTY_ROLLOUT_MEMORY, rememberInspection } from './evidence.ts';
 import { RECORD_ANNOTATION, type RolloutRecord } from './record.ts';
 import { isRepairing } from './revision-guard.ts';
 import type { RolloutSettings } from './settings.ts';
 import { askSidecarAboutStop, type SidecarAnswer } from './sidecar-veto.ts';
 import {
+  type BudgetSnapshot,
   buildRolloutState,
   findImageError,
   fingerprintStatefulSetAndPods,
@@ -69,7 +66,7 @@ export function createRolloutClusterClient(
   const { kubectl, clock, wallClock } = dependencies;
   const target = { kind: 'statefulset', name } as const;
   let memory = EMPTY_ROLLOUT_MEMORY;
-  let budgets: Promise<readonly DisruptionBudgetObject[] | null> | undefined;
+  let budgets: Promise<BudgetSnapshot | null> | undefined;
   /** This rollout's latest record. It is kept here too, because the permission to patch is optional. */
   let own: { readonly record: RolloutRecord | null; readonly isSaved: boolean } | undefined;
   let lastInspection: EnsembleInspectionResult | undefined;
@@ -91,7 +88,15 @@ export function createRolloutClusterClient(
 
   function patchStatefulSet(patch: object): Promise<KubectlResult> {
     return kubectl.run(
-      ['patch', 'statefulset', name, '--type=merge', '-p', JSON.stringify(patch)],
+      [
+        'patch',
+        'statefulset',
+        name,
+        FIELD_MANAGER_FLAG,
+        '--type=merge',
+        '-p',
+        JSON.stringify(patch),
+      ],
       DEFAULT_KUBECTL_LIMITS,
     );
   }
@@ -127,13 +132,14 @@ export function createRolloutClusterClient(
 
   return {
     async readState() {
-      budgets ??= getObjects(kubectl, ['poddisruptionbudgets'], parseDisruptionBudgets).then(
-        ({ objects, failure }) => (failure === null ? objects : null),
-      );
       const request = { target, overrides, debugImage, explain: false };
       const inspection = await inspectEnsemble(request, dependencies);
       const { located } = inspection;
       lastInspection = inspection;
+      // The budgets are read only once, because their status lags behind the pods that are replaced.
+      budgets ??= getObjects(kubectl, ['poddisruptionbudgets'], parseDisruptionBudgets).then(
+        ({ objects, failure }) => (failure === null ? { objects, ensemble: located } : null),
+      );
       const missing = located.names.filter(
         (each) => !located.pods.some(({ metadata }) => metadata.name === each),
       );

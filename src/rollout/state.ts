@@ -7,7 +7,8 @@ import type { DiagnosedProblem } from '../inspection/analyze/schema.ts';
 import type { EnsembleKubernetesObjects } from '../inspection/collect/locate.ts';
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
 import {
-  countEvictablePods,
+  computeEvictionAllowance,
+  type EnsemblePods,
   findBudgetsOfPod,
   formatBudgetLimit,
 } from '../kubernetes/disruption-budget.ts';
@@ -49,8 +50,14 @@ interface Budget {
   readonly name: string;
   /** The budget's setting, such as `maxUnavailable: 1`. */
   readonly limit: string;
-  /** How many pods it allows to be evicted if all are ready. */
+  /** The most pods that it can allow to be evicted if all are ready. */
   readonly evictable: number;
+}
+
+/** The namespace's budgets, and the ensemble's pods at the time at which the budgets were read. */
+export interface BudgetSnapshot {
+  readonly objects: readonly DisruptionBudgetObject[];
+  readonly ensemble: EnsemblePods;
 }
 
 export interface RolloutState {
@@ -104,7 +111,7 @@ interface RolloutContext {
   /** What this rollout has learned so far, including from the current inspection. */
   readonly memory: RolloutMemory;
   readonly acceptedRisks: readonly RolloutRisk[];
-  readonly budgets: readonly DisruptionBudgetObject[] | null;
+  readonly budgets: BudgetSnapshot | null;
   /** Why the controller cannot create the missing pods, by pod name. */
   readonly creationErrors: ReadonlyMap<string, string | null>;
 }
@@ -138,10 +145,10 @@ export function buildRolloutState(
     record: readRolloutRecord(set),
     budgets:
       budgets &&
-      findBudgetsOfPod(budgets, located.pods[0]).map((budget) => ({
+      findBudgetsOfPod(budgets.objects, located.pods[0]).map((budget) => ({
         name: budget.metadata.name,
         limit: formatBudgetLimit(budget),
-        evictable: countEvictablePods(budget, spec.replicas ?? 1),
+        evictable: computeEvictionAllowance(budget, budgets.ensemble).max,
       })),
     isOnDelete: spec.updateStrategy?.type === 'OnDelete',
     isOrdered: spec.podManagementPolicy !== 'Parallel',

@@ -31,6 +31,8 @@ export interface RolloutScenario {
   /** If set, it replaces `listMembers` from 15 s after each eviction. */
   readonly listSettledMembers?: RolloutScenario['listMembers'];
   readonly configMaps?: readonly object[];
+  /** By default, the set has a budget with `maxUnavailable: 1`. */
+  readonly budgets?: readonly object[];
   /** Receives each line of the output. */
   readonly print?: (line: string) => void;
 }
@@ -55,7 +57,7 @@ export function writeProcFolder(t: TestContext, [tcp = '', tcp6 = '']: readonly 
 
 /** Builds a StatefulSet in which only the `replaced` pods have the current revision. */
 export function buildCluster(
-  { listMembers, configMaps = [] }: RolloutScenario,
+  { listMembers, configMaps = [], budgets = [createDisruptionBudget()] }: RolloutScenario,
   replaced: readonly string[] = [],
 ): FakeCluster {
   const members = listMembers(replaced).map((member, at) => ({
@@ -77,7 +79,7 @@ export function buildCluster(
       ),
       services: [createService()],
       events: [],
-      poddisruptionbudgets: [createDisruptionBudget()],
+      poddisruptionbudgets: budgets,
       configmaps: configMaps,
     },
     pods: Object.fromEntries(members.map((member) => [member.name, member])),

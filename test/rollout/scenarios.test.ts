@@ -265,3 +265,17 @@ test('a replaced member whose election port opens late delays the rollout but do
     COMPLETE,
   );
 });
+
+test('a budget that also selects another StatefulSet blocks only if its status says so', async (t) => {
+  const runWithBudget = (minAvailable: number) => {
+    const budget = {
+      kind: 'PodDisruptionBudget',
+      metadata: { name: 'shared', generation: 1 },
+      spec: { minAvailable, selector: {} },
+      status: { observedGeneration: 1, expectedPods: 6, desiredHealthy: minAvailable },
+    };
+    return runRollout({ ...createEnsemble(t), budgets: [budget] });
+  };
+  assert.deepEqual(await runWithBudget(5), COMPLETE);
+  assert.deepEqual(await runWithBudget(6), { outcome: 'budget-blocks-eviction', evicted: [] });
+});

@@ -1,5 +1,5 @@
 import {
-  countEvictablePods,
+  computeEvictionAllowance,
   countToleratedFailures,
   findBudgetsOfPod,
   formatBudgetLimit,
@@ -15,6 +15,7 @@ const ALLOW_ONE_EVICTION =
 export function checkDisruptionBudget({
   set,
   pods,
+  names,
   voters,
   budgets,
 }: ClusterResources): KubernetesResourceProblem | null {
@@ -36,22 +37,26 @@ export function checkDisruptionBudget({
   }
   const { metadata } = budget;
   const toleratedFailures = voters === null ? Infinity : countToleratedFailures(voters);
-  const evictable = countEvictablePods(budget, set?.spec.replicas ?? pods.length);
+  const { min, max, podCount } = computeEvictionAllowance(budget, { pods, names });
+  const evidence = [
+    describeBudget(budget),
+    ...(podCount === null ? [] : [`pods that the budget counts: ${podCount}`]),
+  ];
   // An ensemble that tolerates no failure is right to block every eviction.
-  if (evictable <= 0 && toleratedFailures > 0) {
+  if (max <= 0 && toleratedFailures > 0) {
     return createResourceFinding({
       code: 'disruption-budget-blocks-evictions',
       headline: `the PodDisruptionBudget ${metadata.name} allows no eviction, even if all members are ready`,
-      evidence: [describeBudget(budget)],
+      evidence,
       cause: 'Node drains and quorum-probe rollout wait for this budget until they time out.',
       remedy: ALLOW_ONE_EVICTION,
     });
   }
-  if (evictable <= toleratedFailures) return null;
+  if (min <= toleratedFailures) return null;
   return createResourceFinding({
     code: 'disruption-budget-too-wide',
-    headline: `the PodDisruptionBudget ${metadata.name} allows ${evictable} members to be evicted, but the quorum tolerates the loss of only ${toleratedFailures}`,
-    evidence: [describeBudget(budget)],
+    headline: `the PodDisruptionBudget ${metadata.name} allows ${min < max ? 'at least ' : ''}${min} members to be evicted, but the quorum tolerates the loss of only ${toleratedFailures}`,
+    evidence,
     cause: 'Draining a node can cause a quorum loss.',
     remedy: ALLOW_ONE_EVICTION,
   });

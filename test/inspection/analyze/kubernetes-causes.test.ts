@@ -177,15 +177,33 @@ test('a StatefulSet that is scaled to zero is named as such', async () => {
   assert.match(error, /scaled to 0 replicas.*kubectl scale statefulset\/zookeeper/);
 });
 
-test('budgets that block every eviction are warnings that keep the exit code', async () => {
-  const createBudget = (limit: object): object => ({
+function createBudget(limit: object, expectedPods?: number, desiredHealthy?: number): object {
+  return {
     kind: 'PodDisruptionBudget',
-    metadata: { name: 'strict' },
+    metadata: { name: 'strict', generation: 1 },
     spec: { ...limit, selector: { matchLabels: LABELS } },
-  });
+    status: { observedGeneration: 1, expectedPods, desiredHealthy },
+  };
+}
+
+test('a budget that also selects another StatefulSet is judged by all its pods', async () => {
+  for (const [budget, expected] of [
+    [createBudget({ minAvailable: 5 }, 6, 5), []],
+    [createBudget({ minAvailable: 5 }), []],
+    [createBudget({ minAvailable: 6 }, 6, 6), ['disruption-budget-blocks-evictions']],
+    [createBudget({ minAvailable: 2 }, 6, 2), ['disruption-budget-too-wide']],
+  ] as const) {
+    const { codes } = await diagnoseAsJson(
+      withObjects(healthy(), { poddisruptionbudgets: [budget] }),
+    );
+    assert.deepEqual(codes, expected);
+  }
+});
+
+test('budgets that block every eviction are warnings that keep the exit code', async () => {
   for (const [poddisruptionbudgets, code] of [
     [[createBudget({ maxUnavailable: 0 })], 'disruption-budget-blocks-evictions'],
-    [[createBudget({ minAvailable: '75%' })], 'disruption-budget-blocks-evictions'],
+    [[createBudget({ minAvailable: '75%' }, 3, 3)], 'disruption-budget-blocks-evictions'],
     [[createDisruptionBudget(), createBudget({ minAvailable: 2 })], 'disruption-budgets-overlap'],
   ] as const) {
     const { exitCode, codes } = await diagnoseAsJson(
