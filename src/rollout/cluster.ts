@@ -8,6 +8,7 @@ import { fetchEnsembleKubernetesObjects } from '../inspection/collect/locate.ts'
 import { readPodEvents } from '../inspection/collect/pod-events.ts';
 import type { DataCollectionDependencies } from '../inspection/collect/read-pod.ts';
 import { type EnsembleInspectionResult, inspectEnsemble } from '../inspection/inspect.ts';
+import { FIELD_MANAGER_FLAG } from '../kubernetes/field-manager.ts';
 import { DEFAULT_KUBECTL_LIMITS, getObjects, type KubectlResult } from '../kubernetes/kubectl.ts';
 import { parseDisruptionBudgets, parsePods } from '../kubernetes/objects.ts';
 import { EMPTY_ROLLOUT_MEMORY, rememberInspection } from './evidence.ts';

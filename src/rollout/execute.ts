@@ -1,6 +1,7 @@
 /** Runs a rollout: prints the plan, asks for confirmation, and replaces one pod at a time. */
 
 import { UsageError } from '../config/usage-error.ts';
+import { FIELD_MANAGER_FLAG } from '../kubernetes/field-manager.ts';
 import { formatDuration } from '../model/duration.ts';
 import { quoteShellArgument } from '../model/shell.ts';
 import { joinWithAnd } from '../util/terminal.ts';
@@ -98,7 +99,7 @@ async function readObservedState(
 function requireOnDelete({ isOnDelete, namespace }: RolloutState, { name }: RolloutOptions): void {
   if (isOnDelete) return;
   throw new UsageError(
-    `statefulset/${name} needs updateStrategy OnDelete, because the controller would otherwise replace pods in its own order; use inject --on-delete, or run kubectl patch statefulset ${quoteShellArgument(name)} -n ${quoteShellArgument(namespace)} --type=merge -p '${ON_DELETE_PATCH}'`,
+    `statefulset/${name} needs updateStrategy OnDelete, because the controller would otherwise replace pods in its own order; use inject --on-delete, or run kubectl patch statefulset ${quoteShellArgument(name)} -n ${quoteShellArgument(namespace)} ${FIELD_MANAGER_FLAG} --type=merge -p '${ON_DELETE_PATCH}'`,
   );
 }
 

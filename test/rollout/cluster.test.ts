@@ -18,7 +18,12 @@ const loadHealthyCluster = () => loadCapturedCluster('none-basic', 'healthy', 'h
 async function connect(fake: FakeCluster, evictionError = '') {
   const dependencies = createFakeDependencies(fake, [], []);
   const evictions: (readonly string[])[] = [];
+  const patches: (readonly string[])[] = [];
   const run: Kubectl['run'] = (args, limits) => {
+    if (args[0] === 'patch') {
+      patches.push(args);
+      return Promise.resolve({ kind: 'ok', out: Buffer.alloc(0) });
+    }
     if (args[0] !== 'create') return dependencies.kubectl.run(args, limits);
     evictions.push(args);
     const out = Buffer.alloc(0);
@@ -34,7 +39,7 @@ async function connect(fake: FakeCluster, evictionError = '') {
   const state = await cluster.readState();
   const [first] = state.pods;
   assert.ok(first !== undefined, 'the StatefulSet has a pod');
-  return { cluster, state, first, evictions };
+  return { cluster, state, first, evictions, patches };
 }
 
 test('any member of a healthy ensemble can stop', async () => {
@@ -76,6 +81,17 @@ test('a pod is evicted only if the pods have not changed since they were checked
   assert.deepEqual(evictions, [
     ['create', '--raw', '/api/v1/namespaces/zk/pods/zookeeper-0/eviction', '-f', '-'],
   ]);
+});
+
+test('every patch uses the field manager whose fields Flux keeps', async () => {
+  const { cluster, state, first, patches } = await connect(loadHealthyCluster());
+  await cluster.markRestart();
+  await cluster.evict(first, state);
+  await cluster.saveRecord(null);
+  assert.deepEqual(
+    patches.map((args) => args.includes('--field-manager=flux-client-side-apply')),
+    [true, true, true],
+  );
 });
 
 test('a missing RBAC permission for evictions is a usage error', async () => {
