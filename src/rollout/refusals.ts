@@ -114,7 +114,7 @@ function checkStandalone(
       : `${name} may run standalone, because it listens for clients but not for the other members. Its log shows whether it does.`;
   return {
     risk: 'ran-standalone',
-    text: `${finding} If it rejoined with that data, it would silently differ from them. Correct its member list first, and check that the other members have a quorum and the data that you want to keep. Only then, in ${name}, ${discardData}. Then run kubectl delete pod ${quoteShellArgument(name)}, and run rollout again.`,
+    text: `${finding} If it rejoined with that data, it would silently differ from them. First take ${name} out of the client Service, so that it accepts no further writes from there (quorum-probe explain ran-standalone shows how). Correct its member list, and check that the other members have a quorum and the data that you want to keep. Only then, in ${name}, ${discardData}. Then run kubectl delete pod ${quoteShellArgument(name)}, and run rollout again.`,
   };
 }
 
