@@ -2,7 +2,7 @@
 ARG BUILD_IMAGE=docker.io/library/node:26-trixie-slim
 ARG RUNTIME_IMAGE=gcr.io/distroless/nodejs26-debian13:nonroot
 # kubectl supports API servers that are at most one minor version older or newer.
-ARG KUBECTL_IMAGE=registry.k8s.io/kubectl:v1.34.3
+ARG KUBECTL_IMAGE=registry.k8s.io/kubectl:v1.36.5
 
 # The build stage runs on the builder's own architecture. Only koffi has architecture-specific files,
 # and `npm ci --cpu` selects those.
@@ -41,6 +41,11 @@ EXPOSE 4888
 # --optimize-for-size saves about 7 MiB of uncollected garbage. It also halves the young generation,
 # which costs CPU, so --min-semi-space-size restores that size.
 ENTRYPOINT ["/nodejs/bin/node", "--max-old-space-size=48", "--optimize-for-size", "--min-semi-space-size=1", "--max-semi-space-size=1", "--v8-pool-size=1", "--no-maglev", "--no-sparkplug", "/app/dist/main.js"]
+
+# No build uses this stage. It exists because Dependabot reads FROM lines but not the default of an
+# ARG. If Dependabot changes the tag, copy it to KUBECTL_IMAGE. That argument cannot name this stage
+# instead, because buildah 1.28 would then skip the stage and fail.
+FROM registry.k8s.io/kubectl:v1.36.5 AS dependabot
 
 FROM ${KUBECTL_IMAGE} AS kubectl
 

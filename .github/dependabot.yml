@@ -8,6 +8,11 @@ updates:
     groups:
       actions:
         patterns: ['*']
+  # This watches only kubectl. The tags of the two Node.js images name a major version, which must change in both at once.
+  - package-ecosystem: docker
+    directory: /
+    schedule:
+      interval: monthly
   - package-ecosystem: npm
     directory: /
     schedule:

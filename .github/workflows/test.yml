@@ -27,6 +27,19 @@ jobs:
         env:
           # The runner has only cgroup v2, which the test node does not support. kind.yml runs the cluster cases that need no Istio.
           QUORUM_CI_WITHOUT_CLUSTER: "1"
+  # The image tests of .ci/run use substitutes for the base images and for kubectl. This job uses the real ones.
+  rollout-image:
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - run: docker build --target rollout -t quorum-probe-rollout:test .
+      - name: Run both programs of the image
+        run: |
+          docker run --rm quorum-probe-rollout:test rollout --help
+          docker run --rm --entrypoint kubectl quorum-probe-rollout:test version --client
   workflows:
     runs-on: ubuntu-latest
     timeout-minutes: 10

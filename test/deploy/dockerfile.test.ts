@@ -70,3 +70,8 @@ test('the Node.js releases that the README names are those of image, package and
   assert.ok(readme.includes(`${engines.node.replace('>=', '')} and newer`), engines.node);
   assert.ok(readme.includes(`${tested} is tested`), tested);
 });
+
+test('the default kubectl is the one that Dependabot updates', () => {
+  const [, watched] = /^FROM (\S+) AS dependabot$/m.exec(dockerfile) ?? [];
+  assert.ok(dockerfile.includes(`ARG KUBECTL_IMAGE=${watched}\n`), `set the ARG to ${watched}`);
+});
