@@ -152,14 +152,13 @@ jobs:
           package-manager-cache: false
       - run: npm ci
       - name: Publish under the owner's scope
-        env:
-          # Only the first release needs this secret, because npm accepts a trusted publisher only for a
-          # package that already exists. See "Releasing" in CONTRIBUTING.md.
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+        # npm accepts a trusted publisher only for a package that already exists, so a maintainer
+        # publishes the first version by hand.
         run: |
-          npm pkg set "name=@$OWNER/quorum-probe" "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
-          if [ -n "$NPM_TOKEN" ]; then
-            registry=$(npm config get registry)
-            npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
+          name=@$OWNER/quorum-probe
+          if ! npm view "$name" name; then
+            echo "::error::npm cannot find $name. If this is the first release, publish it by hand. See Releasing in CONTRIBUTING.md."
+            exit 1
           fi
+          npm pkg set "name=$name" "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
           npm publish --provenance --access public
