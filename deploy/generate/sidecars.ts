@@ -165,20 +165,53 @@ function addComment(line: string): readonly string[] {
   return [...reason.map((text) => `${indent}# ${text}`), line];
 }
 
-const VALUES_HEAD = `# For charts that accept additional containers as \`sidecars:\`. The keys are those of Bitnami's zookeeper chart 13
-# (ZooKeeper 3.9). Its images have not been published since 2025-09-29 (frozen copies are in bitnamilegacy), and these
-# values were not tried with a release of it: for a new installation use a StatefulSet and \`quorum-probe inject\`.
-# For charts that accept additional containers as \`extraContainers:\` use extra-containers-values.yaml.
-#   helm upgrade --install zookeeper <chart> --values zookeeper-values.yaml
-# Set the image, and QUORUM_PROBE_SERVICE and QUORUM_PROBE_REPLICAS to the release's headless service
-# (which must publish pods that are not ready) and replicas.
-# The probe only watches; zookeeper-gate-values.yaml makes readiness depend on the quorum.
+const BITNAMI_NOTES = `#
+# Copy this file and edit it before you use it:
+# - Set the sidecar's image.
+# - Set replicaCount and QUORUM_PROBE_REPLICAS to the number of members. On an existing release, keep
+#   the present number, because a change by more than one voter can cause a split brain.
+# - Set QUORUM_PROBE_SERVICE to the release's headless Service, which must publish unready pods.
+# - Helm replaces lists, so add your own sidecars and extraVolumes if you have any.
+#
+# Limits of the chart:
+# - If you set networkPolicy.allowExternalEgress to false, allow egress to port ${SIDECAR_HTTP_PORT} between the
+#   members in a separate NetworkPolicy. The chart fails to render networkPolicy.extraEgress.
+# - Bitnami has not published the chart's images since 2025-09-29. Frozen copies are in bitnamilegacy.
+#   These values were tested with chart 13.8.8, but not with Bitnami's image.
 `;
-const GATE_VALUES_HEAD = `# zookeeper-values.yaml with readiness that depends on the quorum. Read ../READINESS.md first.
-# podManagementPolicy cannot be changed on an existing StatefulSet. If the upgrade fails for that reason,
-# follow "Parallel sets" on that page.
-`;
-const EXTRA_HEAD = `# zookeeper-values.yaml for charts that accept additional containers as \`extraContainers:\`.
+const VALUES_HEAD = `# Adds the sidecar to Bitnami's zookeeper chart 13. The sidecar only monitors the member;
+# zookeeper-gate-values.yaml also makes readiness depend on the quorum. For a chart that accepts
+# additional containers as \`extraContainers:\`, use extra-containers-values.yaml.
+#
+# The chart's defaults are Parallel and RollingUpdate, with which an update can lose the quorum. These
+# values set OnDelete, so Helm replaces no pod. Run both commands for this and for every later change:
+#   helm upgrade --install zookeeper CHART --values YOUR_VALUES --values zookeeper-values.yaml
+#   quorum-probe rollout statefulset/zookeeper
+${BITNAMI_NOTES}`;
+const MIN_READY_PATCH = JSON.stringify({ spec: STATEFULSET_READINESS_SETTINGS });
+const GATE_VALUES_HEAD = `# Adds the sidecar to Bitnami's zookeeper chart 13, and makes readiness depend on the quorum. Read
+# ../READINESS.md first.
+#
+# The chart has no value for minReadySeconds, which gives the sidecars time to detect a fault before
+# the next pod is replaced. Set it with a patch, which restarts nothing and which later upgrades keep.
+#
+# For a new release:
+#   helm install zookeeper CHART --values YOUR_VALUES --values zookeeper-gate-values.yaml
+#   kubectl patch statefulset zookeeper --type=merge -p '${MIN_READY_PATCH}'
+#
+# An existing release has the chart's default podManagementPolicy, Parallel, and that field is
+# immutable. Recreate the StatefulSet while its pods keep running, and then add the gate. CHART must
+# be the installed version, so that the first upgrade replaces no pod:
+#   quorum-probe diagnose statefulset/zookeeper   # all voters must be in the quorum
+#   kubectl delete statefulset zookeeper --cascade=orphan
+#   helm upgrade zookeeper CHART --reuse-values --set podManagementPolicy=OrderedReady
+#   kubectl patch statefulset zookeeper --type=merge -p '${MIN_READY_PATCH}'
+#   helm upgrade zookeeper CHART --values YOUR_VALUES --values zookeeper-gate-values.yaml
+#   kubectl rollout status statefulset/zookeeper
+${BITNAMI_NOTES}`;
+const EXTRA_HEAD = `# Adds the sidecar to a chart that accepts additional containers as \`extraContainers:\`. Edit the file as
+# zookeeper-values.yaml describes. Charts name the update strategy differently, so this file does not
+# set it. Set it to OnDelete yourself, and replace the pods with \`quorum-probe rollout\`.
 `;
 
 function formatValues(key: string, plan: SidecarPlan): string {
@@ -203,11 +236,27 @@ function formatBitnamiValues(plan: SidecarPlan): string {
   return (
     formatValues('sidecars', plan) +
     joinLines([
+      ...(plan.gate ? formatBitnamiReadinessProbe() : formatBitnamiOnDelete()),
       "# The chart's NetworkPolicy opens only the server's ports. Prometheus and the other sidecars need this port too.",
       '# Helm replaces lists, so add your own rules here if you have any.',
       ...formatBlockYaml({ networkPolicy }),
     ])
   );
+}
+
+function formatBitnamiReadinessProbe(): readonly string[] {
+  return [
+    "# This replaces the chart's readinessProbe on the server's container, which runs only every ten seconds.",
+    '# If your values have a customReadinessProbe, remove one of the two, because Helm would merge them.',
+    ...formatBlockYaml({ customReadinessProbe: buildReadinessProbe(SIDECAR_HTTP_PORT) }),
+  ];
+}
+
+function formatBitnamiOnDelete(): readonly string[] {
+  return [
+    "# The null removes the chart's default `rollingUpdate: {}`, which the API server rejects with OnDelete.",
+    ...formatBlockYaml({ updateStrategy: { type: 'OnDelete', rollingUpdate: null } }),
+  ];
 }
 
 if (import.meta.filename === process.argv[1]) {

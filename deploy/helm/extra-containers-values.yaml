@@ -1,4 +1,6 @@
-# zookeeper-values.yaml for charts that accept additional containers as `extraContainers:`.
+# Adds the sidecar to a chart that accepts additional containers as `extraContainers:`. Edit the file as
+# zookeeper-values.yaml describes. Charts name the update strategy differently, so this file does not
+# set it. Set it to OnDelete yourself, and replace the pods with `quorum-probe rollout`.
 replicaCount: 3
 podLabels:
   quorum-probe: observed

@@ -1,6 +1,35 @@
-# zookeeper-values.yaml with readiness that depends on the quorum. Read ../READINESS.md first.
-# podManagementPolicy cannot be changed on an existing StatefulSet. If the upgrade fails for that reason,
-# follow "Parallel sets" on that page.
+# Adds the sidecar to Bitnami's zookeeper chart 13, and makes readiness depend on the quorum. Read
+# ../READINESS.md first.
+#
+# The chart has no value for minReadySeconds, which gives the sidecars time to detect a fault before
+# the next pod is replaced. Set it with a patch, which restarts nothing and which later upgrades keep.
+#
+# For a new release:
+#   helm install zookeeper CHART --values YOUR_VALUES --values zookeeper-gate-values.yaml
+#   kubectl patch statefulset zookeeper --type=merge -p '{"spec":{"minReadySeconds":20}}'
+#
+# An existing release has the chart's default podManagementPolicy, Parallel, and that field is
+# immutable. Recreate the StatefulSet while its pods keep running, and then add the gate. CHART must
+# be the installed version, so that the first upgrade replaces no pod:
+#   quorum-probe diagnose statefulset/zookeeper   # all voters must be in the quorum
+#   kubectl delete statefulset zookeeper --cascade=orphan
+#   helm upgrade zookeeper CHART --reuse-values --set podManagementPolicy=OrderedReady
+#   kubectl patch statefulset zookeeper --type=merge -p '{"spec":{"minReadySeconds":20}}'
+#   helm upgrade zookeeper CHART --values YOUR_VALUES --values zookeeper-gate-values.yaml
+#   kubectl rollout status statefulset/zookeeper
+#
+# Copy this file and edit it before you use it:
+# - Set the sidecar's image.
+# - Set replicaCount and QUORUM_PROBE_REPLICAS to the number of members. On an existing release, keep
+#   the present number, because a change by more than one voter can cause a split brain.
+# - Set QUORUM_PROBE_SERVICE to the release's headless Service, which must publish unready pods.
+# - Helm replaces lists, so add your own sidecars and extraVolumes if you have any.
+#
+# Limits of the chart:
+# - If you set networkPolicy.allowExternalEgress to false, allow egress to port 4888 between the
+#   members in a separate NetworkPolicy. The chart fails to render networkPolicy.extraEgress.
+# - Bitnami has not published the chart's images since 2025-09-29. Frozen copies are in bitnamilegacy.
+#   These values were tested with chart 13.8.8, but not with Bitnami's image.
 replicaCount: 3
 podManagementPolicy: OrderedReady
 podLabels:
@@ -82,6 +111,15 @@ sidecars:
 extraVolumes:
   - name: quorum-probe-no-token
     downwardAPI: {}
+# This replaces the chart's readinessProbe on the server's container, which runs only every ten seconds.
+# If your values have a customReadinessProbe, remove one of the two, because Helm would merge them.
+customReadinessProbe:
+  httpGet:
+    path: /readyz
+    port: 4888
+  periodSeconds: 1
+  timeoutSeconds: 2
+  failureThreshold: 2
 # The chart's NetworkPolicy opens only the server's ports. Prometheus and the other sidecars need this port too.
 # Helm replaces lists, so add your own rules here if you have any.
 networkPolicy:

@@ -1,11 +1,24 @@
-# For charts that accept additional containers as `sidecars:`. The keys are those of Bitnami's zookeeper chart 13
-# (ZooKeeper 3.9). Its images have not been published since 2025-09-29 (frozen copies are in bitnamilegacy), and these
-# values were not tried with a release of it: for a new installation use a StatefulSet and `quorum-probe inject`.
-# For charts that accept additional containers as `extraContainers:` use extra-containers-values.yaml.
-#   helm upgrade --install zookeeper <chart> --values zookeeper-values.yaml
-# Set the image, and QUORUM_PROBE_SERVICE and QUORUM_PROBE_REPLICAS to the release's headless service
-# (which must publish pods that are not ready) and replicas.
-# The probe only watches; zookeeper-gate-values.yaml makes readiness depend on the quorum.
+# Adds the sidecar to Bitnami's zookeeper chart 13. The sidecar only monitors the member;
+# zookeeper-gate-values.yaml also makes readiness depend on the quorum. For a chart that accepts
+# additional containers as `extraContainers:`, use extra-containers-values.yaml.
+#
+# The chart's defaults are Parallel and RollingUpdate, with which an update can lose the quorum. These
+# values set OnDelete, so Helm replaces no pod. Run both commands for this and for every later change:
+#   helm upgrade --install zookeeper CHART --values YOUR_VALUES --values zookeeper-values.yaml
+#   quorum-probe rollout statefulset/zookeeper
+#
+# Copy this file and edit it before you use it:
+# - Set the sidecar's image.
+# - Set replicaCount and QUORUM_PROBE_REPLICAS to the number of members. On an existing release, keep
+#   the present number, because a change by more than one voter can cause a split brain.
+# - Set QUORUM_PROBE_SERVICE to the release's headless Service, which must publish unready pods.
+# - Helm replaces lists, so add your own sidecars and extraVolumes if you have any.
+#
+# Limits of the chart:
+# - If you set networkPolicy.allowExternalEgress to false, allow egress to port 4888 between the
+#   members in a separate NetworkPolicy. The chart fails to render networkPolicy.extraEgress.
+# - Bitnami has not published the chart's images since 2025-09-29. Frozen copies are in bitnamilegacy.
+#   These values were tested with chart 13.8.8, but not with Bitnami's image.
 replicaCount: 3
 podLabels:
   quorum-probe: observed
@@ -75,6 +88,10 @@ sidecars:
 extraVolumes:
   - name: quorum-probe-no-token
     downwardAPI: {}
+# The null removes the chart's default `rollingUpdate: {}`, which the API server rejects with OnDelete.
+updateStrategy:
+  type: OnDelete
+  rollingUpdate: null
 # The chart's NetworkPolicy opens only the server's ports. Prometheus and the other sidecars need this port too.
 # Helm replaces lists, so add your own rules here if you have any.
 networkPolicy:
