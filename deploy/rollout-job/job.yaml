@@ -1,5 +1,11 @@
 # Runs `quorum-probe rollout` in the cluster after each change. Replace "zookeeper" with the name of
 # your StatefulSet, and set the image. ../ROLLOUT.md explains the use with Helm, Argo CD and Flux.
+#
+# The Job replaces only the pods whose template has changed. If a ConfigMap changes and keeps its
+# name, put a checksum of it into an annotation of the pod template.
+#
+# If a NetworkPolicy denies egress by default, allow the Job's pod to reach the API server. The pod
+# has the label batch.kubernetes.io/job-name: zookeeper-rollout.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -54,6 +60,8 @@ metadata:
   annotations:
     helm.sh/hook: post-upgrade,post-rollback
     helm.sh/hook-delete-policy: before-hook-creation
+    # An automatic rollback replaces the failed Job at once, so Helm 3.18 and newer print its log first.
+    helm.sh/hook-output-log-policy: hook-failed
     argocd.argoproj.io/hook: PostSync
     argocd.argoproj.io/hook-delete-policy: BeforeHookCreation
     kustomize.toolkit.fluxcd.io/force: enabled
@@ -79,6 +87,9 @@ spec:
       containers:
         - name: rollout
           image: quorum-probe-rollout:0.2.0
+          # This timeout applies to the wait before the first eviction and after each eviction. Helm's
+          # timeout applies to the whole Job, and its default of five minutes would end first. For
+          # three pods, run `helm upgrade --timeout 45m`, and add ten minutes for each further pod.
           args: [rollout, statefulset/zookeeper, --yes, --timeout=10m]
           env:
             # kubectl caches the API's resource list below the home directory.
