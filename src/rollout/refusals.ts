@@ -114,7 +114,7 @@ function checkStandalone(
       : `${name} may run standalone, because it listens for clients but not for the other members. Its log shows whether it does.`;
   return {
     risk: 'ran-standalone',
-    text: `${finding} If it rejoined with that data, it would silently differ from them. First take ${name} out of the client Service, so that it accepts no further writes from there (quorum-probe explain ran-standalone shows how). Correct its member list, and check that the other members have a quorum and the data that you want to keep. Only then, in ${name}, ${discardData}. Then run kubectl delete pod ${quoteShellArgument(name)}, and run rollout again.`,
+    text: `${finding} If it rejoined with that data, it would silently differ from them. First take ${name} out of the client Service, because it keeps accepting writes (quorum-probe explain ran-standalone shows how). Correct its member list, and check that the other members have a quorum and the data that you want to keep. Only then, in ${name}, ${discardData}. Then run kubectl delete pod ${quoteShellArgument(name)}, restore the client Service, and run rollout again.`,
   };
 }
 
@@ -232,6 +232,6 @@ function checkBudget(
     skipped === 0 ? 'even if all pods are ready' : 'while the skipped pods are unready';
   return {
     risk,
-    text: `The disruption budget ${budget.name} (${budget.limit}) allows no eviction ${condition}. Set its maxUnavailable to ${skipped + 1} for the rollout.`,
+    text: `The disruption budget ${budget.name} (${budget.limit}) allows no eviction ${condition}. Set its maxUnavailable to ${skipped + 1} for the rollout, and remove any minAvailable.`,
   };
 }

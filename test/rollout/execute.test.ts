@@ -496,6 +496,14 @@ for (const [risk, scenario] of REFUSALS) {
   });
 }
 
+test('a standalone member leaves the client Service first, which is restored before the next rollout', async () => {
+  const { message } = await simulate({ pods: [{ ...OUT, standalone: 'confirmed' }, LEADER, {}] });
+  assert.match(
+    message,
+    /out of the client Service.*kubectl delete pod.*restore the client Service.*rollout again/,
+  );
+});
+
 test('an image that cannot be pulled is refused after one pod', async () => {
   const replacement = { ...CRASHED, imageError: 'ImagePullBackOff' };
   const { order, message } = await simulate({ pods: HEALTHY, replacement });
