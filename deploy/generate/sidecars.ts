@@ -234,9 +234,9 @@ function formatValues(key: string, plan: SidecarPlan): string {
 function formatBitnamiValues(plan: SidecarPlan): string {
   const networkPolicy = { extraIngress: [{ ports: [{ port: SIDECAR_HTTP_PORT }] }] };
   return (
+    joinLines(['', ...(plan.gate ? formatBitnamiReadinessProbe() : formatBitnamiOnDelete())]) +
     formatValues('sidecars', plan) +
     joinLines([
-      ...(plan.gate ? formatBitnamiReadinessProbe() : formatBitnamiOnDelete()),
       "# The chart's NetworkPolicy opens only the server's ports. Prometheus and the other sidecars need this port too.",
       '# Helm replaces lists, so add your own rules here if you have any.',
       ...formatBlockYaml({ networkPolicy }),

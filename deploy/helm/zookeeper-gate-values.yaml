@@ -30,6 +30,16 @@
 #   members in a separate NetworkPolicy. The chart fails to render networkPolicy.extraEgress.
 # - Bitnami has not published the chart's images since 2025-09-29. Frozen copies are in bitnamilegacy.
 #   These values were tested with chart 13.8.8, but not with Bitnami's image.
+
+# This replaces the chart's readinessProbe on the server's container, which runs only every ten seconds.
+# If your values have a customReadinessProbe, remove one of the two, because Helm would merge them.
+customReadinessProbe:
+  httpGet:
+    path: /readyz
+    port: 4888
+  periodSeconds: 1
+  timeoutSeconds: 2
+  failureThreshold: 2
 replicaCount: 3
 podManagementPolicy: OrderedReady
 podLabels:
@@ -111,15 +121,6 @@ sidecars:
 extraVolumes:
   - name: quorum-probe-no-token
     downwardAPI: {}
-# This replaces the chart's readinessProbe on the server's container, which runs only every ten seconds.
-# If your values have a customReadinessProbe, remove one of the two, because Helm would merge them.
-customReadinessProbe:
-  httpGet:
-    path: /readyz
-    port: 4888
-  periodSeconds: 1
-  timeoutSeconds: 2
-  failureThreshold: 2
 # The chart's NetworkPolicy opens only the server's ports. Prometheus and the other sidecars need this port too.
 # Helm replaces lists, so add your own rules here if you have any.
 networkPolicy:

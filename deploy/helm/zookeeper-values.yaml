@@ -19,6 +19,11 @@
 #   members in a separate NetworkPolicy. The chart fails to render networkPolicy.extraEgress.
 # - Bitnami has not published the chart's images since 2025-09-29. Frozen copies are in bitnamilegacy.
 #   These values were tested with chart 13.8.8, but not with Bitnami's image.
+
+# The null removes the chart's default `rollingUpdate: {}`, which the API server rejects with OnDelete.
+updateStrategy:
+  type: OnDelete
+  rollingUpdate: null
 replicaCount: 3
 podLabels:
   quorum-probe: observed
@@ -88,10 +93,6 @@ sidecars:
 extraVolumes:
   - name: quorum-probe-no-token
     downwardAPI: {}
-# The null removes the chart's default `rollingUpdate: {}`, which the API server rejects with OnDelete.
-updateStrategy:
-  type: OnDelete
-  rollingUpdate: null
 # The chart's NetworkPolicy opens only the server's ports. Prometheus and the other sidecars need this port too.
 # Helm replaces lists, so add your own rules here if you have any.
 networkPolicy:
