@@ -190,7 +190,7 @@ const VALUES_HEAD = `# Adds the sidecar to Bitnami's zookeeper chart 13. The sid
 ${BITNAMI_NOTES}`;
 const MIN_READY_PATCH = JSON.stringify({ spec: STATEFULSET_READINESS_SETTINGS });
 const GATE_VALUES_HEAD = `# Adds the sidecar to Bitnami's zookeeper chart 13, and makes readiness depend on the quorum. Read
-# ../READINESS.md first.
+# ../OPERATIONS.md first.
 #
 # The chart has no value for minReadySeconds, which gives the sidecars time to detect a fault before
 # the next pod is replaced. Set it with a patch, which restarts nothing and which later upgrades keep.

@@ -1,5 +1,5 @@
 # Adds the sidecar to Bitnami's zookeeper chart 13, and makes readiness depend on the quorum. Read
-# ../READINESS.md first.
+# ../OPERATIONS.md first.
 #
 # The chart has no value for minReadySeconds, which gives the sidecars time to detect a fault before
 # the next pod is replaced. Set it with a patch, which restarts nothing and which later upgrades keep.
@@ -46,7 +46,7 @@ podLabels:
   quorum-probe: observed
 sidecars:
   - name: quorum-probe
-    image: quorum-probe:0.2.0
+    image: quorum-probe:0.3.0
     ports:
       - name: quorum-probe
         containerPort: 4888

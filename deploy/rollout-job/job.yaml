@@ -1,5 +1,5 @@
 # Runs `quorum-probe rollout` in the cluster after each change. Replace "zookeeper" with the name of
-# your StatefulSet, and set the image. ../ROLLOUT.md explains the use with Helm, Argo CD and Flux.
+# your StatefulSet, and set the image. ../OPERATIONS.md explains the use with Helm, Argo CD and Flux.
 #
 # The Job replaces only the pods whose template has changed. If a ConfigMap changes and keeps its
 # name, put a checksum of it into an annotation of the pod template.
@@ -86,7 +86,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: rollout
-          image: quorum-probe-rollout:0.2.0
+          image: quorum-probe-rollout:0.3.0
           # This timeout applies to the wait before the first eviction and after each eviction. Helm's
           # timeout applies to the whole Job, and its default of five minutes would end first. For
           # three pods, run `helm upgrade --timeout 45m`, and add ten minutes for each further pod.

@@ -66,7 +66,7 @@ export function listInjectionWarnings(
 export function adviseOnApplying(input: StatefulSet, output: StatefulSet): readonly Advice[] {
   return [
     hasParallelPodManagement(input) && !hasParallelPodManagement(output)
-      ? 'an earlier release of inject --gate set podManagementPolicy: Parallel, and the new manifest no longer sets it. That field is immutable, so Kubernetes will reject the update. Follow "Parallel sets" in deploy/READINESS.md'
+      ? 'an earlier release of inject --gate set podManagementPolicy: Parallel, and the new manifest no longer sets it. That field is immutable, so Kubernetes will reject the update. Follow "Moving to OrderedReady" in deploy/OPERATIONS.md'
       : null,
     ...listUpdateStrategyInstructions(input, output),
   ];

@@ -156,7 +156,7 @@ function summarizeInjection(
     members === undefined
       ? `The ensemble has ${replicas} ${replicas === 1 ? 'member' : 'members'} behind ${domain}`
       : `The members are ${members}`,
-    'Changing spec.replicas in a single step can lose writes, so follow "Resizing" in deploy/ROLLOUT.md when you scale the StatefulSet',
+    'Changing spec.replicas in a single step can lose writes, so follow "Resizing" in deploy/OPERATIONS.md when you scale the StatefulSet',
   ]
     .filter((sentence) => sentence !== false)
     .join('. ');

@@ -1,4 +1,5 @@
 import { UsageError } from '../config/usage-error.ts';
+import { FIELD_MANAGER_FLAG } from '../kubernetes/field-manager.ts';
 import type { StatefulSetObject } from '../kubernetes/objects.ts';
 import {
   hasParallelPodManagement,
@@ -66,7 +67,7 @@ export function formatRolloutStatusCommand(set: StatefulSetObject): string {
 
 function formatPatchCommand(set: StatefulSetObject, updateStrategy: object): string {
   const patch = JSON.stringify({ spec: { updateStrategy } });
-  return `kubectl patch ${formatTarget(set)} --type=merge -p ${quoteShellArgument(patch)}`;
+  return `kubectl patch ${formatTarget(set)} ${FIELD_MANAGER_FLAG} --type=merge -p ${quoteShellArgument(patch)}`;
 }
 
 /**

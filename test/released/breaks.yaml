@@ -132,3 +132,18 @@
     `publishNotReadyAddresses: true`, and include it in the input.
   gone: []
   after: 0.2.0
+- what: "`deploy/helm/zookeeper-values.yaml` sets `updateStrategy: OnDelete`."
+  why: The chart's defaults are Parallel and RollingUpdate, with which an update can lose the quorum.
+  do: Run `quorum-probe rollout` after each `helm upgrade`. A stored copy of the earlier file works as before.
+  gone: []
+  after: 0.2.0
+- what: "`deploy/helm/zookeeper-gate-values.yaml` sets `customReadinessProbe`."
+  why: The server's container now follows the quorum too.
+  do: If your values have a `customReadinessProbe`, remove one of the two, because Helm merges them.
+  gone: []
+  after: 0.2.0
+- what: The rollout image has kubectl 1.36 instead of 1.34.
+  why: kubectl 1.34 does not support Kubernetes 1.36 and 1.37.
+  do: For Kubernetes 1.34 or older, build the image with `--build-arg KUBECTL_IMAGE=registry.k8s.io/kubectl:TAG`.
+  gone: []
+  after: 0.2.0

@@ -4,7 +4,7 @@
 # `quorum-probe inject --hold` also supports a regular sidecar.
 #
 # The server must be the first container, and its `lifecycle` is replaced. The hook is best effort
-# and cannot prevent a stop. Read ../../READINESS.md first.
+# and cannot prevent a stop. Read ../../OPERATIONS.md first.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -1,5 +1,5 @@
 # The `gate` component for the native sidecar. List it after `native-sidecar`. Read
-# ../../READINESS.md first.
+# ../../OPERATIONS.md first.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

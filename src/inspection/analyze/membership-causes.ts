@@ -16,7 +16,7 @@ import {
 } from './evaluate-member.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
-const RESIZE_GUIDE = 'deploy/ROLLOUT.md#resizing';
+const RESIZE_GUIDE = 'deploy/OPERATIONS.md#resizing';
 
 type MemberWithList = EvaluatedMember & { readonly list: MemberList };
 

@@ -167,7 +167,7 @@ function checkParallelPodManagement({
     cause: deletesAll
       ? 'During a rolling update of a Parallel StatefulSet, this Kubernetes version deletes all unavailable old pods at once.'
       : 'During a rolling update of a Parallel StatefulSet, the controller deletes a healthy member while another one is outside the quorum. From Kubernetes 1.37, the controller deletes all unavailable members at once.',
-    remedy: `Turn off automatic updates: kubectl patch statefulset ${quoteShellArgument(name)} ${FIELD_MANAGER_FLAG} -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'. Then replace the pods with quorum-probe rollout statefulset/${quoteShellArgument(name)} (see deploy/ROLLOUT.md).`,
+    remedy: `Turn off automatic updates: kubectl patch statefulset ${quoteShellArgument(name)} ${FIELD_MANAGER_FLAG} -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'. Then replace the pods with quorum-probe rollout statefulset/${quoteShellArgument(name)} (see deploy/OPERATIONS.md#parallel-sets).`,
   });
 }
 

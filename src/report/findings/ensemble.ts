@@ -97,7 +97,7 @@ function detectMemberListMismatch(
     ),
     cause:
       'A resize or reconfiguration has not reached all pods, so the quorum-probe sidecars and probably the servers have different member lists.',
-    remedy: `If a resize is stuck, follow "If a resize went wrong" in deploy/ROLLOUT.md. Give all servers the same members (${memberList}), and all quorum-probe sidecars the same --members${memberListChanges === null ? '' : `; ${memberListChanges}`}.`,
+    remedy: `If a resize is stuck, follow "If a resize went wrong" in deploy/OPERATIONS.md. Give all servers the same members (${memberList}), and all quorum-probe sidecars the same --members${memberListChanges === null ? '' : `; ${memberListChanges}`}.`,
   };
 }
 
@@ -200,6 +200,6 @@ function detectSplitBrainRisk({
     cause:
       'More than one voter was added, removed or replaced in a single step, and only some members have the new list. The next election can produce two leaders and lose acknowledged writes.',
     remedy:
-      'Do not restart the leader. Apply the previous manifest, which restores the old list and removes any added pods. Delete the pods that still have the new list one at a time. Then resize by one voter at a time (deploy/ROLLOUT.md).',
+      'Do not restart the leader. Apply the previous manifest, which restores the old list and removes any added pods. Delete the pods that still have the new list one at a time. Then resize by one voter at a time (deploy/OPERATIONS.md#resizing).',
   };
 }

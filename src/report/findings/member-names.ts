@@ -133,7 +133,7 @@ function detectUnlistedPod(evaluation: Evaluation): FindingWithoutSeverity | nul
     cause:
       'The member list is out of date (for example after scaling up), belongs to another ensemble, or has a wrong name or address for this pod.',
     remedy:
-      "If kubectl scale added this pod beyond --replicas, scale back and follow the resizing guide (deploy/ROLLOUT.md). Otherwise, list the whole ensemble, including this pod, in --replicas, --members or --members-file. If the list is correct, set --pod-name to this pod's name in the list, or set --pod-ip.",
+      "If kubectl scale added this pod beyond --replicas, scale back and follow the resizing guide (deploy/OPERATIONS.md#resizing). Otherwise, list the whole ensemble, including this pod, in --replicas, --members or --members-file. If the list is correct, set --pod-name to this pod's name in the list, or set --pod-ip.",
   };
 }
 
@@ -346,6 +346,6 @@ function detectVoterDifference({
     cause:
       'The ensemble was reconfigured without updating quorum-probe, or the StatefulSet was scaled without reconfiguring the servers.',
     remedy:
-      "If the server's list is correct, update --replicas, --members or --observers. Otherwise, change the servers' member list by one voter at a time (deploy/ROLLOUT.md).",
+      "If the server's list is correct, update --replicas, --members or --observers. Otherwise, change the servers' member list by one voter at a time (deploy/OPERATIONS.md#resizing).",
   };
 }
