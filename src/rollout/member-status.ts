@@ -70,11 +70,14 @@ export function describeRolloutMembers(
 function listSymptoms({ name, report }: DiagnosedMember, { causes }: EnsembleDiagnosis): string[] {
   const isHung = causes.some(({ code, members }) => code === 'hung' && members.includes(name));
   const { peers = [], links = [] } = report ?? {};
-  // If some voters run outside the StatefulSet, the report has no peers, but its links have addresses.
-  const connected =
-    peers.length > 0
-      ? peers.filter(({ status }) => status === 'linked').map((peer) => peer.name)
-      : links.filter(({ state }) => state === 'up').map(({ peer }) => peer ?? 'unknown');
+  const linked = peers.filter(({ status }) => status === 'linked').map((peer) => peer.name);
+  // The report may not list a voter outside the StatefulSet, but its connections show its address.
+  // A connection whose address a mesh proxy hides adds nothing if the report lists peers.
+  const unlisted = links
+    .filter(({ state, peer }) => state === 'up' && (peer !== null || peers.length === 0))
+    .map(({ peer }) => peer ?? 'unknown')
+    .filter((address) => !peers.some(({ addresses }) => addresses.includes(address)));
+  const connected = [...linked, ...unlisted];
   return [isHung ? 'hung' : (report?.quorum.fault ?? 'no fault'), ...new Set(connected.toSorted())];
 }
 

@@ -63,6 +63,7 @@ const SEEDS = {
     'only the sidecars can see that election ports are blocked': 3773789215,
     'a flapping member has just rejoined': 2380815269,
     'a hang ends in the second of a repair': 218273593,
+    'an outside voter reconnects while only the pods are listed': 2240175814,
   },
 };
 
