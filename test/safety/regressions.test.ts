@@ -36,6 +36,7 @@ const SEEDS = {
     'several pods of a healthy ensemble are deleted at once': 1782811230,
     'a firewall rejects connections to election ports': 4202011965,
     'most voters seem to stop while the data is diverged': 3129327709,
+    'the sidecar of a hung Cassandra node restarts': 1277924440,
   },
   rollouts: {
     'the last Redis replica is still syncing': 3086891946,

@@ -13,6 +13,7 @@ import {
   getFreshServerStatus,
   hasStuckAcceptQueue,
   isLeaderByServerStatus,
+  mayHaveHungBeforeFirstScan,
 } from '../local/server-faults.ts';
 import {
   getCustomQuorumDefinition,
@@ -209,6 +210,7 @@ function findVoteEvidence(
   if (status?.isMarkedDown || status?.isAwaitingPeer) return 'none';
   // Without a fault, only a leader that is configured to serve no clients answers "not serving".
   if (isReadable(status)) return 'server';
-  if (inQuorum.kind !== 'in' || hasStuckAcceptQueue(input)) return 'none';
+  if (inQuorum.kind !== 'in' || hasStuckAcceptQueue(input) || mayHaveHungBeforeFirstScan(input))
+    return 'none';
   return observation.asked.server === null ? 'sockets' : 'unanswered';
 }

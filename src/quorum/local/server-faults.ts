@@ -2,6 +2,7 @@ import type { Observation } from '../../model/observation.ts';
 import type { TrackedServerStatus } from '../../model/server-status.ts';
 import type { Address } from '../../model/socket.ts';
 import type { ServerFault } from '../../model/vocabulary.ts';
+import { getConditionAge } from '../conditions.ts';
 import { getAcceptQueueKey, isQueueStuck } from '../connections/queues.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import { doesLeaderServeClients, findMemberByAddress } from '../members/resolve-members.ts';
@@ -69,6 +70,17 @@ export function isLeaderByServerStatus({
 /** The kernel keeps the connections of a hung server open, but nobody accepts new ones. */
 export function hasStuckAcceptQueue({ sockets, history }: QuorumEvaluationInput): boolean {
   return sockets.listeners.some(({ port }) => isQueueStuck(history, getAcceptQueueKey(port)));
+}
+
+/**
+ * Returns true if a queue has not shrunk since the sidecar first saw the server. A new sidecar cannot
+ * know how long that has lasted, so the server may be hung although no queue counts as stuck yet.
+ */
+export function mayHaveHungBeforeFirstScan({ history }: QuorumEvaluationInput): boolean {
+  const firstSeenMs = getConditionAge(history, 'server-running').sinceMs;
+  return [...history.queues].some(
+    ([name, { sinceMs }]) => sinceMs <= firstSeenMs && !isQueueStuck(history, name),
+  );
 }
 
 /**

@@ -41,6 +41,15 @@ test('a decommissioned peer whose pod remains does not block a scale-down foreve
   assert.deepEqual([ready, verdict], [true, 'degraded']);
 });
 
+test('a new sidecar confirms no vote until it has seen a waiting queue shrink', () => {
+  const withQueue = (length: number) => [listens('*:9042', undefined, length), ...JOINED.slice(1)];
+  const scans = startPair();
+  for (const atMs of [0, 1_000, 2_000])
+    assert.equal(scans.scan(atMs, withQueue(3)).quorum.evidence, 'none');
+  assert.equal(scans.scan(3_000, withQueue(2)).quorum.evidence, 'sockets');
+  assert.equal(scans.scan(4_000, withQueue(5)).quorum.evidence, 'sockets');
+});
+
 test('a restarted server counts as the first node again', () => {
   const scans = startPair();
   for (const atMs of [0, 1_000]) scans.scan(atMs, JOINED);
