@@ -1,7 +1,7 @@
 /** Collects the sidecar's evidence about the ensemble, and decides from it whether the server may stop. */
 import type { QueryResults } from '../model/evidence.ts';
 import { formatNameList } from '../model/lists.ts';
-import type { Profile } from '../model/profile.ts';
+import { getQuorumPort, type Profile } from '../model/profile.ts';
 import type { Report } from '../model/report.ts';
 import { computeClusterQuorumState } from '../quorum/ensemble/quorum-model.ts';
 import { buildEnsembleView } from '../quorum/ensemble/view.ts';
@@ -75,8 +75,9 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
     const own = dependencies.report();
     noteFirstScan(own);
     // A new sidecar does not know which voters have only just rejoined, and its first queries may
-    // still be under way. Its first scan may not show the role yet either.
-    const warmUpMs = queries.server || queries.peers || own.role === 'unknown' ? MIN_STABLE_MS : 0;
+    // still be under way.
+    const needsWarmUp = queries.server || queries.peers || mayMisjudgeRole(own, profile);
+    const warmUpMs = needsWarmUp ? MIN_STABLE_MS : 0;
     if (firstReportMs === null || clock() - firstReportMs < warmUpMs)
       return 'quorum-probe has just started and is still observing the ensemble';
     return queries.peers && (peers === null || clock() - peers.atMs > MAX_PEER_RESULTS_AGE_MS)
@@ -128,6 +129,13 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
     const reason = `the election port of ${formatNameList(closed)} does not respond, so the remaining voters may be unable to elect a new leader; check the NetworkPolicies`;
     return { ...hold(reason), portTest };
   };
+}
+
+/** A connection counts only from its second scan, so a new sidecar can mistake a leader for a candidate. */
+function mayMisjudgeRole({ role, inQuorum, links }: Report, profile: Profile): boolean {
+  const portRole = getQuorumPort(profile)?.role;
+  const isConnected = links.some((link) => link.role === portRole && link.state === 'up');
+  return role === 'unknown' || (inQuorum !== true && isConnected);
 }
 
 /**

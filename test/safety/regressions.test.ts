@@ -37,6 +37,7 @@ const SEEDS = {
     'a firewall rejects connections to election ports': 4202011965,
     'most voters seem to stop while the data is diverged': 3129327709,
     'the sidecar of a hung Cassandra node restarts': 1277924440,
+    'a new sidecar has scanned a Keeper leader only once': 2472224363,
   },
   rollouts: {
     'the last Redis replica is still syncing': 3086891946,
