@@ -7,6 +7,7 @@ import {
   doAllDigestsMatch,
   findDivergence,
 } from '../quorum/ensemble/divergence.ts';
+import { combineCoordinatorHeartbeats } from '../quorum/local/coordinator-heartbeats.ts';
 import {
   type DataAgreement,
   type MemberEvidence,
@@ -36,9 +37,7 @@ export function collectStopEvidence(
   { rejoined, missedByPeers, wasDiverged, lacksCoordinator, electionPortClosed }: OwnObservations,
 ): StopEvidence {
   const { server } = asked;
-  const stopRisk = lacksCoordinator
-    ? 'the cluster seems to have no coordinator'
-    : (server?.status.stopRisk ?? null);
+  const stopRisk = findCoordinatorRisk(view, lacksCoordinator) ?? server?.status.stopRisk ?? null;
   const members = view.members.map(({ name, self }): [string, MemberEvidence] => [
     name,
     {
@@ -62,6 +61,20 @@ export function collectStopEvidence(
     usesStatus: hasServerAnswered || members.some(([, { vote }]) => vote === 'server'),
     data: compareData(view, asked, wasDiverged),
   };
+}
+
+/** A restarted member needs a coordinator to rejoin, so a stop does not wait for the slower finding. */
+function findCoordinatorRisk(
+  { members, reports }: EnsembleView,
+  lacksCoordinator: boolean,
+): string | null {
+  if (lacksCoordinator) return 'the cluster seems to have no coordinator';
+  const heartbeats = combineCoordinatorHeartbeats(
+    members.map(({ name }) => reports.get(name)?.coordinatorHeartbeats),
+  );
+  return heartbeats === 'late' || heartbeats === 'stopped'
+    ? 'no member has seen a recent heartbeat to the coordinator'
+    : null;
 }
 
 function readVoteEvidence(

@@ -501,7 +501,7 @@ export const reportSchema = z
       coordinatorHeartbeats: oneOf(COORDINATOR_HEARTBEATS)
         .optional()
         .describe(
-          "Whether this pod's sockets show heartbeats to or from an elected coordinator. Absent for systems without one, and in the report of a single scan.",
+          "Whether this pod's sockets show heartbeats to or from an elected coordinator. The value is `late` if one is overdue, and `stopped` if four are. Absent for systems without one, and in the report of a single scan.",
         ),
       evidence: z
         .enum(VOTE_EVIDENCE)

@@ -120,6 +120,9 @@ export type VoteEvidence = (typeof VOTE_EVIDENCE)[number];
 export const PEER_SIDECARS_STATES = ['reachable', 'unreachable', 'not-asked'] as const;
 export type PeerSidecarsState = (typeof PEER_SIDECARS_STATES)[number];
 
-/** Whether a member's sockets show heartbeats to or from an elected coordinator. */
-export const COORDINATOR_HEARTBEATS = ['recent', 'stopped', 'never-seen'] as const;
+/**
+ * Whether a member's sockets show heartbeats to or from an elected coordinator. `late` means that one
+ * is overdue, and `stopped` that several are. The values are ordered from best to worst.
+ */
+export const COORDINATOR_HEARTBEATS = ['recent', 'late', 'stopped', 'never-seen'] as const;
 export type CoordinatorHeartbeats = (typeof COORDINATOR_HEARTBEATS)[number];

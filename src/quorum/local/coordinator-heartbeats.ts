@@ -7,12 +7,14 @@
  */
 import type { PortSpec, Profile } from '../../model/profile.ts';
 import type { SocketTable } from '../../model/socket.ts';
-import type { CoordinatorHeartbeats } from '../../model/vocabulary.ts';
+import { COORDINATOR_HEARTBEATS, type CoordinatorHeartbeats } from '../../model/vocabulary.ts';
 import { hasConditionLasted, isOneShotScan, type TrackedConditionKey } from '../conditions.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 
 /** A healthy coordinator can miss a few heartbeats, for example during a garbage collection. */
 const MAX_MISSED_HEARTBEATS = 4;
+/** A member pauses for one interval after each heartbeat, so the time between two is slightly longer. */
+const INTERVALS_UNTIL_LATE = 1.5;
 
 type HeartbeatInput = Pick<QuorumEvaluationInput, 'settings' | 'history'> & {
   readonly table: SocketTable;
@@ -46,9 +48,21 @@ export function evaluateCoordinatorHeartbeats(input: HeartbeatInput): Coordinato
   if (heartbeat == null || isOneShotScan(input.history)) return null;
   const conditions = listCoordinatorHeartbeatConditions(input);
   if (conditions.length === 0) return 'never-seen';
-  const timeoutMs = MAX_MISSED_HEARTBEATS * heartbeat.everyMs;
-  return conditions.includes('no-heartbeats') &&
-    hasConditionLasted(input.history, 'no-heartbeats', timeoutMs)
-    ? 'stopped'
-    : 'recent';
+  if (!conditions.includes('no-heartbeats')) return 'recent';
+  const hasLasted = (key: TrackedConditionKey, intervals: number): boolean =>
+    hasConditionLasted(input.history, key, intervals * heartbeat.everyMs);
+  if (hasLasted('no-heartbeats', MAX_MISSED_HEARTBEATS)) return 'stopped';
+  const closed = conditions.filter((key) => key.startsWith('closed '));
+  return closed.every((key) => hasLasted(key, INTERVALS_UNTIL_LATE)) ? 'late' : 'recent';
+}
+
+/**
+ * Combines the states of all members into the best one. Any member may be the coordinator, so the result
+ * is null if the state of one is unknown.
+ */
+export function combineCoordinatorHeartbeats(
+  states: readonly (CoordinatorHeartbeats | null | undefined)[],
+): CoordinatorHeartbeats | null {
+  if (states.some((state) => state == null)) return null;
+  return COORDINATOR_HEARTBEATS.find((state) => states.includes(state)) ?? null;
 }

@@ -2,6 +2,7 @@
 import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import {
+  combineCoordinatorHeartbeats,
   evaluateCoordinatorHeartbeats,
   findCoordinatorPort,
 } from '../../quorum/local/coordinator-heartbeats.ts';
@@ -42,7 +43,6 @@ export function detectMissingCoordinator(evaluation: Evaluation): FindingWithout
   };
 }
 
-/** Any member may be the coordinator, so the report of every member is needed. */
 function describeStoppedHeartbeats(evaluation: Evaluation): string[] {
   const { members, observation, settings } = evaluation;
   const spec = findCoordinatorPort(settings.profile);
@@ -51,10 +51,7 @@ function describeStoppedHeartbeats(evaluation: Evaluation): string[] {
       ? evaluateCoordinatorHeartbeats(evaluation)
       : getPeerReport(observation, name)?.coordinatorHeartbeats,
   );
-  const haveStopped =
-    states.includes('stopped') &&
-    states.every((state) => state === 'stopped' || state === 'never-seen');
-  return spec !== undefined && haveStopped
+  return spec !== undefined && combineCoordinatorHeartbeats(states) === 'stopped'
     ? [
         `no member sends heartbeats on port ${formatPortNumbersForRole(evaluation, spec.role)} any more`,
       ]

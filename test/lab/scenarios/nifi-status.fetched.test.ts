@@ -54,6 +54,10 @@ describe('three nodes of NiFi with a management server', { skip }, () => {
         for (const port of [2888, 3888]) blocks.push(await fabric.blockPort(from, to, port));
     try {
       const stayed = expectToStayReady(ensemble, ensemble.members, 40_000);
+      // This reason is given only before the finding appears.
+      await Promise.all(
+        ensemble.members.map((one) => waitForStopDecision(one, /^held.*heartbeat/)),
+      );
       await ensemble.watch.until('all sidecars report it', 90_000, (states) =>
         states.every((state) => hasFinding(state, ['coordinator-missing'])),
       );

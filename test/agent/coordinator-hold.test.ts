@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { collectStopEvidence } from '../../src/agent/stop-evidence.ts';
+import { NO_QUERY_RESULTS } from '../../src/model/evidence.ts';
+import { nifi } from '../../src/profiles/nifi.ts';
+import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
+import { listCodes } from '../quorum/scans.ts';
+import { scanCoordinatorAndNode } from '../report/coordinator-scans.ts';
+
+/** Returns why the node must not stop, one minute after its sidecar has started. */
+function findStopRisk(lastHeartbeatSecond: number): string | null | undefined {
+  const { own, asked } = scanCoordinatorAndNode(lastHeartbeatSecond);
+  assert.deepEqual(listCodes(own), []);
+  const answers = asked.peers?.answer.answers ?? null;
+  const view = buildEnsembleView({ own, answers, profile: nifi, observers: new Set() });
+  const { members } = collectStopEvidence(
+    view,
+    { ...NO_QUERY_RESULTS, ...asked },
+    {
+      rejoined: [],
+      missedByPeers: [],
+      wasDiverged: false,
+      lacksCoordinator: false,
+      electionPortClosed: [],
+    },
+  );
+  return members.get(own.member.name)?.stopRisk;
+}
+
+test('an overdue heartbeat holds a stop before the coordinator is reported as missing', () => {
+  assert.match(findStopRisk(50) ?? '', /recent heartbeat/);
+});
+
+test('the pause between two heartbeats holds no stop', () => {
+  assert.equal(findStopRisk(60), null);
+  assert.equal(findStopRisk(55), null);
+});
