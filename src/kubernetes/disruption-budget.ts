@@ -1,5 +1,6 @@
 import { matchesLabelSelector } from './label-selector.ts';
 import type { DisruptionBudgetObject, PodObject } from './objects.ts';
+import { type EnsemblePods, listMembersWithoutPod } from './stateful-set.ts';
 
 export function findBudgetsOfPod(
   budgets: readonly DisruptionBudgetObject[],
@@ -16,12 +17,6 @@ export function countEvictablePods({ spec }: DisruptionBudgetObject, podCount: n
   return maxUnavailable === null
     ? podCount - resolvePodCount(minAvailable ?? podCount, podCount, Math.ceil)
     : resolvePodCount(maxUnavailable, podCount, Math.ceil);
-}
-
-/** The existing pods of an ensemble, and the names of its members, including those without a pod. */
-export interface EnsemblePods {
-  readonly pods: readonly PodObject[];
-  readonly names: readonly string[];
 }
 
 /** The bounds of how many pods a budget allows to be evicted if all pods that it selects are ready. */
@@ -42,10 +37,10 @@ const MAX_CLUSTER_PODS = 150_000;
  */
 export function computeEvictionAllowance(
   budget: DisruptionBudgetObject,
-  { pods, names }: EnsemblePods,
+  ensemble: EnsemblePods,
 ): EvictionAllowance {
-  const missing = names.filter((name) => !pods.some(({ metadata }) => metadata.name === name));
-  const selected = pods.filter((pod) => findBudgetsOfPod([budget], pod).length > 0);
+  const missing = listMembersWithoutPod(ensemble);
+  const selected = ensemble.pods.filter((pod) => findBudgetsOfPod([budget], pod).length > 0);
   const knownPodCount = selected.length + missing.length;
   const status = readCurrentStatus(budget);
   if (status === null) {

@@ -20,10 +20,23 @@ export function requiresManualPodReplacement(set: StatefulSetObject): boolean {
   );
 }
 
+/** The label in which the StatefulSet controller stores a pod's name. */
+export const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name';
+
 /** The label with the revision of the StatefulSet from which a pod was created. */
 export const REVISION_LABEL = 'controller-revision-hash';
 
 /** Returns true if the pod was created from another template than the StatefulSet has now. */
 export function isPodOutdated({ metadata }: PodObject, { status }: StatefulSetObject): boolean {
   return metadata.labels?.[REVISION_LABEL] !== status?.updateRevision;
+}
+
+/** The existing pods of an ensemble, and the names of its members, including those without a pod. */
+export interface EnsemblePods {
+  readonly pods: readonly PodObject[];
+  readonly names: readonly string[];
+}
+
+export function listMembersWithoutPod({ pods, names }: EnsemblePods): string[] {
+  return names.filter((name) => !pods.some(({ metadata }) => metadata.name === name));
 }

@@ -9,6 +9,7 @@ import {
 } from '../kubernetes/objects.ts';
 import { listConfigMapNames, listDeclaredPorts, summarizeContainer } from '../kubernetes/pods.ts';
 import { readServerSettings } from '../kubernetes/server-settings.ts';
+import { POD_NAME_LABEL } from '../kubernetes/stateful-set.ts';
 import { MAX_REPLICAS, TooManyReplicasError } from '../model/input-limits.ts';
 import { stripDomain } from '../model/member-names.ts';
 import { type ContainerSummary, isContainerRunningSystem } from '../profiles/detect.ts';
@@ -25,7 +26,6 @@ import {
   formatObjectName,
   isSameNamespace,
   listAppContainers,
-  POD_NAME_LABEL,
   type StatefulSet,
 } from './manifest.ts';
 import { type NetworkPolicy, parseNetworkPolicies } from './network-policy.ts';

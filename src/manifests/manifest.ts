@@ -7,11 +7,9 @@ import {
   type StatefulSetManifest,
 } from '../kubernetes/objects.ts';
 import { isQuorumProbeContainer, summarizeContainer } from '../kubernetes/pods.ts';
+import { POD_NAME_LABEL } from '../kubernetes/stateful-set.ts';
 import { isContainerRunningSystem } from '../profiles/detect.ts';
 import { SIDECAR_POD_LABEL } from './sidecar.ts';
-
-/** The label in which the StatefulSet controller stores a pod's name. */
-export const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name';
 
 /** A StatefulSet manifest whose pod template defines containers, as opposed to a partial patch. */
 export type StatefulSet = StatefulSetManifest;

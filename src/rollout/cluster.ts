@@ -11,6 +11,7 @@ import { type EnsembleInspectionResult, inspectEnsemble } from '../inspection/in
 import { FIELD_MANAGER_FLAG } from '../kubernetes/field-manager.ts';
 import { DEFAULT_KUBECTL_LIMITS, getObjects, type KubectlResult } from '../kubernetes/kubectl.ts';
 import { parseDisruptionBudgets, parsePods } from '../kubernetes/objects.ts';
+import { listMembersWithoutPod } from '../kubernetes/stateful-set.ts';
 import { EMPTY_ROLLOUT_MEMORY, rememberInspection } from './evidence.ts';
 import { RECORD_ANNOTATION, type RolloutRecord } from './record.ts';
 import { isRepairing } from './revision-guard.ts';
@@ -141,9 +142,7 @@ export function createRolloutClusterClient(
       budgets ??= getObjects(kubectl, ['poddisruptionbudgets'], parseDisruptionBudgets).then(
         ({ objects, failure }) => (failure === null ? { objects, ensemble: located } : null),
       );
-      const missing = located.names.filter(
-        (each) => !located.pods.some(({ metadata }) => metadata.name === each),
-      );
+      const missing = listMembersWithoutPod(located);
       const creationErrors = new Map(
         await Promise.all(
           missing.map(async (each) => [each, await findCreationError(each)] as const),

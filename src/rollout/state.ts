@@ -8,7 +8,6 @@ import type { EnsembleKubernetesObjects } from '../inspection/collect/locate.ts'
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
 import {
   computeEvictionAllowance,
-  type EnsemblePods,
   findBudgetsOfPod,
   formatBudgetLimit,
 } from '../kubernetes/disruption-budget.ts';
@@ -17,7 +16,7 @@ import type {
   PodObject,
   StatefulSetObject,
 } from '../kubernetes/objects.ts';
-import { isPodOutdated } from '../kubernetes/stateful-set.ts';
+import { type EnsemblePods, isPodOutdated } from '../kubernetes/stateful-set.ts';
 import { isPeerPort } from '../model/profile.ts';
 import type { RolloutRisk } from '../model/rollout-risks.ts';
 import type { StopFacts } from '../quorum/stop/stop-facts.ts';

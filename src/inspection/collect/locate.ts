@@ -10,6 +10,7 @@ import {
   type StatefulSetObject,
 } from '../../kubernetes/objects.ts';
 import { getOwningStatefulSet, listConfigMapNames } from '../../kubernetes/pods.ts';
+import { listMembersWithoutPod } from '../../kubernetes/stateful-set.ts';
 import { compareNames } from '../../model/member-names.ts';
 import { quoteShellArgument } from '../../model/shell.ts';
 import { type DiagnoseTarget, formatTarget } from '../request.ts';
@@ -82,8 +83,7 @@ export async function addReleasedPods(
   kubectl: Kubectl,
   located: EnsembleKubernetesObjects,
 ): Promise<EnsembleKubernetesObjects> {
-  const existing = listPodNames(located.pods);
-  const missing = located.names.filter((name) => !existing.includes(name));
+  const missing = listMembersWithoutPod(located);
   if (missing.length === 0) return located;
   // kubectl prints the pods that exist even if it fails because of the others.
   const { objects } = await getObjects(kubectl, ['pods', ...missing], parsePods);

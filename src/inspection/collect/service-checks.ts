@@ -6,6 +6,7 @@ import type {
   ServiceObject,
   StatefulSetObject,
 } from '../../kubernetes/objects.ts';
+import { POD_NAME_LABEL } from '../../kubernetes/stateful-set.ts';
 import { isPeerPort, type Profile } from '../../model/profile.ts';
 import { quoteShellArgument } from '../../model/shell.ts';
 import { joinWithAnd, sanitizeLine } from '../../util/terminal.ts';
@@ -140,9 +141,6 @@ function describeSelectorMismatch({ metadata, spec }: ServiceObject, pod: PodObj
   return sanitizeLine(`service/${metadata.name}: ${differences.join('; ')}`);
 }
 
-/** A Service with this label in its selector stands for one pod, which a scale-down may have removed. */
-const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name';
-
 /**
  * Reports a Service for the client port that selects no pod, unless another Service leads clients to
  * the members. The StatefulSet's headless Service does not count as one.
@@ -176,6 +174,7 @@ export function checkClientService({
   });
 }
 
+/** Omits a Service that stands for one pod, because a scale-down may have removed that pod. */
 function listServicesForClients(
   services: readonly ServiceObject[],
   profile: Profile,
@@ -190,13 +189,13 @@ function listServicesForClients(
 
 /** Lists the names of a Service's ports that lead to a client port. A single port may have an empty name. */
 function listClientPortNames({ spec }: ServiceObject, profile: Profile): string[] {
-  const clientPorts = listClientPorts(profile);
+  const clientPorts = listAllClientPorts(profile);
   return (spec.ports ?? [])
     .filter(({ port, targetPort }) => clientPorts.some((one) => one === port || one === targetPort))
     .map(({ name }) => name ?? '');
 }
 
-function listClientPorts(profile: Profile): number[] {
+function listAllClientPorts(profile: Profile): number[] {
   return profile.ports.filter((one) => !isPeerPort(one)).flatMap(({ ports }) => ports);
 }
 
@@ -230,7 +229,7 @@ export function listClientServices({
           slice,
           // The clients of a headless Service connect to the pods directly, whatever ports it declares.
           service.spec.clusterIP === 'None'
-            ? listClientPorts(profile)
+            ? listAllClientPorts(profile)
             : listTargetPorts(slice, portNames),
         ),
       );
