@@ -17,3 +17,9 @@ export const IMAGES = {
   /** HAProxy with iptables, which replaces Istio's proxy if Istio cannot be compiled. */
   standInProxy: 'localhost/stand-in-proxy:test',
 } as const;
+
+/** Returns the fields with which kustomize replaces an image by the probe's image. */
+export function splitProbeImage(): { readonly newName: string; readonly newTag: string } {
+  const [, newName = '', newTag = ''] = /^(.*):([^:/]*)$/.exec(IMAGES.probe) ?? [];
+  return { newName, newTag };
+}

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { deployFolder } from '../../deploy/render.ts';
-import { IMAGES } from './images.ts';
+import { splitProbeImage } from './images.ts';
 import { readCodeBlocks } from './manual.ts';
 import { openShell } from './shell.ts';
 
@@ -44,9 +44,9 @@ export async function openGuide(namespace: string): Promise<GuideReader> {
 }
 
 function useTestImage(kustomization: string): string {
-  const [, name, tag] = /^(.*):([^:/]*)$/.exec(IMAGES.probe) ?? [];
+  const { newName, newTag } = splitProbeImage();
   return kustomization.replace(
     'newName: registry.example.com/quorum-probe',
-    `newName: ${name}\n    newTag: "${tag}"`,
+    `newName: ${newName}\n    newTag: "${newTag}"`,
   );
 }

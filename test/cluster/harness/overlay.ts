@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { parse, stringify } from 'yaml';
 import * as z from 'zod';
-import { IMAGES } from './images.ts';
+import { splitProbeImage } from './images.ts';
 import { kubectl, runKubectl } from './kubernetes.ts';
 
 const deploy = join(import.meta.dirname, '../../../deploy');
@@ -122,8 +122,7 @@ function copyExample(
 async function withFolder(fill: (folder: string) => object): Promise<string> {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'quorum-probe-overlay-')));
   try {
-    const [, newName = '', newTag = ''] = /^(.*):([^:/]*)$/.exec(IMAGES.probe) ?? [];
-    const images = PROBE_IMAGE_NAMES.map((name) => ({ name, newName, newTag }));
+    const images = PROBE_IMAGE_NAMES.map((name) => ({ name, ...splitProbeImage() }));
     writeFileSync(join(folder, 'kustomization.yaml'), stringify({ ...fill(folder), images }));
     return await kubectl(['kustomize', folder]);
   } finally {
