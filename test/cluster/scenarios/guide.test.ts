@@ -4,7 +4,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { deployFolder } from '../../deploy/render.ts';
+import { eventually } from '../../support/eventually.ts';
 import { clusterCase } from '../harness/case.ts';
+import { queryProbe } from '../harness/ensemble.ts';
 import { IMAGES } from '../harness/images.ts';
 import { type GuideReader, openGuide } from '../harness/install-guide.ts';
 import { renderZooKeeper, withLedger } from '../harness/rollout-fixture.ts';
@@ -38,7 +40,7 @@ async function expectNoSidecar(user: GuideReader): Promise<void> {
 }
 
 clusterCase('quick', "the guide's commands for kustomize work as printed", () =>
-  withLedger('kustomize', MEMBERS, async ({ namespace, ledger }) => {
+  withLedger('kustomize', MEMBERS, async ({ api, namespace, ledger }) => {
     const user = await openGuide(namespace);
     user.write('statefulset.yaml', await renderZooKeeper());
     await user.run('kubectl apply -f statefulset.yaml');
@@ -51,6 +53,14 @@ clusterCase('quick', "the guide's commands for kustomize work as printed", () =>
     );
     await user.follow('Add the sidecar with kustomize');
     await expectGatedEnsemble(user);
+    await eventually({
+      what: "the status page shows the ensemble through the API server's proxy",
+      withinMs: 30_000,
+      check: async () => {
+        const { status, body } = await queryProbe({ api, namespace, pods: [] }, 'zookeeper-0', '/');
+        return status === 200 && /<html.*3 of 3 voters in quorum/s.test(body) ? true : null;
+      },
+    });
     await user.follow('Remove the sidecar with kustomize');
     await expectNoSidecar(user);
     return (await ledger.verify(MEMBERS)).summary;
