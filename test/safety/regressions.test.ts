@@ -38,6 +38,7 @@ const SEEDS = {
     'most voters seem to stop while the data is diverged': 3129327709,
     'the sidecar of a hung Cassandra node restarts': 1277924440,
     'a new sidecar has scanned a Keeper leader only once': 2472224363,
+    'a Redis master returns in the second of a release': 3897027267,
   },
   rollouts: {
     'the last Redis replica is still syncing': 3086891946,

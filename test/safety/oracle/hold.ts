@@ -127,10 +127,13 @@ function isChangeTooRecent(world: World, { isDryRun, timedOut }: StopCircumstanc
   // A waiting hook follows the announcements of other stops, so their exits do not surprise it.
   const exitsMs = isDryRun ? world.members.map(({ serverExitedMs }) => serverExitedMs) : [];
   // Without a quorum, a stop can become harmful because another server has just returned.
-  const startsMs =
-    listWorking(world).length > 0
-      ? []
-      : world.members.flatMap(({ server }) => server?.startedMs ?? []);
+  // In a system without an election, that return restores the quorum at once.
+  const hadNoQuorum = [world, ...listObservableStates(world, EVIDENCE_AGE_MS)].some(
+    (state) => listWorking(state).length === 0,
+  );
+  const startsMs = hadNoQuorum
+    ? world.members.flatMap(({ server }) => server?.startedMs ?? [])
+    : [];
   return (
     world.nowMs < Math.max(world.faultHiddenUntilMs, ...exitsMs, ...startsMs) + EVIDENCE_AGE_MS
   );
