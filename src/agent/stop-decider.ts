@@ -48,7 +48,7 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
   const { asked, clock, queries, profile, electionCheck } = dependencies;
   const listRejoined = trackRejoinedVoters(dependencies);
   const listMissedByPeers = trackVotersMissedByPeers(dependencies);
-  const listStopping = trackStoppingPeers(asked, clock);
+  const listStopping = trackStoppingPeers(dependencies);
   let firstReportMs: number | null = null;
   const noteFirstScan = ({ scan }: Report): void => {
     if (scan.at !== null || scan.error !== null) firstReportMs ??= clock();

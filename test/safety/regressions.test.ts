@@ -39,6 +39,7 @@ const SEEDS = {
     'the sidecar of a hung Cassandra node restarts': 1277924440,
     'a new sidecar has scanned a Keeper leader only once': 2472224363,
     'a Redis master returns in the second of a release': 3897027267,
+    'a stopping member is replaced behind a network partition': 949297801,
   },
   rollouts: {
     'the last Redis replica is still syncing': 3086891946,

@@ -23,9 +23,10 @@ export interface StoppingPeer {
   readonly pod: string;
   /**
    * `held` means that its hook is waiting, and `going` that its hook has been answered. `gone` means
-   * that its sidecar has stopped responding since.
+   * that its sidecar has stopped responding since. `replaced` means that it has a new pod whose sidecar
+   * has not responded, which shows that the StatefulSet still wants the member.
    */
-  readonly state: 'held' | 'going' | 'gone';
+  readonly state: 'held' | 'going' | 'gone' | 'replaced';
   /** True if two polls in a row have shown its hook waiting. A stray request with a short wait never does. */
   readonly keepsWaiting: boolean;
 }

@@ -212,6 +212,8 @@ test('a member that is already stopping goes first, followed by the lowest name 
 
 test('no member is held if more than a majority is stopping and one of them is gone', () => {
   assert.equal(decide(THREE, 1, { stopping: [requestStop(0, 'gone'), requestStop(2)] }), 'allowed');
+  const afterReplacement = [requestStop(0, 'replaced'), requestStop(2)];
+  assert.equal(decide(THREE, 1, { stopping: afterReplacement }), 'held');
 });
 
 test('announcements alone do not release a stop', () => {
