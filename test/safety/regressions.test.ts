@@ -40,6 +40,7 @@ const SEEDS = {
     'a new sidecar has scanned a Keeper leader only once': 2472224363,
     'a Redis master returns in the second of a release': 3897027267,
     'a stopping member is replaced behind a network partition': 949297801,
+    'only unreadable weights would make a stop safe': 4230691762,
   },
   rollouts: {
     'the last Redis replica is still syncing': 3086891946,

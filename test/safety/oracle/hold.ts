@@ -166,9 +166,13 @@ function findRelease(world: World, circumstances: StopCircumstances): ReleaseKin
 /**
  * Returns true if the hold must approve the member's stop once this state has lasted for a while.
  * That is the case in a healthy ensemble, and if the peers' reports show that the only members that
- * are out have exited and are not needed.
+ * are out have exited and are not needed. A sidecar that cannot know the weights must assume a majority.
  */
-export function mustApprove(world: World, member: Member, hasPeerReports: boolean): boolean {
+export function mustApprove(
+  world: World,
+  member: Member,
+  { hasPeerReports, canKnowWeights }: Pick<StopCircumstances, 'hasPeerReports' | 'canKnowWeights'>,
+): boolean {
   const { members, faults } = world;
   const lists = new Set(members.map((one) => getVoterList(world, one)));
   if (lists.size > 1 || members.some(({ isExternal }) => isExternal)) return false;
@@ -176,11 +180,15 @@ export function mustApprove(world: World, member: Member, hasPeerReports: boolea
   if (hasOtherFaults && !isOnlyFaultOwnDivergence(world, member)) return false;
   const working = listWorking(world);
   if (working.length === members.length) return true;
+  const isDispensable = (variant: World): boolean => {
+    const own = getMember(variant, member);
+    return listWorking(variant).includes(own) && findHarm(variant, own, []) === null;
+  };
   return (
     hasPeerReports &&
     world.system.agreement === 'leader' &&
-    working.includes(member) &&
     members.every((one) => working.includes(one) || one.server === null) &&
-    findHarm(world, member, []) === null
+    isDispensable(world) &&
+    (canKnowWeights || isDispensable(omitWeights(world)))
   );
 }

@@ -70,7 +70,6 @@ export async function runStopHistory(
       return;
     }
     addCount(outcome.counts, 'stop decisions approved');
-    const { queries, hasMembersFile } = plan.sidecars;
     const verdict = judgeApproval(world, {
       member,
       timedOut: timeouts
@@ -91,10 +90,9 @@ export async function runStopHistory(
       withoutQuorumMs: world.nowMs - lastQuorumMs,
       // A sidecar that has just started must wait for its first reports, and is not excused.
       hasPeerReports: hasPeerReports(own) || (canHavePeerReports() && isStarting(own)),
-      hasServerStatus: queries.server,
+      hasServerStatus: plan.sidecars.queries.server,
       getSidecarStartMs: (one) => fleet.running.get(one)?.startedMs ?? Number.POSITIVE_INFINITY,
-      canKnowWeights:
-        hasMembersFile || own.received.voterList || (queries.server && isStarting(own)),
+      canKnowWeights: canKnowWeights(own),
     });
     const request = isDryRun ? 'a dry run' : 'the hook';
     recordVerdict(
@@ -111,11 +109,18 @@ export async function runStopHistory(
   const hasPeerReports = ({ received }: RunningSidecar): boolean => received.peerReport;
   const isStarting = ({ startedMs }: RunningSidecar): boolean =>
     world.nowMs - startedMs < EVIDENCE_AGE_MS;
+  const canKnowWeights = (own: RunningSidecar): boolean =>
+    plan.sidecars.hasMembersFile ||
+    own.received.voterList ||
+    (plan.sidecars.queries.server && isStarting(own));
 
   function isApprovalOverdue(member: Member, own: RunningSidecar): boolean {
     return (
       world.nowMs - steadySinceMs >= APPROVAL_DEADLINE_MS &&
-      mustApprove(world, member, hasPeerReports(own))
+      mustApprove(world, member, {
+        hasPeerReports: hasPeerReports(own),
+        canKnowWeights: canKnowWeights(own),
+      })
     );
   }
 
