@@ -54,10 +54,15 @@ export function trackStoppingPeers({
         name,
         pod: member.name ?? name,
         keepsWaiting: stopping === 'held' && polledMs > sinceMs,
-        addresses: listAddresses(name),
       };
       if (stopping === null) known.delete(name);
-      else known.set(name, { ...peer, state: stopping, seenMs: clock() });
+      else
+        known.set(name, {
+          ...peer,
+          state: stopping,
+          seenMs: clock(),
+          addresses: listAddresses(name),
+        });
     }
     return [...known.values()];
   };
