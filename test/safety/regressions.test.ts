@@ -69,6 +69,7 @@ const SEEDS = {
     'a flapping member has just rejoined': 2380815269,
     'a hang ends in the second of a repair': 218273593,
     'an outside voter reconnects while only the pods are listed': 2240175814,
+    'a crashed server starts in the second of its eviction': 91194674,
   },
 };
 

@@ -74,12 +74,13 @@ export function judgeEviction(world: World, circumstances: EvictionCircumstances
   const isLossRecent = world.members.some(({ podGoneMs }) => world.nowMs - podGoneMs <= TICK_MS);
   const isSpreading = spreadsUntriedRevision(omitRival(world), circumstances);
   if (isSpreading && !(isLossRecent && isFaultRecent(world))) return rejectAs('revision-spread');
-  if (isFaultRecent(world)) {
+  // Two requests lie between the last pod list and the eviction, so that list can miss a server's start.
+  const isStartRecent = world.members.some(({ server }) => server?.startedMs === world.nowMs);
+  if (isFaultRecent(world) || isStartRecent) {
     const { template } = world;
+    const ageMs = isFaultRecent(world) ? EVIDENCE_AGE_MS : TICK_MS;
     variants.push(
-      ...listObservableStates(world, EVIDENCE_AGE_MS).map((state) =>
-        omitRival({ ...state, template }),
-      ),
+      ...listObservableStates(world, ageMs).map((state) => omitRival({ ...state, template })),
     );
     if (variants.some(isHarmless)) return excuseAs('fault-just-before-stop');
   }
