@@ -70,6 +70,7 @@ const SEEDS = {
     'a hang ends in the second of a repair': 218273593,
     'an outside voter reconnects while only the pods are listed': 2240175814,
     'a crashed server starts in the second of its eviction': 91194674,
+    'a stopped ensemble has observers and an outside voter': 2874693798,
   },
 };
 

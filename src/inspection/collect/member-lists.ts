@@ -80,9 +80,10 @@ function readConfiguredList(pod: CollectedPod, pods: readonly CollectedPod[]): M
   const { configuredMembers, report, facts } = pod;
   if (configuredMembers !== null) {
     const list = translateHostsToPodNames('configuration', configuredMembers, pod, pods);
-    // Ignore a configured member list that omits this pod or contains unknown hosts, because such a
-    // list is probably a template that a startup script completes.
-    if (list.externalVoters === 0 && includesMember(list, facts.name)) return list;
+    // A list that omits this pod, or has unknown hosts in the place of other pods, is probably a template
+    // that a startup script completes. If it names every pod, its unknown hosts run elsewhere.
+    const required = list.externalVoters === 0 ? [pod] : pods;
+    if (required.every((one) => includesMember(list, one.facts.name))) return list;
   }
   if (report === null || report.quorum.size !== report.peers.entries.length + 1) return null;
   const hosts = [facts.name, ...report.peers.entries.map(({ name }) => name)];
