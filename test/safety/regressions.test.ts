@@ -41,6 +41,7 @@ const SEEDS = {
     'a Redis master returns in the second of a release': 3897027267,
     'a stopping member is replaced behind a network partition': 949297801,
     'only unreadable weights would make a stop safe': 4230691762,
+    'one voter returns in the second in which another exits': 956011213,
   },
   rollouts: {
     'the last Redis replica is still syncing': 3086891946,

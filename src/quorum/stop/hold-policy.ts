@@ -192,7 +192,11 @@ function findReasonToRelease(
       'no-quorum',
       `this member has been out of the quorum for ${Math.round(outForMs / 1000)} s`,
     );
-  return needsMajority(facts.rule) ? releaseIfElectionIsImpossible(facts, facts.voterList) : null;
+  // Just after the quorum has ended, a peer's report may not show yet that its server has returned.
+  const hasRecentReports = outForMs === null || outForMs >= MIN_OUT_MS;
+  return needsMajority(facts.rule) && hasRecentReports
+    ? releaseIfElectionIsImpossible(facts, facts.voterList)
+    : null;
 }
 
 /**
