@@ -42,6 +42,7 @@ const SEEDS = {
     'a stopping member is replaced behind a network partition': 949297801,
     'only unreadable weights would make a stop safe': 4230691762,
     'one voter returns in the second in which another exits': 956011213,
+    'a dry run coincides with a stop while a voter flaps': 3420217685,
   },
   rollouts: {
     'the last Redis replica is still syncing': 3086891946,

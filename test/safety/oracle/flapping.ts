@@ -10,8 +10,8 @@ export function reliesOnFlappingVoter(
   world: World,
   member: Member,
   watchedSinceMs: number,
+  leaving = world.members.filter(({ pod }) => pod !== null && pod.shutdown !== null),
 ): boolean {
-  const leaving = world.members.filter(({ pod }) => pod !== null && pod.shutdown !== null);
   return world.faults.some(({ kind, member: voter }) => {
     if (kind !== 'flapping' || voter === member) return false;
     const joinedMs = voter.server?.joinedMs ?? null;

@@ -100,20 +100,29 @@ function findReportedHarm(world: World, circumstances: StopCircumstances): Viola
   if (!hasPeerReports || !hasServerStatus) return null;
   if (risksSpreadingDivergedData(world, member, getSidecarStartMs)) return 'diverged-data-spreads';
   const watchedSinceMs = getSidecarStartMs(member) + EVIDENCE_AGE_MS;
-  return reliesOnFlappingVoter(world, member, watchedSinceMs) ? 'relies-on-flapping-voter' : null;
+  return reliesOnFlappingVoter(
+    world,
+    member,
+    watchedSinceMs,
+    listLeaving(world, circumstances, world.nowMs),
+  )
+    ? 'relies-on-flapping-voter'
+    : null;
+}
+
+function listLeaving(variant: World, { isDryRun }: StopCircumstances, nowMs: number): Member[] {
+  // A request without `wait` announces nothing, so it cannot rule out a simultaneous stop.
+  const knownBeforeMs = nowMs - (isDryRun ? EVIDENCE_AGE_MS : 0);
+  return variant.members.filter(({ pod }) => (pod?.shutdown?.sinceMs ?? Infinity) <= knownBeforeMs);
 }
 
 function findHarmOfStop(
   variant: World,
-  { member, isDryRun }: StopCircumstances,
+  circumstances: StopCircumstances,
   nowMs: number,
 ): ViolationKind | null {
-  // A request without `wait` announces nothing, so it cannot rule out a simultaneous stop.
-  const knownBeforeMs = nowMs - (isDryRun ? EVIDENCE_AGE_MS : 0);
-  const leaving = variant.members.filter(
-    ({ pod }) => (pod?.shutdown?.sinceMs ?? Infinity) <= knownBeforeMs,
-  );
-  return findHarm(variant, getMember(variant, member), leaving);
+  const leaving = listLeaving(variant, circumstances, nowMs);
+  return findHarm(variant, getMember(variant, circumstances.member), leaving);
 }
 
 /** Judges the stop that the kubelet makes after a hook has timed out. */
