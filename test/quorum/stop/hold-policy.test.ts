@@ -238,6 +238,12 @@ test('a member is held for up to a minute while an election needs it', () => {
   assert.equal(decide({ conditions: ['dead', 'looking', 'dead'] }, 1), 'allowed');
 });
 
+test('an election counts as impossible only after the reports have caught up', () => {
+  const alone: Scenario = { conditions: ['dead', 'looking', 'dead'] };
+  assert.equal(decide(alone, 1, { outForMs: 1_000 }), 'held');
+  assert.equal(decide(alone, 1, { outForMs: 5_000 }), 'allowed');
+});
+
 test('a majority remains in any interleaving of stop requests', () => {
   const { model: reported, evidence: healthy } = simulate(FIVE)(0);
   fc.assert(
