@@ -73,6 +73,7 @@ const SEEDS = {
     'an outside voter reconnects while only the pods are listed': 2240175814,
     'a crashed server starts in the second of its eviction': 91194674,
     'a stopped ensemble has observers and an outside voter': 2874693798,
+    'a budget allows no eviction and no pod is outdated': 3648337883,
   },
 };
 

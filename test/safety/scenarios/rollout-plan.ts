@@ -203,7 +203,14 @@ export function chooseExpectation(world: World, plan: RolloutPlan, canElect: boo
     (defect === 'bad-image' && situation === 'healthy');
   if (isHopeless) {
     const isUndisturbed = passingFaults.length === 0 && situation !== 'dead-member';
-    return isUndisturbed && ['once', 'reverts'].includes(operator.kind) ? 'refuse' : 'nothing';
+    // The pods of a resized ensemble may all be up to date already.
+    const hasWork =
+      revision !== null ||
+      plan.flags.includes('--restart') ||
+      members.some(({ pod }) => pod?.revision.name !== world.template.name);
+    return hasWork && isUndisturbed && ['once', 'reverts'].includes(operator.kind)
+      ? 'refuse'
+      : 'nothing';
   }
   if (
     situation === 'election-ports' ||
