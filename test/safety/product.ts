@@ -32,6 +32,8 @@ export interface SidecarEnvironment {
   readonly membersFile: string | null;
   readonly queries: { readonly server: boolean; readonly peers: boolean };
   readonly hasNetlink: boolean;
+  /** The value of `--leader-serves`, or null if it is not set. */
+  readonly leaderServes: boolean | null;
   readonly readClockMs: () => number;
   readonly listSockets: () => readonly SocketRow[];
   readonly listDnsRecords: () => readonly DnsRecord[];

@@ -74,6 +74,7 @@ const SEEDS = {
     'a crashed server starts in the second of its eviction': 91194674,
     'a stopped ensemble has observers and an outside voter': 2874693798,
     'a budget allows no eviction and no pod is outdated': 3648337883,
+    'only a setting shows that the leader serves no clients': 1381611968,
   },
 };
 

@@ -38,9 +38,15 @@ import { listenInMemory } from './network.ts';
 const PROBE_PORT = 4_888;
 
 export function startSidecar(environment: SidecarEnvironment): Sidecar {
-  const { podName, queries, readClockMs: clock } = environment;
+  const { podName, queries, leaderServes, readClockMs: clock } = environment;
   const profile = getBuiltInProfile(environment.system);
-  const settings = { ...AGENT, profile, podName, ensemble: readEnsemble(environment) };
+  const settings = {
+    ...AGENT,
+    profile,
+    podName,
+    leaderServes,
+    ensemble: readEnsemble(environment),
+  };
   const podAddresses = [environment.address];
   const awakeSinceMs = clock();
   const readTable = createTableReader(profile, environment.hasNetlink);

@@ -37,6 +37,11 @@ export function createSidecarFleet(
   hasSidecar: (pod: Pod) => boolean = () => true,
 ): SidecarFleet {
   const running = new Map<Member, RunningSidecar>();
+  // `inject` always copies `leaderServes=no`. The simulation omits it if the sidecar can detect it.
+  const canDetectDedicatedLeader =
+    settings.hasNetlink ||
+    settings.hasMembersFile ||
+    (settings.queries.peers && !settings.isProbePortBlocked);
 
   /** Returns the member at an address, or how a connection to that address fails. */
   function route(from: Member, address: string): Member | Member['absence'] {
@@ -87,6 +92,7 @@ export function createSidecarFleet(
           : null,
       queries: settings.queries,
       hasNetlink: settings.hasNetlink,
+      leaderServes: world.doesLeaderServe || canDetectDedicatedLeader ? null : false,
       readClockMs: () => world.nowMs,
       listSockets: () => listSockets(world, member),
       listDnsRecords: () =>
