@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { countSchema, printableTextSchema, voterWeightSchema } from './evidence-schema.ts';
 import { MAX_SERVER_MEMBERS, SERVER_ROLES, SERVER_STATES } from './server-status.ts';
+import { DIGEST_GAPS } from './vocabulary.ts';
 
 const memberSchema = z.strictObject({
   hosts: z.array(printableTextSchema).max(8),
@@ -32,9 +33,12 @@ export const serverStatusSchema = z.strictObject({
   laggingVoters: z.array(printableTextSchema).max(MAX_SERVER_MEMBERS).optional(),
   livePeers: countSchema.optional(),
   downPeers: z.array(printableTextSchema).max(MAX_SERVER_MEMBERS).optional(),
+  ringPeers: z.array(printableTextSchema).max(MAX_SERVER_MEMBERS).optional(),
+  departedPeers: z.array(printableTextSchema).max(MAX_SERVER_MEMBERS).optional(),
   isMarkedDown: z.boolean().optional(),
   isAwaitingPeer: z.boolean().optional(),
   hasDigestMismatch: z.boolean().optional(),
+  digestGap: z.enum(DIGEST_GAPS).optional(),
   unsupportedRemedy: printableTextSchema.optional(),
   noQuorum: printableTextSchema.optional(),
   deniedRequest: printableTextSchema.optional(),

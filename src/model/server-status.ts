@@ -1,4 +1,5 @@
 import { type DataHistory, type DataReading, recordDataReading } from './data-readings.ts';
+import type { DigestGap } from './vocabulary.ts';
 import type { VoterWeight } from './vote-weights.ts';
 
 export const SERVER_STATES = [
@@ -88,6 +89,10 @@ export interface ServerStatus {
   readonly livePeers?: number | undefined;
   /** The normalized IP addresses of the peers that the server regards as down. */
   readonly downPeers?: readonly string[] | undefined;
+  /** The normalized IP addresses of the other nodes that own data or are about to, whether up or down. */
+  readonly ringPeers?: readonly string[] | undefined;
+  /** The normalized IP addresses of the nodes that have left the cluster for good. */
+  readonly departedPeers?: readonly string[] | undefined;
   /** True if the server has told its peers that it is down, although it still serves clients. */
   readonly isMarkedDown?: boolean | undefined;
   /** True if the request timed out, and the server may have been waiting for another member. */
@@ -97,6 +102,8 @@ export interface ServerStatus {
    * if the server makes no such comparison or does not reveal the result.
    */
   readonly hasDigestMismatch?: boolean | undefined;
+  /** Why `hasDigestMismatch` is absent, in a system whose servers can compare digests. */
+  readonly digestGap?: DigestGap | undefined;
   /** The path of a request for details that the server denied, although it reported its state. */
   readonly deniedRequest?: string | undefined;
   /**

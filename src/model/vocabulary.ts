@@ -116,6 +116,15 @@ export type StopRelease =
 export const VOTE_EVIDENCE = ['server', 'sockets', 'unanswered', 'none'] as const;
 export type VoteEvidence = (typeof VOTE_EVIDENCE)[number];
 
+/**
+ * Why a server's digest check shows neither a difference nor a match.
+ * - `pending`: the check has no result yet, or its latest response was lost or not understood.
+ * - `unproven`: a transaction has raised no mismatch, but nothing shows that the server compares digests.
+ * - `unavailable`: the server has said that it compares no digests, or does not reveal the result.
+ */
+export const DIGEST_GAPS = ['pending', 'unproven', 'unavailable'] as const;
+export type DigestGap = (typeof DIGEST_GAPS)[number];
+
 /** The result of a sidecar's latest requests to the other members' sidecars. */
 export const PEER_SIDECARS_STATES = ['reachable', 'unreachable', 'not-asked'] as const;
 export type PeerSidecarsState = (typeof PEER_SIDECARS_STATES)[number];
