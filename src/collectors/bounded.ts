@@ -89,5 +89,12 @@ function findStringEnd(text: string, start: number): number {
 /** The timeout and the size limit for one request to the local server. */
 export const SERVER_REQUEST_LIMITS = { timeoutMs: 2_000, maxBytes: 262_144 };
 
+/**
+ * The timeout for a login to the local server. A password hash is slow by design, and a busy server
+ * needs many seconds for it. The server also finishes the hash of an abandoned login, so an early retry
+ * only adds load.
+ */
+export const SERVER_LOGIN_TIMEOUT_MS = 30_000;
+
 /** The total timeout for all requests to the mesh proxy, and the size limit for each response. */
 export const PROXY_REQUEST_LIMITS = { timeoutMs: 4_000, maxBytes: 1_048_576 };

@@ -1,14 +1,10 @@
 import ipaddr from 'ipaddr.js';
 import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
-import { readBasicCredentials } from '../client-connection.ts';
-import type { ServerStatusAdapter } from '../server/adapter.ts';
+import type { ServerResponse, ServerStatusAdapter } from '../server/adapter.ts';
 import {
-  type Connection,
   convertErrorToServerStatus,
   isSameServerTarget,
-  openConnection,
   type ServerTarget,
-  toRequestError,
 } from '../server/connection.ts';
 import {
   deriveNodeStatus,
@@ -16,158 +12,98 @@ import {
   type GossipHistory,
   recordGossipReading,
 } from './gossip.ts';
-import {
-  type CassandraResponse,
-  createInvalidResponseError,
-  ERROR_CODES,
-  encodeLogin,
-  encodeQuery,
-  parseResponse,
-  type Row,
-  STARTUP_REQUEST,
-} from './protocol.ts';
+import { createInvalidResponseError, encodeQuery, type Row } from './protocol.ts';
+import { openSession, RejectedRequest, type Session } from './session.ts';
 
 const ADDRESS_QUERY = encodeQuery("SELECT broadcast_address FROM system.local WHERE key = 'local'");
 const GOSSIP_QUERY = encodeQuery(
-  'SELECT address, status_with_port, generation, heartbeat FROM system_views.gossip_info',
+  'SELECT address, status_with_port, status, host_id, generation, heartbeat FROM system_views.gossip_info',
 );
+/** Every role may read this table, as it may read `system.local`. */
+const SAVED_PEERS_QUERY = encodeQuery('SELECT peer, host_id FROM system.peers');
 
-/** Ends a query early with the status that the server's response implies. */
-class RejectedRequest extends Error {
-  readonly status: ServerStatus;
-
-  constructor(state: 'unauthorized' | 'unknown', reason: string, unsupportedRemedy?: string) {
-    super(reason);
-    this.status = createServerStatus(state, {
-      reason,
-      ...(unsupportedRemedy && { unsupportedRemedy }),
-    });
-  }
-}
-
-interface Session {
-  readonly connection: Connection;
-  readonly ownAddress: string;
-}
+const LOGIN_PENDING = createServerStatus('unknown', {
+  reason: 'the server is still checking the login',
+});
 
 /** Creates an adapter that reads a Cassandra node's gossip table over one persistent connection. */
 export function createCassandraAdapter(clock: () => number): ServerStatusAdapter {
   let session: Session | null = null;
+  let ownAddress: string | null = null;
   let history: GossipHistory | null = null;
+  /** The latest result, if it was that the server rejects the current credentials. */
+  let rejection: ServerStatus | null = null;
 
-  async function readGossipTable(target: ServerTarget): Promise<GossipEntry[]> {
-    if (!session?.connection.isOpen() || !isSameServerTarget(session.connection.target, target)) {
-      session?.connection.close();
-      session = await openSession(target);
+  async function readStatus(target: ServerTarget): Promise<ServerResponse> {
+    if (session !== null && !isSameServerTarget(session.target, target)) {
+      session.close();
+      session = null;
+      rejection = null;
     }
-    const { connection, ownAddress } = session;
-    const rows = await select(connection, GOSSIP_QUERY);
-    const entries = rows.map((row) => parseGossipEntry(row, ownAddress));
-    if (!entries.some(({ isSelf }) => isSelf))
-      throw new RejectedRequest('unknown', 'the gossip table does not list the node itself');
-    return entries;
+    if (session === null || session.hasEnded()) {
+      session = await openSession(target);
+      ownAddress = null;
+    }
+    // A rejection stands during the next slow login, so that the status does not alternate.
+    if (!(await session.waitForLogin()))
+      return { status: rejection ?? LOGIN_PENDING, srvr: null, isProvisional: true };
+    rejection = null;
+    ownAddress ??= parseAddress((await session.select(ADDRESS_QUERY))[0]?.[0]);
+    history = recordGossipReading(history, await readGossipTable(session, ownAddress), clock());
+    return { ...deriveNodeStatus(history), srvr: null };
   }
 
   return {
-    async query(target) {
-      try {
-        history = recordGossipReading(history, await readGossipTable(target), clock());
-        return { ...deriveNodeStatus(history), srvr: null };
-      } catch (error) {
+    query: (target) =>
+      readStatus(target).catch((error: unknown) => {
         const isRejected = error instanceof RejectedRequest;
         const status = isRejected ? error.status : convertErrorToServerStatus(error);
+        rejection = status.state === 'unauthorized' ? status : null;
         // The next query logs in again, in case the credentials have changed.
-        if (status.state === 'unauthorized') session?.connection.close();
+        if (rejection !== null) session?.close();
         return { status, srvr: null };
-      }
-    },
-    close: () => session?.connection.close(),
+      }),
+    close: () => session?.close(),
   };
 }
 
-async function openSession(target: ServerTarget): Promise<Session> {
-  const connection = openConnection(target);
-  try {
-    // The server answers this request on its network thread, so only here a timeout shows a hang.
-    const greeting = await send(connection, STARTUP_REQUEST);
-    if (greeting.kind === 'login-required') await logIn(connection);
-    const [[address] = []] = await select(connection, ADDRESS_QUERY);
-    return { connection, ownAddress: parseAddress(address) };
-  } catch (error) {
-    connection.close();
-    throw error;
-  }
+async function readGossipTable(session: Session, ownAddress: string): Promise<GossipEntry[]> {
+  const rows = await session.select(GOSSIP_QUERY);
+  const entries = rows.map((row) => parseGossipEntry(row, ownAddress));
+  if (!entries.some(({ isSelf }) => isSelf))
+    throw new RejectedRequest('unknown', 'the gossip table does not list the node itself');
+  if (entries.every(({ isSelf, isRingMember }) => isSelf || isRingMember)) return entries;
+  // A restarting member announces no status until it has joined again, and a node without data never
+  // does. The server saves a host ID only for a member.
+  const saved = (await session.select(SAVED_PEERS_QUERY))
+    .filter(([, hostId]) => hostId !== undefined && hostId.length > 0)
+    .map(([address]) => parseAddress(address));
+  return entries.map((entry) =>
+    saved.includes(entry.address) ? { ...entry, isRingMember: true } : entry,
+  );
 }
 
-async function logIn(connection: Connection): Promise<void> {
-  const credentials = readBasicCredentials(connection.target.client);
-  if (credentials === null)
-    throw new RejectedRequest('unauthorized', 'the server requires a user name and a password');
-  await sendWithPeersInvolved(connection, encodeLogin(credentials.username, credentials.password));
-}
-
-async function select(connection: Connection, query: Buffer): Promise<readonly Row[]> {
-  const response = await sendWithPeersInvolved(connection, query);
-  if (response.kind !== 'rows') throw createInvalidResponseError();
-  return response.rows;
-}
-
-/**
- * Sends a request whose timeout is no sign of a hang. The server reads roles and permissions from other
- * nodes, and an overloaded server queues the request behind those of its clients.
- */
-function sendWithPeersInvolved(connection: Connection, frame: Buffer): Promise<CassandraResponse> {
-  return send(connection, frame).catch((error: unknown) => {
-    const { reason, message } = toRequestError(error);
-    throw reason === 'timeout' ? new RejectedRequest('unknown', message) : error;
-  });
-}
-
-async function send(connection: Connection, frame: Buffer): Promise<CassandraResponse> {
-  const { maxBytes } = connection.target;
-  const response = await connection.request(frame, (bytes) => parseResponse(bytes, maxBytes));
-  if (response.kind === 'error') throw explainError(response.code, response.message);
-  return response;
-}
-
-/** The server's message is not passed on, because it can contain the user name. */
-function explainError(code: number, message: string): RejectedRequest {
-  if (message.startsWith('Unable to perform auth'))
-    return new RejectedRequest(
-      'unknown',
-      'too few replicas of system_auth answer to check the login',
-    );
-  switch (code) {
-    case ERROR_CODES.badCredentials:
-      return new RejectedRequest('unauthorized', 'the server rejected the user name or password');
-    case ERROR_CODES.unauthorized:
-      return new RejectedRequest(
-        'unauthorized',
-        'the role lacks the SELECT permission on system_views.gossip_info',
-      );
-    case ERROR_CODES.invalid:
-      return new RejectedRequest(
-        'unknown',
-        'the server has no table system_views.gossip_info, which Cassandra 4.1 added',
-        'Upgrade to Cassandra 4.1 or later. Until then, check nodetool status before each restart.',
-      );
-    default:
-      return new RejectedRequest('unknown', `the server returned the error 0x${code.toString(16)}`);
-  }
-}
-
-function parseGossipEntry([host, status, generation, heartbeat]: Row, own: string): GossipEntry {
-  if (status === undefined || generation?.length !== 4 || heartbeat?.length !== 4)
-    throw createInvalidResponseError();
+function parseGossipEntry(row: Row, ownAddress: string): GossipEntry {
+  const [host, statusWithPort, legacyStatus, hostId, generation, heartbeat] = row;
+  if (generation?.length !== 4 || heartbeat?.length !== 4) throw createInvalidResponseError();
   const address = parseAddress(host);
+  // Releases before 4.0 announce only the legacy status.
+  const status = parseStatus(statusWithPort) || parseStatus(legacyStatus);
   return {
     address,
-    isSelf: address === own,
-    // A token or a flag follows the status after a comma.
-    status: status.toString().split(',', 1)[0] ?? '',
+    isSelf: address === ownAddress,
+    hostId: hostId?.toString() ?? '',
+    status,
+    // The generation is 0 for a member that is known only from before the local restart.
+    isRingMember: status !== '' || generation.readInt32BE() === 0,
     generation: generation.readInt32BE(),
     heartbeat: heartbeat.readInt32BE(),
   };
+}
+
+/** A token or a flag follows the status after a comma. */
+function parseStatus(bytes: Buffer | undefined): string {
+  return bytes?.toString().split(',', 1)[0] ?? '';
 }
 
 function parseAddress(bytes: Buffer | undefined): string {

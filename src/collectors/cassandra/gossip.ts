@@ -13,9 +13,13 @@ import {
 export interface GossipEntry {
   readonly address: string;
   readonly isSelf: boolean;
+  /** Identifies the node across changes of its address. Empty if the node has announced none. */
+  readonly hostId: string;
   /** A status of `VersionedValue`, such as `NORMAL`. Empty if the node has announced none. */
   readonly status: string;
-  /** The node's start time. It is 0 for a node that is known only from before the local restart. */
+  /** False for a node without data, such as a proxy that runs with `join_ring=false`. */
+  readonly isRingMember: boolean;
+  /** The node's start time. */
   readonly generation: number;
   readonly heartbeat: number;
 }
@@ -24,14 +28,14 @@ interface TrackedPeer extends GossipEntry {
   /** When the heartbeat last advanced, or when the peer was first read. */
   readonly sinceMs: number;
   readonly hasAdvanced: boolean;
-  /** False for a node without data, such as a proxy that runs with `join_ring=false`. */
-  readonly isRingMember: boolean;
 }
 
 export interface GossipHistory {
   readonly atMs: number;
   readonly ownStatus: string;
   readonly peers: ReadonlyMap<string, TrackedPeer>;
+  /** The addresses of the nodes that were decommissioned or removed. */
+  readonly departed: readonly string[];
 }
 
 const GONE_STATUSES = ['LEFT', 'removed'];
@@ -64,25 +68,44 @@ export function recordGossipReading(
 ): GossipHistory {
   // After a long gap, a different heartbeat does not show that the peer still runs.
   const isRecent = history !== null && atMs - history.atMs < computeHeartbeatWaitMs(entries.length);
-  const peers = entries
-    .filter(({ isSelf, status }) => !isSelf && !GONE_STATUSES.includes(status))
+  const others = dropFormerAddresses(entries).filter(({ isSelf }) => !isSelf);
+  const peers = others
+    .filter(({ status }) => !GONE_STATUSES.includes(status))
     .map((entry): [string, TrackedPeer] => {
       const before = history?.peers.get(entry.address);
-      // A restarting node announces no status until it has joined again.
-      const isRingMember =
-        entry.status !== '' || entry.generation === 0 || before?.isRingMember === true;
       const isSame =
         before?.generation === entry.generation && before.heartbeat === entry.heartbeat;
       const { sinceMs, hasAdvanced } =
         isRecent && isSame ? before : { sinceMs: atMs, hasAdvanced: isRecent && !!before };
-      return [entry.address, { ...entry, isRingMember, sinceMs, hasAdvanced }];
+      return [entry.address, { ...entry, sinceMs, hasAdvanced }];
     });
   const ownStatus = entries.find(({ isSelf }) => isSelf)?.status ?? '';
-  return { atMs, ownStatus, peers: new Map(peers) };
+  const departed = listAddresses(others.filter(({ status }) => GONE_STATUSES.includes(status)));
+  return { atMs, ownStatus, peers: new Map(peers), departed };
 }
 
-/** `isProvisional` is true while a later reading can still show whether a peer is up. */
-export function deriveNodeStatus({ atMs, ownStatus, peers }: GossipHistory): {
+/**
+ * Keeps only the newest generation of each node. If a pod returns with another address, the table can
+ * still have a row for the former address, whose heartbeat never advances again.
+ */
+function dropFormerAddresses(entries: readonly GossipEntry[]): GossipEntry[] {
+  const newest = new Map<string, number>();
+  for (const { hostId, generation } of entries)
+    newest.set(hostId, Math.max(generation, newest.get(hostId) ?? generation));
+  return entries.filter(
+    ({ hostId, generation }) => hostId === '' || generation === newest.get(hostId),
+  );
+}
+
+function listAddresses(entries: readonly GossipEntry[]): string[] {
+  return entries.map(({ address }) => address);
+}
+
+/**
+ * A serving status has a `stopRisk` unless every other member of the ring is shown to be up.
+ * `isProvisional` is true while a later reading can still show whether a peer is up.
+ */
+export function deriveNodeStatus({ atMs, ownStatus, peers, departed }: GossipHistory): {
   readonly status: ServerStatus;
   readonly isProvisional: boolean;
 } {
@@ -91,35 +114,41 @@ export function deriveNodeStatus({ atMs, ownStatus, peers }: GossipHistory): {
     return { status, isProvisional: false };
   }
   // Such a node still coordinates writes, but it learns nothing new about its peers.
-  if (ownStatus === SHUTDOWN_STATUS)
-    return { status: createServerStatus('serving', { isMarkedDown: true }), isProvisional: false };
+  if (ownStatus === SHUTDOWN_STATUS) {
+    const stopRisk = 'this node has stopped its gossip, so it cannot tell whether its peers are up';
+    const status = createServerStatus('serving', { isMarkedDown: true, stopRisk });
+    return { status, isProvisional: false };
+  }
   const waitMs = computeHeartbeatWaitMs(peers.size + 1);
-  const members = [...peers.values()].filter(({ isRingMember }) => isRingMember);
   const isDown = ({ status, sinceMs }: TrackedPeer): boolean =>
     status === SHUTDOWN_STATUS || atMs - sinceMs >= waitMs;
-  const down = members.filter(isDown).map(({ address }) => address);
-  const live = members.filter((peer) => !isDown(peer) && peer.hasAdvanced);
-  const awaited = members.filter((peer) => !isDown(peer) && !peer.hasAdvanced);
-  const isProvisional = awaited.length > 0;
-  if (live.length === 0 && awaited.some(({ sinceMs }) => atMs - sinceMs < FIRST_HEARTBEAT_MS)) {
+  const mayBeUp = [...peers.values()].filter((peer) => !isDown(peer));
+  const live = mayBeUp.filter(({ hasAdvanced }) => hasAdvanced);
+  if (live.length === 0 && mayBeUp.some(({ sinceMs }) => atMs - sinceMs < FIRST_HEARTBEAT_MS)) {
     const reason = "the peers' heartbeats have not been compared yet";
-    return { status: createServerStatus('unknown', { reason }), isProvisional };
+    return { status: createServerStatus('unknown', { reason }), isProvisional: true };
   }
+  const members = [...peers.values()].filter(({ isRingMember }) => isRingMember);
+  const down = listAddresses(members.filter(isDown));
+  const awaited = listAddresses(members.filter((peer) => !isDown(peer) && !peer.hasAdvanced));
   const risks = [
     TRANSITIONS.has(ownStatus) && `this node is ${TRANSITIONS.get(ownStatus)}`,
     down.length > 0 && `this node regards ${formatNameList(down)} as down`,
     ...live.map(
-      ({ address, status }) =>
-        status !== 'NORMAL' && `${address} is ${TRANSITIONS.get(status) ?? 'starting'}`,
+      ({ address, status, isRingMember }) =>
+        isRingMember &&
+        status !== 'NORMAL' &&
+        `${address} is ${TRANSITIONS.get(status) ?? 'starting'}`,
     ),
-    isProvisional &&
-      `no heartbeat of ${formatNameList(awaited.map(({ address }) => address))} has arrived yet`,
+    awaited.length > 0 && `no heartbeat of ${formatNameList(awaited)} has arrived yet`,
   ];
   const status = createServerStatus('serving', {
-    // A node that reaches no peer may itself be the faulty one, and a restart may be its repair.
-    stopRisk: live.length === 0 ? null : (risks.find((risk) => risk !== false) ?? null),
+    stopRisk: risks.find((risk) => risk !== false) ?? null,
     livePeers: live.length,
     downPeers: down.slice(0, MAX_SERVER_MEMBERS),
+    // A truncated list would claim that the omitted nodes are not in the ring.
+    ...(members.length <= MAX_SERVER_MEMBERS && { ringPeers: listAddresses(members) }),
+    departedPeers: departed.slice(0, MAX_SERVER_MEMBERS),
   });
-  return { status, isProvisional };
+  return { status, isProvisional: awaited.length > 0 };
 }

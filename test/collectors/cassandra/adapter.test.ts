@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { createCassandraAdapter } from '../../../src/collectors/cassandra/adapter.ts';
 import { parseResponse } from '../../../src/collectors/cassandra/protocol.ts';
 import { RequestError } from '../../../src/collectors/server/connection.ts';
 import { queryStatus, serveTcp } from '../server/fake-servers.ts';
@@ -15,9 +17,15 @@ function encodeFrame(opcode: number, ...parts: readonly Buffer[]): Buffer {
   return Buffer.concat([Buffer.of(0x84, 0, 0, 0, opcode), encodeInts(body.length), body]);
 }
 
-function encodeRow(...values: readonly Buffer[]): Buffer {
-  const cells = values.flatMap((value) => [encodeInts(value.length), value]);
-  return encodeFrame(8, encodeInts(2, 5, values.length, 1), ...cells);
+function encodeRows(...rows: readonly (readonly Buffer[])[]): Buffer {
+  const cells = rows.flat().flatMap((value) => [encodeInts(value.length), value]);
+  return encodeFrame(8, encodeInts(2, 5, rows[0]?.length ?? 1, rows.length), ...cells);
+}
+
+/** Creates the gossip row of the node 10.0.0.`node`. */
+function createGossipRow(node: number, statusWithPort: string, status: string, heartbeat = 7) {
+  const texts = [statusWithPort, status, `host-${node}`].map((text) => Buffer.from(text));
+  return [Buffer.of(10, 0, 0, node), ...texts, encodeInts(1), encodeInts(heartbeat)];
 }
 
 function encodeError(code: number, message: string): Buffer {
@@ -25,24 +33,50 @@ function encodeError(code: number, message: string): Buffer {
 }
 
 const ADDRESS = Buffer.of(10, 0, 0, 1);
-const TABLE = encodeRow(ADDRESS, Buffer.from('NORMAL,0'), encodeInts(1), encodeInts(7));
+const OWN_ROW = createGossipRow(1, 'NORMAL,0', 'NORMAL,0');
+const TABLE = encodeRows(OWN_ROW);
 const NEEDS_LOGIN = encodeFrame(3);
 const LOGIN = { client: { tls: null, authorization: `Basic ${btoa('probe:se:cret')}` } };
+
+type Reply = Buffer | null | (() => Buffer | Promise<Buffer>);
 
 /** Starts a node that gives these replies. It stays silent in place of a null reply. */
 function serveNode(
   t: TestContext,
-  replies: Partial<Record<'startup' | 'login' | 'gossip', Buffer | null>>,
+  replies: Partial<Record<'startup' | 'login' | 'gossip' | 'peers', Reply>>,
 ): Promise<number> {
   const { startup = encodeFrame(2), login = encodeFrame(0x10), gossip = TABLE } = replies;
-  function chooseReply(request: Buffer): Buffer | null {
+  function chooseReply(request: Buffer): Reply {
     if (request[4] === 1) return startup;
     if (request[4] === 0x0f) return request.includes('\0probe\0se:cret') ? login : null;
-    return request.includes('gossip_info') ? gossip : encodeRow(ADDRESS);
+    if (request.includes('system.peers')) return replies.peers ?? null;
+    return request.includes('gossip_info') ? gossip : encodeRows([ADDRESS]);
   }
   return serveTcp(t, (socket) =>
-    socket.on('data', (request: Buffer) => socket.write(chooseReply(request) ?? '')),
+    socket.on('data', async (request: Buffer) => {
+      const reply = chooseReply(request);
+      socket.write((typeof reply === 'function' ? await reply() : reply) ?? '');
+    }),
   );
+}
+
+/** Returns a function that polls as the sidecar does. Each poll advances the clock by 2 s. */
+function startPolling(t: TestContext, port: number, timeoutMs = 30_000) {
+  let nowMs = 0;
+  const adapter = createCassandraAdapter(() => nowMs);
+  t.after(() => adapter.close?.());
+  return ({ client } = LOGIN) => {
+    nowMs += 2_000;
+    return adapter.query({ host: '127.0.0.1', port, client, timeoutMs, maxBytes: 10_000 });
+  };
+}
+
+/** Starts a node that answers each login only when the test calls the entry of `logins`. */
+async function serveSlowLogins(t: TestContext) {
+  const logins: ((reply: Buffer) => void)[] = [];
+  const login = () => new Promise<Buffer>((resolve) => logins.push(resolve));
+  const port = await serveNode(t, { startup: NEEDS_LOGIN, login });
+  return { logins, poll: startPolling(t, port, 1_000) };
 }
 
 test('the adapter logs in if the server asks for it', async (t) => {
@@ -67,14 +101,65 @@ test("a rejected login or query is reported without the server's text", async (t
 });
 
 test('only an unanswered STARTUP request counts as a hang', async (t) => {
-  const target = { ...LOGIN, timeoutMs: 1_000 };
   const states = await Promise.all(
     [{ startup: null }, { startup: NEEDS_LOGIN, login: null }, { gossip: null }].map(
-      async (replies) =>
-        (await queryStatus('cassandra', await serveNode(t, replies), target)).state,
+      async (replies) => (await startPolling(t, await serveNode(t, replies), 1_000)()).status.state,
     ),
   );
   assert.deepEqual(states, ['unresponsive', 'unknown', 'unknown']);
+});
+
+test('a slow login continues across polls, and its session is kept', async (t) => {
+  const { logins, poll } = await serveSlowLogins(t);
+  for (const { status, isProvisional } of [await poll(), await poll()])
+    assert.deepEqual([status.state, isProvisional], ['unknown', true]);
+  logins[0]?.(encodeFrame(0x10));
+  for (const { status } of [await poll(), await poll()]) assert.equal(status.state, 'serving');
+  assert.equal(logins.length, 1);
+});
+
+test('a slow rejection is reported, and stands until the credentials change', async (t) => {
+  const { logins, poll } = await serveSlowLogins(t);
+  assert.equal((await poll()).status.state, 'unknown');
+  logins[0]?.(encodeError(0x100, 'Provided username probe'));
+  for (const { status } of [await poll(), await poll()]) assert.equal(status.state, 'unauthorized');
+  assert.equal((await poll({ client: { ...LOGIN.client } })).status.state, 'unknown');
+  assert.equal(logins.length, 3);
+});
+
+test('a single inspection waits for a login that takes longer than a request may', async (t) => {
+  const login = () => sleep(1_500, encodeFrame(0x10));
+  const port = await serveNode(t, { startup: NEEDS_LOGIN, login });
+  const status = await queryStatus('cassandra', port, { ...LOGIN, timeoutMs: 1_000 });
+  assert.equal(status.state, 'serving');
+});
+
+test('a single inspection of a healthy ring with 3.11 nodes finds no risk', async (t) => {
+  let beat = 0;
+  const gossip = () => encodeRows(OWN_ROW, createGossipRow(2, '', 'NORMAL,1', beat++));
+  const status = await queryStatus('cassandra', await serveNode(t, { gossip }));
+  assert.deepEqual([status.livePeers, status.stopRisk, status.ringPeers], [1, null, ['10.0.0.2']]);
+});
+
+test('a dead 3.11 node is a risk', async (t) => {
+  let beat = 0;
+  const dead = createGossipRow(3, '', 'NORMAL,2');
+  const gossip = () => encodeRows(OWN_ROW, createGossipRow(2, '', 'NORMAL,1', beat++), dead);
+  const poll = startPolling(t, await serveNode(t, { gossip }));
+  for (let count = 0; count < 5; count += 1) await poll();
+  assert.equal((await poll()).status.stopRisk, 'this node regards 10.0.0.3 as down');
+});
+
+test('a node without a status is a member if the server has saved its host ID', async (t) => {
+  let beat = 0;
+  const gossip = () =>
+    encodeRows(OWN_ROW, ...[2, 3, 4].map((node) => createGossipRow(node, '', '', beat++)));
+  const peers = encodeRows(
+    [Buffer.of(10, 0, 0, 2), Buffer.alloc(0)],
+    [Buffer.of(10, 0, 0, 3), Buffer.alloc(16, 1)],
+  );
+  const status = await queryStatus('cassandra', await serveNode(t, { gossip, peers }));
+  assert.deepEqual([status.ringPeers, status.stopRisk], [['10.0.0.3'], '10.0.0.3 is starting']);
 });
 
 test('a frame with any one byte changed is parsed, awaited or rejected as invalid', () => {

@@ -14,6 +14,7 @@ const STILL: Node = () => ({});
 const withStatus =
   (status: string): Node =>
   (second) => ({ status, heartbeat: second });
+const PROXY: Node = (second) => ({ status: '', isRingMember: false, heartbeat: second });
 
 /** Reads the table at the given seconds. The first node is the local one. */
 function read(seconds: readonly number[], ...nodes: readonly Node[]) {
@@ -22,7 +23,9 @@ function read(seconds: readonly number[], ...nodes: readonly Node[]) {
     const entries = nodes.map((node, index) => ({
       address: `10.0.0.${index}`,
       isSelf: index === 0,
+      hostId: `host-${index}`,
       status: 'NORMAL',
+      isRingMember: true,
       generation: 1,
       heartbeat: 0,
       ...node(second),
@@ -71,23 +74,74 @@ test('a node that joins, leaves or has shut down holds stops, and one that has l
   );
 });
 
-test('a node without a status counts only if it has been a member of the ring', () => {
-  assert.equal(read([0, 2], BEATING, BEATING, withStatus('')).status.stopRisk, null);
-  const restarted: Node = (second) => ({ heartbeat: second, ...(second > 0 && { status: '' }) });
-  assert.equal(read([0, 2], BEATING, BEATING, restarted).status.stopRisk, '10.0.0.2 is starting');
+test('a node without a status holds stops only if it is a member of the ring', () => {
+  assert.equal(read([0, 2], BEATING, BEATING, PROXY).status.stopRisk, null);
+  const { status } = read([0, 2], BEATING, BEATING, withStatus(''));
+  assert.equal(status.stopRisk, '10.0.0.2 is starting');
 });
 
-test('the first node serves, and a node without live peers may restart', () => {
-  const first = read([0], BEATING);
-  assert.deepEqual([first.status.state, first.isProvisional], ['serving', false]);
+test('any advancing heartbeat is a live peer, also that of a node outside the ring', () => {
+  assert.equal(read([0], BEATING, PROXY).status.state, 'unknown');
+  const { status } = read([0, 2], BEATING, PROXY);
+  assert.deepEqual([status.livePeers, status.ringPeers], [1, []]);
+});
+
+test('the first node serves and sees no risk', () => {
+  const { status, isProvisional } = read([0], BEATING);
+  assert.deepEqual([status.state, status.stopRisk, isProvisional], ['serving', null, false]);
+});
+
+test('a node that hears no peer serves, but reports a risk', () => {
   const { status } = read(TEN_SECONDS, BEATING, STILL, STILL);
-  assert.deepEqual([status.state, status.livePeers, status.stopRisk], ['serving', 0, null]);
+  assert.deepEqual([status.state, status.livePeers], ['serving', 0]);
+  assert.match(status.stopRisk ?? '', /10.0.0.1, 10.0.0.2 as down/);
 });
 
-test('a node with disabled gossip serves, but blames no peer', () => {
+test('a node with disabled gossip serves and reports a risk, but states nothing about its peers', () => {
   const { status } = read(TEN_SECONDS, withStatus('shutdown'), STILL, STILL);
   assert.deepEqual(
-    [status.state, status.isMarkedDown, status.downPeers],
-    ['serving', true, undefined],
+    [status.state, status.isMarkedDown, status.downPeers, status.ringPeers],
+    ['serving', true, undefined, undefined],
   );
+  assert.match(status.stopRisk ?? '', /gossip/);
+});
+
+test('no reading of a ring with a silent member is serving without a risk', () => {
+  const kinds = [BEATING, STILL, PROXY, ...['shutdown', 'LEFT', 'BOOT', ''].map(withStatus)];
+  for (const own of [BEATING, withStatus('shutdown'), PROXY])
+    for (const other of kinds)
+      for (const seconds of [[0], [0, 1], [0, 2, 4], TEN_SECONDS, [0, 1, 60]]) {
+        const { status } = read(seconds, own, other, STILL);
+        assert.ok(status.state !== 'serving' || status.stopRisk !== null, JSON.stringify(status));
+      }
+});
+
+test('the status lists the ring and the departed nodes, but no members', () => {
+  const peers = [BEATING, STILL, ...['BOOT', 'LEFT', 'removed'].map(withStatus), PROXY];
+  const { status } = read(TEN_SECONDS, BEATING, ...peers);
+  assert.deepEqual(status.ringPeers, ['10.0.0.1', '10.0.0.2', '10.0.0.3']);
+  assert.deepEqual(status.departedPeers, ['10.0.0.4', '10.0.0.5']);
+  assert.equal(status.members, null);
+});
+
+test('a ring that exceeds the limit is not listed in part', () => {
+  const { status } = read([0, 1], ...Array.from({ length: 1_002 }, () => BEATING));
+  assert.deepEqual([status.livePeers, status.ringPeers], [1_001, undefined]);
+});
+
+test('the former address of a peer or of the node itself is ignored', () => {
+  for (const hostId of ['host-0', 'host-1']) {
+    const restarted: Node = (second) => ({ heartbeat: second, generation: 2 });
+    const { status } = read(TEN_SECONDS, restarted, restarted, () => ({ hostId }));
+    assert.deepEqual(
+      [status.stopRisk, status.ringPeers, status.departedPeers],
+      [null, ['10.0.0.1'], []],
+    );
+  }
+});
+
+test('nodes without a host ID do not replace each other', () => {
+  const newer: Node = (second) => ({ hostId: '', heartbeat: second, generation: 2 });
+  const { status } = read(TEN_SECONDS, BEATING, newer, () => ({ hostId: '' }));
+  assert.deepEqual(status.downPeers, ['10.0.0.2']);
 });

@@ -1,0 +1,152 @@
+/** Opens a session with a Cassandra node, logs in if the node requires it, and runs queries. */
+import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
+import { SERVER_LOGIN_TIMEOUT_MS } from '../bounded.ts';
+import { readBasicCredentials } from '../client-connection.ts';
+import {
+  type Connection,
+  openConnection,
+  type ServerTarget,
+  startRequestTimeout,
+  toRequestError,
+} from '../server/connection.ts';
+import {
+  type CassandraResponse,
+  createInvalidResponseError,
+  ERROR_CODES,
+  encodeLogin,
+  parseResponse,
+  type Row,
+  STARTUP_REQUEST,
+} from './protocol.ts';
+
+/** Ends a query early with the status that the server's response implies. */
+export class RejectedRequest extends Error {
+  readonly status: ServerStatus;
+
+  constructor(state: 'unauthorized' | 'unknown', reason: string, unsupportedRemedy?: string) {
+    super(reason);
+    this.status = createServerStatus(state, {
+      reason,
+      ...(unsupportedRemedy && { unsupportedRemedy }),
+    });
+  }
+}
+
+export interface Session {
+  readonly target: ServerTarget;
+  /**
+   * Waits for the login as long as for one request. Resolves to false if the server is still checking
+   * the login, which then continues. Rejects if the login has failed.
+   */
+  waitForLogin(): Promise<boolean>;
+  select(query: Buffer): Promise<readonly Row[]>;
+  /** Returns true if the connection has closed, and `waitForLogin` has no result left to report. */
+  hasEnded(): boolean;
+  close(): void;
+}
+
+/** Resolves as soon as the server has shown that it does not hang. The login may still be running. */
+export async function openSession(target: ServerTarget): Promise<Session> {
+  const first = openConnection(target);
+  // The server answers this request on its network thread, so only here a timeout shows a hang.
+  const greeting = await send(first, STARTUP_REQUEST).catch((error: unknown) => {
+    first.close();
+    throw error;
+  });
+  if (greeting.kind !== 'login-required') return createSession(target, first, null);
+  // A connection has one timeout for all its requests, so the login needs another connection.
+  first.close();
+  const credentials = readBasicCredentials(target.client);
+  if (credentials === null)
+    throw new RejectedRequest('unauthorized', 'the server requires a user name and a password');
+  const connection = openConnection({ ...target, timeoutMs: SERVER_LOGIN_TIMEOUT_MS });
+  const login = send(connection, STARTUP_REQUEST).then(() =>
+    send(connection, encodeLogin(credentials.username, credentials.password)),
+  );
+  return createSession(target, connection, login);
+}
+
+function createSession(
+  target: ServerTarget,
+  connection: Connection,
+  login: Promise<CassandraResponse> | null,
+): Session {
+  let unreportedLogin = login;
+  login?.catch(() => connection.close());
+  return {
+    target,
+    async waitForLogin() {
+      const pending = unreportedLogin;
+      if (pending === null) return true;
+      unreportedLogin = null;
+      if ((await waitForResponse(pending, target.timeoutMs)) === null) unreportedLogin = pending;
+      return unreportedLogin === null;
+    },
+    async select(query) {
+      const response = await waitForResponse(send(connection, query), target.timeoutMs);
+      if (response?.kind === 'rows') return response.rows;
+      connection.close();
+      if (response !== null) throw createInvalidResponseError();
+      const reason = `the server did not respond within ${target.timeoutMs} ms`;
+      throw new RejectedRequest('unknown', reason);
+    },
+    hasEnded: () => unreportedLogin === null && !connection.isOpen(),
+    close: () => connection.close(),
+  };
+}
+
+/**
+ * Resolves to null if the response takes longer than `timeoutMs`. No timeout of a login or a query is a
+ * sign of a hang, because the server reads roles and permissions from other nodes, and an overloaded
+ * server queues the request behind those of its clients.
+ */
+async function waitForResponse(
+  response: Promise<CassandraResponse>,
+  timeoutMs: number,
+): Promise<CassandraResponse | null> {
+  let timer: NodeJS.Timeout | undefined;
+  const expiry = new Promise<null>((resolve) => {
+    timer = startRequestTimeout(timeoutMs, () => resolve(null));
+  });
+  try {
+    return await Promise.race([response, expiry]);
+  } catch (error) {
+    const { reason, message } = toRequestError(error);
+    throw reason === 'timeout' ? new RejectedRequest('unknown', message) : error;
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+async function send(connection: Connection, frame: Buffer): Promise<CassandraResponse> {
+  const { maxBytes } = connection.target;
+  const response = await connection.request(frame, (bytes) => parseResponse(bytes, maxBytes));
+  if (response.kind === 'error') throw explainError(response.code, response.message);
+  return response;
+}
+
+/** The server's message is not passed on, because it can contain the user name. */
+function explainError(code: number, message: string): RejectedRequest {
+  if (message.startsWith('Unable to perform auth'))
+    return new RejectedRequest(
+      'unknown',
+      'too few replicas of system_auth answer to check the login',
+    );
+  switch (code) {
+    case ERROR_CODES.badCredentials:
+      return new RejectedRequest('unauthorized', 'the server rejected the user name or password');
+    case ERROR_CODES.unauthorized:
+      return new RejectedRequest(
+        'unauthorized',
+        'the role lacks the SELECT permission on system_views.gossip_info',
+      );
+    case ERROR_CODES.invalid:
+      return new RejectedRequest(
+        'unknown',
+        'the server has no table system_views.gossip_info, which Cassandra 4.1 added',
+        'Upgrade to Cassandra 4.1 or later. Until then, check nodetool status before each restart.',
+      );
+    default:
+      return new RejectedRequest('unknown', `the server returned the error 0x${code.toString(16)}`);
+  }
+}
