@@ -7,7 +7,7 @@ import {
   type ZooKeeperMembershipConfig,
   type ZooKeeperSession,
 } from './config-node.ts';
-import { createDigestChecker } from './digest.ts';
+import { createDigestChecker, readEpoch } from './digest.ts';
 import { convertSrvrToStatus, querySrvr } from './srvr.ts';
 
 /**
@@ -26,8 +26,8 @@ const USUAL_MIN_SESSION_MS = 4_000;
 const MAX_TO_MIN_SESSION_RATIO = 10;
 const HEARTBEATS_PER_MIN_SESSION = 4;
 /**
- * How long a status query waits for the member list. Reading the list opens a ZooKeeper session,
- * which needs a commit and can be slow. After this time the read continues in the background.
+ * How long a status query waits for the member list and the digest check. Both open a ZooKeeper
+ * session, which needs a commit and can be slow. After this time they continue in the background.
  */
 const CONFIG_WAIT_MS = 300;
 
@@ -41,6 +41,17 @@ export function createSrvrAdapter(): ServerStatusAdapter {
 async function queryStatus(target: ServerTarget): Promise<ServerResponse> {
   const srvr = await querySrvr(target);
   return { status: convertSrvrToStatus(srvr), srvr };
+}
+
+/** Requests a transaction in a new session, and resolves to whether the server has answered. */
+async function commitInNewSession(target: ServerTarget): Promise<boolean> {
+  try {
+    const session = await openSession(target, USUAL_MIN_SESSION_MS);
+    await session.commit().finally(session.close);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /**
@@ -74,7 +85,7 @@ export function createZooKeeperAdapter({
    */
   let keptSession: ZooKeeperSession | null = null;
   let isReading = false;
-  const digests = createDigestChecker(clock);
+  let digests = createDigestChecker(clock);
 
   async function closeKeptSession(): Promise<void> {
     const session = keptSession;
@@ -82,10 +93,22 @@ export function createZooKeeperAdapter({
     await session?.close();
   }
 
-  async function readInNewSession(target: ServerTarget): Promise<void> {
+  async function readInNewSession(target: ServerTarget, zxid: string): Promise<void> {
     await closeKeptSession();
     const shortest = await openSession(target, USUAL_MIN_SESSION_MS);
-    config = await shortest.readConfig().finally(shortest.close);
+    try {
+      // A single query adds no transaction for the digest check. It reads the count after the two
+      // that open and close this session.
+      [config] = await Promise.all([
+        shortest.readConfig(),
+        isOneShot && digests.readAfterTransaction(target),
+      ]);
+      // A local session needs no commit, so opening it is no test for a stall.
+      if (!isOneShot && shortest.isAtZxid(zxid)) await shortest.commit();
+    } finally {
+      await shortest.close();
+    }
+    if (isOneShot) await digests.readAfterTransaction(target);
     const hasLongTick = shortest.timeoutMs > USUAL_MIN_SESSION_MS;
     if (!hasLongTick) heartbeatMs = null;
     if (isOneShot || !(config.isDynamic || hasLongTick)) return;
@@ -104,7 +127,7 @@ export function createZooKeeperAdapter({
     readAtMs = clock();
     isOutdated = false;
     try {
-      await readInNewSession(target);
+      await readInNewSession(target, zxid);
       blockedZxid = null;
       hasFailed = false;
     } catch (error) {
@@ -131,9 +154,23 @@ export function createZooKeeperAdapter({
   }
 
   async function updateConfig(target: ServerTarget, zxid: string): Promise<void> {
+    if (isReading || (keptSession === null && !isNewSessionDue())) return;
     isReading = true;
     await (isNewSessionDue() ? refreshConfig(target, zxid) : readInKeptSession());
     isReading = false;
+  }
+
+  async function updateDetails(target: ServerTarget, zxid: string): Promise<void> {
+    if (isOneShot) {
+      await digests.read(target, zxid);
+      await updateConfig(target, zxid);
+      return;
+    }
+    const updates = Promise.all([
+      digests.check(target, zxid, () => commitInNewSession(target)),
+      updateConfig(target, zxid),
+    ]);
+    await Promise.race([updates, sleep(waitMs, null, { ref: false })]);
   }
 
   return {
@@ -141,7 +178,6 @@ export function createZooKeeperAdapter({
       const { status, srvr } = await queryStatus(target);
       if (srvr?.kind !== 'serving' || status.commits === null) {
         previous = null;
-        digests.reset();
         // During an election, the sidecar falls back to its configured members. Those have no
         // weights, so a weighted list stays in use.
         const isWeighted = config.members?.some(({ weight }) => weight !== undefined);
@@ -151,32 +187,28 @@ export function createZooKeeperAdapter({
         };
         return { status: { ...status, ...known }, srvr };
       }
+      // The command `srst` resets the same counters as a restart.
       const hasRestarted = previous !== null && srvr.received < previous.received;
-      if (hasRestarted) digests.reset();
-      const { hasMismatch, needsTransaction } = await digests.check(target, srvr.zxid);
-      // Read the member list again in three cases:
+      if (previous === null || hasRestarted || readEpoch(previous.zxid) !== readEpoch(srvr.zxid))
+        digests = createDigestChecker(clock);
+      // Read the member list again in two cases:
       // 1. The server has just started to serve or has restarted, so the list may have changed.
       // 2. Requests are waiting, but nothing was committed. The read then tests for a stall,
-      // because opening its session requires a commit.
-      // 3. The digest check needs a transaction, which the session provides.
+      // because its session requires a commit.
       isOutdated ||=
         previous === null ||
         hasRestarted ||
-        needsTransaction ||
         (previous.zxid === srvr.zxid && previous.outstanding > 0 && srvr.outstanding > 0);
       previous = srvr;
-      if (!isReading && (keptSession !== null || isNewSessionDue())) {
-        const refresh = updateConfig(target, srvr.zxid);
-        await (isOneShot ? refresh : Promise.race([refresh, sleep(waitMs, null, { ref: false })]));
-      }
+      await updateDetails(target, srvr.zxid);
       const commits = { ...status.commits, isBlocked: blockedZxid === srvr.zxid };
       const known = {
         members: config.members,
         ...(config.isDynamic && { isMemberListDynamic: true }),
         ...(heartbeatMs !== null && { heartbeatMs }),
-        ...(hasMismatch !== undefined && { hasDigestMismatch: hasMismatch }),
+        ...digests.getResult(),
       };
-      return { status: { ...status, commits, ...known }, srvr, isProvisional: needsTransaction };
+      return { status: { ...status, commits, ...known }, srvr };
     },
     invalidate() {
       isOutdated ||= config.isDynamic && keptSession === null && !isReading;

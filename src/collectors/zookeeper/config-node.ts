@@ -13,9 +13,13 @@ import { parseMembersFile } from './parse-members-file.ts';
 // Each message is prefixed with its length, and integers are big-endian.
 const CONFIG_PATH = '/zookeeper/config';
 const OP_GET_DATA = 4;
+const OP_CHECK = 13;
+const OP_MULTI = 14;
 const OP_CLOSE_SESSION = -11;
+const ANY_VERSION = -1;
 const PASSWORD_BYTES = 16;
 /** A reply starts with a request ID (4 bytes), a zxid (8) and an error code (4). */
+const ZXID_OFFSET = 4;
 const ERROR_OFFSET = 12;
 const REPLY_HEADER_BYTES = 16;
 /** The reply to a new session starts with the protocol version (4 bytes) and the session's timeout. */
@@ -34,12 +38,22 @@ export interface ZooKeeperMembershipConfig {
   readonly isDynamic: boolean;
 }
 
-/** A ZooKeeper client session. Opening it and closing it are one transaction each. */
+/**
+ * A ZooKeeper client session. Opening it and closing it are one transaction each, unless the server
+ * has `localSessionsEnabled`.
+ */
 export interface ZooKeeperSession {
   /** The session timeout that the server granted. */
   readonly timeoutMs: number;
   /** Reads the member list, which also keeps the session alive. Rejects if the request fails. */
   readConfig(): Promise<ZooKeeperMembershipConfig>;
+  /** Returns true if the latest reply shows that the server's last transaction is still `zxid`. */
+  isAtZxid(zxid: string): boolean;
+  /**
+   * Requests a transaction that changes no znode. Resolves when the server has committed or denied
+   * it, and rejects if the server does not answer.
+   */
+  commit(): Promise<void>;
   /** Never rejects, because ZooKeeper expires a session that could not be closed. */
   close(): Promise<void>;
 }
@@ -62,6 +76,7 @@ export async function openSession(
     Buffer.of(0),
   );
   let requestId = 0;
+  let lastZxid: bigint | null = null;
   return {
     timeoutMs: greeting.length < TIMEOUT_OFFSET + 4 ? 0 : greeting.readInt32BE(TIMEOUT_OFFSET),
     async readConfig() {
@@ -70,11 +85,27 @@ export async function openSession(
         prefixLength(Buffer.from(CONFIG_PATH)),
         Buffer.of(0),
       );
+      lastZxid = reply.readBigUInt64BE(ZXID_OFFSET);
       const data =
         reply.readInt32BE(ERROR_OFFSET) === 0
           ? parseRecord(reply.subarray(REPLY_HEADER_BYTES), target.maxBytes)
           : undefined;
       return parseMembershipZnode(data?.toString() ?? '');
+    },
+    isAtZxid: (zxid) => lastZxid === BigInt(zxid),
+    async commit() {
+      // A `multi` is a transaction with a digest even if an ACL denies its only operation. Each
+      // operation starts with its type, a flag for the end of the list and an unused error code.
+      const reply = await send(
+        encodeIntegers(++requestId, OP_MULTI, OP_CHECK),
+        Buffer.of(0),
+        encodeIntegers(-1),
+        prefixLength(Buffer.from(CONFIG_PATH)),
+        encodeIntegers(ANY_VERSION, -1),
+        Buffer.of(1),
+        encodeIntegers(-1),
+      );
+      lastZxid = reply.readBigUInt64BE(ZXID_OFFSET);
     },
     async close() {
       await send(encodeIntegers(++requestId, OP_CLOSE_SESSION)).catch(() => null);

@@ -1,79 +1,163 @@
 /**
- * Since 3.6, a ZooKeeper follower compares a digest of its data with the leader's after every transaction,
- * and `mntr` reports the number of mismatches (`DataTree.compareDigest`). That number only resets with a
- * restart, so the data differs only if it rises.
+ * Since 3.6, a ZooKeeper server compares a digest of its data with the one that the leader attaches to
+ * a transaction, and `mntr` reports the number of mismatches (`DataTree.compareDigest`). A single
+ * reading of that count proves nothing:
+ * - The count stays above 0 after a mismatch has ended.
+ * - The count is 0 after a restart or `srst`, and on a server that has digests disabled.
+ * - A `multi` that changes the root znode twice raises the count once, although the data is equal.
+ * - A failed write advances the zxid but carries no digest, so it never raises the count.
+ *
+ * The checker therefore reads the count before and after a transaction of its own.
  */
+import type { DigestGap } from '../../model/vocabulary.ts';
 import type { ServerTarget } from '../server/connection.ts';
-import { querySrvr, sendCommand } from './srvr.ts';
+import { type DigestSetting, queryDigestSetting, queryMismatchCount } from './digest-commands.ts';
+import { querySrvr } from './srvr.ts';
 
 /** `mntr` computes several hundred metrics, so it is sent less often than `srvr`. */
 const INTERVAL_MS = 15_000;
-/** How often a check is repeated at once if no transaction has tested the data yet. */
-const MAX_QUICK_REPETITIONS = 2;
+/** A match expires if the count has not been read for this long. */
+const MAX_READING_AGE_MS = 2 * INTERVAL_MS;
+/** How often a check without a result is repeated with the next status query. */
+const MAX_QUICK_REPETITIONS = 3;
+/** Diverged data raises the count with every transaction, so this many rises in a row prove it. */
+const REQUIRED_RISES = 2;
+/** `hash` gains an entry with each zxid that is a multiple of this number. */
+const HASH_INTERVAL = 128n;
 
-interface DigestCheck {
-  /** Undefined if the server does not reveal the count, or if no transaction has tested the data yet. */
-  readonly hasMismatch: boolean | undefined;
-  /** True if a transaction is needed to tell an old mismatch from a lasting one. */
-  readonly needsTransaction: boolean;
-}
+type DigestResult = { readonly hasDigestMismatch: boolean } | { readonly digestGap: DigestGap };
 
+/** No method rejects. `zxid` is the server's last transaction, and must be read before the call. */
 interface DigestChecker {
-  /** `zxid` is the last transaction of a server that serves. */
-  check(target: ServerTarget, zxid: string): Promise<DigestCheck>;
-  /** Forgets the result, because the server has restarted or may have a new leader. */
-  reset(): void;
+  /**
+   * Reads the count if that is due, and tests the data if the count leaves a doubt. `commit` must
+   * request a transaction, and resolve to whether the server has answered that request.
+   */
+  check(target: ServerTarget, zxid: string, commit: () => Promise<boolean>): Promise<void>;
+  /** Reads the count, for a caller that causes the transactions itself. */
+  read(target: ServerTarget, zxid: string): Promise<void>;
+  /** Reads the count again after such a transaction, unless the result is known. */
+  readAfterTransaction(target: ServerTarget): Promise<void>;
+  getResult(): DigestResult;
 }
 
+/** Returns the upper 32 bits of a zxid, which change with the leader. */
+export function readEpoch(zxid: string): bigint {
+  return BigInt(zxid) >> 32n;
+}
+
+/** A checker is valid only until the server restarts or has a new leader. */
 export function createDigestChecker(clock: () => number): DigestChecker {
-  let previous: { readonly count: number; readonly zxid: string } | null = null;
-  let hasMismatch: boolean | undefined;
+  /** The latest count, and a position at which the server had reached that count. */
+  let baseline: { readonly count: number; readonly zxid: string } | null = null;
+  /** The time of the latest reading. It is null if the latest response was lost or not understood. */
+  let readAtMs: number | null = null;
+  let rises = 0;
+  /** True if a transaction has left the latest count unchanged. */
+  let isClean = false;
+  let needsTransaction = false;
+  /** False for a server that grants local sessions and denies their requests. */
+  let canCommit = true;
+  let isCountHidden = false;
+  let setting: DigestSetting = 'empty';
+  let hashEntry: bigint | null = null;
   let dueMs = Number.NEGATIVE_INFINITY;
   let repetitions = 0;
-  let epoch = '';
+  let isChecking = false;
 
-  function reset(): void {
-    previous = null;
-    hasMismatch = undefined;
-    dueMs = Number.NEGATIVE_INFINITY;
-    repetitions = 0;
+  function getResult(): DigestResult {
+    if (rises >= REQUIRED_RISES) return { hasDigestMismatch: true };
+    if (isCountHidden || setting === 'disabled') return { digestGap: 'unavailable' };
+    if (readAtMs === null || clock() - readAtMs > MAX_READING_AGE_MS)
+      return { digestGap: 'pending' };
+    if (!isClean) return { digestGap: canCommit || rises > 0 ? 'pending' : 'unavailable' };
+    return setting === 'enabled' ? { hasDigestMismatch: false } : { digestGap: 'unproven' };
   }
 
-  async function compare(target: ServerTarget, zxid: string): Promise<boolean> {
-    const response = await sendCommand(target, 'mntr').catch(() => null);
-    if (response === null) return false;
-    const digits = /^zk_digest_mismatches_count\t(\d{1,15})$/m.exec(response)?.[1];
-    // The allow list and the version change only with a restart.
-    if (digits === undefined) dueMs = Number.POSITIVE_INFINITY;
-    const count = Number(digits ?? 0);
-    if (count === 0) {
-      previous = null;
-      hasMismatch = digits === undefined ? undefined : false;
-      return false;
-    }
-    if (previous === null) hasMismatch = undefined;
-    else if (count > previous.count) hasMismatch = true;
-    else if (zxid !== previous.zxid) hasMismatch = false;
+  /** Sends `hash` only if its response can have changed, and can still prove something. */
+  async function readSetting(target: ServerTarget, zxid: string): Promise<void> {
+    const entry = BigInt(zxid) / HASH_INTERVAL;
+    if (setting !== 'empty' || entry === hashEntry) return;
+    const response = await queryDigestSetting(target);
+    if (response === null) return;
+    hashEntry = entry;
+    if (setting === 'empty') setting = response;
+  }
+
+  async function recordNewCount(target: ServerTarget, count: number, zxid: string): Promise<void> {
+    const hasRisen = baseline !== null && count > baseline.count;
+    if (hasRisen) rises += 1;
+    isClean = false;
     // The position is read after the count, so that any later position proves a later transaction.
-    const after = await querySrvr(target);
-    previous = after.kind === 'serving' ? { count, zxid: after.zxid } : null;
-    return hasMismatch === undefined;
+    // A count of 0 needs no such care, because no transaction can have raised it.
+    const position = count === 0 ? zxid : await queryZxid(target);
+    baseline = position === null ? null : { count, zxid: position };
+    needsTransaction = baseline !== null && !(hasRisen && rises >= REQUIRED_RISES);
+  }
+
+  /** `isTested` is true if the server has just answered a request for a transaction. */
+  function recordSameCount(hasAdvanced: boolean, isTested: boolean): void {
+    if (isTested && !hasAdvanced) canCommit = false;
+    // The transactions of clients may all have failed, so they alone do not refute a rise.
+    if (hasAdvanced && (isTested || !canCommit || rises === 0)) {
+      isClean = true;
+      rises = 0;
+    }
+    needsTransaction = !isClean && (hasAdvanced || rises < REQUIRED_RISES);
+  }
+
+  async function read(target: ServerTarget, zxid: string, isTested = false): Promise<void> {
+    const count = await queryMismatchCount(target);
+    needsTransaction = false;
+    if (typeof count !== 'number') {
+      // The allow list and the release change only with a restart.
+      isCountHidden = count === 'unavailable' && baseline === null;
+      readAtMs = null;
+      return;
+    }
+    // Only a server that compares digests can count a mismatch.
+    if (count > 0) setting = 'enabled';
+    if (count === baseline?.count) recordSameCount(zxid !== baseline.zxid, isTested);
+    else await recordNewCount(target, count, zxid);
+    if (!isTested) await readSetting(target, zxid);
+    readAtMs = clock();
+  }
+
+  function isTestUseful(): boolean {
+    return needsTransaction && canCommit && setting !== 'disabled';
+  }
+
+  async function readAfterTransaction(target: ServerTarget, isAnswered = true): Promise<void> {
+    if (!isTestUseful()) return;
+    const zxid = await queryZxid(target);
+    if (zxid !== null && baseline !== null && readEpoch(zxid) === readEpoch(baseline.zxid))
+      await read(target, zxid, isAnswered);
   }
 
   return {
-    reset,
-    async check(target, zxid) {
-      // The upper 32 bits of a zxid change with the leader.
-      if (zxid.slice(0, -8) !== epoch) reset();
-      epoch = zxid.slice(0, -8);
-      if (clock() < dueMs) return { hasMismatch, needsTransaction: false };
-      dueMs = clock() + INTERVAL_MS;
-      const needsTransaction = (await compare(target, zxid)) && repetitions < MAX_QUICK_REPETITIONS;
-      if (needsTransaction) {
-        repetitions += 1;
-        dueMs = clock();
+    getResult,
+    read,
+    readAfterTransaction,
+    async check(target, zxid, commit) {
+      if (isChecking || clock() < dueMs || isCountHidden || setting === 'disabled') return;
+      isChecking = true;
+      const startMs = clock();
+      await read(target, zxid);
+      for (let round = 0; round < REQUIRED_RISES && isTestUseful(); round += 1) {
+        const isAnswered = await commit();
+        await readAfterTransaction(target, isAnswered);
+        if (!isAnswered) break;
       }
-      return { hasMismatch, needsTransaction };
+      const result = getResult();
+      repetitions = 'digestGap' in result && result.digestGap === 'pending' ? repetitions + 1 : 0;
+      const isQuick = repetitions > 0 && repetitions <= MAX_QUICK_REPETITIONS;
+      dueMs = startMs + (isQuick ? 0 : INTERVAL_MS);
+      isChecking = false;
     },
   };
+}
+
+async function queryZxid(target: ServerTarget): Promise<string | null> {
+  const response = await querySrvr(target);
+  return response.kind === 'serving' ? response.zxid : null;
 }

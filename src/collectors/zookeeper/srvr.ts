@@ -9,6 +9,7 @@ import {
   type ServerStatus,
 } from '../../model/server-status.ts';
 import { SERVER_MODES } from '../../model/vocabulary.ts';
+import { parseCount } from '../numbers.ts';
 import {
   convertErrorToServerStatus,
   openConnection,
@@ -24,8 +25,10 @@ import {
  */
 const TLS_HEADER_PADDING = '\n';
 
+type Command = 'srvr' | 'mntr' | 'hash';
+
 /** Sends a four-letter command. The response is complete only when the server closes the connection. */
-export async function sendCommand(target: ServerTarget, command: 'srvr' | 'mntr'): Promise<string> {
+export async function sendCommand(target: ServerTarget, command: Command): Promise<string> {
   const connection = openConnection(target);
   const text = await connection.request(
     command,
@@ -34,6 +37,11 @@ export async function sendCommand(target: ServerTarget, command: 'srvr' | 'mntr'
   );
   connection.close();
   return text;
+}
+
+/** Returns true if `text` says that the command is not in `4lw.commands.whitelist`. */
+export function isCommandDenied(text: string, command: Command): boolean {
+  return text.trimEnd() === `${command} is not executed because it is not in the whitelist.`;
 }
 
 /**
@@ -71,9 +79,7 @@ export function parseSrvr(text: string): ParsedSrvrResponse | null {
   if (/^This (?:ZooKeeper )?instance is not currently serving requests\s*$/.test(text)) {
     return { kind: 'not-serving' };
   }
-  if (/^srvr is not executed because it is not in the whitelist\.\s*$/.test(text)) {
-    return { kind: 'not-whitelisted' };
-  }
+  if (isCommandDenied(text, 'srvr')) return { kind: 'not-whitelisted' };
   const readLine = (name: string): string | null =>
     new RegExp(`^${name} ?: (.{1,200})$`, 'm').exec(text)?.[1]?.trimEnd() ?? null;
 
@@ -132,10 +138,6 @@ function parseLatency(text: string | null): ServingSrvrResponse['latencyMs'] | n
   const match = /^(\d{1,15})\/(\d{1,15}(?:\.\d{1,17}(?:E-?\d)?)?)\/(\d{1,15})$/.exec(text ?? '');
   if (match === null) return null;
   return { min: Number(match[1]), avg: Number(match[2]), max: Number(match[3]) };
-}
-
-function parseCount(text: string | null): number | null {
-  return text !== null && /^\d{1,15}$/.test(text) ? Number(text) : null;
 }
 
 /** ClickHouse Keeper's versions start with the year. */

@@ -19,7 +19,8 @@ async function startServer(t: TestContext, config: string | null, limitsMs = [4_
   const port = await serveTcp(t, (socket) => {
     socket.once('data', (first) => {
       if (String(first) === 'srvr') return socket.end(server.srvr);
-      if (String(first) === 'mntr') return socket.end('mntr is not executed');
+      if (String(first) === 'mntr')
+        return socket.end('mntr is not executed because it is not in the whitelist.\n');
       if (server.config === null) return socket.end();
       server.sessions += 1;
       const greeting = Buffer.alloc(37);

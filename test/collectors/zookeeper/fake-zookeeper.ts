@@ -1,0 +1,83 @@
+import type { Socket } from 'node:net';
+import type { TestContext } from 'node:test';
+import { serveTcp } from '../server/fake-servers.ts';
+
+const OP_MULTI = 14;
+const OP_CLOSE_SESSION = -11;
+const ERROR_SASL_REQUIRED = -124;
+
+const DEFAULTS = {
+  zxid: 0x1_0000_0001,
+  received: 100,
+  mismatches: 0,
+  isDiverged: false,
+  hasDigests: true,
+  /** Whether `hash` has an entry yet. */
+  hasHashEntry: true,
+  hasLocalSessions: false,
+  requiresSasl: false,
+  /** If true, a request that needs a commit gets no reply. */
+  isStalled: false,
+  refusesSessions: false,
+  allowList: ['srvr', 'mntr', 'hash'],
+  /** Replaces the response to `mntr`. */
+  mntr: null as string | null,
+  formatCount: (count: number) => String(count),
+};
+export type ZooKeeperSettings = Partial<typeof DEFAULTS>;
+
+/** Starts a server that counts transactions and digest mismatches as ZooKeeper 3.9 does. */
+export async function startFakeZooKeeper(t: TestContext, settings: ZooKeeperSettings = {}) {
+  const server = { ...DEFAULTS, ...settings, commands: [] as string[], sessions: 0 };
+
+  function commit(): void {
+    server.zxid += 1;
+    if (server.isDiverged && server.hasDigests) server.mismatches += 1;
+  }
+
+  function respond(command: string): string {
+    server.commands.push(command);
+    if (!server.allowList.includes(command))
+      return `${command} is not executed because it is not in the whitelist.\n`;
+    if (command === 'hash')
+      return server.hasHashEntry ? `100000000: ${server.hasDigests ? 5_412_345_678 : 0}\n` : '';
+    if (command === 'mntr')
+      return (
+        server.mntr ??
+        `zk_version\t3.9.5\nzk_server_state\tfollower\nzk_digest_mismatches_count\t${server.formatCount(server.mismatches)}\nzk_uptime\t5\n`
+      );
+    return `Zookeeper version: 3.9.5\nLatency min/avg/max: 0/0.0/0\nReceived: ${server.received}\nSent: 1\nConnections: 1\nOutstanding: 0\nZxid: 0x${server.zxid.toString(16)}\nMode: follower\nNode count: 5\n`;
+  }
+
+  function reply(socket: Socket, needsCommit: boolean, error = 0): void {
+    if (needsCommit && server.isStalled) return;
+    if (needsCommit) commit();
+    const message = Buffer.alloc(24);
+    message.writeInt32BE(20);
+    message.writeBigInt64BE(BigInt(error === 0 ? server.zxid : 0), 8);
+    message.writeInt32BE(error, 16);
+    if (error === 0) socket.write(message);
+    else socket.end(message);
+  }
+
+  function serveSession(socket: Socket): void {
+    server.sessions += 1;
+    reply(socket, !server.hasLocalSessions);
+    socket.on('data', (request: Buffer) => {
+      const type = request.readInt32BE(8);
+      if (!socket.writable) return;
+      if (server.requiresSasl) reply(socket, false, ERROR_SASL_REQUIRED);
+      else
+        reply(socket, type === OP_MULTI || (type === OP_CLOSE_SESSION && !server.hasLocalSessions));
+    });
+  }
+
+  const port = await serveTcp(t, (socket) =>
+    socket.once('data', (first: Buffer) => {
+      if (first.length <= 5) socket.end(respond(first.toString('utf8', 0, 4)));
+      else if (server.refusesSessions) socket.end();
+      else serveSession(socket);
+    }),
+  );
+  return { server, commit, port };
+}
