@@ -1,3 +1,5 @@
+import { parseCount } from './numbers.ts';
+
 /**
  * Returns the value at a path in parsed JSON, or undefined. Each key also matches its camel-case
  * form, because Envoy prints `socket_address` while `istioctl` prints `socketAddress`.
@@ -15,13 +17,20 @@ export function getString(value: unknown, ...path: readonly string[]): string | 
 }
 
 /**
- * Returns the non-negative integer at `path`, or null. A string of digits is also accepted, because
+ * Returns the non-negative integer at `path`, or null. A number in a string is also accepted, because
  * protobuf encodes 64-bit integers as strings in JSON.
  */
 export function getNonNegativeInteger(value: unknown, ...path: readonly string[]): number | null {
   const found = getField(value, ...path);
-  const count = typeof found === 'string' && /^\d{1,15}$/.test(found) ? Number(found) : found;
-  return typeof count === 'number' && Number.isSafeInteger(count) && count >= 0 ? count : null;
+  return parseCount(typeof found === 'number' ? String(found) : found);
+}
+
+/**
+ * Returns a protobuf integer, which is omitted from the JSON if it is zero. Returns null if the field
+ * is present but is not a non-negative integer.
+ */
+export function getIntegerOrZero(value: unknown, name: string): number | null {
+  return getField(value, name) === undefined ? 0 : getNonNegativeInteger(value, name);
 }
 
 export function getList(value: unknown, ...path: readonly string[]): readonly unknown[] {

@@ -7,6 +7,7 @@ import type { Address } from '../../model/socket.ts';
 import { parseAddress } from '../../sockets/printed-address.ts';
 import {
   getField,
+  getIntegerOrZero,
   getList,
   getNonNegativeInteger,
   getString,
@@ -147,9 +148,9 @@ export function readConnectFailures(
         (candidate) => getString(candidate, 'name') === 'cx_connect_fail',
       );
       const key = `${peer.address} ${peer.port}`;
-      // Envoy omits a counter's `value` from the JSON if it is zero.
-      const failed =
-        (getNonNegativeInteger(stat, 'value') ?? 0) + (failures.get(key)?.failures ?? 0);
+      const count = getIntegerOrZero(stat, 'value');
+      if (count === null) return null;
+      const failed = count + (failures.get(key)?.failures ?? 0);
       if (failures.has(key) || failures.size < MAX_FAILURES) {
         failures.set(key, { ...peer, failures: failed });
       }

@@ -1,4 +1,10 @@
-import { getField, getList, getNonNegativeInteger, getString } from '../json-fields.ts';
+import {
+  getField,
+  getIntegerOrZero,
+  getList,
+  getNonNegativeInteger,
+  getString,
+} from '../json-fields.ts';
 
 /** Whether a rule matches. Null if that depends on something that is unknown. */
 export type Match = boolean | null;
@@ -61,9 +67,10 @@ function matchPort(rule: unknown, port: number): Match {
   if (exact !== null) return exact === port;
   const range = getField(rule, 'destination_port_range');
   if (range === undefined) return null;
-  // The range excludes its end, and Envoy omits a bound that is zero.
-  const readBound = (name: string): number => getNonNegativeInteger(range, name) ?? 0;
-  return readBound('start') <= port && port < readBound('end');
+  const start = getIntegerOrZero(range, 'start');
+  const end = getIntegerOrZero(range, 'end');
+  // The range excludes its end.
+  return start === null || end === null ? null : start <= port && port < end;
 }
 
 function matchPrincipal(rule: unknown, identity: WorkloadIdentity | null): Match {

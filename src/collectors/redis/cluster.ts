@@ -3,6 +3,7 @@ import {
   type ServerMember,
   type ServerStatus,
 } from '../../model/server-status.ts';
+import { parseCount } from '../numbers.ts';
 import { type ServerStatusAdapter, validateReportedMemberList } from '../server/adapter.ts';
 import { toRequestError } from '../server/connection.ts';
 import { extractHost } from '../server/hosts.ts';
@@ -84,10 +85,13 @@ async function queryNodes(send: RedisCommandSender): Promise<readonly ClusterNod
 }
 
 function describeSlotProblem(info: string): string | null {
-  const unassigned = SLOT_COUNT - Number(/^cluster_slots_assigned:(\d+)/m.exec(info)?.[1]);
-  if (unassigned > 0) return `no master owns ${unassigned} of the ${SLOT_COUNT} hash slots`;
-  const failed = Number(/^cluster_slots_fail:(\d+)/m.exec(info)?.[1]);
-  return failed > 0 ? `failed masters own ${failed} of the ${SLOT_COUNT} hash slots` : null;
+  const assigned = parseCount(/^cluster_slots_assigned:(.*)/m.exec(info)?.[1]);
+  if (assigned !== null && assigned < SLOT_COUNT)
+    return `no master owns ${SLOT_COUNT - assigned} of the ${SLOT_COUNT} hash slots`;
+  const failed = parseCount(/^cluster_slots_fail:(.*)/m.exec(info)?.[1]);
+  return failed !== null && failed > 0
+    ? `failed masters own ${failed} of the ${SLOT_COUNT} hash slots`
+    : null;
 }
 
 /** Returns true for a replica whose master works, but whose replication link is not up. */

@@ -1,4 +1,5 @@
 import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
+import { parseCount } from '../numbers.ts';
 import type { ServerStatusAdapter } from '../server/adapter.ts';
 import {
   convertUnexpectedReplyToStatus,
@@ -29,6 +30,8 @@ async function querySentinel(send: RedisCommandSender): Promise<ServerStatus> {
   const [list] = await send([['SENTINEL', 'MASTERS']]);
   if (!Array.isArray(list)) return convertUnexpectedReplyToStatus('SENTINEL MASTERS', list);
   const masters = list.flatMap(parseMaster);
+  // A master that is left out could be the one whose failover depends on this sentinel.
+  if (masters.length < list.length) return convertUnexpectedReplyToStatus('SENTINEL MASTERS', list);
   if (masters.length === 0)
     return createServerStatus('unknown', { reason: 'the sentinel does not monitor a master' });
   const replies = await send(masters.map(({ name }) => ['SENTINEL', 'CKQUORUM', name]));
@@ -57,8 +60,7 @@ async function querySentinel(send: RedisCommandSender): Promise<ServerStatus> {
 }
 
 function parseUsableCount(reply: RedisReply): number | null {
-  const match = typeof reply === 'string' ? /^OK (\d+) usable/.exec(reply) : null;
-  return match === null ? null : Number(match[1]);
+  return typeof reply === 'string' ? parseCount(/^OK (\S+) usable/.exec(reply)?.[1]) : null;
 }
 
 /**
@@ -70,14 +72,12 @@ function parseMaster(entry: RedisReply): MonitoredMaster[] {
   const getValue = (key: string) =>
     entry.find((_, index) => index % 2 === 1 && entry[index - 1] === key);
   const name = getValue('name');
-  const knownSentinels = Number(getValue('num-other-sentinels')) + 1;
-  const requiredSentinels = Math.max(
-    Number(getValue('quorum')),
-    Math.floor(knownSentinels / 2) + 1,
-  );
-  return typeof name === 'string' && requiredSentinels > 0
-    ? [{ name, knownSentinels, requiredSentinels }]
-    : [];
+  const otherSentinels = parseCount(getValue('num-other-sentinels'));
+  const quorum = parseCount(getValue('quorum'));
+  if (typeof name !== 'string' || otherSentinels === null || quorum === null) return [];
+  const knownSentinels = otherSentinels + 1;
+  const requiredSentinels = Math.max(quorum, Math.floor(knownSentinels / 2) + 1);
+  return [{ name, knownSentinels, requiredSentinels }];
 }
 
 function describeRequirement({ name, knownSentinels, requiredSentinels }: MonitoredMaster): string {

@@ -9,7 +9,7 @@ import {
   type ServerStatus,
 } from '../../model/server-status.ts';
 import { SERVER_MODES } from '../../model/vocabulary.ts';
-import { parseCount } from '../numbers.ts';
+import { parseCount, parseDecimal } from '../numbers.ts';
 import {
   convertErrorToServerStatus,
   openConnection,
@@ -132,12 +132,11 @@ function parseVersion(text: string | null): string | null {
 
 /**
  * Parses a `min/avg/max` latency such as `0/1.5/12`. Since ZooKeeper 3.6 the average is a Java
- * double, which can be printed as `6.0E-4`.
+ * double, which can be printed as `6.0E-4`. That form does not depend on the server's locale.
  */
 function parseLatency(text: string | null): ServingSrvrResponse['latencyMs'] | null {
-  const match = /^(\d{1,15})\/(\d{1,15}(?:\.\d{1,17}(?:E-?\d)?)?)\/(\d{1,15})$/.exec(text ?? '');
-  if (match === null) return null;
-  return { min: Number(match[1]), avg: Number(match[2]), max: Number(match[3]) };
+  const [min = null, avg = null, max = null, ...rest] = (text ?? '').split('/').map(parseDecimal);
+  return min === null || avg === null || max === null || rest.length > 0 ? null : { min, avg, max };
 }
 
 /** ClickHouse Keeper's versions start with the year. */

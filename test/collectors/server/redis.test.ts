@@ -75,6 +75,17 @@ test('a sentinel that can still fail over one of two masters is serving, with a 
   assert.match(warning ?? '', /\btwo\b/);
 });
 
+test('a sentinel is unknown if a number of one of its masters is not understood', async (t) => {
+  for (const others of ['', 'many']) {
+    const port = await serveRedis(t, (command) =>
+      command === 'SENTINEL MASTERS'
+        ? ['2', others].map((count) => ['name', 'one', 'num-other-sentinels', count, 'quorum', '2'])
+        : '+OK 3 usable Sentinels.',
+    );
+    assert.equal((await queryStatus('redis-sentinel', port)).state, 'unknown');
+  }
+});
+
 for (const [state, mayStop] of [
   ['send_bulk', false],
   ['online,offset=0,lag=3', false],

@@ -54,6 +54,7 @@ test('an average is read as Java prints it, however small or large', () => {
     ['0/0.2857/1', 0.2857],
     ['2/1.23456789012E7/98765432', 12_345_678.9012],
     ['0/3/9', 3],
+    ['-2/1.0E10/18446744073709551615', 1e10],
   ] as const;
   for (const [latency, avg] of printed) {
     const answer = parseSrvr(readFixture('follower').replace(/(avg\/max: ).*/, `$1${latency}`));
