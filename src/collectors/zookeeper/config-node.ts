@@ -50,7 +50,7 @@ export interface ZooKeeperSession {
   /** Returns true if the latest reply shows that the server's last transaction is still `zxid`. */
   isAtZxid(zxid: string): boolean;
   /**
-   * Requests a transaction that changes no znode. Resolves when the server has committed or denied
+   * Requests a transaction that changes no data. Resolves when the server has committed or denied
    * it, and rejects if the server does not answer.
    */
   commit(): Promise<void>;

@@ -3,7 +3,7 @@ import { parseCount } from '../numbers.ts';
 import type { ServerTarget } from '../server/connection.ts';
 import { isCommandDenied, sendCommand } from './srvr.ts';
 
-/** `mntr` prints about 400 bytes for each top-level znode, so it can exceed the usual size limit. */
+/** `mntr` prints about 400 bytes for each top-level node, so it can exceed the usual size limit. */
 const MAX_MNTR_BYTES = 4_194_304;
 /** A server whose metrics provider is `NullMetricsProvider` prints only these lines. */
 const LINE_WITHOUT_METRIC = /^zk_(?:version|server_state|peer_state|observer_master_id)\t/;

@@ -4,7 +4,7 @@
  * reading of that count proves nothing:
  * - The count stays above 0 after a mismatch has ended.
  * - The count is 0 after a restart or `srst`, and on a server that has digests disabled.
- * - A `multi` that changes the root znode twice raises the count once, although the data is equal.
+ * - A `multi` that changes the root node twice raises the count once, although the data is equal.
  * - A failed write advances the zxid but carries no digest, so it never raises the count.
  *
  * The checker therefore reads the count before and after a transaction of its own.
