@@ -7,7 +7,7 @@ import {
   type ZooKeeperMembershipConfig,
   type ZooKeeperSession,
 } from './config-node.ts';
-import { createDigestChecker, readEpoch } from './digest.ts';
+import { createDigestChecker } from './digest.ts';
 import { convertSrvrToStatus, querySrvr } from './srvr.ts';
 
 /**
@@ -30,6 +30,8 @@ const HEARTBEATS_PER_MIN_SESSION = 4;
  * session, which needs a commit and can be slow. After this time they continue in the background.
  */
 const CONFIG_WAIT_MS = 300;
+/** How often a single query is repeated if only the writes of clients can confirm a digest mismatch. */
+const MAX_REPETITIONS = 2;
 
 /**
  * Creates a status client that sends ZooKeeper's `srvr` command and does not read the member list.
@@ -41,6 +43,11 @@ export function createSrvrAdapter(): ServerStatusAdapter {
 async function queryStatus(target: ServerTarget): Promise<ServerResponse> {
   const srvr = await querySrvr(target);
   return { status: convertSrvrToStatus(srvr), srvr };
+}
+
+/** Returns the upper 32 bits of a zxid, which change with the leader. */
+function readEpoch(zxid: string): bigint {
+  return BigInt(zxid) >> 32n;
 }
 
 /** Requests a transaction in a new session, and resolves to whether the server has answered. */
@@ -85,6 +92,7 @@ export function createZooKeeperAdapter({
    */
   let keptSession: ZooKeeperSession | null = null;
   let isReading = false;
+  let repetitions = 0;
   let digests = createDigestChecker(clock);
 
   async function closeKeptSession(): Promise<void> {
@@ -97,8 +105,8 @@ export function createZooKeeperAdapter({
     await closeKeptSession();
     const shortest = await openSession(target, USUAL_MIN_SESSION_MS);
     try {
-      // A single query adds no transaction for the digest check. It reads the count after the two
-      // that open and close this session.
+      // A single query reads the digest count after the two transactions that open and close this
+      // session, so that it needs none of its own.
       [config] = await Promise.all([
         shortest.readConfig(),
         isOneShot && digests.readAfterTransaction(target),
@@ -161,15 +169,15 @@ export function createZooKeeperAdapter({
   }
 
   async function updateDetails(target: ServerTarget, zxid: string): Promise<void> {
+    const commit = () => commitInNewSession(target);
     if (isOneShot) {
       await digests.read(target, zxid);
       await updateConfig(target, zxid);
+      // With local sessions or required SASL, that session causes fewer than two transactions.
+      if (repetitions === 0 && digests.isSuspect()) await digests.test(target, commit);
       return;
     }
-    const updates = Promise.all([
-      digests.check(target, zxid, () => commitInNewSession(target)),
-      updateConfig(target, zxid),
-    ]);
+    const updates = Promise.all([digests.check(target, zxid, commit), updateConfig(target, zxid)]);
     await Promise.race([updates, sleep(waitMs, null, { ref: false })]);
   }
 
@@ -208,7 +216,9 @@ export function createZooKeeperAdapter({
         ...(heartbeatMs !== null && { heartbeatMs }),
         ...digests.getResult(),
       };
-      return { status: { ...status, commits, ...known }, srvr };
+      const isProvisional = isOneShot && digests.isSuspect() && repetitions < MAX_REPETITIONS;
+      if (isProvisional) repetitions += 1;
+      return { status: { ...status, commits, ...known }, srvr, isProvisional };
     },
     invalidate() {
       isOutdated ||= config.isDynamic && keptSession === null && !isReading;

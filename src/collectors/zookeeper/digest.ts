@@ -27,23 +27,22 @@ const HASH_INTERVAL = 128n;
 
 type DigestResult = { readonly hasDigestMismatch: boolean } | { readonly digestGap: DigestGap };
 
+/** Requests a transaction, and resolves to whether the server has answered that request. */
+type Commit = () => Promise<boolean>;
+
 /** No method rejects. `zxid` is the server's last transaction, and must be read before the call. */
 interface DigestChecker {
-  /**
-   * Reads the count if that is due, and tests the data if the count leaves a doubt. `commit` must
-   * request a transaction, and resolve to whether the server has answered that request.
-   */
-  check(target: ServerTarget, zxid: string, commit: () => Promise<boolean>): Promise<void>;
+  /** Reads the count if that is due, and tests the data if the count leaves a doubt. */
+  check(target: ServerTarget, zxid: string, commit: Commit): Promise<void>;
   /** Reads the count, for a caller that causes the transactions itself. */
   read(target: ServerTarget, zxid: string): Promise<void>;
   /** Reads the count again after such a transaction, unless the result is known. */
   readAfterTransaction(target: ServerTarget): Promise<void>;
+  /** Returns true if the server has counted mismatches, and it is unknown whether they last. */
+  isSuspect(): boolean;
+  /** Tests the data now, unless the result is known. */
+  test(target: ServerTarget, commit: Commit): Promise<void>;
   getResult(): DigestResult;
-}
-
-/** Returns the upper 32 bits of a zxid, which change with the leader. */
-export function readEpoch(zxid: string): bigint {
-  return BigInt(zxid) >> 32n;
 }
 
 /** A checker is valid only until the server restarts or has a new leader. */
@@ -130,24 +129,33 @@ export function createDigestChecker(clock: () => number): DigestChecker {
   async function readAfterTransaction(target: ServerTarget, isAnswered = true): Promise<void> {
     if (!isTestUseful()) return;
     const zxid = await queryZxid(target);
-    if (zxid !== null && baseline !== null && readEpoch(zxid) === readEpoch(baseline.zxid))
-      await read(target, zxid, isAnswered);
+    if (zxid !== null) await read(target, zxid, isAnswered);
+  }
+
+  async function testData(target: ServerTarget, commit: Commit): Promise<void> {
+    for (let round = 0; round < REQUIRED_RISES && isTestUseful(); round += 1) {
+      const isAnswered = await commit();
+      await readAfterTransaction(target, isAnswered);
+      if (!isAnswered) break;
+    }
   }
 
   return {
     getResult,
     read,
     readAfterTransaction,
+    isSuspect: () => (baseline?.count ?? 0) > 0 && !isClean && rises < REQUIRED_RISES,
+    test(target, commit) {
+      // The caller's own attempt may have been a local session, which says nothing about `commit`.
+      canCommit = true;
+      return testData(target, commit);
+    },
     async check(target, zxid, commit) {
       if (isChecking || clock() < dueMs || isCountHidden || setting === 'disabled') return;
       isChecking = true;
       const startMs = clock();
       await read(target, zxid);
-      for (let round = 0; round < REQUIRED_RISES && isTestUseful(); round += 1) {
-        const isAnswered = await commit();
-        await readAfterTransaction(target, isAnswered);
-        if (!isAnswered) break;
-      }
+      await testData(target, commit);
       const result = getResult();
       repetitions = 'digestGap' in result && result.digestGap === 'pending' ? repetitions + 1 : 0;
       const isQuick = repetitions > 0 && repetitions <= MAX_QUICK_REPETITIONS;

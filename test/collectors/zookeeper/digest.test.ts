@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { queryServerOnce } from '../../../src/collectors/server/query.ts';
 import { createZooKeeperAdapter } from '../../../src/collectors/zookeeper/adapter.ts';
 import {
   parseDigestSetting,
@@ -8,6 +9,7 @@ import {
 import { convertSrvrToStatus } from '../../../src/collectors/zookeeper/srvr.ts';
 import { recordDataReading } from '../../../src/model/data-readings.ts';
 import { readDataReading } from '../../../src/model/server-status.ts';
+import { zookeeper } from '../../../src/profiles/zookeeper.ts';
 import { SERVING } from '../../quorum/asked-evidence.ts';
 import { startFakeZooKeeper, type ZooKeeperSettings } from './fake-zookeeper.ts';
 
@@ -81,6 +83,27 @@ test('the sidecar tests the data of an idle server with local sessions', async (
 test('the sidecar confirms a mismatch on a server that requires SASL', async (t) => {
   const { check } = await startChecks(t, { requiresSasl: true, isDiverged: true });
   assert.equal(await check(), 'mismatch');
+});
+
+test('a single query confirms counted mismatches with local sessions or required SASL', async (t) => {
+  for (const settings of [{ hasLocalSessions: true }, { requiresSasl: true }]) {
+    const { check } = await startChecks(t, { ...settings, isDiverged: true, mismatches: 9 }, true);
+    assert.equal(await check(), 'mismatch');
+  }
+});
+
+test('a single query that cannot commit waits for the writes of clients', async (t) => {
+  const settings = { requiresSasl: true, hasLocalSessions: true, isDiverged: true, mismatches: 9 };
+  const { commit, port } = await startFakeZooKeeper(t, settings);
+  const target = { host: '127.0.0.1', port, timeoutMs: 30_000 };
+  const timers = { clock: () => 0, delay: async () => commit() };
+  const { status } = await queryServerOnce(zookeeper, target, { timers });
+  assert.equal(status.hasDigestMismatch, true);
+});
+
+test('a follower that has seen no transaction of the new leader gets a result', async (t) => {
+  const { check } = await startChecks(t, { zxid: 0x1_ffff_ffff }, true);
+  assert.equal(await check(), 'match');
 });
 
 test('if the sidecar cannot commit, the writes of clients decide', async (t) => {
