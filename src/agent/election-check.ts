@@ -1,14 +1,14 @@
 import type { PortState } from '../collectors/port-test.ts';
 import type { QueryableMember } from '../model/evidence.ts';
 import type { Address } from '../model/socket.ts';
+import { SETTLE_MS } from '../quorum/stop/stop-facts.ts';
 
 /**
  * The minimum time between two checks of the election ports. The servers log every connection to
- * that port, so frequent `/stop-allowed` requests must not cause frequent connections.
+ * that port, so frequent `/stop-allowed` requests must not cause frequent connections. The time is
+ * shorter than `SETTLE_MS`, so that a new result arrives before the previous one expires.
  */
 const MIN_INTERVAL_MS = 3_000;
-/** How long the result of a check may be used to decide whether the server can shut down. */
-const MAX_RESULT_AGE_MS = 5_000;
 
 interface ElectionCheckDependencies {
   /** A monotonic clock in milliseconds. */
@@ -26,8 +26,8 @@ interface ElectionCheckDependencies {
 export interface ElectionPortCheck {
   /** Connects to the other voters' election ports, unless that was done moments ago. */
   refresh(): Promise<void>;
-  /** Returns the names of the voters whose port is closed, or null if there is no recent result. */
-  listClosedVoters(): readonly string[] | null;
+  /** Returns whether each voter's port is open. A voter without a recent test has no entry. */
+  readResults(): ReadonlyMap<string, boolean>;
 }
 
 export function createElectionPortCheck({
@@ -36,18 +36,19 @@ export function createElectionPortCheck({
   probePort,
 }: ElectionCheckDependencies): ElectionPortCheck {
   let latestRun: { readonly startedMs: number; readonly finished: Promise<void> } | null = null;
-  let result: { readonly atMs: number; readonly closed: readonly string[] } | null = null;
+  let result: { readonly atMs: number; readonly open: ReadonlyMap<string, boolean> } | null = null;
 
   async function checkVoters(): Promise<void> {
     const voters = listOtherMembers().filter(
       ({ voter, addresses }) => voter && addresses.length > 0,
     );
-    const closed = await Promise.all(
-      voters.map(async ({ name, addresses }) =>
-        (await Promise.all(addresses.map(probePort))).includes('open') ? [] : [name],
-      ),
+    const open = await Promise.all(
+      voters.map(async ({ name, addresses }) => {
+        const states = await Promise.all(addresses.map(probePort));
+        return [name, states.includes('open')] as const;
+      }),
     );
-    result = { atMs: clock(), closed: closed.flat() };
+    result = { atMs: clock(), open: new Map(open) };
   }
 
   return {
@@ -56,7 +57,7 @@ export function createElectionPortCheck({
         latestRun = { startedMs: clock(), finished: checkVoters() };
       return latestRun.finished;
     },
-    listClosedVoters: () =>
-      result !== null && clock() - result.atMs <= MAX_RESULT_AGE_MS ? result.closed : null,
+    readResults: () =>
+      result !== null && clock() - result.atMs <= SETTLE_MS ? result.open : new Map(),
   };
 }

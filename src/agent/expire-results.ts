@@ -23,9 +23,8 @@ export function expireQueryResults(results: QueryResults, nowMs: number): QueryR
   if (server !== null && !hasFailed && nowMs - server.atMs > MAX_AGE_MS.server) {
     const status = createServerStatus('unknown', {
       reason: `no status request has completed for more than ${MAX_AGE_MS.server / 1000} s`,
-      // The member list and a warning against a stop are kept, because losing them is less safe.
+      // The member list is kept, because an outage of the server does not change the membership.
       members: server.status.members,
-      stopRisk: server.status.stopRisk,
     });
     current = { ...current, server: recordServerStatus(server, status, nowMs), srvr: null };
   }

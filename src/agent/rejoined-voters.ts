@@ -1,6 +1,6 @@
 import type { QueryResults } from '../model/evidence.ts';
 import type { Report } from '../model/report.ts';
-import { MIN_STABLE_MS } from '../quorum/stop/stop-facts.ts';
+import { MEMORY_MS, SETTLE_MS } from '../quorum/stop/stop-facts.ts';
 
 interface TrackerDependencies {
   readonly onReport: (listener: (report: Report) => void) => unknown;
@@ -11,7 +11,7 @@ interface TrackerDependencies {
 
 /**
  * Returns a function that lists the voting members that are out of the quorum or still syncing, or
- * that recovered less than `MIN_STABLE_MS` ago. A shutdown must not rely on their votes.
+ * that recovered less than `SETTLE_MS` ago. A shutdown must not rely on their votes.
  */
 export function trackRejoinedVoters({
   onReport,
@@ -29,7 +29,7 @@ export function trackRejoinedVoters({
           previousMs > clock() && hasStoppedReporting(asked(), name, clock());
         if (state === 'out' || state === 'syncing' || isRecoveryUnconfirmed)
           return [name, Number.POSITIVE_INFINITY];
-        return [name, Math.min(previousMs, clock() + MIN_STABLE_MS)];
+        return [name, Math.min(previousMs, clock() + SETTLE_MS)];
       }),
     );
   });
@@ -46,7 +46,7 @@ export function trackVotersMissedByPeers({
   asked,
 }: TrackerDependencies): () => string[] {
   let missedAtMs = new Map<string, number>();
-  const listRecent = () => [...missedAtMs].filter(([, atMs]) => clock() - atMs <= MIN_STABLE_MS);
+  const listRecent = () => [...missedAtMs].filter(([, atMs]) => clock() - atMs <= SETTLE_MS);
   onReport(() => {
     const missed = [...(asked().peers?.answer.answers.values() ?? [])].flatMap((response) => {
       const { voters, availableVoters } = response.kind === 'answered' ? response.report : {};
@@ -58,18 +58,15 @@ export function trackVotersMissedByPeers({
 }
 
 /**
- * How long a peer's missing reports count against its recovery. After this time, the peer's sidecar
- * has probably been removed or blocked by a NetworkPolicy.
+ * Returns true if a peer's sidecar sent a report recently, but not in response to the latest request.
+ * After a longer gap, that sidecar has probably been removed or blocked by a NetworkPolicy.
  */
-const MAX_REPORT_GAP_MS = 30_000;
-
-/** Returns true if a peer's sidecar sent a report recently, but not in response to the latest request. */
 function hasStoppedReporting({ peers }: QueryResults, name: string, nowMs: number): boolean {
   const lastAnswerMs = peers?.answer.history.get(name)?.lastAnswerMs ?? null;
   const kind = peers?.answer.answers.get(name)?.kind;
   return (
     (kind === 'timeout' || kind === 'invalid') &&
     lastAnswerMs !== null &&
-    nowMs - lastAnswerMs <= MAX_REPORT_GAP_MS
+    nowMs - lastAnswerMs <= MEMORY_MS
   );
 }

@@ -1,25 +1,24 @@
 /** Collects the sidecar's evidence about the ensemble, and decides from it whether the server may stop. */
+import { MAX_READING_AGE_MS } from '../model/data-readings.ts';
 import type { QueryResults } from '../model/evidence.ts';
-import { formatNameList } from '../model/lists.ts';
 import { getQuorumPort, type Profile } from '../model/profile.ts';
 import type { Report } from '../model/report.ts';
+import type { StopCheck } from '../model/stop-checks.ts';
 import { computeClusterQuorumState } from '../quorum/ensemble/quorum-model.ts';
 import { buildEnsembleView } from '../quorum/ensemble/view.ts';
-import { decideIfServerMayStop, hold, type StopDecision } from '../quorum/stop/hold-policy.ts';
-import { MIN_STABLE_MS } from '../quorum/stop/stop-facts.ts';
+import {
+  decideIfServerMayStop,
+  holdToObserve,
+  type StopDecision,
+} from '../quorum/stop/hold-policy.ts';
+import { SETTLE_MS } from '../quorum/stop/stop-facts.ts';
 import type { ElectionPortCheck } from './election-check.ts';
 import { trackRejoinedVoters, trackVotersMissedByPeers } from './rejoined-voters.ts';
 import { collectStopEvidence, haveVotersResponded } from './stop-evidence.ts';
 import { trackStoppingPeers } from './stopping-peers.ts';
 
 /** The peers are polled every second. Results of this age mean that the polling itself fails. */
-const MAX_PEER_RESULTS_AGE_MS = 10_000;
-
-/**
- * A difference in the data holds stops for this long, unless all members are compared again. It must
- * expire, because constant writes can prevent every later comparison.
- */
-const DIVERGENCE_MEMORY_MS = 300_000;
+const MAX_PEER_RESULTS_AGE_MS = 2 * SETTLE_MS;
 
 export interface StopDeciderDependencies {
   readonly report: () => Report;
@@ -28,6 +27,8 @@ export interface StopDeciderDependencies {
   /** Whether the sidecar queries its own server and the other members' sidecars. */
   readonly queries: { readonly server: boolean; readonly peers: boolean };
   readonly profile: Profile;
+  /** True if the members come from the server's own configuration file. */
+  readonly hasMembersFile: boolean;
   /** Null if the system has no separate election port, or if `--ask peers` is not set. */
   readonly electionCheck: ElectionPortCheck | null;
   /** The names of the members without a vote. */
@@ -45,7 +46,7 @@ export interface StopDeciderDependencies {
 type StopDecider = (rounds: number | null) => StopDecision & { readonly portTest?: Promise<void> };
 
 export function createStopDecider(dependencies: StopDeciderDependencies): StopDecider {
-  const { asked, clock, queries, profile, electionCheck } = dependencies;
+  const { asked, clock, queries, profile, hasMembersFile, electionCheck } = dependencies;
   const listRejoined = trackRejoinedVoters(dependencies);
   const listMissedByPeers = trackVotersMissedByPeers(dependencies);
   const listStopping = trackStoppingPeers(dependencies);
@@ -77,7 +78,7 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
     // A new sidecar does not know which voters have only just rejoined, and its first queries may
     // still be under way.
     const needsWarmUp = queries.server || queries.peers || mayMisjudgeRole(own, profile);
-    const warmUpMs = needsWarmUp ? MIN_STABLE_MS : 0;
+    const warmUpMs = needsWarmUp ? SETTLE_MS : 0;
     if (firstReportMs === null || clock() - firstReportMs < warmUpMs)
       return 'quorum-probe has just started and is still observing the ensemble';
     return queries.peers && (peers === null || clock() - peers.atMs > MAX_PEER_RESULTS_AGE_MS)
@@ -85,19 +86,20 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
       : null;
   }
 
-  function decide(rounds: number | null, electionPortClosed: readonly string[]): StopDecision {
+  function decide(rounds: number | null): StopDecision {
     const own = dependencies.report();
     const outForMs = measureTimeOutOfQuorum(own, dependencies.wallClock());
     const answers = asked().peers?.answer.answers ?? null;
     const view = buildEnsembleView({ own, answers, profile, observers: dependencies.observers() });
+    const reported = computeClusterQuorumState(view, profile.quorum);
     return decideIfServerMayStop({
-      reported: computeClusterQuorumState(view, profile.quorum),
-      evidence: collectStopEvidence(view, asked(), {
+      reported,
+      evidence: collectStopEvidence({ view, reported, own, profile, hasMembersFile }, asked(), {
         rejoined: listRejoined(),
         missedByPeers: listMissedByPeers(),
-        wasDiverged: clock() - divergedMs < DIVERGENCE_MEMORY_MS,
-        lacksCoordinator: own.findings.some(({ code }) => code === 'coordinator-missing'),
-        electionPortClosed,
+        // The memory must expire, because constant writes can prevent every later comparison.
+        wasDiverged: clock() - divergedMs < MAX_READING_AGE_MS,
+        openElectionPorts: electionCheck?.readResults() ?? null,
       }),
       name: own.member.name,
       configuredSize: own.quorum.configuredSize ?? null,
@@ -112,23 +114,21 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
 
   return (rounds) => {
     const missing = describeMissingEvidence();
-    if (missing !== null) return hold(missing);
-    const decision = decide(rounds, []);
-    // The servers log every connection to their election port, so the ports are tested only if
-    // nothing else prevents the stop.
-    if (!decision.reliesOnElection || electionCheck === null) return decision;
-    const portTest = electionCheck.refresh();
-    const closed = electionCheck.listClosedVoters();
-    if (closed === null)
-      return {
-        ...hold("quorum-probe is still checking the other voters' election ports"),
-        portTest,
-      };
-    const tested = closed.length === 0 ? decision : decide(rounds, closed);
-    if (tested.kind === 'allowed') return { ...tested, portTest };
-    const reason = `the election port of ${formatNameList(closed)} does not respond, so the remaining voters may be unable to elect a new leader; check the NetworkPolicies`;
-    return { ...hold(reason), portTest };
+    if (missing !== null) return holdToObserve(missing);
+    const decision = decide(rounds);
+    const isDecided = decision.kind === 'allowed' && rounds !== null;
+    return electionCheck === null || isDecided || decision.checks.some(showsTemporaryFault)
+      ? decision
+      : { ...decision, portTest: electionCheck.refresh() };
   };
+}
+
+/**
+ * The servers log every connection to their election port, so the ports are not tested while the stop
+ * must wait anyway. A risk that a person may have accepted does not prevent the test.
+ */
+function showsTemporaryFault({ result, risk }: StopCheck): boolean {
+  return result === 'failed' && risk === null;
 }
 
 /** A connection counts only from its second scan, so a new sidecar can mistake a leader for a candidate. */

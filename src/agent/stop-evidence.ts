@@ -1,12 +1,16 @@
 /** Converts what the sidecar has observed to the evidence from which the stop facts are built. */
+import { getStopRequirements } from '../collectors/server/stop-requirements.ts';
 import type { EnsembleView } from '../model/ensemble.ts';
 import type { QueryResults } from '../model/evidence.ts';
-import { isReadable } from '../model/server-status.ts';
+import type { Profile } from '../model/profile.ts';
+import type { Report } from '../model/report.ts';
+import { isReadable, type ServerStatus } from '../model/server-status.ts';
 import {
+  collectDigestResults,
   compareDataWithPeers,
-  doAllDigestsMatch,
   findDivergence,
 } from '../quorum/ensemble/divergence.ts';
+import type { EnsembleFacts } from '../quorum/ensemble/quorum-model.ts';
 import { combineCoordinatorHeartbeats } from '../quorum/local/coordinator-heartbeats.ts';
 import {
   type DataAgreement,
@@ -14,6 +18,14 @@ import {
   NO_EVIDENCE,
   type StopEvidence,
 } from '../quorum/stop/stop-facts.ts';
+
+interface CurrentState {
+  readonly view: EnsembleView;
+  readonly reported: EnsembleFacts;
+  readonly own: Report;
+  readonly profile: Profile;
+  readonly hasMembersFile: boolean;
+}
 
 interface OwnObservations {
   /**
@@ -25,29 +37,31 @@ interface OwnObservations {
   readonly missedByPeers: readonly string[];
   /** True if this sidecar has recently found that the members' data differs. */
   readonly wasDiverged: boolean;
-  /** True if the sidecar's report has the finding `coordinator-missing`. */
-  readonly lacksCoordinator: boolean;
-  /** The voters whose election port rejects or ignores connections from this pod. */
-  readonly electionPortClosed: readonly string[];
+  /** Whether each tested election port accepts connections from this pod. Null if none is ever tested. */
+  readonly openElectionPorts: ReadonlyMap<string, boolean> | null;
 }
 
 export function collectStopEvidence(
-  view: EnsembleView,
+  state: CurrentState,
   asked: QueryResults,
-  { rejoined, missedByPeers, wasDiverged, lacksCoordinator, electionPortClosed }: OwnObservations,
+  { rejoined, missedByPeers, wasDiverged, openElectionPorts }: OwnObservations,
 ): StopEvidence {
-  const { server } = asked;
-  const stopRisk = findCoordinatorRisk(view, lacksCoordinator) ?? server?.status.stopRisk ?? null;
-  const members = view.members.map(({ name, self }): [string, MemberEvidence] => [
-    name,
-    {
-      vote: readVoteEvidence(view, asked, name),
-      isSteady: self || !rejoined.includes(name),
-      absence: self ? 'confirmed' : 'unknown',
-      passesElectionChecks: !electionPortClosed.includes(name),
-      stopRisk: self ? stopRisk : null,
-    },
-  ]);
+  const { view, own, profile } = state;
+  const departed = listDepartedPeers(own, asked.server?.status);
+  const members = view.members.map(({ name, self }): [string, MemberEvidence] => {
+    const isOpen = openElectionPorts?.get(name);
+    return [
+      name,
+      {
+        vote: self ? readOwnVoteEvidence(own, asked) : readVoteEvidence(view, asked, name),
+        isSteady: self || !rejoined.includes(name),
+        absence: self ? 'confirmed' : 'unknown',
+        electionPort: isOpen === undefined ? 'unknown' : isOpen ? 'passed' : 'failed',
+        status: self ? readOwnStatus(state, asked) : null,
+        hasLeft: departed.includes(name),
+      },
+    ];
+  });
   const missed = missedByPeers.map(view.resolveName);
   const listedByPeers = [...view.reports.values()]
     .flatMap(({ voters }) => (voters ?? []).map(view.resolveName))
@@ -55,26 +69,69 @@ export function collectStopEvidence(
       name,
       { ...NO_EVIDENCE, vote: 'unavailable', isSteady: !missed.includes(name) },
     ]);
-  const hasServerAnswered = isReadable(server?.status) || server?.wasReadable;
   return {
+    requirements: getStopRequirements(profile),
     members: new Map([...listedByPeers, ...members]),
-    usesStatus: hasServerAnswered || members.some(([, { vote }]) => vote === 'server'),
-    data: compareData(view, asked, wasDiverged),
+    data: compareData(state, asked, wasDiverged),
+    testsElectionPorts: openElectionPorts !== null,
+    isVoterListStated: state.hasMembersFile || doesServerStateVoters(own, asked),
   };
+}
+
+/** A server that knows the members under other names still confirms their number and their equal votes. */
+function doesServerStateVoters({ quorum }: Report, { server }: QueryResults): boolean {
+  const voters = server?.status.members?.filter(({ voter }) => voter);
+  return (
+    quorum.source === 'server' ||
+    (voters?.length === quorum.size && voters.every(({ weight }) => weight === undefined))
+  );
+}
+
+function readOwnStatus(
+  { view, own }: CurrentState,
+  { server }: QueryResults,
+): MemberEvidence['status'] {
+  const stopRisk = findCoordinatorRisk(view, own);
+  if (stopRisk !== null) return { stopRisk };
+  return server !== null && isReadable(server.status) ? server.status : null;
+}
+
+/**
+ * Lists the configured peers that the server's ring no longer has. The configuration changes only
+ * with the next restart, which must not wait for them. A removed pod has no address any longer, so it
+ * counts as departed if the other peers account for the whole ring.
+ */
+function listDepartedPeers({ peers }: Report, status: ServerStatus | undefined): string[] {
+  const { ringPeers, departedPeers = [] } = status ?? {};
+  if (ringPeers === undefined || departedPeers.length === 0) return [];
+  const known = new Set(peers.flatMap(({ addresses }) => addresses));
+  const isRingComplete = ringPeers.every((address) => known.has(address));
+  return peers
+    .filter(({ addresses }) => addresses.length > 0 || isRingComplete)
+    .filter(({ addresses }) => addresses.every((address) => departedPeers.includes(address)))
+    .map(({ name }) => name);
 }
 
 /** A restarted member needs a coordinator to rejoin, so a stop does not wait for the slower finding. */
 function findCoordinatorRisk(
   { members, reports }: EnsembleView,
-  lacksCoordinator: boolean,
+  { findings }: Report,
 ): string | null {
-  if (lacksCoordinator) return 'the cluster seems to have no coordinator';
+  if (findings.some(({ code }) => code === 'coordinator-missing'))
+    return 'the cluster seems to have no coordinator';
   const heartbeats = combineCoordinatorHeartbeats(
     members.map(({ name }) => reports.get(name)?.coordinatorHeartbeats),
   );
   return heartbeats === 'late' || heartbeats === 'stopped'
     ? 'no member has seen a recent heartbeat to the coordinator'
     : null;
+}
+
+function readOwnVoteEvidence({ quorum }: Report, { server }: QueryResults): MemberEvidence['vote'] {
+  const vote = quorum.evidence ?? 'sockets';
+  // A closed client port leaves only the sockets, although the server is asked.
+  const isAsked = server !== null && server.status.unsupportedRemedy === undefined;
+  return vote === 'sockets' && isAsked ? 'unanswered' : vote;
 }
 
 function readVoteEvidence(
@@ -90,7 +147,7 @@ function readVoteEvidence(
   if (kind === undefined || history === undefined || !haveVotersResponded(peers))
     return 'unavailable';
   // Other sidecars respond but this one never has, so the member may run outside the StatefulSet.
-  if (history.lastAnswerMs === null) return 'none';
+  if (history.lastAnswerMs === null) return 'unanswered';
   // A sidecar that has responded before counts as removed or blocked only if its pod still responds.
   // Otherwise the pod may be cut off, and the leader may not have noticed that yet.
   const doesPodRespond =
@@ -108,17 +165,29 @@ export function haveVotersResponded(peers: QueryResults['peers']): boolean {
 const REJECTIONS = ['refused', 'reset', 'http-error', 'not-understood'] as const;
 
 function compareData(
-  view: EnsembleView,
+  { view, reported }: CurrentState,
   { server }: QueryResults,
   wasDiverged: boolean,
 ): DataAgreement {
+  const { members, reports } = view;
   const offsets = compareDataWithPeers(view, server?.data?.stable ?? []);
-  const divergence = findDivergence(offsets, view.members.length);
+  const divergence = findDivergence(offsets, members.length, collectDigestResults(view));
   if (divergence !== null) return { kind: 'diverged', minority: divergence.minority };
-  const areAllEqual = offsets.length === view.members.length || doAllDigestsMatch(view);
+  const areEqual = (some: readonly { readonly name: string }[]): boolean =>
+    some.length <= 1 ||
+    some.every(({ name }) => offsets.some((one) => one.name === name)) ||
+    some.every(({ name }) => reports.get(name)?.digestMismatch === false);
   // A peer may have compared a member that this sidecar cannot. A server that stops answering takes
   // its reading with it, but the difference remains.
-  const isReported = [...view.reports.values()].some(({ dataDiverged }) => dataDiverged);
-  if (isReported || (wasDiverged && !areAllEqual)) return { kind: 'diverged', minority: [] };
-  return { kind: areAllEqual ? 'equal' : 'not-compared' };
+  const isReported = [...reports.values()].some(({ dataDiverged }) => dataDiverged);
+  if (isReported || (wasDiverged && !areEqual(members))) return { kind: 'diverged', minority: [] };
+  const running = reported.members.filter(({ vote }) => vote !== 'none');
+  // Equal numbers of entries say less than a digest, so they do not end the wait for one.
+  if (running.some(({ name }) => reports.get(name)?.digestGap === 'pending'))
+    return { kind: 'pending' };
+  // During a resize, the peers can list a voter that this sidecar does not poll.
+  const isComplete = [...reports.values()]
+    .flatMap(({ voters }) => voters ?? [])
+    .every((voter) => members.some(({ name }) => name === view.resolveName(voter)));
+  return { kind: isComplete && areEqual(running) ? 'equal' : 'not-comparable' };
 }

@@ -1,5 +1,6 @@
 import type { ShutdownRequestStatus } from '../model/report.ts';
-import type { StopRelease } from '../model/vocabulary.ts';
+import type { StopAnswer } from '../model/stop-checks.ts';
+import { MEMORY_MS, SETTLE_MS } from '../quorum/stop/stop-facts.ts';
 import { createStopDecider, type StopDeciderDependencies } from './stop-decider.ts';
 
 /**
@@ -7,29 +8,6 @@ import { createStopDecider, type StopDeciderDependencies } from './stop-decider.
  * `/stop-allowed` request is waiting.
  */
 const POLL_INTERVAL_MS = 200;
-/**
- * The sidecar stops announcing a shutdown this long after `/stop-allowed` has responded. If the server
- * still runs then, the request did not come from a hook. The time is half of a hook's wait, so that
- * such a request cannot make the hooks of other members time out together.
- */
-const STOP_EXPIRY_MS = 30_000;
-/**
- * The hooks of a pod's containers arrive within this time of each other. A request that waits any
- * later after a response belongs to a new shutdown, which must take its turn again.
- */
-const SAME_SHUTDOWN_MS = 5_000;
-
-/**
- * The response to the preStop hook's `/stop-allowed` request. `allowed` means that the server may
- * shut down, and `held` that it should wait. `timed-out` (the wait has expired) and `given-up` (the
- * sidecar is exiting) are not approvals, but Kubernetes stops the pod anyway.
- */
-export interface PreStopResponse {
-  readonly kind: 'allowed' | 'held' | 'timed-out' | 'given-up';
-  readonly reason: string;
-  /** Why a stop is allowed although it is not known to be safe. Null for every other response. */
-  readonly release: StopRelease | null;
-}
 
 interface StopDependencies extends StopDeciderDependencies {
   /**
@@ -47,13 +25,13 @@ interface PreStopCoordinator {
    * Returns whether the local server may shut down right now. The call does not
    * announce a shutdown to the other members.
    */
-  decide(): Promise<PreStopResponse>;
+  decide(): Promise<StopAnswer>;
   /**
    * Waits until the local server may shut down or `waitMs` has passed, and then calls `answer` once
    * with the result. The returned function cancels the wait, for example if the HTTP client has
    * disconnected.
    */
-  hold(waitMs: number, answer: (answer: PreStopResponse) => void): () => void;
+  hold(waitMs: number, answer: (answer: StopAnswer) => void): () => void;
   /**
    * Ends all waiting `/stop-allowed` requests without approving the shutdown. It is called when the
    * sidecar itself shuts down.
@@ -64,7 +42,7 @@ interface PreStopCoordinator {
 interface PendingRequest {
   readonly untilMs: number;
   readonly waitMs: number;
-  readonly answer: (answer: PreStopResponse) => void;
+  readonly answer: (answer: StopAnswer) => void;
 }
 
 interface ShutdownTracker {
@@ -119,7 +97,9 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
     if (atMs !== stop.lastRoundMs) stop.roundEnds += 1;
     stop.lastRoundMs = atMs;
     if (waiting.size > 0) respondToWaitingRequests();
-    else if (wasAnsweredBefore(stop, STOP_EXPIRY_MS)) clearShutdown();
+    // If the server still runs, the request did not come from a hook. The time is half of a hook's
+    // wait, so that such a request cannot make the hooks of other members time out together.
+    else if (wasAnsweredBefore(stop, MEMORY_MS)) clearShutdown();
   }
 
   function wasAnsweredBefore({ answeredMs }: ShutdownTracker, ageMs: number): boolean {
@@ -131,19 +111,21 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
    * only to those that have timed out.
    */
   function respondToWaitingRequests(): void {
-    if (stop === null || wasAnsweredBefore(stop, SAME_SHUTDOWN_MS)) stop = beginShutdown();
+    // The hooks of a pod's containers arrive close together. A request that waits any later after a
+    // response belongs to a new shutdown, which must take its turn again.
+    if (stop === null || wasAnsweredBefore(stop, SETTLE_MS)) stop = beginShutdown();
     const now = stop;
     // The first poll of the other members does not count, because it may have begun before this
     // member announced its shutdown.
-    const { kind, reason, release } = decide(Math.max(0, now.roundEnds - 1));
+    const { kind, reason, release, checks } = decide(Math.max(0, now.roundEnds - 1));
     for (const request of [...waiting]) {
       const hasTimedOut = clock() >= request.untilMs;
       if (kind === 'held' && !hasTimedOut) continue;
       const timeoutReason = `the server could not be stopped safely within ${request.waitMs / 1000} s: ${reason}`;
-      const answer: PreStopResponse =
+      const answer: StopAnswer =
         kind === 'allowed'
-          ? { kind, reason, release }
-          : { kind: 'timed-out', reason: timeoutReason, release: null };
+          ? { kind, reason, release, checks }
+          : { kind: 'timed-out', reason: timeoutReason, release: null, checks };
       waiting.delete(request);
       now.answeredMs = clock();
       // The shutdown is announced before the preStop hook gets its response, so that the other
@@ -176,8 +158,8 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
     async decide() {
       const first = decide(null);
       await first.portTest;
-      const { kind, reason, release } = first.portTest === undefined ? first : decide(null);
-      return { kind, reason, release };
+      const { portTest: _, ...answer } = first.portTest === undefined ? first : decide(null);
+      return answer;
     },
     hold(waitMs, answer) {
       const request: PendingRequest = { untilMs: clock() + waitMs, waitMs, answer };
@@ -199,7 +181,7 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
       if (stop !== null) publishState(stop, 'going', reason);
       for (const request of [...waiting]) {
         waiting.delete(request);
-        request.answer({ kind: 'given-up', reason, release: null });
+        request.answer({ kind: 'given-up', reason, release: null, checks: [] });
       }
     },
   };

@@ -4,6 +4,7 @@ import { type SharedQuorumValues, selectSharedQuorumFields } from '../model/memb
 import type { Address } from '../model/socket.ts';
 import {
   COORDINATOR_HEARTBEATS,
+  DIGEST_GAPS,
   HEALTH_VERDICTS,
   MEMBER_ROLES,
   PEER_REACHABILITY_STATES,
@@ -184,6 +185,7 @@ function readSharedQuorumValues(
     peerSidecars: readEnum(getField(report, 'quorum', 'peerSidecars'), PEER_SIDECARS_STATES),
     dataDiverged: readBoolean(getField(report, 'quorum', 'dataDiverged')),
     digestMismatch: readBoolean(getField(report, 'quorum', 'digestMismatch')),
+    digestGap: readEnum(getField(report, 'quorum', 'digestGap'), DIGEST_GAPS),
     coordinatorHeartbeats: readEnum(
       getField(report, 'quorum', 'coordinatorHeartbeats'),
       COORDINATOR_HEARTBEATS,

@@ -397,6 +397,9 @@ export const ROLLOUT_OPTIONS = {
   acceptRisk: defineOption('accept-risk', createEnumListOptionType(ROLLOUT_RISKS, 'CODE[,CODE]'), {
     help: 'Continue despite the refusal with this code, for example because the new template is the remedy. All other checks still apply.',
   }),
+  mayStop: defineOption('may-stop', createStringOptionType('POD'), {
+    help: 'Change nothing, and exit with 0 only if this pod may be evicted now, for example by a node drain. It works with any update strategy.',
+  }),
   dryRun: defineFlag('dry-run', { help: 'Print the plan and change nothing.' }),
   yes: defineFlag('yes', { short: 'y', help: 'Do not ask for confirmation.' }),
   timeoutMs: defineOption('timeout', createDurationOptionType('1s', '1440m'), {

@@ -1,26 +1,18 @@
 import { type Request, type Response, Router } from 'express';
-import type { StopRelease } from '../model/vocabulary.ts';
+import type { StopAnswer } from '../model/stop-checks.ts';
 import { replaceControlCharacters } from '../util/terminal.ts';
 import { hasJsonParameter } from './health.ts';
 import { keepConnectionOpen } from './server.ts';
 
-/** The result of a request to `/stop-allowed`. */
-export interface StopAllowedResponse {
-  readonly kind: 'allowed' | 'held' | 'timed-out' | 'given-up';
-  readonly reason: string;
-  /** Why a stop is allowed although it is not known to be safe. Null for every other response. */
-  readonly release: StopRelease | null;
-}
-
 /** Decides whether the server in this pod can shut down without the ensemble losing its quorum. */
 export interface StopRequestHandler {
   /** Returns whether the server in this pod may shut down right now. */
-  decide(): Promise<StopAllowedResponse>;
+  decide(): Promise<StopAnswer>;
   /**
    * Waits until the server in this pod may shut down or `waitMs` has passed, and then calls
    * `answer` once with the result. Returns a function that cancels the wait.
    */
-  hold(waitMs: number, answer: (answer: StopAllowedResponse) => void): () => void;
+  hold(waitMs: number, answer: (answer: StopAnswer) => void): () => void;
 }
 
 /**
@@ -41,7 +33,7 @@ const MS_PER_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_0
  * 200 as soon as the other members can keep the quorum without this one, or with 503 after the
  * timeout. Without `wait`, the request is a dry run: it returns immediately, and the other sidecars
  * are not told that this member is about to stop. With `format=json`, the body also says whether an
- * allowed stop is safe.
+ * allowed stop is safe, and lists the checks.
  */
 export function createStopAllowedRouter(handler: StopRequestHandler): Router {
   const router = Router({ caseSensitive: true });
@@ -52,7 +44,7 @@ export function createStopAllowedRouter(handler: StopRequestHandler): Router {
       pending.size < MAX_PENDING_REQUESTS ? undefined : findRequestToEvict([...pending.values()]);
     evicted?.evict();
     keepConnectionOpen(request);
-    const answer = (value: StopAllowedResponse): void => {
+    const answer = (value: StopAnswer): void => {
       if (!response.writableEnded && !response.destroyed) sendDecision(response, value);
     };
     const cancel = handler.hold(waitMs, answer);
@@ -65,6 +57,7 @@ export function createStopAllowedRouter(handler: StopRequestHandler): Router {
           kind: 'given-up',
           reason: 'too many requests are waiting on /stop-allowed; retry later',
           release: null,
+          checks: [],
         });
       },
     });
@@ -124,11 +117,28 @@ function parseWaitMs(value: unknown): number | null {
   return waitMs <= MAX_WAIT_MS ? waitMs : null;
 }
 
-function sendDecision(response: Response, answer: StopAllowedResponse): void {
-  const { kind, release } = answer;
-  const reason = replaceControlCharacters(answer.reason);
-  response.status(kind === 'allowed' ? 200 : 503);
-  if (hasJsonParameter(response.req))
-    response.json({ result: kind, safe: kind === 'allowed' && release === null, release, reason });
-  else response.type('text/plain').send(`${kind}: ${reason}\n`);
+function sendDecision(response: Response, answer: StopAnswer): void {
+  response.status(answer.kind === 'allowed' ? 200 : 503);
+  if (hasJsonParameter(response.req)) response.json(formatStopAnswer(answer));
+  else
+    response
+      .type('text/plain')
+      .send(`${answer.kind}: ${replaceControlCharacters(answer.reason)}\n`);
+}
+
+/** Returns the body of a response with `format=json`. */
+export function formatStopAnswer({ kind, reason, release, checks }: StopAnswer): object {
+  return {
+    result: kind,
+    safe: kind === 'allowed' && release === null,
+    release,
+    reason: replaceControlCharacters(reason),
+    checks: checks.map(({ name, result, reason: why, risk }) => ({
+      name,
+      result,
+      reason: replaceControlCharacters(why),
+      ...(risk && { risk }),
+    })),
+    notCovered: checks.filter(({ isCovered }) => !isCovered).map(({ name }) => name),
+  };
 }

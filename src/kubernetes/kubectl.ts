@@ -228,6 +228,13 @@ function describeSpawnError(program: string, code: string | undefined): string {
 const LOGIN_ERROR =
   /getting credentials|\(Unauthorized\)|must be logged in|provide credentials|auth plugin has been removed|no Auth Provider/i;
 
+const FORBIDDEN_ERROR = /\(Forbidden\)|is forbidden/i;
+
+/** Returns true if the error message of a port-forward says that an RBAC permission is missing. */
+export function isForbiddenReason(reason: string): boolean {
+  return FORBIDDEN_ERROR.test(reason);
+}
+
 /** Classifies a failed kubectl call by its standard error output. */
 export function parseKubectlError(stderr: string, code: number | null, out: Buffer): Failed {
   const lines = stderr.split('\n').filter((line) => line.trim() !== '');
@@ -252,7 +259,7 @@ export function parseKubectlError(stderr: string, code: number | null, out: Buff
  */
 const ERROR_PATTERNS: readonly (readonly [KubectlFailure, RegExp])[] = [
   ['unauthenticated', LOGIN_ERROR],
-  ['forbidden', /\(Forbidden\)|is forbidden/i],
+  ['forbidden', FORBIDDEN_ERROR],
   ['conflict', /\(Conflict\)|the object has been modified/],
   ['disruption-budget', /violate the pod's disruption budget/],
   ['no-such-kind', /doesn't have a resource type|could not find the requested resource/i],

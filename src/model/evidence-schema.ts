@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { LINK_STATES, MESH_KINDS } from './link.ts';
 import {
   COORDINATOR_HEARTBEATS,
+  DIGEST_GAPS,
   HEALTH_VERDICTS,
   LOOPBACK_FORWARDING_CAUSES,
   MEMBER_ROLES,
@@ -251,6 +252,8 @@ export const memberReportSchema = z.strictObject({
   dataDiverged: z.boolean().optional(),
   /** Whether the peer's server finds that its data differs from the leader's. Absent if it does not say. */
   digestMismatch: z.boolean().optional(),
+  /** Why `digestMismatch` is absent. Earlier releases do not report it. */
+  digestGap: z.enum(DIGEST_GAPS).optional(),
   /** Absent unless the members send heartbeats to an elected coordinator. */
   coordinatorHeartbeats: z.enum(COORDINATOR_HEARTBEATS).optional(),
   /** How the peer shows that it works. Earlier releases do not report it. */

@@ -15,6 +15,7 @@ export const SHARED_QUORUM_FIELDS = [
   'evidence',
   'dataDiverged',
   'digestMismatch',
+  'digestGap',
   'coordinatorHeartbeats',
 ] as const;
 

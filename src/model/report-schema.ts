@@ -7,6 +7,7 @@ import { SERVER_ROLES, SERVER_STATES } from './server-status.ts';
 import {
   CHECK_STATUSES,
   COORDINATOR_HEARTBEATS,
+  DIGEST_GAPS,
   HEALTH_VERDICTS,
   LOOPBACK_FORWARDING_CAUSES,
   MEMBER_ROLES,
@@ -497,6 +498,11 @@ export const reportSchema = z
         .optional()
         .describe(
           "Whether the monitored server finds that the digest of its data differs from the leader's. Absent if the server does not reveal that.",
+        ),
+      digestGap: oneOf(DIGEST_GAPS)
+        .optional()
+        .describe(
+          'Why `digestMismatch` is absent. `pending`: the check has no result yet. `unproven`: the server counts no mismatch, but does not show that it compares digests. `unavailable`: the server compares no digests, or does not reveal the result.',
         ),
       coordinatorHeartbeats: oneOf(COORDINATOR_HEARTBEATS)
         .optional()

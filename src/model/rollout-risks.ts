@@ -5,6 +5,7 @@ export const ROLLOUT_RISKS = [
   'split-brain',
   'split-brain-risk',
   'unseen-voters',
+  'status-unreadable',
   'unknown-ports',
   'peer-ports-changed',
   'ran-standalone',

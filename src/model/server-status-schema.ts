@@ -17,6 +17,7 @@ export const serverStatusSchema = z.strictObject({
   reason: printableTextSchema.nullable(),
   warning: printableTextSchema.nullable(),
   stopRisk: printableTextSchema.nullable(),
+  unreadStopRisk: printableTextSchema.optional(),
   role: z.enum(SERVER_ROLES).nullable(),
   leader: printableTextSchema.nullable(),
   clusterId: printableTextSchema.nullable(),

@@ -70,6 +70,8 @@ export interface ServerStatus {
   readonly warning: string | null;
   /** Explains why stopping this server would cause an outage even if a majority of the voters remained. */
   readonly stopRisk: string | null;
+  /** Present if the server answered, but withheld what would show a `stopRisk`. The clause says what is missing. */
+  readonly unreadStopRisk?: string | undefined;
   readonly role: ServerRole | null;
   /**
    * The leader's DNS name or normalized IP address. The leader can be the queried server itself.

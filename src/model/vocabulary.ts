@@ -95,7 +95,10 @@ export type Immutable<Value> =
     ? ReadonlyMap<Key, Immutable<Item>>
     : { readonly [Key in keyof Value]: Immutable<Value[Key]> };
 
-/** Why the hold lets a server stop although the stop is not known to be safe. */
+/**
+ * Why the hold lets a server stop although the stop is not known to be safe. Only the sidecars of
+ * earlier releases answer `all-stopping`.
+ */
 export type StopRelease =
   | 'not-running'
   | 'no-vote'
@@ -109,7 +112,7 @@ export type StopRelease =
 /**
  * How a member shows that it works.
  * - `server`: its server has said so recently.
- * - `sockets`: its sockets show it, and its server is not asked.
+ * - `sockets`: its sockets show it, and its server is not asked or has no status request.
  * - `unanswered`: its sockets show it, but its server has not answered.
  * - `none`: nothing shows it.
  */

@@ -37,14 +37,9 @@ const SHARD_RULES: HttpStatusQuery['rules'] = [
     when: { 'health.json.timed_out': 'true' },
     stopRisk: 'the cluster has pending tasks, which may start the recovery of shards',
   },
-  {
-    when: { 'health.code': '401|403' },
-    stopRisk:
-      'the state of the shards is unknown, because the user lacks the privilege cluster:monitor/health',
-  },
-  // The empty pattern matches a missing field, and therefore also a request that has failed.
+  // The empty pattern matches a missing field.
   ...['timed_out', ...Object.keys(SHARD_ACTIVITY)].map((field) => ({
-    when: { [`health.json.${field}`]: '' },
+    when: { 'health.code': '200', [`health.json.${field}`]: '' },
     stopRisk: 'the server has not returned the state of the shards (/_cluster/health)',
   })),
 ];

@@ -50,7 +50,7 @@ export interface RolloutClusterClient {
     state: RolloutState,
     ignoresBudget?: boolean,
   ): Promise<EvictionRejection | null>;
-  /** Asks the pod's sidecar whether the server may stop. Resolves to null if it is not asked. */
+  /** Asks the pod's sidecar whether the server may stop. Resolves to null if the pod has none. */
   askSidecar(pod: RolloutPod): Promise<SidecarAnswer | null>;
   /** Replaces the rollout's record on the StatefulSet, or removes it. */
   saveRecord(record: RolloutRecord | null): Promise<void>;
@@ -62,7 +62,7 @@ export interface RolloutClusterClient {
 }
 
 export function createRolloutClusterClient(
-  { name, overrides, debugImage, acceptedRisks }: RolloutSettings,
+  { name, overrides, debugImage, acceptedRisks, mayStop }: RolloutSettings,
   dependencies: DataCollectionDependencies,
 ): RolloutClusterClient {
   const { kubectl, clock, wallClock } = dependencies;
@@ -134,7 +134,8 @@ export function createRolloutClusterClient(
 
   return {
     async readState() {
-      const request = { target, overrides, debugImage, explain: false };
+      // Only the checks of the Services and ConfigMaps show whether a member could rejoin after a drain.
+      const request = { target, overrides, debugImage, explain: mayStop !== null };
       const inspection = await inspectEnsemble(request, dependencies);
       const { located } = inspection;
       lastInspection = inspection;
@@ -155,8 +156,9 @@ export function createRolloutClusterClient(
       return prefersOwn ? { ...state, record: own?.record ?? null } : state;
     },
 
-    async askSidecar({ name: podName }) {
-      return lastInspection ? await askSidecarAboutStop(kubectl, lastInspection, podName) : null;
+    async askSidecar({ name: podName, uid }) {
+      const pod = { name: podName, hasReported: memory.reportingPods.has(uid) };
+      return lastInspection ? await askSidecarAboutStop(kubectl, lastInspection, pod) : null;
     },
 
     async isReplaced(pod) {

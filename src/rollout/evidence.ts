@@ -1,25 +1,26 @@
 /** Converts an inspection of the pods to the evidence from which the stop facts are built. */
+import { getStopRequirements } from '../collectors/server/stop-requirements.ts';
 import {
   findServerContainerState,
   isMemberDown,
   type ParsedMemberData,
 } from '../inspection/analyze/evaluate-member.ts';
+import type { CollectedPod } from '../inspection/collect/collection.ts';
 import { findQuorumProbeSidecarPort } from '../inspection/collect/detect-profile.ts';
 import { listPodsOnUnknownPorts } from '../inspection/collect/ports-in-use.ts';
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
 import { MESH_DETECTION_PORTS } from '../links/mesh.ts';
 import type { Report } from '../model/report.ts';
+import { isReadable } from '../model/server-status.ts';
 import type { VoterList } from '../quorum/ensemble/voter-list.ts';
-import {
-  type MemberEvidence,
-  MIN_STABLE_MS,
-  type StopEvidence,
-} from '../quorum/stop/stop-facts.ts';
+import { type MemberEvidence, SETTLE_MS, type StopEvidence } from '../quorum/stop/stop-facts.ts';
 
 /** What the inspections of one rollout have shown so far. A failed request must not undo it. */
 export interface RolloutMemory {
-  /** The UIDs of the pods whose servers have answered a status request. */
-  readonly answeringPods: ReadonlySet<string>;
+  /** True if a server has answered, which shows that the command has the credentials that it needs. */
+  readonly hasServerAnswered: boolean;
+  /** The UIDs of the pods whose sidecars have sent a report. */
+  readonly reportingPods: ReadonlySet<string>;
   /** The latest voter list that a server has stated. */
   readonly voterList: VoterList | null;
   /** The restarts of each pod's server, by the pod's UID. */
@@ -33,7 +34,8 @@ interface RestartHistory {
 }
 
 export const EMPTY_ROLLOUT_MEMORY: RolloutMemory = {
-  answeringPods: new Set(),
+  hasServerAnswered: false,
+  reportingPods: new Set(),
   voterList: null,
   restarts: new Map(),
 };
@@ -44,14 +46,16 @@ export function rememberInspection(
   nowMs: number,
 ): RolloutMemory {
   const { parsed, facts } = inspection;
-  const answering = parsed.members.filter(({ server }) => server !== null);
-  const isStated = parsed.members.some(({ list }) => list?.source === 'server');
+  const reporting = parsed.members.filter(({ probe }) => probe !== null);
   return {
-    answeringPods: new Set([
-      ...memory.answeringPods,
-      ...answering.map(({ name }) => getPodUid(inspection, name)),
+    hasServerAnswered:
+      memory.hasServerAnswered ||
+      parsed.members.some(({ server }) => isReadable(server ?? undefined)),
+    reportingPods: new Set([
+      ...memory.reportingPods,
+      ...reporting.map(({ name }) => getPodUid(inspection, name)),
     ]),
-    voterList: isStated ? facts.voterList : memory.voterList,
+    voterList: doesServerStateList(inspection) ? facts.voterList : memory.voterList,
     restarts: new Map(
       parsed.members.map((member) => {
         const uid = getPodUid(inspection, member.name);
@@ -63,6 +67,10 @@ export function rememberInspection(
       }),
     ),
   };
+}
+
+function doesServerStateList({ parsed }: EnsembleInspectionResult): boolean {
+  return parsed.members.some(({ list }) => list?.source === 'server');
 }
 
 function countServerRestarts(
@@ -85,76 +93,119 @@ function updateRestartHistory(
   if (previous === undefined) return { count, steadyAtMs: null };
   const earlierMs = count > previous.count ? Number.POSITIVE_INFINITY : previous.steadyAtMs;
   const isSteady = earlierMs === null || earlierMs <= nowMs;
-  return { count, steadyAtMs: isSteady ? null : Math.min(earlierMs, nowMs + MIN_STABLE_MS) };
+  return { count, steadyAtMs: isSteady ? null : Math.min(earlierMs, nowMs + SETTLE_MS) };
 }
 
 function getPodUid({ located }: EnsembleInspectionResult, name: string): string {
   return located.pods.find(({ metadata }) => metadata.name === name)?.metadata.uid ?? name;
 }
 
-/** `onUnknownPorts` names the members that may vote on ports that are not watched. */
+interface Tolerances {
+  /** The members that may vote on ports that are not watched. */
+  readonly onUnknownPorts: readonly string[];
+  /** True if a person has accepted that connections stand in for a status that cannot be read. */
+  readonly trustsConnections: boolean;
+}
+
 export function collectStopEvidence(
   inspection: EnsembleInspectionResult,
-  { answeringPods, voterList, restarts }: RolloutMemory,
-  onUnknownPorts: readonly string[],
+  memory: RolloutMemory,
+  { onUnknownPorts, trustsConnections }: Tolerances,
 ): StopEvidence {
-  const { parsed, diagnosis, steadyMembers } = inspection;
+  const { parsed, diagnosis, steadyMembers, data } = inspection;
+  const requirements = getStopRequirements(parsed.settings.profile);
+  const doSocketsSuffice = trustsConnections || !requirements.needsStatus;
   const members = parsed.members.map((member): [string, MemberEvidence] => {
-    const { name, server, probe } = member;
+    const { name, probe } = member;
     const report = diagnosis.members.find((each) => each.name === name)?.report ?? null;
-    const uid = getPodUid(inspection, name);
-    const hasAnswered = answeringPods.has(uid);
+    const restarts = memory.restarts.get(getPodUid(inspection, name));
+    const isAsked = !doSocketsSuffice && isStatusConfigured(inspection, memory, name);
     return [
       name,
       {
-        vote: readVoteEvidence(member, report),
-        isSteady: steadyMembers.includes(name) && restarts.get(uid)?.steadyAtMs === null,
+        vote: readVoteEvidence(member, report, isAsked),
+        isSteady: steadyMembers.includes(name) && restarts?.steadyAtMs === null,
         absence: onUnknownPorts.includes(name)
           ? 'disputed'
-          : readAbsence(member, report, hasAnswered),
+          : readAbsence(member, report, doSocketsSuffice),
         // A sidecar also sees faults of the cluster's DNS.
-        passesElectionChecks: probe?.atRisk !== true && report?.quorum.atRisk !== true,
-        stopRisk: server?.stopRisk ?? null,
+        electionPort: probe?.atRisk || report?.quorum.atRisk ? 'failed' : 'unknown',
+        status: readStopRisk(member, parsed.members),
       },
     ];
   });
-  const isListStated = parsed.members.some(
-    ({ list }) => list?.source === 'server' || list?.source === 'configuration',
-  );
   return {
+    requirements,
     members: new Map(members),
-    usesStatus: answeringPods.size > 0,
-    data: diagnosis.causes.some(({ code }) => code === 'data-diverged')
-      ? { kind: 'diverged', minority: [] }
-      : { kind: 'not-compared' },
-    earlierVoterList: isListStated ? null : voterList,
+    data,
+    testsElectionPorts: false,
+    isVoterListStated: memory.voterList !== null,
+    // A ConfigMap may have changed since the pods started, so it does not displace a server's list.
+    earlierVoterList: doesServerStateList(inspection) ? null : memory.voterList,
   };
+}
+
+/** A server that does not answer may still hold data, so it matters whom the other servers regard as down. */
+function readStopRisk(
+  { server, addresses }: ParsedMemberData,
+  all: readonly ParsedMemberData[],
+): MemberEvidence['status'] {
+  if (server !== null && isReadable(server)) {
+    const { stopRisk, unreadStopRisk, isMarkedDown } = server;
+    return { stopRisk, unreadStopRisk, isMarkedDown };
+  }
+  const stopRisk = all.find(
+    (other) =>
+      other.server?.livePeers && other.server.downPeers?.some((one) => !addresses.includes(one)),
+  )?.server?.stopRisk;
+  return stopRisk ? { stopRisk } : null;
+}
+
+/** Returns false if the command's permissions and options, or the server's release, allow no status request. */
+function isStatusConfigured(
+  inspection: EnsembleInspectionResult,
+  { hasServerAnswered }: RolloutMemory,
+  name: string,
+): boolean {
+  const kind = findStatusGap(inspection, name)?.kind;
+  return kind !== 'unavailable' && (kind !== 'wants-credentials' || hasServerAnswered);
+}
+
+export function findStatusGap(
+  { collection }: EnsembleInspectionResult,
+  name: string,
+): CollectedPod['statusGap'] {
+  return collection.pods.find(({ facts }) => facts.name === name)?.statusGap;
 }
 
 function readVoteEvidence(
   { server, probe }: ParsedMemberData,
   report: Report | null,
+  isAsked: boolean,
 ): MemberEvidence['vote'] {
-  if (report !== null) return report.quorum.evidence ?? 'none';
-  if (probe === null) return 'none';
   // The sidecars of earlier releases do not say what their report rests on.
-  return server?.state === 'serving' ? 'server' : (probe.evidence ?? 'sockets');
+  const bySidecar = server?.state === 'serving' ? 'server' : (probe?.evidence ?? 'sockets');
+  const vote = report === null ? probe && bySidecar : report.quorum.evidence;
+  if (!vote || vote === 'none') return 'none';
+  if (vote === 'server' && (server !== null || isAsked)) return vote;
+  return isAsked ? 'unanswered' : 'sockets';
 }
 
 function readAbsence(
   member: ParsedMemberData,
   report: Report | null,
-  hasAnswered: boolean,
+  doSocketsSuffice: boolean,
 ): MemberEvidence['absence'] {
-  const { server, probe, unread } = member;
+  const { server, probe } = member;
   // If a server says that it is in a quorum, its sockets must have been misread.
   if (server !== null)
     return server.state === 'serving' && server.role !== 'standalone' ? 'disputed' : 'confirmed';
   if (isMemberDown({ ...member, report }) || (report ?? probe)?.role === 'absent')
     return 'confirmed';
-  // The sockets speak only for a server that has never answered for itself.
-  const isRead = report === null ? probe !== null : unread === null;
-  return isRead && !hasAnswered ? 'confirmed' : 'unknown';
+  // Nobody can ask a server whose client port is closed, and it serves nobody.
+  if (report?.quorum.fault === 'port-closed') return 'confirmed';
+  const isRead = report === null ? probe !== null : member.unread === null;
+  return isRead && doSocketsSuffice ? 'confirmed' : 'unknown';
 }
 
 /** Lists the members that seem to have no vote, but may have one on ports that are not watched. */

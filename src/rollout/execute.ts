@@ -4,10 +4,12 @@ import { UsageError } from '../config/usage-error.ts';
 import { FIELD_MANAGER_FLAG } from '../kubernetes/field-manager.ts';
 import { formatDuration } from '../model/duration.ts';
 import { quoteShellArgument } from '../model/shell.ts';
+import { joinReasons } from '../model/stop-checks.ts';
 import { joinWithAnd } from '../util/terminal.ts';
 import { type RolloutClusterClient, returnUsageErrorOrRethrow } from './cluster.ts';
 import { describeMemberRoleOrState, formatElapsed, formatPlan } from './format.ts';
-import { chooseNextStep } from './plan.ts';
+import { mergeChecks } from './merge-checks.ts';
+import { chooseNextStep, type Eviction } from './plan.ts';
 import { explainBlockedRepair, formatRefusal, type Refusal } from './refusals.ts';
 import { reviseRecord } from './revision-guard.ts';
 import { isLeftOut, listPodsToReplace, type RolloutPodSelection, selectPods } from './selection.ts';
@@ -18,10 +20,10 @@ import {
   describeCompletion,
   listPlanWarnings,
   warnAboutSlowElection,
-  warnAboutUnaskedSidecar,
+  warnAboutUncheckedStop,
 } from './warnings.ts';
 
-interface RolloutDependencies {
+export interface RolloutDependencies {
   readonly cluster: RolloutClusterClient;
   /** Returns the monotonic time in milliseconds. */
   readonly clock: () => number;
@@ -30,12 +32,15 @@ interface RolloutDependencies {
   readonly confirm: () => Promise<boolean>;
 }
 
-export type RolloutOptions = Omit<RolloutSettings, 'flags' | 'overrides' | 'debugImage'>;
+export type RolloutOptions = Omit<
+  RolloutSettings,
+  'flags' | 'overrides' | 'debugImage' | 'mayStop'
+>;
 
 /** Stops a rollout that is unsafe, was declined or has timed out. The command then exits with 1. */
 export class RolloutStoppedError extends Error {}
 
-const POLL_INTERVAL_MS = 2_000;
+export const POLL_INTERVAL_MS = 2_000;
 /**
  * How long the rollout waits for an evicted pod to be recreated and running. After this time, the
  * rollout inspects all members so that it can report the reason for the delay.
@@ -154,16 +159,6 @@ async function replacePods(
     report(warning);
   }
 
-  /** Resolves to the reason if the pod's sidecar objects to the eviction. */
-  async function findVeto(pod: RolloutPod): Promise<string | null> {
-    if (options.acceptedRisks.includes('sidecar-objects')) return null;
-    const answer = await cluster.askSidecar(pod);
-    if (answer?.kind === 'failed') warnOnce(warnAboutUnaskedSidecar(pod, answer.reason));
-    return answer?.kind === 'held'
-      ? `the sidecar of ${pod.name} objects, because ${answer.reason} (if it is wrong, add --accept-risk=sidecar-objects)`
-      : null;
-  }
-
   /** Evicts the pod. Resolves to the reason if the rollout must wait instead. */
   async function evict(pod: RolloutPod, state: RolloutState): Promise<string | null> {
     const rejection = await cluster.evict(pod, state);
@@ -205,8 +200,9 @@ async function replacePods(
       reportWait(step.reason);
       continue;
     }
+    const { veto, warning } = await consultSidecar(cluster, step, options.acceptedRisks);
+    if (veto === null) warnOnce(warning);
     warnOnce(warnAboutSlowElection(state, step.pod));
-    const veto = step.allowsVeto ? await findVeto(step.pod) : null;
     const rejection = veto ?? (await evict(step.pod, state));
     if (rejection !== null) {
       reportWait(rejection);
@@ -221,6 +217,28 @@ async function replacePods(
     );
     await waitForReplacement(step.pod);
   }
+}
+
+/** Asks the pod's sidecar. `veto` is the reason to wait, and `warning` names what nobody has checked. */
+export async function consultSidecar(
+  cluster: RolloutClusterClient,
+  { pod, checks }: Eviction,
+  acceptedRisks: RolloutOptions['acceptedRisks'],
+): Promise<{ readonly veto: string | null; readonly warning: string | null }> {
+  // A sidecar may not keep a member without a vote from being repaired.
+  if (checks === null) return { veto: null, warning: null };
+  const answer = acceptedRisks.includes('sidecar-objects') ? null : await cluster.askSidecar(pod);
+  const { objections, unchecked } = mergeChecks(checks, answer, acceptedRisks);
+  // Waiting does not repair diverged data, which a sidecar can see under constant writes too.
+  const diverged = objections.find(
+    ({ result, risk }) => result === 'failed' && risk === 'data-diverged',
+  );
+  if (diverged !== undefined) {
+    const text = `${pod.name} cannot stop, because its sidecar reports that ${diverged.reason}. Run quorum-probe explain data-diverged for the remedy.`;
+    throw createRefusal({ risk: 'data-diverged', text });
+  }
+  const veto = `the sidecar of ${pod.name} objects, because ${joinReasons(objections)} (if it is wrong, add --accept-risk=sidecar-objects)`;
+  return { veto: objections.length > 0 ? veto : null, warning: warnAboutUncheckedStop(unchecked) };
 }
 
 /** Names the working members whose sidecars still report them as broken. Returns null if there is none. */

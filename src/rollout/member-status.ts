@@ -3,9 +3,11 @@
 import type { DiagnosedMember, EnsembleDiagnosis } from '../inspection/analyze/schema.ts';
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
 import { isPeerPort } from '../model/profile.ts';
+import type { RolloutRisk } from '../model/rollout-risks.ts';
 import { buildStopFacts, type StopFacts, type StopMember } from '../quorum/stop/stop-facts.ts';
 import {
   collectStopEvidence,
+  findStatusGap,
   listFailedMembersOnUnknownPorts,
   type RolloutMemory,
 } from './evidence.ts';
@@ -20,6 +22,8 @@ export interface RolloutMember extends StopMember {
   readonly symptoms: readonly string[];
   /** A short description of what is wrong with the member. */
   readonly problem: string | null;
+  /** Why the server returned no status, and what would change that. Null if it did, or was not asked. */
+  readonly statusGap: string | null;
   /** Whether the server accepts writes on its own, although the StatefulSet has other members. */
   readonly standalone: 'confirmed' | 'suspected' | null;
   /** True if the server is connected with other members but does not listen on the expected ports. */
@@ -28,20 +32,20 @@ export interface RolloutMember extends StopMember {
   readonly hasOtherPeerPorts: boolean;
 }
 
-/**
- * Returns the facts on which an eviction may rely, and a description of each pod's member. With
- * `trustsKnownPorts`, connections on ports that the profile does not know are no sign of a vote.
- */
+/** Returns the facts on which an eviction may rely, and a description of each pod's member. */
 export function describeRolloutMembers(
   inspection: EnsembleInspectionResult,
   memory: RolloutMemory,
-  { trustsKnownPorts }: { readonly trustsKnownPorts: boolean },
+  acceptedRisks: readonly RolloutRisk[],
 ): { readonly facts: StopFacts; readonly members: readonly RolloutMember[] } {
   const { collection, diagnosis, parsed } = inspection;
-  const onUnknownPorts = trustsKnownPorts ? [] : listFailedMembersOnUnknownPorts(inspection);
+  const onUnknownPorts = acceptedRisks.includes('unknown-ports')
+    ? []
+    : listFailedMembersOnUnknownPorts(inspection);
+  const trustsConnections = acceptedRisks.includes('status-unreadable');
   const facts = buildStopFacts(
     inspection.facts,
-    collectStopEvidence(inspection, memory, onUnknownPorts),
+    collectStopEvidence(inspection, memory, { onUnknownPorts, trustsConnections }),
   );
   const members = collection.pods.flatMap(({ facts: { name } }): RolloutMember[] => {
     const member = facts.members.find((each) => each.name === name);
@@ -56,6 +60,7 @@ export function describeRolloutMembers(
         voters: diagnosed.voters,
         symptoms: member.serving ? [] : listSymptoms(diagnosed, diagnosis),
         problem: describeProblem(diagnosed, diagnosis),
+        statusGap: findStatusGap(inspection, name)?.reason ?? null,
         standalone: collection.pods.length > 1 ? detectStandalone(diagnosed, inspection) : null,
         usesUnknownPorts: votesWithClosedPort || onUnknownPorts.includes(name),
         hasOtherPeerPorts: parsed.portDifferences.some(

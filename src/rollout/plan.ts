@@ -1,13 +1,13 @@
 /** Decides which pod to replace next. The decision depends only on the current state of the cluster. */
+import { blocksStop, joinReasons, type StopCheck } from '../model/stop-checks.ts';
 import { getVoterState } from '../quorum/ensemble/member-facts.ts';
 import { mayHaveQuorum } from '../quorum/ensemble/quorum-model.ts';
+import { assessStop } from '../quorum/stop/assess-stop.ts';
+import { describePartitions, describeUnconfirmedMembers } from '../quorum/stop/vote-checks.ts';
 import {
-  assessStop,
-  describePartitions,
-  describeUnconfirmedMembers,
-} from '../quorum/stop/assess-stop.ts';
-import {
+  ACCEPT_UNREAD_STATUS,
   explainElectionRisk,
+  explainUnreadStatus,
   explainUnsafeStop,
   explainUnseenVoters,
   findRefusal,
@@ -26,21 +26,20 @@ export type RolloutStep =
   | { readonly kind: 'done' }
   | { readonly kind: 'wait'; readonly reason: string }
   | ({ readonly kind: 'refuse' } & Refusal)
-  | {
-      readonly kind: 'evict';
-      readonly pod: RolloutPod;
-      /**
-       * Describes a possibly transient condition on which the eviction depends, such as "db-0 is
-       * not in a quorum". The rollout evicts the pod only if the condition persists. `null` means
-       * that the pod can be evicted immediately.
-       */
-      readonly precondition: string | null;
-      /**
-       * True if the pod's sidecar may veto the eviction. It may not keep a member without a vote from
-       * being repaired, and it would always object to a risk that a person has accepted.
-       */
-      readonly allowsVeto: boolean;
-    };
+  | Eviction;
+
+export interface Eviction {
+  readonly kind: 'evict';
+  readonly pod: RolloutPod;
+  /**
+   * Describes a possibly transient condition on which the eviction depends, such as "db-0 is
+   * not in a quorum". The rollout evicts the pod only if the condition persists. `null` means
+   * that the pod can be evicted immediately.
+   */
+  readonly precondition: string | null;
+  /** The checks of the stop. Null for the repair of a member without a vote, which needs none. */
+  readonly checks: readonly StopCheck[] | null;
+}
 
 export function chooseNextStep(state: RolloutState, selection: RolloutPodSelection): RolloutStep {
   if (!state.isObserved)
@@ -82,10 +81,10 @@ function findIndispensablePod(
   { acceptedRisks }: RolloutPodSelection,
   pending: readonly RolloutPod[],
 ): Refusal | null {
-  for (const pod of pending) {
-    const assessment = assessStop(state.facts, pod.name, { acceptedRisks });
-    if (assessment.kind === 'refuse' && assessment.risk === 'too-few-voters')
-      return explainUnsafeStop(state, pod, assessment);
+  const risk = 'too-few-voters';
+  for (const pod of acceptedRisks.includes(risk) ? [] : pending) {
+    const check = assessStop(state.facts, pod.name).find((one) => one.risk === risk);
+    if (check !== undefined) return explainUnsafeStop(state, pod, { ...check, risk });
   }
   return null;
 }
@@ -114,15 +113,17 @@ function wait(reason: string): RolloutStep {
   return { kind: 'wait', reason };
 }
 
-function evict(state: RolloutState, pod: RolloutPod, condition: string | null): RolloutStep {
-  const { pods, record, facts, splitBrain } = state;
+function evict(
+  { pods, record }: RolloutState,
+  pod: RolloutPod,
+  condition: string | null,
+  checks: Eviction['checks'],
+): RolloutStep {
   // The other rollout may have been killed before its eviction, so its claim delays but does not block.
   const claimed = pods.find((other) => other !== pod && other.uid === record?.evicting);
   const rival = claimed && `another rollout has announced that it will evict ${claimed.name}`;
   const precondition = [condition ?? [], rival ?? []].flat().join('; ') || null;
-  const allowsVeto =
-    !pod.isAbsenceConfirmed && splitBrain === null && assessStop(facts, pod.name).kind === 'safe';
-  return { kind: 'evict', pod, precondition, allowsVeto };
+  return { kind: 'evict', pod, precondition, checks };
 }
 
 /**
@@ -135,6 +136,7 @@ function describeBlockingPod(pod: RolloutPod): string | null {
   if (pod.isSurplus) return `${name} is being removed by a scale-down`;
   if (pod.creationError !== null) return `${name} cannot be created (${pod.creationError})`;
   if (pod.lifecycle === 'missing') return `${name} has not been created yet`;
+  if (state === 'working' && pod.confirmation === 'unanswered') return explainUnreadStatus([pod]);
   if (state === 'working' && pod.isReady) return null;
   const descriptions = {
     working: `${name} is not ready`,
@@ -159,11 +161,11 @@ function replaceFailedMember(
     );
   }
   // Only a member that itself shows that it has no vote is replaced without a quorum check.
-  if (!pod.isAbsenceConfirmed || pod.stopRisk !== null)
+  if (!pod.isAbsenceConfirmed || pod.status?.stopRisk)
     return replaceVotingMember(state, selection, pod, null);
   const mayBeStarting = selection.isResuming && !pod.isOutdated;
-  const isSafe = !mayBeStarting && assessStop(state.facts, pod.name).kind === 'safe';
-  return evict(state, pod, isSafe ? null : `${pod.name} is not in a quorum`);
+  const isHarmless = !mayBeStarting && !assessStop(state.facts, pod.name).some(blocksStop);
+  return evict(state, pod, isHarmless ? null : `${pod.name} is not in a quorum`, null);
 }
 
 function replaceVotingMember(
@@ -173,24 +175,50 @@ function replaceVotingMember(
   precondition: string | null,
 ): RolloutStep {
   const { acceptedRisks, skip } = selection;
-  const assessment = assessStop(state.facts, pod.name, { acceptedRisks });
-  if (assessment.kind === 'refuse')
-    return { kind: 'refuse', ...explainUnsafeStop(state, pod, assessment) };
-  const dependsOnOutsiders =
-    assessment.kind === 'unknown' &&
-    state.pods.every((other) => other === pod || other.serving || skip.includes(other.name));
-  if (assessment.kind !== 'safe' && !dependsOnOutsiders)
-    return wait(`${pod.name} cannot stop safely: ${assessment.reason}`);
+  const checks = assessStop(state.facts, pod.name);
+  // Accepting `unseen-voters` excuses only the members outside this StatefulSet.
+  const doOthersServe = state.pods.every(
+    (other) => other === pod || other.serving || skip.includes(other.name),
+  );
+  const isAboutOutsiders = ({ risk }: StopCheck): boolean => risk === 'unseen-voters';
+  const blocking = checks
+    .filter(blocksStop)
+    .filter((check) =>
+      isAboutOutsiders(check) ? !doOthersServe : !acceptedRisks.some((risk) => risk === check.risk),
+    );
+  const { risk = null, reason = '' } =
+    blocking.find((check) => check.result === 'failed' && check.risk !== null) ?? {};
+  if (risk !== null) return { kind: 'refuse', ...explainUnsafeStop(state, pod, { risk, reason }) };
+  if (blocking.length > 0)
+    return wait(`${pod.name} cannot stop safely: ${explainBlockingChecks(state, blocking)}`);
   const faults = pod.serving === false ? [] : describeFaultsOfOthers(state, selection, pod);
   if (faults.length > 0)
     return wait(`${pod.name} stops only while all other members work; ${faults.join('; ')}`);
   const { voterList, unnamedVotes } = state.facts;
-  const hasUnseenVoters = pod.serving !== false && (voterList?.unnamed ?? 0) > unnamedVotes;
-  if ((dependsOnOutsiders || hasUnseenVoters) && !acceptedRisks.includes('unseen-voters'))
+  // The connections of outside voters count only where connections stand in for every status.
+  const seenOutsiders = state.hasServerStatus ? 0 : unnamedVotes;
+  const hasUnseenVoters =
+    checks.some(isAboutOutsiders) ||
+    ((voterList?.unnamed ?? 0) > seenOutsiders &&
+      (pod.serving !== false || checks.some(reliesOnConnections)));
+  if (hasUnseenVoters && !acceptedRisks.includes('unseen-voters'))
     return { kind: 'refuse', ...explainUnseenVoters(pod) };
-  if (pod.serving === null) return evict(state, pod, `the state of ${pod.name} is unknown`);
+  if (pod.serving === null) return evict(state, pod, `the state of ${pod.name} is unknown`, checks);
   const unverified = state.hasServerStatus ? null : 'the members are connected';
-  return evict(state, pod, precondition ?? unverified);
+  return evict(state, pod, precondition ?? unverified, checks);
+}
+
+function reliesOnConnections({ name, result }: StopCheck): boolean {
+  return name === 'confirmed-votes' && result !== 'passed';
+}
+
+function explainBlockingChecks({ pods }: RolloutState, blocking: readonly StopCheck[]): string {
+  const unread = pods.filter(({ statusGap, running }) => statusGap !== null && running !== false);
+  const isAboutStatus = ({ risk }: StopCheck): boolean => risk === 'status-unreadable';
+  if (unread.length === 0)
+    return `${joinReasons(blocking)}${blocking.some(isAboutStatus) ? `; ${ACCEPT_UNREAD_STATUS}` : ''}`;
+  const others = blocking.filter((check) => !isAboutStatus(check));
+  return [joinReasons(others) || [], explainUnreadStatus(unread)].flat().join('; ');
 }
 
 /**
@@ -198,11 +226,18 @@ function replaceVotingMember(
  * allow the stop, but it is then gone if one of the confirmed members has a fault that nobody sees.
  */
 function describeFaultsOfOthers(
-  { facts }: RolloutState,
+  { facts, pods }: RolloutState,
   selection: RolloutPodSelection,
   pod: RolloutPod,
 ): string[] {
   const awaited = facts.members.filter((member) => !isLeftOut(member, selection));
   const unconfirmed = awaited.filter(({ name, vote }) => name !== pod.name && vote !== 'confirmed');
-  return [...describeUnconfirmedMembers(facts, unconfirmed), ...describePartitions(facts, awaited)];
+  const unread = pods.filter(
+    (other) => other !== pod && !isLeftOut(other, selection) && other.confirmation === 'unanswered',
+  );
+  return [
+    ...describeUnconfirmedMembers(facts, unconfirmed),
+    ...describePartitions(facts, awaited),
+    ...(unread.length > 0 ? [explainUnreadStatus(unread)] : []),
+  ];
 }

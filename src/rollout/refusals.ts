@@ -3,7 +3,6 @@
 import type { DiagnosedProblem } from '../inspection/analyze/schema.ts';
 import type { RolloutRisk } from '../model/rollout-risks.ts';
 import { quoteShellArgument } from '../model/shell.ts';
-import type { StopRisk } from '../quorum/stop/assess-stop.ts';
 import { joinWithAnd } from '../util/terminal.ts';
 import { findCreationBlocker } from './revision-guard.ts';
 import { isLeftOut, type RolloutPodSelection } from './selection.ts';
@@ -42,17 +41,17 @@ export function findRefusal(...input: Parameters<RefusalCheck>): Refusal | null 
   return refusals.find(({ risk }) => risk === null || !acceptedRisks.includes(risk)) ?? null;
 }
 
-export function formatRefusal({ risk, text }: Refusal): string {
+export function formatRefusal({ risk, text }: Refusal, lead = 'refusing to replace pods'): string {
   return risk === null
-    ? `refusing to replace pods: ${text}`
-    : `refusing to replace pods: ${risk}: ${text} To continue anyway, add --accept-risk=${risk}.`;
+    ? `${lead}: ${text}`
+    : `${lead}: ${risk}: ${text} To continue anyway, add --accept-risk=${risk}.`;
 }
 
 /** Explains a stop that the assessment refused, with the cause that `diagnose` found for it. */
 export function explainUnsafeStop(
   state: RolloutState,
   pod: RolloutPod,
-  { risk, reason }: { readonly risk: StopRisk; readonly reason: string },
+  { risk, reason }: { readonly risk: RolloutRisk; readonly reason: string },
 ): Refusal {
   return { risk, text: `${pod.name} cannot stop, because ${reason}. ${describeRisk(state, risk)}` };
 }
@@ -65,7 +64,7 @@ export function explainElectionRisk(state: RolloutState, { name }: RolloutPod): 
   };
 }
 
-function describeRisk({ causes, pods }: RolloutState, risk: StopRisk): string {
+function describeRisk({ causes, pods }: RolloutState, risk: RolloutRisk): string {
   if (risk === 'too-few-voters')
     return 'Add voters first, or choose a time at which writes may pause during each restart.';
   const unable = pods.filter(({ canElect }) => canElect === false && risk === 'quorum-at-risk');
@@ -84,6 +83,16 @@ export function explainUnseenVoters(pod: RolloutPod): Refusal {
     text: `${pod.name} may stop only while all other members work, but some voters run outside this StatefulSet, and these pods do not show whether those members work. Check them with diagnose where they run.`,
   };
 }
+
+/** Says whose status is missing, how to grant it, and which risk a person can accept instead. */
+export function explainUnreadStatus(pods: readonly RolloutPod[]): string {
+  const gaps = new Set(
+    pods.map(({ statusGap }) => statusGap ?? 'the server gave no usable answer'),
+  );
+  return `the status of ${joinWithAnd(pods.map(({ name }) => name))} cannot be read (${[...gaps].join('; ')}); ${ACCEPT_UNREAD_STATUS}`;
+}
+
+export const ACCEPT_UNREAD_STATUS = 'to continue without it, add --accept-risk=status-unreadable';
 
 export function explainBlockedRepair({ name }: RolloutPod): Refusal {
   return {
@@ -125,9 +134,15 @@ function checkSplitBrain({ splitBrain }: RolloutState): Refusal | null {
 }
 
 /** A restart can make the diverged member the leader, which then copies its data to the others. */
-function checkDivergence(state: RolloutState): Refusal | null {
-  const risk = 'data-diverged';
-  return state.facts.data.kind === 'diverged' ? { risk, text: describeRisk(state, risk) } : null;
+function checkDivergence(
+  state: RolloutState,
+  _: RolloutPodSelection,
+  pending: readonly RolloutPod[],
+): Refusal | null {
+  const { data } = state.facts;
+  if (data.kind !== 'diverged') return null;
+  const isRepair = pending.length > 0 && pending.every(({ name }) => data.minority.includes(name));
+  return isRepair ? null : { risk: 'data-diverged', text: describeRisk(state, 'data-diverged') };
 }
 
 /**

@@ -16,6 +16,8 @@ export interface RolloutSettings {
   /** The pods that the rollout neither replaces nor waits for. */
   readonly skip: readonly string[];
   readonly acceptedRisks: readonly RolloutRisk[];
+  /** The pod about which `--may-stop` asks. The command then replaces no pod. */
+  readonly mayStop: string | null;
   readonly dryRun: boolean;
   readonly yes: boolean;
   readonly timeoutMs: number;

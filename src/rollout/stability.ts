@@ -4,13 +4,12 @@
  */
 import { formatDuration } from '../model/duration.ts';
 import { mayHaveQuorum } from '../quorum/ensemble/quorum-model.ts';
+import { MAX_ELECTION_MS } from '../quorum/stop/stop-facts.ts';
 import type { RolloutStep } from './plan.ts';
 import type { RolloutState } from './state.ts';
 
-/** The duration exceeds a leader election, so that an election does not trigger an eviction. */
+/** The duration exceeds a leader election outside a mesh, so that an election does not trigger an eviction. */
 export const STABLE_MS = 30_000;
-/** The same duration if there is no quorum behind a service mesh, where an election can take longer. */
-const MESH_ELECTION_MS = 60_000;
 
 interface StabilityTimer {
   /** Records a reading. Returns `step`, or a `wait` step if its condition has not lasted long enough. */
@@ -36,8 +35,7 @@ export function createStabilityTimer(clock: () => number): StabilityTimer {
       // A new server can join before it has resolved its own name and opened its election port.
       if (step.kind === 'refuse' && step.risk === 'quorum-at-risk' && !isStable())
         return { kind: 'wait', reason: 'a member cannot take part in an election yet' };
-      const durationMs =
-        state.hasMesh && !mayHaveQuorum(state.facts) ? MESH_ELECTION_MS : STABLE_MS;
+      const durationMs = state.hasMesh && !mayHaveQuorum(state.facts) ? MAX_ELECTION_MS : STABLE_MS;
       if (step.kind !== 'evict' || step.precondition === null || isStable(durationMs)) return step;
       const reason = `${step.precondition}; ${step.pod.name} will be evicted if nothing changes for ${formatDuration(durationMs)}`;
       return { kind: 'wait', reason };

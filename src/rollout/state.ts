@@ -76,9 +76,8 @@ export interface RolloutState {
   /** True if every ready pod has been ready for `minReadySeconds`. */
   readonly areReadyPodsAvailable: boolean;
   /**
-   * True if at least one server has responded to a status request. Otherwise the rollout relies on
-   * TCP connections alone, and cannot distinguish a member that is still syncing from a working
-   * one.
+   * False if the rollout relies on the TCP connections alone for any member, and so cannot distinguish
+   * one that is still syncing from a working one.
    */
   readonly hasServerStatus: boolean;
   readonly hasMesh: boolean;
@@ -129,9 +128,7 @@ export function buildRolloutState(
   }
   const { spec, status, metadata } = set;
   const { advice } = parsed.settings.profile;
-  const { facts, members } = describeRolloutMembers(inspection, memory, {
-    trustsKnownPorts: acceptedRisks.includes('unknown-ports'),
-  });
+  const { facts, members } = describeRolloutMembers(inspection, memory, acceptedRisks);
   const pods = members.map((member) => {
     const pod = located.pods.find((each) => each.metadata.name === member.name);
     return { ...member, ...readPodStatus(member.name, pod, set, creationErrors) };
@@ -157,7 +154,9 @@ export function buildRolloutState(
     areReadyPodsAvailable:
       (spec.minReadySeconds ?? 0) === 0 ||
       (status?.availableReplicas ?? 0) >= pods.filter(({ isReady }) => isReady).length,
-    hasServerStatus: memory.answeringPods.size > 0,
+    hasServerStatus:
+      facts.requirements.needsStatus &&
+      pods.every(({ confirmation }) => confirmation !== 'not-asked'),
     hasMesh: diagnosis.mesh !== 'none' && diagnosis.mesh !== 'unknown',
     splitBrain,
     causes: diagnosis.causes,

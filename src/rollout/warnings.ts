@@ -1,6 +1,7 @@
 /** The warnings that `rollout` prints. None of them affects which pod is evicted, or when. */
 import { isWarningOrCritical } from '../inspection/analyze/ranking.ts';
 import { formatDuration } from '../model/duration.ts';
+import { type CheckOutcome, joinReasons } from '../model/stop-checks.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 
 const NO_BUDGET_WARNING =
@@ -14,7 +15,9 @@ export function listPlanWarnings(
 ): string[] {
   if (pending.length === 0) return [];
   const { withoutStatus, uncheckedData } = state.advice;
-  const noStatusWarning = `Warning: no server responded to a status request, so the rollout cannot detect members that are still syncing data. The members must stay connected for ${formatDuration(stableMs)} before each eviction. Set minReadySeconds if they need longer to sync.`;
+  const gaps = new Set(state.pods.flatMap(({ statusGap }) => statusGap ?? []));
+  const cause = [...gaps].join('; ') || 'the profile has no status request';
+  const noStatusWarning = `Warning: the status of the servers is not available (${cause}), so the rollout cannot detect members that are still syncing data. The members must stay connected for ${formatDuration(stableMs)} before each eviction. Set minReadySeconds if they need longer to sync.`;
   return [
     ...(state.hasServerStatus ? [] : [[noStatusWarning, withoutStatus ?? []].flat().join(' ')]),
     ...(uncheckedData === null ? [] : [`Warning: ${uncheckedData}`]),
@@ -29,8 +32,8 @@ export function warnAboutSlowElection({ causes }: RolloutState, pod: RolloutPod)
   return `Warning: evicting the leader ${pod.name} can stop writes for 20 to 60 s, because the mesh proxies do not retry connections to a new leader (slow-elections). Run quorum-probe explain slow-elections for the remedy.`;
 }
 
-export function warnAboutUnaskedSidecar({ name }: RolloutPod, reason: string): string {
-  return `Warning: the sidecar of ${name} cannot be asked whether the stop is safe (${reason}), so the rollout relies on its own checks.`;
+export function warnAboutUncheckedStop(unchecked: readonly CheckOutcome[]): string | null {
+  return unchecked.length === 0 ? null : `Not checked: ${joinReasons(unchecked)}.`;
 }
 
 /**

@@ -3,28 +3,24 @@ import { test } from 'node:test';
 import { collectStopEvidence } from '../../src/agent/stop-evidence.ts';
 import { NO_QUERY_RESULTS } from '../../src/model/evidence.ts';
 import { nifi } from '../../src/profiles/nifi.ts';
+import { computeClusterQuorumState } from '../../src/quorum/ensemble/quorum-model.ts';
 import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
 import { listCodes } from '../quorum/scans.ts';
 import { scanCoordinatorAndNode } from '../report/coordinator-scans.ts';
 
 /** Returns why the node must not stop, one minute after its sidecar has started. */
-function findStopRisk(lastHeartbeatSecond: number): string | null | undefined {
+function findStopRisk(lastHeartbeatSecond: number): string | null {
   const { own, asked } = scanCoordinatorAndNode(lastHeartbeatSecond);
   assert.deepEqual(listCodes(own), []);
   const answers = asked.peers?.answer.answers ?? null;
   const view = buildEnsembleView({ own, answers, profile: nifi, observers: new Set() });
+  const reported = computeClusterQuorumState(view, nifi.quorum);
   const { members } = collectStopEvidence(
-    view,
+    { view, reported, own, profile: nifi, hasMembersFile: false },
     { ...NO_QUERY_RESULTS, ...asked },
-    {
-      rejoined: [],
-      missedByPeers: [],
-      wasDiverged: false,
-      lacksCoordinator: false,
-      electionPortClosed: [],
-    },
+    { rejoined: [], missedByPeers: [], wasDiverged: false, openElectionPorts: null },
   );
-  return members.get(own.member.name)?.stopRisk;
+  return members.get(own.member.name)?.status?.stopRisk ?? null;
 }
 
 test('an overdue heartbeat holds a stop before the coordinator is reported as missing', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { createElectionPortCheck } from '../../src/agent/election-check.ts';
-import { createPreStopCoordinator, type PreStopResponse } from '../../src/agent/stop-requests.ts';
+import { createPreStopCoordinator } from '../../src/agent/stop-requests.ts';
 import type { PortState } from '../../src/collectors/port-test.ts';
 import {
   NO_QUERY_RESULTS,
@@ -9,6 +9,7 @@ import {
   type QueryResults,
 } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
+import type { StopAnswer } from '../../src/model/stop-checks.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
 import { createLeaderReport } from '../http/sample-report.ts';
@@ -61,6 +62,7 @@ function createMember(
     onReport: (listener) => listeners.add(listener),
     asked: () => asked,
     profile: zookeeper,
+    hasMembersFile: false,
     queries: {
       server: true,
       get peers() {
@@ -138,8 +140,8 @@ const LEARNER = {
 } as const;
 
 function createResponseRecorder() {
-  const answers: PreStopResponse[] = [];
-  return { answers, recordResponse: (answer: PreStopResponse) => void answers.push(answer) };
+  const answers: StopAnswer[] = [];
+  return { answers, recordResponse: (answer: StopAnswer) => void answers.push(answer) };
 }
 
 test('a stop waits for two rounds of peer requests, and is then allowed and reported', () => {
@@ -177,14 +179,17 @@ test('a waiting request times out and reports why the shutdown was unsafe', () =
   requests.hold(5_000, recordResponse);
   for (let count = 0; count < 4; count += 1) completePeerPoll({ 'zk-2': {} });
   pass(1_000);
-  assert.deepEqual(answers, [
-    {
-      kind: 'timed-out',
-      reason:
-        'the server could not be stopped safely within 5 s: 1 working voter would remain, and a majority needs 2; not confirmed: zk-0 (it has not shown that it works)',
-      release: null,
-    },
-  ]);
+  assert.deepEqual(
+    answers.map(({ checks: _, ...answer }) => answer),
+    [
+      {
+        kind: 'timed-out',
+        reason:
+          'the server could not be stopped safely within 5 s: 1 working voter would remain, and a majority needs 2; not confirmed: zk-0 (it has not shown that it works)',
+        release: null,
+      },
+    ],
+  );
   // The kubelet stops the server anyway, so the peers must be told.
   assert.equal(report().stopping?.state, 'going');
 });
@@ -286,14 +291,14 @@ test('a peer that shuts down first counts as unavailable until it reports that i
   assert.equal(answers[0]?.kind, 'allowed');
 });
 
-test('all members may stop together even if the first is already gone', () => {
+test('a member stays held if all others are stopping, because their pods may return', () => {
   const { requests, completePeerPoll } = createMember(LEARNER);
   const { answers, recordResponse } = createResponseRecorder();
   completePeerPoll({ 'zk-0': { ...LEARNER, ...STOPPING }, 'zk-2': {} });
   requests.hold(60_000, recordResponse);
   for (let count = 0; count < 3; count += 1)
     completePeerPoll({ 'zk-2': { stopping: { ...STOPPING.stopping, state: 'held' } } }, 'refused');
-  assert.match(answers[0]?.reason ?? '', /3 of the 3 voters are stopping/);
+  assert.deepEqual(answers, []);
 });
 
 test('a shutdown is delayed until a voter that rejoined has been healthy for five seconds', async () => {

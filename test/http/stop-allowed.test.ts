@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { DEFAULT_CONNECTION_LIMITS } from '../../src/http/server.ts';
-import type { StopAllowedResponse, StopRequestHandler } from '../../src/http/stop-allowed.ts';
+import type { StopRequestHandler } from '../../src/http/stop-allowed.ts';
+import { leaveCheckUnknown, passCheck, type StopAnswer } from '../../src/model/stop-checks.ts';
+import { replaceControlCharacters } from '../../src/util/terminal.ts';
 import { connectRawClient, formatRequest } from './raw-client.ts';
 import { createFakeView, createLeaderReport } from './sample-report.ts';
 import { serve, waitUntil } from './test-server.ts';
@@ -9,12 +11,19 @@ import { serve, waitUntil } from './test-server.ts';
 const MAX_HELD = 8;
 const CLOSE = 'Connection: close\r\n';
 const HOLD = formatRequest('/stop-allowed?wait=60s', 'GET', CLOSE);
+const CHECKS = [
+  { name: 'quorum', ...passCheck('two remain') },
+  {
+    name: 'same-data',
+    ...leaveCheckUnknown('no\tdigest', { isCovered: false, risk: 'data-diverged' }),
+  },
+] as const;
 
 /** Creates a stop handler whose decisions the test controls. */
 function createStopHandler() {
-  const open = new Map<(answer: StopAllowedResponse) => void, number>();
+  const open = new Map<(answer: StopAnswer) => void, number>();
   const all: StopRequestHandler = {
-    decide: async () => ({ kind: 'held', reason: 'one is missing', release: null }),
+    decide: async () => ({ kind: 'held', reason: 'one is missing', release: null, checks: [] }),
     hold(waitMs, answer) {
       open.set(answer, waitMs);
       return () => void open.delete(answer);
@@ -23,12 +32,8 @@ function createStopHandler() {
   return {
     all,
     waits: () => [...open.values()],
-    answer(
-      kind: StopAllowedResponse['kind'],
-      reason: string,
-      release: StopAllowedResponse['release'] = null,
-    ) {
-      for (const give of open.keys()) give({ kind, reason, release });
+    answer(kind: StopAnswer['kind'], reason: string, release: StopAnswer['release'] = null) {
+      for (const give of open.keys()) give({ kind, reason, release, checks: CHECKS });
     },
   };
 }
@@ -158,7 +163,22 @@ test('the JSON response tells a safe stop from a release, with the same status c
     answer(result, 'a reason', release);
     const response = await pending;
     assert.equal(response.status, status);
-    assert.deepEqual(JSON.parse(response.body), { result, safe, release, reason: 'a reason' });
+    assert.deepEqual(JSON.parse(response.body), {
+      result,
+      safe,
+      release,
+      reason: 'a reason',
+      checks: [
+        { name: 'quorum', result: 'passed', reason: 'two remain' },
+        {
+          name: 'same-data',
+          result: 'unknown',
+          reason: replaceControlCharacters('no\tdigest'),
+          risk: 'data-diverged',
+        },
+      ],
+      notCovered: ['same-data'],
+    });
     await waitUntil(() => waits().length === 0);
   }
 });

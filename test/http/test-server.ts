@@ -60,9 +60,9 @@ export async function serve(
 
 /** A `/stop-allowed` handler that allows every shutdown immediately. */
 export const NO_STOPS: SidecarHttpAppOptions['stops'] = {
-  decide: async () => ({ kind: 'allowed', reason: 'nobody is needed', release: null }),
+  decide: async () => ({ kind: 'allowed', reason: 'nobody is needed', release: null, checks: [] }),
   hold(_waitMs, answer) {
-    answer({ kind: 'allowed', reason: 'nobody is needed', release: null });
+    answer({ kind: 'allowed', reason: 'nobody is needed', release: null, checks: [] });
     return () => {};
   },
 };

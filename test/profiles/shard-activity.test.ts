@@ -6,7 +6,11 @@ import { queryStatus, serveHttp, serveResponses } from '../collectors/server/fak
 import { readShardHealth, WITH_MASTER, WITHOUT_MASTER } from './shard-health.ts';
 
 async function queryWithHealth(t: TestContext, system: string, health: string) {
-  const responses = { '/_cluster/state/master_node': WITH_MASTER, '/_cluster/health': health };
+  const responses = {
+    '/_cluster/state/master_node': WITH_MASTER,
+    '/_cluster/state/metadata/*,-*': '200 {}',
+    '/_cluster/health': health,
+  };
   return await queryStatus(system, await serveResponses(t, responses));
 }
 
@@ -14,8 +18,8 @@ for (const system of ['elasticsearch', 'opensearch']) {
   const yellow = readShardHealth(system, 'yellow');
 
   test(`${system} may stop if its unassigned replicas cannot be assigned`, async (t) => {
-    const { state, stopRisk } = await queryWithHealth(t, system, yellow);
-    assert.deepEqual([state, stopRisk], ['serving', null]);
+    const { state, stopRisk, unreadStopRisk } = await queryWithHealth(t, system, yellow);
+    assert.deepEqual([state, stopRisk, unreadStopRisk], ['serving', null, undefined]);
   });
 
   for (const [situation, health, risk] of [
@@ -34,9 +38,9 @@ for (const system of ['elasticsearch', 'opensearch']) {
     ['the response is not JSON', '200 <html>', /returned/],
   ] as const) {
     test(`${system} serves but must not stop if ${situation}`, async (t) => {
-      const { state, warning, stopRisk } = await queryWithHealth(t, system, health);
+      const { state, warning, stopRisk, unreadStopRisk } = await queryWithHealth(t, system, health);
       assert.deepEqual([state, warning], ['serving', null]);
-      assert.match(stopRisk ?? '', risk);
+      assert.match(stopRisk ?? unreadStopRisk ?? '', risk);
     });
   }
 }
@@ -45,9 +49,9 @@ test('a node serves but must not stop if the health request gets no response', a
   const port = await serveHttp(t, ({ url = '' }, response) => {
     if (!url.startsWith('/_cluster/health')) response.end(WITH_MASTER.slice(4));
   });
-  const { state, stopRisk } = await queryStatus('elasticsearch', port, { timeoutMs: 2_000 });
+  const { state, unreadStopRisk } = await queryStatus('elasticsearch', port, { timeoutMs: 2_000 });
   assert.equal(state, 'serving');
-  assert.match(stopRisk ?? '', /returned/);
+  assert.match(unreadStopRisk ?? '', /returned/);
 });
 
 test('the health request is cached, and is sent only while the node has a master', async (t) => {

@@ -25,6 +25,17 @@ export const MEMBER_CONDITIONS = [
   'commits-stalled',
 ] as const;
 
+/** What a member's sidecar can lose. `not-asked` is a status request that is not configured. */
+export const EVIDENCE_SOURCES = [
+  'status',
+  'not-asked',
+  'stop-risk',
+  'digest',
+  'report',
+  'port-test',
+] as const;
+type EvidenceSource = (typeof EVIDENCE_SOURCES)[number];
+
 /** Describes an ensemble in which member 0 leads. Members are numbered from 0. */
 export interface Scenario {
   readonly profile?: Profile;
@@ -35,6 +46,13 @@ export interface Scenario {
   readonly withoutProbe?: readonly number[];
   /** The length of each member's own voter list, if it differs from the number of members. */
   readonly listSizes?: readonly number[];
+  /** The members whose digest differs from the leader's. */
+  readonly diverged?: readonly number[];
+  /** The members whose server sees a risk in its own stop, if the system has such risks. */
+  readonly atRisk?: readonly number[];
+  readonly closedElectionPorts?: readonly number[];
+  /** The evidence that is missing, and the members about which it is missing. */
+  readonly losses?: readonly (readonly [EvidenceSource, readonly number[]])[];
 }
 
 export function toAddress(index: number): string {
@@ -73,11 +91,32 @@ export function simulate(
 ): (index: number) => { report: Report; model: ClusterQuorumState; evidence: StopEvidence } {
   const { profile = zookeeper, conditions, withoutProbe = [], listSizes = [] } = scenario;
   const addresses = conditions.map((_, index) => toAddress(index));
-  const scan = (self: number, answers: ReadonlyMap<string, PeerResponse>): Report => {
-    const status = createServerStatus(
-      conditions[self] === 'not-serving' ? 'not-serving' : 'serving',
-    );
+  const { diverged = [], atRisk = [], closedElectionPorts = [], losses = [] } = scenario;
+  const isLost = (source: EvidenceSource, index: number): boolean =>
+    losses.some(([lost, indexes]) => lost === source && indexes.includes(index));
+  const readStatus = (self: number) => {
+    if (isLost('not-asked', self)) return null;
+    if (isLost('status', self))
+      return recordServerStatus(null, createServerStatus('unauthorized'), 0);
+    const state = conditions[self] === 'not-serving' ? 'not-serving' : 'serving';
+    const digest = isLost('digest', self)
+      ? { digestGap: 'unavailable' as const }
+      : { hasDigestMismatch: diverged.includes(self) };
+    const risk = isLost('stop-risk', self)
+      ? { unreadStopRisk: 'denied' }
+      : { stopRisk: atRisk.includes(self) ? 'the last copy' : null };
+    const status = createServerStatus(state, profile === zookeeper ? digest : risk);
     const stalledMs = conditions[self] === 'commits-stalled' ? 5_000 : 0;
+    return { ...recordServerStatus(null, status, 0), stalledMs };
+  };
+  const openElectionPorts = new Map(
+    addresses.flatMap((address, index) =>
+      isLost('port-test', index) || profile !== zookeeper
+        ? []
+        : [[address, !closedElectionPorts.includes(index)] as const],
+    ),
+  );
+  const scan = (self: number, answers: ReadonlyMap<string, PeerResponse>): Report => {
     return scanOnce(
       listSockets(scenario, self),
       {
@@ -89,14 +128,14 @@ export function simulate(
         podAddresses: [toAddress(self)],
         asked: {
           ...peers([], answers),
-          server: { ...recordServerStatus(null, status, 0), stalledMs },
+          server: readStatus(self),
         },
       },
     );
   };
   const responses = addresses.map((address, index): [string, PeerResponse] => [
     address,
-    withoutProbe.includes(index)
+    withoutProbe.includes(index) || isLost('report', index)
       ? { kind: 'refused', reason: 'refused' }
       : parsePeerReportResponse(JSON.stringify(scan(index, new Map())), 1),
   ]);
@@ -107,17 +146,17 @@ export function simulate(
     );
     const report = scan(self, answers);
     const view = buildEnsembleView({ own: report, answers, profile, observers: new Set() });
+    const model = computeClusterQuorumState(view, profile.quorum);
     const evidence = collectStopEvidence(
-      view,
-      { ...NO_QUERY_RESULTS, ...peers([], answers) },
+      { view, reported: model, own: report, profile, hasMembersFile: true },
+      { ...NO_QUERY_RESULTS, ...peers([], answers), server: readStatus(self) },
       {
         rejoined: [],
         missedByPeers: [],
         wasDiverged: false,
-        lacksCoordinator: false,
-        electionPortClosed: [],
+        openElectionPorts,
       },
     );
-    return { report, model: computeClusterQuorumState(view, profile.quorum), evidence };
+    return { report, model, evidence };
   };
 }

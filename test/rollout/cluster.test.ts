@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { readRolloutArguments } from '../../src/commands/rollout/arguments.ts';
 import { UsageError } from '../../src/config/usage-error.ts';
 import { type Kubectl, parseKubectlError } from '../../src/kubernetes/kubectl.ts';
+import { blocksStop } from '../../src/model/stop-checks.ts';
 import { assessStop } from '../../src/quorum/stop/assess-stop.ts';
 import { createRolloutClusterClient } from '../../src/rollout/cluster.ts';
 import {
@@ -47,8 +48,8 @@ test('any member of a healthy ensemble can stop', async () => {
     state: { pods, facts },
   } = await connect(loadHealthyCluster());
   assert.deepEqual(
-    pods.map((pod) => [pod.vote, assessStop(facts, pod.name).kind]),
-    Array(3).fill(['confirmed', 'safe']),
+    pods.map((pod) => [pod.vote, pod.confirmation, assessStop(facts, pod.name).filter(blocksStop)]),
+    Array(3).fill(['confirmed', 'own', []]),
   );
   assert.equal(pods.filter(({ isLeader }) => isLeader).length, 1);
 });
@@ -66,9 +67,9 @@ const FAULTS: Readonly<Record<string, () => FakeCluster>> = {
 for (const [fault, load] of Object.entries(FAULTS)) {
   test(`no other member can stop while zookeeper-0 ${fault}`, async () => {
     const { state, first } = await connect(load());
-    assert.notEqual(first.vote, 'confirmed');
+    assert.ok(first.vote !== 'confirmed' || first.confirmation !== 'own');
     for (const pod of state.pods.slice(1)) {
-      assert.notEqual(assessStop(state.facts, pod.name).kind, 'safe');
+      assert.ok(assessStop(state.facts, pod.name).some(blocksStop));
       assert.notEqual(pod.vote, 'none');
     }
   });

@@ -4,6 +4,12 @@ import { readRolloutArguments } from '../../src/commands/rollout/arguments.ts';
 import { UsageError } from '../../src/config/usage-error.ts';
 import { createDiagnosedProblem } from '../../src/inspection/analyze/evaluate-member.ts';
 import {
+  type CheckOutcome,
+  failCheck,
+  leaveCheckUnknown,
+  passCheck,
+} from '../../src/model/stop-checks.ts';
+import {
   executeRollout,
   type RolloutOptions,
   RolloutStoppedError,
@@ -62,12 +68,14 @@ function createPod(fields: PodFields, ordinal: number): RolloutPod {
     voters: null,
     voterList: null,
     problem: null,
-    stopRisk: null,
+    status: null,
+    statusGap: null,
+    electionPort: 'unknown',
     standalone: null,
     usesUnknownPorts: false,
     symptoms: [],
     missingEvidence: null,
-    hasAnswered: true,
+    confirmation: 'own',
     isAbsenceConfirmed: fields.vote === 'none',
     hasOtherPeerPorts: false,
     ...fields,
@@ -108,8 +116,10 @@ async function simulate(scenario: Scenario) {
         members: pods,
         voterList: { member: 'zk-0', voters, unnamed: 0, weights: null },
         unnamedVotes: 0,
-        connectedUnnamedVotes: 0,
-        data: { kind: 'not-compared' },
+        requirements: { needsStatus: true, needsOwnStatus: false, needsSameData: true },
+        testsElectionPorts: false,
+        isVoterListStated: true,
+        data: { kind: 'equal' },
         countedVotes: null,
         unlistedVoters: [],
         unreachablePairs: [],
@@ -245,7 +255,7 @@ const CASES: readonly (readonly [
   ],
   [
     'a server that reports a risk in stopping is not evicted',
-    { pods: [{ stopRisk: 'no replica' }, LEADER, {}] },
+    { pods: [{ status: { stopRisk: 'no replica' } }, LEADER, {}] },
     1,
     [],
   ],
@@ -474,7 +484,7 @@ const REFUSALS: readonly (readonly [RolloutOptions['acceptedRisks'][number], Sce
       facts: {
         voterList: { ...WITH_OUTSIDERS, unnamed: 1 },
         countedVotes: 3,
-        connectedUnnamedVotes: 1,
+        unnamedVotes: 1,
       },
     },
   ],
@@ -670,34 +680,100 @@ test('the wait for a repair starts again if any member changes or a reading fail
   assert.ok((await measureFirstEviction(failOnce)) > 50_000);
 });
 
+function answerWith(
+  outcomes: Readonly<Record<string, CheckOutcome>>,
+  changes: Partial<SidecarAnswer> = {},
+) {
+  const checks = Object.entries(outcomes).map(([name, outcome]) => ({ name, ...outcome }));
+  return { checks, arePeersAlike: true, hasCredentials: false, ...changes };
+}
+
+const CONSENT = answerWith({ election: passCheck('') });
+const CLOSED_PORT = failCheck('the election port of zk-2 does not respond', 'quorum-at-risk');
+
 test("a sidecar's objection delays an eviction, unless the risk is accepted", async () => {
-  const held = { kind: 'held', reason: 'the election port of zk-2 does not respond' } as const;
+  const held = answerWith({ election: CLOSED_PORT });
   const late = await simulate({
     pods: HEALTHY,
-    askSidecar: (nowMs) => (nowMs < 60_000 ? held : { kind: 'allowed' }),
+    askSidecar: (nowMs) => (nowMs < 60_000 ? held : CONSENT),
   });
   assert.deepEqual([late.code, (late.evictions[0]?.atMs ?? 0) >= 60_000], [0, true]);
   const never = await simulate({ pods: HEALTHY, askSidecar: () => held });
   assert.deepEqual([never.code, never.order], [1, []]);
   assert.match(never.message, /election port of zk-2.*--accept-risk=sidecar-objects/);
-  const options = { acceptedRisks: ['sidecar-objects'] } as const;
-  assert.equal((await simulate({ pods: HEALTHY, askSidecar: () => held, options })).code, 0);
+  for (const risk of ['sidecar-objects', 'quorum-at-risk'] as const) {
+    const options = { acceptedRisks: [risk] };
+    assert.equal((await simulate({ pods: HEALTHY, askSidecar: () => held, options })).code, 0);
+  }
 });
 
-test('a sidecar cannot veto a repair or an accepted risk', async () => {
-  const askSidecar = () => ({ kind: 'held', reason: 'no' }) as const;
-  const out = await simulate({ pods: [OUT, LEADER, {}], askSidecar });
-  assert.deepEqual(out.order, [0]);
-  const options = { acceptedRisks: ['too-few-voters'] } as const;
-  assert.equal((await simulate({ pods: [{}, LEADER], askSidecar, options })).code, 0);
+test('a sidecar cannot veto a repair', async () => {
+  const askSidecar = () => answerWith({ quorum: failCheck('no') });
+  assert.deepEqual((await simulate({ pods: [OUT, LEADER, {}], askSidecar })).order, [0]);
 });
 
-test('a sidecar that cannot be asked causes one warning and no delay', async () => {
+test("an accepted risk silences only the sidecar's check for that risk", async () => {
+  const scenario = { pods: [{}, LEADER], options: { acceptedRisks: ['too-few-voters'] } } as const;
+  const quorum = failCheck('an ensemble of 2', 'too-few-voters');
+  const run = (answer: SidecarAnswer) => simulate({ ...scenario, askSidecar: () => answer });
+  assert.equal((await run(answerWith({ quorum }))).code, 0);
+  assert.deepEqual((await run(answerWith({ quorum, election: CLOSED_PORT }))).order, []);
+  assert.equal((await run(answerWith({ sidecar: failCheck('an earlier release') }))).code, 0);
+});
+
+test('the sidecar watches the voters of other StatefulSets before every eviction', async () => {
+  const unseen = leaveCheckUnknown('no sidecar', { isCovered: true, risk: 'unseen-voters' });
+  const { order } = await simulate({
+    pods: [{}, {}],
+    facts: { voterList: WITH_OUTSIDERS },
+    options: { acceptedRisks: ['unseen-voters'] },
+    askSidecar: (nowMs) =>
+      answerWith({ quorum: nowMs < 10_000 ? unseen : failCheck('b-0 is out') }),
+  });
+  assert.deepEqual(order, [0]);
+});
+
+test("while the sidecars differ, only the checks that need no peer's report can veto", async () => {
+  const run = (outcomes: Readonly<Record<string, CheckOutcome>>) =>
+    simulate({ pods: HEALTHY, askSidecar: () => answerWith(outcomes, { arePeersAlike: false }) });
+  assert.equal((await run({ quorum: failCheck('zk-0 is silent') })).code, 0);
+  assert.deepEqual((await run({ election: CLOSED_PORT })).order, []);
+});
+
+test('a sidecar that cannot read its server vetoes only if nobody else can, although it has a login', async () => {
+  const unread = leaveCheckUnknown('denied', { isCovered: true, risk: 'status-unreadable' });
+  const blind = HEALTHY.map((pod) => ({ ...pod, confirmation: 'not-asked' }) as const);
+  for (const [pods, hasCredentials, code] of [
+    [HEALTHY, true, 0],
+    [blind, false, 0],
+    [blind, true, 1],
+  ] as const) {
+    const answer = answerWith({ 'confirmed-votes': unread }, { hasCredentials });
+    assert.equal((await simulate({ pods, askSidecar: () => answer })).code, code);
+  }
+});
+
+test('a sidecar that should answer but does not is an objection', async () => {
+  const silent = answerWith({ sidecar: leaveCheckUnknown('timeout', { isCovered: true }) });
+  assert.deepEqual((await simulate({ pods: HEALTHY, askSidecar: () => silent })).order, []);
+});
+
+test('a sidecar that this command can never ask causes one warning and no delay', async () => {
+  const locked = answerWith({ sidecar: leaveCheckUnknown('it is locked', { isCovered: false }) });
   const { code, output, elapsedMs } = await simulate({
     pods: HEALTHY,
-    askSidecar: (_, { name }) =>
-      name === 'zk-2' ? { kind: 'failed', reason: 'refused' } : { kind: 'allowed' },
+    askSidecar: (_, { name }) => (name === 'zk-2' ? locked : CONSENT),
   });
   assert.deepEqual([code, elapsedMs], [0, (await simulate({ pods: HEALTHY })).elapsedMs]);
-  assert.equal(output.filter((line) => /Warning: the sidecar of zk-2/.test(line)).length, 1);
+  assert.deepEqual(
+    output.filter((line) => line.includes('Not checked')).map((line) => /it is locked/.test(line)),
+    [true],
+  );
+});
+
+test('only the member with different data may be replaced while the data is diverged', async () => {
+  const facts = { data: { kind: 'diverged', minority: ['zk-2'] } } as const;
+  const run = (only: string) => simulate({ pods: HEALTHY, facts, options: { only: [only] } });
+  assert.deepEqual((await run('zk-2')).order, [2]);
+  assert.match((await run('zk-0')).message, /data-diverged/);
 });

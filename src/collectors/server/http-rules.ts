@@ -32,6 +32,7 @@ export interface HttpResponse {
  */
 type HttpResponses = Readonly<Record<string, HttpResponse>>;
 
+const DENIED_CODES: readonly number[] = [401, 403];
 const MAX_HOSTS_PER_MEMBER = 8;
 /**
  * A response value is truncated to this length before a profile's regular expression is applied to
@@ -68,13 +69,39 @@ export function deriveStatusFromHttpResponses(
   // lost its quorum can still report its previous leader.
   if (state !== 'serving') return createServerStatus(state, { ...common, reason });
   const leaderEntry = entries.find(({ id }) => id !== null && id === leaderId);
+  const unreadStopRisk = describeUnreadStopRisk(query, responses, budget);
   return createServerStatus(state, {
     warning: rules.find((rule) => rule.warning !== undefined)?.warning ?? null,
     stopRisk: rules.find((rule) => rule.stopRisk !== undefined)?.stopRisk ?? null,
+    ...(unreadStopRisk !== undefined && { unreadStopRisk }),
     role: rules.find((rule) => rule.role !== undefined)?.role ?? deriveRole(selfId, leaderId),
     leader: extractHost(readValue(responses, query.leader)) ?? leaderEntry?.member.hosts[0] ?? null,
     ...common,
   });
+}
+
+/**
+ * A rule that matches nothing shows that its risk is absent only if the server has answered the request
+ * that the rule reads. Some servers send their full answer with an error status.
+ */
+function describeUnreadStopRisk(
+  { rules, requests }: HttpStatusQuery,
+  responses: HttpResponses,
+  budget: BacktrackingBudget,
+): string | undefined {
+  const fields = rules.flatMap(({ when, stopRisk }) => (stopRisk ? Object.keys(when) : []));
+  const unread = requests.find(({ name, when = {} }) => {
+    const own = fields.filter((field) => field.startsWith(`${name}.`));
+    if (own.length === 0 || !matchesAll(responses, when, budget)) return false;
+    const { code = 0 } = responses[name] ?? {};
+    const isComplete = own.every((field) => readValue(responses, field) !== undefined);
+    return DENIED_CODES.includes(code) || (!isComplete && (code < 200 || code >= 300));
+  });
+  if (unread === undefined) return undefined;
+  const [path] = unread.path.split('?');
+  return DENIED_CODES.includes(responses[unread.name]?.code ?? 0)
+    ? `the server has denied ${path}, which shows whether a stop is safe, so the user needs the privilege to read it`
+    : `the server has not returned ${path}, which shows whether a stop is safe`;
 }
 
 function deriveRole(selfId: string | null, leaderId: string | null): ServerRole | null {

@@ -12,7 +12,7 @@ import {
 export async function readRolloutArguments(args: readonly string[]): Promise<RolloutSettings> {
   const { given, positionals } = parseCommandLine(args, 'rollout');
   const options = parseOptions(given, ROLLOUT_OPTIONS);
-  const { restart, only, departing, dryRun, yes, timeoutMs, debugImage } = options;
+  const { restart, only, departing, mayStop, dryRun, yes, timeoutMs, debugImage } = options;
   // kubectl accepts both `statefulset/NAME` and `statefulset NAME`.
   const reference = positionals.join('/');
   const target = reference.split('/').length === 2 ? parseTarget([reference], null) : null;
@@ -26,6 +26,11 @@ export async function readRolloutArguments(args: readonly string[]): Promise<Rol
       '--dry-run and --debug-image are mutually exclusive, because adding an ephemeral container changes the pod; set only one of them',
     );
   }
+  if (mayStop !== null && (restart || only !== null)) {
+    throw new UsageError(
+      '--may-stop replaces no pod, so it cannot be combined with --restart or --only; remove them',
+    );
+  }
   const flags = buildKubectlFlags(options);
   const overrides = await readDetectionOverrides(options);
   return {
@@ -35,6 +40,7 @@ export async function readRolloutArguments(args: readonly string[]): Promise<Rol
     departing,
     skip: options.skip ?? [],
     acceptedRisks: options.acceptRisk ?? [],
+    mayStop,
     dryRun,
     yes,
     timeoutMs,

@@ -2,7 +2,12 @@ import { createInterface } from 'node:readline';
 import { UsageError } from '../../config/usage-error.ts';
 import { createDataCollectionDependencies } from '../../inspection/inspect.ts';
 import { createRolloutClusterClient } from '../../rollout/cluster.ts';
-import { executeRollout, RolloutStoppedError } from '../../rollout/execute.ts';
+import {
+  executeRollout,
+  type RolloutDependencies,
+  RolloutStoppedError,
+} from '../../rollout/execute.ts';
+import { checkIfPodMayStop } from '../../rollout/may-stop.ts';
 import type { TerminalOutput } from '../../util/terminal.ts';
 import { readRolloutArguments } from './arguments.ts';
 
@@ -35,7 +40,8 @@ async function runUntilInterrupted(args: readonly string[], io: RolloutIo): Prom
   const dependencies = createDataCollectionDependencies(settings.flags, (text) =>
     io.progress?.(text),
   );
-  const completed = executeRollout(settings, {
+  const { mayStop } = settings;
+  const engine: RolloutDependencies = {
     cluster: createRolloutClusterClient(settings, dependencies),
     clock: dependencies.clock,
     delay: dependencies.delay,
@@ -44,7 +50,11 @@ async function runUntilInterrupted(args: readonly string[], io: RolloutIo): Prom
       io.progress?.('');
       io.out(`${line}\n`);
     },
-  });
+  };
+  const completed =
+    mayStop === null
+      ? executeRollout(settings, engine)
+      : checkIfPodMayStop(mayStop, settings, engine);
   try {
     const code = await Promise.race([
       completed.then(() => 0),

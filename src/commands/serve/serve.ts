@@ -143,6 +143,7 @@ async function start(
     report: agent.report,
     onReport: agent.onReport,
     profile: evaluation.profile,
+    hasMembersFile: command.membersFile !== null,
     publish: agent.setStopping,
     wallClock: () => new Date(),
     every(ms, work) {

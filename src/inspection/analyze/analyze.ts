@@ -7,9 +7,11 @@ import { listVoterWeights } from '../../model/vote-weights.ts';
 import type { EnsembleFacts } from '../../quorum/ensemble/quorum-model.ts';
 import { summarizeEnsembleHealth } from '../../quorum/ensemble/summary.ts';
 import { buildEnsembleView, toMemberReport } from '../../quorum/ensemble/view.ts';
+import type { DataAgreement } from '../../quorum/stop/stop-facts.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
 import type { PortDifference } from '../collect/ports-in-use.ts';
 import { findRankedFailureCauses } from './causes.ts';
+import { compareMemberData } from './divergence-causes.ts';
 import { describeUnreadEnsemble, listSteadyMembers } from './ensemble-facts.ts';
 import {
   type EvaluatedMember,
@@ -61,6 +63,7 @@ export interface ParsedEnsembleData
 export interface EnsembleAnalysis {
   readonly diagnosis: EnsembleDiagnosis;
   readonly facts: EnsembleFacts;
+  readonly data: DataAgreement;
   /** The members in which the inspection found neither a hang nor packet loss. */
   readonly steadyMembers: readonly string[];
   /** The members whose logs may explain a failure. */
@@ -128,6 +131,7 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
   return {
     diagnosis,
     facts: facts ?? describeUnreadEnsemble(context),
+    data: compareMemberData(context),
     steadyMembers: listSteadyMembers(context),
     failingMembers: members.filter((one) => isFailing(one, members)).map(({ name }) => name),
     splitBrain: findSplitBrain(context)[0] ?? null,

@@ -7,6 +7,7 @@ import {
   type Divergence,
   findDivergence,
 } from '../../quorum/ensemble/divergence.ts';
+import type { DataAgreement } from '../../quorum/stop/stop-facts.ts';
 import {
   buildDivergenceFinding,
   describeDigestMismatch,
@@ -16,6 +17,7 @@ import {
   type AnalysisContext,
   createDiagnosedProblem,
   type EvaluatedMember,
+  isInQuorum,
 } from './evaluate-member.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
@@ -27,10 +29,34 @@ interface Comparison {
   readonly certainty: DiagnosedProblem['certainty'];
 }
 
-export function findDivergedData({ members, profile }: AnalysisContext): DiagnosedProblem[] {
-  const serving = members.filter(
+function listServing(members: readonly EvaluatedMember[]): EvaluatedMember[] {
+  return members.filter(
     ({ server }) => server?.state === 'serving' && server.role !== 'standalone',
   );
+}
+
+/** States what the inspection shows about the data, for the decision to evict a member. */
+export function compareMemberData(context: AnalysisContext): DataAgreement {
+  const { members } = context;
+  const serving = listServing(members);
+  if (findDivergedData(context).length > 0) {
+    const compared = compareReadings(serving, members.length);
+    const minority = compared?.certainty === 'confirmed' ? compared.divergence.minority : [];
+    return { kind: 'diverged', minority };
+  }
+  // The inspection's own sessions can move the position between the first readings. The last ones
+  // follow those sessions, and a difference in them suffices to refuse an eviction.
+  const last = listOffsets(serving, ({ server }) => server && readDataReading(server));
+  if (findDivergence(last, members.length) !== null) return { kind: 'diverged', minority: [] };
+  const readings = serving.map(({ server }) => server && readDataReading(server));
+  const areEqual =
+    serving.length === members.filter((member) => isInQuorum(member) !== false).length &&
+    readings.every((one) => one !== null && JSON.stringify(one) === JSON.stringify(readings[0]));
+  return { kind: areEqual ? 'equal' : 'not-comparable' };
+}
+
+export function findDivergedData({ members, profile }: AnalysisContext): DiagnosedProblem[] {
+  const serving = listServing(members);
   const mismatches = serving.flatMap(({ name, server, divergenceLine }) => {
     if (server?.hasDigestMismatch)
       return { name, evidence: describeDigestMismatch(name), isLasting: true };

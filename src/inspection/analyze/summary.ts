@@ -72,6 +72,10 @@ export function summarizeDiagnosis(input: SummaryInput): string {
   ].join('; ');
 }
 
+export function isRejoinRisk(cause: DiagnosedProblem): boolean {
+  return isWarningOrCritical(cause) && REJOIN_RISK_CODES.has(cause.code);
+}
+
 /** Describes the problems that make a restart unsafe, except those that the line already names. */
 function describeRestartRisks(
   causes: readonly DiagnosedProblem[],
@@ -79,8 +83,9 @@ function describeRestartRisks(
 ): string[] {
   return causes
     .filter((cause) => isWarningOrCritical(cause) && !shown.includes(cause.headline))
-    .flatMap(({ code, headline }) => {
-      if (REJOIN_RISK_CODES.has(code))
+    .flatMap((cause) => {
+      const { code, headline } = cause;
+      if (isRejoinRisk(cause))
         return [`warning: a restarted member may not rejoin, because ${headline}`];
       return ROLLOUT_RISK_CODES.has(code) ? [`warning: ${headline}`] : [];
     });

@@ -166,6 +166,18 @@ const polledStatus = z.strictObject({
   isCommitting: z.boolean(),
 });
 
+/**
+ * Why a running server returned no status.
+ * - `unavailable`: an RBAC permission is missing, or the server's release has no status request.
+ * - `wants-credentials`: the server rejected a request that had neither a login nor TLS settings.
+ * - `failed`: the request failed in any other way.
+ */
+const statusGap = z.strictObject({
+  kind: z.enum(['unavailable', 'wants-credentials', 'failed']),
+  /** The cause, and what would remove it. */
+  reason: printableTextSchema,
+});
+
 const pod = z.strictObject({
   facts,
   /**
@@ -177,6 +189,7 @@ const pod = z.strictObject({
   /** The line in which the running server logged that its data differs from the leader's. */
   divergenceLine: printableTextSchema.optional(),
   server: polledStatus.nullable().default(null),
+  statusGap: statusGap.optional(),
   /** The member list in the pod's environment, arguments or ConfigMaps. */
   configuredMembers: serverStatusSchema.shape.members.default(null),
   /** The revision of the StatefulSet from which the pod was created. */

@@ -5,7 +5,7 @@ import {
   portOverrideOptionType,
   validatePortOverrides,
 } from '../../config/values.ts';
-import type { PodObject } from '../../kubernetes/objects.ts';
+import type { ContainerObject, PodObject } from '../../kubernetes/objects.ts';
 import {
   isQuorumProbeContainer,
   listDeclaredPorts,
@@ -174,16 +174,21 @@ export function findMeshProxy(pod: PodObject): MeshProxyAdminEndpoint | null {
  * if the pod has no such sidecar.
  */
 export function findQuorumProbeSidecarPort(pod: PodObject, profile: Profile): number | null {
-  const probes = listLongRunningContainers(pod).filter(isQuorumProbeContainer);
-  const probe =
-    probes.find((one) => getProbeProfileName(one) === profile.name) ??
-    probes.find((one) => getProbeProfileName(one) === null);
-  return probe === undefined ? null : (probe.ports?.[0]?.containerPort ?? PROBE_PORT);
+  return findQuorumProbeSidecar(pod, profile)?.port ?? null;
 }
 
-function getProbeProfileName({
-  env,
-}: ReturnType<typeof listLongRunningContainers>[number]): string | null {
+export function findQuorumProbeSidecar(
+  pod: PodObject,
+  profile: Profile,
+): { readonly container: ContainerObject; readonly port: number } | null {
+  const probes = listLongRunningContainers(pod).filter(isQuorumProbeContainer);
+  const container =
+    probes.find((one) => getProbeProfileName(one) === profile.name) ??
+    probes.find((one) => getProbeProfileName(one) === null);
+  return container ? { container, port: container.ports?.[0]?.containerPort ?? PROBE_PORT } : null;
+}
+
+function getProbeProfileName({ env }: ContainerObject): string | null {
   return (env ?? []).find(({ name }) => name === 'QUORUM_PROBE_PROFILE')?.value ?? null;
 }
 

@@ -1,10 +1,11 @@
 import type { HttpClientConfig } from '../../collectors/client-connection.ts';
 import { queryMeshProxy } from '../../collectors/envoy/query-once.ts';
 import { sampleServerStatus } from '../../collectors/server/sample.ts';
+import { isForbiddenReason } from '../../kubernetes/kubectl.ts';
 import type { PodObject } from '../../kubernetes/objects.ts';
 import type { EnvoyResponse, MemberReport } from '../../model/evidence.ts';
 import { listStatusPorts, type Profile } from '../../model/profile.ts';
-import { isReadable } from '../../model/server-status.ts';
+import { isReadable, type ServerStatus } from '../../model/server-status.ts';
 import { isServerFaultUnconfirmed } from '../../quorum/local/server-faults.ts';
 import type { CollectedPod } from './collection.ts';
 import { findMeshProxy, findQuorumProbeSidecarPort } from './detect-profile.ts';
@@ -12,7 +13,7 @@ import { collectOrReportGap, type GapReporter } from './gaps.ts';
 import { fetchSidecarReport, fetchSidecarReportViaApiServer } from './query-sidecar.ts';
 import type { DataCollectionDependencies } from './read-pod.ts';
 
-type ServerResponses = Pick<CollectedPod, 'srvr' | 'server'>;
+type ServerResponses = Pick<CollectedPod, 'srvr' | 'server' | 'statusGap'>;
 
 type PodResponses = ServerResponses &
   Pick<CollectedPod, 'envoy' | 'report'> & {
@@ -23,9 +24,10 @@ type PodResponses = ServerResponses &
     readonly gaps: readonly string[];
   };
 
+const NO_STATUS: ServerResponses = { srvr: null, server: null };
+
 export const EMPTY_POD_STATUS_RESPONSES: PodResponses = {
-  srvr: null,
-  server: null,
+  ...NO_STATUS,
   envoy: null,
   report: null,
   gaps: [],
@@ -64,13 +66,13 @@ export async function queryPodStatusEndpoints(
   const envoy = await collectOrReportGap(reportGap, 'the mesh proxy', null, () =>
     queryEnvoy(query),
   );
-  const { srvr, server } = await collectOrReportGap<ServerResponses>(
+  const status = await collectOrReportGap<ServerResponses>(
     reportGap,
     "the server's status",
-    EMPTY_POD_STATUS_RESPONSES,
+    NO_STATUS,
     () => queryServer(query),
   );
-  return { srvr, server, envoy, report, gaps };
+  return { ...status, envoy, report, gaps };
 }
 
 /**
@@ -160,11 +162,14 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
   // Use the last status port if TLS is configured and the first otherwise, because each system's
   // profile lists the plaintext port before the TLS port.
   const port = listStatusPorts(profile).at(serverClient?.tls ? -1 : 0);
-  if (profile.status === undefined || port === undefined) return EMPTY_POD_STATUS_RESPONSES;
+  if (profile.status === undefined || port === undefined) return NO_STATUS;
   const result = await withPortForward(query, port, (localPort) => pollServer(query, localPort));
   if ('error' in result) {
     reportGap(`the server could not be queried: ${result.error}`);
-    return EMPTY_POD_STATUS_RESPONSES;
+    const statusGap: CollectedPod['statusGap'] = isForbiddenReason(result.error)
+      ? { kind: 'unavailable', reason: 'the RBAC permission to create pods/portforward is missing' }
+      : { kind: 'failed', reason: result.error };
+    return { srvr: null, server: null, statusGap };
   }
   const { srvr, server } = result.response;
   const { state, reason } = server.status;
@@ -177,7 +182,23 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
   // fault may be in `kubectl port-forward`.
   const hint = state === 'unauthorized' ? '; set --server-client-config' : '';
   reportGap(`the server returned no status on port ${port}: ${reason}${hint}`);
-  return { srvr, server: null };
+  return { srvr, server: null, statusGap: classifyStatusGap(server.status, serverClient) };
+}
+
+/** A server that expects TLS only closes the connection, which cannot be told from other rejections. */
+function classifyStatusGap(
+  { state, reason, unsupportedRemedy }: ServerStatus,
+  client: HttpClientConfig | undefined,
+): CollectedPod['statusGap'] {
+  const cause = reason ?? 'the response was not understood';
+  if (unsupportedRemedy !== undefined) return { kind: 'unavailable', reason: cause };
+  if (state === 'unresponsive') return { kind: 'failed', reason: cause };
+  return client === undefined
+    ? {
+        kind: 'wants-credentials',
+        reason: `${cause}; if the server needs a login or TLS, set --server-client-config`,
+      }
+    : { kind: 'failed', reason: `${cause}; check --server-client-config` };
 }
 
 /**

@@ -15,13 +15,25 @@ export interface Divergence {
   readonly compared: readonly DataOffset[];
 }
 
-/** Returns null if all compared members hold the same number of entries. */
+/** The result of each server's comparison of its digest with the leader's. */
+export interface DigestResults {
+  readonly differing: readonly string[];
+  /** The leader, and the members that a transaction has shown no mismatch. */
+  readonly agreeing: readonly string[];
+}
+
+/** Returns null if no number of entries and no digest shows a difference. */
 export function findDivergence(
   compared: readonly DataOffset[],
   memberCount: number,
+  { differing, agreeing }: DigestResults = { differing: [], agreeing: [] },
 ): Divergence | null {
   const groups = [...groupBy(compared, ({ offset }) => offset).values()];
-  if (groups.length < 2) return null;
+  if (groups.length < 2) {
+    if (differing.length === 0) return null;
+    // A mismatch alone does not show whether the member or its leader is wrong.
+    return { minority: 2 * agreeing.length > memberCount ? differing : [], compared: [] };
+  }
   const majority = groups.find(({ length }) => 2 * length > memberCount);
   const others = majority ? compared.filter((one) => !majority.includes(one)) : [];
   return { minority: others.map(({ name }) => name), compared };
@@ -44,9 +56,15 @@ export function compareDataWithPeers(
   return self === undefined || peers.length === 0 ? [] : [{ name: self.name, offset: 0 }, ...peers];
 }
 
-/** Lists the members whose server finds that its data differs from the leader's. */
-export function listDigestMismatches({ members, reports }: EnsembleView): string[] {
-  return members.flatMap(({ name }) => (reports.get(name)?.digestMismatch ? name : []));
+export function collectDigestResults({ members, reports, leaders }: EnsembleView): DigestResults {
+  const names = members.map(({ name }) => name);
+  const differing = names.filter((name) => reports.get(name)?.digestMismatch);
+  // One member's mismatch shows that the leader sends digests, which is what `unproven` lacks.
+  const agrees = (name: string): boolean =>
+    reports.get(name)?.digestMismatch === false ||
+    reports.get(name)?.digestGap === 'unproven' ||
+    leaders.includes(name);
+  return { differing, agreeing: names.filter((name) => !differing.includes(name) && agrees(name)) };
 }
 
 export function doAllDigestsMatch({ members, reports }: EnsembleView): boolean {

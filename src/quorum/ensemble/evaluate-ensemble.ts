@@ -181,13 +181,14 @@ export function describeLocalVote(
   const ownName = members.find(({ self }) => self)?.name;
   const server = getFreshServerStatus(input.observation);
   const dataReading = server?.data?.shared;
-  const digestMismatch = server?.status.hasDigestMismatch;
+  const { hasDigestMismatch: digestMismatch, digestGap } = server?.status ?? {};
   const hasJoined = role === 'leader' || role === 'learner';
   return {
     evidence: findVoteEvidence(input, status),
     ...(hasJoined && isElectionPortClosed(input) && { atRisk: true }),
     ...(dataReading && { dataReading }),
     ...(digestMismatch !== undefined && { digestMismatch }),
+    ...(digestGap && { digestGap }),
     ...(isLeaderByServerStatus(input) === true && { leads: true }),
     ...(definition?.kind === 'weights' && {
       // Reports list the local member under its pod name.
@@ -212,5 +213,8 @@ function findVoteEvidence(
   if (isReadable(status)) return 'server';
   if (inQuorum.kind !== 'in' || hasStuckAcceptQueue(input) || mayHaveHungBeforeFirstScan(input))
     return 'none';
-  return observation.asked.server === null ? 'sockets' : 'unanswered';
+  const { server } = observation.asked;
+  return server === null || server.status.unsupportedRemedy !== undefined
+    ? 'sockets'
+    : 'unanswered';
 }

@@ -2,13 +2,22 @@
  * Builds the facts on which the hold and `rollout` may rely. A report shows its best guess about each
  * member, but a stop needs positive evidence, so every fact here starts as unknown.
  */
+import type { ServerStatus } from '../../model/server-status.ts';
+import type { CheckResult, StopRequirements } from '../../model/stop-checks.ts';
 import type { VoteEvidence } from '../../model/vocabulary.ts';
 import type { MemberFacts } from '../ensemble/member-facts.ts';
 import type { EnsembleFacts } from '../ensemble/quorum-model.ts';
 import type { VoterList } from '../ensemble/voter-list.ts';
 
-/** How long a recovered voter must keep working before a stop may rely on its vote. */
-export const MIN_STABLE_MS = 5_000;
+/**
+ * How long a change needs to reach every observer. A recovered voter must keep working for this long
+ * before a stop may rely on its vote, and an observation of this age is no longer current.
+ */
+export const SETTLE_MS = 5_000;
+/** How long a stop and a silent peer are remembered. It is Kubernetes' default grace period. */
+export const MEMORY_MS = 30_000;
+/** The longest time that an election takes, which it reaches behind a service mesh. */
+export const MAX_ELECTION_MS = 60_000;
 
 /** What a caller has observed about one member itself, as opposed to what other members say about it. */
 export interface MemberEvidence {
@@ -24,111 +33,112 @@ export interface MemberEvidence {
    * that they may have been misread.
    */
   readonly absence: 'confirmed' | 'disputed' | 'unknown';
-  /** False if a test of the election port has failed, or if the member's sidecar sees such a fault. */
-  readonly passesElectionChecks: boolean;
-  readonly stopRisk: string | null;
+  /** The result of a test of the election port. It also fails if the member's sidecar sees such a fault. */
+  readonly electionPort: CheckResult;
+  /** What the member's server has recently said about its own stop. Null if it has said nothing. */
+  readonly status: Pick<ServerStatus, 'stopRisk' | 'unreadStopRisk' | 'isMarkedDown'> | null;
+  /** True if the member has left the cluster for good, although the configuration still lists it. */
+  readonly hasLeft?: boolean;
 }
 
 export type DataAgreement =
-  | { readonly kind: 'not-compared' | 'equal' }
+  | { readonly kind: 'equal' | 'pending' | 'not-comparable' }
   /** `minority` names the members that are known to differ from a majority. */
   | { readonly kind: 'diverged'; readonly minority: readonly string[] };
 
 export interface StopEvidence {
+  readonly requirements: StopRequirements;
   /** A member without an entry is not confirmed in any way. */
   readonly members: ReadonlyMap<string, MemberEvidence>;
-  /** True if any server has answered a status request, so that the others could answer too. */
-  readonly usesStatus: boolean;
   readonly data: DataAgreement;
-  /** A list that a server has stated earlier. It is given if the report's own list is only a guess. */
+  /** True if the caller is configured to test the election ports. */
+  readonly testsElectionPorts: boolean;
+  /** True if the voter list comes from a server or from its own configuration, and so includes any weights. */
+  readonly isVoterListStated: boolean;
+  /** A list that a server has stated earlier. It is given if no server states one now. */
   readonly earlierVoterList?: VoterList | null;
 }
 
-export interface StopMember extends MemberFacts {
-  /** Why the vote of a member that seems to work is not confirmed, as a clause. */
+export interface StopMember extends MemberFacts, Pick<MemberEvidence, 'electionPort' | 'status'> {
+  /** Why the vote of a member that seems to work does not count, as a clause. */
   readonly missingEvidence: string | null;
-  /** True if the server has answered, so that a missing `stopRisk` means that it sees none. */
-  readonly hasAnswered: boolean;
+  /**
+   * What shows that the member works, apart from its connections.
+   * - `own`: the member itself, by the best means that its profile has.
+   * - `not-asked`: nothing, and nothing is configured that could.
+   * - `unanswered`: nothing, although its server or its sidecar should answer.
+   * - `none`: nothing, because the member does not work.
+   */
+  readonly confirmation: 'own' | 'not-asked' | 'unanswered' | 'none';
   /** True if the server is not running, or has itself shown that it has no vote. */
   readonly isAbsenceConfirmed: boolean;
-  /** Why the member's server says that it must not stop even if a majority remains. */
-  readonly stopRisk: string | null;
 }
 
-export interface StopFacts extends EnsembleFacts {
+export interface StopFacts
+  extends EnsembleFacts,
+    Omit<StopEvidence, 'members' | 'earlierVoterList'> {
   readonly members: readonly StopMember[];
-  /** How many voters without a known name are connected. `unnamedVotes` counts only confirmed ones. */
-  readonly connectedUnnamedVotes: number;
-  readonly data: DataAgreement;
 }
 
 export const NO_EVIDENCE: MemberEvidence = {
   vote: 'none',
   isSteady: false,
   absence: 'unknown',
-  passesElectionChecks: true,
-  stopRisk: null,
+  electionPort: 'unknown',
+  status: null,
 };
 
-/**
- * Keeps of the `reported` facts only what the evidence confirms. With `trustsConnections`, a working
- * connection also confirms a member whose server cannot be asked. Such facts never make a stop safe,
- * but they tell the hold whether waiting could help.
- */
+/** Keeps of the `reported` facts only what the evidence does not contradict, and adds what confirms them. */
 export function buildStopFacts(
   reported: EnsembleFacts,
-  { members, usesStatus, data, earlierVoterList = null }: StopEvidence,
-  { trustsConnections = false } = {},
+  { members, earlierVoterList = null, ...common }: StopEvidence,
 ): StopFacts {
-  const doConnectionsSuffice = trustsConnections || !usesStatus;
-
-  function describeMissingEvidence({ vote, isSteady }: MemberEvidence): string | null {
-    const isShown = {
-      server: true,
-      sockets: doConnectionsSuffice,
-      unavailable: trustsConnections,
-      unanswered: !usesStatus,
-      none: false,
-    }[vote];
-    if (!isShown)
-      return vote === 'none' ? 'it has not shown that it works' : 'its server has not answered';
-    return isSteady ? null : 'it has rejoined only moments ago or works only at times';
-  }
+  const confirmations = {
+    server: 'own',
+    sockets: common.requirements.needsStatus ? 'not-asked' : 'own',
+    unavailable: 'not-asked',
+    unanswered: 'unanswered',
+    none: 'none',
+  } as const;
+  const getEvidence = (name: string): MemberEvidence => members.get(name) ?? NO_EVIDENCE;
 
   function confirmMember(member: MemberFacts): StopMember {
-    const evidence = members.get(member.name) ?? NO_EVIDENCE;
+    const evidence = getEvidence(member.name);
+    const { vote, absence, electionPort, status } = evidence;
     const missingEvidence = member.vote === 'confirmed' ? describeMissingEvidence(evidence) : null;
     const hasNoVote = member.vote === 'none';
-    // Only systems with the quorum rule `hub` use a separate port for elections. In the others, the
-    // connections that carry a member's vote also carry its part in an election.
-    const canElect = member.canElect ?? (reported.rule.kind !== 'hub' || trustsConnections || null);
     return {
       ...member,
       ...(missingEvidence !== null && { vote: 'guessed', serving: member.serving && null }),
-      ...(hasNoVote && evidence.absence === 'disputed' && POSSIBLE_VOTER),
+      ...(hasNoVote && absence === 'disputed' && POSSIBLE_VOTER),
       ...(earlierVoterList && {
         isVoter: earlierVoterList.voters.includes(member.name),
         voterList: null,
       }),
-      canElect: evidence.passesElectionChecks && canElect,
+      canElect: electionPort !== 'failed' && member.canElect,
+      electionPort,
+      // A node outside a ring regards all others as down, but they already work without it.
+      status: hasNoVote && reported.rule.kind === 'gossip' ? null : status,
       missingEvidence,
-      hasAnswered: evidence.vote === 'server',
-      isAbsenceConfirmed: hasNoVote && evidence.absence === 'confirmed',
-      stopRisk: evidence.stopRisk,
+      confirmation: confirmations[vote],
+      isAbsenceConfirmed: hasNoVote && absence === 'confirmed',
     };
   }
 
   return {
     ...reported,
+    ...common,
     voterList: earlierVoterList ?? reported.voterList,
-    members: reported.members.map(confirmMember),
-    unnamedVotes: doConnectionsSuffice ? reported.unnamedVotes : 0,
-    connectedUnnamedVotes: reported.unnamedVotes,
+    members: reported.members.filter(({ name }) => !getEvidence(name).hasLeft).map(confirmMember),
     unlistedVoters: reported.unlistedVoters.filter(
-      (name) => describeMissingEvidence(members.get(name) ?? NO_EVIDENCE) === null,
+      (name) => describeMissingEvidence(getEvidence(name)) === null,
     ),
-    data,
   };
+}
+
+function describeMissingEvidence({ vote, isSteady }: MemberEvidence): string | null {
+  if (vote === 'none') return 'it has not shown that it works';
+  return isSteady ? null : 'it has rejoined only moments ago or works only at times';
 }
 
 const POSSIBLE_VOTER = { running: true, vote: 'guessed', serving: null, reason: null } as const;

@@ -9,10 +9,10 @@ import {
   type TrackedConditionKey,
 } from '../../quorum/conditions.ts';
 import {
+  collectDigestResults,
   type Divergence,
   doAllDigestsMatch,
   findDivergence,
-  listDigestMismatches,
 } from '../../quorum/ensemble/divergence.ts';
 import { hasPeerReports } from '../../quorum/ensemble/member-facts.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
@@ -24,16 +24,13 @@ export function detectDivergedData({
   view,
   settings,
 }: Evaluation): FindingWithoutSeverity | null {
-  const divergence = findDivergence(dataOffsets, view.members.length);
-  const { advice } = settings.profile;
-  if (divergence !== null) return buildDivergenceFinding(divergence, 'confirmed', advice);
-  const mismatches = listDigestMismatches(view);
-  if (mismatches.length === 0) return null;
-  // A mismatch does not show whether the member or its leader is wrong, so nobody is blamed yet.
-  return {
-    ...buildDivergenceFinding({ minority: [], compared: [] }, 'confirmed', advice),
-    evidence: truncateList(mismatches.map(describeDigestMismatch)),
-  };
+  const digests = collectDigestResults(view);
+  const divergence = findDivergence(dataOffsets, view.members.length, digests);
+  if (divergence === null) return null;
+  const finding = buildDivergenceFinding(divergence, 'confirmed', settings.profile.advice);
+  return divergence.compared.length > 0
+    ? finding
+    : { ...finding, evidence: truncateList(digests.differing.map(describeDigestMismatch)) };
 }
 
 export function describeDigestMismatch(name: string): string {
@@ -53,7 +50,7 @@ export function listUncomparedDataSymptoms(evaluation: Evaluation): TrackedCondi
     status?.commits?.entries !== undefined &&
     hasPeerReports(view) &&
     !isDataCompared(evaluation) &&
-    listDigestMismatches(view).length === 0;
+    collectDigestResults(view).differing.length === 0;
   return isUncompared ? [UNCOMPARED] : [];
 }
 

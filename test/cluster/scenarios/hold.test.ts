@@ -67,20 +67,24 @@ clusterCase('whole', 'an eviction of one of three healthy members is not held', 
   return `gone after ${formatSeconds(took)}`;
 });
 
-clusterCase('whole', 'no pod is held if the whole StatefulSet is deleted', async () => {
-  const { namespace } = ensemble;
-  await waitUntilHealthy(ensemble, TIMEOUT_MS);
-  const from = timeline.now();
-  await runKubectl(namespace, ['delete', 'statefulset', 'zookeeper', '--wait=false']);
-  await eventually({
-    what: 'no pod is left',
-    withinMs: TIMEOUT_MS,
-    check: async () =>
-      (await runKubectl(namespace, ['get', 'pods', '--output=name'])).includes('zookeeper')
-        ? null
-        : true,
-  });
-  const took = timeline.now() - from;
-  assert.ok(took < AT_ONCE_S, `held for ${took} s`);
-  return `all gone after ${formatSeconds(took)}`;
-});
+clusterCase(
+  'whole',
+  'the hold delays the deletion of the whole StatefulSet by at most its wait',
+  async () => {
+    const { namespace } = ensemble;
+    await waitUntilHealthy(ensemble, TIMEOUT_MS);
+    const from = timeline.now();
+    await runKubectl(namespace, ['delete', 'statefulset', 'zookeeper', '--wait=false']);
+    await eventually({
+      what: 'no pod is left',
+      withinMs: TIMEOUT_MS,
+      check: async () =>
+        (await runKubectl(namespace, ['get', 'pods', '--output=name'])).includes('zookeeper')
+          ? null
+          : true,
+    });
+    const took = timeline.now() - from;
+    assert.ok(took < 60 + AT_ONCE_S, `held for ${took} s`);
+    return `all gone after ${formatSeconds(took)}`;
+  },
+);

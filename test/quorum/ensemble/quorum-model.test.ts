@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { blocksStop, isStopSafe } from '../../../src/model/stop-checks.ts';
 import { redisSentinel } from '../../../src/profiles/redis-sentinel.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
 import { getVoterState } from '../../../src/quorum/ensemble/member-facts.ts';
@@ -46,11 +47,7 @@ test('a report never contradicts itself', () => {
       if (ensemble.verdict === 'healthy') assert.ok(ready && failed.length === 0);
       if (ensemble.verdict === 'broken') assert.ok(!ready && (quorum.margin ?? -1) < 0);
       if ((ensemble.spare ?? 0) > 0)
-        assert.equal(
-          assessStop(buildStopFacts(model, evidence, { trustsConnections: true }), toAddress(self))
-            .kind,
-          'safe',
-        );
+        assert.ok(!assessStop(buildStopFacts(model, evidence), toAddress(self)).some(blocksStop));
       if (!ready) return;
       assert.ok((quorum.margin ?? 0) >= 0);
       assert.ok(
@@ -68,7 +65,7 @@ test('a stop keeps the quorum only if a healthy majority that can reach each oth
   fc.assert(
     fc.property(scenarios, ({ conditions, stalls, self }) => {
       const { model, evidence } = simulate({ profile: redisSentinel, conditions, stalls })(self);
-      if (assessStop(buildStopFacts(model, evidence), toAddress(self)).kind !== 'safe') return;
+      if (!isStopSafe(assessStop(buildStopFacts(model, evidence), toAddress(self)))) return;
       const healthy = conditions.flatMap((condition, index) =>
         condition === 'healthy' && index !== self ? [index] : [],
       );
@@ -137,5 +134,5 @@ test('a pod that is added in a step from three to five voters stays unready, and
     listSizes: [3, 3, 3, 4],
   })(3);
   assert.deepEqual([report.ready, model.splitBrainRisk], [true, null]);
-  assert.equal(assessStop(buildStopFacts(model, evidence), toAddress(1)).kind, 'safe');
+  assert.ok(isStopSafe(assessStop(buildStopFacts(model, evidence), toAddress(1))));
 });

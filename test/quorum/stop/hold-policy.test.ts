@@ -3,12 +3,12 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import type { ShutdownRequestState } from '../../../src/model/vocabulary.ts';
 import { redisSentinel } from '../../../src/profiles/redis-sentinel.ts';
+import { zookeeper } from '../../../src/profiles/zookeeper.ts';
 import type { MemberFacts } from '../../../src/quorum/ensemble/member-facts.ts';
 import type { EnsembleFacts } from '../../../src/quorum/ensemble/quorum-model.ts';
 import {
   decideIfServerMayStop,
   type StopDecisionInput,
-  type StoppingPeer,
 } from '../../../src/quorum/stop/hold-policy.ts';
 import type { MemberEvidence, StopEvidence } from '../../../src/quorum/stop/stop-facts.ts';
 import { MEMBER_CONDITIONS, type Scenario, simulate, toAddress } from '../simulated-ensemble.ts';
@@ -55,8 +55,8 @@ function changeMembers(facts: EnsembleFacts, change: (member: MemberFacts) => Me
   return { ...facts, members: facts.members.map(change) };
 }
 
-function requestStop(index: number, state: StoppingPeer['state'] = 'held') {
-  return { name: toAddress(index), pod: toAddress(index), state, keepsWaiting: state === 'held' };
+function requestStop(index: number, state: ShutdownRequestState = 'held') {
+  return { name: toAddress(index), pod: toAddress(index), isHeld: state === 'held' };
 }
 
 test('one of three members may stop only while both others work', () => {
@@ -105,15 +105,79 @@ test('a connected member counts only with evidence of its own', () => {
   assert.equal(decide(THREE, 1, { evidence: { ...evidence, members: new Map() } }), 'held');
 });
 
-test('the sockets confirm the members if no server answers status requests', () => {
-  const unanswered = changeEvidence(simulate(THREE)(1).evidence, [0, 1, 2], { vote: 'unanswered' });
-  const { kind, release } = assess(THREE, 1, { evidence: { ...unanswered, usesStatus: false } });
-  assert.deepEqual([kind, release], ['allowed', null]);
+test('a fault that blinds every sidecar does not lower the standard', () => {
+  const evidence = changeEvidence(simulate(THREE)(1).evidence, [0, 1, 2], { vote: 'unanswered' });
+  assert.equal(decide(THREE, 1, { evidence }), 'held');
+});
+
+test('a check that is not configured releases the stop at once, and is named', () => {
+  const { evidence } = simulate(THREE)(1);
+  for (const [name, changes] of [
+    ['confirmed-votes', changeEvidence(evidence, [0, 1, 2], { vote: 'sockets' })],
+    ['same-data', { data: { kind: 'not-comparable' } }],
+    ['voter-list', { isVoterListStated: false }],
+    [
+      'election',
+      {
+        ...changeEvidence(evidence, [0, 2], { electionPort: 'unknown' }),
+        testsElectionPorts: false,
+      },
+    ],
+  ] as const) {
+    const { kind, release, checks } = assess(THREE, 1, { evidence: { ...evidence, ...changes } });
+    const open = checks.filter(({ result }) => result !== 'passed');
+    assert.deepEqual(
+      [kind, release, open.map((check) => [check.name, check.result, check.isCovered])],
+      ['allowed', 'unconfirmed', [[name, 'unknown', false]]],
+    );
+  }
+});
+
+test('a check that is configured but has no result holds the stop', () => {
+  const { evidence } = simulate(THREE)(1);
+  assert.equal(decide(THREE, 1, { evidence: { ...evidence, data: { kind: 'pending' } } }), 'held');
+  const untested = changeEvidence(evidence, [2], { electionPort: 'unknown' });
+  assert.equal(decide(THREE, 1, { evidence: untested }), 'held');
+});
+
+test("a stop waits for the member's own server only if its status can show a risk", () => {
+  const unread = { vote: 'unanswered', status: null } as const;
+  const withheld = { status: { stopRisk: null, unreadStopRisk: 'denied' } };
+  for (const [profile, changes, expected] of [
+    [redisSentinel, {}, 'allowed'],
+    [redisSentinel, unread, 'held'],
+    [redisSentinel, withheld, 'held'],
+    [zookeeper, unread, 'allowed'],
+  ] as const) {
+    const scenario = { ...THREE, profile };
+    const evidence = changeEvidence(simulate(scenario)(1).evidence, [1], changes);
+    assert.equal(decide(scenario, 1, { evidence }), expected);
+  }
+});
+
+test('voters without names never make a stop safe', () => {
+  const { model, evidence } = simulate(THREE)(0);
+  const reported = {
+    ...model,
+    members: model.members.slice(0, 1).map((one) => ({ ...one, voterList: null })),
+    voterList: { member: toAddress(0), voters: [toAddress(0)], unnamed: 2, weights: null },
+    unnamedVotes: 2,
+  };
+  const { kind, release } = assess(THREE, 0, { reported, evidence });
+  assert.deepEqual([kind, release], ['allowed', 'unconfirmed']);
+});
+
+test('a member that has left the cluster holds no stop', () => {
+  const { model, evidence } = simulate({ ...ONE_DEAD, profile: redisSentinel })(1);
+  const reported = { ...model, rule: { kind: 'gossip', port: 'peer' } } as const;
+  assert.equal(decide(THREE, 1, { reported, evidence }), 'held');
+  const departed = changeEvidence(evidence, [2], { hasLeft: true });
+  assert.equal(decide(THREE, 1, { reported, evidence: departed }), 'allowed');
 });
 
 test('a voter whose election port fails its test holds the stop', () => {
   const evidence = changeEvidence(simulate(THREE)(1).evidence, [2], {
-    passesElectionChecks: false,
+    electionPort: 'failed',
   });
   assert.equal(decide(THREE, 1, { evidence }), 'held');
 });
@@ -129,13 +193,11 @@ test('only the member with different data may stop while the data is diverged', 
 });
 
 test('every allowed stop that is not safe names its release', () => {
-  const stopping = [requestStop(0, 'gone'), requestStop(2)];
   for (const [expected, ...input] of [
     [null, THREE, 1, {}],
     ['not-running', ONE_DEAD, 2, {}],
     ['indispensable', { conditions: ['healthy', 'healthy'] }, 1, {}],
-    ['all-stopping', THREE, 1, { stopping }],
-    ['no-quorum', { conditions: ['dead', 'looking', 'dead'] }, 1, {}],
+    ['no-quorum', { conditions: ['dead', 'looking', 'dead'] }, 1, { outForMs: 60_000 }],
     ['unconfirmed', { ...THREE, withoutProbe: [2] }, 1, {}],
     ['unknown', { ...THREE, withoutProbe: [0, 2] }, 1, { hasPeerReports: false }],
   ] as const) {
@@ -193,7 +255,9 @@ test('an ensemble of two is held only if the server has dropped a configured vot
 });
 
 test('a stop is held if the server reports a risk, and until two rounds of peer requests have ended', () => {
-  const evidence = changeEvidence(simulate(THREE)(1).evidence, [1], { stopRisk: 'no replica' });
+  const evidence = changeEvidence(simulate(THREE)(1).evidence, [1], {
+    status: { stopRisk: 'no replica' },
+  });
   for (const changes of [{ evidence }, { rounds: 0 }, { rounds: 1 }]) {
     assert.equal(decide(THREE, 1, changes), 'held');
   }
@@ -210,19 +274,11 @@ test('a member that is already stopping goes first, followed by the lowest name 
   assert.equal(decide(FIVE, 1, { stopping: [requestStop(2, 'going')] }), 'allowed');
 });
 
-test('no member is held if more than a majority is stopping and one of them is gone', () => {
-  assert.equal(decide(THREE, 1, { stopping: [requestStop(0, 'gone'), requestStop(2)] }), 'allowed');
-  const afterReplacement = [requestStop(0, 'replaced'), requestStop(2)];
-  assert.equal(decide(THREE, 1, { stopping: afterReplacement }), 'held');
-});
-
-test('announcements alone do not release a stop', () => {
-  const stray = { ...requestStop(2), keepsWaiting: false };
-  assert.equal(decide(THREE, 1, { stopping: [requestStop(0, 'gone'), stray] }), 'held');
+test('the stops of all other members release nothing, because their pods may return', () => {
   for (const states of [
     ['held', 'held'],
+    ['going', 'held'],
     ['going', 'going'],
-    ['gone', 'going'],
   ] as const) {
     const stopping = [requestStop(0, states[0]), requestStop(2, states[1])];
     assert.equal(decide(THREE, 1, { stopping }), 'held', states.join());
@@ -235,13 +291,9 @@ test('a member is held for up to a minute while an election needs it', () => {
   assert.equal(decide({ ...needed, withoutProbe: [2] }, 1, { outForMs: 2_000 }), 'held');
   assert.equal(decide(needed, 1, { outForMs: 60_000 }), 'allowed');
   assert.equal(decide({ conditions: ['looking', 'looking', 'looking'] }, 1), 'held');
-  assert.equal(decide({ conditions: ['dead', 'looking', 'dead'] }, 1), 'allowed');
-});
-
-test('an election counts as impossible only after the reports have caught up', () => {
   const alone: Scenario = { conditions: ['dead', 'looking', 'dead'] };
-  assert.equal(decide(alone, 1, { outForMs: 1_000 }), 'held');
-  assert.equal(decide(alone, 1, { outForMs: 5_000 }), 'allowed');
+  assert.equal(decide(alone, 1, { outForMs: 59_000 }), 'held');
+  assert.equal(decide(alone, 1, { outForMs: 60_000 }), 'allowed');
 });
 
 test('a majority remains in any interleaving of stop requests', () => {

@@ -82,6 +82,7 @@ export function startSidecar(environment: SidecarEnvironment): Sidecar {
     clock,
     profile,
     queries,
+    hasMembersFile: environment.membersFile !== null,
     electionCheck: checksElections ? createElectionPortCheck(electionDependencies) : null,
     report: () => report,
     onReport: (listener: (report: Report) => void) => reportListeners.push(listener),

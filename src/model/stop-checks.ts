@@ -1,0 +1,97 @@
+/** The checks of which a stop decision consists. `/stop-allowed` sends them, and `rollout` reads them. */
+import type { RolloutRisk } from './rollout-risks.ts';
+import type { StopRelease } from './vocabulary.ts';
+
+/**
+ * - `observation`: the sidecar has watched the ensemble long enough, and its results are recent.
+ * - `server-status`: the member's own server sees no risk in its stop.
+ * - `same-data`: the members hold the same data.
+ * - `turn`: no other member must stop first.
+ * - `quorum`: the remaining voters are a quorum and can reach each other.
+ * - `other-members`: all other members work, where a majority is not enough.
+ * - `voter-list`: the voters and their weights are known, and allow no split brain.
+ * - `election`: the remaining voters can elect a leader.
+ * - `confirmed-votes`: the members on which the stop relies have themselves shown that they work.
+ */
+export type StopCheckName =
+  | 'observation'
+  | 'server-status'
+  | 'same-data'
+  | 'turn'
+  | 'quorum'
+  | 'other-members'
+  | 'voter-list'
+  | 'election'
+  | 'confirmed-votes';
+
+export const CHECK_RESULTS = ['passed', 'failed', 'unknown'] as const;
+export type CheckResult = (typeof CHECK_RESULTS)[number];
+
+export interface CheckOutcome {
+  readonly result: CheckResult;
+  /** A clause that can follow "because" in a message. */
+  readonly reason: string;
+  /**
+   * False if the result is unknown because nothing is configured that could make the check. Waiting
+   * cannot change such a result.
+   */
+  readonly isCovered: boolean;
+  /** The risk that a person can accept instead. A failed check has one only if time cannot remove the fault. */
+  readonly risk: RolloutRisk | null;
+}
+
+export interface StopCheck<Name extends string = StopCheckName> extends CheckOutcome {
+  readonly name: Name;
+}
+
+/**
+ * The response to `/stop-allowed`. `allowed` means that the server may shut down, and `held` that it
+ * should wait. `timed-out` (the wait has expired) and `given-up` (the sidecar is exiting) are not
+ * approvals, but Kubernetes stops the pod anyway.
+ */
+export interface StopAnswer {
+  readonly kind: 'allowed' | 'held' | 'timed-out' | 'given-up';
+  readonly reason: string;
+  /** Why a stop is allowed although it is not known to be safe. Null for every other response. */
+  readonly release: StopRelease | null;
+  readonly checks: readonly StopCheck[];
+}
+
+export function passCheck(reason: string): CheckOutcome {
+  return { result: 'passed', reason, isCovered: true, risk: null };
+}
+
+export function failCheck(reason: string, risk: RolloutRisk | null = null): CheckOutcome {
+  return { result: 'failed', reason, isCovered: true, risk };
+}
+
+export function leaveCheckUnknown(
+  reason: string,
+  { isCovered, risk = null }: { readonly isCovered: boolean; readonly risk?: RolloutRisk | null },
+): CheckOutcome {
+  return { result: 'unknown', reason, isCovered, risk };
+}
+
+/** A stop is safe only if every check that it needs has passed. */
+export function isStopSafe(checks: readonly CheckOutcome[]): boolean {
+  return checks.every(({ result }) => result === 'passed');
+}
+
+/** Returns true if the stop must wait for the check, because it has failed or can still be made. */
+export function blocksStop({ result, isCovered }: CheckOutcome): boolean {
+  return result !== 'passed' && isCovered;
+}
+
+export function joinReasons(checks: readonly CheckOutcome[]): string {
+  return [...new Set(checks.map(({ reason }) => reason))].join('; ');
+}
+
+/** What the profile says that a stop depends on. It never changes with the evidence that happens to arrive. */
+export interface StopRequirements {
+  /** True if the servers have a status request, so that connections alone do not show that they work. */
+  readonly needsStatus: boolean;
+  /** True if a server's status can show a risk in its own stop. */
+  readonly needsOwnStatus: boolean;
+  /** True if a member can be in the quorum although its data differs. */
+  readonly needsSameData: boolean;
+}

@@ -1,0 +1,72 @@
+/** Answers `rollout --may-stop`: whether one pod may be evicted now, for example by a node drain. */
+import { isRejoinRisk } from '../inspection/analyze/summary.ts';
+import {
+  consultSidecar,
+  POLL_INTERVAL_MS,
+  type RolloutDependencies,
+  type RolloutOptions,
+  RolloutStoppedError,
+} from './execute.ts';
+import { chooseNextStep } from './plan.ts';
+import { explainUnreadStatus, formatRefusal } from './refusals.ts';
+import { selectPods } from './selection.ts';
+import { createStabilityTimer } from './stability.ts';
+import type { RolloutState } from './state.ts';
+
+/**
+ * Resolves if a restart of only this pod would evict it now, and throws a `RolloutStoppedError`
+ * otherwise. The function changes nothing, and waits only to see whether a condition lasts.
+ */
+export async function checkIfPodMayStop(
+  name: string,
+  options: RolloutOptions,
+  { cluster, clock, delay, print }: RolloutDependencies,
+): Promise<void> {
+  const deny = (reason: string) => new RolloutStoppedError(`${name} may not stop: ${reason}`);
+  const timer = createStabilityTimer(clock);
+  const deadlineMs = clock() + options.timeoutMs;
+  let lastReason = '';
+  for (; ; await delay(POLL_INTERVAL_MS)) {
+    const state = await cluster.readState();
+    const step = chooseNextStep(
+      state,
+      selectPods(state, { ...options, restart: true, only: [name] }),
+    );
+    if (step.kind === 'refuse')
+      throw new RolloutStoppedError(formatRefusal(step, `${name} may not stop`));
+    if (step.kind !== 'evict')
+      throw deny(step.kind === 'wait' ? step.reason : 'it is not selected');
+    const doubt = findDoubt(state, options);
+    if (doubt !== null) throw deny(doubt);
+    const lasting = timer.delayUntilStable(step, state);
+    if (lasting.kind === 'wait') {
+      if (clock() >= deadlineMs) throw deny(step.precondition ?? lasting.reason);
+      if (step.precondition !== lastReason)
+        print(`Waiting to see whether this lasts: ${step.precondition}`);
+      lastReason = step.precondition ?? '';
+      continue;
+    }
+    const { veto, warning } = await consultSidecar(cluster, step, options.acceptedRisks);
+    if (veto !== null) throw deny(veto);
+    print(`${name} may stop: ${state.summary}`);
+    if (warning !== null) print(warning);
+    return;
+  }
+}
+
+/**
+ * Finds what a rollout tolerates, because its new template may be the remedy and it stops at the first
+ * pod that does not rejoin. A drain does neither.
+ */
+function findDoubt(
+  { causes, pods }: RolloutState,
+  { acceptedRisks }: RolloutOptions,
+): string | null {
+  const cause = causes.find(isRejoinRisk);
+  if (cause !== undefined && !acceptedRisks.includes('quorum-at-risk'))
+    return `a restarted member may not rejoin, because ${cause.headline}. ${cause.remedy} To continue anyway, add --accept-risk=quorum-at-risk.`;
+  const unread = pods.filter(({ statusGap, running }) => statusGap !== null && running !== false);
+  return unread.length === 0 || acceptedRisks.includes('status-unreadable')
+    ? null
+    : explainUnreadStatus(unread);
+}
