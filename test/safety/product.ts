@@ -12,7 +12,7 @@ export type PortState = 'open' | 'refused' | 'silent';
 
 export type PeerReply =
   | { readonly kind: 'body'; readonly text: string }
-  | { readonly kind: 'timeout' | 'refused' | 'reset' | 'no-route' };
+  | { readonly kind: 'timeout' | 'refused' | 'reset' | 'no-route' | 'unauthorized' };
 
 export interface DnsRecord {
   readonly host: string;
@@ -65,10 +65,16 @@ export interface KubectlOutput {
   readonly stderr: string | null;
 }
 
+export interface HttpResponse {
+  readonly status: number;
+  readonly body: string;
+}
+
 /** The HTTP port of a sidecar. */
 export interface SidecarEndpoint {
   readonly protocol: 'sidecar';
-  readonly respond: (target: string) => Promise<{ readonly status: number; readonly body: string }>;
+  /** Resolves to null if the sidecar closes the connection without a response. */
+  readonly respond: (target: string) => Promise<HttpResponse | null>;
 }
 
 export interface PortForwardTarget {

@@ -27,17 +27,22 @@ export function listenInMemory(describeServer: () => ServerReplies | SidecarEndp
 }
 
 function connectInMemory({ port }: { readonly port: number | string }): Duplex {
-  const replies = servers.get(Number(port))?.() ?? { protocol: 'refused' };
+  const describeServer = servers.get(Number(port));
   const socket = new Duplex({
     read() {},
     write(request: Buffer, _encoding, done) {
+      // A client can keep its connection, so each request gets the server's current replies.
+      const replies = describeServer?.() ?? { protocol: 'refused' };
       if (replies.protocol === 'refused')
         return done(Object.assign(new Error('connection refused'), { code: 'ECONNREFUSED' }));
-      if (replies.protocol === 'silent')
+      if (replies.protocol === 'sidecar') {
+        done();
+        return void answerAsSidecar(socket, replies, request);
+      }
+      const response = encodeResponse(replies, request);
+      if (response === 'timeout')
         return done(new RequestError('timeout', 'the server did not respond in time'));
       done();
-      if (replies.protocol === 'sidecar') return void answerAsSidecar(socket, replies, request);
-      const response = encodeResponse(replies, request);
       if (response === null) return;
       process.nextTick(() => {
         socket.push(response.bytes);
@@ -62,7 +67,7 @@ async function answerAsSidecar(
 ): Promise<void> {
   const [, target] = /^GET (\S+)/.exec(request.toString('latin1')) ?? [];
   if (target === undefined) return;
-  const { status, body } = await endpoint.respond(target);
-  socket.push(encodeSidecarResponse(status, body));
+  const response = await endpoint.respond(target);
+  if (response !== null) socket.push(encodeSidecarResponse(response.status, response.body));
   socket.push(null);
 }

@@ -3,11 +3,8 @@
 import { listObservers, listOtherMembers } from '../../../src/agent/current-members.ts';
 import { createElectionPortCheck } from '../../../src/agent/election-check.ts';
 import { pollPeers } from '../../../src/agent/peer-poller.ts';
-import { createServerPoller } from '../../../src/agent/server-poller.ts';
 import { createPreStopCoordinator } from '../../../src/agent/stop-requests.ts';
 import { type PeerTarget, parsePeerReportResponse } from '../../../src/collectors/peers.ts';
-import type { ServerResponse } from '../../../src/collectors/server/adapter.ts';
-import { queryServerOnce } from '../../../src/collectors/server/query.ts';
 import { parseMembersFile } from '../../../src/collectors/zookeeper/parse-members-file.ts';
 import { getBuiltInProfile } from '../../../src/config/values.ts';
 import { serializePeerView } from '../../../src/http/peer-view.ts';
@@ -31,9 +28,9 @@ import { observe } from '../../quorum/observation.ts';
 import { AGENT } from '../../quorum/scans.ts';
 import { EPOCH_MS, type PeerReply, type Sidecar, type SidecarEnvironment } from '../product.ts';
 import { formatProcNetTcp } from '../render/proc.ts';
-import type { ServerReplies } from '../render/server-replies.ts';
 import type { SocketRow } from '../render/sockets.ts';
-import { listenInMemory } from './network.ts';
+import { createCache } from './cache.ts';
+import { createServerPolling } from './server-polling.ts';
 
 const PROBE_PORT = 4_888;
 
@@ -239,54 +236,8 @@ function addTcpInfo(socket: Socket, rows: readonly SocketRow[]): Socket {
   return { ...socket, vitals };
 }
 
-/** Returns a function that lets the real server poller run if it is due or the sockets changed. */
-function createServerPolling(
-  profile: Profile,
-  { readClockMs: clock, describeServer }: SidecarEnvironment,
-  onResults: (results: Pick<QueryResults, 'server' | 'srvr'>) => void,
-): (haveSocketsChanged: boolean) => Promise<void> {
-  let next: { readonly atMs: number; readonly work: () => void } | null = null;
-  let finish = { resolve: (): void => {}, reject: (_: unknown): void => {} };
-  const poller = createServerPoller({
-    clock,
-    query: () => queryOnce(profile, describeServer()),
-    onResponse: onResults,
-    onFault: (error) => finish.reject(error),
-    schedule(work, afterMs) {
-      next = { atMs: clock() + afterMs, work };
-      finish.resolve();
-    },
-  });
-  return (haveSocketsChanged) =>
-    new Promise((resolve, reject) => {
-      finish = { resolve, reject };
-      if (next === null || haveSocketsChanged) poller.refresh();
-      else if (clock() >= next.atMs) next.work();
-      else resolve();
-    });
-}
-
-/** Caches the results of pure work. Most of the simulation's time would go to repeating it. */
-function createCache<Value>(): (key: string, compute: () => Value) => Value {
-  const values = new Map<string, Value>();
-  return (key, compute) => {
-    if (values.size > 2_000) values.clear();
-    const value = values.get(key) ?? compute();
-    values.set(key, value);
-    return value;
-  };
-}
-
-const cacheServerResponse = createCache<Promise<ServerResponse>>();
 const cachePeerResponse = createCache<PeerResponse>();
 const peerViews = new WeakMap<Report, string>();
-
-function queryOnce(profile: Profile, replies: ServerReplies): Promise<ServerResponse> {
-  return cacheServerResponse(profile.name + JSON.stringify(replies), () => {
-    const { port, close } = listenInMemory(() => replies);
-    return queryServerOnce(profile, { host: '127.0.0.1', port }).finally(close);
-  });
-}
 
 function serializeOnce(report: Report): string {
   const text = peerViews.get(report) ?? serializePeerView(report).toString();
@@ -297,5 +248,7 @@ function serializeOnce(report: Report): string {
 function toPeerResponse(reply: PeerReply): PeerResponse {
   if (reply.kind === 'body')
     return cachePeerResponse(reply.text, () => parsePeerReportResponse(reply.text, 1));
+  if (reply.kind === 'unauthorized')
+    return { kind: 'http-error', status: 401, reason: 'HTTP status 401' };
   return { kind: reply.kind === 'no-route' ? 'not-asked' : reply.kind, reason: reply.kind };
 }

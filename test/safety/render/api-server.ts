@@ -10,6 +10,7 @@ import {
   type Revision,
   recordEvent,
   SET_NAME,
+  type UnreadableEvidence,
   type World,
 } from '../world/model.ts';
 import { isPodAvailable, isPodReady } from '../world/pods.ts';
@@ -168,6 +169,16 @@ export function createApiServer(world: World, policy: ClusterPolicy): ApiServer 
 
 export function findMemberWithPod(world: World, name: string): Member | undefined {
   return listLocalMembers(world).find((member) => member.name === name && member.pod !== null);
+}
+
+/** Returns the error message of a `kubectl port-forward` that cannot start. */
+export function describePortForwardFailure(
+  pod: string,
+  failure: UnreadableEvidence['failure'],
+): string {
+  return failure === 'rejected'
+    ? `error upgrading connection: pods "${pod}" is forbidden: User "sre" cannot create resource "pods/portforward" in API group "" in the namespace "${NAMESPACE}"`
+    : 'error upgrading connection: error sending request: EOF';
 }
 
 /** The API server passes exec, log and proxy requests on to the pod's kubelet. */

@@ -2,6 +2,8 @@
 
 export interface ControllerReplies {
   readonly protocol: 'kafka';
+  /** A listener with SASL closes the connection at any other request than ApiVersions. */
+  readonly requiresSasl: boolean;
   /** The controllers' hosts. The index is the node ID. */
   readonly hosts: readonly string[];
   /** -1 if the controller knows no leader. */
@@ -18,7 +20,12 @@ const LOG_END_OFFSET = 5_000;
 const NOW_MS = 1_000_000;
 const NO_TAGS = '00';
 
-export function encodeControllerResponse(replies: ControllerReplies, request: Buffer): Buffer {
+/** Returns null if the controller closes the connection. */
+export function encodeControllerResponse(
+  replies: ControllerReplies,
+  request: Buffer,
+): Buffer | null {
+  if (replies.requiresSasl && request.readInt16BE(4) !== API_VERSIONS) return null;
   const message = request.toString('hex', 8, 12) + encodeBody(replies, request.readInt16BE(4));
   return Buffer.from(encodeInt(message.length / 2, 4) + message, 'hex');
 }

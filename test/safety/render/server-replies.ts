@@ -1,6 +1,13 @@
 /** Derives what a server says about itself. Like a real server, it notices silent faults late. */
 import { findMaster, hasTimedOut } from '../world/advance.ts';
-import { hasFault, type Member, type Ports, type VoterList, type World } from '../world/model.ts';
+import {
+  findUnreadableEvidence,
+  hasFault,
+  type Member,
+  type Ports,
+  type VoterList,
+  type World,
+} from '../world/model.ts';
 import {
   areCompatible,
   isQuorum,
@@ -8,29 +15,40 @@ import {
   listSessionMembers,
   speaksProtocol,
 } from '../world/reach.ts';
+import type { NodeReplies } from './cassandra-wire.ts';
 import type { ControllerReplies } from './kafka-wire.ts';
 import { listListeners } from './sockets.ts';
+import { describeZooKeeper, type ZooKeeperReplies } from './zookeeper-replies.ts';
 
 export type ServerReplies =
-  | { readonly protocol: 'refused' | 'silent' }
-  | { readonly protocol: 'zookeeper'; readonly srvr: string; readonly configNode: string }
+  | { readonly protocol: 'refused' | 'silent' | 'closed' | 'garbage' }
+  | ZooKeeperReplies
+  | NodeReplies
   | ControllerReplies
-  /** The response bodies by path. */
-  | { readonly protocol: 'http'; readonly bodies: Readonly<Record<string, string>> }
-  /** The replies by command. */
-  | { readonly protocol: 'redis'; readonly replies: Readonly<Record<string, string>> };
+  /** The response bodies by path, or null if the server rejects the login. */
+  | { readonly protocol: 'http'; readonly bodies: Readonly<Record<string, string>> | null }
+  /** The replies by command, or null if the server rejects the login. */
+  | { readonly protocol: 'redis'; readonly replies: Readonly<Record<string, string>> | null };
 
-export function getStatusPort({ system, ports }: World, { server }: Member): number | null {
+/** A release without a status request rejects that request on its client port. */
+export function getStatusPort({ system, ports }: World, { server }: Member): number {
   if (system.statusPort === 'peer') return system.peerPort + (server?.ports ?? ports).peerOffset;
-  return system.statusPort === 'client' ? (server?.ports ?? ports).client : system.statusPort;
+  return typeof system.statusPort === 'number'
+    ? system.statusPort
+    : (server?.ports ?? ports).client;
 }
 
-export function describeServer(world: World, member: Member, port: number | null): ServerReplies {
+export function describeServer(world: World, member: Member, port: number): ServerReplies {
   const isListening = listListeners(world, member).some(({ local }) => local.port === port);
   if (!isListening || port !== getStatusPort(world, member)) return { protocol: 'refused' };
   if (hasFault(world, 'hang', member) || hasFault(world, 'status-silent', member))
     return { protocol: 'silent' };
+  const failure = findUnreadableEvidence(world, 'status', member);
+  if (failure !== null)
+    return failure === 'rejected' ? describeRejection(world, member) : { protocol: failure };
   switch (world.system.name) {
+    case 'cassandra':
+      return describeCassandra(world, member, false);
     case 'etcd':
       return describeEtcd(world, member);
     case 'kafka-kraft':
@@ -42,7 +60,7 @@ export function describeServer(world: World, member: Member, port: number | null
       return { protocol: 'http', bodies: { '/health/cluster': `Cluster Status: ${state}` } };
     }
     default:
-      return describeZooKeeper(world, member);
+      return describeZooKeeperRole(world, member);
   }
 }
 
@@ -57,24 +75,36 @@ function findServingRole(world: World, member: Member): string | null {
   return member.server.revision.list.observers.includes(member.id) ? 'observer' : 'follower';
 }
 
-function describeZooKeeper(world: World, member: Member): ServerReplies {
+function describeZooKeeperRole(world: World, member: Member): ServerReplies {
   const { server } = member;
   const role = findServingRole(world, member);
-  if (server === null || role === null || (role === 'leader' && !world.doesLeaderServe)) {
-    const srvr = 'This ZooKeeper instance is not currently serving requests\n';
-    return { protocol: 'zookeeper', srvr, configNode: '' };
-  }
-  const version =
-    world.system.name === 'zookeeper'
-      ? 'Zookeeper version: 3.9.3'
-      : 'ClickHouse Keeper version: v25.8.1.1';
-  const nodeCount = hasFault(world, 'diverged', member) ? 7 : 5;
+  if (server === null || role === null || (role === 'leader' && !world.doesLeaderServe))
+    return describeZooKeeper(world, member, null, '');
   const lines = formatServerLines(world, server.revision.list, server.ports);
-  return {
-    protocol: 'zookeeper',
-    srvr: `${version}\nLatency min/avg/max: 0/0.0/0\nReceived: 2\nSent: 1\nConnections: 1\nOutstanding: 0\nZxid: 0x100000001\nMode: ${role}\nNode count: ${nodeCount}\n`,
-    configNode: role === 'standalone' ? '' : [...lines, 'version=0'].join('\n'),
-  };
+  const configNode = role === 'standalone' ? '' : [...lines, 'version=0'].join('\n');
+  return describeZooKeeper(world, member, role, configNode);
+}
+
+function describeCassandra(world: World, member: Member, rejectsLogin: boolean): ServerReplies {
+  const gossip = world.system.statusPort === null ? null : (member.server?.gossip ?? null);
+  return { protocol: 'cassandra', ownAddress: member.address, gossip, rejectsLogin };
+}
+
+/** Describes how the server rejects a client without valid credentials. */
+function describeRejection(world: World, member: Member): ServerReplies {
+  switch (world.system.name) {
+    case 'cassandra':
+      return describeCassandra(world, member, true);
+    case 'kafka-kraft':
+      return { ...describeKafka(world, member), requiresSasl: true };
+    case 'redis-cluster':
+      return { protocol: 'redis', replies: null };
+    case 'etcd':
+    case 'nifi':
+      return { protocol: 'http', bodies: null };
+    default:
+      return describeZooKeeper(world, member, null, '');
+  }
 }
 
 /** Formats the `server.N`, `group.N` and `weight.N` lines of a ZooKeeper configuration. */
@@ -96,7 +126,7 @@ export function listMembersOf({ members }: World, { voters, observers }: VoterLi
 }
 
 /** A controller names its leader even while it catches up. Only the leader knows who is behind. */
-function describeKafka(world: World, member: Member): ServerReplies {
+function describeKafka(world: World, member: Member): ControllerReplies {
   const { leader } = world;
   const inSession = listSessionMembers(world);
   const voters = (leader?.server?.revision.list.voters ?? []).map((id) => ({
@@ -105,6 +135,7 @@ function describeKafka(world: World, member: Member): ServerReplies {
   }));
   return {
     protocol: 'kafka',
+    requiresSasl: false,
     hosts: world.members.map(({ host }) => host),
     leaderId: leader !== null && inSession.includes(member) ? leader.id : -1,
     voters: member === leader ? voters : null,

@@ -1,7 +1,10 @@
 /** Encodes a server's replies in its protocol, so that the product's own clients parse them. */
 import { STATUS_CODES } from 'node:http';
+import { encodeNodeResponse } from './cassandra-wire.ts';
+import { GARBAGE } from './garbage.ts';
 import { encodeControllerResponse } from './kafka-wire.ts';
 import type { ServerReplies } from './server-replies.ts';
+import type { ZooKeeperReplies } from './zookeeper-replies.ts';
 
 export interface WireResponse {
   readonly bytes: Buffer;
@@ -9,22 +12,40 @@ export interface WireResponse {
 }
 
 const GET_DATA_OPCODE = 4;
+const CLOSED: WireResponse = { bytes: Buffer.alloc(0), closesConnection: true };
 
-/** Returns the response to one write of a client, or null if the write starts no request. */
-export function encodeResponse(replies: ServerReplies, request: Buffer): WireResponse | null {
+/**
+ * Returns the response to one write of a client, `timeout` if the server never responds, or null if
+ * the write starts no request.
+ */
+export function encodeResponse(
+  replies: ServerReplies,
+  request: Buffer,
+): WireResponse | 'timeout' | null {
   const text = request.toString('latin1');
   switch (replies.protocol) {
+    case 'silent':
+      return 'timeout';
+    case 'closed':
+      return CLOSED;
+    case 'garbage':
+      return { bytes: Buffer.from(GARBAGE), closesConnection: true };
     case 'zookeeper':
-      return text.startsWith('srvr')
-        ? { bytes: Buffer.from(replies.srvr), closesConnection: true }
-        : { bytes: encodeZooKeeperReply(replies.configNode, request), closesConnection: false };
-    case 'kafka':
-      return { bytes: encodeControllerResponse(replies, request), closesConnection: false };
+      return /^[a-z]{4}/.test(text)
+        ? { bytes: Buffer.from(replies.answerWord(text.slice(0, 4))), closesConnection: true }
+        : encodeSessionResponse(replies, request);
+    case 'cassandra':
+      return { bytes: encodeNodeResponse(replies, request), closesConnection: false };
+    case 'kafka': {
+      const bytes = encodeControllerResponse(replies, request);
+      return bytes === null ? CLOSED : { bytes, closesConnection: false };
+    }
     case 'http': {
       const [, path] = /^(?:GET|POST) ([^ ?]+)/.exec(text) ?? [];
       if (path === undefined) return null;
-      const body = replies.bodies[path];
-      const head = `HTTP/1.1 ${body === undefined ? '404 Not Found' : '200 OK'}\r\nContent-Length: ${body?.length ?? 0}\r\n\r\n`;
+      const body = replies.bodies?.[path];
+      const failure = replies.bodies === null ? '401 Unauthorized' : '404 Not Found';
+      const head = `HTTP/1.1 ${body === undefined ? failure : '200 OK'}\r\nContent-Length: ${body?.length ?? 0}\r\n\r\n`;
       return { bytes: Buffer.from(head + (body ?? '')), closesConnection: false };
     }
     case 'redis': {
@@ -32,6 +53,7 @@ export function encodeResponse(replies: ServerReplies, request: Buffer): WireRes
         .split(/\*\d+\r\n/)
         .slice(1)
         .map((command) => {
+          if (replies.replies === null) return '-NOAUTH Authentication required.\r\n';
           const name = command.replaceAll(/\$\d+\r\n/g, '').replaceAll('\r\n', ' ');
           const reply = replies.replies[name.trim().toUpperCase()];
           return reply === undefined
@@ -55,13 +77,19 @@ export function encodeSidecarResponse(status: number, body: string): Buffer {
   return Buffer.from(`${head.join('\r\n')}\r\n\r\n${body}`);
 }
 
-/** Answers a read with the node's data, and any other request with an empty header. */
-function encodeZooKeeperReply(configNode: string, request: Buffer): Buffer {
+/**
+ * Answers a read with the node's data. Any other request opens or closes a session, which is a
+ * transaction, and gets an empty header.
+ */
+function encodeSessionResponse(
+  { configNode, commitSession }: ZooKeeperReplies,
+  request: Buffer,
+): WireResponse | 'timeout' {
   const header = Buffer.alloc(16);
   const isRead = request.readInt32BE(8) === GET_DATA_OPCODE;
-  return prefixLength(
-    isRead ? Buffer.concat([header, prefixLength(Buffer.from(configNode))]) : header,
-  );
+  if (!isRead && !commitSession()) return 'timeout';
+  const body = isRead ? Buffer.concat([header, prefixLength(Buffer.from(configNode))]) : header;
+  return { bytes: prefixLength(body), closesConnection: false };
 }
 
 function prefixLength(bytes: Buffer): Buffer {

@@ -1,7 +1,8 @@
 /** Generates the optional faults of one voter that both stop histories and rollouts can have. */
+
+import { drawFeature } from '../features.ts';
 import type { PlannedFault } from '../world/faults.ts';
 import { listLocalMembers, type Member, type World } from '../world/model.ts';
-import { drawFeature } from './features.ts';
 
 export function generateFlapping(world: World, earliestMs: number): PlannedFault[] {
   const random = drawFeature(world, 'flapping');
@@ -12,7 +13,7 @@ export function generateFlapping(world: World, earliestMs: number): PlannedFault
   return [{ kind: 'flapping', member: random.pick(voters), peer: null, atMs, durationMs }];
 }
 
-/** The ensemble is idle, so all members report the same zxid, and their node counts are comparable. */
+/** The data diverges before any sidecar starts, so no earlier comparison can have found it equal. */
 export function generateDivergence(world: World): PlannedFault[] {
   const random = drawFeature(world, 'divergence');
   const voters = listLocalVoters(world);

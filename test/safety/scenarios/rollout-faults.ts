@@ -1,10 +1,18 @@
 /** Adds the optional faults to the plan of a rollout. */
+
+import { drawFeature } from '../features.ts';
 import type { PlannedFault } from '../world/faults.ts';
 import { startEnsemble } from '../world/generate.ts';
-import { listLocalMembers, type Revision, type World } from '../world/model.ts';
-import { drawFeature } from './features.ts';
+import {
+  listLocalMembers,
+  type Revision,
+  type UnreadableEvidence,
+  type World,
+} from '../world/model.ts';
 import { generateDivergence, generateFlapping } from './member-faults.ts';
 import { type RolloutPlan, START_MS } from './rollout-plan.ts';
+import type { RolloutSidecarPlan } from './rollout-sidecar-plan.ts';
+import { generateUnreadableEvidence } from './unreadable-evidence.ts';
 
 export function addRolloutFaults(world: World, plan: RolloutPlan): RolloutPlan {
   if (plan.situation !== 'healthy') return plan;
@@ -16,6 +24,24 @@ export function addRolloutFaults(world: World, plan: RolloutPlan): RolloutPlan {
   const flapping = generateFlapping(world, START_MS - 10_000);
   const passingFaults = [...plan.passingFaults, ...flapping];
   return { ...plan, passingFaults: [...passingFaults, ...generateNodeLoss(world, passingFaults)] };
+}
+
+export function generateUnreadableEvidenceOfRollout(
+  world: World,
+  { passingFaults }: RolloutPlan,
+  sidecarPlan: RolloutSidecarPlan | null,
+): UnreadableEvidence | null {
+  return generateUnreadableEvidence(world, {
+    feature: 'unreadable-in-rollout',
+    sources: [
+      ['status', world.system.statusPort === null ? 0 : 4],
+      ['digests', world.digests.allowedWords.includes('mntr') ? 2 : 0],
+      ['port-forward', 2],
+      ['reports', sidecarPlan === null ? 0 : 4],
+      ['stop-allowed', sidecarPlan === null ? 0 : 4],
+    ],
+    eventTimesMs: [START_MS + 10_000, ...passingFaults.map(({ atMs }) => atMs)],
+  });
 }
 
 /**

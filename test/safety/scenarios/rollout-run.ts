@@ -10,13 +10,18 @@ import {
   type RolloutExit,
 } from '../product.ts';
 import { createRandom } from '../random.ts';
-import { createApiServer, findMemberWithPod } from '../render/api-server.ts';
+import {
+  createApiServer,
+  describePortForwardFailure,
+  findMemberWithPod,
+} from '../render/api-server.ts';
 import { describeServer } from '../render/server-replies.ts';
 import { rejectAs } from '../verdict.ts';
 import { advanceOneTick } from '../world/advance.ts';
 import { applyFault, describeFaults } from '../world/faults.ts';
 import { describeEnsemble, generateWorld } from '../world/generate.ts';
 import {
+  findUnreadableEvidence,
   hasFault,
   hasPodStarted,
   listLocalMembers,
@@ -29,7 +34,7 @@ import {
 import { shutDownPod } from '../world/pods.ts';
 import { isServing, listElectable, listWorking } from '../world/reach.ts';
 import { addCount, createOutcome, describeError, type Outcome, recordVerdict } from './outcome.ts';
-import { addRolloutFaults } from './rollout-faults.ts';
+import { addRolloutFaults, generateUnreadableEvidenceOfRollout } from './rollout-faults.ts';
 import {
   chooseExpectation,
   describeRolloutPlan,
@@ -42,6 +47,7 @@ import {
   measureSidecarDelayMs,
 } from './rollout-sidecar-plan.ts';
 import { createRolloutSidecars } from './rollout-sidecars.ts';
+import { describeUnreadableEvidence } from './unreadable-evidence.ts';
 
 /** The `--timeout` of each step. It exceeds the longest start, election and sync together. */
 const STEP_TIMEOUT_MS = 150_000;
@@ -81,12 +87,14 @@ export async function runRolloutScenario(
     world,
     addRolloutFaults(world, generateRolloutPlan(world)),
   );
+  world.unreadable = generateUnreadableEvidenceOfRollout(world, plan, sidecarPlan);
   const faults = [...plan.lastingFaults, ...plan.passingFaults];
   const outcome = createOutcome(world, [
     describeEnsemble(world),
     describeRolloutPlan(plan),
     describeRolloutSidecars(sidecarPlan),
     describeFaults(faults),
+    describeUnreadableEvidence(world),
   ]);
   if (!filter.test(outcome.setup.join(', '))) return null;
   const api = createApiServer(world, plan.policy);
@@ -177,6 +185,8 @@ export async function runRolloutScenario(
         await waitForKubectl();
         const member = findMemberWithPod(world, name);
         if (member === undefined || !hasPodStarted(world, member)) return 'the pod is not running';
+        const failure = findUnreadableEvidence(world, 'port-forward', member);
+        if (failure !== null) return describePortForwardFailure(name, failure);
         if (hasFault(world, 'node-lost', member)) return KUBELET_TIMEOUT;
         const { pod } = member;
         return {

@@ -1,7 +1,8 @@
 /** Generates the sidecars of a rollout. */
+
+import { drawFeature } from '../features.ts';
 import type { Revision, SidecarMode, World } from '../world/model.ts';
 import { GATE_MIN_READY_MS } from '../world/pods.ts';
-import { drawFeature } from './features.ts';
 import type { RolloutPlan } from './rollout-plan.ts';
 import { describeSidecars, generateSidecarSettings, type SidecarSettings } from './stop-plan.ts';
 

@@ -2,8 +2,11 @@
 import * as z from 'zod';
 import type { SimulatedClock } from '../clock.ts';
 import type { Product, SidecarEndpoint } from '../product.ts';
+import { GARBAGE } from '../render/garbage.ts';
 import {
+  findUnreadableEvidence,
   hasFault,
+  isAnyEvidenceUnreadable,
   listLocalMembers,
   type Member,
   recordEvent,
@@ -25,6 +28,12 @@ const WARM_UP_MS = 20_000;
 const QUIET = { afterChangeMs: 15_000, pollIntervalMs: 5_000 };
 /** The `failureThreshold` of the gate's readiness probe. */
 const FAILURE_THRESHOLD = 2;
+
+const FAILED_RESPONSES = {
+  rejected: { status: 401, body: 'unauthorized\n' },
+  garbage: { status: 200, body: GARBAGE },
+  closed: null,
+} as const;
 
 const reportSchema = z.object({ ready: z.boolean().optional() });
 
@@ -92,7 +101,11 @@ export function createRolloutSidecars(
   }
 
   async function respond(member: Member, { sidecar }: RunningSidecar, target: string) {
-    if (target.startsWith('/api/v1/report')) return { status: 200, body: sidecar.readPeerView() };
+    const asksForReport = target.startsWith('/api/v1/report');
+    const source = asksForReport ? 'reports' : 'stop-allowed';
+    const failure = findUnreadableEvidence(world, source, member);
+    if (failure !== null) return FAILED_RESPONSES[failure];
+    if (asksForReport) return { status: 200, body: sidecar.readPeerView() };
     if (target !== '/stop-allowed') throw new Error(`a rollout must not request ${target}`);
     // A real sidecar polls every second, so its decision never rests on a skipped poll.
     await pollAll();
@@ -167,5 +180,6 @@ function describeTrueState(world: World): string {
       server?.session?.serial,
     ]),
     world.faults.map(({ sinceMs }) => sinceMs),
+    isAnyEvidenceUnreadable(world),
   ].join(';');
 }

@@ -1,10 +1,12 @@
 /** Runs one sidecar in each started pod that has one, and connects it to the simulated network. */
 import type { PeerReply, PortState, Product, Sidecar, SidecarEnvironment } from '../product.ts';
+import { GARBAGE } from '../render/garbage.ts';
 import { formatZooKeeperConfig } from '../render/objects.ts';
 import { describeServer, getStatusPort, listMembersOf } from '../render/server-replies.ts';
 import { listSockets } from '../render/sockets.ts';
 import {
   findPartition,
+  findUnreadableEvidence,
   hasFault,
   hasPodStarted,
   listLocalMembers,
@@ -30,6 +32,12 @@ export interface SidecarFleet {
   restart(member: Member): void;
 }
 
+const FAILED_PEER_REPLIES = {
+  rejected: { kind: 'unauthorized' },
+  garbage: { kind: 'body', text: GARBAGE },
+  closed: { kind: 'reset' },
+} as const;
+
 export function createSidecarFleet(
   world: World,
   settings: SidecarSettings,
@@ -41,7 +49,9 @@ export function createSidecarFleet(
   const canDetectDedicatedLeader =
     settings.hasNetlink ||
     settings.hasMembersFile ||
-    (settings.queries.peers && !settings.isProbePortBlocked);
+    (settings.queries.peers &&
+      !settings.isProbePortBlocked &&
+      world.unreadable?.source !== 'reports');
 
   /** Returns the member at an address, or how a connection to that address fails. */
   function route(from: Member, address: string): Member | Member['absence'] {
@@ -55,7 +65,11 @@ export function createSidecarFleet(
     const to = settings.isProbePortBlocked ? 'timeout' : route(from, address);
     if (to === 'timeout') return { kind: to };
     const peer = typeof to === 'string' ? undefined : running.get(to);
-    if (peer !== undefined) return { kind: 'body', text: peer.sidecar.readPeerView() };
+    if (peer !== undefined && typeof to !== 'string') {
+      const failure = findUnreadableEvidence(world, 'reports', to);
+      if (failure !== null) return FAILED_PEER_REPLIES[failure];
+      return { kind: 'body', text: peer.sidecar.readPeerView() };
+    }
     // The local mesh proxy accepts every connection, and closes it if it cannot connect.
     if (world.hasMesh) return { kind: 'reset' };
     return { kind: typeof to === 'string' ? to : 'refused' };
@@ -111,7 +125,7 @@ export function createSidecarFleet(
         const isVoter = world.members.some(
           (one) => one.address === address && list.voters.includes(one.id),
         );
-        received.peerReport ||= reply.kind === 'body' && isVoter;
+        received.peerReport ||= reply.kind === 'body' && reply.text !== GARBAGE && isVoter;
         return reply;
       },
       probePort: (address, port) => probePort(member, address, port),

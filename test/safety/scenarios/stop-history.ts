@@ -8,12 +8,13 @@ import { rejectAs } from '../verdict.ts';
 import { advanceOneTick } from '../world/advance.ts';
 import { applyFault, describeFaults } from '../world/faults.ts';
 import { describeEnsemble, generateWorld } from '../world/generate.ts';
-import { findPartition, type Member, recordEvent } from '../world/model.ts';
+import { findPartition, listLocalMembers, type Member, recordEvent } from '../world/model.ts';
 import { shutDownPod } from '../world/pods.ts';
 import { isServing, listWorking } from '../world/reach.ts';
 import { addCount, createOutcome, describeError, type Outcome, recordVerdict } from './outcome.ts';
 import { createSidecarFleet, type RunningSidecar } from './sidecars.ts';
 import { describeSidecars, generateStopPlan, type PlannedAction } from './stop-plan.ts';
+import { describeUnreadableEvidence } from './unreadable-evidence.ts';
 
 const HOOK_WAIT_MS = 60_000;
 /** The history continues this long after the last request, to cover the replacement of the pod. */
@@ -37,10 +38,13 @@ export async function runStopHistory(
 ): Promise<Outcome | null> {
   const world = generateWorld(createRandom(seed));
   const plan = generateStopPlan(world);
+  world.unreadable = plan.unreadable;
   const outcome = createOutcome(world, [
     describeEnsemble(world),
     describeSidecars(plan.sidecars),
     describeFaults(plan.faults),
+    describeUnreadableEvidence(world),
+    ...(plan.setDeletionMs === null ? [] : ['the StatefulSet is deleted']),
   ]);
   if (!filter.test(outcome.setup.join(', '))) return null;
   const fleet = createSidecarFleet(world, plan.sidecars, product);
@@ -51,7 +55,8 @@ export async function runStopHistory(
   const deleted = new Set<Member>();
   const strayCalls: { member: Member; atMs: number }[] = [];
   const timeouts: { member: Member; atMs: number }[] = [];
-  let endMs = Math.max(...[...plan.faults, ...plan.actions].map(({ atMs }) => atMs)) + AFTERMATH_MS;
+  const eventTimesMs = [...plan.faults, ...plan.actions].map(({ atMs }) => atMs);
+  let endMs = Math.max(plan.setDeletionMs ?? 0, ...eventTimesMs) + AFTERMATH_MS;
   let steadySinceMs = 0;
   let lastState = '';
   let quorumSinceMs: number | null = -MIN_QUORUM_MS;
@@ -90,7 +95,7 @@ export async function runStopHistory(
       withoutQuorumMs: world.nowMs - lastQuorumMs,
       // A sidecar that has just started must wait for its first reports, and is not excused.
       hasPeerReports: hasPeerReports(own) || (canHavePeerReports() && isStarting(own)),
-      hasServerStatus: plan.sidecars.queries.server,
+      hasServerStatus: plan.sidecars.queries.server && world.system.statusPort !== null,
       getSidecarStartMs: (one) => fleet.running.get(one)?.startedMs ?? Number.POSITIVE_INFINITY,
       canKnowWeights: canKnowWeights(own),
     });
@@ -159,6 +164,16 @@ export async function runStopHistory(
     }
   }
 
+  /** The garbage collector deletes all pods at once. A pod that has not started runs no hook. */
+  function deleteStatefulSet(): void {
+    recordEvent(world, 'the StatefulSet is deleted');
+    world.isSetDeleted = true;
+    for (const member of listLocalMembers(world)) {
+      if (fleet.running.has(member)) perform({ kind: 'delete-pod', member, atMs: world.nowMs });
+      else shutDownPod(world, member);
+    }
+  }
+
   function trackTrueState(): void {
     const working = listWorking(world);
     // One node of a larger gossip cluster commits no replicated write, although it is not partitioned.
@@ -207,6 +222,7 @@ export async function runStopHistory(
       trackTrueState();
       for (const { sidecar } of sampling.shuffle([...fleet.running.values()])) await sidecar.poll();
       for (const action of plan.actions) if (action.atMs === world.nowMs) perform(action);
+      if (plan.setDeletionMs === world.nowMs) deleteStatefulSet();
       if (hasDryRuns) await requestDryRuns();
       checkWaitingHooks();
       if (world.nowMs > endMs + HOOK_WAIT_MS) throw new Error('a hook got no answer');

@@ -1,13 +1,20 @@
 /** Generates the faults and stop requests of one history. */
+import { drawFeature } from '../features.ts';
 import type { Random } from '../random.ts';
 import {
   generateElectionPortFaults,
   generatePassingFaults,
   type PlannedFault,
 } from '../world/faults.ts';
-import { listLocalMembers, type Member, type World } from '../world/model.ts';
+import {
+  listLocalMembers,
+  type Member,
+  type UnreadableEvidence,
+  type World,
+} from '../world/model.ts';
 import type { System } from '../world/systems.ts';
 import { generateDivergence, generateFlapping } from './member-faults.ts';
+import { generateUnreadableEvidence } from './unreadable-evidence.ts';
 
 export interface SidecarSettings {
   readonly queries: { readonly server: boolean; readonly peers: boolean };
@@ -28,6 +35,9 @@ export interface StopPlan {
   readonly sidecars: SidecarSettings;
   readonly faults: readonly PlannedFault[];
   readonly actions: readonly PlannedAction[];
+  /** When the whole StatefulSet is deleted, or null if it stays. */
+  readonly setDeletionMs: number | null;
+  readonly unreadable: UnreadableEvidence | null;
 }
 
 export function generateStopPlan(world: World): StopPlan {
@@ -44,12 +54,28 @@ export function generateStopPlan(world: World): StopPlan {
     faults.push(...generateElectionPortFaults(world, random.drawSecondsAsMs(1, 15)));
   const actions = generateActions(world);
   faults.push(...generateFlapping(world, 8_000), ...generateDivergence(world));
-  return { sidecars, faults, actions };
+  const setDeletionMs = drawFeature(world, 'set-deletion')?.drawSecondsAsMs(12, 55) ?? null;
+  const { server, peers } = sidecars.queries;
+  const unreadable = generateUnreadableEvidence(world, {
+    feature: 'unreadable-in-stop-history',
+    sources: [
+      ['status', server ? 4 : 0],
+      ['digests', server && world.digests.allowedWords.includes('mntr') ? 2 : 0],
+      ['reports', peers ? 2 : 0],
+    ],
+    eventTimesMs: [...faults, ...actions].map(({ atMs }) => atMs),
+  });
+  return { sidecars, faults, actions, setDeletionMs, unreadable };
 }
 
+/** A sidecar can also be told to ask a release that has no status request. */
+const UNSUPPORTED_STATUS_SALT = 2;
+
 export function generateSidecarSettings(random: Random, system: System): SidecarSettings {
+  const asksServer =
+    system.statusPort === null ? random.fork(UNSUPPORTED_STATUS_SALT).flip(0.5) : random.flip(0.85);
   return {
-    queries: { server: system.statusPort !== null && random.flip(0.85), peers: random.flip(0.88) },
+    queries: { server: asksServer, peers: random.flip(0.88) },
     hasMembersFile: system.name === 'zookeeper' && random.flip(0.25),
     hasNetlink: random.flip(0.6),
     isProbePortBlocked: random.flip(0.03),

@@ -1,5 +1,6 @@
 /** Lets time pass: servers lose and elect leaders, rejoin, sync and fail over. */
 import { advanceFlapping } from './flapping.ts';
+import { advanceGossip } from './gossip.ts';
 import {
   type Fault,
   getVoterList,
@@ -26,6 +27,7 @@ import {
   measureSilenceMs,
   reachesMostMasters,
 } from './reach.ts';
+import { advanceTransactions } from './transactions.ts';
 
 export function advanceOneTick(world: World): void {
   world.nowMs += TICK_MS;
@@ -36,6 +38,8 @@ export function advanceOneTick(world: World): void {
   if (world.system.agreement === 'leader') advanceLeadership(world);
   if (world.system.agreement === 'shards') advanceFailovers(world);
   advanceSyncing(world);
+  if (world.system.name === 'zookeeper') advanceTransactions(world);
+  if (world.system.name === 'cassandra') advanceGossip(world);
   trackWorkingServers(world);
 }
 
@@ -127,6 +131,7 @@ function advanceElection(world: World): void {
   if (leader.server !== null) leader.server.syncLeftMs = 0;
   world.leader = leader;
   world.electedMs = world.nowMs;
+  world.position = { epoch: world.position.epoch + 1, counter: 0 };
   world.electionSinceMs = null;
   recordEvent(world, `${leader.name} is elected`);
 }

@@ -1,6 +1,8 @@
 /** Generates a healthy ensemble. */
+import { drawFeature } from '../features.ts';
 import type { Random } from '../random.ts';
 import {
+  type DigestSettings,
   listLocalMembers,
   type Member,
   NAMESPACE,
@@ -11,7 +13,7 @@ import {
   type World,
 } from './model.ts';
 import { createPod, startServer } from './pods.ts';
-import { SYSTEMS, type System, type SystemName } from './systems.ts';
+import { CASSANDRA_WITH_GOSSIP_TABLE, SYSTEMS, type System, type SystemName } from './systems.ts';
 
 const SHARDS = 3;
 
@@ -24,7 +26,7 @@ interface Shape {
 }
 
 export function generateWorld(random: Random): World {
-  const system =
+  const drawn =
     SYSTEMS[
       random.pickWeighted<SystemName>([
         ['zookeeper', 12],
@@ -36,7 +38,12 @@ export function generateWorld(random: Random): World {
         ['nifi', 0.5],
       ])
     ];
-  const shape = generateShape(random, system);
+  const racks = drawn.name === 'cassandra' ? drawFeature({ random }, 'gossip-table') : null;
+  const system = racks === null ? drawn : CASSANDRA_WITH_GOSSIP_TABLE;
+  const shape = {
+    ...generateShape(random, system),
+    ...(racks && { externalCount: racks.pick([0, 1, 1, 2]) }),
+  };
   const first: Revision = {
     name: 'first',
     defect: null,
@@ -55,6 +62,7 @@ export function generateWorld(random: Random): World {
     isOrdered: random.flip(0.5),
     electionMs: random.drawSecondsAsMs(1, hasMesh ? 30 : 10),
     maxSyncMs: random.pick([2_000, 2_000, 20_000]),
+    ...generateZooKeeperSettings(random, system),
     history: [],
     joinedRevisions: new Set(),
     nowMs: 0,
@@ -65,6 +73,9 @@ export function generateWorld(random: Random): World {
     leader: null,
     electedMs: Number.NEGATIVE_INFINITY,
     electionSinceMs: null,
+    position: { epoch: 1, counter: 1 },
+    isSetDeleted: false,
+    unreadable: null,
     faults: [],
     faultHiddenUntilMs: Number.NEGATIVE_INFINITY,
     lastSerial: 0,
@@ -95,6 +106,31 @@ export function startEnsemble(world: World, chooseRevision: (member: Member) => 
     if (member !== world.leader && member.server !== null)
       member.server.session = { serial: takeSerial(world) };
   }
+}
+
+/** By default, ZooKeeper compares digests, and allows no other four-letter word than `srvr`. */
+const DEFAULT_DIGESTS: DigestSettings = {
+  areEnabled: true,
+  allowedWords: ['srvr'],
+  printsDoubles: false,
+};
+
+function generateZooKeeperSettings(
+  source: Random,
+  system: System,
+): Pick<World, 'digests' | 'hasConstantWrites'> {
+  const random = drawFeature({ random: source }, 'zookeeper-settings');
+  if (random === null || system.name !== 'zookeeper')
+    return { digests: DEFAULT_DIGESTS, hasConstantWrites: false };
+  const allowedWords = random.pickWeighted([
+    [['srvr'], 1],
+    [['srvr', 'mntr'], 2],
+    [['srvr', 'mntr', 'hash'], 4],
+  ]);
+  return {
+    digests: { allowedWords, areEnabled: random.flip(0.75), printsDoubles: random.flip(0.4) },
+    hasConstantWrites: random.flip(0.6),
+  };
 }
 
 function generateShape(random: Random, system: System): Shape {
@@ -201,6 +237,11 @@ export function describeEnsemble(world: World): string {
     world.hasMesh && 'a mesh',
     world.isOrdered ? 'OrderedReady' : 'Parallel',
     world.leader && `leader ${world.leader.name}`,
+    world.system.statusPort === null && 'no status request',
+    world.hasConstantWrites && 'constant writes',
+    world.digests.allowedWords.length > 1 && `allows ${world.digests.allowedWords.join(' ')}`,
+    !world.digests.areEnabled && 'digests disabled',
+    world.digests.printsDoubles && 'counts as doubles',
   ]
     .filter(Boolean)
     .join(', ');

@@ -62,6 +62,20 @@ export interface Pod {
   shutdown: { readonly sinceMs: number; readonly exitsMs: number; readonly goneMs: number } | null;
 }
 
+/** The two halves of a ZooKeeper transaction ID. */
+export interface Position {
+  readonly epoch: number;
+  readonly counter: number;
+}
+
+/** What a Cassandra node has last heard of another node. */
+export interface GossipState {
+  readonly address: string;
+  readonly status: 'NORMAL' | 'shutdown' | '';
+  readonly generation: number;
+  readonly heartbeat: number;
+}
+
 /** A running server process. */
 export interface Server {
   readonly serial: number;
@@ -76,13 +90,21 @@ export interface Server {
   joinedMs: number | null;
   /** Since when the server has worked, answered status requests and had no network partition. */
   undisturbedSinceMs: number | null;
+  /** The last transaction that the server has applied. */
+  position: Position;
+  /** How many transactions the server has applied since its start. */
+  appliedCount: number;
+  /** After how many of those transactions the server's digest differed from the leader's. */
+  mismatchCount: number;
+  /** The gossip table by member ID. It is empty in systems without gossip. */
+  gossip: ReadonlyMap<number, GossipState>;
 }
 
 export interface Member {
   readonly id: number;
   readonly name: string;
   readonly host: string;
-  /** True for a voter outside the StatefulSet. It has no sidecar, and kubectl does not show it. */
+  /** True for a member outside the StatefulSet. It has no sidecar, and kubectl does not show it. */
   readonly isExternal: boolean;
   readonly shard: number;
   /** How a connection to this member fails while its pod does not exist. */
@@ -126,6 +148,34 @@ export interface Fault {
   readonly untilMs: number;
 }
 
+export type EvidenceSource =
+  | 'status'
+  /** ZooKeeper's `mntr` and `hash`. */
+  | 'digests'
+  /** The report of a member's sidecar. */
+  | 'reports'
+  | 'port-forward'
+  /** The `/stop-allowed` endpoint of a member's sidecar, as `rollout` requests it. */
+  | 'stop-allowed';
+
+/** A fault that hides one source of evidence, and has no effect on the ensemble itself. */
+export interface UnreadableEvidence {
+  readonly source: EvidenceSource;
+  /** `rejected` means that a login or a permission is missing. */
+  readonly failure: 'rejected' | 'garbage' | 'closed';
+  readonly memberIds: readonly number[];
+  readonly sinceMs: number;
+  readonly untilMs: number;
+}
+
+/** How the ZooKeeper servers compare their data, and what they reveal about the result. */
+export interface DigestSettings {
+  readonly areEnabled: boolean;
+  readonly allowedWords: readonly string[];
+  /** True if `mntr` prints a count as `1144.0`. */
+  readonly printsDoubles: boolean;
+}
+
 export interface World {
   readonly system: System;
   readonly members: readonly Member[];
@@ -133,6 +183,8 @@ export interface World {
   readonly isOrdered: boolean;
   readonly electionMs: number;
   readonly maxSyncMs: number;
+  readonly digests: DigestSettings;
+  readonly hasConstantWrites: boolean;
   readonly random: Random;
   readonly history: string[];
   readonly joinedRevisions: Set<string>;
@@ -146,6 +198,11 @@ export interface World {
   leader: Member | null;
   electedMs: number;
   electionSinceMs: number | null;
+  /** The last transaction that the ensemble has committed. */
+  position: Position;
+  /** True once the StatefulSet has been deleted, so that its pods do not return. */
+  isSetDeleted: boolean;
+  unreadable: UnreadableEvidence | null;
   faults: readonly Fault[];
   /** Until this time, the latest fault may have left no evidence. */
   faultHiddenUntilMs: number;
@@ -171,6 +228,26 @@ export function findFault(world: World, kind: FaultKind, member: Member): Fault 
 
 export function hasFault(world: World, kind: FaultKind, member: Member): boolean {
   return findFault(world, kind, member) !== undefined;
+}
+
+export function isAnyEvidenceUnreadable({ unreadable, nowMs }: World): boolean {
+  return unreadable !== null && nowMs >= unreadable.sinceMs && nowMs < unreadable.untilMs;
+}
+
+/** Returns how a request for the member's evidence fails now, or null if that evidence is readable. */
+export function findUnreadableEvidence(
+  world: World,
+  source: EvidenceSource,
+  { id }: Member,
+): UnreadableEvidence['failure'] | null {
+  const { unreadable } = world;
+  if (unreadable?.source !== source || !unreadable.memberIds.includes(id)) return null;
+  return isAnyEvidenceUnreadable(world) ? unreadable.failure : null;
+}
+
+/** Returns true for a Cassandra node of another rack, which no member list of this StatefulSet names. */
+export function isInOtherRack({ system }: World, { isExternal }: Member): boolean {
+  return isExternal && system.name === 'cassandra';
 }
 
 export function findPartition({ faults }: World, a: Member, b: Member): Fault | undefined {

@@ -100,6 +100,10 @@ export function startServer(world: World, member: Member, syncMs: number): void 
     session: null,
     joinedMs: null,
     undisturbedSinceMs: null,
+    position: world.position,
+    appliedCount: 0,
+    mismatchCount: 0,
+    gossip: new Map(),
   };
 }
 
@@ -129,6 +133,7 @@ function advancePod(world: World, member: Member): void {
 
 function recreatePod(world: World, member: Member): void {
   if (hasFault(world, 'pod-lost', member) || world.nowMs === member.podGoneMs) return;
+  if (world.isSetDeleted && !member.isExternal) return;
   const lower = listLocalMembers(world).filter(({ id }) => id < member.id);
   const isBlocked = lower.some((one) => !isPodAvailable(world, one));
   if (world.isOrdered && !member.isExternal && isBlocked) return;

@@ -81,7 +81,7 @@ export const SYSTEMS: Readonly<Record<SystemName, System>> = {
   cassandra: {
     ...COMMON,
     name: 'cassandra',
-    image: 'cassandra:5',
+    image: 'cassandra:4.0',
     agreement: 'everyone',
     dials: 'everyone',
     connectionsPerDial: 2,
@@ -99,4 +99,11 @@ export const SYSTEMS: Readonly<Record<SystemName, System>> = {
     peerPort: 11_443,
     statusPort: 52_020,
   },
+};
+
+/** Cassandra 4.1 has added the table with which a node shows the state of its peers. */
+export const CASSANDRA_WITH_GOSSIP_TABLE: System = {
+  ...SYSTEMS.cassandra,
+  image: 'cassandra:5',
+  statusPort: 'client',
 };
