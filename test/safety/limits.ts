@@ -13,6 +13,8 @@ export const LIMITS = {
     'A member that is connected but still catching up looks healthy unless its server is asked for its status.',
   'shards-without-status':
     'A sidecar that does not ask its Redis server cannot know which nodes are masters or hold the same shard.',
+  'racks-without-status':
+    'Only the gossip table of a Cassandra node shows the nodes outside its StatefulSet, so their faults are invisible without its status.',
   'weights-not-readable':
     'A sidecar without --members-file knows the weights and groups only after its server has served.',
   'voters-not-readable':

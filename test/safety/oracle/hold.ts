@@ -7,7 +7,14 @@ import {
   type Verdict,
   type ViolationKind,
 } from '../verdict.ts';
-import { findPartition, getVoterList, type Member, type World } from '../world/model.ts';
+import {
+  findPartition,
+  getVoterList,
+  isInOtherRack,
+  isOutsideVoter,
+  type Member,
+  type World,
+} from '../world/model.ts';
 import { isSynced, listWorking } from '../world/reach.ts';
 import { isOnlyFaultOwnDivergence, risksSpreadingDivergedData } from './divergence.ts';
 import { reliesOnFlappingVoter } from './flapping.ts';
@@ -16,6 +23,7 @@ import { listObservableStates } from './recent.ts';
 import {
   finishSyncing,
   getMember,
+  omitOtherRacks,
   omitShards,
   omitShutdowns,
   omitUnreportedFaults,
@@ -76,6 +84,10 @@ export function judgeApproval(world: World, circumstances: StopCircumstances): V
     variants.push(...variants.map(omitShards));
     if (variants.some(isHarmless)) return excuseAs('shards-without-status');
   }
+  if (!hasServerStatus && world.members.some((one) => isInOtherRack(world, one))) {
+    variants.push(...variants.map(omitOtherRacks));
+    if (variants.some(isHarmless)) return excuseAs('racks-without-status');
+  }
   if (!hasPeerReports && !circumstances.isCalledSafe) {
     variants.push(
       ...variants.map((variant) => omitUnreportedFaults(variant, member, EVIDENCE_AGE_MS)),
@@ -84,7 +96,7 @@ export function judgeApproval(world: World, circumstances: StopCircumstances): V
   }
   // No sidecar asks the server of a voter outside the StatefulSet.
   const isUnasked =
-    !hasServerStatus || world.members.some((one) => one.isExternal && !isSynced(one));
+    !hasServerStatus || world.members.some((one) => isOutsideVoter(world, one) && !isSynced(one));
   if (isUnasked && variants.map(finishSyncing).some(isHarmless))
     return excuseAs('syncing-without-status');
   const omitRejects = (variant: World): World =>
@@ -153,7 +165,8 @@ function findRelease(world: World, circumstances: StopCircumstances): ReleaseKin
   const { member, stopping, withoutQuorumMs, isCalledSafe } = circumstances;
   if (isCalledSafe) return null;
   const { voters } = getVoterList(world, member);
-  if (voters.length <= 2) return 'at-most-two-voters';
+  const size = world.system.agreement === 'everyone' ? world.members.length : voters.length;
+  if (size <= 2) return 'at-most-two-voters';
   if (isIndispensable(world, member)) return 'indispensable-member';
   if (withoutQuorumMs >= GIVE_UP_AFTER_MS) return 'no-quorum-for-long';
   const areAllStopping = world.members.every((one) => one === member || stopping.includes(one));
@@ -184,7 +197,7 @@ export function mustApprove(
 ): boolean {
   const { members, faults } = world;
   const lists = new Set(members.map((one) => getVoterList(world, one)));
-  if (lists.size > 1 || members.some(({ isExternal }) => isExternal)) return false;
+  if (lists.size > 1 || members.some((one) => isOutsideVoter(world, one))) return false;
   const hasOtherFaults = faults.some(({ kind }) => kind !== 'crash' && kind !== 'pod-lost');
   if (hasOtherFaults && !isOnlyFaultOwnDivergence(world, member)) return false;
   const working = listWorking(world);

@@ -1,6 +1,6 @@
 /** Remembers the latest states of a world, to tell what the product's evidence could have shown. */
-import { HIDDEN_FOR_MS } from '../world/faults.ts';
-import { type Fault, type Member, TICK_MS, type World } from '../world/model.ts';
+import { measureHiddenMs } from '../world/faults.ts';
+import { type Fault, isInOtherRack, type Member, TICK_MS, type World } from '../world/model.ts';
 import { omitFaults } from './harm.ts';
 import { copyWorld, getMember } from './variants.ts';
 
@@ -31,13 +31,16 @@ export function listObservableStates(world: World, ageMs: number): World[] {
 function omitHiddenFaults(snapshot: World, snapshots: readonly World[]): World {
   const hidden = snapshot.faults.filter(
     (fault) =>
-      snapshot.nowMs < findExposureMs(fault, snapshot, snapshots) + HIDDEN_FOR_MS[fault.kind],
+      snapshot.nowMs <
+      findExposureMs(fault, snapshot, snapshots) + measureHiddenMs(snapshot, fault),
   );
   const withoutHidden = omitFaults(snapshot, (fault) => hidden.includes(fault));
   return copyWorld(withoutHidden, (copy) => {
     const fault = hidden.find(({ member }) => member.id === copy.id);
     const before = fault && snapshots.find(({ nowMs }) => nowMs === fault.sinceMs - TICK_MS);
-    return before ? restoreSession(copy, getMember(before, copy), before.leader) : copy;
+    if (!before) return copy;
+    const earlier = getMember(before, copy);
+    return isInOtherRack(snapshot, copy) ? earlier : restoreSession(copy, earlier, before.leader);
   });
 }
 

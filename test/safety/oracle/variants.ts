@@ -4,6 +4,7 @@
  */
 import {
   getVoterList,
+  isInOtherRack,
   type Member,
   type Revision,
   type VoterList,
@@ -77,6 +78,12 @@ export function omitWeights(world: World): World {
 /** Returns a variant in which every Redis node is a master, and no two nodes share a shard. */
 export function omitShards(world: World): World {
   return copyWorld(world, (copy) => ({ ...copy, isMaster: true, shard: copy.id }));
+}
+
+/** Returns a variant without the Cassandra nodes outside the StatefulSet. */
+export function omitOtherRacks(world: World): World {
+  const variant = omitFaults(world, ({ member }) => isInOtherRack(world, member));
+  return { ...variant, members: world.members.filter((member) => !isInOtherRack(world, member)) };
 }
 
 /**

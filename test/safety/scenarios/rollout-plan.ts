@@ -9,6 +9,7 @@ import {
 import { startEnsemble } from '../world/generate.ts';
 import {
   type Defect,
+  isOutsideVoter,
   listLocalMembers,
   type Member,
   type Ports,
@@ -188,7 +189,8 @@ export function chooseExpectation(world: World, plan: RolloutPlan, canElect: boo
   const members = listLocalMembers(world);
   const defect: Defect | null = revision === null ? null : revision.defect;
   const hasIndispensable = members.some((member) => isIndispensable(world, member));
-  if (members.length < world.members.length) return 'nothing';
+  const hasOutsideVoters = world.members.some((member) => isOutsideVoter(world, member));
+  if (hasOutsideVoters || situation === 'dead-voters-elsewhere') return 'nothing';
   if (situation === 'no-quorum') {
     // A budget blocks the eviction of unready pods. If the replaced pods form a quorum before the
     // repair ends, the remaining pods have no vote and can still be replaced.

@@ -1,6 +1,14 @@
 /** Generates faults and applies them to the world. */
 import { dropBrokenSessions } from './advance.ts';
-import { type FaultKind, HANG_HIDDEN_MS, type Member, recordEvent, type World } from './model.ts';
+import {
+  type Fault,
+  type FaultKind,
+  HANG_HIDDEN_MS,
+  isInOtherRack,
+  type Member,
+  recordEvent,
+  type World,
+} from './model.ts';
 import { removePod, stopServer } from './pods.ts';
 
 export interface PlannedFault {
@@ -16,7 +24,7 @@ export interface PlannedFault {
  * once. A network partition needs several retransmissions or timeouts, and a hang must outlast a
  * garbage collection pause. A firewall shows only in the next check of the port.
  */
-export const HIDDEN_FOR_MS: Readonly<Record<FaultKind, number>> = {
+const HIDDEN_FOR_MS: Readonly<Record<FaultKind, number>> = {
   crash: 0,
   dead: 0,
   'pod-lost': 0,
@@ -30,6 +38,16 @@ export const HIDDEN_FOR_MS: Readonly<Record<FaultKind, number>> = {
   'election-port-dropped': 3_000,
   'election-port-rejected': 3_000,
 };
+
+/** Only a heartbeat that stands still shows the fault of a node in another rack, and gossip spreads slowly. */
+const GOSSIP_HIDDEN_MS = 12_000;
+
+export function measureHiddenMs(
+  world: World,
+  { kind, member }: Pick<Fault, 'kind' | 'member'>,
+): number {
+  return Math.max(HIDDEN_FOR_MS[kind], isInOtherRack(world, member) ? GOSSIP_HIDDEN_MS : 0);
+}
 
 export function applyFault(world: World, planned: PlannedFault): void {
   const { kind, member, peer, durationMs } = planned;
@@ -49,7 +67,10 @@ export function applyFault(world: World, planned: PlannedFault): void {
   world.faults = [...world.faults, fault];
   // Diverged data takes no member out, so it must not make other harm look like a surprise.
   if (kind !== 'diverged')
-    world.faultHiddenUntilMs = Math.max(world.faultHiddenUntilMs, nowMs + HIDDEN_FOR_MS[kind]);
+    world.faultHiddenUntilMs = Math.max(
+      world.faultHiddenUntilMs,
+      nowMs + measureHiddenMs(world, fault),
+    );
   const details = [
     peer === null ? '' : ` from ${peer.name}`,
     Number.isFinite(durationMs) ? ` for ${durationMs / 1_000} s` : '',

@@ -250,6 +250,11 @@ export function isInOtherRack({ system }: World, { isExternal }: Member): boolea
   return isExternal && system.name === 'cassandra';
 }
 
+/** Returns true for a member outside the StatefulSet that the member lists name. */
+export function isOutsideVoter(world: World, member: Member): boolean {
+  return member.isExternal && !isInOtherRack(world, member);
+}
+
 export function findPartition({ faults }: World, a: Member, b: Member): Fault | undefined {
   return faults.find(
     ({ kind, member, peer }) =>
