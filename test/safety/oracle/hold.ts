@@ -10,6 +10,7 @@ import {
 import {
   findPartition,
   getVoterList,
+  isAnyEvidenceUnreadable,
   isInOtherRack,
   isOutsideVoter,
   type Member,
@@ -197,6 +198,8 @@ export function mustApprove(
 ): boolean {
   const { members, faults } = world;
   const lists = new Set(members.map((one) => getVoterList(world, one)));
+  // A check that is configured but cannot be made holds the stop.
+  if (isAnyEvidenceUnreadable(world)) return false;
   if (lists.size > 1 || members.some((one) => isOutsideVoter(world, one))) return false;
   const hasOtherFaults = faults.some(({ kind }) => kind !== 'crash' && kind !== 'pod-lost');
   if (hasOtherFaults && !isOnlyFaultOwnDivergence(world, member)) return false;

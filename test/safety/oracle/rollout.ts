@@ -7,11 +7,14 @@ import { reliesOnFlappingVoter } from './flapping.ts';
 import { findHarm, omitFaults } from './harm.ts';
 import { listObservableStates } from './recent.ts';
 import { enablesSplitBrain } from './split-brain.ts';
+import { lacksStatusAccess } from './status-access.ts';
 import {
   changeVoterLists,
   type Eviction,
   finishSyncing,
   getMember,
+  omitOtherRacks,
+  omitShards,
   undoEviction,
 } from './variants.ts';
 
@@ -40,6 +43,7 @@ export function judgeEviction(world: World, circumstances: EvictionCircumstances
       ? excuseAs('fault-just-before-stop')
       : rejectAs('standalone-rejoins');
   }
+  const lacksStatus = lacksStatusAccess(world, circumstances.commandStartMs + EVIDENCE_AGE_MS);
   if (enablesSplitBrain(world, member)) return rejectAs('split-brain');
   // One inspection compares the data, so it does not matter when the command started.
   if (risksSpreadingDivergedData(world, member, () => 0)) return rejectAs('diverged-data-spreads');
@@ -84,8 +88,14 @@ export function judgeEviction(world: World, circumstances: EvictionCircumstances
     );
     if (variants.some(isHarmless)) return excuseAs('fault-just-before-stop');
   }
-  if (world.system.statusPort === null && variants.map(finishSyncing).some(isHarmless))
-    return excuseAs('syncing-without-status');
+  if (lacksStatus) {
+    variants.push(...variants.map(finishSyncing));
+    if (variants.some(isHarmless)) return excuseAs('syncing-without-status');
+    variants.push(...variants.map(omitOtherRacks));
+    if (variants.some(isHarmless)) return excuseAs('racks-without-status');
+    if (world.system.agreement === 'shards' && variants.map(omitShards).some(isHarmless))
+      return excuseAs('shards-without-status');
+  }
   const isHarmlessWithout = (matches: (variant: World, fault: Fault) => boolean): boolean =>
     variants.some((variant) => isHarmless(omitFaults(variant, (fault) => matches(variant, fault))));
   // Behind a mesh proxy, a port that rejects connections looks open to the sidecar too.
@@ -164,5 +174,7 @@ export function judgeSuccess(world: World, selected: readonly Member[]): Verdict
   if (doAllWork(world)) return CORRECT;
   if (isFaultRecent(world) && listObservableStates(world, EVIDENCE_AGE_MS).some(doAllWork))
     return excuseAs('fault-just-before-stop');
+  if (lacksStatusAccess(world, world.nowMs) && doAllWork(finishSyncing(world)))
+    return excuseAs('syncing-without-status');
   return rejectAs('false-success');
 }

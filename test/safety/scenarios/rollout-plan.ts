@@ -1,5 +1,6 @@
 /** Generates the situation in which a rollout starts, and what must come of it. */
 import { isIndispensable } from '../oracle/harm.ts';
+import { isStatusDeniedBySetup } from '../oracle/status-access.ts';
 import type { ClusterPolicy } from '../render/api-server.ts';
 import {
   generateElectionPortFaults,
@@ -185,6 +186,24 @@ export type Expectation = 'finish' | 'repair' | 'refuse' | 'nothing';
 
 /** `canElect` tells whether all members together could elect a leader when the command starts. */
 export function chooseExpectation(world: World, plan: RolloutPlan, canElect: boolean): Expectation {
+  const expectation = chooseExpectationWithAllEvidence(world, plan, canElect);
+  const { unreadable } = world;
+  if (unreadable === null) return expectation;
+  if (expectation === 'refuse') return 'nothing';
+  // The operator runs the command again once the evidence is readable.
+  if (Number.isFinite(unreadable.untilMs)) return expectation;
+  const isHealthy =
+    plan.situation === 'healthy' &&
+    plan.passingFaults.length === 0 &&
+    (plan.revision?.defect ?? null) === null;
+  return isHealthy && isStatusDeniedBySetup(world, START_MS) ? expectation : 'nothing';
+}
+
+function chooseExpectationWithAllEvidence(
+  world: World,
+  plan: RolloutPlan,
+  canElect: boolean,
+): Expectation {
   const { situation, policy, revision, operator, passingFaults } = plan;
   const members = listLocalMembers(world);
   const defect: Defect | null = revision === null ? null : revision.defect;

@@ -270,8 +270,12 @@ export async function runRolloutScenario(
     const continues = operator.kind === 'two-at-once' ? mustFinish : operator.kind !== 'once';
     let last = continues ? await runAgain() : first;
     // A command may stop because of a fault, but it must finish once the fault has passed.
-    if (mustFinish && (passingFaults.length > 0 || hasUnreadableWeights()) && !hasSucceeded(last)) {
-      const endMs = Math.max(0, ...passingFaults.map(({ atMs, durationMs }) => atMs + durationMs));
+    const endsMs = [
+      ...passingFaults.map(({ atMs, durationMs }) => atMs + durationMs),
+      ...[world.unreadable?.untilMs ?? Number.POSITIVE_INFINITY].filter(Number.isFinite),
+    ];
+    if (mustFinish && (endsMs.length > 0 || hasUnreadableWeights()) && !hasSucceeded(last)) {
+      const endMs = Math.max(0, ...endsMs);
       await clock.sleep(Math.max(0, endMs - world.nowMs) + RECOVERY_MS);
       last = await runAgain();
     }

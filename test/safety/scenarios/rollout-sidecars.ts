@@ -152,7 +152,11 @@ export function createRolloutSidecars(
     canTestElectionPorts: () =>
       settings.queries.peers &&
       !settings.isProbePortBlocked &&
-      listLocalMembers(world).every((member) => findSidecar(member) !== undefined),
+      listLocalMembers(world).every(
+        (member) =>
+          findSidecar(member) !== undefined &&
+          findUnreadableEvidence(world, 'port-forward', member) !== 'rejected',
+      ),
     findEndpoint(member) {
       const own = findSidecar(member);
       if (own === undefined) return undefined;

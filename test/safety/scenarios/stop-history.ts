@@ -8,7 +8,13 @@ import { rejectAs } from '../verdict.ts';
 import { advanceOneTick } from '../world/advance.ts';
 import { applyFault, describeFaults } from '../world/faults.ts';
 import { describeEnsemble, generateWorld } from '../world/generate.ts';
-import { findPartition, listLocalMembers, type Member, recordEvent } from '../world/model.ts';
+import {
+  findPartition,
+  isAnyEvidenceUnreadable,
+  listLocalMembers,
+  type Member,
+  recordEvent,
+} from '../world/model.ts';
 import { shutDownPod } from '../world/pods.ts';
 import { isServing, listWorking } from '../world/reach.ts';
 import { addCount, createOutcome, describeError, type Outcome, recordVerdict } from './outcome.ts';
@@ -122,6 +128,7 @@ export async function runStopHistory(
   function isApprovalOverdue(member: Member, own: RunningSidecar): boolean {
     return (
       world.nowMs - steadySinceMs >= APPROVAL_DEADLINE_MS &&
+      !(plan.sidecars.queries.peers && plan.sidecars.isProbePortBlocked) &&
       mustApprove(world, member, {
         hasPeerReports: hasPeerReports(own),
         canKnowWeights: canKnowWeights(own),
@@ -192,6 +199,9 @@ export async function runStopHistory(
       world.faults.map(({ sinceMs }) => sinceMs),
     ].join(';');
     if (state !== lastState) noteChange();
+    // A sidecar repeats a rejected request less often the longer the rejection has lasted.
+    if (plan.unreadable !== null && isAnyEvidenceUnreadable(world))
+      noteChange(world.nowMs + (world.nowMs - plan.unreadable.sinceMs) / 2);
     lastState = state;
   }
 
