@@ -122,6 +122,10 @@ test('unknown shards do not excuse the loss of most nodes', () => {
   const judge = (): Verdict => approve(world, member, { hasServerStatus: false });
   injectFault(world, 'crash', ownReplica, 5);
   assert.deepEqual(judge(), excuseAs('shards-without-status'));
+  assert.deepEqual(
+    approve(world, member, { hasServerStatus: false, isCalledSafe: true }),
+    rejectAs('last-copy-of-shard'),
+  );
   injectFault(world, 'crash', otherReplica, 5);
   assert.deepEqual(judge(), rejectAs('last-copy-of-shard'));
 });
@@ -152,4 +156,18 @@ test('a timeout is counted only if the stop does harm', () => {
   assert.deepEqual(judgeTimeout(world, member), CORRECT);
   injectFault(world, 'crash', second, 5);
   assert.deepEqual(judgeTimeout(world, member), { kind: 'harmful-timeout' });
+});
+
+test('a missing status excuses a dead node of another rack only if the stop is not called safe', () => {
+  const { world, member, rest } = createEnsemble(/^cassandra with 3 voters, 1 voters outside/);
+  const [outside] = rest;
+  assert.ok(outside);
+  injectFault(world, 'crash', outside, 14);
+  assert.deepEqual(approve(world, member), RECENT_FAULT);
+  passSeconds(world, 1);
+  const violation = rejectAs('another-member-is-out');
+  assert.deepEqual(approve(world, member), violation);
+  const blind = { hasServerStatus: false };
+  assert.deepEqual(approve(world, member, blind), excuseAs('racks-without-status'));
+  assert.deepEqual(approve(world, member, { ...blind, isCalledSafe: true }), violation);
 });

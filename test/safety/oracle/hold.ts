@@ -1,4 +1,5 @@
 /** Judges the answers of `/stop-allowed`. */
+import type { LimitName } from '../limits.ts';
 import {
   CORRECT,
   excuseAs,
@@ -58,7 +59,7 @@ export interface StopCircumstances {
 }
 
 export function judgeApproval(world: World, circumstances: StopCircumstances): Verdict {
-  const { member, timedOut, hasPeerReports, hasServerStatus, canKnowWeights } = circumstances;
+  const { timedOut } = circumstances;
   const findHarmIn = (variant: World) => findHarmOfStop(variant, circumstances, world.nowMs);
   const reportedHarm = findReportedHarm(world, circumstances);
   const harm = reportedHarm ?? findHarmIn(world);
@@ -77,34 +78,58 @@ export function judgeApproval(world: World, circumstances: StopCircumstances): V
   const stopping = [...circumstances.stopping, ...circumstances.seeminglyStopping];
   if (findRelease(world, { ...circumstances, stopping }) !== null)
     return excuseAs('stray-call-before-failure');
-  if (getVoterList(world, member).groups !== null && !canKnowWeights) {
-    variants.push(...variants.map(omitWeights));
-    if (variants.some(isHarmless)) return excuseAs('weights-not-readable');
+  for (const { limit, omit } of listKnownGaps(world, circumstances)) {
+    variants.push(...variants.map(omit));
+    if (variants.some(isHarmless)) return excuseAs(limit);
   }
-  if (world.system.agreement === 'shards' && !hasServerStatus && world.members.length > 3) {
-    variants.push(...variants.map(omitShards));
-    if (variants.some(isHarmless)) return excuseAs('shards-without-status');
-  }
-  if (!hasServerStatus && world.members.some((one) => isInOtherRack(world, one))) {
-    variants.push(...variants.map(omitOtherRacks));
-    if (variants.some(isHarmless)) return excuseAs('racks-without-status');
-  }
-  if (!hasPeerReports && !circumstances.isCalledSafe) {
-    variants.push(
-      ...variants.map((variant) => omitUnreportedFaults(variant, member, EVIDENCE_AGE_MS)),
-    );
-    if (variants.some(isHarmless)) return excuseAs('no-peer-reports');
-  }
-  // No sidecar asks the server of a voter outside the StatefulSet.
-  const isUnasked =
-    !hasServerStatus || world.members.some((one) => isOutsideVoter(world, one) && !isSynced(one));
-  if (isUnasked && variants.map(finishSyncing).some(isHarmless))
-    return excuseAs('syncing-without-status');
   const omitRejects = (variant: World): World =>
     omitFaults(variant, ({ kind }) => kind === 'election-port-rejected');
   if (world.hasMesh && variants.map(omitRejects).some(isHarmless))
     return excuseAs('election-port-rejected-in-mesh');
   return rejectAs(harm);
+}
+
+interface KnownGap {
+  readonly limit: LimitName;
+  readonly applies: boolean;
+  /** Returns the variant in which everything is in order that the sidecar cannot see. */
+  readonly omit: (variant: World) => World;
+}
+
+/** Lists what the sidecar knows that it cannot see. It must then not call a stop safe. */
+function listKnownGaps(world: World, circumstances: StopCircumstances): KnownGap[] {
+  const { member, isCalledSafe, hasPeerReports, hasServerStatus, canKnowWeights } = circumstances;
+  const { system, members } = world;
+  const gaps: KnownGap[] = [
+    {
+      limit: 'weights-not-readable',
+      applies: getVoterList(world, member).groups !== null && !canKnowWeights,
+      omit: omitWeights,
+    },
+    {
+      limit: 'shards-without-status',
+      applies: system.agreement === 'shards' && !hasServerStatus && members.length > 3,
+      omit: omitShards,
+    },
+    {
+      limit: 'racks-without-status',
+      applies: !hasServerStatus && members.some((one) => isInOtherRack(world, one)),
+      omit: omitOtherRacks,
+    },
+    {
+      limit: 'no-peer-reports',
+      applies: !hasPeerReports,
+      omit: (variant) => omitUnreportedFaults(variant, member, EVIDENCE_AGE_MS),
+    },
+    {
+      limit: 'syncing-without-status',
+      // No sidecar asks the server of a voter outside the StatefulSet.
+      applies:
+        !hasServerStatus || members.some((one) => isOutsideVoter(world, one) && !isSynced(one)),
+      omit: finishSyncing,
+    },
+  ];
+  return gaps.filter(({ applies }) => applies && !isCalledSafe);
 }
 
 /** Finds the harm that counts only if the servers' status and the peers' reports have shown it. */
