@@ -20,10 +20,9 @@ export function risksSpreadingDivergedData(
   };
   const votesFor = (one: Member, candidate: Member): boolean =>
     getVoterList(world, one).voters.includes(candidate.id);
-  // A new voter cannot be elected or compared until another member that lists it has joined.
+  // A new voter that no other member lists yet cannot be elected, and no other sidecar knows it.
   const isUnlisted = (one: Member): boolean =>
-    votesFor(one, one) &&
-    !world.members.some((other) => other !== one && votesFor(other, one) && isComparable(other));
+    votesFor(one, one) && !world.members.some((other) => other !== one && votesFor(other, one));
   return world.faults.some(
     ({ kind, member: diverged }) =>
       kind === 'diverged' &&
