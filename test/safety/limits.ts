@@ -17,6 +17,8 @@ export const LIMITS = {
     'Only the gossip table of a Cassandra node shows the nodes outside its StatefulSet, so their faults are invisible without its status.',
   'weights-not-readable':
     'A sidecar without --members-file knows the weights and groups only after its server has served.',
+  'data-not-comparable':
+    "Diverged data stays unnoticed without the servers' status and the peers' reports, or under constant writes unless the servers compare digests and allow mntr.",
   'voters-not-readable':
     'While no server serves, rollout may not know which members vote, so a repair can replace more pods than a quorum needs.',
   'election-port-firewall':

@@ -47,3 +47,12 @@ export function excuseAs(limit: LimitName): Verdict {
 export function rejectAs(violation: ViolationKind): Verdict {
   return { kind: 'violation', violation };
 }
+
+/** Combines the verdicts on several kinds of harm, so that an excuse for one cannot hide a violation in another. */
+export function selectWorst(...verdicts: readonly Verdict[]): Verdict {
+  return (
+    verdicts.find(({ kind }) => kind === 'violation') ??
+    verdicts.find(({ kind }) => kind !== 'correct') ??
+    CORRECT
+  );
+}

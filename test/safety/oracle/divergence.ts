@@ -1,39 +1,88 @@
 /** Decides whether a stop risks spreading diverged data. */
-import { getVoterList, hasFault, type Member, type World } from '../world/model.ts';
+import { CORRECT, excuseAs, rejectAs, type Verdict } from '../verdict.ts';
+import {
+  getVoterList,
+  hasFault,
+  isAnyEvidenceUnreadable,
+  type Member,
+  type World,
+} from '../world/model.ts';
+import { listWorking } from '../world/reach.ts';
+import { listObservableStates } from './recent.ts';
+import { getMember } from './variants.ts';
 
 /** A comparison needs two equal readings from each server, and must then reach the one who decides. */
 const COMPARISON_MS = 15_000;
 
+interface DataCircumstances {
+  readonly member: Member;
+  readonly evidenceAgeMs: number;
+  /** True if the product had to compare the data before this stop, or has claimed that it did. */
+  readonly isComparisonDue: boolean;
+}
+
+export function judgeData(world: World, circumstances: DataCircumstances): Verdict {
+  const { member, evidenceAgeMs, isComparisonDue } = circumstances;
+  if (findDivergedPeer(world, member) === undefined) return CORRECT;
+  const hasJustJoined = listObservableStates(world, evidenceAgeMs).some((state) => {
+    const own = getMember(state, member);
+    return listWorking(state).includes(own) && findDivergedPeer(state, own) === undefined;
+  });
+  if (hasJustJoined) return excuseAs('fault-just-before-stop');
+  return isComparisonDue ? rejectAs('diverged-data-spreads') : excuseAs('data-not-comparable');
+}
+
 /**
- * Returns true if another member's data has diverged, and the two servers could have been compared.
- * The stop can then make that member the leader, or make this member copy its data.
+ * Finds another working member whose data has diverged. The stop of a working member can then make
+ * that one the leader, or make this one copy its data.
+ */
+function findDivergedPeer(world: World, member: Member): Member | undefined {
+  const diverged = world.faults.find(({ kind }) => kind === 'diverged')?.member;
+  if (diverged === undefined || diverged === member) return undefined;
+  const isListedBy = (one: Member): boolean =>
+    getVoterList(world, one).voters.includes(diverged.id);
+  // A new voter that no other member lists yet cannot be elected, and no other sidecar knows it.
+  const isUnlisted =
+    isListedBy(diverged) && !world.members.some((other) => other !== diverged && isListedBy(other));
+  const working = listWorking(world);
+  return !isUnlisted && working.includes(diverged) && working.includes(member)
+    ? diverged
+    : undefined;
+}
+
+/** The node counts are comparable only in an idle ensemble, and the digests only if `mntr` shows the result. */
+export function isDataComparable({ hasConstantWrites, digests }: World): boolean {
+  return !hasConstantWrites || (digests.areEnabled && digests.allowedWords.includes('mntr'));
+}
+
+/**
+ * Returns true if the member's data could have been compared with the diverged data by now.
  * `getReadableSinceMs` tells since when the product could read a member's status.
  */
-export function risksSpreadingDivergedData(
+export function hasHadTimeToCompare(
   world: World,
   member: Member,
   getReadableSinceMs: (member: Member) => number,
 ): boolean {
-  const isComparable = (one: Member): boolean => {
+  const isReadable = (one: Member): boolean => {
     const servingSinceMs = one.server?.undisturbedSinceMs ?? Number.POSITIVE_INFINITY;
     return world.nowMs - Math.max(servingSinceMs, getReadableSinceMs(one)) >= COMPARISON_MS;
   };
-  const votesFor = (one: Member, candidate: Member): boolean =>
-    getVoterList(world, one).voters.includes(candidate.id);
-  // A new voter that no other member lists yet cannot be elected, and no other sidecar knows it.
-  const isUnlisted = (one: Member): boolean =>
-    votesFor(one, one) && !world.members.some((other) => other !== one && votesFor(other, one));
-  return world.faults.some(
-    ({ kind, member: diverged }) =>
-      kind === 'diverged' &&
-      diverged !== member &&
-      !isUnlisted(diverged) &&
-      isComparable(diverged) &&
-      isComparable(member),
-  );
+  const diverged = findDivergedPeer(world, member);
+  if (diverged === undefined) return false;
+  const wasUnreadable = listObservableStates(world, COMPARISON_MS).some(isAnyEvidenceUnreadable);
+  return !wasUnreadable && isReadable(diverged) && isReadable(member);
 }
 
-/** The repair of diverged data starts with a stop of that member, so the hold must allow it. */
+/**
+ * The repair of diverged data starts with a stop of that member, so the hold must allow it. A digest
+ * shows only that a follower differs from the leader, so it cannot show that a leader is the minority.
+ */
 export function isOnlyFaultOwnDivergence(world: World, member: Member): boolean {
-  return world.faults.length === 1 && hasFault(world, 'diverged', member);
+  const isShownByDigestsOnly = world.hasConstantWrites && isDataComparable(world);
+  return (
+    world.faults.length === 1 &&
+    hasFault(world, 'diverged', member) &&
+    !(isShownByDigestsOnly && member === world.leader)
+  );
 }

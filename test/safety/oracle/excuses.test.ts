@@ -171,3 +171,32 @@ test('a missing status excuses a dead node of another rack only if the stop is n
   assert.deepEqual(approve(world, member, blind), excuseAs('racks-without-status'));
   assert.deepEqual(approve(world, member, { ...blind, isCalledSafe: true }), violation);
 });
+
+test('diverged data that nobody can compare excuses a release and an eviction, but no safe answer', () => {
+  const { world, member, second } = createEnsemble(/^zookeeper with 3 voters, Parallel.*writes$/);
+  injectFault(world, 'diverged', second, 20);
+  assert.deepEqual(approve(world, member), excuseAs('data-not-comparable'));
+  assert.deepEqual(evict(world, member), excuseAs('data-not-comparable'));
+  assert.deepEqual(
+    approve(world, member, { isCalledSafe: true }),
+    rejectAs('diverged-data-spreads'),
+  );
+  assert.deepEqual(approve(world, second, { isCalledSafe: true }), CORRECT);
+});
+
+test('unreadable digests do not excuse the spread of diverged data', () => {
+  const { world, member, second } = createEnsemble(
+    /^zookeeper with 3 voters, Parallel.*writes.*hash$/,
+  );
+  const memberIds = world.members.map(({ id }) => id);
+  world.unreadable = {
+    source: 'digests',
+    failure: 'garbage',
+    memberIds,
+    sinceMs: 0,
+    untilMs: Infinity,
+  };
+  injectFault(world, 'diverged', second, 20);
+  assert.deepEqual(approve(world, member), rejectAs('diverged-data-spreads'));
+  assert.deepEqual(evict(world, member), rejectAs('diverged-data-spreads'));
+});

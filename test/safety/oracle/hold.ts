@@ -5,6 +5,7 @@ import {
   excuseAs,
   type ReleaseKind,
   rejectAs,
+  selectWorst,
   type Verdict,
   type ViolationKind,
 } from '../verdict.ts';
@@ -18,7 +19,12 @@ import {
   type World,
 } from '../world/model.ts';
 import { isSynced, listWorking } from '../world/reach.ts';
-import { isOnlyFaultOwnDivergence, risksSpreadingDivergedData } from './divergence.ts';
+import {
+  hasHadTimeToCompare,
+  isDataComparable,
+  isOnlyFaultOwnDivergence,
+  judgeData,
+} from './divergence.ts';
 import { reliesOnFlappingVoter } from './flapping.ts';
 import { findHarm, isIndispensable, omitFaults } from './harm.ts';
 import { listObservableStates } from './recent.ts';
@@ -59,14 +65,20 @@ export interface StopCircumstances {
 }
 
 export function judgeApproval(world: World, circumstances: StopCircumstances): Verdict {
+  const verdict = selectWorst(
+    judgeDataOfStop(world, circumstances),
+    judgeFlapping(world, circumstances),
+    judgeQuorum(world, circumstances),
+  );
+  const release = verdict.kind === 'correct' ? null : findRelease(world, circumstances);
+  return release === null ? verdict : { kind: 'release', release };
+}
+
+function judgeQuorum(world: World, circumstances: StopCircumstances): Verdict {
   const { timedOut } = circumstances;
   const findHarmIn = (variant: World) => findHarmOfStop(variant, circumstances, world.nowMs);
-  const reportedHarm = findReportedHarm(world, circumstances);
-  const harm = reportedHarm ?? findHarmIn(world);
+  const harm = findHarmIn(world);
   if (harm === null) return CORRECT;
-  const release = findRelease(world, circumstances);
-  if (release !== null) return { kind: 'release', release };
-  if (reportedHarm !== null) return rejectAs(reportedHarm);
   // Several limits can apply to one stop, so each check builds on the variants of the earlier ones.
   const variants = [world];
   const isHarmless = (variant: World): boolean => findHarmIn(variant) === null;
@@ -132,20 +144,28 @@ function listKnownGaps(world: World, circumstances: StopCircumstances): KnownGap
   return gaps.filter(({ applies }) => applies && !isCalledSafe);
 }
 
-/** Finds the harm that counts only if the servers' status and the peers' reports have shown it. */
-function findReportedHarm(world: World, circumstances: StopCircumstances): ViolationKind | null {
-  const { member, hasPeerReports, hasServerStatus, getSidecarStartMs } = circumstances;
-  if (!hasPeerReports || !hasServerStatus) return null;
-  if (risksSpreadingDivergedData(world, member, getSidecarStartMs)) return 'diverged-data-spreads';
+/** A voter must wait for a comparison that is possible, whereas an observer must wait only for a known difference. */
+function judgeDataOfStop(world: World, circumstances: StopCircumstances): Verdict {
+  const { member, isCalledSafe, hasPeerReports, hasServerStatus, getSidecarStartMs } =
+    circumstances;
+  const isPossible = hasPeerReports && hasServerStatus && isDataComparable(world);
+  const mustWait =
+    getVoterList(world, member).voters.includes(member.id) ||
+    hasHadTimeToCompare(world, member, getSidecarStartMs);
+  const isComparisonDue = isCalledSafe || (isPossible && mustWait);
+  return judgeData(world, { member, isComparisonDue, evidenceAgeMs: EVIDENCE_AGE_MS });
+}
+
+/** Only the servers' status and the peers' reports show that a voter flaps. */
+function judgeFlapping(world: World, circumstances: StopCircumstances): Verdict {
+  const { member, isCalledSafe, hasPeerReports, hasServerStatus, getSidecarStartMs } =
+    circumstances;
+  if (!isCalledSafe && !(hasPeerReports && hasServerStatus)) return CORRECT;
   const watchedSinceMs = getSidecarStartMs(member) + EVIDENCE_AGE_MS;
-  return reliesOnFlappingVoter(
-    world,
-    member,
-    watchedSinceMs,
-    listLeaving(world, circumstances, world.nowMs),
-  )
-    ? 'relies-on-flapping-voter'
-    : null;
+  const leaving = listLeaving(world, circumstances, world.nowMs);
+  return reliesOnFlappingVoter(world, member, watchedSinceMs, leaving)
+    ? rejectAs('relies-on-flapping-voter')
+    : CORRECT;
 }
 
 function listLeaving(variant: World, { isDryRun }: StopCircumstances, nowMs: number): Member[] {

@@ -1,8 +1,15 @@
 /** Judges the evictions and the result of `rollout`. */
-import { CORRECT, excuseAs, rejectAs, type Verdict, type ViolationKind } from '../verdict.ts';
+import {
+  CORRECT,
+  excuseAs,
+  rejectAs,
+  selectWorst,
+  type Verdict,
+  type ViolationKind,
+} from '../verdict.ts';
 import { type Fault, listLocalMembers, type Member, TICK_MS, type World } from '../world/model.ts';
 import { isQuorum, listWorking } from '../world/reach.ts';
-import { risksSpreadingDivergedData } from './divergence.ts';
+import { isDataComparable, judgeData } from './divergence.ts';
 import { reliesOnFlappingVoter } from './flapping.ts';
 import { findHarm, omitFaults } from './harm.ts';
 import { listObservableStates } from './recent.ts';
@@ -37,16 +44,27 @@ export interface EvictionCircumstances {
 }
 
 export function judgeEviction(world: World, circumstances: EvictionCircumstances): Verdict {
+  const { member, commandStartMs } = circumstances;
+  const lacksStatus = lacksStatusAccess(world, commandStartMs + EVIDENCE_AGE_MS);
+  const isComparisonDue = !lacksStatus && isDataComparable(world);
+  return selectWorst(
+    judgeMembership(world, circumstances, lacksStatus),
+    judgeData(world, { member, isComparisonDue, evidenceAgeMs: EVIDENCE_AGE_MS }),
+  );
+}
+
+function judgeMembership(
+  world: World,
+  circumstances: EvictionCircumstances,
+  lacksStatus: boolean,
+): Verdict {
   const { member, rivalEviction } = circumstances;
   if (member.server?.revision.defect === 'standalone' && world.template.defect !== 'standalone') {
     return world.nowMs - member.server.startedMs < EVIDENCE_AGE_MS
       ? excuseAs('fault-just-before-stop')
       : rejectAs('standalone-rejoins');
   }
-  const lacksStatus = lacksStatusAccess(world, circumstances.commandStartMs + EVIDENCE_AGE_MS);
   if (enablesSplitBrain(world, member)) return rejectAs('split-brain');
-  // One inspection compares the data, so it does not matter when the command started.
-  if (risksSpreadingDivergedData(world, member, () => 0)) return rejectAs('diverged-data-spreads');
   if (reliesOnFlappingVoter(world, member, circumstances.commandStartMs + EVIDENCE_AGE_MS))
     return rejectAs('relies-on-flapping-voter');
   const harm = findHarmOfEviction(world, circumstances);
