@@ -189,15 +189,16 @@ export function judgeTimeout(world: World, member: Member): Verdict {
   return findHarm(world, member, leaving) === null ? CORRECT : { kind: 'harmful-timeout' };
 }
 
-function isChangeTooRecent(world: World, { isDryRun, timedOut }: StopCircumstances): boolean {
+function isChangeTooRecent(world: World, circumstances: StopCircumstances): boolean {
+  const { isDryRun, isCalledSafe, timedOut } = circumstances;
   if (timedOut.length > 0) return true;
   // A waiting hook follows the announcements of other stops, so their exits do not surprise it.
   const exitsMs = isDryRun ? world.members.map(({ serverExitedMs }) => serverExitedMs) : [];
   // Without a quorum, a stop can become harmful because another server has just returned.
-  // In a system without an election, that return restores the quorum at once.
-  const hadNoQuorum = [world, ...listObservableStates(world, EVIDENCE_AGE_MS)].some(
-    (state) => listWorking(state).length === 0,
-  );
+  // In a system without an election, that return restores the quorum at once. That excuses only an
+  // answer that rested on evidence, because a release could have waited.
+  const earlier = isCalledSafe ? listObservableStates(world, EVIDENCE_AGE_MS) : [];
+  const hadNoQuorum = [world, ...earlier].some((state) => listWorking(state).length === 0);
   const startsMs = hadNoQuorum
     ? world.members.flatMap(({ server }) => server?.startedMs ?? [])
     : [];
