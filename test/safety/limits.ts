@@ -7,8 +7,6 @@ export const LIMITS = {
     'A fault that begins or ends in the last seconds before a stop or an eviction is not visible yet.',
   'no-peer-reports':
     'If the sidecar of no other voter reports to it, a sidecar knows only the connections of its own member.',
-  'stray-call-before-failure':
-    'A member that fails within 30 s after a stray call to its sidecar looks like a member that was deleted.',
   'syncing-without-status':
     'A member that is connected but still catching up looks healthy unless its server is asked for its status.',
   'shards-without-status':

@@ -50,7 +50,6 @@ function approve(world: World, member: Member, changes: Partial<StopCircumstance
     member,
     timedOut: [],
     stopping: [],
-    seeminglyStopping: [],
     isDryRun: false,
     isCalledSafe: false,
     withoutQuorumMs: 0,

@@ -50,8 +50,6 @@ export interface StopCircumstances {
   readonly timedOut: readonly Member[];
   /** The members whose pod is being deleted or was deleted and has not come back. */
   readonly stopping: readonly Member[];
-  /** The members that crashed or were partitioned while their sidecar announced a stop because of a stray call. */
-  readonly seeminglyStopping: readonly Member[];
   /** True for a request without `wait`, which is answered from the evidence at hand. */
   readonly isDryRun: boolean;
   /** True if the sidecar called the stop safe. What it knows that it cannot see is then no excuse. */
@@ -87,9 +85,6 @@ function judgeQuorum(world: World, circumstances: StopCircumstances): Verdict {
     variants.push(...states.map((state) => omitShutdowns(state, timedOut)));
     if (variants.some(isHarmless)) return excuseAs('fault-just-before-stop');
   }
-  const stopping = [...circumstances.stopping, ...circumstances.seeminglyStopping];
-  if (findRelease(world, { ...circumstances, stopping }) !== null)
-    return excuseAs('stray-call-before-failure');
   for (const { limit, omit } of listKnownGaps(world, circumstances)) {
     variants.push(...variants.map(omit));
     if (variants.some(isHarmless)) return excuseAs(limit);

@@ -9,7 +9,6 @@ import { advanceOneTick } from '../world/advance.ts';
 import { applyFault, describeFaults } from '../world/faults.ts';
 import { describeEnsemble, generateWorld } from '../world/generate.ts';
 import {
-  findPartition,
   isAnyEvidenceUnreadable,
   listLocalMembers,
   type Member,
@@ -59,7 +58,6 @@ export async function runStopHistory(
   /** The members whose preStop hook is waiting, with the sidecar that it waits for. */
   const waiting = new Map<Member, RunningSidecar>();
   const deleted = new Set<Member>();
-  const strayCalls: { member: Member; atMs: number }[] = [];
   const timeouts: { member: Member; atMs: number }[] = [];
   const eventTimesMs = [...plan.faults, ...plan.actions].map(({ atMs }) => atMs);
   let endMs = Math.max(plan.setDeletionMs ?? 0, ...eventTimesMs) + AFTERMATH_MS;
@@ -87,15 +85,6 @@ export async function runStopHistory(
         .filter(({ atMs }) => world.nowMs - atMs < EVIDENCE_AGE_MS)
         .map((timeout) => timeout.member),
       stopping: [...deleted],
-      seeminglyStopping: strayCalls
-        .filter(({ member: called, atMs }) => {
-          const failedMs =
-            called.server === null
-              ? called.serverExitedMs
-              : (findPartition(world, member, called)?.sinceMs ?? Number.NEGATIVE_INFINITY);
-          return failedMs >= atMs && failedMs <= atMs + ANNOUNCEMENT_EXPIRY_MS + EVIDENCE_AGE_MS;
-        })
-        .map((call) => call.member),
       isDryRun,
       isCalledSafe: answer.isSafe,
       withoutQuorumMs: world.nowMs - lastQuorumMs,
@@ -166,7 +155,6 @@ export async function runStopHistory(
     } else {
       recordEvent(world, `${member.name} gets a stray call with wait=1ms`);
       own.sidecar.hold(1, () => {});
-      strayCalls.push({ member, atMs: world.nowMs });
       noteChange(world.nowMs + ANNOUNCEMENT_EXPIRY_MS);
     }
   }
