@@ -27,8 +27,7 @@ export type ReleaseKind =
   | 'at-most-two-voters'
   | 'indispensable-member'
   | 'no-quorum-for-long'
-  | 'all-members-stopping'
-  | 'most-voters-stopping';
+  | 'statefulset-deleted';
 
 /** The oracle's opinion of one step. */
 export type Verdict =

@@ -49,7 +49,6 @@ function approve(world: World, member: Member, changes: Partial<StopCircumstance
     getSidecarStartMs: () => 0,
     member,
     timedOut: [],
-    stopping: [],
     isDryRun: false,
     isCalledSafe: false,
     withoutQuorumMs: 0,
@@ -198,4 +197,15 @@ test('unreadable digests do not excuse the spread of diverged data', () => {
   injectFault(world, 'diverged', second, 20);
   assert.deepEqual(approve(world, member), rejectAs('diverged-data-spreads'));
   assert.deepEqual(evict(world, member), rejectAs('diverged-data-spreads'));
+});
+
+test('the stops of all other members excuse a release only if the StatefulSet is deleted', () => {
+  const { world, member, second, third } = createEnsemble(/^redis-cluster with 3 voters, Parallel/);
+  shutDownPod(world, second);
+  assert.deepEqual(approve(world, member), TOO_FEW_VOTERS);
+  shutDownPod(world, third);
+  assert.deepEqual(approve(world, member), TOO_FEW_VOTERS);
+  world.isSetDeleted = true;
+  assert.deepEqual(approve(world, member), { kind: 'release', release: 'statefulset-deleted' });
+  assert.deepEqual(approve(world, member, { isCalledSafe: true }), TOO_FEW_VOTERS);
 });

@@ -10,7 +10,6 @@ import {
   type ViolationKind,
 } from '../verdict.ts';
 import {
-  findPartition,
   getVoterList,
   isAnyEvidenceUnreadable,
   isInOtherRack,
@@ -48,8 +47,6 @@ export interface StopCircumstances {
   readonly member: Member;
   /** The members whose hook has just timed out. Their peers could not foresee that stop. */
   readonly timedOut: readonly Member[];
-  /** The members whose pod is being deleted or was deleted and has not come back. */
-  readonly stopping: readonly Member[];
   /** True for a request without `wait`, which is answered from the evidence at hand. */
   readonly isDryRun: boolean;
   /** True if the sidecar called the stop safe. What it knows that it cannot see is then no excuse. */
@@ -204,27 +201,14 @@ function isChangeTooRecent(world: World, circumstances: StopCircumstances): bool
 
 /** The hold can only delay a stop, so it may approve a harmful one if no delay would help. */
 function findRelease(world: World, circumstances: StopCircumstances): ReleaseKind | null {
-  const { member, stopping, withoutQuorumMs, isCalledSafe } = circumstances;
+  const { member, withoutQuorumMs, isCalledSafe } = circumstances;
   if (isCalledSafe) return null;
   const { voters } = getVoterList(world, member);
   const size = world.system.agreement === 'everyone' ? world.members.length : voters.length;
   if (size <= 2) return 'at-most-two-voters';
   if (isIndispensable(world, member)) return 'indispensable-member';
   if (withoutQuorumMs >= GIVE_UP_AFTER_MS) return 'no-quorum-for-long';
-  const areAllStopping = world.members.every((one) => one === member || stopping.includes(one));
-  if (areAllStopping && world.members.some(({ server }) => server === null))
-    return 'all-members-stopping';
-  const stoppingVoters = world.members.filter(
-    (one) =>
-      (one === member || stopping.includes(one)) &&
-      (world.system.agreement === 'shards' ? one.isMaster : voters.includes(one.id)),
-  );
-  const areMostStopping =
-    stoppingVoters.length > Math.floor(voters.length / 2) + 1 &&
-    stoppingVoters.some(
-      (one) => one.server === null || findPartition(world, member, one) !== undefined,
-    );
-  return areMostStopping ? 'most-voters-stopping' : null;
+  return world.isSetDeleted ? 'statefulset-deleted' : null;
 }
 
 /**

@@ -84,7 +84,6 @@ export async function runStopHistory(
       timedOut: timeouts
         .filter(({ atMs }) => world.nowMs - atMs < EVIDENCE_AGE_MS)
         .map((timeout) => timeout.member),
-      stopping: [...deleted],
       isDryRun,
       isCalledSafe: answer.isSafe,
       withoutQuorumMs: world.nowMs - lastQuorumMs,
