@@ -4,7 +4,7 @@ import { EVIDENCE_AGE_MS, judgeApproval, judgeTimeout, mustApprove } from '../or
 import { recordSnapshot } from '../oracle/recent.ts';
 import type { Product, StopAnswer } from '../product.ts';
 import { createRandom } from '../random.ts';
-import { rejectAs } from '../verdict.ts';
+import { CORRECT, rejectAs, type Verdict } from '../verdict.ts';
 import { advanceOneTick } from '../world/advance.ts';
 import { applyFault, describeFaults } from '../world/faults.ts';
 import { describeEnsemble, generateWorld } from '../world/generate.ts';
@@ -16,7 +16,14 @@ import {
 } from '../world/model.ts';
 import { shutDownPod } from '../world/pods.ts';
 import { isServing, listWorking } from '../world/reach.ts';
-import { addCount, createOutcome, describeError, type Outcome, recordVerdict } from './outcome.ts';
+import {
+  addCount,
+  createOutcome,
+  describeError,
+  type Outcome,
+  recordVerdict,
+  type StepSource,
+} from './outcome.ts';
 import { createSidecarFleet, type RunningSidecar } from './sidecars.ts';
 import { describeSidecars, generateStopPlan, type PlannedAction } from './stop-plan.ts';
 import { describeUnreadableEvidence } from './unreadable-evidence.ts';
@@ -70,12 +77,25 @@ export async function runStopHistory(
     steadySinceMs = Math.max(steadySinceMs, atMs);
   };
 
+  /** The counts include the violations, and appear in the summary even if they are 0. */
+  function countHarmfulAnswer(source: StepSource, { kind }: Verdict, { isSafe }: StopAnswer): void {
+    const isHarmful = kind !== 'correct';
+    addCount(outcome.counts, `harmful answers to a ${source}`, Number(isHarmful));
+    addCount(
+      outcome.counts,
+      `harmful answers to a ${source}, called safe`,
+      Number(isHarmful && isSafe),
+    );
+  }
+
   function judge(member: Member, own: RunningSidecar, answer: StopAnswer, isDryRun: boolean): void {
     addCount(outcome.counts, 'stop decisions');
     const source = isDryRun ? 'dry run' : 'waiting hook';
     if (!answer.isApproved) {
       const step = `the hook of ${member.name} times out`;
-      if (!isDryRun) recordVerdict(world, outcome, judgeTimeout(world, member), step, source);
+      const verdict = isDryRun ? CORRECT : judgeTimeout(world, member);
+      countHarmfulAnswer(source, verdict, answer);
+      recordVerdict(world, outcome, verdict, step, source);
       return;
     }
     addCount(outcome.counts, 'stop decisions approved');
@@ -93,6 +113,7 @@ export async function runStopHistory(
       getSidecarStartMs: (one) => fleet.running.get(one)?.startedMs ?? Number.POSITIVE_INFINITY,
       canKnowWeights: canKnowWeights(own),
     });
+    countHarmfulAnswer(source, verdict, answer);
     const request = isDryRun ? 'a dry run' : 'the hook';
     recordVerdict(
       world,
