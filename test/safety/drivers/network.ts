@@ -29,6 +29,8 @@ export function listenInMemory(describeServer: () => ServerReplies | SidecarEndp
 function connectInMemory({ port }: { readonly port: number | string }): Duplex {
   const describeServer = servers.get(Number(port));
   const socket = new Duplex({
+    // A TCP socket closes once the server has closed its side.
+    allowHalfOpen: false,
     read() {},
     write(request: Buffer, _encoding, done) {
       // A client can keep its connection, so each request gets the server's current replies.
