@@ -1,4 +1,5 @@
 /** Generates the situation in which a rollout starts, and what must come of it. */
+import { isDataComparable } from '../oracle/divergence.ts';
 import { isIndispensable } from '../oracle/harm.ts';
 import { isStatusDeniedBySetup } from '../oracle/status-access.ts';
 import type { ClusterPolicy } from '../render/api-server.ts';
@@ -210,6 +211,7 @@ function chooseExpectationWithAllEvidence(
   const hasIndispensable = members.some((member) => isIndispensable(world, member));
   const hasOutsideVoters = world.members.some((member) => isOutsideVoter(world, member));
   if (hasOutsideVoters || situation === 'dead-voters-elsewhere') return 'nothing';
+  if (situation === 'diverged-data' && !isDataComparable(world)) return 'nothing';
   if (situation === 'no-quorum') {
     // A budget blocks the eviction of unready pods. If the replaced pods form a quorum before the
     // repair ends, the remaining pods have no vote and can still be replaced.
