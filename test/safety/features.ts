@@ -15,6 +15,7 @@ const FEATURES = {
   divergence: { share: 0.1, salt: 409 },
   'lost-node': { share: 0.1, salt: 417 },
   'gossip-table': { share: 0.75, salt: 3230 },
+  'rack-failure': { share: 0.5, salt: 3231 },
   'zookeeper-settings': { share: 0.6, salt: 5050 },
   'set-deletion': { share: 0.07, salt: 5068 },
   'unreadable-in-stop-history': { share: 0.3, salt: 139300 },

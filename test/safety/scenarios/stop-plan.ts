@@ -13,7 +13,7 @@ import {
   type World,
 } from '../world/model.ts';
 import type { System } from '../world/systems.ts';
-import { generateDivergence, generateFlapping } from './member-faults.ts';
+import { generateDivergence, generateFlapping, generateRackFailure } from './member-faults.ts';
 import { generateUnreadableEvidence } from './unreadable-evidence.ts';
 
 export interface SidecarSettings {
@@ -53,7 +53,11 @@ export function generateStopPlan(world: World): StopPlan {
   if (isZooKeeper && random.flip(0.15))
     faults.push(...generateElectionPortFaults(world, random.drawSecondsAsMs(1, 15)));
   const actions = generateActions(world);
-  faults.push(...generateFlapping(world, 8_000), ...generateDivergence(world));
+  faults.push(
+    ...generateFlapping(world, 8_000),
+    ...generateDivergence(world),
+    ...generateRackFailure(world),
+  );
   const setDeletionMs = drawFeature(world, 'set-deletion')?.drawSecondsAsMs(12, 55) ?? null;
   const { server, peers } = sidecars.queries;
   const unreadable = generateUnreadableEvidence(world, {
