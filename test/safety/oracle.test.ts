@@ -27,6 +27,7 @@ function createProduct(answer: StopAnswer, runRollout: Product['runRollout']): P
         },
         readPeerView: () => '{}',
         decide: () => Promise.resolve(answer),
+        decideAsJson: () => Promise.resolve({ ...answer, body: '{}' }),
         hold: (waitMs, onAnswer) => void hooks.set(onAnswer, readClockMs() + waitMs),
       };
     },

@@ -55,6 +55,8 @@ export interface Sidecar {
   readPeerView(): string;
   /** Requests `/stop-allowed` without `wait`, which announces nothing. */
   decide(): Promise<StopAnswer>;
+  /** Makes the same request with `format=json`, and also returns the body of the response. */
+  decideAsJson(): Promise<StopAnswer & { readonly body: string }>;
   /** Requests `/stop-allowed?wait=`, as the preStop hook does. */
   hold(waitMs: number, onAnswer: (answer: StopAnswer) => void): void;
 }

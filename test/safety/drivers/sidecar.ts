@@ -8,6 +8,7 @@ import { type PeerTarget, parsePeerReportResponse } from '../../../src/collector
 import { parseMembersFile } from '../../../src/collectors/zookeeper/parse-members-file.ts';
 import { getBuiltInProfile } from '../../../src/config/values.ts';
 import { serializePeerView } from '../../../src/http/peer-view.ts';
+import { formatStopAnswer } from '../../../src/http/stop-allowed.ts';
 import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../../src/links/mesh.ts';
 import {
   NO_QUERY_RESULTS,
@@ -19,6 +20,7 @@ import { listClientPorts, type Profile } from '../../../src/model/profile.ts';
 import type { Report, ShutdownRequestStatus } from '../../../src/model/report.ts';
 import type { Ensemble } from '../../../src/model/settings.ts';
 import type { Socket, SocketTable } from '../../../src/model/socket.ts';
+import type { StopAnswer as ProductAnswer } from '../../../src/model/stop-checks.ts';
 import { rememberLeaderMembers } from '../../../src/quorum/members/leader-members.ts';
 import { STATE_BEFORE_FIRST_SCAN } from '../../../src/quorum/state.ts';
 import { assessMemberHealth } from '../../../src/report/assess.ts';
@@ -26,7 +28,13 @@ import { createProcNetTcpParser } from '../../../src/sockets/proc.ts';
 import { groupPortsByPurpose } from '../../../src/sockets/table.ts';
 import { observe } from '../../quorum/observation.ts';
 import { AGENT } from '../../quorum/scans.ts';
-import { EPOCH_MS, type PeerReply, type Sidecar, type SidecarEnvironment } from '../product.ts';
+import {
+  EPOCH_MS,
+  type PeerReply,
+  type Sidecar,
+  type SidecarEnvironment,
+  type StopAnswer,
+} from '../product.ts';
 import { formatProcNetTcp } from '../render/proc.ts';
 import type { SocketRow } from '../render/sockets.ts';
 import { createCache } from './cache.ts';
@@ -125,24 +133,17 @@ export function startSidecar(environment: SidecarEnvironment): Sidecar {
       for (const work of [...intervals]) work();
     },
     readPeerView: () => serializeOnce(report),
-    async decide() {
-      const { kind, reason, release } = await stops.decide();
-      return {
-        isApproved: kind === 'allowed',
-        isSafe: kind === 'allowed' && release === null,
-        reason,
-      };
+    decide: async () => summarizeAnswer(await stops.decide()),
+    async decideAsJson() {
+      const answer = await stops.decide();
+      return { ...summarizeAnswer(answer), body: JSON.stringify(formatStopAnswer(answer)) };
     },
-    hold(waitMs, onAnswer) {
-      stops.hold(waitMs, ({ kind, reason, release }) =>
-        onAnswer({
-          isApproved: kind === 'allowed',
-          isSafe: kind === 'allowed' && release === null,
-          reason,
-        }),
-      );
-    },
+    hold: (waitMs, onAnswer) => void stops.hold(waitMs, (one) => onAnswer(summarizeAnswer(one))),
   };
+}
+
+function summarizeAnswer({ kind, reason, release }: ProductAnswer): StopAnswer {
+  return { isApproved: kind === 'allowed', isSafe: kind === 'allowed' && release === null, reason };
 }
 
 function readEnsemble({ members, membersFile, podName }: SidecarEnvironment): Ensemble {

@@ -106,13 +106,13 @@ export function createRolloutSidecars(
     const failure = findUnreadableEvidence(world, source, member);
     if (failure !== null) return FAILED_RESPONSES[failure];
     if (asksForReport) return { status: 200, body: sidecar.readPeerView() };
-    if (target !== '/stop-allowed') throw new Error(`a rollout must not request ${target}`);
+    if (target !== '/stop-allowed?format=json')
+      throw new Error(`a rollout must not request ${target}`);
     // A real sidecar polls every second, so its decision never rests on a skipped poll.
     await pollAll();
-    const { isApproved, reason } = await sidecar.decide();
-    const body = `${isApproved ? 'allowed' : 'held'}: ${reason}`;
-    if (!isApproved) noteVeto(`the sidecar of ${member.name} answers ${body}`);
-    return { status: isApproved ? 200 : 503, body: `${body}\n` };
+    const { isApproved, reason, body } = await sidecar.decideAsJson();
+    if (!isApproved) noteVeto(`the sidecar of ${member.name} answers held: ${reason}`);
+    return { status: isApproved ? 200 : 503, body };
   }
 
   let lastVeto = '';
