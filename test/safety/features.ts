@@ -6,7 +6,7 @@ import type { Random } from './random.ts';
 
 /**
  * `share` is the share of the suitable runs that get the feature. The salts are arbitrary, except
- * that they leave the seeds in `regressions.test.ts` without the feature.
+ * that they keep the histories of the older seeds in `regressions.test.ts`.
  */
 const FEATURES = {
   sidecars: { share: 0.28, salt: 363 },

@@ -43,6 +43,10 @@ const SEEDS = {
     'only unreadable weights would make a stop safe': 4230691762,
     'one voter returns in the second in which another exits': 956011213,
     'a dry run coincides with a stop while a voter flaps': 3420217685,
+    'no Cassandra status is readable and a node of another rack has crashed': 1845693950,
+    'a Cassandra status becomes unreadable after a node of another rack has crashed': 2243275066,
+    'the data is diverged under constant writes and digests are disabled': 587031345,
+    'all Redis masters stop although the StatefulSet remains': 2753460427,
   },
   rollouts: {
     'the last Redis replica is still syncing': 3086891946,
@@ -75,6 +79,13 @@ const SEEDS = {
     'a stopped ensemble has observers and an outside voter': 2874693798,
     'a budget allows no eviction and no pod is outdated': 3648337883,
     'only a setting shows that the leader serves no clients': 1381611968,
+    'a working Cassandra node stops answering while another rack is down': 512254556,
+    'the sessions of an inspection move the zxid of diverged data': 3467549896,
+    'only a sidecar has found that the data is diverged': 1420775819,
+    'a reverted Cassandra node has never opened its client port': 601493566,
+    'no Cassandra node of a broken revision has opened its client port': 1322279544,
+    'all Cassandra nodes send garbage while another rack is down': 2966690926,
+    'all etcd members send garbage during the last election': 1279426716,
   },
 };
 

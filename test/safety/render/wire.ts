@@ -78,8 +78,8 @@ export function encodeSidecarResponse(status: number, body: string): Buffer {
 }
 
 /**
- * Answers a read with the node's data. Any other request opens or closes a session, which is a
- * transaction, and gets an empty header.
+ * Answers a read with the node's data. Any other request, such as one that opens or closes a
+ * session, is a transaction and gets an empty header.
  */
 function encodeSessionResponse(
   { configNode, commitSession }: ZooKeeperReplies,
