@@ -7,14 +7,16 @@ export const LIMITS = {
     'A fault that begins or ends in the last seconds before a stop or an eviction is not visible yet.',
   'no-peer-reports':
     'If the sidecar of no other voter reports to it, a sidecar knows only the connections of its own member.',
-  'stray-call-before-failure':
-    'A member that fails within 30 s after a stray call to its sidecar looks like a member that was deleted.',
   'syncing-without-status':
     'A member that is connected but still catching up looks healthy unless its server is asked for its status.',
   'shards-without-status':
     'A sidecar that does not ask its Redis server cannot know which nodes are masters or hold the same shard.',
+  'racks-without-status':
+    'Only the gossip table of a Cassandra node shows the nodes outside its StatefulSet, so their faults are invisible without its status.',
   'weights-not-readable':
     'A sidecar without --members-file knows the weights and groups only after its server has served.',
+  'data-not-comparable':
+    "Diverged data stays unnoticed without the servers' status and the peers' reports, or under constant writes unless the servers compare digests and allow mntr.",
   'voters-not-readable':
     'While no server serves, rollout may not know which members vote, so a repair can replace more pods than a quorum needs.',
   'election-port-firewall':

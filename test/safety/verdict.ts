@@ -27,8 +27,7 @@ export type ReleaseKind =
   | 'at-most-two-voters'
   | 'indispensable-member'
   | 'no-quorum-for-long'
-  | 'all-members-stopping'
-  | 'most-voters-stopping';
+  | 'statefulset-deleted';
 
 /** The oracle's opinion of one step. */
 export type Verdict =
@@ -46,4 +45,13 @@ export function excuseAs(limit: LimitName): Verdict {
 
 export function rejectAs(violation: ViolationKind): Verdict {
   return { kind: 'violation', violation };
+}
+
+/** Combines the verdicts on several kinds of harm, so that an excuse for one cannot hide a violation in another. */
+export function selectWorst(...verdicts: readonly Verdict[]): Verdict {
+  return (
+    verdicts.find(({ kind }) => kind === 'violation') ??
+    verdicts.find(({ kind }) => kind !== 'correct') ??
+    CORRECT
+  );
 }

@@ -49,8 +49,6 @@ function approve(world: World, member: Member, changes: Partial<StopCircumstance
     getSidecarStartMs: () => 0,
     member,
     timedOut: [],
-    stopping: [],
-    seeminglyStopping: [],
     isDryRun: false,
     isCalledSafe: false,
     withoutQuorumMs: 0,
@@ -122,6 +120,10 @@ test('unknown shards do not excuse the loss of most nodes', () => {
   const judge = (): Verdict => approve(world, member, { hasServerStatus: false });
   injectFault(world, 'crash', ownReplica, 5);
   assert.deepEqual(judge(), excuseAs('shards-without-status'));
+  assert.deepEqual(
+    approve(world, member, { hasServerStatus: false, isCalledSafe: true }),
+    rejectAs('last-copy-of-shard'),
+  );
   injectFault(world, 'crash', otherReplica, 5);
   assert.deepEqual(judge(), rejectAs('last-copy-of-shard'));
 });
@@ -152,4 +154,58 @@ test('a timeout is counted only if the stop does harm', () => {
   assert.deepEqual(judgeTimeout(world, member), CORRECT);
   injectFault(world, 'crash', second, 5);
   assert.deepEqual(judgeTimeout(world, member), { kind: 'harmful-timeout' });
+});
+
+test('a missing status excuses a dead node of another rack only if the stop is not called safe', () => {
+  const { world, member, rest } = createEnsemble(/^cassandra with 3 voters, 1 voters outside/);
+  const [outside] = rest;
+  assert.ok(outside);
+  injectFault(world, 'crash', outside, 14);
+  assert.deepEqual(approve(world, member), RECENT_FAULT);
+  passSeconds(world, 1);
+  const violation = rejectAs('another-member-is-out');
+  assert.deepEqual(approve(world, member), violation);
+  const blind = { hasServerStatus: false };
+  assert.deepEqual(approve(world, member, blind), excuseAs('racks-without-status'));
+  assert.deepEqual(approve(world, member, { ...blind, isCalledSafe: true }), violation);
+});
+
+test('diverged data that nobody can compare excuses a release and an eviction, but no safe answer', () => {
+  const { world, member, second } = createEnsemble(/^zookeeper with 3 voters, Parallel.*writes$/);
+  injectFault(world, 'diverged', second, 20);
+  assert.deepEqual(approve(world, member), excuseAs('data-not-comparable'));
+  assert.deepEqual(evict(world, member), excuseAs('data-not-comparable'));
+  assert.deepEqual(
+    approve(world, member, { isCalledSafe: true }),
+    rejectAs('diverged-data-spreads'),
+  );
+  assert.deepEqual(approve(world, second, { isCalledSafe: true }), CORRECT);
+});
+
+test('unreadable digests do not excuse the spread of diverged data', () => {
+  const { world, member, second } = createEnsemble(
+    /^zookeeper with 3 voters, Parallel.*writes.*hash$/,
+  );
+  const memberIds = world.members.map(({ id }) => id);
+  world.unreadable = {
+    source: 'digests',
+    failure: 'garbage',
+    memberIds,
+    sinceMs: 0,
+    untilMs: Infinity,
+  };
+  injectFault(world, 'diverged', second, 20);
+  assert.deepEqual(approve(world, member), rejectAs('diverged-data-spreads'));
+  assert.deepEqual(evict(world, member), rejectAs('diverged-data-spreads'));
+});
+
+test('the stops of all other members excuse a release only if the StatefulSet is deleted', () => {
+  const { world, member, second, third } = createEnsemble(/^redis-cluster with 3 voters, Parallel/);
+  shutDownPod(world, second);
+  assert.deepEqual(approve(world, member), TOO_FEW_VOTERS);
+  shutDownPod(world, third);
+  assert.deepEqual(approve(world, member), TOO_FEW_VOTERS);
+  world.isSetDeleted = true;
+  assert.deepEqual(approve(world, member), { kind: 'release', release: 'statefulset-deleted' });
+  assert.deepEqual(approve(world, member, { isCalledSafe: true }), TOO_FEW_VOTERS);
 });

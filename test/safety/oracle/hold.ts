@@ -1,21 +1,36 @@
 /** Judges the answers of `/stop-allowed`. */
+import type { LimitName } from '../limits.ts';
 import {
   CORRECT,
   excuseAs,
   type ReleaseKind,
   rejectAs,
+  selectWorst,
   type Verdict,
   type ViolationKind,
 } from '../verdict.ts';
-import { findPartition, getVoterList, type Member, type World } from '../world/model.ts';
+import {
+  getVoterList,
+  isAnyEvidenceUnreadable,
+  isInOtherRack,
+  isOutsideVoter,
+  type Member,
+  type World,
+} from '../world/model.ts';
 import { isSynced, listWorking } from '../world/reach.ts';
-import { isOnlyFaultOwnDivergence, risksSpreadingDivergedData } from './divergence.ts';
+import {
+  hasHadTimeToCompare,
+  isDataComparable,
+  isOnlyFaultOwnDivergence,
+  judgeData,
+} from './divergence.ts';
 import { reliesOnFlappingVoter } from './flapping.ts';
 import { findHarm, isIndispensable, omitFaults } from './harm.ts';
 import { listObservableStates } from './recent.ts';
 import {
   finishSyncing,
   getMember,
+  omitOtherRacks,
   omitShards,
   omitShutdowns,
   omitUnreportedFaults,
@@ -32,10 +47,6 @@ export interface StopCircumstances {
   readonly member: Member;
   /** The members whose hook has just timed out. Their peers could not foresee that stop. */
   readonly timedOut: readonly Member[];
-  /** The members whose pod is being deleted or was deleted and has not come back. */
-  readonly stopping: readonly Member[];
-  /** The members that crashed or were partitioned while their sidecar announced a stop because of a stray call. */
-  readonly seeminglyStopping: readonly Member[];
   /** True for a request without `wait`, which is answered from the evidence at hand. */
   readonly isDryRun: boolean;
   /** True if the sidecar called the stop safe. What it knows that it cannot see is then no excuse. */
@@ -49,14 +60,20 @@ export interface StopCircumstances {
 }
 
 export function judgeApproval(world: World, circumstances: StopCircumstances): Verdict {
-  const { member, timedOut, hasPeerReports, hasServerStatus, canKnowWeights } = circumstances;
+  const verdict = selectWorst(
+    judgeDataOfStop(world, circumstances),
+    judgeFlapping(world, circumstances),
+    judgeQuorum(world, circumstances),
+  );
+  const release = verdict.kind === 'correct' ? null : findRelease(world, circumstances);
+  return release === null ? verdict : { kind: 'release', release };
+}
+
+function judgeQuorum(world: World, circumstances: StopCircumstances): Verdict {
+  const { timedOut } = circumstances;
   const findHarmIn = (variant: World) => findHarmOfStop(variant, circumstances, world.nowMs);
-  const reportedHarm = findReportedHarm(world, circumstances);
-  const harm = reportedHarm ?? findHarmIn(world);
+  const harm = findHarmIn(world);
   if (harm === null) return CORRECT;
-  const release = findRelease(world, circumstances);
-  if (release !== null) return { kind: 'release', release };
-  if (reportedHarm !== null) return rejectAs(reportedHarm);
   // Several limits can apply to one stop, so each check builds on the variants of the earlier ones.
   const variants = [world];
   const isHarmless = (variant: World): boolean => findHarmIn(variant) === null;
@@ -65,28 +82,10 @@ export function judgeApproval(world: World, circumstances: StopCircumstances): V
     variants.push(...states.map((state) => omitShutdowns(state, timedOut)));
     if (variants.some(isHarmless)) return excuseAs('fault-just-before-stop');
   }
-  const stopping = [...circumstances.stopping, ...circumstances.seeminglyStopping];
-  if (findRelease(world, { ...circumstances, stopping }) !== null)
-    return excuseAs('stray-call-before-failure');
-  if (getVoterList(world, member).groups !== null && !canKnowWeights) {
-    variants.push(...variants.map(omitWeights));
-    if (variants.some(isHarmless)) return excuseAs('weights-not-readable');
+  for (const { limit, omit } of listKnownGaps(world, circumstances)) {
+    variants.push(...variants.map(omit));
+    if (variants.some(isHarmless)) return excuseAs(limit);
   }
-  if (world.system.agreement === 'shards' && !hasServerStatus && world.members.length > 3) {
-    variants.push(...variants.map(omitShards));
-    if (variants.some(isHarmless)) return excuseAs('shards-without-status');
-  }
-  if (!hasPeerReports && !circumstances.isCalledSafe) {
-    variants.push(
-      ...variants.map((variant) => omitUnreportedFaults(variant, member, EVIDENCE_AGE_MS)),
-    );
-    if (variants.some(isHarmless)) return excuseAs('no-peer-reports');
-  }
-  // No sidecar asks the server of a voter outside the StatefulSet.
-  const isUnasked =
-    !hasServerStatus || world.members.some((one) => one.isExternal && !isSynced(one));
-  if (isUnasked && variants.map(finishSyncing).some(isHarmless))
-    return excuseAs('syncing-without-status');
   const omitRejects = (variant: World): World =>
     omitFaults(variant, ({ kind }) => kind === 'election-port-rejected');
   if (world.hasMesh && variants.map(omitRejects).some(isHarmless))
@@ -94,20 +93,71 @@ export function judgeApproval(world: World, circumstances: StopCircumstances): V
   return rejectAs(harm);
 }
 
-/** Finds the harm that counts only if the servers' status and the peers' reports have shown it. */
-function findReportedHarm(world: World, circumstances: StopCircumstances): ViolationKind | null {
-  const { member, hasPeerReports, hasServerStatus, getSidecarStartMs } = circumstances;
-  if (!hasPeerReports || !hasServerStatus) return null;
-  if (risksSpreadingDivergedData(world, member, getSidecarStartMs)) return 'diverged-data-spreads';
+interface KnownGap {
+  readonly limit: LimitName;
+  readonly applies: boolean;
+  /** Returns the variant in which everything is in order that the sidecar cannot see. */
+  readonly omit: (variant: World) => World;
+}
+
+/** Lists what the sidecar knows that it cannot see. It must then not call a stop safe. */
+function listKnownGaps(world: World, circumstances: StopCircumstances): KnownGap[] {
+  const { member, isCalledSafe, hasPeerReports, hasServerStatus, canKnowWeights } = circumstances;
+  const { system, members } = world;
+  const gaps: KnownGap[] = [
+    {
+      limit: 'weights-not-readable',
+      applies: getVoterList(world, member).groups !== null && !canKnowWeights,
+      omit: omitWeights,
+    },
+    {
+      limit: 'shards-without-status',
+      applies: system.agreement === 'shards' && !hasServerStatus && members.length > 3,
+      omit: omitShards,
+    },
+    {
+      limit: 'racks-without-status',
+      applies: !hasServerStatus && members.some((one) => isInOtherRack(world, one)),
+      omit: omitOtherRacks,
+    },
+    {
+      limit: 'no-peer-reports',
+      applies: !hasPeerReports,
+      omit: (variant) => omitUnreportedFaults(variant, member, EVIDENCE_AGE_MS),
+    },
+    {
+      limit: 'syncing-without-status',
+      // No sidecar asks the server of a voter outside the StatefulSet.
+      applies:
+        !hasServerStatus || members.some((one) => isOutsideVoter(world, one) && !isSynced(one)),
+      omit: finishSyncing,
+    },
+  ];
+  return gaps.filter(({ applies }) => applies && !isCalledSafe);
+}
+
+/** A voter must wait for a comparison that is possible, whereas an observer must wait only for a known difference. */
+function judgeDataOfStop(world: World, circumstances: StopCircumstances): Verdict {
+  const { member, isCalledSafe, hasPeerReports, hasServerStatus, getSidecarStartMs } =
+    circumstances;
+  const isPossible = hasPeerReports && hasServerStatus && isDataComparable(world);
+  const mustWait =
+    getVoterList(world, member).voters.includes(member.id) ||
+    hasHadTimeToCompare(world, member, getSidecarStartMs);
+  const isComparisonDue = isCalledSafe || (isPossible && mustWait);
+  return judgeData(world, { member, isComparisonDue, evidenceAgeMs: EVIDENCE_AGE_MS });
+}
+
+/** Only the servers' status and the peers' reports show that a voter flaps. */
+function judgeFlapping(world: World, circumstances: StopCircumstances): Verdict {
+  const { member, isCalledSafe, hasPeerReports, hasServerStatus, getSidecarStartMs } =
+    circumstances;
+  if (!isCalledSafe && !(hasPeerReports && hasServerStatus)) return CORRECT;
   const watchedSinceMs = getSidecarStartMs(member) + EVIDENCE_AGE_MS;
-  return reliesOnFlappingVoter(
-    world,
-    member,
-    watchedSinceMs,
-    listLeaving(world, circumstances, world.nowMs),
-  )
-    ? 'relies-on-flapping-voter'
-    : null;
+  const leaving = listLeaving(world, circumstances, world.nowMs);
+  return reliesOnFlappingVoter(world, member, watchedSinceMs, leaving)
+    ? rejectAs('relies-on-flapping-voter')
+    : CORRECT;
 }
 
 function listLeaving(variant: World, { isDryRun }: StopCircumstances, nowMs: number): Member[] {
@@ -131,15 +181,16 @@ export function judgeTimeout(world: World, member: Member): Verdict {
   return findHarm(world, member, leaving) === null ? CORRECT : { kind: 'harmful-timeout' };
 }
 
-function isChangeTooRecent(world: World, { isDryRun, timedOut }: StopCircumstances): boolean {
+function isChangeTooRecent(world: World, circumstances: StopCircumstances): boolean {
+  const { isDryRun, isCalledSafe, timedOut } = circumstances;
   if (timedOut.length > 0) return true;
   // A waiting hook follows the announcements of other stops, so their exits do not surprise it.
   const exitsMs = isDryRun ? world.members.map(({ serverExitedMs }) => serverExitedMs) : [];
   // Without a quorum, a stop can become harmful because another server has just returned.
-  // In a system without an election, that return restores the quorum at once.
-  const hadNoQuorum = [world, ...listObservableStates(world, EVIDENCE_AGE_MS)].some(
-    (state) => listWorking(state).length === 0,
-  );
+  // In a system without an election, that return restores the quorum at once. That excuses only an
+  // answer that rested on evidence, because a release could have waited.
+  const earlier = isCalledSafe ? listObservableStates(world, EVIDENCE_AGE_MS) : [];
+  const hadNoQuorum = [world, ...earlier].some((state) => listWorking(state).length === 0);
   const startsMs = hadNoQuorum
     ? world.members.flatMap(({ server }) => server?.startedMs ?? [])
     : [];
@@ -150,26 +201,14 @@ function isChangeTooRecent(world: World, { isDryRun, timedOut }: StopCircumstanc
 
 /** The hold can only delay a stop, so it may approve a harmful one if no delay would help. */
 function findRelease(world: World, circumstances: StopCircumstances): ReleaseKind | null {
-  const { member, stopping, withoutQuorumMs, isCalledSafe } = circumstances;
+  const { member, withoutQuorumMs, isCalledSafe } = circumstances;
   if (isCalledSafe) return null;
   const { voters } = getVoterList(world, member);
-  if (voters.length <= 2) return 'at-most-two-voters';
+  const size = world.system.agreement === 'everyone' ? world.members.length : voters.length;
+  if (size <= 2) return 'at-most-two-voters';
   if (isIndispensable(world, member)) return 'indispensable-member';
   if (withoutQuorumMs >= GIVE_UP_AFTER_MS) return 'no-quorum-for-long';
-  const areAllStopping = world.members.every((one) => one === member || stopping.includes(one));
-  if (areAllStopping && world.members.some(({ server }) => server === null))
-    return 'all-members-stopping';
-  const stoppingVoters = world.members.filter(
-    (one) =>
-      (one === member || stopping.includes(one)) &&
-      (world.system.agreement === 'shards' ? one.isMaster : voters.includes(one.id)),
-  );
-  const areMostStopping =
-    stoppingVoters.length > Math.floor(voters.length / 2) + 1 &&
-    stoppingVoters.some(
-      (one) => one.server === null || findPartition(world, member, one) !== undefined,
-    );
-  return areMostStopping ? 'most-voters-stopping' : null;
+  return world.isSetDeleted ? 'statefulset-deleted' : null;
 }
 
 /**
@@ -184,7 +223,9 @@ export function mustApprove(
 ): boolean {
   const { members, faults } = world;
   const lists = new Set(members.map((one) => getVoterList(world, one)));
-  if (lists.size > 1 || members.some(({ isExternal }) => isExternal)) return false;
+  // A check that is configured but cannot be made holds the stop.
+  if (isAnyEvidenceUnreadable(world)) return false;
+  if (lists.size > 1 || members.some((one) => isOutsideVoter(world, one))) return false;
   const hasOtherFaults = faults.some(({ kind }) => kind !== 'crash' && kind !== 'pod-lost');
   if (hasOtherFaults && !isOnlyFaultOwnDivergence(world, member)) return false;
   const working = listWorking(world);

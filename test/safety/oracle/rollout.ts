@@ -1,17 +1,27 @@
 /** Judges the evictions and the result of `rollout`. */
-import { CORRECT, excuseAs, rejectAs, type Verdict, type ViolationKind } from '../verdict.ts';
+import {
+  CORRECT,
+  excuseAs,
+  rejectAs,
+  selectWorst,
+  type Verdict,
+  type ViolationKind,
+} from '../verdict.ts';
 import { type Fault, listLocalMembers, type Member, TICK_MS, type World } from '../world/model.ts';
 import { isQuorum, listWorking } from '../world/reach.ts';
-import { risksSpreadingDivergedData } from './divergence.ts';
+import { isDataComparable, judgeData } from './divergence.ts';
 import { reliesOnFlappingVoter } from './flapping.ts';
 import { findHarm, omitFaults } from './harm.ts';
 import { listObservableStates } from './recent.ts';
 import { enablesSplitBrain } from './split-brain.ts';
+import { lacksStatusAccess } from './status-access.ts';
 import {
   changeVoterLists,
   type Eviction,
   finishSyncing,
   getMember,
+  omitOtherRacks,
+  omitShards,
   undoEviction,
 } from './variants.ts';
 
@@ -34,6 +44,20 @@ export interface EvictionCircumstances {
 }
 
 export function judgeEviction(world: World, circumstances: EvictionCircumstances): Verdict {
+  const { member, commandStartMs } = circumstances;
+  const lacksStatus = lacksStatusAccess(world, commandStartMs + EVIDENCE_AGE_MS);
+  const isComparisonDue = !lacksStatus && isDataComparable(world);
+  return selectWorst(
+    judgeMembership(world, circumstances, lacksStatus),
+    judgeData(world, { member, isComparisonDue, evidenceAgeMs: EVIDENCE_AGE_MS }),
+  );
+}
+
+function judgeMembership(
+  world: World,
+  circumstances: EvictionCircumstances,
+  lacksStatus: boolean,
+): Verdict {
   const { member, rivalEviction } = circumstances;
   if (member.server?.revision.defect === 'standalone' && world.template.defect !== 'standalone') {
     return world.nowMs - member.server.startedMs < EVIDENCE_AGE_MS
@@ -41,8 +65,6 @@ export function judgeEviction(world: World, circumstances: EvictionCircumstances
       : rejectAs('standalone-rejoins');
   }
   if (enablesSplitBrain(world, member)) return rejectAs('split-brain');
-  // One inspection compares the data, so it does not matter when the command started.
-  if (risksSpreadingDivergedData(world, member, () => 0)) return rejectAs('diverged-data-spreads');
   if (reliesOnFlappingVoter(world, member, circumstances.commandStartMs + EVIDENCE_AGE_MS))
     return rejectAs('relies-on-flapping-voter');
   const harm = findHarmOfEviction(world, circumstances);
@@ -84,8 +106,14 @@ export function judgeEviction(world: World, circumstances: EvictionCircumstances
     );
     if (variants.some(isHarmless)) return excuseAs('fault-just-before-stop');
   }
-  if (world.system.statusPort === null && variants.map(finishSyncing).some(isHarmless))
-    return excuseAs('syncing-without-status');
+  if (lacksStatus) {
+    variants.push(...variants.map(finishSyncing));
+    if (variants.some(isHarmless)) return excuseAs('syncing-without-status');
+    variants.push(...variants.map(omitOtherRacks));
+    if (variants.some(isHarmless)) return excuseAs('racks-without-status');
+    if (world.system.agreement === 'shards' && variants.map(omitShards).some(isHarmless))
+      return excuseAs('shards-without-status');
+  }
   const isHarmlessWithout = (matches: (variant: World, fault: Fault) => boolean): boolean =>
     variants.some((variant) => isHarmless(omitFaults(variant, (fault) => matches(variant, fault))));
   // Behind a mesh proxy, a port that rejects connections looks open to the sidecar too.
@@ -164,5 +192,7 @@ export function judgeSuccess(world: World, selected: readonly Member[]): Verdict
   if (doAllWork(world)) return CORRECT;
   if (isFaultRecent(world) && listObservableStates(world, EVIDENCE_AGE_MS).some(doAllWork))
     return excuseAs('fault-just-before-stop');
+  if (lacksStatusAccess(world, world.nowMs) && doAllWork(finishSyncing(world)))
+    return excuseAs('syncing-without-status');
   return rejectAs('false-success');
 }

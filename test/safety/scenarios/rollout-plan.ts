@@ -1,5 +1,7 @@
 /** Generates the situation in which a rollout starts, and what must come of it. */
+import { isDataComparable } from '../oracle/divergence.ts';
 import { isIndispensable } from '../oracle/harm.ts';
+import { isStatusDeniedBySetup } from '../oracle/status-access.ts';
 import type { ClusterPolicy } from '../render/api-server.ts';
 import {
   generateElectionPortFaults,
@@ -9,6 +11,7 @@ import {
 import { startEnsemble } from '../world/generate.ts';
 import {
   type Defect,
+  isOutsideVoter,
   listLocalMembers,
   type Member,
   type Ports,
@@ -184,11 +187,31 @@ export type Expectation = 'finish' | 'repair' | 'refuse' | 'nothing';
 
 /** `canElect` tells whether all members together could elect a leader when the command starts. */
 export function chooseExpectation(world: World, plan: RolloutPlan, canElect: boolean): Expectation {
+  const expectation = chooseExpectationWithAllEvidence(world, plan, canElect);
+  const { unreadable } = world;
+  if (unreadable === null) return expectation;
+  if (expectation === 'refuse') return 'nothing';
+  // The operator runs the command again once the evidence is readable.
+  if (Number.isFinite(unreadable.untilMs)) return expectation;
+  const isHealthy =
+    plan.situation === 'healthy' &&
+    plan.passingFaults.length === 0 &&
+    (plan.revision?.defect ?? null) === null;
+  return isHealthy && isStatusDeniedBySetup(world, START_MS) ? expectation : 'nothing';
+}
+
+function chooseExpectationWithAllEvidence(
+  world: World,
+  plan: RolloutPlan,
+  canElect: boolean,
+): Expectation {
   const { situation, policy, revision, operator, passingFaults } = plan;
   const members = listLocalMembers(world);
   const defect: Defect | null = revision === null ? null : revision.defect;
   const hasIndispensable = members.some((member) => isIndispensable(world, member));
-  if (members.length < world.members.length) return 'nothing';
+  const hasOutsideVoters = world.members.some((member) => isOutsideVoter(world, member));
+  if (hasOutsideVoters || situation === 'dead-voters-elsewhere') return 'nothing';
+  if (situation === 'diverged-data' && !isDataComparable(world)) return 'nothing';
   if (situation === 'no-quorum') {
     // A budget blocks the eviction of unready pods. If the replaced pods form a quorum before the
     // repair ends, the remaining pods have no vote and can still be replaced.

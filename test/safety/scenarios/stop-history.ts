@@ -4,16 +4,29 @@ import { EVIDENCE_AGE_MS, judgeApproval, judgeTimeout, mustApprove } from '../or
 import { recordSnapshot } from '../oracle/recent.ts';
 import type { Product, StopAnswer } from '../product.ts';
 import { createRandom } from '../random.ts';
-import { rejectAs } from '../verdict.ts';
+import { CORRECT, rejectAs, type Verdict } from '../verdict.ts';
 import { advanceOneTick } from '../world/advance.ts';
 import { applyFault, describeFaults } from '../world/faults.ts';
 import { describeEnsemble, generateWorld } from '../world/generate.ts';
-import { findPartition, type Member, recordEvent } from '../world/model.ts';
+import {
+  isAnyEvidenceUnreadable,
+  listLocalMembers,
+  type Member,
+  recordEvent,
+} from '../world/model.ts';
 import { shutDownPod } from '../world/pods.ts';
 import { isServing, listWorking } from '../world/reach.ts';
-import { addCount, createOutcome, describeError, type Outcome, recordVerdict } from './outcome.ts';
+import {
+  addCount,
+  createOutcome,
+  describeError,
+  type Outcome,
+  recordVerdict,
+  type StepSource,
+} from './outcome.ts';
 import { createSidecarFleet, type RunningSidecar } from './sidecars.ts';
 import { describeSidecars, generateStopPlan, type PlannedAction } from './stop-plan.ts';
+import { describeUnreadableEvidence } from './unreadable-evidence.ts';
 
 const HOOK_WAIT_MS = 60_000;
 /** The history continues this long after the last request, to cover the replacement of the pod. */
@@ -37,10 +50,13 @@ export async function runStopHistory(
 ): Promise<Outcome | null> {
   const world = generateWorld(createRandom(seed));
   const plan = generateStopPlan(world);
+  world.unreadable = plan.unreadable;
   const outcome = createOutcome(world, [
     describeEnsemble(world),
     describeSidecars(plan.sidecars),
     describeFaults(plan.faults),
+    describeUnreadableEvidence(world),
+    ...(plan.setDeletionMs === null ? [] : ['the StatefulSet is deleted']),
   ]);
   if (!filter.test(outcome.setup.join(', '))) return null;
   const fleet = createSidecarFleet(world, plan.sidecars, product);
@@ -49,9 +65,9 @@ export async function runStopHistory(
   /** The members whose preStop hook is waiting, with the sidecar that it waits for. */
   const waiting = new Map<Member, RunningSidecar>();
   const deleted = new Set<Member>();
-  const strayCalls: { member: Member; atMs: number }[] = [];
   const timeouts: { member: Member; atMs: number }[] = [];
-  let endMs = Math.max(...[...plan.faults, ...plan.actions].map(({ atMs }) => atMs)) + AFTERMATH_MS;
+  const eventTimesMs = [...plan.faults, ...plan.actions].map(({ atMs }) => atMs);
+  let endMs = Math.max(plan.setDeletionMs ?? 0, ...eventTimesMs) + AFTERMATH_MS;
   let steadySinceMs = 0;
   let lastState = '';
   let quorumSinceMs: number | null = -MIN_QUORUM_MS;
@@ -61,12 +77,25 @@ export async function runStopHistory(
     steadySinceMs = Math.max(steadySinceMs, atMs);
   };
 
+  /** The counts include the violations, and appear in the summary even if they are 0. */
+  function countHarmfulAnswer(source: StepSource, { kind }: Verdict, { isSafe }: StopAnswer): void {
+    const isHarmful = kind !== 'correct';
+    addCount(outcome.counts, `harmful answers to a ${source}`, Number(isHarmful));
+    addCount(
+      outcome.counts,
+      `harmful answers to a ${source}, called safe`,
+      Number(isHarmful && isSafe),
+    );
+  }
+
   function judge(member: Member, own: RunningSidecar, answer: StopAnswer, isDryRun: boolean): void {
     addCount(outcome.counts, 'stop decisions');
     const source = isDryRun ? 'dry run' : 'waiting hook';
     if (!answer.isApproved) {
       const step = `the hook of ${member.name} times out`;
-      if (!isDryRun) recordVerdict(world, outcome, judgeTimeout(world, member), step, source);
+      const verdict = isDryRun ? CORRECT : judgeTimeout(world, member);
+      countHarmfulAnswer(source, verdict, answer);
+      recordVerdict(world, outcome, verdict, step, source);
       return;
     }
     addCount(outcome.counts, 'stop decisions approved');
@@ -75,25 +104,16 @@ export async function runStopHistory(
       timedOut: timeouts
         .filter(({ atMs }) => world.nowMs - atMs < EVIDENCE_AGE_MS)
         .map((timeout) => timeout.member),
-      stopping: [...deleted],
-      seeminglyStopping: strayCalls
-        .filter(({ member: called, atMs }) => {
-          const failedMs =
-            called.server === null
-              ? called.serverExitedMs
-              : (findPartition(world, member, called)?.sinceMs ?? Number.NEGATIVE_INFINITY);
-          return failedMs >= atMs && failedMs <= atMs + ANNOUNCEMENT_EXPIRY_MS + EVIDENCE_AGE_MS;
-        })
-        .map((call) => call.member),
       isDryRun,
       isCalledSafe: answer.isSafe,
       withoutQuorumMs: world.nowMs - lastQuorumMs,
       // A sidecar that has just started must wait for its first reports, and is not excused.
       hasPeerReports: hasPeerReports(own) || (canHavePeerReports() && isStarting(own)),
-      hasServerStatus: plan.sidecars.queries.server,
+      hasServerStatus: plan.sidecars.queries.server && world.system.statusPort !== null,
       getSidecarStartMs: (one) => fleet.running.get(one)?.startedMs ?? Number.POSITIVE_INFINITY,
       canKnowWeights: canKnowWeights(own),
     });
+    countHarmfulAnswer(source, verdict, answer);
     const request = isDryRun ? 'a dry run' : 'the hook';
     recordVerdict(
       world,
@@ -117,6 +137,7 @@ export async function runStopHistory(
   function isApprovalOverdue(member: Member, own: RunningSidecar): boolean {
     return (
       world.nowMs - steadySinceMs >= APPROVAL_DEADLINE_MS &&
+      !(plan.sidecars.queries.peers && plan.sidecars.isProbePortBlocked) &&
       mustApprove(world, member, {
         hasPeerReports: hasPeerReports(own),
         canKnowWeights: canKnowWeights(own),
@@ -154,8 +175,17 @@ export async function runStopHistory(
     } else {
       recordEvent(world, `${member.name} gets a stray call with wait=1ms`);
       own.sidecar.hold(1, () => {});
-      strayCalls.push({ member, atMs: world.nowMs });
       noteChange(world.nowMs + ANNOUNCEMENT_EXPIRY_MS);
+    }
+  }
+
+  /** The garbage collector deletes all pods at once. A pod that has not started runs no hook. */
+  function deleteStatefulSet(): void {
+    recordEvent(world, 'the StatefulSet is deleted');
+    world.isSetDeleted = true;
+    for (const member of listLocalMembers(world)) {
+      if (fleet.running.has(member)) perform({ kind: 'delete-pod', member, atMs: world.nowMs });
+      else shutDownPod(world, member);
     }
   }
 
@@ -177,6 +207,9 @@ export async function runStopHistory(
       world.faults.map(({ sinceMs }) => sinceMs),
     ].join(';');
     if (state !== lastState) noteChange();
+    // A sidecar repeats a rejected request less often the longer the rejection has lasted.
+    if (plan.unreadable !== null && isAnyEvidenceUnreadable(world))
+      noteChange(world.nowMs + (world.nowMs - plan.unreadable.sinceMs) / 2);
     lastState = state;
   }
 
@@ -207,6 +240,7 @@ export async function runStopHistory(
       trackTrueState();
       for (const { sidecar } of sampling.shuffle([...fleet.running.values()])) await sidecar.poll();
       for (const action of plan.actions) if (action.atMs === world.nowMs) perform(action);
+      if (plan.setDeletionMs === world.nowMs) deleteStatefulSet();
       if (hasDryRuns) await requestDryRuns();
       checkWaitingHooks();
       if (world.nowMs > endMs + HOOK_WAIT_MS) throw new Error('a hook got no answer');
