@@ -70,3 +70,21 @@ function hasStoppedReporting({ peers }: QueryResults, name: string, nowMs: numbe
     nowMs - lastAnswerMs <= MEMORY_MS
   );
 }
+
+/** A peer needs a few seconds to compare the data of a new voter, and to report a difference. */
+const COMPARISON_MS = 3 * SETTLE_MS;
+
+/** Returns a function that tells whether a peer has recently begun to list a voter. */
+export function trackNewVoters({ onReport, clock, asked }: TrackerDependencies): () => boolean {
+  const sizes = new Map<string, number>();
+  let addedAtMs = Number.NEGATIVE_INFINITY;
+  onReport(() => {
+    for (const [peer, response] of asked().peers?.answer.answers ?? []) {
+      if (response.kind !== 'answered') continue;
+      const { voters = [] } = response.report;
+      if (voters.length > (sizes.get(peer) ?? 0)) addedAtMs = clock();
+      sizes.set(peer, voters.length);
+    }
+  });
+  return () => clock() - addedAtMs < COMPARISON_MS;
+}

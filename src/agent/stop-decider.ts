@@ -13,7 +13,11 @@ import {
 } from '../quorum/stop/hold-policy.ts';
 import { SETTLE_MS } from '../quorum/stop/stop-facts.ts';
 import type { ElectionPortCheck } from './election-check.ts';
-import { trackRejoinedVoters, trackVotersMissedByPeers } from './rejoined-voters.ts';
+import {
+  trackNewVoters,
+  trackRejoinedVoters,
+  trackVotersMissedByPeers,
+} from './rejoined-voters.ts';
 import { collectStopEvidence, haveVotersResponded } from './stop-evidence.ts';
 import { trackStoppingPeers } from './stopping-peers.ts';
 
@@ -49,6 +53,7 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
   const { asked, clock, queries, profile, hasMembersFile, electionCheck } = dependencies;
   const listRejoined = trackRejoinedVoters(dependencies);
   const listMissedByPeers = trackVotersMissedByPeers(dependencies);
+  const hasNewVoter = trackNewVoters(dependencies);
   const listStopping = trackStoppingPeers(dependencies);
   let firstReportMs: number | null = null;
   const noteFirstScan = ({ scan }: Report): void => {
@@ -99,6 +104,7 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
         missedByPeers: listMissedByPeers(),
         // The memory must expire, because constant writes can prevent every later comparison.
         wasDiverged: clock() - divergedMs < MAX_READING_AGE_MS,
+        hasNewVoter: hasNewVoter(),
         openElectionPorts: electionCheck?.readResults() ?? null,
       }),
       name: own.member.name,

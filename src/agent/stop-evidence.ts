@@ -37,6 +37,8 @@ interface OwnObservations {
   readonly missedByPeers: readonly string[];
   /** True if this sidecar has recently found that the members' data differs. */
   readonly wasDiverged: boolean;
+  /** True if a peer has recently begun to list a voter, and may still be comparing that voter's data. */
+  readonly hasNewVoter?: boolean;
   /** Whether each tested election port accepts connections from this pod. Null if none is ever tested. */
   readonly openElectionPorts: ReadonlyMap<string, boolean> | null;
 }
@@ -44,8 +46,9 @@ interface OwnObservations {
 export function collectStopEvidence(
   state: CurrentState,
   asked: QueryResults,
-  { rejoined, missedByPeers, wasDiverged, openElectionPorts }: OwnObservations,
+  observations: OwnObservations,
 ): StopEvidence {
+  const { rejoined, missedByPeers, openElectionPorts } = observations;
   const { view, own, profile } = state;
   const departed = listDepartedPeers(own, asked.server?.status);
   const members = view.members.map(({ name, self }): [string, MemberEvidence] => {
@@ -72,7 +75,7 @@ export function collectStopEvidence(
   return {
     requirements: getStopRequirements(profile),
     members: new Map([...listedByPeers, ...members]),
-    data: compareData(state, asked, wasDiverged),
+    data: compareData(state, asked, observations),
     testsElectionPorts: openElectionPorts !== null,
     isVoterListStated: state.hasMembersFile || doesServerStateVoters(own, asked),
   };
@@ -167,7 +170,7 @@ const REJECTIONS = ['refused', 'reset', 'http-error', 'not-understood'] as const
 function compareData(
   { view, reported }: CurrentState,
   { server }: QueryResults,
-  wasDiverged: boolean,
+  { wasDiverged, hasNewVoter }: OwnObservations,
 ): DataAgreement {
   const { members, reports } = view;
   const offsets = compareDataWithPeers(view, server?.data?.stable ?? []);
@@ -189,5 +192,6 @@ function compareData(
   const isComplete = [...reports.values()]
     .flatMap(({ voters }) => voters ?? [])
     .every((voter) => members.some(({ name }) => name === view.resolveName(voter)));
+  if (!isComplete && hasNewVoter) return { kind: 'pending' };
   return { kind: isComplete && areEqual(running) ? 'equal' : 'not-comparable' };
 }
