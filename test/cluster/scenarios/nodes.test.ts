@@ -57,13 +57,14 @@ function createVolume(namespace: string, pod: string, { name: node }: Worker): s
 }
 
 /** Runs the manual's drain procedure as printed. */
-async function drainByManual({ name }: Worker) {
+async function drainByManual({ name }: Worker, pod: string) {
   const [lines = []] = readCommandBlocks('deploy/OPERATIONS.md', 'Draining a node');
   const script = lines
     .join('\n')
     .replaceAll('NAMESPACE', ensemble.namespace)
     .replaceAll('NAME', 'zookeeper')
-    .replaceAll('NODE', name);
+    .replaceAll('NODE', name)
+    .replaceAll('POD', pod);
   const result = await shell.attempt(script);
   console.log(result.output.replace(/^/gm, '    '));
   return result;
@@ -87,11 +88,11 @@ async function startMeasurement(): Promise<void> {
 
 clusterCase('whole', 'a drain evicts one member, and a second drain is refused', async () => {
   await startMeasurement();
-  assert.equal((await drainByManual(second)).code, 0);
+  assert.equal((await drainByManual(second, 'zookeeper-1')).code, 0);
   assert.equal(isReady(await getPod(ensemble.namespace, 'zookeeper-1')), false);
   await ledger.waitForMembers(2);
   assert.equal(await isEvictionAllowed('zookeeper-2'), false);
-  const { code, output } = await drainByManual(third);
+  const { code, output } = await drainByManual(third, 'zookeeper-2');
   assert.notEqual(code, 0);
   assert.match(output.replace(/\s+/g, ' '), /zookeeper-1.*(?:cordoned|unschedulable)/);
   await ledger.waitForWrites();
@@ -111,7 +112,7 @@ clusterCase(
     const cutMs = performance.now();
     const countSeconds = () => formatSeconds((performance.now() - cutMs) / 1000);
 
-    assert.notEqual((await drainByManual(second)).code, 0);
+    assert.notEqual((await drainByManual(second, 'zookeeper-1')).code, 0);
     const refusedAfter = countSeconds();
     const { metadata } = await getPod(namespace, 'zookeeper-1');
     assert.deepEqual([metadata.uid, metadata.deletionTimestamp], [uid, undefined]);
