@@ -122,19 +122,20 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
     const missing = describeMissingEvidence();
     if (missing !== null) return holdToObserve(missing);
     const decision = decide(rounds);
-    const isDecided = decision.kind === 'allowed' && rounds !== null;
-    return electionCheck === null || isDecided || decision.checks.some(showsTemporaryFault)
-      ? decision
-      : { ...decision, portTest: electionCheck.refresh() };
+    // The servers log every connection to their election port, so a hook does not test the ports while
+    // it must wait anyway. The caller of a dry run may disregard other checks, and needs this one.
+    const needsTest =
+      rounds === null
+        ? dependencies.report().inQuorum === true || !decision.checks.some(hasFailed)
+        : decision.kind === 'held' && !decision.checks.some(hasFailed);
+    return electionCheck !== null && needsTest
+      ? { ...decision, portTest: electionCheck.refresh() }
+      : decision;
   };
 }
 
-/**
- * The servers log every connection to their election port, so the ports are not tested while the stop
- * must wait anyway. A risk that a person may have accepted does not prevent the test.
- */
-function showsTemporaryFault({ result, risk }: StopCheck): boolean {
-  return result === 'failed' && risk === null;
+function hasFailed({ name, result }: StopCheck): boolean {
+  return result === 'failed' && name !== 'election';
 }
 
 /** A connection counts only from its second scan, so a new sidecar can mistake a leader for a candidate. */

@@ -336,6 +336,14 @@ for (const [member, state] of [
   });
 }
 
+test('a dry run tests the election ports although a peer has lost its sidecar', async () => {
+  const { requests, completePeerPoll } = createMember(LEARNER, async () => 'open');
+  completePeerPoll({ 'zk-2': {} });
+  const { checks } = await requests.decide();
+  const getResult = (name: string) => checks.find((check) => check.name === name)?.result;
+  assert.deepEqual([getResult('quorum'), getResult('election')], ['failed', 'passed']);
+});
+
 test('a waiting leader stops only after the election ports have been checked', async () => {
   const { requests, completePeerPoll, pass } = createMember({}, async () => 'open');
   const responses: string[] = [];
