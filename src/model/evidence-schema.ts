@@ -99,6 +99,7 @@ const delivery = z.union([
 const resource = z.strictObject({ namespace: printableTextSchema, name: printableTextSchema });
 
 export const MAX_NAMED_POLICIES = 8;
+export const MAX_NAMED_RESOURCES = 16;
 
 /** How AuthorizationPolicies deny the other members' connections to a port. */
 const policyDenial = z.strictObject({
@@ -145,6 +146,22 @@ const envoyPort = z.strictObject({
     .default({ kind: 'unknown', rule: null }),
   /** Absent if no policy is known to deny the port. */
   denial: policyDenial.optional(),
+  /** The Istio resources that the configuration names for this port. Absent if it names none. */
+  resources: z
+    .array(resource.extend({ kind: printableTextSchema }))
+    .max(MAX_NAMED_RESOURCES)
+    .optional(),
+  /**
+   * True if the configuration shows every step of a connection between two members on this port,
+   * and each step is known to work. Any other value means unknown, and does not indicate a fault.
+   */
+  isPathComplete: z.boolean().optional(),
+  /**
+   * A hash of the settings on this port's path, without the port number, the RBAC filters and the
+   * inbound connection retries. Two ports with the same digest are configured alike. Absent if a
+   * part of the configuration could not be read.
+   */
+  pathDigest: printableTextSchema.optional(),
 });
 
 /**
