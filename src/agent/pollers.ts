@@ -27,6 +27,8 @@ export interface StatusPollerDependencies
     PeerPollerDependencies {
   readonly server: ServerPollerDependencies['query'] | null;
   readonly envoy: EnvoyQueries | null;
+  /** Returns true if the pod is known to have an Envoy proxy that `envoy` can query. */
+  readonly hasEnvoyAdmin: () => boolean;
   readonly peers: typeof queryPeers | null;
 }
 
@@ -41,6 +43,12 @@ export interface StatusPollers {
    * the server's state has changed.
    */
   refreshServer(): void;
+  /**
+   * Starts polling Envoy if the pod has a proxy. It is called after each socket scan, because the
+   * proxy can start later than the sidecar. Polling continues if the proxy's sockets disappear, so
+   * that a proxy that has crashed is reported.
+   */
+  startEnvoyIfPresent(): void;
   /**
    * Starts all enabled pollers. `probePort` is the HTTP port of the other members' sidecars.
    * `onChange` is called if a response should be evaluated without waiting for the next socket poll.
@@ -57,6 +65,7 @@ export function createStatusPollers(dependencies: StatusPollerDependencies): Sta
   const { clock, schedule, onFault, server, envoy, peers } = dependencies;
   let results = NO_QUERY_RESULTS;
   let isStopped = false;
+  let isPollingEnvoy = false;
   let notify: (() => void) | undefined;
   const serverPoller =
     server && createServerPoller({ ...dependencies, query: server, onResponse: update });
@@ -77,12 +86,25 @@ export function createStatusPollers(dependencies: StatusPollerDependencies): Sta
     schedule(() => void repeat(poll), delayMs);
   }
 
+  function startEnvoyIfPresent(): void {
+    if (envoy === null || isPollingEnvoy || !dependencies.hasEnvoyAdmin()) return;
+    isPollingEnvoy = true;
+    void repeat(
+      createEnvoyPoller({
+        ...dependencies,
+        queries: envoy,
+        onResponse: (response) => update({ envoy: response }),
+      }),
+    );
+  }
+
   return {
     getResults() {
       results = expireQueryResults(results, clock());
       return results;
     },
     refreshServer: () => serverPoller?.refresh(),
+    startEnvoyIfPresent,
     start(probePort, onChange) {
       notify = onChange;
       serverPoller?.refresh();
@@ -95,15 +117,7 @@ export function createStatusPollers(dependencies: StatusPollerDependencies): Sta
           return choosePeerPollIntervalMs(answer);
         });
       }
-      if (envoy !== null) {
-        void repeat(
-          createEnvoyPoller({
-            ...dependencies,
-            queries: envoy,
-            onResponse: (response) => update({ envoy: response }),
-          }),
-        );
-      }
+      startEnvoyIfPresent();
     },
     stop() {
       isStopped = true;

@@ -245,7 +245,7 @@ export const STATUS_QUERY_OPTIONS = {
     createScalarOptionType(parseEnvoyAdminAddress, '[HOST:]PORT'),
     {
       default: '15000',
-      help: 'The address of the Envoy admin interface that --ask envoy queries (proxyAdminPort in Istio). The host must be a loopback address.',
+      help: 'The address of the Envoy admin interface that --ask envoy queries (proxyAdminPort in Istio). The host must be a loopback address. If this option is not set, Envoy is queried only in a pod that has an Istio sidecar proxy.',
     },
   ),
   peerClientConfig: defineOption('peer-client-config', createStringOptionType('FILE'), {

@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import type { MeshKind } from '../model/link.ts';
 import { UNKNOWN_POD } from '../model/names.ts';
 import type { Profile } from '../model/profile.ts';
 import type {
@@ -59,6 +60,8 @@ export interface Settings extends OptionValues<typeof STATUS_QUERY_OPTIONS & typ
    * the other members' sidecars. The list is empty by default.
    */
   readonly ask: readonly StatusQueryTarget[];
+  /** True if the user set `--envoy-admin`, even to its default value. */
+  readonly isEnvoyAdminGiven: boolean;
   /** One warning for each setting that has no effect. */
   readonly ignored: readonly string[];
 }
@@ -246,6 +249,7 @@ function resolveSharedSettings(
     socketSource: parseOption(settings, INPUT_SOURCE_OPTIONS.socketSource),
     ...resolveListeners(settings),
     ...resolveQueries(settings, profile),
+    isEnvoyAdminGiven: settings.has(STATUS_QUERY_OPTIONS.envoyAdmin.name),
   };
 }
 
@@ -346,4 +350,12 @@ export function isServerStatusQueryEnabled({ ask, evaluation }: Settings): boole
   return (
     evaluation.profile.status !== undefined && (ask.includes('server') || ask.includes('srvr'))
   );
+}
+
+/**
+ * Returns true if the pod has an Envoy admin interface for `--ask envoy` to query. Only Istio's
+ * sidecar proxy uses the default address, so any other Envoy needs `--envoy-admin`.
+ */
+export function hasEnvoyAdmin({ isEnvoyAdminGiven }: Settings, mesh: MeshKind): boolean {
+  return isEnvoyAdminGiven || mesh === 'istio-sidecar';
 }

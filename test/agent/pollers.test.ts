@@ -87,6 +87,7 @@ function createTestPollers(
     schedule: time.schedule,
     server: null,
     envoy: null,
+    hasEnvoyAdmin: () => true,
     peers: null,
     isPortReachable: async () => false,
     clientPorts: [2181],
@@ -385,4 +386,25 @@ test("a change of a peer's response is announced at once, and only once", async 
     await time.pass(5_000);
     assert.equal(changes, expected);
   }
+});
+
+test('Envoy is polled from the scan that first shows a proxy, even if the proxy then disappears', async () => {
+  const time = createFakeClock();
+  const requestsAtMs: number[] = [];
+  let hasProxy = false;
+  const pollers = createTestPollers(time, {
+    hasEnvoyAdmin: () => hasProxy,
+    envoy: createEnvoyQueries(async () => {
+      requestsAtMs.push(time.clock());
+      return { kind: 'failed', reason: 'connection refused' };
+    }),
+  });
+  pollers.start(4888);
+  for (const isPresent of [false, true, true, false]) {
+    hasProxy = isPresent;
+    pollers.startEnvoyIfPresent();
+    await time.pass(12_000);
+    assert.equal(pollers.getResults().envoy === null, time.clock() === 12_000);
+  }
+  assert.deepEqual(requestsAtMs, [12_000, 27_000, 42_000]);
 });

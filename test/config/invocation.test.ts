@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { SERVE_AND_SCAN_OPTIONS } from '../../src/config/options.ts';
+import { hasEnvoyAdmin } from '../../src/config/settings.ts';
+import { MESH_KINDS } from '../../src/model/link.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { invoke } from './invocation.ts';
 
@@ -50,6 +52,7 @@ test('runs serve with the defaults if there are no arguments', async () => {
         rowCap: 4096,
       },
       envoyAdmin: { host: null, port: 15_000 },
+      isEnvoyAdminGiven: false,
       listen: { host: null, port: 4888 },
       listenHealth: null,
       webConfig: null,
@@ -372,4 +375,14 @@ test('a pod beyond --replicas runs with the configured members instead of exitin
 test('suggests --input for a file argument, and a profile for its abbreviation', async () => {
   assert.match(JSON.stringify(await invoke({ argv: ['scan', 'listing.txt'] })), /--input FILE/);
   assert.match(JSON.stringify(await invoke({ argv: ['--profile=zk'] })), /did you mean zookeeper/);
+});
+
+test('only a pod with an Istio sidecar proxy has an Envoy to query, unless --envoy-admin is set', async () => {
+  const byDefault = await resolveServe('--ask=envoy');
+  assert.deepEqual(
+    MESH_KINDS.filter((mesh) => hasEnvoyAdmin(byDefault, mesh)),
+    ['istio-sidecar'],
+  );
+  const explicit = await resolveServe('--envoy-admin=15000');
+  assert.ok(MESH_KINDS.every((mesh) => hasEnvoyAdmin(explicit, mesh)));
 });

@@ -15,7 +15,7 @@ import {
 import { createNodeLoadReader, watchNetworkInterfaces } from '../../collectors/interfaces.ts';
 import { probePort } from '../../collectors/port-test.ts';
 import { watchMembersFile } from '../../collectors/zookeeper/members-file.ts';
-import type { ServeCommandSettings } from '../../config/settings.ts';
+import { hasEnvoyAdmin, type ServeCommandSettings } from '../../config/settings.ts';
 import type { ScanError } from '../../model/agent-view.ts';
 import { alignDelayMs } from '../../model/aligned-timers.ts';
 import { getErrorMessage } from '../../model/errors.ts';
@@ -26,8 +26,8 @@ import { listMemberHostNames, listServerHostNames } from '../../model/server-sta
 import type { Address } from '../../model/socket.ts';
 import { listNamesToResolve } from '../../quorum/members/resolve-members.ts';
 import {
+  createEnvoyAdminClient,
   createPeerSidecarClient,
-  loadEnvoyAdminClient,
   loadServerStatusClient,
 } from './queries.ts';
 
@@ -135,7 +135,8 @@ export async function createCollectors(
           listeners: listListeners(last),
           localAddresses: interfaces.addresses() ?? [],
         })),
-    envoy: await loadEnvoyAdminClient(command),
+    envoy: createEnvoyAdminClient(command),
+    hasEnvoyAdmin: () => hasEnvoyAdmin(command, last?.report.mesh.kind ?? 'unknown'),
     peers: await createPeerSidecarClient(command, reportReloadError('peer client configuration')),
     clock,
     onFault,
@@ -194,6 +195,7 @@ export async function createCollectors(
     onScan(scan) {
       if (scan.unknownAddresses.length > 0) isUrgent = true;
       last = scan;
+      pollers.startEnvoyIfPresent();
       if (server === null) return;
       const current = fingerprintTopology(scan, pollers.getResults());
       if (current === topology) return;

@@ -73,12 +73,14 @@ export async function loadElectionPortCheck(
   });
 }
 
-export async function loadEnvoyAdminClient({
-  ask,
-}: ServeCommandSettings): Promise<EnvoyQueries | null> {
+/** The client's modules are loaded by its first request, because many pods have no proxy. */
+export function createEnvoyAdminClient({ ask }: ServeCommandSettings): EnvoyQueries | null {
   if (!ask.includes('envoy')) return null;
-  const { queryEnvoy, queryConnectFailures } = await import('../../collectors/envoy/admin.ts');
-  return { all: queryEnvoy, failures: queryConnectFailures };
+  const load = () => import('../../collectors/envoy/admin.ts');
+  return {
+    all: async (query) => (await load()).queryEnvoy(query),
+    failures: async (query) => (await load()).queryConnectFailures(query),
+  };
 }
 
 /**

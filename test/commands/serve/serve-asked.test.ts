@@ -162,6 +162,7 @@ test('malformed responses from peers, server and proxy do not affect the verdict
     `--members=${[POD, ...PEERS].join(',')}`,
     `--ports=client=${server.port}`,
     `--ask=${proxy === null ? 'srvr,peers' : 'srvr,envoy,peers'}`,
+    `--envoy-admin=${ADMIN_PORT}`,
     '--log-level=warn',
   ]);
   let logOutput = '';
