@@ -142,6 +142,13 @@ const envoyPort = z.strictObject({
        */
       kind: z.enum(['tls', 'plain', 'past', 'unknown']),
       rule: resource.nullable(),
+      /** The `tls.mode` of a DestinationRule that replaces the mesh's mutual TLS with other TLS. */
+      customTlsMode: z.enum(['SIMPLE', 'MUTUAL']).optional(),
+      /**
+       * Present if the proxy has no route to the members' Service. It then sends plain text
+       * (`ALLOW_ANY`) or closes the connection (`REGISTRY_ONLY`).
+       */
+      defaultRoute: z.enum(['ALLOW_ANY', 'REGISTRY_ONLY']).optional(),
     })
     .default({ kind: 'unknown', rule: null }),
   /** Absent if no policy is known to deny the port. */
@@ -198,7 +205,7 @@ export const envoyResponseSchema = z.discriminatedUnion('kind', [
      * The admin API requests whose responses exceeded the size limit. Repeating them soon would
      * fail in the same way.
      */
-    tooLong: z.array(z.enum(['listeners', 'clusters', 'peers'])).max(3),
+    tooLong: z.array(z.enum(['all-listeners', 'listeners', 'clusters', 'peers'])).max(4),
   }),
   z.strictObject({ kind: z.literal('failed'), reason: printableTextSchema }),
 ]);

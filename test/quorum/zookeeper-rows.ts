@@ -35,3 +35,6 @@ export function endsAtProxy(): Socket[] {
     row('127.0.0.1:15001', `${POD}:40000`, PROXY),
   ];
 }
+
+/** A follower whose connection to the leader passes through Istio's sidecar. */
+export const PROXIED_LEARNER = [...endsAtProxy(), row(`${POD}:40002`, `${PEER}:2888`, PROXY)];

@@ -54,6 +54,7 @@ import {
   LOOKING,
   OTHER,
   PEER,
+  PROXIED_LEARNER,
   passthroughClients,
 } from '../quorum/zookeeper-rows.ts';
 import { CAPTURES } from '../support/captures.ts';
@@ -238,8 +239,7 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'leader-without-quorum': () =>
     scanSockets(LEADER.filter(({ local, state }) => local.port !== 2888 || state === 'listen')),
   'no-quorum': () => readCapturedReport('none-basic/two-down-12', 0),
-  'quorum-at-risk': () =>
-    scanSockets([...istioSidecar(), ...LEARNER], { asked: createMtlsMismatch() }),
+  'quorum-at-risk': () => scanSockets(PROXIED_LEARNER, { asked: createMtlsMismatch() }),
   'service-mismatch': () =>
     getLastReport([{ rows: LEARNER }], {
       ...ONE_SHOT,
@@ -363,8 +363,7 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
     scanSockets([...istioSidecar(), ...LEARNER], {
       asked: denyPeerPort({ certainty: 'suspected' }),
     }),
-  'slow-elections': () =>
-    scanSockets([...istioSidecar(), ...LEARNER], { asked: createMtlsMismatch() }),
+  'slow-elections': () => scanSockets(PROXIED_LEARNER, { asked: createMtlsMismatch() }),
   'connection-churn': () =>
     scanSockets([
       ...LEARNER,

@@ -52,8 +52,8 @@ for (const [situation, cause, remedy] of [
   ],
   [
     'strict-one-member-without-sidecar',
-    /member has no Istio sidecar/,
-    /^Delete the pod without a sidecar/,
+    /one of its pods lacks the mesh proxy, .* enableAutoMtls/,
+    /^Check whether every pod/,
   ],
 ] as const) {
   test(`a mesh misconfiguration is reported before the quorum is lost: ${situation}`, async (t) => {
@@ -79,7 +79,7 @@ for (const [situation, code, cause, excluded] of [
     /inbound traffic, but not for outbound traffic/,
     { inbound: '2888,3888,4888' },
   ],
-  ['strict-one-member-without-sidecar-no-quorum', 'mesh-refuses-peers', /no Istio sidecar/, {}],
+  ['strict-one-member-without-sidecar-no-quorum', 'mesh-refuses-peers', /lacks the mesh proxy/, {}],
 ] as const) {
   test(`a mesh misconfiguration is the first finding after the quorum is lost: ${situation}`, async (t) => {
     for (const [member, report] of await evaluateCapture(situation, t, excluded)) {

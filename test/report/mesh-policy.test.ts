@@ -4,15 +4,14 @@ import { etcd } from '../../src/profiles/etcd.ts';
 import { istioSidecar } from '../links/rows.ts';
 import { denyPeerPort } from '../quorum/asked-evidence.ts';
 import { getFinding, getLastReport, listCodes, repeatScan, scanOnce } from '../quorum/scans.ts';
-import { LEARNER, LOOKING } from '../quorum/zookeeper-rows.ts';
+import { LEADER, LEARNER, LOOKING, PROXIED_LEARNER } from '../quorum/zookeeper-rows.ts';
 
-const FOLLOWING = [...istioSidecar(), ...LEARNER];
 const ELECTING = [...istioSidecar(), ...LOOKING];
 
 for (const action of ['DENY', 'ALLOW'] as const) {
   test(`a ${action} policy is named before and during the outage`, () => {
     const asked = denyPeerPort({ action });
-    const before = scanOnce(FOLLOWING, {}, { asked });
+    const before = scanOnce(PROXIED_LEARNER, {}, { asked });
     const risk = getFinding(before, 'quorum-at-risk');
     assert.equal(before.ready, true);
     assert.match(risk.cause, /^AuthorizationPolicy data\/lockdown .* port 2888\./);
@@ -27,7 +26,7 @@ for (const action of ['DENY', 'ALLOW'] as const) {
 
 test('a policy that cannot be evaluated is a note until an outage lasts', () => {
   const asked = denyPeerPort({ certainty: 'suspected' });
-  const healthy = scanOnce(FOLLOWING, {}, { asked });
+  const healthy = scanOnce(PROXIED_LEARNER, {}, { asked });
   assert.deepEqual([healthy.verdict, healthy.quorum.atRisk], ['healthy', undefined]);
   assert.equal(getFinding(healthy, 'mesh-policy-unverified').certainty, 'suspected');
   const scanOutage = (seconds: number) => getLastReport(repeatScan(ELECTING, seconds, { asked }));
@@ -36,7 +35,7 @@ test('a policy that cannot be evaluated is a note until an outage lasts', () => 
 });
 
 test('rules that spare HTTP are certain only for a server that does not use HTTP', () => {
-  const forZooKeeper = scanOnce(FOLLOWING, {}, { asked: denyPeerPort({ sparesHttp: true }) });
+  const forZooKeeper = scanOnce(PROXIED_LEARNER, {}, { asked: denyPeerPort({ sparesHttp: true }) });
   assert.ok(listCodes(forZooKeeper).includes('quorum-at-risk'));
   const asked = denyPeerPort({ sparesHttp: true }, 2380);
   const forEtcd = scanOnce(istioSidecar(), { profile: etcd }, { asked });
@@ -44,5 +43,13 @@ test('rules that spare HTTP are certain only for a server that does not use HTTP
 });
 
 test('a denied client port is not a fault of the quorum', () => {
-  assert.equal(scanOnce(FOLLOWING, {}, { asked: denyPeerPort({}, 2181) }).verdict, 'healthy');
+  assert.equal(scanOnce(PROXIED_LEARNER, {}, { asked: denyPeerPort({}, 2181) }).verdict, 'healthy');
+});
+
+test('a denial is only a note if the peer connections bypass the proxy', () => {
+  for (const rows of [LEADER, LEARNER]) {
+    const report = scanOnce([...istioSidecar(), ...rows], {}, { asked: denyPeerPort({}) });
+    assert.equal(report.quorum.atRisk, undefined);
+    assert.match(getFinding(report, 'mesh-policy-unverified').summary, /bypass the mesh proxy/);
+  }
 });

@@ -6,9 +6,9 @@ import type {
 import type { Address } from '../../model/socket.ts';
 import { parseBoundedJson } from '../bounded.ts';
 import { type HttpGetOptions, type HttpGetResult, sendHttpGetWithLimits } from '../bounded-get.ts';
-import { readConnectFailures, readInboundClusters, readOutboundTlsModes } from './clusters.ts';
+import { listClusters, readConnectFailures, readInboundClusters } from './clusters.ts';
 import { parseEnvoyServerInfo } from './info.ts';
-import { readInboundListeners } from './listeners.ts';
+import { readInboundListeners, WILDCARD_ADDRESSES } from './listeners.ts';
 import { describeEnvoyPort } from './ports.ts';
 
 /**
@@ -27,6 +27,11 @@ export interface EnvoyAdminQueryOptions {
    * outbound connections for these ports. Defaults to `watchedPorts`.
    */
   readonly peerPorts?: readonly number[];
+  /**
+   * The other members' addresses, if they are known. Only their outbound listeners are then
+   * requested, instead of those of all pods that use the peer ports.
+   */
+  readonly peerAddresses?: readonly Address[];
   /**
    * The total timeout for the sequence of requests to Envoy's admin API. Each request except the
    * last gets half of the remaining time, so that one slow request cannot starve the others.
@@ -72,6 +77,7 @@ export async function queryEnvoy(query: EnvoyAdminQueryOptions): Promise<EnvoyRe
     peerPorts,
     info.podAddresses,
     info.namespace,
+    query.peerAddresses,
   );
   const missing: string[] = [];
   const tooLong: EnvoyAdminRequestName[] = [];
@@ -89,11 +95,22 @@ export async function queryEnvoy(query: EnvoyAdminQueryOptions): Promise<EnvoyRe
     if (json.kind === 'too-long') tooLong.push(part);
     return undefined;
   };
-  const listeners = readInboundListeners(await fetchPart('listeners'));
-  const dump = await fetchPart('clusters');
+  // Envoy has an outbound listener for every pod in the mesh that uses a peer port. If these exceed
+  // the size limit, the inbound listeners are requested alone.
+  const allListeners = await fetchPart('all-listeners');
+  const isOversized = [...tooLong, ...(query.skip ?? [])].includes('all-listeners');
+  const listenerDump = isOversized ? await fetchPart('listeners') : allListeners;
+  const clusterDump = await fetchPart('clusters');
   const connectFailures = readConnectFailures(await fetchPart('peers'), peerPorts);
-  const clusters = readInboundClusters(dump);
-  const configuration = { info, listeners, clusters, outbound: readOutboundTlsModes(dump) };
+  const configuration = {
+    info,
+    peerPorts,
+    listenerDump,
+    hasOutboundListeners: !isOversized,
+    listeners: readInboundListeners(listenerDump),
+    clusters: readInboundClusters(clusterDump),
+    allClusters: listClusters(clusterDump) ?? [],
+  };
   return {
     kind: 'answered',
     version: info.version,
@@ -202,20 +219,8 @@ async function getJson(
 }
 
 const SERVER_INFO_PATH = '/server_info';
-
-const CLUSTER_FIELDS = [
-  'type',
-  'load_assignment',
-  'upstream_bind_config',
-  'name',
-  'transport_socket',
-  'metadata',
-];
-/**
- * The addresses that mean "all interfaces". The admin API query includes Envoy listeners on these
- * addresses, because other pods can connect to them.
- */
-const WILDCARD_ADDRESSES = ['0.0.0.0', '::'];
+/** Istio generates the same listener for each pod of a Service, so a sample is enough. */
+const MAX_PEER_ADDRESSES = 8;
 
 /**
  * Builds the URL paths for reading listeners, clusters and statistics from Envoy's admin API. Each
@@ -231,11 +236,9 @@ export function buildEnvoyAdminUrlPaths(
   peerPorts: readonly number[],
   podAddresses: readonly Address[],
   namespace: string | null = null,
+  peerAddresses: readonly Address[] = [],
 ): Readonly<Record<EnvoyAdminRequestName, string>> {
-  const bound =
-    podAddresses.length === 0
-      ? '.*'
-      : joinAlternatives([...podAddresses, ...WILDCARD_ADDRESSES].map(escapeAddress));
+  const bound = podAddresses.length === 0 ? '.*' : matchAddresses(podAddresses);
   const listener = `virtualInbound|${bound}_${joinAlternatives(watchedPorts)}`;
   // Envoy's outbound clusters are requested only for Services in this pod's namespace, because the
   // headless Service through which the members connect is in that namespace.
@@ -243,9 +246,18 @@ export function buildEnvoyAdminUrlPaths(
     namespace === null
       ? ''
       : `|outbound[|]${joinAlternatives(peerPorts)}[|][|][^.]+[.]${namespace}[.]svc[.].*`;
+  const destination =
+    peerAddresses.length === 0 ? '.*' : matchAddresses(peerAddresses.slice(0, MAX_PEER_ADDRESSES));
+  const outboundListener = `virtualOutbound|${destination}_${joinAlternatives(peerPorts)}`;
+  const buildDumpPath = (resource: string, names: string): string =>
+    `/config_dump?resource=${resource}&name_regex=${encodeURIComponent(names)}`;
   return {
-    listeners: `/config_dump?resource=dynamic_listeners&name_regex=${encodeURIComponent(listener)}`,
-    clusters: `/config_dump?resource=dynamic_active_clusters&name_regex=${encodeURIComponent(`inbound[|].*${outbound}`)}&mask=${CLUSTER_FIELDS.map((name) => `cluster.${name}`).join(',')}`,
+    'all-listeners': buildDumpPath('dynamic_listeners', `${listener}|${outboundListener}`),
+    listeners: buildDumpPath('dynamic_listeners', listener),
+    clusters: buildDumpPath(
+      'dynamic_active_clusters',
+      `inbound[|].*|.*PassthroughCluster.*${outbound}`,
+    ),
     peers: buildClustersPath(peerPorts),
   };
 }
@@ -261,6 +273,11 @@ function buildClustersPath(peerPorts: readonly number[]): string {
 
 function joinAlternatives(patterns: readonly (string | number)[]): string {
   return `(${patterns.join('|')})`;
+}
+
+/** A listener on a wildcard address also receives the connections to `addresses`. */
+function matchAddresses(addresses: readonly Address[]): string {
+  return joinAlternatives([...addresses, ...WILDCARD_ADDRESSES].map(escapeAddress));
 }
 
 function escapeAddress(address: Address): string {

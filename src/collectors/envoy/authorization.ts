@@ -39,7 +39,7 @@ export function findPolicyDenial(
   };
 }
 
-function terminatesTls(chain: unknown): boolean {
+export function terminatesTls(chain: unknown): boolean {
   return getField(chain, 'transport_socket') !== undefined;
 }
 
@@ -56,16 +56,22 @@ function describeConnection(
  * Reads the mesh's trust domain from the names that a chain accepts in client certificates. Istio
  * lists the mesh's own domain before its aliases.
  */
-function readTrustDomain(chain: unknown): string | null {
+export function readTrustDomain(chain: unknown): string | null {
+  const prefix = getString(listSubjectAltNameMatchers(chain)[0], 'prefix');
+  return /^spiffe:\/\/([^/]+)\/$/.exec(prefix ?? '')?.[1] ?? null;
+}
+
+/** Lists the matchers with which a chain or a cluster checks the other side's certificate. */
+export function listSubjectAltNameMatchers(config: unknown): unknown[] {
   const validation = getField(
-    getField(chain, 'transport_socket', 'typed_config', 'common_tls_context'),
+    getField(config, 'transport_socket', 'typed_config', 'common_tls_context'),
     'combined_validation_context',
     'default_validation_context',
   );
-  const prefix =
-    getString(getList(validation, 'match_subject_alt_names')[0], 'prefix') ??
-    getString(getList(validation, 'match_typed_subject_alt_names')[0], 'matcher', 'prefix');
-  return /^spiffe:\/\/([^/]+)\/$/.exec(prefix ?? '')?.[1] ?? null;
+  return [
+    ...getList(validation, 'match_subject_alt_names'),
+    ...getList(validation, 'match_typed_subject_alt_names').map((one) => getField(one, 'matcher')),
+  ];
 }
 
 /** Merges the results for the chains that a connection could use. Certainty needs all of them. */
@@ -97,7 +103,7 @@ interface EnforcedRules {
 function listEnforcedRules(chain: unknown): EnforcedRules[] {
   return getList(chain, 'filters')
     .flatMap((filter) => [filter, ...getList(filter, 'typed_config', 'http_filters')])
-    .filter((filter) => getString(filter, 'name')?.endsWith('.rbac') === true)
+    .filter(isEvaluatedRbacFilter)
     .flatMap((filter): EnforcedRules[] => {
       const rules = getField(filter, 'typed_config', 'rules');
       // Envoy omits the action ALLOW, because it is the default.
@@ -126,6 +132,20 @@ function findRulesDenial(
     certainty: isDenied ? 'confirmed' : 'suspected',
     policies: parsePolicyNames(deciding.map(({ key }) => key)),
   };
+}
+
+/** Envoy ignores the `rules` of an RBAC filter that has a `matcher`, which Istio never generates. */
+export function isEvaluatedRbacFilter(filter: unknown): boolean {
+  return (
+    getString(filter, 'name')?.endsWith('.rbac') === true &&
+    getField(filter, 'typed_config', 'matcher') === undefined
+  );
+}
+
+/** Lists the AuthorizationPolicies that the chains enforce, whatever their result is. */
+export function listPolicyNames(chains: FilterChains): IstioResourceName[] {
+  const rules = chains.flatMap(listEnforcedRules);
+  return parsePolicyNames(rules.flatMap(({ policies }) => policies.map(([key]) => key)));
 }
 
 function listAllowPolicyKeys(listener: FilterChains): string[] {

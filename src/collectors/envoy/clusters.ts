@@ -67,7 +67,7 @@ function readDelivery(cluster: unknown): InboundForwardingTarget {
  * Returns the clusters in Envoy's `/config_dump`, whether the dump is complete or limited to
  * clusters.
  */
-function listClusters(dump: unknown): readonly unknown[] | null {
+export function listClusters(dump: unknown): readonly unknown[] | null {
   return (
     getTopLevelArray(dump, 'configs')
       ?.flatMap((config) => [config, ...getList(config, 'dynamic_active_clusters')])
@@ -75,49 +75,67 @@ function listClusters(dump: unknown): readonly unknown[] | null {
   );
 }
 
-/** Maps each port to whether Envoy uses TLS or plaintext for connections to other members. */
-export type OutboundTlsModesByPort = ReadonlyMap<number, OutboundTlsConfig>;
-
 /**
- * Returns, for each port, whether Envoy uses TLS to connect to the pods of a headless Service.
- * Returns null if `dump` is not an Envoy `/config_dump`.
- *
- * Unrelated Services can use the same port. A Service is therefore skipped if the dump shows that
- * it does not select this pod.
+ * Lists the outbound clusters of this pod's Services on `port`. Unrelated Services can use the same
+ * port, so a Service is skipped if the inbound cluster shows that it does not select this pod.
  */
-export function readOutboundTlsModes(dump: unknown): OutboundTlsModesByPort | null {
-  const clusters = listClusters(dump);
-  if (clusters === null) return null;
-  const hosts = new Map<number, ReadonlySet<string>>();
-  const sending = new Map<number, OutboundTlsConfig>();
-  for (const cluster of clusters) {
-    const port = parseInboundPort(getString(cluster, 'name'));
-    if (port !== null) hosts.set(port, readServiceHosts(cluster));
-  }
-  for (const cluster of clusters) {
-    const [, text, host = ''] =
-      /^outbound\|(\d{1,5})\|\|(.+)$/.exec(getString(cluster, 'name') ?? '') ?? [];
-    const port = Number(text);
-    const own = hosts.get(port);
-    if (text === undefined || getString(cluster, 'type') !== 'ORIGINAL_DST') continue;
-    if (own !== undefined && own.size > 0 && !own.has(host)) continue;
-    const kind = getField(cluster, 'transport_socket') === undefined ? 'plain' : 'tls';
-    const before = sending.get(port);
-    // If one Service on this port uses TLS and another uses plaintext, the result is unknown,
-    // because a connection could use either Service.
-    sending.set(
-      port,
-      before !== undefined && before.kind !== kind
-        ? { kind: 'unknown', rule: null }
-        : { kind, rule: findOriginatingIstioResource(cluster, 'destination-rule') },
-    );
-  }
-  return sending;
+export function listOwnOutboundClusters(clusters: readonly unknown[], port: number): unknown[] {
+  // For the ingress rule of a Sidecar resource, Istio can name a host that is not a Service.
+  const ownHosts = clusters
+    .filter((cluster) => parseInboundPort(getString(cluster, 'name')) === port)
+    .flatMap((cluster) => getList(cluster, 'metadata', 'filter_metadata', 'istio', 'services'))
+    .flatMap((service) => getString(service, 'host') ?? [])
+    .filter((host) => host.includes('.svc.'));
+  return clusters.filter(
+    (cluster) =>
+      getString(cluster, 'name')?.startsWith(`outbound|${port}||`) === true &&
+      (ownHosts.length === 0 || ownHosts.includes(readOutboundHost(cluster))),
+  );
 }
 
-function readServiceHosts(cluster: unknown): ReadonlySet<string> {
-  const services = getList(cluster, 'metadata', 'filter_metadata', 'istio', 'services');
-  return new Set(services.flatMap((service) => getString(service, 'host') ?? []));
+export function readOutboundHost(cluster: unknown): string {
+  return getString(cluster, 'name')?.split('|')[3] ?? '';
+}
+
+/** The cluster of a headless Service connects to the address that the client chose. */
+export function keepsDestination(cluster: unknown): boolean {
+  return getString(cluster, 'type') === 'ORIGINAL_DST';
+}
+
+/**
+ * Determines whether the clusters of the members' headless Services use TLS. If the Services
+ * differ, the result is unknown, because a connection could use any of them.
+ */
+export function readOutboundTls(clusters: readonly unknown[]): OutboundTlsConfig {
+  const [mode, ...others] = new Set(clusters.map(readClientTlsMode));
+  if (mode === undefined || others.length > 0) return { kind: 'unknown', rule: null };
+  return {
+    kind: mode === 'DISABLE' ? 'plain' : 'tls',
+    rule: findOriginatingIstioResource(clusters.at(-1), 'destination-rule'),
+    ...((mode === 'SIMPLE' || mode === 'MUTUAL') && { customTlsMode: mode }),
+  };
+}
+
+/**
+ * Infers the `tls.mode` from which Istio generated a cluster (`cluster_tls.go`). The mesh's client
+ * certificate is the secret `default`. If it comes from files, the ALPN value `istio` identifies it.
+ */
+export function readClientTlsMode(
+  cluster: unknown,
+): 'DISABLE' | 'ISTIO_MUTUAL' | 'SIMPLE' | 'MUTUAL' | 'unknown' {
+  const socket = getField(cluster, 'transport_socket');
+  if (socket === undefined) return 'DISABLE';
+  const context = getField(socket, 'typed_config', 'common_tls_context');
+  if (context === undefined) return 'unknown';
+  const [certificate] = [
+    ...getList(context, 'tls_certificate_sds_secret_configs'),
+    ...getList(context, 'tls_certificates'),
+  ];
+  if (certificate === undefined) return 'SIMPLE';
+  const isFromMesh =
+    getString(certificate, 'name') === 'default' ||
+    getList(context, 'alpn_protocols').includes('istio');
+  return isFromMesh ? 'ISTIO_MUTUAL' : 'MUTUAL';
 }
 
 /**

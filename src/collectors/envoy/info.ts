@@ -13,7 +13,8 @@ export interface EnvoyInfo {
   readonly proxyMinor: number | null;
   readonly redirection: Redirection;
   readonly isRedirectionKnown: boolean;
-  readonly excludedOutbound: ReadonlySet<number>;
+  /** The pod's annotations, as Envoy's metadata has them. */
+  readonly annotations: unknown;
   /** The pod's Kubernetes namespace, or null if unknown. */
   readonly namespace: string | null;
   /** The name of the pod's service account, or null if unknown. */
@@ -40,7 +41,7 @@ export function parseEnvoyServerInfo(info: unknown): EnvoyInfo | null {
     proxyMinor,
     redirection: readRedirection(metadata),
     isRedirectionKnown: isRedirectionKnown(metadata, proxyMinor),
-    excludedOutbound: readExcludedOutboundPorts(metadata),
+    annotations: getField(metadata, 'ANNOTATIONS'),
     namespace: readNamespace(info),
     serviceAccount: getString(metadata, 'SERVICE_ACCOUNT'),
     podAddresses: readPodAddresses(info),
@@ -108,7 +109,6 @@ type Redirection =
 const MODE = 'sidecar.istio.io/interceptionMode';
 const INCLUDE = 'traffic.sidecar.istio.io/includeInboundPorts';
 const EXCLUDE = 'traffic.sidecar.istio.io/excludeInboundPorts';
-const EXCLUDE_OUTBOUND = 'traffic.sidecar.istio.io/excludeOutboundPorts';
 
 /**
  * Determines from Envoy's `node.metadata` which inbound ports Istio redirects to the proxy. The
@@ -125,12 +125,6 @@ function readRedirection(metadata: unknown): Redirection {
   if (include === null || exclude === null) return { kind: 'unknown' };
   if (include !== 'all') return { kind: 'only', ports: include };
   return exclude === 'all' ? { kind: 'unknown' } : { kind: 'all-but', ports: exclude };
-}
-
-/** Returns the destination ports for which outbound connections bypass the proxy. */
-function readExcludedOutboundPorts(metadata: unknown): ReadonlySet<number> {
-  const ports = parsePortList(getField(metadata, 'ANNOTATIONS', EXCLUDE_OUTBOUND) ?? '');
-  return ports === null || ports === 'all' ? new Set() : ports;
 }
 
 /** Whether inbound connections to `port` are redirected to the proxy. Null if unknown. */

@@ -7,6 +7,9 @@ import {
   getTopLevelArray,
 } from '../json-fields.ts';
 
+/** The addresses that mean "all interfaces". */
+export const WILDCARD_ADDRESSES = ['0.0.0.0', '::'];
+
 /** The filter chains of one listener, including the default chain. */
 export type FilterChains = readonly unknown[];
 
@@ -28,26 +31,40 @@ export interface InboundListeners {
  * for any other JSON.
  */
 export function readInboundListeners(dump: unknown): InboundListeners | null {
-  const configs = getTopLevelArray(dump, 'configs');
-  if (configs === null) return null;
+  if (getTopLevelArray(dump, 'configs') === null) return null;
   let virtualInbound: FilterChains | null = null;
   const byPort = new Map<number, FilterChains>();
-  for (const config of configs) {
-    for (const holder of [config, ...getList(config, 'dynamic_listeners')]) {
-      const listener = getField(holder, 'active_state', 'listener');
-      if (listener === undefined) continue;
-      const name = getString(listener, 'name') ?? getString(holder, 'name');
-      if (name === 'virtualInbound') virtualInbound = listChains(listener);
-      else if (isBoundInbound(listener)) {
-        const port = getNonNegativeInteger(listener, 'address', 'socket_address', 'port_value');
-        if (port !== null) byPort.set(port, listChains(listener));
-      }
-    }
+  for (const listener of listActiveListeners(dump)) {
+    const port = readListenerPort(listener);
+    if (getString(listener, 'name') === 'virtualInbound') virtualInbound = listChains(listener);
+    else if (port !== null && isBoundInbound(listener)) byPort.set(port, listChains(listener));
   }
   return { virtualInbound, byPort };
 }
 
-function listChains(listener: unknown): FilterChains {
+/** Finds the listener that receives inbound connections to `port`. */
+export function findInboundListener(dump: unknown, port: number): unknown {
+  const listeners = listActiveListeners(dump);
+  return (
+    listeners.find((listener) => readListenerPort(listener) === port && isBoundInbound(listener)) ??
+    listeners.find((listener) => getString(listener, 'name') === 'virtualInbound')
+  );
+}
+
+export function listActiveListeners(dump: unknown): unknown[] {
+  return getList(dump, 'configs')
+    .flatMap((config) => [config, ...getList(config, 'dynamic_listeners')])
+    .flatMap((holder) => {
+      const listener = getField(holder, 'active_state', 'listener');
+      return typeof listener === 'object' ? [{ name: getString(holder, 'name'), ...listener }] : [];
+    });
+}
+
+export function readListenerPort(listener: unknown): number | null {
+  return getNonNegativeInteger(listener, 'address', 'socket_address', 'port_value');
+}
+
+export function listChains(listener: unknown): FilterChains {
   const last = getField(listener, 'default_filter_chain');
   return [...getList(listener, 'filter_chains'), ...(last === undefined ? [] : [last])];
 }
@@ -79,7 +96,7 @@ function isLoopback(host: string): boolean {
 const CAPTURE_PORT = 15_006;
 
 /** If no chain matches the port, Envoy uses the chains that match any port. */
-function listServingChains(port: number, chains: FilterChains): FilterChains {
+export function listServingChains(port: number, chains: FilterChains): FilterChains {
   const own = chains.filter((chain) => readChainPort(chain) === port);
   return own.length > 0 ? own : chains.filter((chain) => readChainPort(chain) === null);
 }
@@ -210,13 +227,13 @@ function readSourcePath(config: unknown): string | null {
 }
 
 /**
- * Returns the Istio Sidecar or DestinationRule from which an Envoy filter chain or cluster was
+ * Returns the Istio resource of this kind from which an Envoy filter chain or cluster was
  * generated, or null. Istiod records it in the metadata as
  * `/apis/networking.istio.io/v1/namespaces/NAMESPACE/KIND/NAME`.
  */
 export function findOriginatingIstioResource(
   config: unknown,
-  kind: 'sidecar' | 'destination-rule',
+  kind: 'sidecar' | 'destination-rule' | 'virtual-service',
 ): IstioResourceName | null {
   const [, namespace, found, name] =
     /^\/apis\/networking\.istio\.io\/v1(?:alpha3|beta1)?\/namespaces\/([a-z\d-]{1,63})\/([a-z-]{1,32})\/([a-z\d.-]{1,253})$/.exec(

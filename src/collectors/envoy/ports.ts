@@ -4,22 +4,37 @@ import type {
   LoopbackForwardingCause,
 } from '../../model/evidence.ts';
 import { LOOPBACK_FORWARDING_CAUSES } from '../../model/vocabulary.ts';
+import { getString } from '../json-fields.ts';
 import { findPolicyDenial } from './authorization.ts';
-import type { InboundClusters, OutboundTlsModesByPort } from './clusters.ts';
+import type { InboundClusters } from './clusters.ts';
 import { type EnvoyInfo, isPortRedirectedToProxy } from './info.ts';
 import {
   type FilterChainOrigin,
+  findInboundListener,
   hasIstioResourceMetadata,
   type InboundListeners,
+  listChains,
+  listServingChains,
   readPortFilterChains,
 } from './listeners.ts';
+import { describeOutbound } from './outbound.ts';
+import { readTargetCluster } from './outbound-listeners.ts';
+import { bypassesProxyOutbound } from './outbound-redirection.ts';
+import { listListenerFilters, listPathResources, type PathSide } from './path.ts';
+import { isPathComplete } from './path-completeness.ts';
+import { computePathDigest } from './path-digest.ts';
 
 /** The proxy's configuration. A part is null if it could not be read. */
 interface ProxyConfiguration {
   readonly info: EnvoyInfo;
   readonly listeners: InboundListeners | null;
   readonly clusters: InboundClusters | null;
-  readonly outbound: OutboundTlsModesByPort | null;
+  /** The ports for which the outbound listeners and clusters were requested. */
+  readonly peerPorts: readonly number[];
+  readonly listenerDump: unknown;
+  /** False if `listenerDump` lacks the outbound listeners, because they exceed the size limit. */
+  readonly hasOutboundListeners: boolean;
+  readonly allClusters: readonly unknown[];
 }
 
 const UNKNOWN_PORT: EnvoyPortConfig = {
@@ -42,16 +57,56 @@ export function describeEnvoyPort(
   configuration: ProxyConfiguration,
   port: number,
 ): EnvoyPortConfig {
-  const sending = describeOutbound(configuration, port);
-  return { ...describeInbound(configuration, port, sending.kind), sending };
+  const { info, peerPorts } = configuration;
+  const { sending, side: outbound } = readOutboundSide(configuration, port);
+  const config = { ...describeInbound(configuration, port, sending.kind), sending };
+  if (!peerPorts.includes(port)) return config;
+  const inbound = config.mtls === 'not-captured' ? null : readInboundSide(configuration, port);
+  const path = { port, outbound, inbound };
+  const resources = listPathResources(path);
+  const isRead = [outbound, inbound].every(
+    (side) => side === null || (side.chains.length > 0 && configuration.clusters !== null),
+  );
+  return {
+    ...config,
+    ...(resources.length > 0 && { resources }),
+    ...(isRead && {
+      isPathComplete: isPathComplete(path, config, info),
+      pathDigest: computePathDigest(path),
+    }),
+  };
 }
 
-function describeOutbound(
-  { info, outbound }: ProxyConfiguration,
+function readOutboundSide(
+  configuration: ProxyConfiguration,
   port: number,
-): EnvoyPortConfig['sending'] {
-  if (info.excludedOutbound.has(port)) return { kind: 'past', rule: null };
-  return outbound?.get(port) ?? UNKNOWN_PORT.sending;
+): { readonly sending: EnvoyPortConfig['sending']; readonly side: PathSide | null } {
+  const { info, clusters, peerPorts, listenerDump, allClusters } = configuration;
+  if (bypassesProxyOutbound(info.annotations, info.podAddresses, port))
+    return { sending: { kind: 'past', rule: null }, side: null };
+  // A route counts as missing only if the responses would have contained it.
+  const isRouteVisible =
+    configuration.hasOutboundListeners &&
+    clusters !== null &&
+    info.namespace !== null &&
+    peerPorts.includes(port);
+  return describeOutbound(isRouteVisible ? listenerDump : undefined, allClusters, port);
+}
+
+function readInboundSide(
+  { listenerDump, allClusters }: ProxyConfiguration,
+  port: number,
+): PathSide {
+  const listener = findInboundListener(listenerDump, port);
+  const chains = listServingChains(port, listChains(listener));
+  const targets = chains.map(readTargetCluster);
+  const clusters = allClusters.filter((cluster) => {
+    const name = getString(cluster, 'name') ?? '';
+    return name.startsWith('InboundPassthroughCluster')
+      ? targets.includes(name)
+      : name.startsWith(`inbound|${port}|`);
+  });
+  return { listenerFilters: listListenerFilters([listener], port), chains, clusters };
 }
 
 function describeInbound(

@@ -1,4 +1,4 @@
-import type { EnvoyPortConfig } from '../../model/evidence.ts';
+import type { EnvoyPortConfig, IstioResourceName } from '../../model/evidence.ts';
 import type { FindingCode } from '../../model/findings.ts';
 import { formatNameList } from '../../model/lists.ts';
 import { listPeerPorts } from '../../model/profile.ts';
@@ -13,7 +13,14 @@ import {
   isOpenedOnlyByLeader,
   PROXY_CONFIGURATION_EVIDENCE,
 } from './loopback-delivery.ts';
-import { explainPolicyDenial, formatPorts, isDenialCertain } from './mesh-policy.ts';
+import {
+  explainPolicyDenial,
+  formatPorts,
+  isDenialCertain,
+  isExcludedMeshWide,
+  isInLastingOutage,
+  mayUseHttpBetweenMembers,
+} from './mesh-policy.ts';
 import {
   adviseAddingMeshProxy,
   adviseExcludingPorts,
@@ -31,6 +38,8 @@ interface Misconfiguration {
    * it has lost the quorum.
    */
   readonly codes: readonly [FindingCode, FindingCode];
+  /** Returns true if the setting can also work. By default, the fault is confirmed. */
+  readonly isSuspected?: (port: EnvoyPortConfig) => boolean;
   /** Builds the finding for a lost quorum, if the sockets add evidence to the configuration. */
   readonly buildOutageFinding?: (
     evaluation: Evaluation,
@@ -61,6 +70,9 @@ const LOST_AFTER_DRAIN =
   'The proxies close the existing connections within a minute of the mesh configuration change, and the quorum is then lost';
 const LOST_AT_RECONNECT = 'The quorum will be lost at the next election or restart';
 
+const HTTP_EVIDENCE =
+  'the inbound filter chains have an http_connection_manager instead of a tcp_proxy';
+
 const MISCONFIGURATIONS: readonly Misconfiguration[] = [
   {
     applies: isForwardedToClosedPort,
@@ -73,7 +85,7 @@ const MISCONFIGURATIONS: readonly Misconfiguration[] = [
     explain: (_, __, evaluation) => explainProxyForwardingToLoopback(evaluation),
   },
   {
-    applies: ({ denial }, _, evaluation) => isDenialCertain(denial, evaluation),
+    applies: (_, number, evaluation) => isDenialCertain(number, evaluation),
     codes: ['quorum-at-risk', 'mesh-refuses-peers'],
     describe: (ports) => `an AuthorizationPolicy makes the mesh proxy deny connections to ${ports}`,
     impact: LOST_AFTER_DRAIN,
@@ -81,21 +93,49 @@ const MISCONFIGURATIONS: readonly Misconfiguration[] = [
     explain: (_, ports, evaluation) => explainPolicyDenial(ports, evaluation),
   },
   {
-    applies: ({ protocol }) => protocol === 'http',
+    applies: ({ protocol }, _, evaluation) =>
+      protocol === 'http' && !mayUseHttpBetweenMembers(evaluation),
     codes: ['quorum-at-risk', 'mesh-refuses-peers'],
     describe: (ports) =>
       `the mesh treats traffic on ${ports} as HTTP and responds to the members with an error`,
     impact: LOST_AFTER_DRAIN,
-    evidence: 'the inbound filter chains have an http_connection_manager instead of a tcp_proxy',
-    explain: (_, ports) => ({
-      cause:
-        'The name or the appProtocol of these Service ports indicates HTTP (http-…, http2-…, grpc-…), and Istio selects the protocol from it.',
-      remedy: `Name ports ${ports.join(', ')} tcp-… and remove any HTTP appProtocol, in the headless Service and in every other Service that exposes these ports.`,
-    }),
+    evidence: HTTP_EVIDENCE,
+    explain: (_, ports) => explainHttpPorts(ports),
+  },
+  {
+    applies: lacksRoute,
+    codes: ['quorum-at-risk', 'mesh-refuses-peers'],
+    describe: (ports) => `the mesh proxy has no route to the other members on ${ports}`,
+    impact: LOST_AFTER_DRAIN,
+    evidence: "Envoy has no outbound listener or cluster for the members' Service",
+    explain: explainMissingRoute,
+  },
+  {
+    // The ingress rule of a Sidecar resource can terminate TLS with the user's own certificate.
+    applies: ({ sending, mtls, sidecar }) =>
+      sending.customTlsMode !== undefined &&
+      mtls !== 'unknown' &&
+      !(mtls === 'disable' && sidecar !== null),
+    // A STRICT proxy accepts the user's client certificate if the mesh's authority has signed it.
+    isSuspected: ({ sending, mtls }) => sending.customTlsMode === 'MUTUAL' && mtls === 'strict',
+    codes: ['quorum-at-risk', 'mesh-refuses-peers'],
+    describe: (ports) => `the members' proxies send TLS without the mesh's certificate on ${ports}`,
+    impact: LOST_AT_RECONNECT,
+    evidence: "the outbound cluster uses TLS, but not the mesh's client certificate",
+    explain: ({ sending, mtls }) => {
+      const name = nameDestinationRule(sending.rule);
+      const mode = mtls === 'strict' || mtls === 'permissive' ? 'ISTIO_MUTUAL' : 'DISABLE';
+      return {
+        cause: `The TLS mode is ${sending.customTlsMode} in ${name}, and that mode is meant for servers outside the mesh.`,
+        remedy: `Set tls.mode: ${mode} for these ports in ${name}, or delete its tls settings.`,
+      };
+    },
   },
   {
     applies: ({ sending, mtls }) =>
-      (sending.kind === 'plain' || sending.kind === 'past') && mtls === 'strict',
+      (sending.kind === 'plain' || sending.kind === 'past') &&
+      sending.defaultRoute === undefined &&
+      mtls === 'strict',
     codes: ['quorum-at-risk', 'mesh-refuses-peers'],
     describe: (ports) =>
       `the members send each other plain text on ${ports}, and their proxies accept only mutual TLS`,
@@ -106,25 +146,14 @@ const MISCONFIGURATIONS: readonly Misconfiguration[] = [
   {
     applies: ({ sending, mtls, sidecar }) =>
       sending.kind === 'tls' &&
+      sending.customTlsMode === undefined &&
       (mtls === 'not-captured' || (mtls === 'disable' && sidecar === null)),
     codes: ['quorum-at-risk', 'mesh-refuses-peers'],
     describe: (ports) =>
       `the members' proxies send mutual TLS on ${ports}, where the others expect plain text`,
     impact: LOST_AT_RECONNECT,
     evidence: 'the outbound cluster uses mutual TLS, but no inbound listener terminates it',
-    explain: ({ mtls }, ports) =>
-      mtls === 'disable'
-        ? {
-            cause:
-              'A PeerAuthentication turns mutual TLS off for these ports, and a DestinationRule demands it.',
-            remedy:
-              'Give the DestinationRule and the PeerAuthentication of these pods the same mode.',
-          }
-        : {
-            cause:
-              'The pods exclude these ports from the mesh for inbound traffic, but not for outbound traffic.',
-            remedy: formatSentence(adviseExcludingPorts(ports)),
-          },
+    explain: explainUnexpectedTls,
   },
   {
     // If no Service lists a port, the other members' proxies have no listener for it and forward
@@ -170,11 +199,16 @@ export function detectMeshMisconfigurations(evaluation: Evaluation): FindingWith
   const { inQuorum } = evaluation.quorumStatus;
   if (admin === null) return [];
   const isOut = inQuorum.kind === 'out';
-  return MISCONFIGURATIONS.flatMap((rule): FindingWithoutSeverity[] => {
-    const affected = listPeerPorts(evaluation.settings.profile).flatMap((number) => {
-      const port = admin.ports.get(number);
-      return port !== undefined && rule.applies(port, number, evaluation) ? [{ number, port }] : [];
-    });
+  const peerPorts = listPeerPorts(evaluation.settings.profile).flatMap((number) => {
+    const port = admin.ports.get(number);
+    return port === undefined ? [] : [{ number, port }];
+  });
+  const intercepted = peerPorts.filter(({ number }) => !isExcludedMeshWide(number, evaluation));
+  const faults = MISCONFIGURATIONS.flatMap((rule): FindingWithoutSeverity[] => {
+    // A rule that builds its own finding also evaluates the sockets itself.
+    const affected = (rule.buildOutageFinding ? peerPorts : intercepted).filter(
+      ({ number, port }) => rule.applies(port, number, evaluation),
+    );
     const [first] = affected;
     const code = rule.codes[isOut ? 1 : 0];
     if (first === undefined) return [];
@@ -185,13 +219,37 @@ export function detectMeshMisconfigurations(evaluation: Evaluation): FindingWith
     return [
       {
         code,
-        certainty: code === 'port-in-no-service' ? 'suspected' : 'confirmed',
+        certainty:
+          code === 'port-in-no-service' || affected.every(({ port }) => rule.isSuspected?.(port))
+            ? 'suspected'
+            : 'confirmed',
         summary: formatSummary(code, description, rule.impact, inQuorum.kind === 'in'),
         evidence: [`${PROXY_CONFIGURATION_EVIDENCE}, ${ports}: ${rule.evidence}`],
         ...rule.explain(first.port, numbers, evaluation),
       },
     ];
   });
+  const httpPorts = intercepted.flatMap(({ number, port }) =>
+    port.protocol === 'http' ? [number] : [],
+  );
+  return httpPorts.length > 0 && mayUseHttpBetweenMembers(evaluation)
+    ? [...faults, buildPossibleHttpFinding(httpPorts, evaluation)]
+    : faults;
+}
+
+/** Reports HTTP ports of members that may use HTTP. The finding is a note until an outage lasts. */
+function buildPossibleHttpFinding(
+  numbers: readonly number[],
+  evaluation: Evaluation,
+): FindingWithoutSeverity {
+  const ports = formatPorts(numbers);
+  return {
+    code: isInLastingOutage(evaluation) ? 'mesh-refuses-peers' : 'mesh-policy-unverified',
+    certainty: 'suspected',
+    summary: `The mesh treats traffic on ${ports} as HTTP, which works only if the members use HTTP without TLS there.`,
+    evidence: [`${PROXY_CONFIGURATION_EVIDENCE}, ${ports}: ${HTTP_EVIDENCE}`],
+    ...explainHttpPorts(numbers),
+  };
 }
 
 function formatSummary(
@@ -243,6 +301,78 @@ function lacksConnectRetry(
   );
 }
 
+/**
+ * Returns true if the proxy has no route to the members and its default route does not work either.
+ * `isInNoService` reports a STRICT port that has no inbound configuration of its own.
+ */
+function lacksRoute(port: EnvoyPortConfig, number: number, evaluation: Evaluation): boolean {
+  const { defaultRoute } = port.sending;
+  const isBroken =
+    defaultRoute === 'REGISTRY_ONLY' || (defaultRoute === 'ALLOW_ANY' && port.mtls === 'strict');
+  return isBroken && !isInNoService(port, number, evaluation);
+}
+
+function explainMissingRoute({ sending, delivery }: EnvoyPortConfig): CauseAndRemedy {
+  const effect =
+    sending.defaultRoute === 'REGISTRY_ONLY'
+      ? 'The proxy closes such connections, because the outbound traffic policy is REGISTRY_ONLY.'
+      : 'The proxy therefore sends plain text, which STRICT mode rejects.';
+  if (delivery.kind === 'catch-all') {
+    return {
+      cause: `The headless Service does not list these ports, or the egress hosts of a Sidecar resource leave it out. ${effect}`,
+      remedy:
+        'Add the ports to the headless Service. If a Sidecar resource applies to these pods, add "./*" to its egress.hosts.',
+    };
+  }
+  return {
+    cause: `The egress hosts of a Sidecar resource, or an exportTo setting, hide the members' headless Service from their proxies. ${effect}`,
+    remedy:
+      'Add "./*" to egress.hosts in the Sidecar resource that applies to these pods, which is in their namespace or in the root namespace of the mesh. If the Service has the annotation networking.istio.io/exportTo, add "." to it.',
+  };
+}
+
+function explainHttpPorts(ports: readonly number[]): CauseAndRemedy {
+  return {
+    cause:
+      'The name or the appProtocol of these Service ports indicates HTTP (http-…, http2-…, grpc-…), and Istio selects the protocol from it.',
+    remedy: `Name ports ${ports.join(', ')} tcp-… and remove any HTTP appProtocol, in the headless Service and in every other Service that exposes these ports.`,
+  };
+}
+
+/** Explains why the proxies send mutual TLS to members that expect plain text. */
+function explainUnexpectedTls(
+  { mtls, sending }: EnvoyPortConfig,
+  ports: readonly number[],
+): CauseAndRemedy {
+  if (mtls !== 'disable') {
+    return {
+      cause:
+        'The pods exclude these ports from the mesh for inbound traffic, but not for outbound traffic.',
+      remedy: formatSentence(adviseExcludingPorts(ports)),
+    };
+  }
+  const advice = 'Set the mode PERMISSIVE in the PeerAuthentication of these pods';
+  // See `BestEffortInferServiceMTLSMode` in Istio's `push_context.go`.
+  if (sending.rule === null) {
+    return {
+      cause:
+        'A PeerAuthentication turns mutual TLS off for these pods or ports, but senders to a headless Service follow the mode of the namespace or the mesh.',
+      remedy: `${advice}, or create a DestinationRule for the headless Service with tls.mode: DISABLE for ${formatPorts(ports)}.`,
+    };
+  }
+  const name = nameDestinationRule(sending.rule);
+  return {
+    cause: `A PeerAuthentication turns mutual TLS off for these ports, but ${name} does not.`,
+    remedy: `${advice}, or set tls.mode: DISABLE for ${formatPorts(ports)} in ${name}.`,
+  };
+}
+
+function nameDestinationRule(rule: IstioResourceName | null): string {
+  return rule === null
+    ? "the DestinationRule of the members' Service"
+    : `DestinationRule ${rule.name} in namespace ${rule.namespace}`;
+}
+
 const MISSING_SIDECAR_EFFECT =
   'Istio then disables mutual TLS for the whole headless Service, and STRICT mode rejects plain text.';
 
@@ -273,13 +403,13 @@ function explainPlainText(
   }
   if (rule === null) {
     return {
-      cause: `A member has no Istio sidecar because its pod was created before injection was enabled or has opted out. ${MISSING_SIDECAR_EFFECT}`,
-      remedy: adviseAddingMeshProxy(
-        'the pod without a sidecar (kubectl get pods shows it with one container less)',
-      ),
+      cause:
+        "The proxies send plain text to the members' headless Service, which STRICT mode rejects. This happens if one of its pods lacks the mesh proxy, if it has no endpoints, if the PeerAuthentication of the namespace or the mesh has the mode DISABLE, or if enableAutoMtls is false.",
+      remedy:
+        'Check whether every pod of the Service has an istio-proxy container, and replace only a pod that lacks it. If all have one, set publishNotReadyAddresses: true in the Service, and create a DestinationRule for it with trafficPolicy.tls.mode: ISTIO_MUTUAL.',
     };
   }
-  const name = `DestinationRule ${rule.name} in namespace ${rule.namespace}`;
+  const name = nameDestinationRule(rule);
   return {
     cause: `${name} applies to the members' Service and does not ask for the mesh's mutual TLS.`,
     remedy: `Set trafficPolicy.tls.mode: ISTIO_MUTUAL in ${name}, or delete its tls settings for these ports.`,

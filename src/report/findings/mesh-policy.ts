@@ -7,16 +7,48 @@ import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
 import { hasOutageExceededGracePeriod } from './grace-period.ts';
 import { getEnvoyStatus, PROXY_CONFIGURATION_EVIDENCE } from './loopback-delivery.ts';
 
+/** A server that reports its status over HTTP may also use HTTP between members. */
+export function mayUseHttpBetweenMembers({ settings }: Evaluation): boolean {
+  return settings.profile.status?.protocol === 'http';
+}
+
 /**
- * Returns true if a policy is known to deny the members' connections. A server that reports its
- * status over HTTP may also use HTTP between members, for which Envoy has separate rules.
+ * Returns true if all peer connections on a port bypass the proxy, in a direction that the pod's
+ * annotations do not exclude. Envoy's metadata does not show mesh-wide exclusions, so Envoy then has
+ * a configuration for the port that no connection uses.
  */
-export function isDenialCertain(
-  denial: PolicyDenial | undefined,
-  { settings }: Evaluation,
-): boolean {
-  const mayUseHttp = settings.profile.status?.protocol === 'http';
-  return denial?.certainty === 'confirmed' && !(denial.sparesHttp && mayUseHttp);
+export function isExcludedMeshWide(number: number, evaluation: Evaluation): boolean {
+  const config = getEnvoyStatus(evaluation)?.ports.get(number);
+  const { mesh, links } = evaluation.sockets;
+  const working = links.filter(({ port, state }) => port === number && state === 'up');
+  return (
+    mesh.kind !== 'none' &&
+    working.every(({ path, peer }) => path === 'direct' && peer !== null) &&
+    working.some(({ direction }) =>
+      direction === 'inbound' ? config?.mtls !== 'not-captured' : config?.sending.kind !== 'past',
+    )
+  );
+}
+
+/**
+ * Returns true if a policy is known to deny the members' connections to a port. Envoy can have
+ * separate rules for HTTP.
+ */
+export function isDenialCertain(number: number, evaluation: Evaluation): boolean {
+  const denial = getEnvoyStatus(evaluation)?.ports.get(number)?.denial;
+  return (
+    denial?.certainty === 'confirmed' &&
+    !(denial.sparesHttp && mayUseHttpBetweenMembers(evaluation)) &&
+    !isExcludedMeshWide(number, evaluation)
+  );
+}
+
+/** Returns true if a running server has been out of the quorum for longer than an election takes. */
+export function isInLastingOutage(evaluation: Evaluation): boolean {
+  const { role, inQuorumByLinks } = evaluation.quorumStatus;
+  return (
+    role !== 'absent' && inQuorumByLinks.kind === 'out' && hasOutageExceededGracePeriod(evaluation)
+  );
 }
 
 /** Names the AuthorizationPolicies that deny `ports`, and explains how to change them. */
@@ -35,7 +67,7 @@ export function explainPolicyDenial(
       : explainOneDenial(
           first.denial,
           formatPorts([first, ...others].map(({ number }) => number)),
-          isDenialCertain(first.denial, evaluation),
+          isDenialCertain(first.number, evaluation),
         ),
   );
   return {
@@ -80,18 +112,19 @@ export function formatPorts(numbers: readonly number[]): string {
 export function detectPossiblePolicyDenial(evaluation: Evaluation): FindingWithoutSeverity | null {
   const numbers = listPeerPorts(evaluation.settings.profile).filter((number) => {
     const denial = getEnvoyStatus(evaluation)?.ports.get(number)?.denial;
-    return denial !== undefined && !isDenialCertain(denial, evaluation);
+    return denial !== undefined && !isDenialCertain(number, evaluation);
   });
   if (numbers.length === 0) return null;
-  const { role, inQuorumByLinks } = evaluation.quorumStatus;
-  const isOutage =
-    role !== 'absent' && inQuorumByLinks.kind === 'out' && hasOutageExceededGracePeriod(evaluation);
+  const isBypassed = numbers.every((number) => isExcludedMeshWide(number, evaluation));
+  const isOutage = !isBypassed && isInLastingOutage(evaluation);
   const { cause, remedy } = explainPolicyDenial(numbers, evaluation);
   const ports = formatPorts(numbers);
   return {
     code: isOutage ? 'mesh-refuses-peers' : 'mesh-policy-unverified',
     certainty: 'suspected',
-    summary: `The mesh proxy may deny connections to ${ports}, because an AuthorizationPolicy has conditions that cannot be evaluated, such as source addresses.`,
+    summary: isBypassed
+      ? `An AuthorizationPolicy may deny connections to ${ports}, but the current peer connections bypass the mesh proxy.`
+      : `The mesh proxy may deny connections to ${ports}, because an AuthorizationPolicy has conditions that cannot be evaluated, such as source addresses.`,
     evidence: [
       `${PROXY_CONFIGURATION_EVIDENCE}, ${ports}: the result of the inbound RBAC filter is unknown`,
     ],

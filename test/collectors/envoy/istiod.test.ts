@@ -215,7 +215,9 @@ test('the filters exclude the clusters and listeners of thousands of other servi
     listeners: { configs: [...listeners, ...recording.listeners_answer_all_inbound.configs] },
     statuses: { cluster_statuses: statuses },
   });
-  assert.deepEqual(answer.missing, []);
+  // Without the members' addresses, only the outbound listeners cannot be filtered.
+  assert.deepEqual(answer.tooLong, ['all-listeners']);
+  assert.equal(answer.missing.length, 1);
   assert.deepEqual(listDeliveryKinds(answer), [captured, 'loopback disable', 'catch-all strict']);
   assert.deepEqual(answer.connectFailures, [{ address: '10.96.0.12', port: 3888, failures: 4 }]);
 });

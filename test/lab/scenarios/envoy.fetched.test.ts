@@ -92,7 +92,9 @@ describe('a real Envoy whose admin API is queried', { skip }, () => {
     assert.ok(pod);
     const ports = Object.values(PORTS);
     const paths = buildEnvoyAdminUrlPaths(ports, [PORTS.quorum, PORTS.election], [pod.address]);
-    const clusters = listNames(await queryAdmin(pod, paths.clusters));
+    const clusters = listNames(await queryAdmin(pod, paths.clusters)).filter(
+      (name) => !name.includes('PassthroughCluster'),
+    );
     assert.deepEqual(new Set(clusters), new Set(ports.map((port) => `inbound|${port}||`)));
     assert.deepEqual(listNames(await queryAdmin(pod, paths.listeners)), ['virtualInbound']);
     const all = listNames(await queryAdmin(pod, '/config_dump?resource=dynamic_active_clusters'));
