@@ -10,6 +10,7 @@ import {
 } from '../logs/sources.ts';
 import type { Profile } from '../model/profile.ts';
 import { DEFAULT_PROFILE } from '../profiles/index.ts';
+import { ZTUNNEL_SIGNATURES } from '../profiles/logs/common.ts';
 import { openInput } from '../util/regular-file.ts';
 import { joinWithAnd, sanitizeLine } from '../util/terminal.ts';
 import {
@@ -156,7 +157,8 @@ function explainKnownError(
   // A routine notice does not explain why a server exits.
   if (unrecognized !== undefined && match.signature.notice) return [];
   const explanation = explainLoggedError(name, match, hasPeers);
-  if (system.by !== 'assumed') return [explanation];
+  const appliesToAnySystem = ZTUNNEL_SIGNATURES.some(({ code }) => code === explanation.code);
+  if (system.by !== 'assumed' || appliesToAnySystem) return [explanation];
   const remedy = `This advice applies only if ${system.profile.title} wrote the log. ${explanation.remedy}`;
   return [{ ...explanation, certainty: 'suspected', remedy }];
 }

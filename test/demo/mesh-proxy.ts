@@ -4,7 +4,8 @@ import type { StandIn } from './stand-in.ts';
 
 /** The outbound, inbound and health ports by which the probe recognizes an Istio sidecar. */
 const ISTIO_PORTS = [15_001, 15_006, 15_021];
-const RETRY_MS = 250;
+/** The kernel's counters cover the whole host, so these attempts must outweigh other programs' resets. */
+const RETRY_MS = 20;
 
 /**
  * Reproduces what the kernel shows if an Istio sidecar delivers to loopback: the proxy's listeners,

@@ -7,6 +7,16 @@ type Example = readonly [code: string, negative: string, ...positives: string[]]
 
 /** Examples that apply to every profile that has the code and no example of its own. */
 export const SHARED_EXAMPLES: readonly Example[] = [
+  [
+    'tunnel-unreachable',
+    'info access connection complete dst.addr=10.71.2.9:15008 dst.hbone_addr=10.71.2.9:3888',
+    'error access connection complete dst.hbone_addr=10.71.2.9:3888 error="connection timed out, maybe a NetworkPolicy is blocking HBONE port 15008: deadline has elapsed"',
+  ],
+  [
+    'tunnel-policy-rejection',
+    'info access connection complete direction="inbound"',
+    'error access connection complete error="connection closed due to policy rejection: allow policies exist, but none allowed"',
+  ],
   ['disk-full', 'space left on device: 12 GiB', 'write failed: No space left on device'],
   [
     'thread-limit-reached',

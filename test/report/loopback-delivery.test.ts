@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { EnvoyPortConfig } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { Socket } from '../../src/model/socket.ts';
+import { explainUnreachableSidecars } from '../../src/report/findings/peer-sidecars.ts';
 import { istioSidecar, listens, POD, PROXY, row } from '../links/rows.ts';
 import { admin, createEnvoyEvidence, DEFAULT_ENVOY_PORT } from '../quorum/asked-evidence.ts';
 import { counters } from '../quorum/observation.ts';
@@ -132,3 +133,35 @@ test("the proxy's open loopback connection outranks remembered passthrough", () 
 function findLoopbackFinding(report: Report) {
   return report.findings.find(({ code }) => code === 'mesh-loopback-delivery');
 }
+
+test('resets that failed connection attempts do not account for are not loopback delivery', () => {
+  const outage = Array.from({ length: 30 }, (_, scan) => ({
+    rows: LOOPED,
+    atMs: 6_000 + scan * 1_000,
+    counters: counters({ attemptFails: scan, outRsts: 8 * scan }),
+  }));
+  for (const report of [
+    getLastReport([...repeatScan(FOLLOWING, 5), ...outage]),
+    scanSockets(LOOPED, { counters: counters({ attemptFails: 75, outRsts: 429 }) }),
+  ]) {
+    assert.equal(findLoopbackFinding(report), undefined);
+    assert.match(getFinding(report, 'no-quorum').cause, /service mesh/);
+  }
+});
+
+test('an outage keeps the hint about the mesh if the configuration shows no known fault', () => {
+  const report = scanSockets(LOOPED, { asked: admin(toPod) });
+  assert.match(getFinding(report, 'no-quorum').cause, /service mesh/);
+});
+
+test("behind ztunnel, the advice names the tunnel's port instead of loopback or port exclusions", () => {
+  const ztunnel = [15001, 15006, 15008].map((port) => listens(`*:${port}`, PROXY));
+  const report = scanSockets([...ztunnel, ...LOOKING], { counters: counters(FAILING) });
+  for (const { cause, remedy } of [
+    getFinding(report, 'no-quorum'),
+    explainUnreachableSidecars(report.mesh.kind),
+  ]) {
+    assert.match(remedy, /15008/);
+    assert.doesNotMatch(cause + remedy, /loopback|exclude|envoy|3888/);
+  }
+});

@@ -4,6 +4,7 @@ import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
   JVM_RESOURCE_SIGNATURES,
+  ZTUNNEL_SIGNATURES,
 } from './common.ts';
 
 const STARTED = /Configuration location:/.source;
@@ -17,6 +18,7 @@ export const CASSANDRA_LOG_RULES: LogRules = {
   signatures: [
     createJvmOptionSignature(STARTED),
     ...JVM_RESOURCE_SIGNATURES,
+    ...ZTUNNEL_SIGNATURES,
     {
       ...DATA_DIR_NOT_WRITABLE,
       pattern:

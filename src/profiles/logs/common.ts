@@ -1,4 +1,5 @@
 import type { LogSignature } from '../../model/log-schema.ts';
+import { AMBIENT_TUNNEL_ADVICE, AMBIENT_TUNNEL_PORT } from '../../model/mesh-advice.ts';
 import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
 
 /** The flags of a signature that shows an outage without its reason. It also needs `until`. */
@@ -12,6 +13,30 @@ export const DISK_FULL: LogSignature = {
   remedy:
     'Expand the PersistentVolumeClaim (spec.resources.requests.storage) and restart the pod. Then check the retention settings for old snapshots and logs.',
 };
+
+/** The errors of ztunnel, the node proxy of Istio's ambient mode, whose log users pass to `--log` too. */
+export const ZTUNNEL_SIGNATURES: readonly LogSignature[] = [
+  {
+    code: 'tunnel-unreachable',
+    pattern: /blocking HBONE port|dst\.hbone_addr\W.{0,1000}(?:timed out|deadline has elapsed)/
+      .source,
+    title: `ztunnel cannot reach a pod on port ${AMBIENT_TUNNEL_PORT}`,
+    cause:
+      'The pod is gone, or a NetworkPolicy, a firewall or a network partition drops the packets.',
+    remedy: `${AMBIENT_TUNNEL_ADVICE} Check that the quoted destination is a running member, and allow that port in both directions.`,
+    suspected: true,
+  },
+  {
+    code: 'tunnel-policy-rejection',
+    pattern: /connection closed due to policy rejection/.source,
+    title: 'ztunnel rejects connections because of a policy',
+    cause:
+      'An AuthorizationPolicy does not allow the connection, or mutual TLS is STRICT and the source is outside the mesh.',
+    remedy:
+      "If the quoted source is a member, add it to the mesh, and allow its identity on the server's own peer ports.",
+    suspected: true,
+  },
+];
 
 /** The JVM reports a refused thread as an OutOfMemoryError (`JVM_StartThread` in jvm.cpp). */
 const NATIVE_THREAD_ERROR = /[Uu]nable to create (?:new )?native thread/.source;

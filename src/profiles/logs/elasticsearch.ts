@@ -5,6 +5,7 @@ import {
   DATA_DIR_NOT_WRITABLE,
   JVM_RESOURCE_SIGNATURES,
   OUTAGE,
+  ZTUNNEL_SIGNATURES,
 } from './common.ts';
 
 /** The words with which ClusterFormationFailureHelper says that no node is missing. */
@@ -27,6 +28,7 @@ export const ELASTICSEARCH_LOG_RULES: LogRules = {
   signatures: [
     createJvmOptionSignature(STARTED),
     ...JVM_RESOURCE_SIGNATURES,
+    ...ZTUNNEL_SIGNATURES,
     {
       ...DATA_DIR_NOT_WRITABLE,
       pattern: /AccessDeniedException: \S{0,300}data|failed to obtain node locks/.source,

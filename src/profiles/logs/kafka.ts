@@ -5,6 +5,7 @@ import {
   DATA_DIR_NOT_WRITABLE,
   JVM_RESOURCE_SIGNATURES,
   OUTAGE,
+  ZTUNNEL_SIGNATURES,
 } from './common.ts';
 
 /**
@@ -61,6 +62,7 @@ export const KAFKA_LOG_RULES: LogRules = {
   signatures: [
     createJvmOptionSignature(STARTED),
     ...JVM_RESOURCE_SIGNATURES,
+    ...ZTUNNEL_SIGNATURES,
     {
       ...DATA_DIR_NOT_WRITABLE,
       pattern:

@@ -1,6 +1,11 @@
 import type { LogRules } from '../../model/log-schema.ts';
 import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
-import { createJvmOptionSignature, JVM_RESOURCE_SIGNATURES, OUTAGE } from './common.ts';
+import {
+  createJvmOptionSignature,
+  JVM_RESOURCE_SIGNATURES,
+  OUTAGE,
+  ZTUNNEL_SIGNATURES,
+} from './common.ts';
 
 /** StandardFlowService logs these lines after the node has taken the cluster's flow. */
 const JOINED = /Setting Flow Controller's Node ID|Node reconnected\./.source;
@@ -18,6 +23,7 @@ export const NIFI_LOG_RULES: LogRules = {
   signatures: [
     createJvmOptionSignature(STARTED),
     ...JVM_RESOURCE_SIGNATURES,
+    ...ZTUNNEL_SIGNATURES,
     // NiFiPropertiesLoader and PropertyEncryptorFactory log this error.
     {
       code: 'sensitive-key-missing',

@@ -1,6 +1,6 @@
 import type { LogRules } from '../../model/log-schema.ts';
 import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
-import { DISK_FULL, OUTAGE } from './common.ts';
+import { DISK_FULL, OUTAGE, ZTUNNEL_SIGNATURES } from './common.ts';
 
 /** rabbit_node_monitor logs this line before it pauses the node. */
 const IN_MINORITY = /Cluster minority\/secondary status detected/.source;
@@ -13,6 +13,7 @@ export const RABBITMQ_LOG_RULES: LogRules = {
   left: `${IN_MINORITY}|RabbitMQ is asked to stop`,
   signatures: [
     DISK_FULL,
+    ...ZTUNNEL_SIGNATURES,
     // Erlang's auth module logs these errors.
     {
       code: 'cookie-file-unusable',

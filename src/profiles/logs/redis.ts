@@ -1,6 +1,6 @@
 import type { LogRules } from '../../model/log-schema.ts';
 import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
-import { DATA_DIR_NOT_WRITABLE, DISK_FULL, OUTAGE } from './common.ts';
+import { DATA_DIR_NOT_WRITABLE, DISK_FULL, OUTAGE, ZTUNNEL_SIGNATURES } from './common.ts';
 
 const CHECK_FAILOVER =
   'First check that the other members have a quorum and that one of them is now the master of this data (CLUSTER NODES or SENTINEL MASTER).';
@@ -29,6 +29,7 @@ export const REDIS_LOG_RULES: LogRules = {
       .source,
   signatures: [
     { ...DISK_FULL, until: SAVED },
+    ...ZTUNNEL_SIGNATURES,
     {
       ...DATA_DIR_NOT_WRITABLE,
       until: SAVED,

@@ -1,10 +1,12 @@
 import type { LogRules } from '../../model/log-schema.ts';
+import { MESH_HINTS } from '../../model/mesh-advice.ts';
 import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
   JVM_RESOURCE_SIGNATURES,
   OUTAGE,
+  ZTUNNEL_SIGNATURES,
 } from './common.ts';
 
 const RESYNC_STEPS =
@@ -45,6 +47,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
   signatures: [
     createJvmOptionSignature(STARTED),
     ...JVM_RESOURCE_SIGNATURES,
+    ...ZTUNNEL_SIGNATURES,
     {
       ...DATA_DIR_NOT_WRITABLE,
       pattern:
@@ -296,8 +299,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'too few followers reach the elected leader',
       cause:
         'The election succeeded, but a majority did not connect to the quorum port of the leader within initLimit. Something blocks that port, or the followers have stopped or are paused.',
-      remedy:
-        'Check that the members can connect to each other on the quorum port (2888). In a service mesh, look for an AuthorizationPolicy that denies the port or does not allow it (kubectl get authorizationpolicy -A). Also check NetworkPolicies, firewalls and the logs of the followers.',
+      remedy: `Check that the members can connect to each other on the quorum port (2888). In a service mesh, check the resources that apply to that port. ${MESH_HINTS} Also check NetworkPolicies, firewalls and the logs of the followers.`,
       onlyWhileOut: true,
       symptom: true,
       persistent: true,
@@ -329,8 +331,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'peers close the election connections',
       cause:
         'A service mesh proxy may accept connections that it then denies or cannot deliver. A restarting peer causes the same error.',
-      remedy:
-        'In a service mesh, look for an AuthorizationPolicy that denies the election port (3888) or does not allow it (kubectl get authorizationpolicy -A). Set quorumListenOnAllIPs=true only if the proxy forwards that port to 127.0.0.1. Without a mesh, read the log of the peer.',
+      remedy: `In a service mesh, check the resources that apply to the election port (3888), including the mesh-wide ones. ${MESH_HINTS} Set quorumListenOnAllIPs=true only if the proxy forwards that port to 127.0.0.1. Without a mesh, read the log of the peer.`,
       onlyWhileOut: true,
       symptom: true,
     },

@@ -20,12 +20,11 @@ import {
   formatEndpoint,
   formatPeer,
   formatPeerConnectionEvidence,
-  formatPeerPorts,
   formatSockets,
 } from '../format.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 import { hasOutageLasted } from './grace-period.ts';
-import { isMeshConfigUnknown } from './peer-facts.ts';
+import { formatFilteredPorts } from './mesh-remedies.ts';
 
 /** Detects failed attempts to connect to peers. */
 export const CONNECT_FAILURE_DETECTORS: readonly ProblemDetector[] = [
@@ -106,7 +105,7 @@ export function explainDroppedPackets(
     ({ address }) =>
       getPeerReport(observation, findMemberByAddress(members, address)?.name ?? '') !== null,
   );
-  const remedy = `Check the network policies for the ${formatPeerPorts(evaluation)} (kubectl get networkpolicy).`;
+  const remedy = `Check the network policies for the ${formatFilteredPorts(evaluation)} (kubectl get networkpolicy).`;
   return areSidecarsReachable
     ? {
         cause:
@@ -188,9 +187,8 @@ export function diagnoseFailureToJoinLeader(evaluation: Evaluation): FindingWith
   const name = leader?.name ?? (loop && formatPeer(evaluation, loop.address));
   if (name === undefined) return null;
   const isConnected = loop !== undefined || leader?.status === 'linked';
-  const meshNote = isMeshConfigUnknown(evaluation)
-    ? ' The mesh may also reject the connection.'
-    : '';
+  const meshNote =
+    evaluation.sockets.mesh.kind !== 'none' ? ' The mesh may also reject the connection.' : '';
   return {
     code: 'cannot-join-leader',
     certainty: leader === undefined ? 'suspected' : 'confirmed',

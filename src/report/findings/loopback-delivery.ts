@@ -84,8 +84,8 @@ export function detectProxyForwardingToLoopback(
       'no connection comes from 127.0.0.6, which the mesh proxy would use as its source address if it forwarded traffic to the pod IP',
       ...resets,
     ],
-    cause: GENERIC_CAUSE,
-    remedy: `${listAllRemedies(evaluation)} To confirm the cause first, run quorum-probe diagnose, set --ask envoy, or look for 127.0.0.1 in the output of \`kubectl exec POD -c istio-proxy -- pilot-agent request GET clusters | grep "^inbound"\`.`,
+    cause: `Failed connections do not prove this fault, because a proxy that rejects the peers, for example over a TLS mismatch, can look the same. If the proxy does deliver to loopback, ${GENERIC_CAUSE}`,
+    remedy: `Confirm the cause before you change anything: run quorum-probe diagnose, set --ask envoy, or look for 127.0.0.1 in the output of \`kubectl exec POD -c istio-proxy -- pilot-agent request GET clusters | grep "^inbound"\`. If it is confirmed, apply one of these fixes. ${listAllRemedies(evaluation)}`,
   });
 }
 
@@ -261,13 +261,10 @@ function findResetEvidence(evaluation: Evaluation): string[] | null {
   const opens = counters.activeOpens ?? 0;
   const haveManyFailed =
     attemptFails >= Math.max(MIN_FAILED_ATTEMPTS, opens * MIN_FAILED_RATIO) &&
-    outRsts >= attemptFails;
+    areResetsFromFailedAttempts(attemptFails, outRsts);
   // The kernel's counters cover the pod's whole lifetime and can include old failures. A
   // long-running sidecar therefore relies on the totals only if no peer connection has ever worked.
-  const areTotalsConclusive =
-    !history.everLinked &&
-    !isServerStartingUp(evaluation) &&
-    outRsts <= attemptFails * MAX_RESETS_PER_FAILURE;
+  const areTotalsConclusive = !history.everLinked && !isServerStartingUp(evaluation);
   if (haveManyFailed && (isOneShotScan(history) || areTotalsConclusive)) {
     return [
       `${attemptFails} of ${opens} connection attempts failed (AttemptFails), ${outRsts} resets were sent (OutRsts) since the pod started`,
@@ -276,6 +273,14 @@ function findResetEvidence(evaluation: Evaluation): string[] | null {
   return hasPersisted
     ? findRisingCounters(evaluation, counters, getConditionAge(history, role).sinceMs)
     : null;
+}
+
+/**
+ * Returns true if refused connection attempts inside the pod account for its resets. A proxy that
+ * rejects its peers also sends resets, but it does so without trying to connect to the server.
+ */
+function areResetsFromFailedAttempts(failures: number, resets: number): boolean {
+  return resets >= failures && resets <= failures * MAX_RESETS_PER_FAILURE;
 }
 
 /** Returns evidence that the proxy accepted and then closed every connection to a peer. */
@@ -309,7 +314,7 @@ function findRisingCounters(
   if (oldest === undefined) return null;
   const fails = (now.attemptFails ?? 0) - (oldest.counters.attemptFails ?? 0);
   const resets = (now.outRsts ?? 0) - (oldest.counters.outRsts ?? 0);
-  if (fails < 2 || resets < 2) return null;
+  if (fails < MIN_FAILED_ATTEMPTS || !areResetsFromFailedAttempts(fails, resets)) return null;
   const seconds = Math.round((observation.nowMs - oldest.atMs) / 1000);
   return [
     `the kernel's TCP counter AttemptFails rose by ${fails} and OutRsts by ${resets} in the last ${seconds} s`,

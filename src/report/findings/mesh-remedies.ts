@@ -1,4 +1,6 @@
-import { formatSentence } from '../format.ts';
+import { AMBIENT_TUNNEL_PORT } from '../../model/mesh-advice.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { formatPeerPorts, formatSentence } from '../format.ts';
 
 /**
  * Returns advice on excluding ports from Istio with pod annotations. It tells the user to keep the
@@ -6,6 +8,13 @@ import { formatSentence } from '../format.ts';
  */
 export function adviseExcludingPorts(ports: readonly number[]): string {
   return `exclude the peer ports from the mesh on all members and in both directions: add ${ports.join(',')} to the pods' annotations traffic.sidecar.istio.io/excludeInboundPorts and traffic.sidecar.istio.io/excludeOutboundPorts, and keep the ports that they already list`;
+}
+
+/** Names the ports on which a NetworkPolicy sees the traffic between the members. */
+export function formatFilteredPorts(evaluation: Evaluation): string {
+  return evaluation.sockets.mesh.kind === 'istio-ambient'
+    ? `tunnel port ${AMBIENT_TUNNEL_PORT}, which carries the peer traffic in Istio's ambient mode`
+    : formatPeerPorts(evaluation);
 }
 
 /** Explains how to give one pod a mesh sidecar without restarting the other members. */

@@ -1,6 +1,7 @@
 import type { PeerResponse } from '../../model/evidence.ts';
 import type { MeshKind } from '../../model/link.ts';
 import { truncateList } from '../../model/lists.ts';
+import { AMBIENT_TUNNEL_ADVICE, MESH_HINT_BY_KIND } from '../../model/mesh-advice.ts';
 import type { PeerSidecarsState } from '../../model/vocabulary.ts';
 import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
@@ -63,6 +64,12 @@ export const UNREACHABLE_SIDECARS_IMPACT =
   '--ask peers has no effect, so /stop-allowed can approve a stop while another member has failed.';
 
 export function explainUnreachableSidecars(mesh: MeshKind): CauseAndRemedy {
+  if (mesh === 'istio-ambient') {
+    return {
+      cause: "The mesh probably blocks the sidecars' port.",
+      remedy: `Look for the sidecars' port (4888 by default) in the log of ztunnel on the members' nodes. ${MESH_HINT_BY_KIND.AuthorizationPolicy} ${AMBIENT_TUNNEL_ADVICE}`,
+    };
+  }
   return mesh === 'none' || mesh === 'unknown'
     ? {
         cause: "A NetworkPolicy or a firewall probably blocks the sidecars' port.",
@@ -72,7 +79,6 @@ export function explainUnreachableSidecars(mesh: MeshKind): CauseAndRemedy {
     : {
         cause:
           "The mesh probably blocks the sidecars' port. STRICT mutual TLS does that if no Service lists the port.",
-        remedy:
-          "Add {name: tcp-probe, port: 4888} to the ports of the headless Service, which needs no restart. Or add 4888 to the pods' annotation traffic.sidecar.istio.io/excludeInboundPorts, but do not do both. Every AuthorizationPolicy and NetworkPolicy that applies must also allow the port.",
+        remedy: `Add {name: tcp-probe, port: 4888} to the ports of the headless Service, which needs no restart. Or add 4888 to the pods' annotation traffic.sidecar.istio.io/excludeInboundPorts, but do not do both. Every NetworkPolicy that applies must also allow the port. ${MESH_HINT_BY_KIND.AuthorizationPolicy}`,
       };
 }

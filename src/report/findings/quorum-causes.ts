@@ -1,6 +1,7 @@
 import { MESH_REDIRECT_PORTS } from '../../links/mesh.ts';
 import type { FindingCode } from '../../model/findings.ts';
 import { formatNameList } from '../../model/lists.ts';
+import { MESH_HINT_BY_KIND, MESH_HINTS } from '../../model/mesh-advice.ts';
 import {
   getElectionPort,
   listPeerPorts,
@@ -35,7 +36,7 @@ import {
   listConnectFailures,
   listPeerEndpoints,
 } from './join.ts';
-import { adviseExcludingPorts } from './mesh-remedies.ts';
+import { adviseExcludingPorts, formatFilteredPorts } from './mesh-remedies.ts';
 import {
   areAllPeersUnreachable,
   countPeersConnectedOnElectionPort,
@@ -79,9 +80,9 @@ const EXPLAINERS: readonly ((evaluation: Evaluation) => CauseAndRemedy | null)[]
   explainHungServer,
   explainProxyAsPeer,
   explainTimeouts,
-  explainHandshakes,
+  (evaluation) => addMeshHint(explainHandshakes(evaluation), evaluation),
   explainJoinFailure,
-  explainElection,
+  (evaluation) => addMeshHint(explainElection(evaluation), evaluation),
   explainDiscoveryTimeouts,
   explainOneWayLinks,
   explainStoppedPeers,
@@ -277,7 +278,7 @@ function explainOneWayLinks(evaluation: Evaluation): CauseAndRemedy | null {
   const isOutbound = links.some(({ direction }) => direction === 'outbound');
   return {
     cause: `This member has only ${isOutbound ? 'outbound' : 'inbound'} connections with ${formatNameList(links.map(({ peer }) => formatPeer(evaluation, peer)))}, but each pair needs both directions.`,
-    remedy: `Check the member list on both sides (${advice.memberList}), and look for network policies that block traffic ${isOutbound ? 'into' : 'out of'} this pod on the ${formatPeerPorts(evaluation)}.`,
+    remedy: `Check the member list on both sides (${advice.memberList}), and look for network policies that block traffic ${isOutbound ? 'into' : 'out of'} this pod on the ${formatFilteredPorts(evaluation)}.`,
   };
 }
 
@@ -320,13 +321,48 @@ function explainRefusedSidecarRequests(evaluation: Evaluation): CauseAndRemedy |
   };
 }
 
+/** A configuration without a known fault does not clear the mesh, because not every fault is known. */
 function explainMesh(evaluation: Evaluation): CauseAndRemedy | null {
-  if (!isMeshConfigUnknown(evaluation)) return null;
-  const missing = explainMissingPeers(evaluation);
+  if (evaluation.sockets.mesh.kind === 'none') return null;
+  const mesh = describePossibleMeshFaults(evaluation);
+  const peers = explainClosedConnections(evaluation) ?? explainMissingPeers(evaluation);
   return {
-    ...missing,
-    cause: `The service mesh may be blocking peer traffic. It can forward to loopback, treat a peer port as HTTP, or use mutual TLS on one side only (a DestinationRule, a member without a sidecar, or a port that is excluded in one direction). If the mesh is configured correctly, look at the peers. ${missing.cause}`,
-    remedy: `Check the mesh configuration first, with quorum-probe diagnose or --ask envoy. ${missing.remedy}`,
+    ...peers,
+    cause: `The service mesh may be blocking peer traffic. ${mesh.cause} If the mesh is configured correctly, look at the peers. ${peers.cause}`,
+    remedy: `${mesh.remedy} ${peers.remedy}`,
+  };
+}
+
+function describePossibleMeshFaults(evaluation: Evaluation): CauseAndRemedy {
+  const { kind } = evaluation.sockets.mesh;
+  if (kind === 'istio-ambient') {
+    return {
+      cause: 'In ambient mode, ztunnel accepts a connection even if it then cannot deliver it.',
+      remedy: `Read the log of ztunnel on the members' nodes first. ${MESH_HINT_BY_KIND.AuthorizationPolicy}`,
+    };
+  }
+  const hints = kind === 'istio-sidecar' ? ` ${MESH_HINTS}` : '';
+  return isMeshConfigUnknown(evaluation)
+    ? {
+        cause:
+          'It can forward to loopback, treat a peer port as HTTP, or use mutual TLS on one side only (a wrong TLS mode, a member without a sidecar, or a port that is excluded in one direction).',
+        remedy: `Check the mesh configuration first, with quorum-probe diagnose or --ask envoy.${hints}`,
+      }
+    : {
+        cause: "The proxy's configuration can have faults that quorum-probe does not recognize.",
+        remedy: `Check the recent changes to the mesh configuration first.${hints}`,
+      };
+}
+
+/** Extends an explanation that assumes that an accepted connection has reached the peer. */
+function addMeshHint(
+  explanation: CauseAndRemedy | null,
+  { sockets }: Evaluation,
+): CauseAndRemedy | null {
+  if (explanation === null || sockets.mesh.kind === 'none') return explanation;
+  return {
+    ...explanation,
+    cause: `${explanation.cause} The service mesh may also accept connections that it does not deliver.`,
   };
 }
 
@@ -375,5 +411,5 @@ function describeHiddenMesh({ sockets, settings }: Evaluation): string {
 }
 
 export function adviseCheckingPeers(evaluation: Evaluation): string {
-  return `Check that the other members are running (kubectl get pod -o wide, kubectl logs) and read their quorum-probe reports. Then check DNS and the network policies for the ${formatPeerPorts(evaluation)}.`;
+  return `Check that the other members are running (kubectl get pod -o wide, kubectl logs) and read their quorum-probe reports. Then check DNS and the network policies for the ${formatFilteredPorts(evaluation)}.`;
 }
