@@ -119,6 +119,8 @@ function decodeMember(
       pod.server,
     ),
     probe: pod.report,
+    sidecarFindings: pod.sidecarFindings,
+    envoy: pod.envoy,
     details: pod.details ?? convertLegacyPodStatus(pod.facts),
     hasDetails: pod.details !== null,
     log: updateLoggedSymptom(pod.log, profile),

@@ -12,12 +12,14 @@ import {
 } from './collect/collect.ts';
 import type { CollectedEnsembleData } from './collect/collection.ts';
 import { resolveProfile } from './collect/detect-profile.ts';
+import { collectOrReportGap } from './collect/gaps.ts';
 import { type KubeletRequests, trackKubeletRequests } from './collect/kubelet-requests.ts';
 import {
   addReleasedPods,
   type EnsembleKubernetesObjects,
   fetchEnsembleKubernetesObjects,
 } from './collect/locate.ts';
+import { fetchMeshResources } from './collect/mesh-resources.ts';
 import type { DataCollectionDependencies } from './collect/read-pod.ts';
 import { parseCollectedData } from './decode.ts';
 import { addLogsAndEvents } from './logs-and-events.ts';
@@ -71,7 +73,19 @@ async function collectAndAnalyze(
   if (!request.explain || diagnosis.health === 'healthy') return inspection;
   dependencies.onProgress('reading logs and events');
   const profile = resolveProfile(collection.profile, overrides);
-  const explained = await addLogsAndEvents(dependencies.kubectl, kubelets, inspection, profile);
+  const gaps: string[] = [];
+  const reportGap = (message: string) => gaps.push(message);
+  const [withLogs, meshResources] = await Promise.all([
+    addLogsAndEvents(dependencies.kubectl, kubelets, inspection, profile),
+    collectOrReportGap(reportGap, 'the mesh resources', null, () =>
+      fetchMeshResources(dependencies.kubectl, located, diagnosis.mesh, reportGap),
+    ),
+  ]);
+  const explained = {
+    ...withLogs,
+    ...(meshResources && { meshResources }),
+    gaps: [...withLogs.gaps, ...gaps],
+  };
   return { located, collection: explained, ...analyzeCollectedData(explained, overrides) };
 }
 

@@ -22,6 +22,7 @@ import {
   type ParsedMemberData,
 } from './evaluate-member.ts';
 import { findSplitBrain } from './membership-causes.ts';
+import { adaptMeshAdvice, describeMeshResources } from './mesh-advice.ts';
 import { listObservations } from './observations.ts';
 import { analyzeNetworkPaths } from './paths.ts';
 import { addStrategyPatch, findPodFailureCauses } from './pod-causes.ts';
@@ -42,6 +43,7 @@ export interface ParsedEnsembleData
     | 'isParallel'
     | 'strategyPatch'
     | 'surroundings'
+    | 'meshResources'
     | 'clientServices'
     | 'gaps'
     | 'damage'
@@ -79,7 +81,7 @@ export interface EnsembleAnalysis {
  * analyzed later.
  */
 export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis {
-  const { at, target, namespace, size, isParallel, surroundings, clientServices, settings } =
+  const { at, target, namespace, size, isParallel, meshResources, clientServices, settings } =
     evidence;
   const { profile } = settings;
   const members = evaluateMembers(evidence.members, settings);
@@ -97,7 +99,10 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
     members,
     paths,
     isParallel,
-    surroundings,
+    surroundings: [
+      ...evidence.surroundings,
+      ...(meshResources ? describeMeshResources(meshResources) : []),
+    ],
     clientServices,
     profile,
     hasQuorum,
@@ -107,9 +112,10 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
   // failure but cannot prove one.
   const health = determineHealth(evidence, members, ensemble, findRankedFailureCauses(context, []));
   const causes = findRankedFailureCauses(context, findPodFailureCauses(context)).map((cause) =>
-    addStrategyPatch(cause, evidence.strategyPatch),
+    adaptMeshAdvice(addStrategyPatch(cause, evidence.strategyPatch), meshResources, context),
   );
   const kinds = members.flatMap(({ report }) => report?.mesh.kind ?? []);
+  if (meshResources?.isAmbient) kinds.push('istio-ambient');
   const diagnosis: EnsembleDiagnosis = {
     schemaVersion: 1,
     at,

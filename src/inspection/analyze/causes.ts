@@ -1,4 +1,5 @@
 /** The kinds of causes that `diagnose` reports, and how they relate to each other. */
+
 import { SYMPTOM_FINDING_CODES } from '../../model/findings.ts';
 import { findClientServiceFaults } from './client-service-causes.ts';
 import { findDivergedData } from './divergence-causes.ts';
@@ -20,6 +21,7 @@ import {
   findHungMembers,
   groupMemberProblemsByCode,
 } from './member-causes.ts';
+import { listMemberFindings, listOtherSidecarFindings } from './member-findings.ts';
 import {
   findDifferingVoterLists,
   findMembersWithWrongList,
@@ -41,6 +43,9 @@ interface CauseSources extends CauseContext {
   readonly hung: readonly DiagnosedProblem[];
   /** The findings of the running members. */
   readonly findings: readonly DiagnosedProblem[];
+  /** The sidecars' findings that are not part of `findings`. */
+  readonly sidecarFailures: readonly DiagnosedProblem[];
+  readonly sidecarNotes: readonly DiagnosedProblem[];
   readonly mesh: MeshCauses;
 }
 
@@ -71,6 +76,9 @@ type CauseKind =
   | 'client-service'
   | 'suspected-object'
   | 'symptom-finding'
+  | 'sidecar-finding'
+  | 'sidecar-symptom'
+  | 'sidecar-note'
   | 'sidecar-report'
   | 'object-warning'
   | 'unreachable-sidecars'
@@ -84,13 +92,19 @@ const EFFECTS: readonly CauseKind[] = [
   'differing-voter-lists',
   'suspected-mesh-fault',
   'finding',
+  'sidecar-finding',
 ];
 
 const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
   { kind: 'split-brain', role: 'root', find: findSplitBrain },
   { kind: 'diverged-data', role: 'root', find: findDivergedData },
   // A stopped member may have started the outage, but its return cannot end it in a broken mesh.
-  { kind: 'proven-mesh-fault', role: 'root', find: ({ mesh }) => mesh.proven },
+  {
+    kind: 'proven-mesh-fault',
+    role: 'root',
+    find: ({ mesh }) => mesh.proven,
+    explainsOnItsMembers: ['sidecar-finding'],
+  },
   {
     kind: 'pod-failure',
     role: 'root',
@@ -194,6 +208,18 @@ const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
   { kind: 'suspected-object', role: 'root', find: findSuspectedObjects },
   { kind: 'symptom-finding', role: 'symptom', find: ({ findings }) => findings.filter(isSymptom) },
   {
+    kind: 'sidecar-finding',
+    role: 'root',
+    isFallback: true,
+    find: ({ sidecarFailures }) => sidecarFailures.filter((cause) => !isSymptom(cause)),
+  },
+  {
+    kind: 'sidecar-symptom',
+    role: 'symptom',
+    isFallback: true,
+    find: ({ sidecarFailures }) => sidecarFailures.filter(isSymptom),
+  },
+  {
     kind: 'sidecar-report',
     role: 'aside',
     find: ({ members }, named) => findFailuresReportedBySidecars(members, named),
@@ -212,6 +238,12 @@ const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
         (cause) => !isWarningOrCritical(cause),
       ),
   },
+  {
+    kind: 'sidecar-note',
+    role: 'aside',
+    isFallback: true,
+    find: ({ sidecarNotes }) => sidecarNotes,
+  },
 ];
 
 /**
@@ -223,7 +255,13 @@ export function findRankedFailureCauses(
   podCauses: readonly DiagnosedProblem[],
 ): DiagnosedProblem[] {
   const down = findDownMembers(context);
-  const findings = groupMemberProblemsByCode(context, collectMembers(down));
+  const stopped = collectMembers(down);
+  const findings = groupMemberProblemsByCode(
+    context,
+    listMemberFindings(context).filter(({ name }) => !stopped.has(name)),
+  );
+  const reported = listOtherSidecarFindings(context);
+  const notes = reported.filter(({ finding }) => finding.severity === 'info');
   const failures = findings.filter((cause) => isWarningOrCritical(cause) && !isSymptom(cause));
   return rankCauses(CAUSE_RULES, {
     ...context,
@@ -231,6 +269,11 @@ export function findRankedFailureCauses(
     down,
     hung: findHungMembers(context),
     findings,
+    sidecarFailures: groupMemberProblemsByCode(
+      context,
+      reported.filter((one) => !notes.includes(one)),
+    ),
+    sidecarNotes: groupMemberProblemsByCode(context, notes),
     mesh: classifyMeshCauses(context, failures),
     resources: context.surroundings.map((finding) =>
       createDiagnosedProblem({ ...finding, certainty: 'suspected', members: [] }),

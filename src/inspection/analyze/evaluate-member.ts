@@ -56,6 +56,9 @@ export interface ParsedMemberData extends PodStatusSummary {
    * respond.
    */
   readonly probe: MemberReport | null;
+  readonly sidecarFindings?: CollectedPod['sidecarFindings'];
+  /** The mesh proxy's configuration, which may be known even if the sockets are not. */
+  readonly envoy?: CollectedPod['envoy'];
   readonly details: PodFailureDetails;
   /** False for data from a release that saved neither conditions nor events. */
   readonly hasDetails: boolean;

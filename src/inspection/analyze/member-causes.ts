@@ -8,6 +8,7 @@ import {
   type EvaluatedMember,
   findSocketsOfHungServer,
 } from './evaluate-member.ts';
+import type { MemberFinding } from './member-findings.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 export function findHungMembers({ members, profile }: AnalysisContext): DiagnosedProblem[] {
@@ -59,11 +60,8 @@ function getFirstSentence(text: string): string {
  */
 export function groupMemberProblemsByCode(
   { members }: AnalysisContext,
-  down: ReadonlySet<string>,
+  all: readonly MemberFinding[],
 ): DiagnosedProblem[] {
-  const all = members
-    .filter(({ name }) => !down.has(name))
-    .flatMap(({ name, report }) => (report?.findings ?? []).map((finding) => ({ finding, name })));
   return [...groupBy(all, ({ finding }) => finding.code)].flatMap(([code, group]) => {
     const [first] = group;
     if (first === undefined) return [];
@@ -71,6 +69,8 @@ export function groupMemberProblemsByCode(
     const { severity, summary, cause, remedy } = first.finding;
     // One sidecar cannot know that every other member rejects work too.
     const isOutage = code === 'server-rejects-work' && names.length === members.length;
+    // A sidecar can send any code, including the name of an inherited property.
+    const headline = Object.hasOwn(HEADLINES, code) ? HEADLINES[code] : undefined;
     const others = names.length === 1 ? '' : ` The same applies to ${joinWithAnd(names.slice(1))}.`;
     return createDiagnosedProblem({
       code,
@@ -80,8 +80,7 @@ export function groupMemberProblemsByCode(
         : 'suspected',
       members: names,
       headline:
-        HEADLINES[code]?.(joinWithAnd(names), cause) ??
-        `${first.name}: ${getFirstSentence(summary)}`,
+        headline?.(joinWithAnd(names), cause) ?? `${first.name}: ${getFirstSentence(summary)}`,
       summary: `${first.name}: ${summary}${others}`,
       cause,
       remedy,

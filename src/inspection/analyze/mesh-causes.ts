@@ -1,6 +1,6 @@
 import { FINDING_CODES, type FindingCode } from '../../model/findings.ts';
-import { PROXY_CONFIGURATION_EVIDENCE } from '../../report/findings/loopback-delivery.ts';
 import type { AnalysisContext } from './evaluate-member.ts';
+import { hasDirectMeshEvidence, listMemberFindings } from './member-findings.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 /** The states of a member whose connections a proxy accepts but does not deliver. */
@@ -11,7 +11,7 @@ const CONSEQUENCE_CODES: ReadonlySet<string> = new Set<FindingCode>([
   'proxy-missing-upstream',
 ]);
 
-/** The faults that a proxy's configuration shows, and the other findings that they explain. */
+/** The faults that a proxy's configuration or a test connection shows, and the other findings that they explain. */
 export interface MeshCauses {
   /** The faults that keep the members from connecting, whatever else has failed. */
   readonly proven: readonly DiagnosedProblem[];
@@ -22,12 +22,12 @@ export interface MeshCauses {
 
 /** Divides the members' warnings and critical findings by how they relate to the mesh. */
 export function classifyMeshCauses(
-  { members }: AnalysisContext,
+  context: AnalysisContext,
   failures: readonly DiagnosedProblem[],
 ): MeshCauses {
-  const findings = members
-    .flatMap(({ report }) => report?.findings ?? [])
-    .filter(({ evidence }) => evidence.some((row) => row.startsWith(PROXY_CONFIGURATION_EVIDENCE)));
+  const findings = listMemberFindings(context)
+    .map(({ finding }) => finding)
+    .filter(hasDirectMeshEvidence);
   const faults = FINDING_CODES.filter(({ code }) =>
     findings.some((finding) => finding.code === code),
   ).flatMap(({ code }) => failures.filter((failure) => failure.code === code));

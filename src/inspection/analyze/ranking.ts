@@ -19,6 +19,8 @@ export interface CauseRule<Kind extends string, Sources> {
   readonly contradicts?: (other: DiagnosedProblem) => boolean;
   /** This cause is omitted if a cause of these kinds is found. */
   readonly ruledOutBy?: readonly Kind[];
+  /** If true, a cause is omitted if another rule finds the same code. A note replaces only a note. */
+  readonly isFallback?: boolean;
 }
 
 interface Candidate<Kind extends string> {
@@ -32,9 +34,7 @@ export function rankCauses<Kind extends string, Sources>(
   sources: Sources,
 ): DiagnosedProblem[] {
   const found = findCandidates(rules, sources);
-  const possible = found.filter(
-    ({ rule }) => !found.some((other) => rule.ruledOutBy?.includes(other.rule.kind)),
-  );
+  const possible = found.filter((one) => !found.some((other) => isRuledOutBy(one, other)));
   const candidates = possible.map((one) => withdrawContradictedRemedy(one, possible));
   const relevant = candidates.filter(({ rule }) => rule.role !== 'aside');
   const roots = relevant.filter((one) => one.rule.role === 'root' && !isExplained(one, candidates));
@@ -46,6 +46,17 @@ export function rankCauses<Kind extends string, Sources>(
       rule.role === 'aside' && !relevant.some((other) => other.cause.code === cause.code),
   );
   return [...roots.map(getCause), ...symptoms, ...asides.map(getCause)];
+}
+
+function isRuledOutBy<Kind extends string>(
+  { rule, cause }: Candidate<Kind>,
+  other: Candidate<Kind>,
+): boolean {
+  if (rule.ruledOutBy?.includes(other.rule.kind)) return true;
+  const isRepeated =
+    other.cause.code === cause.code &&
+    (isWarningOrCritical(other.cause) || !isWarningOrCritical(cause));
+  return rule.isFallback === true && !other.rule.isFallback && isRepeated;
 }
 
 function findCandidates<Kind extends string, Sources>(

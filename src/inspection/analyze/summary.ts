@@ -110,7 +110,7 @@ function describeQuorum(
   causes: readonly DiagnosedProblem[],
 ): string {
   const { summary, size, inQuorum, verdict, leaders, members, quorum } = ensemble;
-  if (causes[0]?.code === 'quorum-at-risk') {
+  if (causes[0]?.code === 'quorum-at-risk' && verdict !== 'broken') {
     return `${inQuorum} of ${size ?? '?'} voters are in a quorum that would not survive an election`;
   }
   const outages = causes.filter(({ code }) => OUTAGE_CODES.has(code));

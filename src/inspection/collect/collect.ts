@@ -143,6 +143,12 @@ export async function collectEnsembleData(
         collected: {
           ...described,
           ...responses,
+          // A rollout causes short-lived findings itself, and needs only the one that explains a refusal.
+          ...(!explain && {
+            sidecarFindings: responses.sidecarFindings?.filter(
+              ({ code }) => code === 'quorum-at-risk',
+            ),
+          }),
           ...(divergenceLine !== null && { divergenceLine }),
           reads: [first, second] as const,
         },

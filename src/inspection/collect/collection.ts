@@ -11,6 +11,7 @@ import {
 import { serverStatusSchema } from '../../model/server-status-schema.ts';
 import { type Immutable, SEVERITIES } from '../../model/vocabulary.ts';
 import { logResultSchema } from './log-result.ts';
+import { reportedFindingsSchema } from './sidecar-findings.ts';
 
 /**
  * The format version of the folders that `diagnose --save` writes. The version increases only if
@@ -200,6 +201,8 @@ const pod = z.strictObject({
   srvr: srvrResponseSchema.nullable(),
   envoy: envoyResponseSchema.nullable(),
   report: memberReportSchema.nullable(),
+  /** The findings in the report of the pod's quorum-probe sidecar. */
+  sidecarFindings: reportedFindingsSchema.optional(),
 });
 
 /**
@@ -242,6 +245,26 @@ const clientService = z.strictObject({
     .max(MAX_ENDPOINTS),
 });
 export type ClientService = Immutable<z.infer<typeof clientService>>;
+
+export const MAX_MESH_RESOURCES = 64;
+const resourceNames = z.array(printableTextSchema).max(MAX_MESH_RESOURCES);
+
+/** The resources that may apply to the members' traffic in an Istio mesh, each as `NAMESPACE/NAME`. */
+const meshResources = z.strictObject({
+  /** True if a member is in ambient mode. */
+  isAmbient: z.boolean(),
+  /** True if a member has a mesh proxy in its pod. */
+  hasProxies: z.boolean(),
+  /** The kinds that could be listed. A list is incomplete if RBAC hides the other namespaces. */
+  kinds: z
+    .array(
+      z.strictObject({ kind: printableTextSchema, names: resourceNames, isComplete: z.boolean() }),
+    )
+    .max(16),
+  /** The NetworkPolicies that do not allow the tunnel of ambient mode. */
+  tunnelBlockedBy: resourceNames,
+});
+export type MeshResources = Immutable<z.infer<typeof meshResources>>;
 
 const unknown = z.strictObject({ kind: z.literal('unknown'), reason: printableTextSchema });
 
@@ -334,6 +357,8 @@ export const savedEnsembleDataSchema = z.strictObject({
   /** The command that the StatefulSet needs so that a deleted pod gets the newest template. */
   strategyPatch: printableTextSchema.optional(),
   surroundings: z.array(resourceFinding).max(64),
+  /** The resources are listed only if the ensemble is not known to be healthy. */
+  meshResources: meshResources.optional(),
   clientServices: z.array(clientService).max(MAX_CLIENT_SERVICES).default([]),
   /**
    * One message for each piece of data that could not be collected, such as a log that RBAC forbids

@@ -4,20 +4,25 @@ import { sampleServerStatus } from '../../collectors/server/sample.ts';
 import { listDataServerPorts } from '../../collectors/server/stop-requirements.ts';
 import { isForbiddenReason } from '../../kubernetes/kubectl.ts';
 import type { PodObject } from '../../kubernetes/objects.ts';
-import type { EnvoyResponse, MemberReport } from '../../model/evidence.ts';
+import type { EnvoyResponse } from '../../model/evidence.ts';
 import { listStatusPorts, type Profile } from '../../model/profile.ts';
 import { isReadable, type ServerStatus } from '../../model/server-status.ts';
 import { isServerFaultUnconfirmed } from '../../quorum/local/server-faults.ts';
 import type { CollectedPod } from './collection.ts';
 import { findMeshProxy, findQuorumProbeSidecarPort } from './detect-profile.ts';
 import { collectOrReportGap, type GapReporter } from './gaps.ts';
-import { fetchSidecarReport, fetchSidecarReportViaApiServer } from './query-sidecar.ts';
+import { applyProxyBypass } from './proxy-bypass.ts';
+import {
+  fetchSidecarReport,
+  fetchSidecarReportViaApiServer,
+  type SidecarReport,
+} from './query-sidecar.ts';
 import type { DataCollectionDependencies } from './read-pod.ts';
 
 type ServerResponses = Pick<CollectedPod, 'srvr' | 'server' | 'statusGap'>;
 
 type PodResponses = ServerResponses &
-  Pick<CollectedPod, 'envoy' | 'report'> & {
+  Pick<CollectedPod, 'envoy' | 'report' | 'sidecarFindings'> & {
     /**
      * One error message for each failed request to the pod's server, mesh proxy or quorum-probe
      * sidecar.
@@ -61,7 +66,7 @@ export async function queryPodStatusEndpoints(
   const reportGap = (message: string) => gaps.push(`${request.pod.metadata.name}: ${message}`);
   const query = { ...request, reportGap };
   // The queries run in sequence to limit the number of kubectl processes.
-  const report = await collectOrReportGap(reportGap, 'the quorum-probe sidecar', null, () =>
+  const sidecar = await collectOrReportGap(reportGap, 'the quorum-probe sidecar', null, () =>
     queryProbe(query),
   );
   const envoy = await collectOrReportGap(reportGap, 'the mesh proxy', null, () =>
@@ -73,7 +78,10 @@ export async function queryPodStatusEndpoints(
     NO_STATUS,
     () => queryServer(query),
   );
-  return { ...status, envoy, report, gaps };
+  const responses = { ...status, envoy: applyProxyBypass(envoy, request.pod), gaps };
+  if (sidecar === null) return { ...responses, report: null };
+  const { findings = [], ...report } = sidecar;
+  return { ...responses, report, sidecarFindings: findings };
 }
 
 /**
@@ -94,7 +102,7 @@ export async function withPortForward<Response>(
   }
 }
 
-async function queryProbe(query: PodQuery): Promise<MemberReport | null> {
+async function queryProbe(query: PodQuery): Promise<SidecarReport | null> {
   const { kubectl, pod, profile, reportGap } = query;
   const port = findQuorumProbeSidecarPort(pod, profile);
   if (port === null) return null;

@@ -2,6 +2,7 @@ import { resolvePodCount } from '../../kubernetes/disruption-budget.ts';
 import { formatFieldManagerFlag } from '../../kubernetes/field-manager.ts';
 import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
 import { matchesSelector } from '../../kubernetes/label-selector.ts';
+import { isAmbientPod } from '../../kubernetes/mesh-redirection.ts';
 import {
   type PodObject,
   parseDisruptionBudgets,
@@ -213,10 +214,10 @@ function hasMeshSidecar(pod: PodObject): boolean {
   return listLongRunningContainers(pod).some(({ name }) => ADMIN_PORT_BY_MESH_CONTAINER.has(name));
 }
 
-/** Reports pods that have no mesh sidecar although a policy requires mutual TLS. */
+/** Reports pods that have no mesh sidecar although a policy requires mutual TLS. In ambient mode, ztunnel provides it. */
 function checkStrictMtls({ pods, policies }: ClusterResources): KubernetesResourceProblem | null {
   const inside = pods.filter(hasMeshSidecar);
-  const outside = pods.filter((pod) => !hasMeshSidecar(pod));
+  const outside = pods.filter((pod) => !hasMeshSidecar(pod) && !isAmbientPod(pod));
   const strict = policies?.find(
     ({ spec }) =>
       spec?.mtls?.mode === 'STRICT' &&

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { parsePods } from '../../../src/kubernetes/objects.ts';
 import { buildResponse } from '../../collectors/envoy/fake-admin.ts';
 import { CAPTURES } from '../../commands/scan/captures.ts';
 import {
@@ -14,11 +15,14 @@ import {
   createService,
   createStatefulSet,
   createTempFolder,
+  diagnoseAsJson,
   type FakeCluster,
   pod,
   type RecordedPod,
   runDiagnose,
   runDiagnoseWith,
+  withObjects,
+  withPod,
 } from '../fake-cluster.ts';
 
 const SERVER = { name: 'zookeeper', image: 'zookeeper:3.9' };
@@ -133,3 +137,78 @@ test('a saved folder includes the responses of the mesh proxies', async (t) => {
   assert.equal(again.out, live.out);
   assert.match(again.out, /"code": "quorum-at-risk"/);
 });
+
+const POLICIES = 'authorizationpolicies.security.istio.io';
+
+function createResource(kind: string, namespace: string, name: string, spec: object) {
+  return { kind, metadata: { name, namespace }, spec };
+}
+
+function loadOutage(t: TestContext, policies: FakeCluster['objects'][string]): FakeCluster {
+  const select = (app: string) => ({ workloadSelector: { labels: { app } } });
+  const log = 'WARN Connection broken for id 2, my id = 1\njava.io.EOFException\n';
+  return withObjects(
+    withPod(loadIstioCluster(t, 'ports-named-http', 'exec'), 'zookeeper-0', { log }),
+    {
+      [POLICIES]: policies,
+      'sidecars.networking.istio.io': [
+        createResource('Sidecar', 'zk', 'egress', select('zookeeper')),
+        createResource('Sidecar', 'zk', 'web', select('web')),
+        createResource('Sidecar', 'shop', 'default', {}),
+      ],
+      'destinationrules.networking.istio.io': [
+        createResource('DestinationRule', 'istio-system', 'all', { host: '*.local' }),
+        createResource('DestinationRule', 'zk', 'outside', { host: 'api.example.org' }),
+      ],
+    },
+  );
+}
+
+test('an outage lists and saves the mesh resources that apply, and names no absent kind', async (t) => {
+  const folder = join(createTempFolder(t), 'saved');
+  const { causes } = await diagnoseAsJson(loadOutage(t, []), ['--save', folder]);
+  const find = (wanted: string) => causes.find(({ code }) => code === wanted);
+  assert.deepEqual(find('mesh-resources')?.evidence, [
+    'DestinationRule istio-system/all',
+    'Sidecar zk/egress',
+  ]);
+  assert.match(find('peer-closes-connections')?.remedy ?? '', /Check zk\/egress/);
+  assert.match(find('no-quorum')?.cause ?? '', /service mesh/);
+  assert.doesNotMatch(JSON.stringify(causes), /authorizationpolic/i);
+  assert.deepEqual(
+    JSON.parse((await runDiagnoseWith(['--from', folder, '--json'])).out).causes,
+    causes,
+  );
+});
+
+test('a forbidden kind is requested again in the namespace, and then listed as missing data', async (t) => {
+  const { calls, gaps } = await diagnoseAsJson(
+    loadOutage(t, 'Error from server (Forbidden): it is forbidden'),
+  );
+  assert.ok(calls.includes(`get ${POLICIES} -o json`));
+  assert.match(gaps.join(), /\(AuthorizationPolicy\) cannot be listed/);
+});
+
+test('the diagnosis of a healthy ensemble lists no mesh resources', async (t) => {
+  const { calls } = await diagnoseAsJson(loadIstioCluster(t, 'healthy-strict', 'exec'));
+  assert.doesNotMatch(calls.join('\n'), /\.istio\.io|namespaces/);
+});
+
+for (const [flags, isAtRisk] of [
+  ['-b * -d 15090,2888,3888 -o 2888,3888', false],
+  ['-b 2181 -d 15090 -o 2888,3888', false],
+  ['-b * -d 15090,2888,3888', true],
+  ['-b 2888,3888 -d 2888,3888 -o 2888,3888', true],
+  ['-b * -d 15090', true],
+] as const) {
+  test(`the init container's arguments decide which ports pass the proxy: ${flags}`, async (t) => {
+    const cluster = loadIstioCluster(t, 'latent-ports-named-http', 'exec');
+    const initContainers = [{ name: 'istio-init', args: ['istio-iptables', ...flags.split(' ')] }];
+    const pods = parsePods([...(cluster.objects['pods'] ?? [])]).map((one) => ({
+      ...one,
+      spec: { ...one.spec, initContainers },
+    }));
+    const { codes } = await diagnoseAsJson(withObjects(cluster, { pods }));
+    assert.equal(codes.includes('quorum-at-risk'), isAtRisk);
+  });
+}
