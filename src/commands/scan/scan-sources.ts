@@ -8,7 +8,7 @@ import { queryMeshProxy } from '../../collectors/envoy/query-once.ts';
 import { createNodeLoadReader, watchNetworkInterfaces } from '../../collectors/interfaces.ts';
 import type { LocalListeners } from '../../collectors/server/hosts.ts';
 import type { ScanCommandSettings, ScanInputSource } from '../../config/settings.ts';
-import { isServerStatusQueryEnabled } from '../../config/settings.ts';
+import { hasEnvoyAdmin, isServerStatusQueryEnabled } from '../../config/settings.ts';
 import {
   NO_QUERY_RESULTS,
   type PeerQueryResults,
@@ -24,6 +24,7 @@ import type { EvaluationSettings } from '../../model/settings.ts';
 import { isServerFaultUnconfirmed } from '../../quorum/local/server-faults.ts';
 import { listNamesToResolve } from '../../quorum/members/resolve-members.ts';
 import { buildSocketPriorityFilter, STATE_BEFORE_FIRST_SCAN } from '../../quorum/state.ts';
+import { assessMemberHealth } from '../../report/assess.ts';
 import {
   assertSocketTableReadable,
   detectLinuxOrGvisor,
@@ -146,10 +147,16 @@ async function lookUpOnce(
  * parallel, if `--ask` or `--ensemble` enables those requests.
  */
 async function queryProxyAndPeers(
-  { ask, listen, envoyAdmin, peerClientConfig, ensemble: wantsEnsemble }: ScanCommandSettings,
-  { ensemble, podName, profile }: EvaluationSettings,
-  { names, podAddresses }: Pick<Observation, 'names' | 'podAddresses'>,
+  command: ScanCommandSettings,
+  evaluation: EvaluationSettings,
+  observation: Observation,
 ): Promise<Pick<QueryResults, 'envoy' | 'peers'>> {
+  const { ask, listen, envoyAdmin, peerClientConfig, ensemble: wantsEnsemble } = command;
+  const { ensemble, podName, profile } = evaluation;
+  const { names, podAddresses } = observation;
+  const detectMeshKind = () =>
+    assessMemberHealth(observation, STATE_BEFORE_FIRST_SCAN, evaluation).report.mesh.kind;
+  const queriesEnvoy = ask.includes('envoy') && hasEnvoyAdmin(command, detectMeshKind());
   const addTimestamp = async <Answer>(request: Promise<Answer>) => ({
     answer: await request,
     atMs: performance.now(),
@@ -161,7 +168,7 @@ async function queryProxyAndPeers(
     podAddresses,
   });
   const [envoy, peers] = await Promise.all([
-    ask.includes('envoy') ? addTimestamp(queryMeshProxy(profile, envoyAdmin)) : null,
+    queriesEnvoy ? addTimestamp(queryMeshProxy(profile, envoyAdmin)) : null,
     ask.includes('peers') || wantsEnsemble
       ? addTimestamp(queryPeerSidecars(others, listen.port, peerClientConfig))
       : null,
