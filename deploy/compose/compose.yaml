@@ -23,7 +23,7 @@ x-sidecar: &sidecar
 
 x-sidecar-environment: &sidecar-environment
   QUORUM_PROBE_MEMBERS: zookeeper-1,zookeeper-2,zookeeper-3
-  QUORUM_PROBE_ASK: server,peers
+  QUORUM_PROBE_ASK: server,peers,envoy
 
 services:
   zookeeper-1:

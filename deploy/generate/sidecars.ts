@@ -26,7 +26,7 @@ const COMPONENT_PLAN: SidecarPlan = {
   replicas: 1,
   firstOrdinal: 0,
   overrides: {},
-  ask: [],
+  ask: ['envoy'],
   gate: false,
   hold: false,
   placement: 'container',
@@ -60,7 +60,7 @@ export function generateSidecarFiles(): ReadonlyMap<string, string> {
 }
 
 function addGate(plan: SidecarPlan): SidecarPlan {
-  return { ...plan, ask: ['server', 'peers'], gate: true };
+  return { ...plan, ask: ['server', 'peers', 'envoy'], gate: true };
 }
 
 function joinLines(all: readonly string[]): string {
@@ -106,7 +106,7 @@ function formatNativePatch(plan: SidecarPlan): string {
 
 function formatGatePatch(list: 'containers' | 'initContainers'): string {
   const env = [
-    { name: 'QUORUM_PROBE_ASK', value: 'server,peers' },
+    { name: 'QUORUM_PROBE_ASK', value: 'server,peers,envoy' },
     { name: 'QUORUM_PROBE_BOOTSTRAP', value: 'false' },
   ];
   const container = {
@@ -133,7 +133,7 @@ function formatServerReadinessPatch(): readonly string[] {
 }
 
 function formatHoldPatch(): string {
-  const env = [{ name: 'QUORUM_PROBE_ASK', value: 'server,peers' }];
+  const env = [{ name: 'QUORUM_PROBE_ASK', value: 'server,peers,envoy' }];
   const pod = {
     terminationGracePeriodSeconds: PRE_STOP_GRACE_PERIOD_SECONDS,
     initContainers: [{ name: CONTAINER_NAME, env }],
@@ -149,6 +149,7 @@ const COMMENTS: Readonly<Record<string, readonly string[]>> = {
   '- name: QUORUM_PROBE_ASK': [
     'Querying the server detects a member that is connected but not serving. Querying the',
     'peers detects a network partition before a rollout replaces the next pod.',
+    'Envoy is queried only if the pod has an Istio proxy, and reveals faults in the mesh.',
   ],
   [`terminationGracePeriodSeconds: ${PRE_STOP_GRACE_PERIOD_SECONDS}`]: [
     'The grace period covers 60 s for the preStop hook and 30 s for the server to stop.',

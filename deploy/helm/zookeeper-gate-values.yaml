@@ -71,7 +71,7 @@ sidecars:
       - name: QUORUM_PROBE_REPLICAS
         value: "3"
       - name: QUORUM_PROBE_ASK
-        value: server,peers
+        value: server,peers,envoy
       - name: QUORUM_PROBE_BOOTSTRAP
         value: "false"
     readinessProbe:

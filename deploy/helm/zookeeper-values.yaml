@@ -53,6 +53,8 @@ sidecars:
         value: zookeeper-headless.$(POD_NAMESPACE)
       - name: QUORUM_PROBE_REPLICAS
         value: "3"
+      - name: QUORUM_PROBE_ASK
+        value: envoy
     startupProbe:
       tcpSocket:
         port: quorum-probe

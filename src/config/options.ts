@@ -433,7 +433,7 @@ export const INJECT_OPTIONS = {
     help: 'Add quorum-probe as a native sidecar container (Kubernetes 1.29 and newer).',
   }),
   ask: defineOption('ask', STATUS_QUERY_OPTIONS.ask.type, {
-    help: `The status sources that the sidecar queries over the network: ${QUERY_SOURCES.join(', ')}. The default is server with --gate or --server-client-secret, peers with --hold or --gate (unless --web-config-secret is set), and envoy in an Istio mesh.`,
+    help: `The status sources that the sidecar queries over the network: ${QUERY_SOURCES.join(', ')}. The default is envoy, plus server with --gate or --server-client-secret, and peers with --hold or --gate (unless --web-config-secret is set). envoy has no effect in a pod without an Istio proxy.`,
   }),
   listenHealth: defineOption('listen-health', createScalarOptionType(parsePort, 'PORT'), {
     help: "A separate port for the kubelet's probes and the preStop hook of --hold. It serves only health endpoints and never requires TLS or a password.",

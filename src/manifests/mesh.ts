@@ -6,44 +6,52 @@ import { overridePorts, PROFILES } from '../profiles/index.ts';
 import { buildConnectRetryEnvoyFilter } from '../report/findings/mesh-remedies.ts';
 import type { Manifests } from './declared-config.ts';
 import { formatObjectName, isSameNamespace, type StatefulSet } from './manifest.ts';
-import type { Advice } from './messages.ts';
+import { type Advice, createNote } from './messages.ts';
 import {
   EXCLUDED_PORTS_ANNOTATION,
   listPortsExcludedByUser,
   type PeerPortPlan,
   planPeerPort,
 } from './peer-port.ts';
-import type { SidecarPlan } from './sidecar.ts';
+import { SIDECAR_HTTP_PORT, type SidecarPlan } from './sidecar.ts';
 
 const PROXY = 'istio-proxy';
+const DATAPLANE_MODE_LABEL = 'istio.io/dataplane-mode';
 
 /** Whether the input shows that Istio injects its proxy into the StatefulSet's pods. */
-export function isInServiceMesh(set: StatefulSet, objects: readonly unknown[]): boolean {
-  return readMeshMembership(set, objects) === 'inside';
+function hasSidecarProxy(set: StatefulSet, objects: readonly unknown[]): boolean {
+  return readMeshMode(set, objects) === 'sidecar';
 }
 
-/** The result is `unknown` if a namespace label that is not in the input may enable injection. */
-function readMeshMembership(
+/**
+ * The result is `unknown` if a namespace label that is not in the input may enable injection. An
+ * injected proxy takes precedence over ambient mode, and a pod's label over that of its namespace
+ * (https://istio.io/latest/docs/ambient/usage/add-workloads/).
+ */
+export function readMeshMode(
   set: StatefulSet,
   objects: readonly unknown[],
-): 'inside' | 'outside' | 'unknown' {
+): 'sidecar' | 'ambient' | 'outside' | 'unknown' {
   const { metadata, spec } = set.spec.template;
   const { labels, annotations } = metadata ?? {};
-  const inject = labels?.['sidecar.istio.io/inject'] ?? annotations?.['sidecar.istio.io/inject'];
   if ([...(spec.initContainers ?? []), ...spec.containers].some(({ name }) => name === PROXY)) {
-    return 'inside';
+    return 'sidecar';
   }
-  if (inject !== undefined) return String(inject) === 'true' ? 'inside' : 'outside';
+  const inject = labels?.['sidecar.istio.io/inject'] ?? annotations?.['sidecar.istio.io/inject'];
+  const isInjected =
+    inject === undefined
+      ? labels?.['istio.io/rev'] !== undefined || hasNamespaceInjection(set, objects)
+      : String(inject) === 'true';
+  if (isInjected) return 'sidecar';
+  if (hasAmbientLabel(set, objects)) return 'ambient';
+  if (inject !== undefined) return 'outside';
   // `inject` excludes the sidecar's port with or without a mesh, so its own annotation proves nothing.
   const isOwnAnnotation = (key: string) =>
     key === EXCLUDED_PORTS_ANNOTATION && listPortsExcludedByUser(set)?.length === 0;
-  const isInside =
-    labels?.['istio.io/rev'] !== undefined ||
-    Object.keys(annotations ?? {}).some(
-      (key) => /^(traffic\.sidecar|proxy)\.istio\.io\//.test(key) && !isOwnAnnotation(key),
-    ) ||
-    hasNamespaceInjection(set, objects);
-  return isInside ? 'inside' : 'unknown';
+  const configuresProxy = Object.keys(annotations ?? {}).some(
+    (key) => /^(traffic\.sidecar|proxy)\.istio\.io\//.test(key) && !isOwnAnnotation(key),
+  );
+  return configuresProxy ? 'sidecar' : 'unknown';
 }
 
 /** Plans the changes that `--ask peers` needs if the pods are, or may be, in a mesh. */
@@ -52,16 +60,37 @@ export function planPeerQueriesInMesh(
   { ask }: SidecarPlan,
   { objects, services }: Manifests,
 ): PeerPortPlan {
-  const membership = readMeshMembership(set, objects);
-  if (!ask.includes('peers') || membership === 'outside') return { changes: [], advice: null };
-  return planPeerPort(set, services, membership === 'inside' || ask.includes('envoy'));
+  const mode = readMeshMode(set, objects);
+  if (!ask.includes('peers') || mode === 'outside') return { changes: [], advice: null };
+  if (mode !== 'ambient') return planPeerPort(set, services, mode === 'sidecar');
+  // Ambient mode cannot exclude a port from the mesh (istio#49829).
+  const note = `the pods are in Istio's ambient mode, so the sidecars query each other through the mesh. Any AuthorizationPolicy for these pods must allow port ${SIDECAR_HTTP_PORT} between the members, and STRICT mTLS rejects a Prometheus outside the mesh`;
+  return { changes: [], advice: createNote(note) };
 }
 
-function hasNamespaceInjection({ metadata }: StatefulSet, objects: readonly unknown[]): boolean {
-  return parseNamespaces(objects).some(
-    ({ metadata: { name, labels } }) =>
-      name === (metadata.namespace ?? name) &&
-      (labels?.['istio-injection'] === 'enabled' || labels?.['istio.io/rev'] !== undefined),
+/** A StatefulSet that names no namespace may belong to any Namespace of the input. */
+function listNamespaceLabels({ metadata }: StatefulSet, objects: readonly unknown[]) {
+  return parseNamespaces(objects)
+    .filter(({ metadata: { name } }) => name === (metadata.namespace || name))
+    .map((namespace) => namespace.metadata.labels ?? {});
+}
+
+/** The label `istio-injection` takes precedence over a revision label. */
+function hasNamespaceInjection(set: StatefulSet, objects: readonly unknown[]): boolean {
+  return listNamespaceLabels(set, objects).some((labels) =>
+    labels['istio-injection'] === undefined
+      ? labels['istio.io/rev'] !== undefined
+      : labels['istio-injection'] === 'enabled',
+  );
+}
+
+function hasAmbientLabel(set: StatefulSet, objects: readonly unknown[]): boolean {
+  const own = set.spec.template.metadata?.labels?.[DATAPLANE_MODE_LABEL];
+  if (own === 'ambient' || own === 'none') return own === 'ambient';
+  const namespaces = listNamespaceLabels(set, objects);
+  return (
+    namespaces.length > 0 &&
+    namespaces.every((labels) => labels[DATAPLANE_MODE_LABEL] === 'ambient')
   );
 }
 
@@ -77,14 +106,21 @@ export function assertMeshProxyOutlivesPreStop(
 ): void {
   const { metadata, spec } = set.spec.template;
   const native = metadata?.annotations?.['sidecar.istio.io/nativeSidecar'];
-  const hasProxy = (all: readonly { readonly name: string }[] | null | undefined) =>
-    all?.some(({ name }) => name === PROXY) === true;
-  const isRegular =
-    hasProxy(spec.containers) || (native !== undefined && String(native) !== 'true');
-  const isNative = !isRegular && (hasProxy(spec.initContainers) || native !== undefined);
-  if (isNative || !isInServiceMesh(set, objects)) return;
+  // A container with `image: auto` only holds settings for the proxy. Istio's injector moves it to
+  // `initContainers` if the proxy is a native sidecar (pkg/kube/inject/inject.go).
+  const isRendered = spec.containers.some(
+    ({ name, image }) => name === PROXY && (image ?? 'auto') !== 'auto',
+  );
+  const isRegular = isRendered || (native !== undefined && String(native) !== 'true');
+  const isInitContainer = spec.initContainers?.some(({ name }) => name === PROXY) === true;
+  const isNative = !isRegular && (isInitContainer || native !== undefined);
+  if (isNative || !hasSidecarProxy(set, objects)) return;
+  const remedy =
+    String(native) === 'true'
+      ? `set image: auto on the container ${PROXY} so that Istio makes it a native sidecar`
+      : 'annotate the pod template with sidecar.istio.io/nativeSidecar: "true"';
   throw new UsageError(
-    `${formatObjectName(set)}: --hold: the mesh proxy ${isRegular ? 'is' : 'may be'} a regular sidecar container, which exits 5 s after termination begins and aborts the preStop hook that --hold adds; annotate the pod template with sidecar.istio.io/nativeSidecar: "true" (Istio 1.24 and Kubernetes 1.29 or later), or omit --hold`,
+    `${formatObjectName(set)}: --hold: the mesh proxy ${isRegular ? 'is' : 'may be'} a regular sidecar container, which exits 5 s after termination begins and aborts the preStop hook that --hold adds; ${remedy} (Istio 1.24 and Kubernetes 1.29 or later), or omit --hold`,
   );
 }
 
@@ -99,7 +135,7 @@ export function suggestConnectRetryEnvoyFilter(
   objects: readonly unknown[],
 ): Advice {
   const profile = PROFILES.get(name);
-  if (profile === undefined || !isInServiceMesh(set, objects)) return null;
+  if (profile === undefined || !hasSidecarProxy(set, objects)) return null;
   const text = overrides.QUORUM_PROBE_PORTS;
   const ports = overridePorts(
     profile,

@@ -15,6 +15,7 @@ import {
   isSameNamespace,
   type StatefulSet,
 } from './manifest.ts';
+import { readMeshMode } from './mesh.ts';
 import { listMessagesAbout, type Message } from './messages.ts';
 import { SIDECAR_HTTP_PORT, SIDECAR_POD_LABEL } from './sidecar.ts';
 import { readUndoRecord } from './undo-record.ts';
@@ -60,6 +61,26 @@ export const DIRECTIONS = ['Ingress', 'Egress'] as const;
 export type Direction = (typeof DIRECTIONS)[number];
 export const RULE_FIELDS = { Ingress: 'ingress', Egress: 'egress' } as const;
 
+/**
+ * In Istio's ambient mode, a NetworkPolicy sees all traffic between the pods on the port of the HBONE
+ * tunnel, and the kubelet's probes with a link-local source address
+ * (https://istio.io/latest/docs/ambient/usage/networkpolicy/).
+ */
+const AMBIENT_TUNNEL_PORT = 15_008;
+const AMBIENT_KUBELET_CIDR = '169.254.7.127/32';
+
+/** Returns the port on which a NetworkPolicy sees the requests between the sidecars. */
+export function choosePeerPolicyPort(set: StatefulSet, objects: readonly unknown[]): number {
+  return readMeshMode(set, objects) === 'ambient' ? AMBIENT_TUNNEL_PORT : SIDECAR_HTTP_PORT;
+}
+
+export function describePeerPath(port: number): string {
+  const path = `port ${port} between the members`;
+  return port === AMBIENT_TUNNEL_PORT
+    ? `${path} (the HBONE tunnel of Istio's ambient mode, which carries all their TCP traffic)`
+    : path;
+}
+
 export function parseNetworkPolicies(objects: readonly unknown[]): readonly NetworkPolicy[] {
   return objects.flatMap((object) => policySchema.safeParse(object).data ?? []);
 }
@@ -82,7 +103,7 @@ function findBlockingPolicies(
     (policy) => selectsPodsOf(policy, set) && isolates(policy, direction),
   );
   const rules = isolating.flatMap(({ spec }) => spec[RULE_FIELDS[direction]] ?? []);
-  return rules.some((rule) => allowsProbePort(rule) && allows(rule)) ? [] : isolating;
+  return rules.some(allows) ? [] : isolating;
 }
 
 /** Finds the policies of `set` that block requests from or to the sidecars of `peer`. */
@@ -91,8 +112,14 @@ export function findPoliciesBlockingPeers(
   peer: StatefulSet,
   direction: Direction,
   policies: readonly NetworkPolicy[],
+  port: number,
 ): readonly NetworkPolicy[] {
-  return findBlockingPolicies(set, direction, policies, (rule) => allowsMembers(rule, peer));
+  return findBlockingPolicies(
+    set,
+    direction,
+    policies,
+    (rule) => allowsPort(rule, port) && allowsMembers(rule, peer),
+  );
 }
 
 /**
@@ -103,27 +130,51 @@ export function warnAboutBlockingNetworkPolicies(
   set: StatefulSet,
   queriesPeers: boolean,
   policies: readonly NetworkPolicy[],
+  port: number,
 ): readonly Message[] {
+  const isAmbient = port === AMBIENT_TUNNEL_PORT;
   const findBlockingPeers = (direction: Direction) =>
-    findPoliciesBlockingPeers(set, set, direction, policies);
+    findPoliciesBlockingPeers(set, set, direction, policies, port);
   const directions = DIRECTIONS.filter((direction) => findBlockingPeers(direction).length > 0);
-  const blockingScrapes = findBlockingPolicies(
-    set,
-    'Ingress',
-    policies,
-    (rule) => !isInjectedRule(rule, policies),
-  );
+  const impact = queriesPeers
+    ? 'their quorum-probe sidecars cannot query each other. inject does not edit a policy that also selects other pods'
+    : 'the servers cannot reach each other';
   const peerWarnings = listMessagesAbout(formatObjectName(set), [
-    queriesPeers &&
+    (queriesPeers || isAmbient) &&
       directions.length > 0 && {
         level: 'warning',
-        text: `NetworkPolicy ${formatNames(directions.flatMap(findBlockingPeers))} blocks port ${SIDECAR_HTTP_PORT} between the members, so their quorum-probe sidecars cannot query each other. inject does not edit a policy that also selects other pods. To add a separate policy, run`,
-        command: `echo ${quoteShellArgument(JSON.stringify(buildPeerPolicy(set, directions)))} | kubectl apply -f -`,
+        text: `NetworkPolicy ${formatNames(directions.flatMap(findBlockingPeers))} blocks ${describePeerPath(port)}, so ${impact}. To add a separate policy, run`,
+        command: `echo ${quoteShellArgument(JSON.stringify(buildPeerPolicy(set, directions, port)))} | kubectl apply -f -`,
       },
   ]);
-  if (blockingScrapes.length === 0) return peerWarnings;
-  const text = `NetworkPolicy ${formatNames(blockingScrapes)}: Prometheus needs a rule for port ${SIDECAR_HTTP_PORT}`;
-  return [...peerWarnings, { level: 'warning', text }];
+  const warnUnlessAllowed = (allows: (rule: Rule) => boolean, text: string): Message[] => {
+    const blocking = findBlockingPolicies(set, 'Ingress', policies, allows);
+    if (blocking.length === 0) return [];
+    return [{ level: 'warning', text: `NetworkPolicy ${formatNames(blocking)}: ${text}` }];
+  };
+  const warnAboutScrapes = (scrapePort: number, condition = '') =>
+    warnUnlessAllowed(
+      (rule) => allowsPort(rule, scrapePort) && !isInjectedRule(rule, policies),
+      `Prometheus needs a rule for port ${scrapePort}${condition}`,
+    );
+  if (!isAmbient) return [...peerWarnings, ...warnAboutScrapes(SIDECAR_HTTP_PORT)];
+  return [
+    ...peerWarnings,
+    ...warnAboutScrapes(AMBIENT_TUNNEL_PORT, ' if it is in the mesh'),
+    ...warnAboutScrapes(SIDECAR_HTTP_PORT, ' if it is outside the mesh'),
+    ...warnUnlessAllowed(
+      allowsAmbientKubelet,
+      `in ambient mode, some network plugins block the kubelet's probes of the sidecar unless a rule allows ingress from ${AMBIENT_KUBELET_CIDR}`,
+    ),
+  ];
+}
+
+function allowsAmbientKubelet(rule: Rule): boolean {
+  return (
+    allowsPort(rule, SIDECAR_HTTP_PORT) &&
+    (!rule.from?.length ||
+      rule.from.some(({ ipBlock }) => isDeepStrictEqual(ipBlock, { cidr: AMBIENT_KUBELET_CIDR })))
+  );
 }
 
 /** The ingress rule that `inject` adds admits only the members, and therefore not Prometheus. */
@@ -142,13 +193,12 @@ function isolates({ spec }: NetworkPolicy, direction: Direction): boolean {
   return direction === 'Ingress' || Boolean(spec.egress?.length);
 }
 
-function allowsProbePort({ ports }: Rule): boolean {
+function allowsPort({ ports }: Rule, wanted: number): boolean {
   if (!ports?.length) return true;
   return ports.some(({ protocol, port, endPort }) => {
     if ((protocol ?? 'TCP') !== 'TCP') return false;
-    if (typeof port === 'number')
-      return port <= SIDECAR_HTTP_PORT && SIDECAR_HTTP_PORT <= (endPort ?? port);
-    return !port || port === CONTAINER_NAME;
+    if (typeof port === 'number') return port <= wanted && wanted <= (endPort ?? port);
+    return !port || (port === CONTAINER_NAME && wanted === SIDECAR_HTTP_PORT);
   });
 }
 
@@ -173,17 +223,21 @@ function allowsMembers({ from, to }: Rule, set: StatefulSet): boolean {
  * only directions (Ingress or Egress) that are already restricted. In an unrestricted direction,
  * the new policy would block all other traffic.
  */
-function buildPeerPolicy(set: StatefulSet, directions: readonly Direction[]): object {
+function buildPeerPolicy(set: StatefulSet, directions: readonly Direction[], port: number): object {
   const { name, namespace } = set.metadata;
   const probeLabel = { [SIDECAR_POD_LABEL.key]: SIDECAR_POD_LABEL.value };
-  const peers = [{ podSelector: { matchLabels: probeLabel } }];
-  const ports = [{ port: SIDECAR_HTTP_PORT }];
+  const podSelector = set.spec.selector ?? { matchLabels: getInjectedPodLabels(set) };
+  // The tunnel reaches every port, so the policy opens it only for the StatefulSet's own pods.
+  const peers = [
+    { podSelector: port === AMBIENT_TUNNEL_PORT ? podSelector : { matchLabels: probeLabel } },
+  ];
+  const ports = [{ port }];
   return {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'NetworkPolicy',
     metadata: { name: `${name}-${CONTAINER_NAME}`, namespace: namespace || undefined },
     spec: {
-      podSelector: set.spec.selector ?? { matchLabels: getInjectedPodLabels(set) },
+      podSelector,
       policyTypes: directions,
       ingress: directions.includes('Ingress') ? [{ from: peers, ports }] : undefined,
       egress: directions.includes('Egress') ? [{ to: peers, ports }] : undefined,

@@ -65,7 +65,7 @@ export interface PeerPortPlan {
 
 /**
  * Decides how the sidecars' requests to each other pass a mesh proxy. `set` is the StatefulSet
- * without the sidecar, and `isMeshLikely` says whether the input or the options indicate a mesh.
+ * without the sidecar, and `isMeshLikely` says whether the input indicates a mesh.
  */
 export function planPeerPort(
   set: StatefulSet,

@@ -13,8 +13,10 @@ import { type ManifestDocument, parseEditedDocument } from './documents.ts';
 import { formatObjectName, isSameNamespace, type StatefulSet } from './manifest.ts';
 import { createNote, type Message } from './messages.ts';
 import {
+  choosePeerPolicyPort,
   DIRECTIONS,
   type Direction,
+  describePeerPath,
   findPoliciesBlockingPeers,
   type NetworkPolicy,
   parseNetworkPolicies,
@@ -23,7 +25,7 @@ import {
   warnAboutBlockingNetworkPolicies,
 } from './network-policy.ts';
 import { type EditedSet, findSplitEnsemble } from './restarts.ts';
-import { type Json, SIDECAR_HTTP_PORT } from './sidecar.ts';
+import type { Json } from './sidecar.ts';
 import { revertAddedEntries } from './undo-changes.ts';
 import { readUndoRecord } from './undo-record.ts';
 import type { YamlPath } from './yaml/source.ts';
@@ -109,11 +111,16 @@ export function addPeerRules(
     return { document, text: targets.length === 0 ? text : applyObjectChanges(text, targets) };
   });
   const after = results.flatMap(locatePolicies).map(({ policy }) => policy);
-  const notes = [...additions.keys()].map((policy) =>
-    createNote(`${formatObjectName(policy)}: opened port ${SIDECAR_HTTP_PORT} between the members`),
+  const notes = [...additions].map(([policy, { port }]) =>
+    createNote(`${formatObjectName(policy)}: opened ${describePeerPath(port)}`),
   );
   const warnings = edited.flatMap(({ output, queriesPeers }) =>
-    warnAboutBlockingNetworkPolicies(output, queriesPeers, after),
+    warnAboutBlockingNetworkPolicies(
+      output,
+      queriesPeers,
+      after,
+      choosePeerPolicyPort(output, manifests.objects),
+    ),
   );
   return { drafts: results, messages: [...notes, ...warnings] };
 }
@@ -123,13 +130,17 @@ function planPeerRules(
   edited: readonly EditedSet[],
   manifests: Manifests,
 ) {
-  const additions = new Map<NetworkPolicy, { set: StatefulSet; rules: Record<string, Json> }>();
+  const additions = new Map<
+    NetworkPolicy,
+    { set: StatefulSet; port: number; rules: Record<string, Json> }
+  >();
   if (policies.length === 0) return additions;
   for (const one of edited.filter(({ queriesPeers }) => queriesPeers)) {
     const members = findSplitEnsemble(one, manifests)?.sets ?? [one.input];
+    const port = choosePeerPolicyPort(one.input, manifests.objects);
     for (const direction of DIRECTIONS) {
       const policy = members
-        .flatMap((peer) => findPoliciesBlockingPeers(one.input, peer, direction, policies))
+        .flatMap((peer) => findPoliciesBlockingPeers(one.input, peer, direction, policies, port))
         .find(
           (blocking) =>
             readUndoRecord(blocking) === null && selectsOnly(blocking, members, manifests),
@@ -137,9 +148,9 @@ function planPeerRules(
       if (policy === undefined) continue;
       const rules = {
         ...additions.get(policy)?.rules,
-        [RULE_FIELDS[direction]]: buildPeerRule(members, direction),
+        [RULE_FIELDS[direction]]: buildPeerRule(members, direction, port),
       };
-      additions.set(policy, { set: one.input, rules });
+      additions.set(policy, { set: one.input, port, rules });
     }
   }
   return additions;
@@ -173,13 +184,13 @@ function selectsOnly(
     );
 }
 
-function buildPeerRule(members: readonly StatefulSet[], direction: Direction): Json {
+function buildPeerRule(members: readonly StatefulSet[], direction: Direction, port: number): Json {
   const peers = members.map(({ spec }) => ({
     podSelector: z
       .json()
       .parse(spec.selector ?? { matchLabels: spec.template.metadata?.labels ?? {} }),
   }));
   // The API server would add the protocol, and `--remove` would then no longer recognize the rule.
-  const ports = [{ port: SIDECAR_HTTP_PORT, protocol: 'TCP' }];
+  const ports = [{ port, protocol: 'TCP' }];
   return { [direction === 'Ingress' ? 'from' : 'to']: peers, ports };
 }

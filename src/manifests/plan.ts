@@ -28,7 +28,7 @@ import {
   listQuorumProbeContainers,
   type StatefulSet,
 } from './manifest.ts';
-import { assertMeshProxyOutlivesPreStop, isInServiceMesh } from './mesh.ts';
+import { assertMeshProxyOutlivesPreStop } from './mesh.ts';
 import type { AddSidecarOptions } from './options.ts';
 import {
   buildPreStopHook,
@@ -217,14 +217,11 @@ export function planInjection(
   if (options.gate && unclear.length > 0) {
     throw new UsageError(`${title}: --gate: ${unclear.join('; ')}`);
   }
-  // In a service mesh, the sidecar queries the Envoy proxy by default, because only the proxy
-  // reveals a misconfiguration that will break the next leader election.
-  const queriesProxy = options.ask === null && isInServiceMesh(set, manifests.objects);
   return {
     derived,
     unclear,
     namesPorts: found.namesPorts || manual.QUORUM_PROBE_PORTS !== undefined,
-    plan: queriesProxy ? { ...plan, ask: [...plan.ask, 'envoy'] } : plan,
+    plan,
   };
 }
 
@@ -276,6 +273,9 @@ export function resolveSidecarSettings(
   // With `--web-config-secret`, `--gate` does not enable queries between sidecars. These queries
   // would need the credentials in peers.yaml, and the Secret may lack that file.
   if (hold || (gate && webConfigSecret === null)) defaultSources.push('peers');
+  // Only the mesh proxy reveals a misconfiguration that will break the next leader election. The
+  // manifests often do not show the mesh, and the sidecar sends no request if there is no proxy.
+  defaultSources.push('envoy');
   return {
     ...options,
     ...members,

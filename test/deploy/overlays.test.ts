@@ -106,7 +106,7 @@ for (const components of [
     const set = getStatefulSet(renderComponents('full', components));
     const probe = getContainer(set, 'quorum-probe');
     assert.equal(probe.readinessProbe?.httpGet.path, '/readyz');
-    assert.equal(readEnv(probe)['QUORUM_PROBE_ASK'], 'server,peers');
+    assert.equal(readEnv(probe)['QUORUM_PROBE_ASK'], 'server,peers,envoy');
     assert.equal(set.spec.podManagementPolicy, undefined);
     assert.ok((set.spec.minReadySeconds ?? 0) >= 20, 'one scrape sees the whole ensemble');
   });
@@ -141,7 +141,7 @@ for (const more of [[], ['components/native-sidecar-gate']]) {
     assert.deepEqual(server?.['lifecycle'], { preStop: buildPreStopHook(SIDECAR_HTTP_PORT) });
     assert.ok(others.every((one) => one['lifecycle'] === undefined));
     const probe = getContainer(set, 'quorum-probe');
-    assert.equal(readEnv(probe)['QUORUM_PROBE_ASK'], 'server,peers');
+    assert.equal(readEnv(probe)['QUORUM_PROBE_ASK'], 'server,peers,envoy');
     assert.equal(probe['lifecycle'], undefined);
     assert.deepEqual(probe.readinessProbe, getContainer(bare, 'quorum-probe').readinessProbe);
     assert.equal(set.spec.podManagementPolicy, bare.spec.podManagementPolicy);

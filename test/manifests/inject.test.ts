@@ -173,11 +173,11 @@ test('--gate queries the server and the peers by default', () => {
     /QUORUM_PROBE_ASK\n +value: (.*)/.exec(
       runInject(buildSet(`image: ${image}`), ...args).text,
     )?.[1];
-  assert.equal(of('zookeeper'), undefined);
-  assert.equal(of('zookeeper', '--gate'), 'server,peers');
-  assert.equal(of('zookeeper', '--gate', '--web-config-secret=web'), 'server');
+  assert.equal(of('zookeeper'), 'envoy');
+  assert.equal(of('zookeeper', '--gate'), 'server,peers,envoy');
+  assert.equal(of('zookeeper', '--gate', '--web-config-secret=web'), 'server,envoy');
   assert.equal(of('zookeeper', '--gate', '--ask=peers'), 'peers');
-  assert.equal(of('etcd', '--gate'), 'server,peers');
+  assert.equal(of('etcd', '--gate'), 'server,peers,envoy');
   assert.equal(of('etcd', '--ask=srvr,peers'), 'peers');
 });
 
@@ -202,11 +202,11 @@ test('--hold adds a preStop hook and a grace period, and queries the peers', () 
     ['quorum-probe', hook],
   ]);
   assert.equal(ordinary.graceSeconds, PRE_STOP_GRACE_PERIOD_SECONDS);
-  assert.equal(readEnv(ordinary.probe)['QUORUM_PROBE_ASK'], 'peers');
+  assert.equal(readEnv(ordinary.probe)['QUORUM_PROBE_ASK'], 'peers,envoy');
   const native = injectHold(both, '--native-sidecar', '--gate');
   assert.deepEqual(native.hooks.slice(1), [['server', hook]]);
   assert.equal(native.probe['lifecycle'], undefined);
-  assert.equal(readEnv(native.probe)['QUORUM_PROBE_ASK'], 'server,peers');
+  assert.equal(readEnv(native.probe)['QUORUM_PROBE_ASK'], 'server,peers,envoy');
   const longer = both.replace(
     '    spec:\n',
     '    spec:\n      terminationGracePeriodSeconds: 300\n',

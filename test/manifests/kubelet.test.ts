@@ -191,7 +191,7 @@ test('--server-client-secret mounts the credentials and enables --ask server', (
     env['QUORUM_PROBE_SERVER_CLIENT_CONFIG'],
     `${probe.volumeMounts[1]?.mountPath}/server.yaml`,
   );
-  assert.equal(env['QUORUM_PROBE_ASK'], 'server');
+  assert.equal(env['QUORUM_PROBE_ASK'], 'server,envoy');
 });
 
 test('the sidecar gets a fixed uid only if OpenShift does not assign one', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parse, parseAllDocuments } from 'yaml';
+import { parse, parseAllDocuments, stringify } from 'yaml';
 import { readFixture, runInject } from './fixtures.ts';
 
 const SET = readFixture('zookeeper/statefulset.yaml');
@@ -38,12 +38,17 @@ test("suggests an EnvoyFilter with the pods' labels in a mesh", () => {
   }
 });
 
-test('queries Envoy in a mesh unless --ask is set', () => {
+test('queries Envoy unless --ask is set, even if the input shows no mesh', () => {
   const getAskValue = (...args: string[]): string | undefined =>
-    /QUORUM_PROBE_ASK\n +value: (.*)/.exec(runInject(IN_MESH, ...args).text)?.[1];
+    /QUORUM_PROBE_ASK\n +value: (.*)/.exec(runInject(SET, ...args).text)?.[1];
   assert.deepEqual(
-    [getAskValue(), getAskValue('--gate'), getAskValue('--gate', '--ask=peers')],
-    ['envoy', 'server,peers,envoy', 'peers'],
+    [
+      getAskValue(),
+      getAskValue('--gate'),
+      getAskValue('--hold'),
+      getAskValue('--gate', '--ask=peers'),
+    ],
+    ['envoy', 'server,peers,envoy', 'peers,envoy', 'peers'],
   );
 });
 
@@ -83,13 +88,10 @@ const buildService = (port: number): string =>
 
 test("excludes the sidecar's port from a possible mesh if the sidecars query each other", () => {
   for (const text of [SET, `${SET}\n---\n${buildService(2888)}`]) {
-    for (const [ask, level] of [
-      [PEERS, undefined],
-      [`${PEERS},envoy`, 'warning'],
-    ] as const) {
+    for (const ask of [PEERS, `${PEERS},envoy`]) {
       const result = runInject(text, ask);
       assert.equal(readExcludedPorts(result.text), '4888');
-      assert.equal(result.messages.find((one) => one.text.includes(EXCLUDE))?.level, level);
+      assert.ok(!result.messages.some((one) => one.text.includes(EXCLUDE)));
       assert.equal(runInject(result.text, '--remove').text, text);
     }
   }
@@ -140,4 +142,91 @@ test('keeps ports that the user excluded after the injection', () => {
 test('does not take its own annotation for evidence of a mesh', () => {
   const injected = runInject(SET, '--hold').text;
   assert.equal(runInject(injected, '--hold').text, injected);
+});
+
+test('the annotation decides whether a proxy with image: auto is a native sidecar', () => {
+  const native = addPodMetadata('annotations', 'sidecar.istio.io/nativeSidecar', 'true');
+  const hold = (text: string, image: string) => {
+    const set = parse(text);
+    set.spec.template.spec.containers.push({ name: 'istio-proxy', image });
+    return runInject(JSON.stringify(set), '--hold').text;
+  };
+  assert.match(hold(native, 'auto'), /stop-allowed/);
+  assert.throws(() => hold(SET, 'auto'), /may be a regular sidecar.*annotate/);
+  assert.throws(() => hold(native, 'istio/proxyv2'), /is a regular sidecar.*set image: auto/);
+});
+
+test('upgrades and removes a sidecar that was injected without envoy', () => {
+  const earlier = runInject(SET, '--hold', '--ask=peers').text;
+  const upgraded = runInject(earlier, '--hold').text;
+  assert.equal(upgraded, runInject(SET, '--hold').text);
+  for (const text of [earlier, upgraded]) assert.equal(runInject(text, '--remove').text, SET);
+});
+
+const MODE = 'istio.io/dataplane-mode';
+const AMBIENT = addPodMetadata('labels', MODE, 'ambient');
+const addAmbientNamespace = (text: string): string =>
+  `${text}\n---\n${NAMESPACE.replace('istio-injection: enabled', `${MODE}: ambient`)}`;
+
+function addPolicy(
+  text: string,
+  ingress: readonly object[],
+  podSelector: object = parse(SET).spec.selector,
+): string {
+  const spec = { podSelector, policyTypes: ['Ingress'], ingress };
+  return `${text}\n---\n${stringify({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'members' }, spec })}`;
+}
+
+test('adds no annotation or advice for a sidecar proxy in ambient mode', () => {
+  for (const text of [
+    AMBIENT,
+    addAmbientNamespace(SET),
+    addAmbientNamespace(runInject(SET, PEERS).text),
+    addAmbientNamespace(addPodMetadata('labels', 'sidecar.istio.io/inject', 'false')),
+    addAmbientNamespace(addPodMetadata('annotations', 'proxy.istio.io/config', '{}')),
+  ]) {
+    const result = runInject(text, '--hold');
+    assert.equal(readExcludedPorts(result.text), undefined);
+    assert.match(result.report.join(), /ambient mode/);
+    assert.doesNotMatch(result.report.join(), /EnvoyFilter|excludeInboundPorts/);
+  }
+});
+
+test('a pod that opts out or has an injected proxy is not in ambient mode', () => {
+  for (const text of [
+    addAmbientNamespace(addPodMetadata('labels', MODE, 'none')),
+    addAmbientNamespace(IN_MESH),
+    `${AMBIENT}\n---\n${NAMESPACE}`,
+  ]) {
+    assert.equal(readExcludedPorts(runInject(text, PEERS).text), '4888');
+  }
+});
+
+test("opens the tunnel port in the members' NetworkPolicy in ambient mode", () => {
+  for (const port of [2888, 4888, 'quorum-probe']) {
+    const input = addPolicy(AMBIENT, [{ ports: [{ port }] }]);
+    const { text, report } = runInject(input, PEERS);
+    assert.deepEqual(parseAllDocuments(text)[1]?.toJS().spec.ingress[1], {
+      from: [{ podSelector: parse(SET).spec.selector }],
+      ports: [{ port: 15_008, protocol: 'TCP' }],
+    });
+    assert.equal(report.join().includes('169.254.7.127'), port === 2888);
+    assert.equal(runInject(text, PEERS).text, text);
+    assert.equal(runInject(text, '--remove').text, input);
+  }
+  const open = runInject(addPolicy(AMBIENT, [{ ports: [{ port: 15_008 }] }]), PEERS);
+  assert.doesNotMatch(open.report.join(), /(opened|blocks) port/);
+});
+
+test('an upgrade in ambient mode replaces an earlier rule for port 4888', () => {
+  const input = addPolicy(SET, [{ ports: [{ port: 2888 }] }]);
+  const earlier = addAmbientNamespace(runInject(input, PEERS).text);
+  assert.equal(runInject(earlier, PEERS).text, runInject(addAmbientNamespace(input), PEERS).text);
+});
+
+test('prints a policy for the tunnel port if a default deny policy blocks it', () => {
+  for (const ask of [PEERS, '--ask=server']) {
+    const { report } = runInject(addPolicy(AMBIENT, [], {}), ask);
+    assert.match(report.join(), /blocks port 15008.*"port":15008/s);
+  }
 });

@@ -210,7 +210,12 @@ test('inject and the components add the same fields', {
     );
     const file = join(folder, 'full.yaml');
     // Unlike the components, inject adapts --ask and the uid to the StatefulSet by default.
-    const args = ['--gate', '--profile=zookeeper', '--ask=server,peers', '--run-as-user=65532'];
+    const args = [
+      '--gate',
+      '--profile=zookeeper',
+      '--ask=server,peers,envoy',
+      '--run-as-user=65532',
+    ];
     const { stdout } = buildProgram().run(['inject', file, ...args]);
     const injected = getStatefulSet(parseManifestText(stdout));
     const sorted = (set: typeof full) => {

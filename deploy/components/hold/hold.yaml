@@ -12,5 +12,6 @@ spec:
           env:
             # Querying the server detects a member that is connected but not serving. Querying the
             # peers detects a network partition before a rollout replaces the next pod.
+            # Envoy is queried only if the pod has an Istio proxy, and reveals faults in the mesh.
             - name: QUORUM_PROBE_ASK
-              value: server,peers
+              value: server,peers,envoy

@@ -32,6 +32,8 @@ spec:
               value: service.$(POD_NAMESPACE)
             - name: QUORUM_PROBE_REPLICAS
               value: "1"
+            - name: QUORUM_PROBE_ASK
+              value: envoy
           startupProbe:
             exec:
               command:

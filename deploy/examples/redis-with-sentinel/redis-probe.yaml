@@ -28,6 +28,8 @@
         value: service.$(POD_NAMESPACE)
       - name: QUORUM_PROBE_REPLICAS
         value: "1"
+      - name: QUORUM_PROBE_ASK
+        value: envoy
     startupProbe:
       tcpSocket:
         port: quorum-probe-rd

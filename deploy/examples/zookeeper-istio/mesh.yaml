@@ -14,10 +14,3 @@ spec:
         # Port 4888 bypasses the mesh, so that Prometheus and the other members' probes can reach it
         # without mTLS. Add any ports that you already exclude to this list.
         traffic.sidecar.istio.io/excludeInboundPorts: "4888"
-    spec:
-      containers:
-        - name: quorum-probe
-          env:
-            # Querying Envoy detects a mesh misconfiguration before it breaks the next election.
-            - name: QUORUM_PROBE_ASK
-              value: server,peers,envoy

@@ -20,7 +20,7 @@ const PLAN: SidecarPlan = {
   replicas: 3,
   firstOrdinal: 0,
   overrides: {},
-  ask: ['server', 'peers'],
+  ask: ['server', 'peers', 'envoy'],
   gate: true,
   hold: false,
   placement: 'container',
@@ -36,7 +36,7 @@ const COMMENTS: readonly (readonly [start: string, comment: string])[] = [
   ['labels:', 'the included PodMonitor selects this label'],
   ['- name: zookeeper', 'your server; with the same probe, it is unready at once after a restart'],
   ['- {name: QUORUM_PROBE_REPLICAS', 'the size of the ensemble'],
-  ['- {name: QUORUM_PROBE_ASK', 'also query the server and the other sidecars'],
+  ['- {name: QUORUM_PROBE_ASK', 'also query the server, the other sidecars and any Istio proxy'],
   ['- {name: QUORUM_PROBE_BOOTSTRAP', 'the headless Service publishes unready pods'],
   ['volumeMounts:', 'an empty volume hides the service account token'],
 ];

@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { diagnosisSchema } from '../../../src/inspection/analyze/schema.ts';
 import type { Report } from '../../../src/model/report.ts';
+import { deployFolder } from '../../deploy/render.ts';
 import { eventually } from '../../support/eventually.ts';
 import { clusterCase, formatSeconds } from '../harness/case.ts';
 import {
@@ -46,9 +47,9 @@ clusterCase(
     const story = await startEnsemble();
     const steps = [
       expectHealthy,
+      shortenElections,
       install,
       freezeFollower,
-      shortenElections,
       deliverToLoopback,
       uninstall,
     ];
@@ -106,7 +107,7 @@ async function expectHealthy(story: Story): Promise<void> {
 }
 
 /** Runs the README's lines that call quorum-probe, and answers the confirmation of `rollout`. */
-async function runReadmeBlock({ shell }: Story, marker: string): Promise<string> {
+async function runReadmeBlock({ shell }: Story, marker: string): Promise<void> {
   const block = readCommandBlocks('README.md', 'Install the sidecar').find((lines) =>
     lines.some((line) => line.includes(marker)),
   );
@@ -114,10 +115,8 @@ async function runReadmeBlock({ shell }: Story, marker: string): Promise<string>
   assert.ok(lines.length > 0, `the README has no command with "${marker}"`);
   let printed = '';
   for (const line of lines) {
-    // The README tells the reader to use their own image, and to add `envoy` in a mesh.
-    const command = line
-      .replace(/--image \S+/, `--image ${IMAGES.probe}`)
-      .replace(/--ask \S+/, '$&,envoy');
+    // The README tells the reader to use their own image.
+    const command = line.replace(/--image \S+/, `--image ${IMAGES.probe}`);
     const { code, output } = await shell.attempt(command, 'y\n');
     console.log(`  $ ${command}\n${output.replace(/^/gm, '    ')}`);
     assert.equal(code, 0, output);
@@ -129,12 +128,17 @@ async function runReadmeBlock({ shell }: Story, marker: string): Promise<string>
     PODS,
   );
   assert.doesNotMatch(printed, /complete.*broken/);
-  return printed;
+}
+
+/** Applies the EnvoyFilter with the guide's command, while the pods have no sidecar yet. */
+async function shortenElections({ shell }: Story): Promise<void> {
+  if (MESH.name !== 'Istio') return;
+  const [command = ''] = readCommandBlocks('deploy/README.md', 'In an Istio mesh').flat();
+  assert.match(await shell.run(command.replace('quorum-probe/deploy', deployFolder)), /created/);
 }
 
 async function install(story: Story): Promise<void> {
-  const printed = await runReadmeBlock(story, '--image');
-  assert.match(printed, /slow-elections/, 'rollout warns before it evicts the leader');
+  await runReadmeBlock(story, '--image');
   await waitForReports(
     story,
     'every sidecar is ready and reaches its peers',
@@ -145,6 +149,8 @@ async function install(story: Story): Promise<void> {
         report.asked.peers?.map(({ state }) => state),
         ['answered', 'answered'],
       );
+      if (MESH.name === 'Istio') assert.equal(report.asked.envoy?.state, 'answered');
+      assert.ok(!listFindingCodes(report).includes('slow-elections'));
     },
   );
 }
@@ -170,18 +176,6 @@ async function freezeFollower(story: Story): Promise<void> {
   await waitForAnswer(503, new RegExp(`^held: .*${frozen}`));
   await faults.signal(story.namespace, frozen, 'zookeeper', 'CONT');
   await waitForAnswer(200, /^allowed: 2 working voters remain/);
-}
-
-/** Applies the EnvoyFilter that the finding prints. */
-async function shortenElections(story: Story): Promise<void> {
-  if (MESH.name !== 'Istio') return;
-  const { findings } = await fetchReport(story, 'zookeeper-0');
-  const remedy = findings.find(({ code }) => code === 'slow-elections')?.remedy ?? '';
-  assert.match(remedy, /EnvoyFilter/);
-  await apply(story.namespace, remedy.slice(remedy.indexOf('{')));
-  await waitForReports(story, 'slow-elections has cleared', WARNING_TIMEOUT_MS, (report) =>
-    assert.ok(!listFindingCodes(report).includes('slow-elections')),
-  );
 }
 
 async function deliverToLoopback(story: Story): Promise<void> {
