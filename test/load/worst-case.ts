@@ -24,6 +24,7 @@ export function worstArguments(): string[] {
     `--ports=client=${client},quorum=${quorum},election=${election}`,
     `--listen=${WORST_MEMBERS[0]}:${WORST_PORT}`,
     '--ask=srvr,envoy,peers',
+    '--envoy-admin=15000',
   ];
 }
 
