@@ -1,4 +1,5 @@
 /** Reads from a pod how Istio redirects its traffic. */
+import { bypassesProxyOutbound } from '../collectors/envoy/outbound-redirection.ts';
 import type { PodObject } from './objects.ts';
 
 const DATAPLANE_MODE_LABEL = 'istio.io/dataplane-mode';
@@ -19,13 +20,21 @@ export function isAmbientPod(
   return (labels?.[DATAPLANE_MODE_LABEL] ?? namespaceLabels?.[DATAPLANE_MODE_LABEL]) === 'ambient';
 }
 
+/** The flags of `istio-iptables`, and the annotations that have the same meaning. */
+const OUTBOUND_ANNOTATION_BY_FLAG = {
+  '-o': 'traffic.sidecar.istio.io/excludeOutboundPorts',
+  '-q': 'traffic.sidecar.istio.io/includeOutboundPorts',
+  '-x': 'traffic.sidecar.istio.io/excludeOutboundIPRanges',
+  '-i': 'traffic.sidecar.istio.io/includeOutboundIPRanges',
+};
+
 /**
  * Returns the directions in which a port is known to bypass the mesh proxy. Without Istio's CNI
  * plugin, mesh-wide exclusions appear only in the arguments of the init container
  * (`injection-template.yaml` in Istio's chart).
  */
 export function findProxyBypass(
-  { spec }: PodObject,
+  { spec, status }: PodObject,
   port: number,
 ): { readonly inbound: boolean; readonly outbound: boolean } {
   const container = spec.initContainers?.find(({ name }) => name === 'istio-init');
@@ -38,5 +47,15 @@ export function findProxyBypass(
   const isListed = (flag: string): boolean => readList(flag)?.includes(String(port)) === true;
   // The excluded inbound ports (-d) apply only if all inbound ports are included (-b).
   const includesAll = readList('-b')?.includes('*') ?? true;
-  return { inbound: includesAll ? isListed('-d') : !isListed('-b'), outbound: isListed('-o') };
+  const annotations = Object.fromEntries(
+    Object.entries(OUTBOUND_ANNOTATION_BY_FLAG).map(([flag, name]) => [
+      name,
+      readList(flag)?.join(),
+    ]),
+  );
+  const addresses = (status.podIPs ?? []).map(({ ip }) => ip);
+  return {
+    inbound: includesAll ? isListed('-d') : !isListed('-b'),
+    outbound: bypassesProxyOutbound(annotations, addresses, port),
+  };
 }

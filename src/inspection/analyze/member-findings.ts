@@ -1,6 +1,5 @@
 /** Combines the findings of `diagnose` with those of the installed sidecars. */
 import type { EnvoyPortConfig } from '../../model/evidence.ts';
-import type { FindingCode } from '../../model/findings.ts';
 import { listPeerPorts, type Profile } from '../../model/profile.ts';
 import { PROXY_CONFIGURATION_EVIDENCE } from '../../report/findings/loopback-delivery.ts';
 import type { ReportedFinding } from '../collect/sidecar-findings.ts';
@@ -17,7 +16,8 @@ export interface MemberFinding {
 }
 
 /** The faults that break new connections, and that working connections therefore cannot disprove. */
-const PATH_FAULT_CODES: ReadonlySet<string> = new Set<FindingCode>([
+const PATH_FAULT_CODES: ReadonlySet<string> = new Set([
+  'mesh-path-failed',
   'quorum-at-risk',
   'mesh-refuses-peers',
   'mesh-loopback-delivery',

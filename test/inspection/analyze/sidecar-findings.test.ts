@@ -76,6 +76,11 @@ for (const resource of ['pods/portforward', 'pods/proxy']) {
   });
 }
 
+test('a failed path to a single peer is not healthy', async () => {
+  const { health, codes } = await diagnoseAsJson(addSidecar([createFinding('mesh-path-failed')]));
+  assert.deepEqual([health, codes], ['not-healthy', ['mesh-path-failed']]);
+});
+
 test('short-lived and unknown findings about a working member are only notes', async () => {
   const codes = ['peer-missing', 'member-syncing', 'from-a-later-release'];
   const { health, causes } = await diagnoseAsJson(

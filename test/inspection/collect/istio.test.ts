@@ -199,7 +199,8 @@ for (const [flags, isAtRisk] of [
   ['-b 2181 -d 15090 -o 2888,3888', false],
   ['-b * -d 15090,2888,3888', true],
   ['-b 2888,3888 -d 2888,3888 -o 2888,3888', true],
-  ['-b * -d 15090', true],
+  ['-i 192.0.2.0/24 -b * -d 2888,3888', false],
+  ['-i * -b * -d 15090', true],
 ] as const) {
   test(`the init container's arguments decide which ports pass the proxy: ${flags}`, async (t) => {
     const cluster = loadIstioCluster(t, 'latent-ports-named-http', 'exec');
