@@ -99,12 +99,13 @@ function fingerprintSocket(socket: Socket): string {
  * can be compared with `===` to detect a change between two polls. A failed request is a new object
  * each time, so it always counts as a change.
  */
-function listQueryStates({ server, srvr, envoy, peers }: QueryResults): unknown[] {
+function listQueryStates({ server, srvr, envoy, peers, meshTest }: QueryResults): unknown[] {
   const isSteady = server?.status.state === 'serving' && server.stalledMs === 0;
   const responses = [...(peers?.answer.answers.values() ?? [])];
   return [
     isSteady ? JSON.stringify({ ...server.status, commits: null }) : (server ?? srvr),
     envoy,
+    meshTest,
     ...responses.map((response) =>
       response.kind === 'answered' ? (response.revision ?? response) : response,
     ),

@@ -80,8 +80,11 @@ interface FailureRecord {
 /**
  * Creates the function that polls Envoy's admin interface. Each call reads the configuration or the
  * connection failure counts if they are due, and resolves to the milliseconds until the next call.
+ * With `readsAll`, it reads the configuration even if that is not due.
  */
-export function createEnvoyPoller(dependencies: EnvoyPollerDependencies): () => Promise<number> {
+export function createEnvoyPoller(
+  dependencies: EnvoyPollerDependencies,
+): (readsAll?: boolean) => Promise<number> {
   const { clock, queries, watchedPorts, peerPorts, envoyAdmin } = dependencies;
   const target = { watchedPorts, peerPorts, ...envoyAdmin };
   let last: TimestampedResponse<EnvoyResponse> | null = null;
@@ -149,8 +152,8 @@ export function createEnvoyPoller(dependencies: EnvoyPollerDependencies): () => 
     return { ...answer, connectFailures: [...failures.values()].map(({ peak }) => peak) };
   }
 
-  return async () => {
-    if (clock() >= allDueMs) await pollAll();
+  return async (readsAll = false) => {
+    if (readsAll || clock() >= allDueMs) await pollAll();
     else if (
       last?.answer.kind === 'answered' &&
       !isBackingOff('failures') &&

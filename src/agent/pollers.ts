@@ -1,12 +1,14 @@
 import type { queryPeers } from '../collectors/peers.ts';
 import { NO_QUERY_RESULTS, type QueryResults } from '../model/evidence.ts';
 import { rememberLeaderMembers } from '../quorum/members/leader-members.ts';
+import { type ElectionPortCheck, MIN_TEST_INTERVAL_MS } from './election-check.ts';
 import {
   createEnvoyPoller,
   type EnvoyPollerDependencies,
   type EnvoyQueries,
 } from './envoy-poller.ts';
 import { expireQueryResults } from './expire-results.ts';
+import { createMeshTestPoller, type MeshTestDependencies } from './mesh-test-poller.ts';
 import {
   choosePeerPollIntervalMs,
   hasPeerChanged,
@@ -49,6 +51,10 @@ export interface StatusPollers {
    * that a proxy that has crashed is reported.
    */
   startEnvoyIfPresent(): void;
+  /** Reads Envoy's configuration before a stop, unless that was done moments ago. */
+  refreshEnvoy(): Promise<void>;
+  /** Starts testing the paths to the other members, which happens only in a service mesh. */
+  startMeshTests(electionCheck: ElectionPortCheck, report: MeshTestDependencies['report']): void;
   /**
    * Starts all enabled pollers. `probePort` is the HTTP port of the other members' sidecars.
    * `onChange` is called if a response should be evaluated without waiting for the next socket poll.
@@ -65,7 +71,8 @@ export function createStatusPollers(dependencies: StatusPollerDependencies): Sta
   const { clock, schedule, onFault, server, envoy, peers } = dependencies;
   let results = NO_QUERY_RESULTS;
   let isStopped = false;
-  let isPollingEnvoy = false;
+  let pollEnvoy: ReturnType<typeof createEnvoyPoller> | null = null;
+  let envoyRefresh: Promise<unknown> | null = null;
   let notify: (() => void) | undefined;
   const serverPoller =
     server && createServerPoller({ ...dependencies, query: server, onResponse: update });
@@ -87,15 +94,13 @@ export function createStatusPollers(dependencies: StatusPollerDependencies): Sta
   }
 
   function startEnvoyIfPresent(): void {
-    if (envoy === null || isPollingEnvoy || !dependencies.hasEnvoyAdmin()) return;
-    isPollingEnvoy = true;
-    void repeat(
-      createEnvoyPoller({
-        ...dependencies,
-        queries: envoy,
-        onResponse: (response) => update({ envoy: response }),
-      }),
-    );
+    if (envoy === null || pollEnvoy !== null || !dependencies.hasEnvoyAdmin()) return;
+    pollEnvoy = createEnvoyPoller({
+      ...dependencies,
+      queries: envoy,
+      onResponse: (response) => update({ envoy: response }),
+    });
+    void repeat(pollEnvoy);
   }
 
   return {
@@ -105,6 +110,24 @@ export function createStatusPollers(dependencies: StatusPollerDependencies): Sta
     },
     refreshServer: () => serverPoller?.refresh(),
     startEnvoyIfPresent,
+    async refreshEnvoy() {
+      const isRecent = results.envoy && clock() - results.envoy.atMs < MIN_TEST_INTERVAL_MS;
+      if (pollEnvoy === null || isRecent) return;
+      envoyRefresh ??= pollEnvoy(true).catch(onFault);
+      await envoyRefresh;
+      envoyRefresh = null;
+    },
+    startMeshTests(electionCheck, report) {
+      void repeat(
+        createMeshTestPoller({
+          clock,
+          report,
+          electionCheck,
+          asked: () => results,
+          onResult: (meshTest) => update({ meshTest }),
+        }),
+      );
+    },
     start(probePort, onChange) {
       notify = onChange;
       serverPoller?.refresh();

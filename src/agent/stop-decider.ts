@@ -38,6 +38,8 @@ export interface StopDeciderDependencies {
   readonly hasMembersFile: boolean;
   /** Null if the system has no separate election port, or if `--ask peers` is not set. */
   readonly electionCheck: ElectionPortCheck | null;
+  /** Reads the mesh proxy's configuration again, if the sidecar asks the proxy at all. */
+  readonly refreshEnvoy: () => Promise<void>;
   /** The names of the members without a vote. */
   readonly observers: () => ReadonlySet<string>;
   /** A monotonic clock in milliseconds. */
@@ -48,9 +50,11 @@ export interface StopDeciderDependencies {
 /**
  * Decides whether the local server may stop. `rounds` is the number of complete polls of the peers
  * since the stop was announced, or null for a dry run. If the decision awaits a test of the election
- * ports, `portTest` resolves when that test has ended.
+ * ports or the mesh proxy's configuration, `portTest` resolves when the results have arrived.
  */
-type StopDecider = (rounds: number | null) => StopDecision & { readonly portTest?: Promise<void> };
+type StopDecider = (
+  rounds: number | null,
+) => StopDecision & { readonly portTest?: Promise<unknown> };
 
 export function createStopDecider(dependencies: StopDeciderDependencies): StopDecider {
   const { asked, clock, queries, profile, hasMembersFile, electionCheck } = dependencies;
@@ -114,6 +118,8 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
         hasNewVoter: hasNewVoter(),
         hasStatusReturned: !wasUnanswered && clock() - unansweredMs < COMPARISON_MS,
         openElectionPorts: electionCheck?.readResults() ?? null,
+        canTestMesh: electionCheck?.canTestMesh() ?? false,
+        isProxyConfigurationRecent: clock() - (asked().envoy?.atMs ?? clock()) <= SETTLE_MS,
       }),
       name: own.member.name,
       configuredSize: own.quorum.configuredSize ?? null,
@@ -136,14 +142,17 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
       rounds === null
         ? dependencies.report().inQuorum === true || !decision.checks.some(hasFailed)
         : decision.kind === 'held' && !decision.checks.some(hasFailed);
-    return electionCheck !== null && needsTest
-      ? { ...decision, portTest: electionCheck.refresh() }
+    return needsTest && (electionCheck !== null || asked().envoy !== null)
+      ? {
+          ...decision,
+          portTest: Promise.all([electionCheck?.refresh(), dependencies.refreshEnvoy()]),
+        }
       : decision;
   };
 }
 
 function hasFailed({ name, result }: StopCheck): boolean {
-  return result === 'failed' && name !== 'election';
+  return result === 'failed' && name !== 'election' && name !== 'mesh';
 }
 
 /** A connection counts only from its second scan, so a new sidecar can mistake a leader for a candidate. */

@@ -5,6 +5,8 @@ import type { QueryResults } from '../model/evidence.ts';
 import { holdsClientData, type Profile } from '../model/profile.ts';
 import type { Report } from '../model/report.ts';
 import { isReadable, type ServerStatus } from '../model/server-status.ts';
+import { failCheck, leaveCheckUnknown } from '../model/stop-checks.ts';
+import { getTestedPort } from '../model/test-connection.ts';
 import {
   collectDigestResults,
   compareDataWithPeers,
@@ -12,6 +14,7 @@ import {
 } from '../quorum/ensemble/divergence.ts';
 import type { EnsembleFacts } from '../quorum/ensemble/quorum-model.ts';
 import { combineCoordinatorHeartbeats } from '../quorum/local/coordinator-heartbeats.ts';
+import { checkProxyConfiguration } from '../quorum/stop/mesh-check.ts';
 import {
   type DataAgreement,
   type MemberEvidence,
@@ -43,6 +46,9 @@ interface OwnObservations {
   readonly hasStatusReturned?: boolean;
   /** Whether each tested election port accepts connections from this pod. Null if none is ever tested. */
   readonly openElectionPorts: ReadonlyMap<string, boolean> | null;
+  /** True if those tests also show whether a new connection crosses the mesh. */
+  readonly canTestMesh?: boolean;
+  readonly isProxyConfigurationRecent?: boolean;
 }
 
 export function collectStopEvidence(
@@ -55,6 +61,7 @@ export function collectStopEvidence(
   const departed = listDepartedPeers(own, asked.server?.status);
   const members = view.members.map(({ name, self }): [string, MemberEvidence] => {
     const isOpen = openElectionPorts?.get(name);
+    const paths = view.reports.get(name)?.meshPaths;
     return [
       name,
       {
@@ -63,6 +70,7 @@ export function collectStopEvidence(
         absence: self ? 'confirmed' : 'unknown',
         electionPort: isOpen === undefined ? 'unknown' : isOpen ? 'passed' : 'failed',
         status: self ? readOwnStatus(state, asked) : null,
+        meshPaths: paths && { ...paths, failedPeers: paths.failedPeers.map(view.resolveName) },
         hasLeft: departed.includes(name),
       },
     ];
@@ -83,7 +91,33 @@ export function collectStopEvidence(
       own.ports.flatMap(({ port, listener }) => (listener ? port : [])),
     ),
     testsElectionPorts: openElectionPorts !== null,
+    mesh: collectMeshEvidence(state, asked, observations),
     isVoterListStated: state.hasMembersFile || doesServerStateVoters(own, asked),
+  };
+}
+
+function collectMeshEvidence(
+  { own, profile }: CurrentState,
+  { envoy }: QueryResults,
+  { openElectionPorts, canTestMesh = false, isProxyConfigurationRecent }: OwnObservations,
+): StopEvidence['mesh'] {
+  if (own.mesh.kind === 'none') return null;
+  const needsTest = getTestedPort(profile) !== null && (canTestMesh || openElectionPorts === null);
+  const reported = own.quorum.meshPaths?.configuration;
+  if (reported === 'failed') {
+    const reason = "the configuration of this pod's mesh proxy breaks new connections";
+    return { needsTest, ownConfiguration: failCheck(reason, 'quorum-at-risk') };
+  }
+  const latest = checkProxyConfiguration(envoy?.answer, profile, canTestMesh);
+  // The next report names the fault if the latest configuration has a known one.
+  const isReportOutdated = reported === 'passed' && latest.result !== 'passed';
+  const pending = leaveCheckUnknown("the mesh proxy's configuration is still being checked", {
+    isCovered: true,
+    risk: 'quorum-at-risk',
+  });
+  return {
+    needsTest,
+    ownConfiguration: isProxyConfigurationRecent && !isReportOutdated ? latest : pending,
   };
 }
 

@@ -2,6 +2,7 @@ import type { MemberReport, PeerResponse, PossiblyIncompleteList } from '../mode
 import { LINK_STATES, MESH_KINDS } from '../model/link.ts';
 import { type SharedQuorumValues, selectSharedQuorumFields } from '../model/member-report.ts';
 import type { Address } from '../model/socket.ts';
+import { CHECK_RESULTS } from '../model/stop-checks.ts';
 import {
   COORDINATOR_HEARTBEATS,
   DIGEST_GAPS,
@@ -181,6 +182,7 @@ function readSharedQuorumValues(
     dataReading: position === null || entries === null ? null : { position, entries },
     fault: readFault(report),
     atRisk: getField(report, 'quorum', 'atRisk') === true ? true : null,
+    meshPaths: readMeshPaths(getField(report, 'quorum', 'meshPaths'), schema),
     leads: getField(report, 'quorum', 'leads') === true ? true : null,
     peerSidecars: readEnum(getField(report, 'quorum', 'peerSidecars'), PEER_SIDECARS_STATES),
     dataDiverged: readBoolean(getField(report, 'quorum', 'dataDiverged')),
@@ -245,6 +247,17 @@ function readVoter(value: unknown): { name: string; isAvailable: boolean } | nul
 }
 
 /** Returns null unless every entry is valid, because a partial list would give a wrong majority. */
+function readMeshPaths(
+  value: unknown,
+  schema: MemberReport['schema'],
+): MemberReport['meshPaths'] | null {
+  const configuration = readEnum(getField(value, 'configuration'), CHECK_RESULTS);
+  const { entries, isWhole } = readList(getField(value, 'failedPeers'), schema, (name) =>
+    readText(name, MAX_NAME_LENGTH),
+  );
+  return configuration !== null && isWhole ? { configuration, failedPeers: entries } : null;
+}
+
 function readServerMembers(
   value: unknown,
   schema: MemberReport['schema'],

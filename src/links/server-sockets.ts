@@ -18,6 +18,7 @@ import {
   type SocketScanCompleteness,
   type SocketTable,
 } from '../model/socket.ts';
+import { getTestedPort, TEST_PAYLOAD } from '../model/test-connection.ts';
 import {
   findInboundPeerConnections,
   findOutboundPeerConnections,
@@ -66,12 +67,14 @@ export function extractServerSockets(
   const watched = table.listeners.filter(({ local }) => watchedPorts.has(local.port));
   const foreign = [...watched, ...table.connections].filter(isForeign);
   const openedByOtherProcesses = new Set(foreign.map(formatReversedFourTuple));
+  const testedPort = getTestedPort(profile);
   // Ignore a closing socket that no process holds (inode 0), because the server has already closed
   // it.
   const rows = table.connections.filter(
     (row) =>
       (row.accepted || getLinkState(row) !== 'closing') &&
       !isForeign(row) &&
+      !isTestConnection(row, testedPort) &&
       !openedByOtherProcesses.has(formatFourTuple(row)),
   );
   const classified = { ...context, rows, classifyRow: createSocketProcessClassifier(context) };
@@ -99,12 +102,25 @@ export function extractServerSockets(
     capturedPeers: mesh.kind === 'none' ? [] : findPeersConnectedToProxy(classified),
     owner,
     // Report the sockets of other processes, except for connections from within the pod to the
-    // server's status port. Those connections are expected, because this sidecar opens them too.
+    // server's status port and to the tested port. Those are expected, because this sidecar opens them too.
     foreign: foreign.filter(
-      ({ remote }) => !(isOwn(remote.address) && listStatusPorts(profile).includes(remote.port)),
+      ({ remote }) =>
+        remote.port !== testedPort &&
+        !(isOwn(remote.address) && listStatusPorts(profile).includes(remote.port)),
     ),
     clientLinks: clients,
   };
+}
+
+/**
+ * Recognizes either end of a sidecar's test connection by its size, because a member's handshake is
+ * longer. The kernel counts a received FIN as one byte.
+ */
+function isTestConnection(row: Socket, testedPort: number | null): boolean {
+  const { local, remote, state, vitals } = row;
+  if (!vitals || (local.port !== testedPort && remote.port !== testedPort)) return false;
+  const bytes = (vitals.sentBytes ?? 0) + (vitals.receivedBytes ?? 0);
+  return bytes === TEST_PAYLOAD.length + (state === 'close_wait' ? 1 : 0);
 }
 
 /** Counts the established connections on each client port, excluding the mesh proxy's sockets. */

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { LINK_STATES, MESH_KINDS } from './link.ts';
+import { CHECK_RESULTS } from './stop-checks.ts';
 import {
   COORDINATOR_HEARTBEATS,
   DIGEST_GAPS,
@@ -264,6 +265,13 @@ export const memberReportSchema = z.strictObject({
   weights: z.array(voterWeightSchema.extend({ name: printableTextSchema })).optional(),
   /** Present if the peer could not take part in the next election. */
   atRisk: z.literal(true).optional(),
+  /** What the peer knows about new connections through the mesh. */
+  meshPaths: z
+    .strictObject({
+      configuration: z.enum(CHECK_RESULTS),
+      failedPeers: z.array(printableTextSchema),
+    })
+    .optional(),
   /** Present if the peer's server says that it is the leader. */
   leads: z.literal(true).optional(),
   /** The member list of the peer's server. Present if it leads, and only a leader reports the list. */

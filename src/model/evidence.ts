@@ -156,6 +156,13 @@ export interface QueryResults {
   readonly peers: TimestampedResponse<PeerQueryResults> | null;
   /** The last member list of a leader, in a system where only the leader reports it. It never expires. */
   readonly leaderMembers?: readonly ServerMember[];
+  /** The result of the test connections through a service mesh, if any could be made. */
+  readonly meshTest?: MeshTestResult | null;
+}
+
+export interface MeshTestResult {
+  /** The running voters to which new connections fail repeatedly. */
+  readonly failedPeers: readonly string[];
 }
 
 export const NO_QUERY_RESULTS: QueryResults = {

@@ -27,6 +27,7 @@ export const FINDING_CODES = [
   { code: 'coordinator-missing', severity: 'warning' },
   { code: 'server-rejects-work', severity: 'warning' },
   { code: 'quorum-at-risk', severity: 'warning' },
+  { code: 'mesh-path-failed', severity: 'warning' },
   { code: 'service-mismatch', severity: 'warning' },
   { code: 'not-a-member', severity: 'warning' },
   { code: 'members-unresolved', severity: 'warning' },

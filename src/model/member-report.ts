@@ -17,6 +17,7 @@ export const SHARED_QUORUM_FIELDS = [
   'digestMismatch',
   'digestGap',
   'coordinatorHeartbeats',
+  'meshPaths',
 ] as const;
 
 type FieldName = (typeof SHARED_QUORUM_FIELDS)[number];

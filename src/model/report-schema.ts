@@ -4,6 +4,7 @@ import { PEER_RESPONSE_KINDS } from './evidence.ts';
 import { FINDING_CODES } from './findings.ts';
 import { LINK_STATES, MESH_INBOUND_MODES, MESH_KINDS } from './link.ts';
 import { SERVER_ROLES, SERVER_STATES } from './server-status.ts';
+import { CHECK_RESULTS } from './stop-checks.ts';
 import {
   CHECK_STATUSES,
   COORDINATOR_HEARTBEATS,
@@ -472,6 +473,19 @@ export const reportSchema = z
         .optional()
         .describe(
           'Present if this member is in a quorum but could not take part in the next election. The finding `quorum-at-risk` says why.',
+        ),
+      meshPaths: z
+        .object({
+          configuration: oneOf(CHECK_RESULTS).describe(
+            "`failed` if the mesh proxy's configuration has a known fault, and `passed` if it covers every peer port that has no test connection.",
+          ),
+          failedPeers: z
+            .array(z.string())
+            .describe('The running voters to which test connections fail repeatedly.'),
+        })
+        .optional()
+        .describe(
+          'What is known about new connections through the service mesh. Absent if the proxy was not asked and no connection was tested.',
         ),
       peerSidecars: oneOf(PEER_SIDECARS_STATES)
         .optional()

@@ -13,6 +13,7 @@ import type { StopRelease } from './vocabulary.ts';
  * - `other-members`: all other members work, where a majority is not enough.
  * - `voter-list`: the voters and their weights are known, and allow no split brain.
  * - `election`: the remaining voters can elect a leader.
+ * - `mesh`: new connections between the members cross the service mesh.
  * - `confirmed-votes`: the members on which the stop relies have themselves shown that they work.
  */
 export type StopCheckName =
@@ -26,6 +27,7 @@ export type StopCheckName =
   | 'other-members'
   | 'voter-list'
   | 'election'
+  | 'mesh'
   | 'confirmed-votes';
 
 export const CHECK_RESULTS = ['passed', 'failed', 'unknown'] as const;

@@ -46,6 +46,7 @@ import { buildBaseReportFields } from './base-fields.ts';
 import { runChecks } from './checks.ts';
 import { isDataCompared } from './findings/divergence.ts';
 import { detectFindings } from './findings/index.ts';
+import { describeMeshPaths } from './findings/mesh-paths.ts';
 import { getPeerSidecarsState } from './findings/peer-sidecars.ts';
 
 /**
@@ -96,6 +97,7 @@ function reportQuorum(evaluation: Evaluation, findings: readonly Finding[]): Rep
   const { fault } = evaluation.quorumStatus;
   const dataDiverged = findings.some(({ code }) => code === 'data-diverged');
   const coordinatorHeartbeats = evaluateCoordinatorHeartbeats(evaluation);
+  const meshPaths = describeMeshPaths(evaluation);
   return {
     size,
     majority,
@@ -104,6 +106,7 @@ function reportQuorum(evaluation: Evaluation, findings: readonly Finding[]): Rep
     ...(fault && { fault }),
     ...(findings.some(({ code }) => code === 'quorum-at-risk') && { atRisk: true }),
     ...((dataDiverged || isDataCompared(evaluation)) && { dataDiverged }),
+    ...(meshPaths && { meshPaths }),
     ...(coordinatorHeartbeats && { coordinatorHeartbeats }),
     ...(!isOneShotScan(evaluation.history) && { peerSidecars: getPeerSidecarsState(evaluation) }),
     ...describeLocalVote(evaluation, evaluation.quorumStatus),

@@ -13,6 +13,7 @@ import { MESH_DETECTION_PORTS } from '../links/mesh.ts';
 import { holdsClientData } from '../model/profile.ts';
 import type { Report } from '../model/report.ts';
 import { isReadable, type ServerStatus } from '../model/server-status.ts';
+import { getTestedPort } from '../model/test-connection.ts';
 import type { VoterList } from '../quorum/ensemble/voter-list.ts';
 import { type MemberEvidence, SETTLE_MS, type StopEvidence } from '../quorum/stop/stop-facts.ts';
 
@@ -138,6 +139,8 @@ export function collectStopEvidence(
           : readAbsence(member, report, doSocketsSuffice),
         // A sidecar also sees faults of the cluster's DNS.
         electionPort: probe?.atRisk || report?.quorum.atRisk ? 'failed' : 'unknown',
+        // The sidecar of the stopping pod checks the paths that the other sidecars have tested.
+        meshPaths: report?.quorum.meshPaths,
         status: hasDataServer ? { stopRisk: null, ...status, ...readDataServer(member) } : status,
       },
     ];
@@ -151,10 +154,17 @@ export function collectStopEvidence(
         : data,
     holdsData,
     testsElectionPorts: false,
+    mesh: hasMesh(inspection)
+      ? { needsTest: getTestedPort(parsed.settings.profile) !== null, ownConfiguration: null }
+      : null,
     isVoterListStated: memory.voterList !== null,
     // A ConfigMap may have changed since the pods started, so it does not displace a server's list.
     earlierVoterList: doesServerStateList(inspection) ? null : memory.voterList,
   };
+}
+
+export function hasMesh({ diagnosis }: EnsembleInspectionResult): boolean {
+  return diagnosis.mesh !== 'none' && diagnosis.mesh !== 'unknown';
 }
 
 /** The pods share one template, so a data server in any of them means that each should have one. */

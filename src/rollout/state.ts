@@ -21,7 +21,7 @@ import { type EnsemblePods, isPodOutdated } from '../kubernetes/stateful-set.ts'
 import type { RolloutRisk } from '../model/rollout-risks.ts';
 import type { StopFacts } from '../quorum/stop/stop-facts.ts';
 import { sanitizeLine } from '../util/terminal.ts';
-import type { RolloutMemory } from './evidence.ts';
+import { hasMesh, type RolloutMemory } from './evidence.ts';
 import { describeRolloutMembers, type RolloutMember } from './member-status.ts';
 import { type RolloutRecord, readRolloutRecord } from './record.ts';
 
@@ -161,7 +161,7 @@ export function buildRolloutState(
     hasServerStatus:
       facts.requirements.needsStatus &&
       pods.every(({ confirmation }) => confirmation !== 'not-asked'),
-    hasMesh: diagnosis.mesh !== 'none' && diagnosis.mesh !== 'unknown',
+    hasMesh: hasMesh(inspection),
     splitBrain,
     causes: diagnosis.causes,
     discardData: advice.discardData ?? 'move its data to a backup folder',

@@ -4,6 +4,8 @@ import { createElectionPortCheck } from '../../src/agent/election-check.ts';
 import { createPreStopCoordinator } from '../../src/agent/stop-requests.ts';
 import type { PortState } from '../../src/collectors/port-test.ts';
 import {
+  type EnvoyPortConfig,
+  type EnvoyResponse,
   NO_QUERY_RESULTS,
   type PeerResponse,
   type QueryResults,
@@ -13,6 +15,7 @@ import type { StopAnswer } from '../../src/model/stop-checks.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
 import { createLeaderReport } from '../http/sample-report.ts';
+import { describeProxy } from './sample-proxy.ts';
 
 const OTHERS = ['zk-0', 'zk-2'];
 
@@ -46,7 +49,7 @@ function describeMember(self: string): Partial<Report> {
 function createMember(
   own: Partial<Report> = {},
   probePort?: (address: string) => Promise<PortState>,
-  { isStarting = false } = {},
+  { isStarting = false, readEnvoy = (): EnvoyResponse | null => null } = {},
 ) {
   let nowMs = 0;
   let report: Report = createLeaderReport({
@@ -72,11 +75,17 @@ function createMember(
     electionCheck: probePort
       ? createElectionPortCheck({
           clock: () => nowMs,
+          report: () => report,
+          asked: () => asked,
           probePort,
           listOtherMembers: () =>
             OTHERS.map((name) => ({ name, voter: true, addresses: [`address of ${name}`] })),
         })
       : null,
+    async refreshEnvoy() {
+      const answer = readEnvoy();
+      asked = { ...asked, envoy: answer && { answer, atMs: nowMs } };
+    },
     observers: () => new Set(),
     publish(stopping) {
       report = { ...report, stopping };
@@ -408,3 +417,77 @@ test('a rejoined voter is not relied on until its sidecar has reported for five 
   pass(5_000);
   assert.equal((await requests.decide()).kind, 'allowed');
 });
+
+interface MeshCase {
+  readonly states?: Readonly<Record<string, PortState>>;
+  readonly proxy?: EnvoyResponse | null;
+  readonly own?: Partial<Report['quorum']['meshPaths']>;
+  readonly peer?: Partial<Report['quorum']['meshPaths']>;
+}
+
+function reportPaths(changes?: MeshCase['own']): Partial<Report> {
+  const meshPaths = { configuration: 'passed', failedPeers: [], ...changes } as const;
+  return { quorum: { size: 3, majority: 2, votes: 3, margin: 1, meshPaths } };
+}
+
+const UNKNOWN_SETTING: Partial<EnvoyPortConfig> = { isPathComplete: false, pathDigest: 'other' };
+const UNVERIFIED = { configuration: 'unknown' } as const;
+const ALL_CLOSED = {
+  'address of zk-0': 'closed',
+  'address of zk-2': 'closed',
+  self: 'closed',
+} as const;
+
+const MESH_CASES: readonly (readonly [string, MeshCase, string])[] = [
+  ['every path works', {}, 'allowed passed'],
+  ['a proxy closes a test connection', { states: { 'address of zk-2': 'closed' } }, 'held failed'],
+  ['a path drops packets', { states: { 'address of zk-2': 'silent' } }, 'held failed'],
+  ['a path between the other members fails', { peer: { failedPeers: ['zk-2'] } }, 'held failed'],
+  ['the own proxy has a known fault', { own: { configuration: 'failed' } }, 'held failed'],
+  ["a peer's proxy has a known fault", { peer: { configuration: 'failed' } }, 'held failed'],
+  ["a peer's proxy is not verified", { peer: UNVERIFIED }, 'allowed unknown'],
+  ['the proxy is not asked', { proxy: null, own: UNVERIFIED }, 'allowed unknown'],
+  [
+    'the test covers an unknown setting',
+    { proxy: describeProxy(UNKNOWN_SETTING, UNKNOWN_SETTING) },
+    'allowed passed',
+  ],
+  [
+    'only the untested port has an unknown setting',
+    { proxy: describeProxy(UNKNOWN_SETTING), own: UNVERIFIED },
+    'held unknown',
+  ],
+  [
+    'only the untested port has a usual setting',
+    { proxy: describeProxy({ pathDigest: 'other' }), own: UNVERIFIED },
+    'allowed unknown',
+  ],
+  [
+    'the configuration has changed since the last report',
+    { proxy: describeProxy({ pathDigest: 'other' }) },
+    'held unknown',
+  ],
+  [
+    'the servers reject the test, and the configuration is complete',
+    { states: ALL_CLOSED },
+    'allowed passed',
+  ],
+  [
+    'the servers reject the test, and a setting is unknown',
+    { states: ALL_CLOSED, proxy: describeProxy(UNKNOWN_SETTING, UNKNOWN_SETTING), own: UNVERIFIED },
+    'allowed unknown',
+  ],
+];
+
+for (const [title, { states, proxy = describeProxy(), own, peer }, expected] of MESH_CASES) {
+  test(`the stop and its mesh check are "${expected}" if ${title}`, async () => {
+    const { requests, completePeerPoll } = createMember(
+      { ...reportPaths(own), member: { name: 'zk-1', addresses: ['self'] } },
+      async (address) => states?.[address] ?? 'open',
+      { readEnvoy: () => proxy },
+    );
+    completePeerPoll({ 'zk-0': reportPaths(peer), 'zk-2': reportPaths() });
+    const { kind, checks } = await requests.decide();
+    assert.equal(`${kind} ${checks.find(({ name }) => name === 'mesh')?.result}`, expected);
+  });
+}

@@ -1,20 +1,29 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { probePort } from '../../src/collectors/port-test.ts';
 import { freePort } from '../support/free-port.ts';
 
-for (const [title, isSilent] of [
-  ['a port is open if the server closes the connection', false],
-  ['a port is silent if a proxy accepts the connection and nothing responds', true],
+const ignore = () => {};
+const closeAtEnd = (socket: Socket) => socket.on('end', () => socket.end());
+const close = (socket: Socket) => socket.end();
+
+for (const [title, react, holdMs, expected] of [
+  ['the server closes its side after the test has', closeAtEnd, 100, 'open'],
+  ['the server closes at once, and no proxy is in the path', close, 0, 'open'],
+  ['a proxy closes the connection', close, 60_000, 'closed'],
+  ['a proxy resets the connection', (socket: Socket) => socket.resetAndDestroy(), 60_000, 'closed'],
+  ['a proxy answers in HTTP', (socket: Socket) => socket.write('HTTP/1.1 400'), 60_000, 'closed'],
+  ['a proxy accepts the connection and nothing responds', ignore, 100, 'silent'],
 ] as const) {
-  test(title, async (t) => {
+  test(`a port is ${expected} if ${title}`, async (t) => {
     let receivedBytes = 0;
-    const server = createServer({ allowHalfOpen: isSilent }, (socket) => {
+    const server = createServer({ allowHalfOpen: true }, (socket) => {
       t.after(() => socket.destroy());
-      socket.on('data', (chunk) => {
+      socket.on('error', ignore).on('data', (chunk) => {
         receivedBytes += chunk.length;
+        react(socket);
       });
     });
     await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -22,10 +31,10 @@ for (const [title, isSilent] of [
     const address = server.address();
     assert.ok(address instanceof Object, 'the server listens on a TCP port');
     assert.equal(
-      await probePort('127.0.0.1', address.port, { awaitsServer: true }),
-      isSilent ? 'silent' : 'open',
+      await probePort('127.0.0.1', address.port, { awaitsServer: true, holdMs }),
+      expected,
     );
-    assert.equal(receivedBytes, 1);
+    assert.equal(receivedBytes, 7);
   });
 }
 

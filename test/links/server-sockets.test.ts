@@ -22,6 +22,7 @@ import {
   unanswered,
   withoutUids,
 } from './rows.ts';
+import { withVitals } from './vitals.ts';
 
 const [PEER, OTHER] = PEERS;
 
@@ -551,4 +552,24 @@ test('an inbound connection is never outbound, whatever its source port', () => 
       [['inbound', 3888]],
     );
   }
+});
+
+test("the sidecars' test connections are neither links nor foreign sockets", () => {
+  const table = buildTable([
+    ...member(POD, 'other'),
+    row(`${POD}:40000`, `${PEER}:3888`),
+    row(`${POD}:40001`, `${OTHER}:3888`),
+    row(`${POD}:40002`, `${OTHER}:3888`, 65532),
+    row(`${POD}:3888`, `${OTHER}:40003`),
+  ]);
+  const sockets = extractSockets(
+    withVitals(table, ({ local, remote }) => {
+      if (remote.address === PEER) return {};
+      return local.port === 3888
+        ? { sentBytes: 0, receivedBytes: 7 }
+        : { sentBytes: 7, receivedBytes: 0 };
+    }),
+  );
+  assert.deepEqual(formatLinks(sockets), [`outbound 3888 ${PEER} up direct`]);
+  assert.deepEqual(sockets.foreign, []);
 });

@@ -12,6 +12,7 @@ import { elasticsearch } from '../../src/profiles/elasticsearch.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
 import { redisCluster } from '../../src/profiles/redis-cluster.ts';
 import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
+import { describeProxy } from '../agent/sample-proxy.ts';
 import {
   buildTable,
   istioSidecar,
@@ -240,6 +241,8 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
     scanSockets(LEADER.filter(({ local, state }) => local.port !== 2888 || state === 'listen')),
   'no-quorum': () => readCapturedReport('none-basic/two-down-12', 0),
   'quorum-at-risk': () => scanSockets(PROXIED_LEARNER, { asked: createMtlsMismatch() }),
+  'mesh-path-failed': () =>
+    scanSockets([...istioSidecar(), ...LEARNER], { asked: { meshTest: { failedPeers: [PEER] } } }),
   'service-mismatch': () =>
     getLastReport([{ rows: LEARNER }], {
       ...ONE_SHOT,
@@ -529,4 +532,25 @@ test('moderate use of passthrough source ports is not reported', () => {
   const some = scanSockets([...MESHED, ...passthroughClients(2_000)]);
   assert.equal(some.mesh.inbound, 'passthrough');
   assert.ok(!listCodes(some).includes('exhausted-passthrough-ports'));
+});
+
+test('failed test connections put a member at risk only if it cannot reach a majority, and leave it ready', () => {
+  for (const [failedPeers, code, atRisk] of [
+    [['zk-1'], 'mesh-path-failed', undefined],
+    [['zk-1', 'zk-2'], 'quorum-at-risk', true],
+  ] as const) {
+    const asked = { meshTest: { failedPeers } };
+    const { findings, quorum, ready } = scanSockets([...istioSidecar(), ...LEARNER], { asked });
+    assert.deepEqual([findings[0]?.code, quorum.atRisk, ready], [code, atRisk, true]);
+    assert.deepEqual(quorum.meshPaths, { configuration: 'unknown', failedPeers });
+  }
+});
+
+test('an unknown setting on the untested port is a suspected fault, which names its resource', () => {
+  const resources = [{ kind: 'VirtualService', namespace: 'data', name: 'route' }];
+  const answer = describeProxy({ isPathComplete: false, pathDigest: 'other', resources });
+  const asked = { envoy: { answer, atMs: 0 }, meshTest: { failedPeers: [] } };
+  const [first] = scanSockets(PROXIED_LEARNER, { asked }).findings;
+  assert.deepEqual([first?.code, first?.certainty], ['mesh-path-failed', 'suspected']);
+  assert.match(first?.summary ?? '', /port 2888 .*VirtualService data\/route/);
 });

@@ -360,6 +360,8 @@ test('connection-churn is informational', () => {
   const report = scanOnce([...LEARNER, ...past]);
   assert.deepEqual([listCodes(report), report.verdict], [['connection-churn'], 'healthy']);
   assert.match(getFinding(report, 'connection-churn').summary, /12 on the peer ports closed/);
+  const inMesh = scanOnce([...istioSidecar(), ...LEARNER, ...past]);
+  assert.ok(!listCodes(inMesh).includes('connection-churn'), 'the sidecars test this port');
 });
 
 test('idle-election-links is informational and leaves the member healthy', () => {

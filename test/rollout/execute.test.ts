@@ -124,6 +124,7 @@ async function simulate(scenario: Scenario) {
         },
         holdsData: true,
         testsElectionPorts: false,
+        mesh: null,
         isVoterListStated: true,
         data: { kind: 'equal' },
         countedVotes: null,

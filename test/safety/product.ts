@@ -8,7 +8,7 @@ export interface Product {
   runRollout(args: readonly string[], environment: RolloutEnvironment): Promise<RolloutExit>;
 }
 
-export type PortState = 'open' | 'refused' | 'silent';
+export type PortState = 'open' | 'closed' | 'refused' | 'silent';
 
 export type PeerReply =
   | { readonly kind: 'body'; readonly text: string }

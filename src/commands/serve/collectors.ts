@@ -5,7 +5,7 @@ import {
 } from '../../agent/current-members.ts';
 import type { PodEnvironmentProvider, SocketScanOutcome } from '../../agent/loop.ts';
 import { selectPeersToPoll } from '../../agent/peer-selection.ts';
-import { createStatusPollers } from '../../agent/pollers.ts';
+import { createStatusPollers, type StatusPollers } from '../../agent/pollers.ts';
 import type { CertificateWatcherDependencies } from '../../collectors/certificate.ts';
 import {
   createClusterDnsLookup,
@@ -50,7 +50,9 @@ interface CollectorDependencies {
  * list, DNS records, network interfaces, and the responses to the network queries that `--ask`
  * enables.
  */
-export interface Collectors extends PodEnvironmentProvider {
+export interface Collectors
+  extends PodEnvironmentProvider,
+    Pick<StatusPollers, 'refreshEnvoy' | 'startMeshTests'> {
   getQueryResults(): QueryResults;
   listOtherMembers(): QueryableMember[];
   /** Returns the names of the observers, which are the members that do not vote. */
@@ -211,6 +213,8 @@ export async function createCollectors(
       repeat(readInterfacesAndLoad, NODE_LOAD_INTERVAL_MS);
     },
     startPolling: pollers.start,
+    startMeshTests: pollers.startMeshTests,
+    refreshEnvoy: pollers.refreshEnvoy,
     stop() {
       pollers.stop();
       isStopped = true;

@@ -1,16 +1,20 @@
 // The functions in this file load the clients that query the local server, the Envoy proxy and the
-// other members' sidecars. Each returns null unless `--ask` enables that query. The imports are
-// dynamic, so that unused clients take no memory.
-import type { ElectionPortCheck } from '../../agent/election-check.ts';
+// other members' sidecars. Each returns null unless `--ask` enables that query. Large clients
+// are imported dynamically, so that they take no memory if they are unused.
+import {
+  createElectionPortCheck,
+  type ElectionCheckDependencies,
+  type ElectionPortCheck,
+} from '../../agent/election-check.ts';
 import type { EnvoyQueries } from '../../agent/envoy-poller.ts';
 import type { HttpClientConfig } from '../../collectors/client-connection.ts';
 import type * as Peers from '../../collectors/peers.ts';
+import { probePort } from '../../collectors/port-test.ts';
 import type { ServerResponse } from '../../collectors/server/adapter.ts';
 import type { LocalListeners } from '../../collectors/server/hosts.ts';
 import type { ServeCommandSettings } from '../../config/settings.ts';
 import { isServerStatusQueryEnabled } from '../../config/settings.ts';
-import type { QueryableMember } from '../../model/evidence.ts';
-import { getElectionPort } from '../../model/profile.ts';
+import { getTestedPort } from '../../model/test-connection.ts';
 
 /**
  * Called with the error message if a file with client TLS settings and credentials has changed but
@@ -57,19 +61,15 @@ export async function createPeerSidecarClient(
   return async (targets, limits) => queryPeers(targets, limits, await getClient());
 }
 
-export async function loadElectionPortCheck(
+export function createElectionPortClient(
   { ask, evaluation: { profile } }: ServeCommandSettings,
-  clock: () => number,
-  listOtherMembers: () => readonly QueryableMember[],
-): Promise<ElectionPortCheck | null> {
-  const port = profile.quorum.kind === 'hub' ? getElectionPort(profile)?.ports[0] : undefined;
-  if (port === undefined || !ask.includes('peers')) return null;
-  const { createElectionPortCheck } = await import('../../agent/election-check.ts');
-  const { probePort } = await import('../../collectors/port-test.ts');
+  dependencies: Omit<ElectionCheckDependencies, 'probePort'>,
+): ElectionPortCheck | null {
+  const port = getTestedPort(profile);
+  if (port === null || !ask.includes('peers')) return null;
   return createElectionPortCheck({
-    clock,
-    listOtherMembers,
-    probePort: (address) => probePort(address, port, { awaitsServer: true }),
+    ...dependencies,
+    probePort: (address, holdMs) => probePort(address, port, { awaitsServer: true, holdMs }),
   });
 }
 

@@ -26,7 +26,7 @@ import {
   logStateTransitions,
   type SidecarLogger,
 } from './log.ts';
-import { loadElectionPortCheck } from './queries.ts';
+import { createElectionPortClient } from './queries.ts';
 import { loadListenerSecurity } from './web-access.ts';
 
 /** On shutdown, `/readyz` returns 503 for this long before the listener closes. */
@@ -133,12 +133,19 @@ async function start(
   logStateTransitions(history, agent.report, log, (work, afterMs) =>
     setTimeout(work, afterMs).unref(),
   );
-  const { getQueryResults, listObservers } = podContext;
+  const { getQueryResults, listObservers, listOtherMembers, refreshEnvoy } = podContext;
+  const electionCheck = createElectionPortClient(command, {
+    clock,
+    report: agent.report,
+    asked: getQueryResults,
+    listOtherMembers,
+  });
   const stops = createPreStopCoordinator({
     asked: getQueryResults,
     queries: { server: isServerStatusQueryEnabled(command), peers: command.ask.includes('peers') },
     observers: listObservers,
-    electionCheck: await loadElectionPortCheck(command, clock, podContext.listOtherMembers),
+    electionCheck,
+    refreshEnvoy,
     clock,
     report: agent.report,
     onReport: agent.onReport,
@@ -176,6 +183,7 @@ async function start(
   podContext.start();
   await agent.start();
   podContext.startPolling(opened.port, agent.pollNow);
+  if (electionCheck !== null) podContext.startMeshTests(electionCheck, agent.report);
 
   return {
     async stop(signal) {

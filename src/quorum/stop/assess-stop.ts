@@ -14,6 +14,7 @@ import {
   type StopCheckName,
 } from '../../model/stop-checks.ts';
 import { checkDataServerCopy, checkHandover } from './data-checks.ts';
+import { checkMesh } from './mesh-check.ts';
 import type { StopFacts, StopMember } from './stop-facts.ts';
 import {
   checkElection,
@@ -42,6 +43,7 @@ const CHECKS: Checks = [
   ...VOTE_CHECKS,
   ['voter-list', checkVoterList],
   ['election', checkElection],
+  ['mesh', checkMesh],
   ['confirmed-votes', checkConfirmedVotes],
 ];
 

@@ -2,8 +2,10 @@
  * Builds the facts on which the hold and `rollout` may rely. A report shows its best guess about each
  * member, but a stop needs positive evidence, so every fact here starts as unknown.
  */
+
+import type { MemberReport } from '../../model/evidence.ts';
 import type { ServerStatus } from '../../model/server-status.ts';
-import type { CheckResult, StopRequirements } from '../../model/stop-checks.ts';
+import type { CheckOutcome, CheckResult, StopRequirements } from '../../model/stop-checks.ts';
 import type { VoteEvidence } from '../../model/vocabulary.ts';
 import type { MemberFacts } from '../ensemble/member-facts.ts';
 import type { EnsembleFacts } from '../ensemble/quorum-model.ts';
@@ -40,6 +42,8 @@ export interface MemberEvidence {
     ServerStatus,
     'stopRisk' | 'unreadStopRisk' | 'isMarkedDown' | 'isVoteSuspended' | 'replication' | 'failover'
   > | null;
+  /** What is known in the member's pod about new connections through the mesh. */
+  readonly meshPaths?: MemberReport['meshPaths'];
   /** True if the member has left the cluster for good, although the configuration still lists it. */
   readonly hasLeft?: boolean;
 }
@@ -58,13 +62,22 @@ export interface StopEvidence {
   readonly holdsData: boolean;
   /** True if the caller is configured to test the election ports. */
   readonly testsElectionPorts: boolean;
+  /** Null outside a service mesh. */
+  readonly mesh: {
+    /** False if no test connection is possible, so that the configuration must show the whole path. */
+    readonly needsTest: boolean;
+    /** The check of the caller's own proxy, which is more recent than the other members' reports. */
+    readonly ownConfiguration: CheckOutcome | null;
+  } | null;
   /** True if the voter list comes from a server or from its own configuration, and so includes any weights. */
   readonly isVoterListStated: boolean;
   /** A list that a server has stated earlier. It is given if no server states one now. */
   readonly earlierVoterList?: VoterList | null;
 }
 
-export interface StopMember extends MemberFacts, Pick<MemberEvidence, 'electionPort' | 'status'> {
+export interface StopMember
+  extends MemberFacts,
+    Pick<MemberEvidence, 'electionPort' | 'meshPaths' | 'status'> {
   /** Why the vote of a member that seems to work does not count, as a clause. */
   readonly missingEvidence: string | null;
   /**
@@ -109,7 +122,7 @@ export function buildStopFacts(
 
   function confirmMember(member: MemberFacts): StopMember {
     const evidence = getEvidence(member.name);
-    const { vote, absence, electionPort, status } = evidence;
+    const { vote, absence, electionPort, meshPaths, status } = evidence;
     const missingEvidence = member.vote === 'confirmed' ? describeMissingEvidence(evidence) : null;
     const hasNoVote = member.vote === 'none';
     return {
@@ -122,6 +135,7 @@ export function buildStopFacts(
       }),
       canElect: electionPort !== 'failed' && member.canElect,
       electionPort,
+      meshPaths,
       // A node outside a ring regards all others as down, but they already work without it.
       status: hasNoVote && reported.rule.kind === 'gossip' ? null : status,
       missingEvidence,

@@ -134,7 +134,7 @@ export function checkElection(stop: Stop): CheckOutcome | null {
     const names = formatMemberNames(facts, unable);
     const reason =
       facts.testsElectionPorts && unable.every(({ electionPort }) => electionPort === 'failed')
-        ? `the election port of ${names} does not respond, so the remaining voters may be unable to elect a new leader; check the NetworkPolicies`
+        ? `the election port of ${names} does not respond, so the remaining voters may be unable to elect a new leader${facts.mesh === null ? '; check the NetworkPolicies' : ''}`
         : `${names} cannot take part in an election, so the quorum would not survive the next one`;
     return failCheck(reason, 'quorum-at-risk');
   }
@@ -155,7 +155,7 @@ function leaveOthersUnknown({ canObserveOthers }: Stop, reason: string): CheckOu
   return leaveCheckUnknown(reason, { isCovered: canObserveOthers, risk: 'unseen-voters' });
 }
 
-function listWorking({ remaining }: Stop): StopMember[] {
+export function listWorking({ remaining }: Stop): StopMember[] {
   return remaining.filter(({ vote }) => vote === 'confirmed');
 }
 

@@ -15,6 +15,7 @@ import { CONNECT_FAILURE_DETECTORS } from './join.ts';
 import { CONNECTION_PROBLEM_DETECTORS, listMissingPeerSymptoms } from './links.ts';
 import { listMemberListSymptoms, MEMBER_DETECTORS } from './member-names.ts';
 import { listMeshFaultSymptoms, MESH_DETECTORS } from './mesh.ts';
+import { detectFailedMeshPaths, detectUnverifiedMeshPath } from './mesh-paths.ts';
 import { listMtuBlackHoleSymptoms, NETWORK_DETECTORS } from './network.ts';
 import { appendNodePressureNote } from './node-pressure.ts';
 import { detectUnreachablePeerSidecars, listPeerSidecarSymptoms } from './peer-sidecars.ts';
@@ -37,6 +38,8 @@ const DETECTORS: readonly ProblemDetector[] = [
   ...CONNECTION_PROBLEM_DETECTORS,
   ...NETWORK_DETECTORS,
   ...MEMBER_DETECTORS,
+  detectFailedMeshPaths,
+  detectUnverifiedMeshPath,
   ...MESH_DETECTORS,
   ...ENSEMBLE_DETECTORS,
   detectUnreachablePeerSidecars,

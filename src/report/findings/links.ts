@@ -4,6 +4,7 @@ import { formatNameList, truncateList } from '../../model/lists.ts';
 import { isPeerPort, requiresConnectionInEachDirection } from '../../model/profile.ts';
 import type { KernelTcpCounters } from '../../model/report.ts';
 import type { Address, Socket } from '../../model/socket.ts';
+import { getTestedPort } from '../../model/test-connection.ts';
 import {
   hasConditionLasted,
   isOneShotScan,
@@ -261,7 +262,9 @@ const MIN_CHURN_CONNECTIONS = 10;
 function detectConnectionChurn({
   counterSamples,
   observation,
+  quorumStatus,
   settings,
+  sockets,
   table,
 }: Evaluation): FindingWithoutSeverity | null {
   const { counters } = observation;
@@ -273,9 +276,14 @@ function detectConnectionChurn({
   const shortLivedPorts = settings.profile.ports.flatMap(({ links, ports }) =>
     links.kind === 'short-lived' ? ports : [],
   );
+  // While a quorum works, the closed connections on the election port may be the sidecars' tests.
+  const mayBeTested = observation.asked.peers !== null || sockets.mesh.kind !== 'none';
+  const testedPort =
+    mayBeTested && quorumStatus.inQuorum.kind === 'in' ? getTestedPort(settings.profile) : null;
+  const ignoredPorts = [...shortLivedPorts, testedPort];
   const closed = table.timeWaits.filter(
     ({ local, remote }) =>
-      !shortLivedPorts.includes(local.port) && !shortLivedPorts.includes(remote.port),
+      !ignoredPorts.includes(local.port) && !ignoredPorts.includes(remote.port),
   ).length;
   if (failed < MIN_CHURN_CONNECTIONS && closed < MIN_CHURN_CONNECTIONS) return null;
   return {

@@ -78,6 +78,8 @@ export function startSidecar(environment: SidecarEnvironment): Sidecar {
   });
   const electionDependencies = {
     clock,
+    report: () => report,
+    asked: () => asked,
     listOtherMembers: listOthers,
     probePort: async (address: string) => environment.probePort(address, 'election'),
     isBlocked: async (address: string) => environment.probePort(address, 'election') === 'silent',
@@ -89,6 +91,7 @@ export function startSidecar(environment: SidecarEnvironment): Sidecar {
     queries,
     hasMembersFile: environment.membersFile !== null,
     electionCheck: checksElections ? createElectionPortCheck(electionDependencies) : null,
+    refreshEnvoy: async () => {},
     report: () => report,
     onReport: (listener: (report: Report) => void) => reportListeners.push(listener),
     asked: () => asked,

@@ -78,7 +78,9 @@ export function createSidecarFleet(
   function probePort(from: Member, address: string, port: 'client' | 'election'): PortState {
     const to = route(from, address);
     if (to === 'timeout') return 'silent';
-    const refused = world.hasMesh ? 'open' : 'refused';
+    // A connection to the pod's own address passes neither the proxy nor a firewall.
+    if (to === from) return hasElectionListener(world, from) ? 'open' : 'refused';
+    const refused = world.hasMesh ? 'closed' : 'refused';
     if (typeof to === 'string') return to === 'no-route' && port === 'client' ? 'silent' : refused;
     if (port === 'client') return to.server === null ? refused : 'open';
     if (hasFault(world, 'election-port-dropped', to)) return 'silent';

@@ -1,12 +1,12 @@
 /** Scenarios with observers, reconfiguration, and members whose identity is wrong. */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { appendFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { eventually } from '../../../support/eventually.ts';
-import { run } from '../../../support/programs.ts';
-import { getWorkspace } from '../../harness/workspace.ts';
 import { encodeReconfig } from '../../systems/zookeeper/jute.ts';
+import { createJaasFile, createKeyStore } from '../../systems/zookeeper/quorum-security.ts';
 import type { Lab, LabMember, MemberLocation, Scenario } from '../types.ts';
 import { connectToMember } from './client.ts';
 import {
@@ -140,34 +140,4 @@ async function restartMisconfiguredFollower(lab: Lab, { follower, members }: Rol
   await follower.server.start();
   await lab.observe({ seconds: 48, victim: follower, causes: ['handshake-fails'] });
   await lab.stopFirstAllowed(members);
-}
-
-/** Creates a key store that trusts only its own certificate, and returns the lines for zoo.cfg. */
-async function createKeyStore(name: string): Promise<string[]> {
-  const store = join(getWorkspace().directory, `${name}.p12`);
-  const password = 'lab-only';
-  for (const command of [
-    ['-genkeypair', '-keyalg', 'EC', '-dname', `CN=${name}`],
-    ['-exportcert', '-file', `${store}.crt`],
-    ['-importcert', '-file', `${store}.crt`, '-noprompt', '-alias', 'trusted'],
-  ]) {
-    await run('keytool', [...command, '-storepass', password, '-keystore', store]);
-  }
-  return ['keyStore', 'trustStore'].flatMap((kind) => [
-    `ssl.quorum.${kind}.location=${store}`,
-    `ssl.quorum.${kind}.password=${password}`,
-  ]);
-}
-
-/** Writes a JAAS file for quorum authentication, and returns the JVM option that loads it. */
-async function createJaasFile(password: string): Promise<string> {
-  const file = join(getWorkspace().directory, `${password}.jaas`);
-  const module = 'org.apache.zookeeper.server.auth.DigestLoginModule required';
-  await writeFile(
-    file,
-    `QuorumServer { ${module} user_zk="${password}"; };
-QuorumLearner { ${module} username="zk" password="${password}"; };
-`,
-  );
-  return `-Djava.security.auth.login.config=${file}`;
 }

@@ -1,0 +1,129 @@
+/**
+ * Checks that new connections between the members cross the service mesh. The open connections do not
+ * show that, because a proxy applies most configuration changes only to new ones.
+ */
+import type { EnvoyPortConfig, EnvoyResponse } from '../../model/evidence.ts';
+import { formatNameList } from '../../model/lists.ts';
+import { listPeerPorts, type Profile } from '../../model/profile.ts';
+import {
+  blocksStop,
+  type CheckOutcome,
+  failCheck,
+  leaveCheckUnknown,
+  passCheck,
+} from '../../model/stop-checks.ts';
+import { getTestedPort } from '../../model/test-connection.ts';
+import type { StopMember } from './stop-facts.ts';
+import { formatMemberNames, listWorking, type Stop } from './vote-checks.ts';
+
+const risk = 'quorum-at-risk';
+
+export function checkMesh(stop: Stop): CheckOutcome | null {
+  const { facts } = stop;
+  if (facts.mesh === null) return null;
+  const { needsTest, ownConfiguration } = facts.mesh;
+  const others = listWorking(stop).filter(({ isVoter }) => isVoter);
+  const outcomes = [
+    needsTest ? checkOwnTests(stop, others) : null,
+    ownConfiguration,
+    ...others.map((member) => checkPathsFrom(member, stop, others)),
+    checkOtherProxies(stop, others),
+  ];
+  return pickWorst(outcomes) ?? passCheck('new connections between the members cross the mesh');
+}
+
+function pickWorst(outcomes: readonly (CheckOutcome | null)[]): CheckOutcome | undefined {
+  const open = outcomes.filter((one) => one !== null).filter(({ result }) => result !== 'passed');
+  return open.find(({ result }) => result === 'failed') ?? open.find(blocksStop) ?? open[0];
+}
+
+function checkOwnTests({ facts }: Stop, others: readonly StopMember[]): CheckOutcome | null {
+  const isCovered = facts.testsElectionPorts;
+  const failed = others.filter(({ electionPort }) => electionPort === 'failed');
+  if (isCovered && failed.length > 0) {
+    const names = formatMemberNames(facts, failed);
+    return failCheck(`new connections through the mesh to ${names} fail`, risk);
+  }
+  return others.every(({ electionPort }) => electionPort === 'passed')
+    ? null
+    : leaveCheckUnknown('no test connection has crossed the mesh', { isCovered, risk });
+}
+
+/** The paths between the remaining members matter most, and only their own sidecars can test them. */
+function checkPathsFrom(
+  member: StopMember,
+  { facts }: Stop,
+  others: readonly StopMember[],
+): CheckOutcome | null {
+  const failed = others.filter(({ name }) => member.meshPaths?.failedPeers.includes(name));
+  if (failed.length === 0) return null;
+  const path = `from ${formatMemberNames(facts, [member])} to ${formatMemberNames(facts, failed)}`;
+  return failCheck(`new connections through the mesh ${path} fail`, risk);
+}
+
+function checkOtherProxies({ facts }: Stop, others: readonly StopMember[]): CheckOutcome | null {
+  const describe = (members: readonly StopMember[]): string =>
+    `the mesh configuration of ${formatMemberNames(facts, members)}`;
+  const faulty = others.filter(({ meshPaths }) => meshPaths?.configuration === 'failed');
+  if (faulty.length > 0) return failCheck(`${describe(faulty)} breaks new connections`, risk);
+  const unverified = others.filter(({ meshPaths }) => meshPaths?.configuration !== 'passed');
+  return unverified.length === 0
+    ? null
+    : leaveCheckUnknown(`${describe(unverified)} is not verified`, { isCovered: false, risk });
+}
+
+/**
+ * Checks that a proxy's configuration covers every peer port that no test connection covers. The result
+ * is never `failed`, because the findings name the known faults.
+ */
+export function checkProxyConfiguration(
+  envoy: EnvoyResponse | undefined,
+  profile: Profile,
+  hasTest: boolean,
+): CheckOutcome {
+  if (envoy?.kind !== 'answered')
+    return leaveCheckUnknown("the mesh proxy's configuration was not read", {
+      isCovered: false,
+      risk,
+    });
+  const testedNumber = hasTest ? getTestedPort(profile) : null;
+  const tested = testedNumber === null ? undefined : envoy.ports.get(testedNumber);
+  const outcomes = listPeerPorts(profile)
+    .filter((number) => number !== testedNumber)
+    .map((number) => checkUntestedPort(number, envoy.ports.get(number), tested));
+  return pickWorst(outcomes) ?? passCheck("the mesh proxy's configuration shows no fault");
+}
+
+/**
+ * A test of one port also holds for a port that is configured alike. The quorum port has no test of its
+ * own, because only the leader listens on it, and would take the test for a follower.
+ */
+function checkUntestedPort(
+  number: number,
+  port: EnvoyPortConfig | undefined,
+  tested: EnvoyPortConfig | undefined,
+): CheckOutcome | null {
+  const [digest, testedDigest] = [port, tested].map((one) =>
+    one?.sending.kind === 'past' ? undefined : one?.pathDigest,
+  );
+  const isComparable = digest !== undefined && testedDigest !== undefined;
+  const differs = isComparable && digest !== testedDigest;
+  const isComplete = port?.isPathComplete === true;
+  if (isComparable ? !differs && port?.denial === undefined : isComplete) return null;
+  const resources = formatMeshResources(port);
+  const doubt = differs
+    ? `the mesh has settings for port ${number} that no test connection covers`
+    : `the mesh proxy's configuration does not show the whole path on port ${number}`;
+  // If only the untested port has settings that are not known to work, a person must judge them.
+  const isCovered = differs && !isComplete;
+  return leaveCheckUnknown(resources === null ? doubt : `${doubt} (${resources})`, {
+    isCovered,
+    risk,
+  });
+}
+
+/** Names the mesh resources that apply to a port, or returns null if the proxy names none. */
+export function formatMeshResources(port: EnvoyPortConfig | undefined): string | null {
+  const names = port?.resources?.map(({ kind, namespace, name }) => `${kind} ${namespace}/${name}`);
+  return names?.length ? formatNameList(names) : null;
+}

@@ -1,0 +1,78 @@
+/** Reports what the test connections and the proxy's configuration show about new connections. */
+import { formatNameList } from '../../model/lists.ts';
+import { createNameShortener } from '../../model/member-names.ts';
+import type { Report } from '../../model/report.ts';
+import { blocksStop } from '../../model/stop-checks.ts';
+import { getTestedPort } from '../../model/test-connection.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { checkProxyConfiguration, formatMeshResources } from '../../quorum/stop/mesh-check.ts';
+import { assignSeveritiesAndSort, type FindingWithoutSeverity } from './finding.ts';
+import { getEnvoyStatus, PROXY_CONFIGURATION_EVIDENCE } from './loopback-delivery.ts';
+import { detectMeshMisconfigurations } from './mesh-config.ts';
+
+export function describeMeshPaths(evaluation: Evaluation): Report['quorum']['meshPaths'] {
+  const { envoy, meshTest = null } = evaluation.observation.asked;
+  if (envoy === null && meshTest === null) return undefined;
+  const { profile } = evaluation.settings;
+  return {
+    configuration: hasKnownFault(evaluation)
+      ? 'failed'
+      : checkProxyConfiguration(envoy?.answer, profile, meshTest !== null).result,
+    failedPeers: [...(meshTest?.failedPeers ?? [])],
+  };
+}
+
+function hasKnownFault(evaluation: Evaluation): boolean {
+  const findings = assignSeveritiesAndSort(detectMeshMisconfigurations(evaluation));
+  return findings.some(({ severity }) => severity !== 'info');
+}
+
+/** Reports the paths on which test connections fail, unless the configuration already explains why. */
+export function detectFailedMeshPaths(evaluation: Evaluation): FindingWithoutSeverity | null {
+  const { observation, settings, members, size, majority, quorumStatus } = evaluation;
+  const failed = observation.asked.meshTest?.failedPeers ?? [];
+  const port = getTestedPort(settings.profile);
+  if (port === null || failed.length === 0 || hasKnownFault(evaluation)) return null;
+  const path = `port ${port} of ${formatNameList(failed.map(createNameShortener(members)))}`;
+  const resources = formatMeshResources(getEnvoyStatus(evaluation)?.ports.get(port));
+  const details = {
+    certainty: 'confirmed',
+    evidence: [`repeated test connections to ${path} were closed or got no response`],
+    cause: `A mesh resource or a network policy breaks this path.${resources === null ? '' : ` This pod's proxy applies ${resources} to the port.`}`,
+    remedy: `Undo the latest change to ${resources === null ? '' : `${resources}, or to `}the mesh resources and network policies that apply to the members. They can be in the members' namespace or in the mesh's own. Restart no member until this finding has cleared.`,
+  } as const;
+  const fault = `new connections through the mesh to ${path} fail`;
+  if (quorumStatus.inQuorum.kind === 'out')
+    return {
+      ...details,
+      code: 'mesh-refuses-peers',
+      summary: `Members cannot connect because ${fault}.`,
+    };
+  // If this member still reaches a majority, the fault may be the peer's, whose restart must stay possible.
+  const reachesMajority = size !== null && majority !== null && size - failed.length >= majority;
+  return {
+    ...details,
+    code: reachesMajority ? 'mesh-path-failed' : 'quorum-at-risk',
+    summary: `The quorum works, but ${fault}. The quorum can be lost at the next election or restart.`,
+  };
+}
+
+/** Warns in advance of the settings for which a stop would wait, because no test can verify them. */
+export function detectUnverifiedMeshPath(evaluation: Evaluation): FindingWithoutSeverity | null {
+  const { envoy, meshTest } = evaluation.observation.asked;
+  if (meshTest?.failedPeers.length !== 0) return null;
+  const outcome = checkProxyConfiguration(envoy?.answer, evaluation.settings.profile, true);
+  if (!blocksStop(outcome) || hasKnownFault(evaluation)) return null;
+  return {
+    code: 'mesh-path-failed',
+    certainty: 'suspected',
+    summary: `New connections between the members may fail, because ${outcome.reason}.`,
+    evidence: [
+      `${PROXY_CONFIGURATION_EVIDENCE}: the port is not configured like the election port, whose test passes`,
+    ],
+    cause:
+      'A mesh resource gives this port a route, a filter or a limit that is not known to work.',
+    remedy:
+      'Remove these settings. If you need them, apply them to the election port too, so that the test covers them.',
+  };
+}

@@ -1,0 +1,120 @@
+import assert from 'node:assert/strict';
+import { mock, test } from 'node:test';
+import { createElectionPortCheck } from '../../src/agent/election-check.ts';
+import { createMeshTestPoller } from '../../src/agent/mesh-test-poller.ts';
+import type { PortState } from '../../src/collectors/port-test.ts';
+import {
+  type EnvoyResponse,
+  type MemberReport,
+  NO_QUERY_RESULTS,
+  type QueryResults,
+} from '../../src/model/evidence.ts';
+import { createMemberReport } from '../../src/model/member-report.ts';
+import type { Report } from '../../src/model/report.ts';
+import { createLeaderReport } from '../http/sample-report.ts';
+import { describeProxy } from './sample-proxy.ts';
+
+/** Runs the poller of a member that has one peer, on a simulated clock. */
+function startPoller(own: Partial<Report> = {}, peer: Partial<MemberReport> = {}) {
+  let nowMs = 0;
+  const world: { path: PortState; proxy: EnvoyResponse; rttMs: number } = {
+    path: 'open',
+    proxy: describeProxy(),
+    rttMs: 0,
+  };
+  const results: unknown[] = [];
+  const probePeer = mock.fn((_holdMs: number): PortState => world.path);
+  const report = createMemberReport({ role: 'learner', inQuorum: true, ...peer });
+  const asked = (): QueryResults => ({
+    ...NO_QUERY_RESULTS,
+    envoy: { answer: world.proxy, atMs: nowMs },
+    peers: {
+      atMs: nowMs,
+      answer: {
+        answers: new Map([['zk-0', { kind: 'answered', rttMs: world.rttMs, report }]]),
+        history: new Map(),
+        reportTimings: new Map(),
+      },
+    },
+  });
+  const common = { asked, clock: () => nowMs, report: () => createLeaderReport(own) };
+  const electionCheck = createElectionPortCheck({
+    ...common,
+    listOtherMembers: () => [{ name: 'zk-0', voter: true, addresses: ['peer'] }],
+    probePort: async (address, holdMs) => (address === 'peer' ? probePeer(holdMs) : 'open'),
+  });
+  const poll = createMeshTestPoller({
+    ...common,
+    electionCheck,
+    onResult: (result) => results.push(result?.failedPeers),
+  });
+  async function runFor(durationMs: number): Promise<void> {
+    for (const endMs = nowMs + durationMs; nowMs < endMs; ) nowMs += await poll();
+  }
+  return { world, results, runFor, tests: probePeer.mock };
+}
+
+test('a working path is tested every five minutes', async () => {
+  const { runFor, tests, results } = startPoller();
+  await runFor(599_000);
+  assert.deepEqual([tests.callCount(), results], [2, [[]]]);
+});
+
+test('a fault is reported within seconds of a configuration change, and so is its repair', async () => {
+  const { world, runFor, results } = startPoller();
+  await runFor(30_000);
+  Object.assign(world, { path: 'closed', proxy: describeProxy({}, { pathDigest: 'other' }) });
+  await runFor(7_000);
+  assert.deepEqual(results, [[], ['zk-0']]);
+  world.path = 'open';
+  await runFor(13_000);
+  assert.deepEqual(results, [[], ['zk-0'], []]);
+});
+
+test('a single failed test is not reported', async () => {
+  const { world, runFor, results } = startPoller();
+  world.path = 'closed';
+  await runFor(1);
+  world.path = 'open';
+  await runFor(60_000);
+  assert.deepEqual(results, [[]]);
+});
+
+test('the mesh is not blamed for a peer that cannot accept connections', async () => {
+  for (const peer of [
+    { role: 'absent', inQuorum: false },
+    { fault: 'hung' },
+    { stopping: 'going' },
+    { atRisk: true },
+  ] as const) {
+    const { world, runFor, results } = startPoller({}, peer);
+    world.path = 'closed';
+    await runFor(60_000);
+    assert.deepEqual(results, [[]]);
+  }
+});
+
+test('nothing is tested during an election, unless the election is stuck', async () => {
+  for (const { runFor, tests } of [
+    startPoller({ inQuorum: false }),
+    startPoller({}, { role: 'looking', inQuorum: false }),
+  ]) {
+    await runFor(59_000);
+    assert.equal(tests.callCount(), 0);
+    await runFor(5_000);
+    assert.equal(tests.callCount(), 1);
+  }
+});
+
+test('nothing is tested outside a mesh', async () => {
+  const { runFor, tests } = startPoller({ mesh: { kind: 'none', inbound: 'none' } });
+  await runFor(600_000);
+  assert.equal(tests.callCount(), 0);
+});
+
+test('a connection to a distant peer must stay open for longer', async () => {
+  const { world, runFor, tests } = startPoller();
+  world.rttMs = 100;
+  await runFor(1);
+  assert.deepEqual(tests.calls[0]?.arguments, [900]);
+});
