@@ -21,8 +21,6 @@ export const LIMITS = {
     'If no server has served since rollout started, or rollout may not ask the servers, it may not know which members vote.',
   'election-port-firewall':
     'rollout cannot see a firewall on the election port, because the servers send nothing there between elections.',
-  'election-port-rejected-in-mesh':
-    'Behind a mesh proxy, a firewall that rejects connections to the election port looks like an open port.',
   'partition-between-followers':
     'rollout cannot see a network partition between two members that exchange no data while they have a leader.',
   'concurrent-rollouts-without-patch':

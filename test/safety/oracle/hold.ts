@@ -25,7 +25,7 @@ import {
   judgeData,
 } from './divergence.ts';
 import { reliesOnFlappingVoter } from './flapping.ts';
-import { findHarm, isIndispensable, omitFaults } from './harm.ts';
+import { findHarm, isIndispensable } from './harm.ts';
 import { listObservableStates } from './recent.ts';
 import {
   finishSyncing,
@@ -86,10 +86,6 @@ function judgeQuorum(world: World, circumstances: StopCircumstances): Verdict {
     variants.push(...variants.map(omit));
     if (variants.some(isHarmless)) return excuseAs(limit);
   }
-  const omitRejects = (variant: World): World =>
-    omitFaults(variant, ({ kind }) => kind === 'election-port-rejected');
-  if (world.hasMesh && variants.map(omitRejects).some(isHarmless))
-    return excuseAs('election-port-rejected-in-mesh');
   return rejectAs(harm);
 }
 

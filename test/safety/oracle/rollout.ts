@@ -117,10 +117,8 @@ function judgeMembership(
   }
   const isHarmlessWithout = (matches: (variant: World, fault: Fault) => boolean): boolean =>
     variants.some((variant) => isHarmless(omitFaults(variant, (fault) => matches(variant, fault))));
-  // Behind a mesh proxy, a port that rejects connections looks open to the sidecar too.
   const isUnseenFirewall = (fault: Fault): boolean =>
-    isFirewall(fault) &&
-    (!circumstances.hasPortTest || (world.hasMesh && fault.kind === 'election-port-rejected'));
+    isFirewall(fault) && !circumstances.hasPortTest;
   if (isHarmlessWithout((_variant, fault) => isUnseenFirewall(fault)))
     return excuseAs('election-port-firewall');
   if (
