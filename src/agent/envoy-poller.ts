@@ -4,6 +4,7 @@ import type {
   EnvoyAdminRequestName,
   EnvoyConnectFailureCount,
   EnvoyResponse,
+  QueryableMember,
   TimestampedResponse,
 } from '../model/evidence.ts';
 import type { Address } from '../model/socket.ts';
@@ -24,7 +25,12 @@ const FAILURE_POLL = { everyMs: 3_000, timeoutMs: 1_000, maxBytes: 65_536 };
  * The wait is long because the response grows with the mesh and is unlikely to shrink soon.
  */
 const OVERSIZE_BACKOFF_MS = 1_800_000;
-const ADMIN_REQUESTS: readonly EnvoyAdminRequestName[] = ['listeners', 'clusters', 'peers'];
+const ADMIN_REQUESTS: readonly EnvoyAdminRequestName[] = [
+  'all-listeners',
+  'listeners',
+  'clusters',
+  'peers',
+];
 
 /**
  * The requests to Envoy's admin interface. `all` reads the configuration and statistics, and
@@ -44,6 +50,7 @@ export interface EnvoyPollerDependencies {
   readonly watchedPorts: readonly number[];
   /** The ports that members use to connect to each other. */
   readonly peerPorts: readonly number[];
+  readonly members: () => readonly QueryableMember[];
   /** The admin interface's address. Without a host, both loopback addresses are tried. */
   readonly envoyAdmin: { readonly host: string | null; readonly port: number };
   /**
@@ -105,7 +112,8 @@ export function createEnvoyPoller(
 
   async function pollAll(): Promise<void> {
     const skip = ADMIN_REQUESTS.filter(isBackingOff);
-    const answer = await queries.all({ ...target, ...PROXY_REQUEST_LIMITS, skip });
+    const peerAddresses = dependencies.members().flatMap(({ addresses }) => addresses);
+    const answer = await queries.all({ ...target, ...PROXY_REQUEST_LIMITS, skip, peerAddresses });
     const nowMs = clock();
     allDueMs = nowMs + CONFIG_INTERVAL_MS;
     // Retry the oversized requests after a failure, because Envoy may be restarting with a smaller

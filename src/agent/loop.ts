@@ -2,7 +2,7 @@ import type { SidecarStateReader } from '../model/agent-view.ts';
 import type { NonSocketHealthInputs } from '../model/observation.ts';
 import type { Report, ShutdownRequestStatus, Verdict } from '../model/report.ts';
 import type { Ensemble, EvaluationSettings, ScanSettings } from '../model/settings.ts';
-import type { Address } from '../model/socket.ts';
+import type { Address, Socket } from '../model/socket.ts';
 import type { PostScanActions } from '../quorum/post-scan-actions.ts';
 import {
   buildSocketPriorityFilter,
@@ -32,6 +32,7 @@ export interface PodEnvironmentSnapshot extends Omit<NonSocketHealthInputs, 'awa
  * and status queries.
  */
 export interface SocketScanOutcome {
+  readonly listeners?: readonly Socket[] | undefined;
   /** This member's health report, as the HTTP endpoints serve it after the socket scan. */
   readonly report: Report;
   /**
@@ -156,7 +157,12 @@ export function createAgent(
       : assessment.state;
     const report = needsConfirmation ? published : assessment.report;
     const { unattributed, unknownAddresses } = assessment;
-    podContext.onScan({ report, unattributed, unknownAddresses });
+    podContext.onScan({
+      report,
+      listeners: observation.table?.listeners,
+      unattributed,
+      unknownAddresses,
+    });
     if (needsConfirmation) return;
     if (observation.table !== null) totals.recordLinks(assessment.links);
     totals.recordVerdict(report.verdict, published.verdict);

@@ -1,3 +1,4 @@
+import type { Socket } from '../model/socket.ts';
 import { posix } from 'node:path';
 import type { MeshKind } from '../model/link.ts';
 import { UNKNOWN_POD } from '../model/names.ts';
@@ -353,9 +354,17 @@ export function isServerStatusQueryEnabled({ ask, evaluation }: Settings): boole
 }
 
 /**
- * Returns true if the pod has an Envoy admin interface for `--ask envoy` to query. Only Istio's
- * sidecar proxy uses the default address, so any other Envoy needs `--envoy-admin`.
+ * Returns true if the pod has an Envoy admin interface for `--ask envoy` to query. A proxy that
+ * intercepts no traffic is not detected as a mesh, but still listens on the admin port.
  */
-export function hasEnvoyAdmin({ isEnvoyAdminGiven }: Settings, mesh: MeshKind): boolean {
-  return isEnvoyAdminGiven || mesh === 'istio-sidecar';
+export function hasEnvoyAdmin(
+  { isEnvoyAdminGiven, envoyAdmin }: Settings,
+  mesh: MeshKind,
+  listeners: readonly Socket[] = [],
+): boolean {
+  return (
+    isEnvoyAdminGiven ||
+    mesh === 'istio-sidecar' ||
+    listeners.some(({ local }) => local.port === envoyAdmin.port)
+  );
 }

@@ -95,6 +95,9 @@ const port = z.strictObject(
     ),
     title: sentence.describe('The name of the port in messages.'),
     mayBeIdleCut: flag.describe('Whether an idle connection can be closed without harm.'),
+    usesHttp: flag
+      .optional()
+      .describe('Whether the members use HTTP on this port, so that a mesh may treat it as HTTP.'),
     heartbeat: heartbeat
       .nullable()
       .default(null)

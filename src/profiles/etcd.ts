@@ -23,6 +23,7 @@ export const etcd: Profile = {
     definePort('client', [2379], 'client port', 'loopback'),
     definePort('peer', [2380], 'peer port', 'loopback', {
       links: { kind: 'pairwise', bothWays: true, perPair: { least: 1, usual: 2 } },
+      usesHttp: true,
       heartbeat: { from: 'every-peer', everyMs: 1_667, bearsMs: 5_000 },
     }),
   ],

@@ -5,6 +5,7 @@ import { SERVE_AND_SCAN_OPTIONS } from '../../src/config/options.ts';
 import { hasEnvoyAdmin } from '../../src/config/settings.ts';
 import { MESH_KINDS } from '../../src/model/link.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
+import { listens } from '../links/rows.ts';
 import { invoke } from './invocation.ts';
 
 async function resolveServe(...argv: readonly string[]) {
@@ -384,5 +385,6 @@ test('only a pod with an Istio sidecar proxy has an Envoy to query, unless --env
     ['istio-sidecar'],
   );
   const explicit = await resolveServe('--envoy-admin=15000');
+  assert.ok(hasEnvoyAdmin(byDefault, 'none', [listens('127.0.0.1:15000')]));
   assert.ok(MESH_KINDS.every((mesh) => hasEnvoyAdmin(explicit, mesh)));
 });

@@ -156,7 +156,8 @@ async function queryProxyAndPeers(
   const { names, podAddresses } = observation;
   const detectMeshKind = () =>
     assessMemberHealth(observation, STATE_BEFORE_FIRST_SCAN, evaluation).report.mesh.kind;
-  const queriesEnvoy = ask.includes('envoy') && hasEnvoyAdmin(command, detectMeshKind());
+  const queriesEnvoy =
+    ask.includes('envoy') && hasEnvoyAdmin(command, detectMeshKind(), observation.table?.listeners);
   const addTimestamp = async <Answer>(request: Promise<Answer>) => ({
     answer: await request,
     atMs: performance.now(),

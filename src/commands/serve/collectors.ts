@@ -138,7 +138,8 @@ export async function createCollectors(
           localAddresses: interfaces.addresses() ?? [],
         })),
     envoy: createEnvoyAdminClient(command),
-    hasEnvoyAdmin: () => hasEnvoyAdmin(command, last?.report.mesh.kind ?? 'unknown'),
+    hasEnvoyAdmin: () =>
+      hasEnvoyAdmin(command, last?.report.mesh.kind ?? 'unknown', last?.listeners),
     peers: await createPeerSidecarClient(command, reportReloadError('peer client configuration')),
     clock,
     onFault,

@@ -112,7 +112,7 @@ function checkUntestedPort(
   if (isComparable ? !differs && port?.denial === undefined : isComplete) return null;
   const resources = formatMeshResources(port);
   const doubt = differs
-    ? `the mesh has settings for port ${number} that no test connection covers`
+    ? `the mesh treats port ${number} differently from the tested port`
     : `the mesh proxy's configuration does not show the whole path on port ${number}`;
   // If only the untested port has settings that are not known to work, a person must judge them.
   const isCovered = differs && !isComplete;

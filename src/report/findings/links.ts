@@ -285,7 +285,10 @@ function detectConnectionChurn({
     ({ local, remote }) =>
       !ignoredPorts.includes(local.port) && !ignoredPorts.includes(remote.port),
   ).length;
-  if (failed < MIN_CHURN_CONNECTIONS && closed < MIN_CHURN_CONNECTIONS) return null;
+  // A test that fails in a mesh ends with resets in both pods, and has a finding of its own.
+  const countsResets = testedPort === null || !observation.asked.meshTest;
+  if ((!countsResets || failed < MIN_CHURN_CONNECTIONS) && closed < MIN_CHURN_CONNECTIONS)
+    return null;
   return {
     code: 'connection-churn',
     certainty: 'confirmed',

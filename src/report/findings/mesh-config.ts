@@ -19,7 +19,6 @@ import {
   isDenialCertain,
   isExcludedMeshWide,
   isInLastingOutage,
-  mayUseHttpBetweenMembers,
 } from './mesh-policy.ts';
 import {
   adviseAddingMeshProxy,
@@ -93,8 +92,7 @@ const MISCONFIGURATIONS: readonly Misconfiguration[] = [
     explain: (_, ports, evaluation) => explainPolicyDenial(ports, evaluation),
   },
   {
-    applies: ({ protocol }, _, evaluation) =>
-      protocol === 'http' && !mayUseHttpBetweenMembers(evaluation),
+    applies: ({ protocol }, _, evaluation) => protocol === 'http' && !doMembersUseHttp(evaluation),
     codes: ['quorum-at-risk', 'mesh-refuses-peers'],
     describe: (ports) =>
       `the mesh treats traffic on ${ports} as HTTP and responds to the members with an error`,
@@ -232,12 +230,16 @@ export function detectMeshMisconfigurations(evaluation: Evaluation): FindingWith
   const httpPorts = intercepted.flatMap(({ number, port }) =>
     port.protocol === 'http' ? [number] : [],
   );
-  return httpPorts.length > 0 && mayUseHttpBetweenMembers(evaluation)
+  return httpPorts.length > 0 && doMembersUseHttp(evaluation)
     ? [...faults, buildPossibleHttpFinding(httpPorts, evaluation)]
     : faults;
 }
 
-/** Reports HTTP ports of members that may use HTTP. The finding is a note until an outage lasts. */
+function doMembersUseHttp({ settings }: Evaluation): boolean {
+  return settings.profile.ports.some(({ usesHttp }) => usesHttp);
+}
+
+/** Reports HTTP ports of members that use HTTP. The finding is a note until an outage lasts. */
 function buildPossibleHttpFinding(
   numbers: readonly number[],
   evaluation: Evaluation,

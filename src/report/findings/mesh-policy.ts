@@ -8,7 +8,7 @@ import { hasOutageExceededGracePeriod } from './grace-period.ts';
 import { getEnvoyStatus, PROXY_CONFIGURATION_EVIDENCE } from './loopback-delivery.ts';
 
 /** A server that reports its status over HTTP may also use HTTP between members. */
-export function mayUseHttpBetweenMembers({ settings }: Evaluation): boolean {
+function mayUseHttpBetweenMembers({ settings }: Evaluation): boolean {
   return settings.profile.status?.protocol === 'http';
 }
 
