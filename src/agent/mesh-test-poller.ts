@@ -80,11 +80,17 @@ export function createMeshTestPoller(dependencies: MeshTestDependencies): () => 
   return async () => {
     const own = report();
     if (own.mesh.kind === 'none' || isElectionInProgress(own)) return MIN_TEST_INTERVAL_MS;
-    const envoy = asked().envoy?.answer;
-    const configuration =
-      envoy?.kind === 'answered' ? JSON.stringify([...envoy.ports]) : testedConfiguration;
+    const configuration = fingerprintConfiguration(asked());
     if (isDue(configuration)) await testPaths();
     testedConfiguration = configuration;
     return MIN_TEST_INTERVAL_MS;
   };
+}
+
+/** A policy that selects only a peer leaves this pod's proxy unchanged, but shows in that peer's report. */
+function fingerprintConfiguration({ envoy, peers }: QueryResults): string {
+  const ofPeers = [...(peers?.answer.answers.values() ?? [])].map((response) =>
+    response.kind === 'answered' ? response.report.meshPaths?.configuration : null,
+  );
+  return JSON.stringify([envoy?.answer.kind === 'answered' && [...envoy.answer.ports], ofPeers]);
 }

@@ -1,4 +1,3 @@
-import type { Socket } from '../model/socket.ts';
 import { posix } from 'node:path';
 import type { MeshKind } from '../model/link.ts';
 import { UNKNOWN_POD } from '../model/names.ts';
@@ -10,6 +9,7 @@ import type {
   StatusQueryTarget,
 } from '../model/settings.ts';
 import { ONE_SHOT_SETTINGS } from '../model/settings.ts';
+import type { Socket } from '../model/socket.ts';
 import { overridePorts, type PortOverride } from '../profiles/index.ts';
 import { parsePodIdentity, resolveEnsemble } from './ensemble.ts';
 import {

@@ -2,7 +2,7 @@
 import { bypassesProxyOutbound } from '../collectors/envoy/outbound-redirection.ts';
 import type { PodObject } from './objects.ts';
 
-const DATAPLANE_MODE_LABEL = 'istio.io/dataplane-mode';
+export const DATAPLANE_MODE_LABEL = 'istio.io/dataplane-mode';
 
 /**
  * Returns true if a pod is in Istio's ambient mode. Istio sets the redirection annotation after it has

@@ -1,5 +1,6 @@
 import { UsageError } from '../config/usage-error.ts';
 import { portOverrideOptionType } from '../config/values.ts';
+import { DATAPLANE_MODE_LABEL } from '../kubernetes/mesh-redirection.ts';
 import { parseEnvoyFilters, parseNamespaces } from '../kubernetes/objects.ts';
 import { quoteShellArgument } from '../model/shell.ts';
 import { overridePorts, PROFILES } from '../profiles/index.ts';
@@ -16,7 +17,6 @@ import {
 import { SIDECAR_HTTP_PORT, type SidecarPlan } from './sidecar.ts';
 
 const PROXY = 'istio-proxy';
-const DATAPLANE_MODE_LABEL = 'istio.io/dataplane-mode';
 
 /** Whether the input shows that Istio injects its proxy into the StatefulSet's pods. */
 function hasSidecarProxy(set: StatefulSet, objects: readonly unknown[]): boolean {

@@ -8,6 +8,7 @@ import * as z from 'zod';
 import { labelSelectorSchema, matchesLabelSelector } from '../kubernetes/label-selector.ts';
 import { tryParseJson } from '../kubernetes/objects.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
+import { AMBIENT_TUNNEL_PORT } from '../model/mesh-advice.ts';
 import { quoteShellArgument } from '../model/shell.ts';
 import {
   formatObjectName,
@@ -61,12 +62,6 @@ export const DIRECTIONS = ['Ingress', 'Egress'] as const;
 export type Direction = (typeof DIRECTIONS)[number];
 export const RULE_FIELDS = { Ingress: 'ingress', Egress: 'egress' } as const;
 
-/**
- * In Istio's ambient mode, a NetworkPolicy sees all traffic between the pods on the port of the HBONE
- * tunnel, and the kubelet's probes with a link-local source address
- * (https://istio.io/latest/docs/ambient/usage/networkpolicy/).
- */
-const AMBIENT_TUNNEL_PORT = 15_008;
 const AMBIENT_KUBELET_CIDR = '169.254.7.127/32';
 
 /** Returns the port on which a NetworkPolicy sees the requests between the sidecars. */

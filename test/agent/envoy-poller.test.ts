@@ -74,7 +74,7 @@ function startPoller(): Proxy {
     },
   };
   const poll = createEnvoyPoller({
-members: () => [],
+    members: () => [],
     clock: time.clock,
     queries: fakeQueries,
     watchedPorts: [2181, 2888, 3888],

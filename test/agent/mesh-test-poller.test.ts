@@ -24,14 +24,16 @@ function startPoller(own: Partial<Report> = {}, peer: Partial<MemberReport> = {}
   };
   const results: unknown[] = [];
   const probePeer = mock.fn((_holdMs: number): PortState => world.path);
-  const report = createMemberReport({ role: 'learner', inQuorum: true, ...peer });
+  const describePeer = () => createMemberReport({ role: 'learner', inQuorum: true, ...peer });
   const asked = (): QueryResults => ({
     ...NO_QUERY_RESULTS,
     envoy: { answer: world.proxy, atMs: nowMs },
     peers: {
       atMs: nowMs,
       answer: {
-        answers: new Map([['zk-0', { kind: 'answered', rttMs: world.rttMs, report }]]),
+        answers: new Map([
+          ['zk-0', { kind: 'answered', rttMs: world.rttMs, report: describePeer() }],
+        ]),
         history: new Map(),
         reportTimings: new Map(),
       },
@@ -117,4 +119,13 @@ test('a connection to a distant peer must stay open for longer', async () => {
   world.rttMs = 100;
   await runFor(1);
   assert.deepEqual(tests.calls[0]?.arguments, [900]);
+});
+
+test("a change in a peer's configuration starts a test", async () => {
+  const peer = {};
+  const { runFor, tests } = startPoller({}, peer);
+  await runFor(30_000);
+  Object.assign(peer, { meshPaths: { configuration: 'unknown', failedPeers: [] } });
+  await runFor(30_000);
+  assert.equal(tests.callCount(), 2);
 });

@@ -1,5 +1,6 @@
 /** Combines the findings of `diagnose` with those of the installed sidecars. */
 import type { EnvoyPortConfig } from '../../model/evidence.ts';
+import type { FindingCode } from '../../model/findings.ts';
 import { listPeerPorts, type Profile } from '../../model/profile.ts';
 import { PROXY_CONFIGURATION_EVIDENCE } from '../../report/findings/loopback-delivery.ts';
 import type { ReportedFinding } from '../collect/sidecar-findings.ts';
@@ -16,7 +17,7 @@ export interface MemberFinding {
 }
 
 /** The faults that break new connections, and that working connections therefore cannot disprove. */
-const PATH_FAULT_CODES: ReadonlySet<string> = new Set([
+const PATH_FAULT_CODES: ReadonlySet<string> = new Set<FindingCode>([
   'mesh-path-failed',
   'quorum-at-risk',
   'mesh-refuses-peers',
