@@ -35,7 +35,7 @@ for (const name of ['zookeeper', 'rabbitmq', 'etcd'] as const) {
       ...(now.ownWord === null ? {} : { status }),
       ready: read.ready,
       checkedAgainst: null,
-      ports: now.ports.map(({ clientLimit, ...port }) => ({ ...port, heartbeat: null })),
+      ports: now.ports.map(({ clientLimit, usesHttp, ...port }) => ({ ...port, heartbeat: null })),
       advice: {
         listenEverywhere,
         memberList,
