@@ -212,7 +212,7 @@ test('a rejoin loop is recognized without querying the peers', () => {
 test('peers whose sidecars report running servers are not described as down', () => {
   for (const evidence of [queryPeers(LEADER, LEARNER), queryPeers(LOOKING, LOOKING)]) {
     const { cause } = getFinding(scanOnce(LOOKING, {}, evidence), 'no-quorum');
-    assert.match(cause, /TLS.*SASL.*myid/);
+    assert.match(cause, /TLS.*SASL.*kubectl logs/);
     assert.doesNotMatch(cause, /\bdown\b/);
   }
 });

@@ -127,7 +127,7 @@ function describeQuorum(
     if (!needsMajority(rule)) return 'No member is in the cluster';
     return size === null || majority === null
       ? 'No quorum'
-      : `No quorum: too few voters are working (the ensemble has ${size} and needs ${majority})`;
+      : `No quorum: too few voters are serving (the ensemble has ${size} and needs ${majority})`;
   }
   if (!members.some(isMemberReportingQuorum)) {
     if (members.some(({ self, report }) => self && report?.verdict === 'unknown'))

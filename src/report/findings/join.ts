@@ -34,9 +34,9 @@ export const CONNECT_FAILURE_DETECTORS: readonly ProblemDetector[] = [
 
 export const HANDSHAKE_FAILURE_EXPLANATION: CauseAndRemedy = {
   cause:
-    'The members reach each other, but one side rejects the handshake. Common reasons are a TLS certificate that is expired, untrusted or issued for another name, TLS on one side only, different SASL credentials or shared secrets, a wrong or duplicate server ID (such as myid), and a different cluster name or version. The peer may also be unable to connect back because it has an old address for this pod.',
+    'The members reach each other, but one side rejects the handshake. The likeliest reasons are a TLS certificate or setting, different SASL credentials, and a wrong server ID (such as myid).',
   remedy:
-    'Read the server logs on both sides, because the side that closes the connection logs the reason. Compare the certificates (dates, names, issuer), the TLS and SASL settings, and the server IDs.',
+    'Run kubectl logs for the pods on both sides, because the server that closes the connection logs the reason.',
 };
 
 export function listConnectFailures(
@@ -202,7 +202,7 @@ export function diagnoseFailureToJoinLeader(evaluation: Evaluation): FindingWith
     ],
     cause: isConnected
       ? `This member reaches the leader but does not finish syncing with it. Common reasons are a full or stalled disk, a data directory that is damaged or has a newer epoch than the leader, a snapshot transfer that times out, and a transaction that exceeds this server's size limit.${loop === undefined ? ' A firewall may also reject connections to the quorum port.' : ''}${meshNote}`
-      : `The leader's quorum-probe sidecar responds, but the servers have no connection. Suspect the TLS or SASL settings, the server ID (such as myid), an outdated address or member list, or a firewall that rejects the peer ports. After a network fault, the server may also just be waiting for its next attempt.${meshNote}`,
+      : `The leader's quorum-probe sidecar responds, but the servers have no connection. Suspect the TLS or SASL settings, a wrong server ID or member list, or a firewall that rejects the peer ports. The servers' logs (kubectl logs) tell them apart. After a network fault, the server may also just be waiting for its next attempt.${meshNote}`,
     remedy: `Read this server's log (kubectl logs, or quorum-probe diagnose)${isConnected ? ' and check the free space and latency of its disk' : " and compare its settings with the leader's"}. Do not restart the other members, because the quorum depends on them.`,
   };
 }

@@ -111,12 +111,12 @@ export function describeMissingPeers(
     );
   if (running) {
     sentences.push(
-      `The server is running on ${running} and the quorum-probe sidecar there responds. Suspect the TLS or SASL settings, the server ID (such as myid), the member list (${memberList}), a disk fault, or a firewall on the peer ports.`,
+      `The server is running on ${running} and the quorum-probe sidecar there responds. Suspect the TLS or SASL settings, the member list (${memberList}), or a firewall on the peer ports. That server's log (kubectl logs) tells them apart.`,
     );
   }
   if (unknown || peers.length === 0) {
     sentences.push(
-      `This member has no working connection to ${unknown || 'some of its peers'}. Such a peer is down, still starting, unreachable, or missing from the member list (${memberList}).`,
+      `This member has no working connection to ${unknown || 'some of its peers'}. Such a peer is not running, unreachable, or missing from the member list (${memberList}).`,
     );
   }
   return sentences.join(' ');

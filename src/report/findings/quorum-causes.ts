@@ -225,7 +225,7 @@ function explainElection(evaluation: Evaluation): CauseAndRemedy | null {
   if (hasElectionMajority(evaluation)) {
     return {
       cause:
-        'Enough members are connected for a majority. Either an election is in progress, or this member cannot complete it, for example because a disk is full or stalled.',
+        'This member cannot serve until it has a leader. It reaches enough voters to elect one, so either an election is in progress, or this member cannot complete it, for example because a disk is full or stalled.',
       remedy: `An election normally takes a few seconds. If this lasts longer, read the servers' logs, check their disks, and check that the members reach each other on the ${formatPeerPorts(evaluation)}.`,
       explainedBy: ['commits-stalled'],
     };
@@ -325,11 +325,13 @@ function explainRefusedSidecarRequests(evaluation: Evaluation): CauseAndRemedy |
 function explainMesh(evaluation: Evaluation): CauseAndRemedy | null {
   if (evaluation.sockets.mesh.kind === 'none') return null;
   const mesh = describePossibleMeshFaults(evaluation);
-  const peers = explainClosedConnections(evaluation) ?? explainMissingPeers(evaluation);
+  const missing = formatNameList(
+    listPeersWithoutWorkingConnection(evaluation).map(({ name }) => name),
+  );
   return {
-    ...peers,
-    cause: `The service mesh may be blocking peer traffic. ${mesh.cause} If the mesh is configured correctly, look at the peers. ${peers.cause}`,
-    remedy: `${mesh.remedy} ${peers.remedy}`,
+    ...explainMissingPeers(evaluation),
+    cause: `The service mesh may be blocking peer traffic${missing && ` to ${missing}`}. ${mesh.cause} A stopped peer looks the same behind a proxy.`,
+    remedy: `${mesh.remedy} Also check the pods and the policies for the ${formatFilteredPorts(evaluation)} (kubectl get pod,networkpolicy).`,
   };
 }
 
@@ -345,7 +347,7 @@ function describePossibleMeshFaults(evaluation: Evaluation): CauseAndRemedy {
   return isMeshConfigUnknown(evaluation)
     ? {
         cause:
-          'It can forward to loopback, treat a peer port as HTTP, or use mutual TLS on one side only (a wrong TLS mode, a member without a sidecar, or a port that is excluded in one direction).',
+          'It can forward to loopback, treat a peer port as HTTP, or use mutual TLS on one side only.',
         remedy: `Check the mesh configuration first, with quorum-probe diagnose or --ask envoy.${hints}`,
       }
     : {
@@ -386,10 +388,9 @@ function explainClosedConnections(evaluation: Evaluation): CauseAndRemedy | null
       !linked.has(address) && !isLoopback(address) && !sockets.podAddresses.includes(address),
   );
   if (closed.length === 0) return null;
-  const missing = explainMissingPeers(evaluation);
   return {
-    ...missing,
-    cause: `Connections with ${formatPeerEndpoints(evaluation, closed)} opened and were closed again. If that keeps happening, the handshake fails because of a TLS certificate, SASL credentials or a wrong server ID. ${missing.cause}`,
+    ...explainMissingPeers(evaluation),
+    cause: `Connections with ${formatPeerEndpoints(evaluation, closed)} opened and were closed again. Either the peer has stopped, or the handshake fails because of the TLS or SASL settings or a wrong server ID.`,
   };
 }
 

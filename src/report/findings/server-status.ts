@@ -64,7 +64,7 @@ function detectUnresponsiveServer({
         : `consecutive status requests that timed out: ${server.consecutive}`,
     ],
     cause:
-      'The server is hung, starved of CPU, out of memory, in a long garbage collection pause, or out of file descriptors. Some servers also do not respond until they have joined their cluster.',
+      'The server is hung, starved of CPU, or short of memory. Some servers also do not respond until they have joined their cluster.',
     remedy: HUNG_SERVER_REMEDY,
     explainedBy: ['file-descriptors-exhausted'],
   };

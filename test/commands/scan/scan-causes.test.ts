@@ -47,7 +47,7 @@ test('one unresponsive member of five is not the cause if three others are conne
   const report = await scanCase('55-zk-no-route-one-of-five');
   const { summary, cause } = first(report, 'no-quorum');
   assert.match(summary, /3 of 4/);
-  assert.match(cause, /Enough members/);
+  assert.match(cause, /enough voters/);
   assert.match(
     report.findings.find(({ code }) => code === 'peer-connecting')?.summary ?? '',
     /10\.128\.3\.26/,

@@ -241,3 +241,15 @@ test("the page shows a syncing voter and the server's status", () => {
   assert.match(renderSection(state, 'verdict'), /<h1>Syncing/);
   assert.match(renderSection(state, 'graph'), /class="node syncing self".*not serving.*a reason/s);
 });
+
+test('the card of a member that is out of the quorum never has the badge "info"', () => {
+  const electing = Object.values(STATES).filter(
+    ({ report }) => report.verdict === 'broken' && report.findings[0]?.severity === 'info',
+  );
+  assert.ok(electing.length > 0);
+  for (const state of electing) {
+    const card = /<article class="finding">.*?<\/article>/s.exec(renderPage(state))?.[0] ?? '';
+    assert.match(card, /expected during a start or an election/);
+    assert.doesNotMatch(card, /badge info/);
+  }
+});

@@ -343,7 +343,7 @@ const peersUnreachable = createFinding('no-quorum', 'critical', {
 const electionInProgress = createFinding('no-quorum', 'info', {
   summary: summarizeElection(2),
   cause:
-    'Enough members are connected for a majority. Either an election is in progress, or this member cannot complete it, for example because a disk is full or stalled.',
+    'This member cannot serve until it has a leader. It reaches enough voters to elect one, so either an election is in progress, or this member cannot complete it, for example because a disk is full or stalled.',
   remedy:
     "An election normally takes a few seconds. If this lasts longer, read the servers' logs, check their disks, and check that the members reach each other on the quorum port 2888 and election port 3888.",
 });

@@ -86,7 +86,7 @@ const TARGET = 'statefulset/zookeeper';
 
 const RISK = 'NOT HEALTHY  3 of 3 voters are in a quorum that would not survive an election; ';
 const LOST =
-  'NOT HEALTHY  No quorum: too few voters are working (the ensemble has 3 and needs 2); ';
+  'NOT HEALTHY  No quorum: too few voters are serving (the ensemble has 3 and needs 2); ';
 const REFUSED = `${LOST}the service mesh rejects connections between members: `;
 const BY_NAME = 'the name or the appProtocol of these Service ports';
 const BY_RULE = 'DestinationRule zookeeper in namespace mesh applies to';

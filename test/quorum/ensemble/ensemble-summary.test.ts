@@ -109,7 +109,7 @@ test('every member reports a lost quorum and the state of each member', async ()
   for (const evidence of await everyView('none-basic/two-down-12')) {
     assert.match(
       formatSummary(evidence),
-      /^broken: No quorum: too few voters are working \(the ensemble has 3 and needs 2\); .+ absent; .+ absent; .+ looking for a leader$/,
+      /^broken: No quorum: too few voters are serving \(the ensemble has 3 and needs 2\); .+ absent; .+ absent; .+ looking for a leader$/,
     );
   }
 });
@@ -157,7 +157,7 @@ test('the quorum is lost if most members have left, even if one follower has not
   ]);
   assert.match(
     formatSummary(buildFiveMemberEvidence(follower, new Map(answers))),
-    /^broken: No quorum: too few voters are working \(the ensemble has 5 and needs 3\)/,
+    /^broken: No quorum: too few voters are serving \(the ensemble has 5 and needs 3\)/,
   );
 });
 

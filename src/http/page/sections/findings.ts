@@ -1,4 +1,8 @@
-import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../../model/findings.ts';
+import {
+  groupFindingsByCause,
+  REDUCED_SEVERITY_BY_FINDING_CODE,
+  SYMPTOMS_HEADING,
+} from '../../../model/findings.ts';
 import type { Finding } from '../../../model/report.ts';
 import { canReadSockets } from '../../health.ts';
 import { renderOmittedItemsNote, renderTextWithInlineCode } from '../components.ts';
@@ -62,10 +66,15 @@ function renderDetails(
   { code, severity, certainty, evidence, cause, remedy }: Finding,
   { report, runbookUrl }: PageState,
 ): Markup {
+  // The severity of an outage is reduced only to delay alerts, so `info` would contradict the verdict.
+  const isReduced = severity === 'info' && code in REDUCED_SEVERITY_BY_FINDING_CODE;
+  const rating = isReduced
+    ? markup`<span class="muted">expected during a start or an election</span>`
+    : markup`<span class="badge ${severity}">${severity}</span> <span class="muted">${certainty}</span>`;
   return markup`<dl><dt>Cause</dt><dd>${renderTextWithInlineCode(cause)}</dd>
 <dt>Remedy</dt><dd>${renderRemedy(fillInPodName(remedy, report))}</dd>
 ${evidence.length === 0 ? EMPTY_MARKUP : markup`<dt>Evidence</dt><dd>${renderEvidence(evidence)}</dd>`}
-<dt>Runbook</dt><dd>${renderRunbookLink(code, runbookUrl)} <span class="badge ${severity}">${severity}</span> <span class="muted">${certainty}</span></dd></dl>`;
+<dt>Runbook</dt><dd>${renderRunbookLink(code, runbookUrl)} ${rating}</dd></dl>`;
 }
 
 /**
