@@ -57,7 +57,7 @@ for (const [label, configure] of Object.entries(SERVERS)) {
         await eventually({
           what: 'the ports are tested',
           withinMs: TIMEOUT_MS,
-          check: () => results.length >= 2 * MIN_TESTS,
+          check: () => results[2 * MIN_TESTS - 1] ?? null,
         });
         assert.deepEqual(new Set(results), new Set(['open']));
         tested.push(await measureElectionMs(ensemble));
