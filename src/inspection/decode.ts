@@ -19,7 +19,7 @@ import type { CollectedEnsembleData, CollectedPod, PodProcSnapshot } from './col
 import { resolveProfile } from './collect/detect-profile.ts';
 import { convertLegacyPodStatus } from './collect/pod-details.ts';
 import { addPorts, describePortChange, findPortDifferences } from './collect/ports-in-use.ts';
-import { parseSocketTable } from './collect/read-pod.ts';
+import { isUnansweredRead, parseSocketTable } from './collect/read-pod.ts';
 import { type Membership, resolveMembership } from './collect/resolve-membership.ts';
 import type { DetectionOverrides } from './request.ts';
 
@@ -113,6 +113,7 @@ function decodeMember(
     ...pod.facts,
     unread: readings.find((one) => typeof one === 'string') ?? null,
     failure: first.kind === 'failed' && second.kind === 'failed' ? first.why : null,
+    isKubeletSilent: pod.reads.every(isUnansweredRead),
     container: read?.kind === 'read' ? read.container : null,
     reads: ignoreDrainingQueues(
       readings.filter((one) => typeof one !== 'string'),

@@ -1,87 +1,300 @@
+/** Defines every finding and every cause of `diagnose`. The profiles define the log signatures. */
 import type { Severity } from './vocabulary.ts';
 
+/** How much a problem says about the origin of a failure. */
+type ProblemRole =
+  /** The problem names what must be corrected. */
+  | 'cause'
+  /** The problem is the last step of a failure, whose origin may be in the log. */
+  | 'last-step'
+  /** The problem says that a member fails, but not why. */
+  | 'state'
+  /** The problem usually results from another one, and is displayed below it. */
+  | 'symptom';
+
+type ProblemTrait =
+  /** No other member can reach the affected member. */
+  | 'loses-member'
+  /** Traffic between members stops, even if their connections are still established. */
+  | 'stops-traffic'
+  /** Only new connections may fail, so working connections cannot disprove the problem. */
+  | 'breaks-new-connections'
+  /** The problem also appears if a proxy accepts connections but does not deliver them. */
+  | 'follows-mesh-fault'
+  /** The problem can explain why members have lost their connections. */
+  | 'network-fault'
+  /** An overloaded node can cause the problem. */
+  | 'slowness'
+  /** The running members are not affected, but a restarted member may stay out. */
+  | 'rejoin-risk'
+  /** A rolling restart can stop too many members at once. */
+  | 'rollout-risk'
+  /** The remedy moves or edits files on a member's volume. */
+  | 'changes-files'
+  /** The remedy changes the pod template, and then replaces the failing pods. */
+  | 'changes-template'
+  /** The note normally needs no action, so `diagnose` prints it without its remedy. */
+  | 'needs-no-action';
+
+interface ProblemDefinition {
+  /** The stable identifier, which is also the heading of the problem's section in RUNBOOK.md. */
+  readonly code: string;
+  /** The usual severity. A finder of `diagnose` sets another one if the impact differs. */
+  readonly severity: Severity;
+  /** The severity while a finding has little impact, for example during a normal election. */
+  readonly reducedSeverity?: Severity;
+  readonly role: ProblemRole;
+  readonly traits?: readonly ProblemTrait[];
+}
+
 /**
- * The code and severity of every problem (finding) that quorum-probe can diagnose. Reports list
- * findings in this order, which puts causes before their symptoms.
+ * The problems that the report of one member can contain. Reports list findings in this order, which
+ * puts causes before their symptoms.
  */
 export const FINDING_CODES = [
-  { code: 'stale-scan', severity: 'critical' },
-  { code: 'client-port-closed', severity: 'critical' },
-  { code: 'peer-port-closed', severity: 'critical' },
-  { code: 'mesh-loopback-delivery', severity: 'critical' },
-  { code: 'mesh-refuses-peers', severity: 'critical' },
-  { code: 'loopback-only-listener', severity: 'critical' },
-  { code: 'exhausted-passthrough-ports', severity: 'critical' },
-  { code: 'isolated', severity: 'critical' },
-  { code: 'partial-partition', severity: 'critical' },
-  { code: 'server-unresponsive', severity: 'critical' },
-  { code: 'duplicate-leader', severity: 'critical' },
-  { code: 'split-brain-risk', severity: 'critical' },
-  { code: 'leader-without-quorum', severity: 'critical' },
-  { code: 'no-quorum', severity: 'critical' },
-  { code: 'commits-stalled', severity: 'critical' },
-  { code: 'server-not-serving', severity: 'critical' },
-  { code: 'data-diverged', severity: 'critical' },
-  { code: 'member-syncing', severity: 'warning' },
-  { code: 'marked-down', severity: 'warning' },
-  { code: 'coordinator-missing', severity: 'warning' },
-  { code: 'server-rejects-work', severity: 'warning' },
-  { code: 'quorum-at-risk', severity: 'warning' },
-  { code: 'mesh-path-failed', severity: 'warning' },
-  { code: 'service-mismatch', severity: 'warning' },
-  { code: 'not-a-member', severity: 'warning' },
-  { code: 'members-unresolved', severity: 'warning' },
-  { code: 'bootstrap-unpublished', severity: 'warning' },
-  { code: 'mtu-black-hole', severity: 'warning' },
-  { code: 'handshake-fails', severity: 'warning' },
-  { code: 'cannot-join-leader', severity: 'warning' },
-  { code: 'stalled-link', severity: 'warning' },
-  { code: 'silent-peer', severity: 'warning' },
-  { code: 'peer-connecting', severity: 'warning' },
-  { code: 'peer-missing', severity: 'warning' },
-  { code: 'port-in-no-service', severity: 'warning' },
-  { code: 'proxy-missing-upstream', severity: 'warning' },
-  { code: 'lossy-link', severity: 'warning' },
-  { code: 'slow-peer', severity: 'warning' },
-  { code: 'file-descriptors-exhausted', severity: 'warning' },
-  { code: 'accept-queue-backlog', severity: 'warning' },
-  { code: 'unread-bytes', severity: 'warning' },
-  { code: 'client-connection-limit', severity: 'warning' },
-  { code: 'server-login-rejected', severity: 'warning' },
-  { code: 'server-status-lost', severity: 'warning' },
-  { code: 'srvr-disagrees', severity: 'warning' },
-  { code: 'client-port-loopback', severity: 'warning' },
-  { code: 'mixed-owners', severity: 'warning' },
-  { code: 'members-unmatched', severity: 'warning' },
-  { code: 'member-list-mismatch', severity: 'warning' },
-  { code: 'configured-voters-differ', severity: 'warning' },
-  { code: 'stale-peer-address', severity: 'warning' },
-  { code: 'certificate-expiring', severity: 'warning' },
-  { code: 'server-status-unknown', severity: 'info' },
-  { code: 'data-not-compared', severity: 'info' },
-  { code: 'quorum-not-used', severity: 'info' },
-  { code: 'peer-sidecars-unreachable', severity: 'info' },
-  { code: 'mesh-policy-unverified', severity: 'info' },
-  { code: 'slow-elections', severity: 'info' },
-  { code: 'connection-churn', severity: 'info' },
-  { code: 'idle-election-links', severity: 'info' },
-  { code: 'keepalive-off', severity: 'info' },
-  { code: 'foreign-sockets', severity: 'info' },
-] as const satisfies readonly { readonly code: string; readonly severity: Severity }[];
+  { code: 'stale-scan', severity: 'critical', role: 'cause' },
+  { code: 'client-port-closed', severity: 'critical', role: 'state' },
+  { code: 'peer-port-closed', severity: 'critical', reducedSeverity: 'info', role: 'state' },
+  {
+    code: 'mesh-loopback-delivery',
+    severity: 'critical',
+    role: 'cause',
+    traits: ['breaks-new-connections'],
+  },
+  {
+    code: 'mesh-refuses-peers',
+    severity: 'critical',
+    role: 'cause',
+    traits: ['breaks-new-connections'],
+  },
+  { code: 'loopback-only-listener', severity: 'critical', role: 'cause' },
+  { code: 'exhausted-passthrough-ports', severity: 'critical', role: 'cause' },
+  { code: 'isolated', severity: 'critical', role: 'last-step' },
+  {
+    code: 'partial-partition',
+    severity: 'critical',
+    reducedSeverity: 'warning',
+    role: 'cause',
+    traits: ['stops-traffic'],
+  },
+  { code: 'server-unresponsive', severity: 'critical', role: 'symptom' },
+  { code: 'duplicate-leader', severity: 'critical', role: 'cause' },
+  { code: 'split-brain-risk', severity: 'critical', role: 'cause' },
+  { code: 'leader-without-quorum', severity: 'critical', reducedSeverity: 'info', role: 'symptom' },
+  { code: 'no-quorum', severity: 'critical', reducedSeverity: 'info', role: 'symptom' },
+  { code: 'commits-stalled', severity: 'critical', role: 'symptom' },
+  {
+    code: 'server-not-serving',
+    severity: 'critical',
+    reducedSeverity: 'info',
+    role: 'state',
+    traits: ['follows-mesh-fault'],
+  },
+  { code: 'data-diverged', severity: 'critical', role: 'cause', traits: ['changes-files'] },
+  {
+    code: 'member-syncing',
+    severity: 'warning',
+    role: 'last-step',
+    traits: ['follows-mesh-fault'],
+  },
+  { code: 'marked-down', severity: 'warning', role: 'cause' },
+  { code: 'coordinator-missing', severity: 'warning', role: 'cause' },
+  { code: 'server-rejects-work', severity: 'warning', role: 'cause' },
+  {
+    code: 'quorum-at-risk',
+    severity: 'warning',
+    role: 'cause',
+    traits: ['breaks-new-connections'],
+  },
+  {
+    code: 'mesh-path-failed',
+    severity: 'warning',
+    role: 'cause',
+    traits: ['breaks-new-connections'],
+  },
+  { code: 'service-mismatch', severity: 'warning', role: 'cause' },
+  { code: 'not-a-member', severity: 'warning', role: 'cause' },
+  { code: 'members-unresolved', severity: 'warning', role: 'symptom' },
+  { code: 'bootstrap-unpublished', severity: 'warning', role: 'cause' },
+  { code: 'mtu-black-hole', severity: 'warning', role: 'cause', traits: ['network-fault'] },
+  {
+    code: 'handshake-fails',
+    severity: 'warning',
+    role: 'last-step',
+    traits: ['follows-mesh-fault'],
+  },
+  { code: 'cannot-join-leader', severity: 'warning', role: 'symptom' },
+  {
+    code: 'stalled-link',
+    severity: 'warning',
+    role: 'symptom',
+    traits: ['network-fault', 'slowness'],
+  },
+  {
+    code: 'silent-peer',
+    severity: 'warning',
+    role: 'cause',
+    traits: ['network-fault', 'slowness'],
+  },
+  { code: 'peer-connecting', severity: 'warning', role: 'symptom', traits: ['network-fault'] },
+  { code: 'peer-missing', severity: 'warning', role: 'symptom' },
+  { code: 'port-in-no-service', severity: 'warning', role: 'cause' },
+  {
+    code: 'proxy-missing-upstream',
+    severity: 'warning',
+    role: 'cause',
+    traits: ['follows-mesh-fault'],
+  },
+  { code: 'lossy-link', severity: 'warning', role: 'cause' },
+  { code: 'slow-peer', severity: 'warning', role: 'cause', traits: ['slowness'] },
+  { code: 'file-descriptors-exhausted', severity: 'warning', role: 'cause' },
+  { code: 'accept-queue-backlog', severity: 'warning', role: 'symptom', traits: ['slowness'] },
+  { code: 'unread-bytes', severity: 'warning', role: 'symptom', traits: ['slowness'] },
+  { code: 'client-connection-limit', severity: 'warning', role: 'cause' },
+  { code: 'server-login-rejected', severity: 'warning', role: 'cause' },
+  { code: 'server-status-lost', severity: 'warning', role: 'cause' },
+  { code: 'srvr-disagrees', severity: 'warning', role: 'symptom' },
+  { code: 'client-port-loopback', severity: 'warning', role: 'cause' },
+  { code: 'mixed-owners', severity: 'warning', role: 'cause' },
+  { code: 'members-unmatched', severity: 'warning', role: 'cause' },
+  { code: 'member-list-mismatch', severity: 'warning', role: 'cause' },
+  { code: 'configured-voters-differ', severity: 'warning', role: 'cause' },
+  { code: 'stale-peer-address', severity: 'warning', role: 'cause' },
+  { code: 'certificate-expiring', severity: 'warning', role: 'cause' },
+  { code: 'server-status-unknown', severity: 'info', role: 'cause' },
+  { code: 'data-not-compared', severity: 'info', role: 'cause' },
+  { code: 'quorum-not-used', severity: 'info', role: 'cause' },
+  { code: 'peer-sidecars-unreachable', severity: 'info', role: 'cause' },
+  { code: 'mesh-policy-unverified', severity: 'info', role: 'cause' },
+  { code: 'slow-elections', severity: 'info', role: 'cause' },
+  { code: 'connection-churn', severity: 'info', role: 'cause', traits: ['needs-no-action'] },
+  { code: 'idle-election-links', severity: 'info', role: 'cause', traits: ['needs-no-action'] },
+  { code: 'keepalive-off', severity: 'info', role: 'cause' },
+  { code: 'foreign-sockets', severity: 'info', role: 'cause', traits: ['needs-no-action'] },
+] as const satisfies readonly ProblemDefinition[];
 
 export type FindingCode = (typeof FINDING_CODES)[number]['code'];
 
-/**
- * The reduced severities for problems that currently have little impact. For example, a missing
- * quorum is only `info` during a normal startup or election.
- */
-export const REDUCED_SEVERITY_BY_FINDING_CODE: Readonly<Partial<Record<FindingCode, Severity>>> = {
-  'partial-partition': 'warning',
-  'no-quorum': 'info',
-  'leader-without-quorum': 'info',
-  'peer-port-closed': 'info',
-  'server-not-serving': 'info',
-};
+/** The problems that only `diagnose` finds. `inspection/analyze/causes.ts` decides their order. */
+const CAUSE_CODES: readonly ProblemDefinition[] = [
+  { code: 'split-brain', severity: 'critical', role: 'cause', traits: ['changes-files'] },
+  { code: 'voter-lists-differ', severity: 'critical', role: 'cause' },
+  { code: 'scaled-below-voters', severity: 'warning', role: 'cause' },
+  { code: 'peer-ports-changed', severity: 'warning', role: 'cause', traits: ['rejoin-risk'] },
+  { code: 'client-port-changed', severity: 'info', role: 'cause' },
+  {
+    code: 'partition',
+    severity: 'critical',
+    role: 'cause',
+    traits: ['loses-member', 'stops-traffic'],
+  },
+  { code: 'one-way-loss', severity: 'critical', role: 'cause', traits: ['stops-traffic'] },
+  { code: 'half-open', severity: 'warning', role: 'cause' },
+  {
+    code: 'hung',
+    severity: 'critical',
+    role: 'last-step',
+    traits: ['loses-member', 'stops-traffic'],
+  },
+  { code: 'cpu-throttled', severity: 'critical', role: 'cause', traits: ['changes-template'] },
+  {
+    code: 'member-down',
+    severity: 'critical',
+    role: 'state',
+    traits: ['loses-member', 'stops-traffic'],
+  },
+  { code: 'ordered-start-deadlock', severity: 'critical', role: 'cause' },
+  { code: 'pod-not-selected', severity: 'warning', role: 'cause' },
+  { code: 'shared-volume', severity: 'critical', role: 'cause' },
+  { code: 'dns-unavailable', severity: 'critical', role: 'cause' },
+  { code: 'unrecognized-error', severity: 'critical', role: 'state' },
+  { code: 'earlier-error', severity: 'info', role: 'cause' },
+  { code: 'last-log-lines', severity: 'info', role: 'cause' },
+  { code: 'oom-killed', severity: 'critical', role: 'cause', traits: ['changes-template'] },
+  { code: 'image-pull-failed', severity: 'critical', role: 'cause', traits: ['changes-template'] },
+  {
+    code: 'container-start-failed',
+    severity: 'critical',
+    role: 'cause',
+    traits: ['changes-template'],
+  },
+  {
+    code: 'init-container-failed',
+    severity: 'critical',
+    role: 'cause',
+    traits: ['changes-template'],
+  },
+  { code: 'liveness-probe-failed', severity: 'critical', role: 'last-step' },
+  { code: 'pod-creation-failed', severity: 'critical', role: 'cause' },
+  { code: 'pod-unschedulable', severity: 'critical', role: 'cause' },
+  { code: 'scheduler-missing', severity: 'critical', role: 'cause', traits: ['changes-template'] },
+  { code: 'storage-class-missing', severity: 'critical', role: 'cause' },
+  { code: 'volume-mount-failed', severity: 'critical', role: 'cause' },
+  { code: 'pod-sandbox-failed', severity: 'critical', role: 'cause' },
+  { code: 'pod-evicted', severity: 'critical', role: 'cause' },
+  { code: 'pod-terminating', severity: 'critical', role: 'cause' },
+  { code: 'node-not-ready', severity: 'critical', role: 'cause' },
+  { code: 'sidecar-failing', severity: 'critical', role: 'cause', traits: ['changes-template'] },
+  { code: 'pod-not-ready', severity: 'critical', role: 'cause' },
+  { code: 'reported-broken', severity: 'critical', role: 'cause' },
+  { code: 'service-missing', severity: 'warning', role: 'cause', traits: ['rejoin-risk'] },
+  { code: 'service-hides-unready', severity: 'info', role: 'cause' },
+  { code: 'service-without-member', severity: 'warning', role: 'cause', traits: ['rejoin-risk'] },
+  { code: 'client-service-without-endpoints', severity: 'critical', role: 'cause' },
+  { code: 'client-service-foreign-endpoints', severity: 'critical', role: 'cause' },
+  { code: 'client-service-wrong-port', severity: 'critical', role: 'cause' },
+  { code: 'names-of-no-pod', severity: 'warning', role: 'cause', traits: ['rejoin-risk'] },
+  {
+    code: 'strict-mtls-without-sidecar',
+    severity: 'warning',
+    role: 'cause',
+    traits: ['rejoin-risk'],
+  },
+  { code: 'policy-blocks-tunnel', severity: 'warning', role: 'cause' },
+  { code: 'mesh-resources', severity: 'info', role: 'cause' },
+  { code: 'pods-outdated', severity: 'info', role: 'cause' },
+  { code: 'parallel-gated-set', severity: 'warning', role: 'cause', traits: ['rollout-risk'] },
+  { code: 'roll-out-takes-several', severity: 'warning', role: 'cause', traits: ['rollout-risk'] },
+  { code: 'no-disruption-budget', severity: 'info', role: 'cause' },
+  { code: 'disruption-budget-too-wide', severity: 'warning', role: 'cause' },
+  { code: 'disruption-budget-blocks-evictions', severity: 'warning', role: 'cause' },
+  { code: 'disruption-budgets-overlap', severity: 'warning', role: 'cause' },
+  { code: 'quorum-on-one-node', severity: 'info', role: 'cause' },
+  { code: 'quorum-in-one-zone', severity: 'info', role: 'cause' },
+];
+
+/** The definitions by the chapter of RUNBOOK.md that contains their sections. */
+export const PROBLEMS_BY_RUNBOOK_CHAPTER = { Findings: FINDING_CODES, Causes: CAUSE_CODES };
+
+const PROBLEMS: ReadonlyMap<string, ProblemDefinition> = new Map(
+  Object.values(PROBLEMS_BY_RUNBOOK_CHAPTER)
+    .flat()
+    .map((problem) => [problem.code, problem]),
+);
+
+/** A code that is not in the table comes from a log signature or a newer sidecar, and counts as a cause. */
+export function getProblemDefinition(code: string): ProblemDefinition {
+  return PROBLEMS.get(code) ?? { code, severity: 'critical', role: 'cause' };
+}
+
+export function hasRole(code: string, ...roles: readonly ProblemRole[]): boolean {
+  return roles.includes(getProblemDefinition(code).role);
+}
+
+export function hasTrait(code: string, trait: ProblemTrait): boolean {
+  return getProblemDefinition(code).traits?.includes(trait) ?? false;
+}
+
+export function listFindingCodes(trait: ProblemTrait): FindingCode[] {
+  return FINDING_CODES.map(({ code }) => code).filter((code) => hasTrait(code, trait));
+}
+
+export const REDUCED_SEVERITY_BY_FINDING_CODE: Readonly<Partial<Record<FindingCode, Severity>>> =
+  Object.fromEntries(
+    FINDING_CODES.flatMap((one) =>
+      'reducedSeverity' in one ? [[one.code, one.reducedSeverity]] : [],
+    ),
+  );
 
 /** Every combination of code and severity that a report can contain. */
 export const FINDING_SEVERITIES = FINDING_CODES.flatMap(
@@ -90,25 +303,6 @@ export const FINDING_SEVERITIES = FINDING_CODES.flatMap(
     return [{ code, severity }, ...(reduced === undefined ? [] : [{ code, severity: reduced }])];
   },
 );
-
-/**
- * The codes of problems that usually result from another problem. They are displayed below the
- * likely root cause.
- */
-export const SYMPTOM_FINDING_CODES: ReadonlySet<string> = new Set<FindingCode>([
-  'no-quorum',
-  'leader-without-quorum',
-  'server-unresponsive',
-  'commits-stalled',
-  'cannot-join-leader',
-  'peer-missing',
-  'stalled-link',
-  'peer-connecting',
-  'accept-queue-backlog',
-  'unread-bytes',
-  'srvr-disagrees',
-  'members-unresolved',
-]);
 
 /** The heading of the problems that are probably symptoms of the root cause shown above them. */
 export const SYMPTOMS_HEADING = 'Also seen, most likely for the same reason';
@@ -130,14 +324,14 @@ export function groupFindingsByCause<Finding extends ClassifiedFinding>(
   // Prefer the first critical problem, unless it is only a symptom. In that case, take the first
   // problem in the list, because causes are sorted before their symptoms.
   const first =
-    critical === undefined || SYMPTOM_FINDING_CODES.has(critical.code) ? problems[0] : critical;
+    critical === undefined || hasRole(critical.code, 'symptom') ? problems[0] : critical;
   const isLost = critical?.code === 'no-quorum';
   const isSymptom = (finding: Finding): boolean =>
     finding !== first &&
     critical !== undefined &&
     // A closed client port is also a symptom of a lost quorum, because some servers open that port
     // only while they are in a quorum.
-    (SYMPTOM_FINDING_CODES.has(finding.code) || (isLost && finding.code === 'client-port-closed'));
+    (hasRole(finding.code, 'symptom') || (isLost && finding.code === 'client-port-closed'));
   return {
     first: first ?? null,
     following: problems.filter(isSymptom),

@@ -2,8 +2,10 @@
  * Combines the status of a StatefulSet and its pods with each member's quorum state. The `rollout`
  * command chooses the next pod to evict from the result.
  */
+
 import { UsageError } from '../config/usage-error.ts';
 import type { DiagnosedProblem } from '../inspection/analyze/schema.ts';
+import type { SummaryParts } from '../inspection/analyze/summary.ts';
 import type { EnsembleKubernetesObjects } from '../inspection/collect/locate.ts';
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
 import {
@@ -94,6 +96,7 @@ export interface RolloutState {
     readonly uncheckedData: string | null;
   };
   readonly summary: string;
+  readonly summaryParts: SummaryParts;
   /**
    * A snapshot of the StatefulSet's generation and the pods' UIDs, readiness and restart counts.
    * The rollout compares it again just before an eviction to detect that this state is stale.
@@ -170,6 +173,7 @@ export function buildRolloutState(
       uncheckedData: mayHoldData ? (advice.rolloutWithClientData ?? null) : null,
     },
     summary: diagnosis.summary,
+    summaryParts: inspection.summaryParts,
     fingerprint: fingerprintStatefulSetAndPods(located),
   };
 }

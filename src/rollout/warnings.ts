@@ -1,5 +1,7 @@
 /** The warnings that `rollout` prints. None of them affects which pod is evicted, or when. */
+
 import { isWarningOrCritical } from '../inspection/analyze/ranking.ts';
+import { joinSummary } from '../inspection/analyze/summary.ts';
 import { formatDuration } from '../model/duration.ts';
 import { type CheckOutcome, joinReasons } from '../model/stop-checks.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
@@ -40,12 +42,15 @@ export function warnAboutUncheckedStop(unchecked: readonly CheckOutcome[]): stri
  * Describes the end of a rollout. The summary of a diagnosis ends with its main problems, which
  * would contradict "complete" in the same sentence, so they become separate warnings.
  */
-export function describeCompletion({ summary, causes }: RolloutState): string[] {
+export function describeCompletion({ summaryParts, causes }: RolloutState): string[] {
   const headlines = causes
     .filter(isWarningOrCritical)
-    .filter(({ code, headline }) => code === 'reported-broken' || summary.includes(`; ${headline}`))
+    .filter(
+      ({ code, headline }) =>
+        code === 'reported-broken' || summaryParts.headlines.includes(headline),
+    )
     .map(({ headline }) => headline);
-  const quorum = headlines.reduce((text, headline) => text.replace(`; ${headline}`, ''), summary);
+  const quorum = joinSummary({ ...summaryParts, headlines: [] });
   return [
     `The rollout is complete: ${quorum}`,
     ...headlines.map(

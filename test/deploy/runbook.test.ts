@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
-import { FINDING_CODES } from '../../src/model/findings.ts';
+import { FINDING_CODES, PROBLEMS_BY_RUNBOOK_CHAPTER } from '../../src/model/findings.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { deployFolder } from './render.ts';
 import { readSections, type Section } from './runbook.ts';
@@ -83,10 +83,8 @@ test('the runbook has the expected chapters, and its findings and systems all ex
     [],
   );
   assert.deepEqual(new Set(listEntries('Systems')), new Set(PROFILES.keys()));
-  assert.deepEqual(
-    new Set(listEntries('Findings')),
-    new Set(FINDING_CODES.map(({ code }) => code)),
-  );
+  for (const [chapter, problems] of Object.entries(PROBLEMS_BY_RUNBOOK_CHAPTER))
+    assert.deepEqual(listEntries(chapter).toSorted(), problems.map(({ code }) => code).toSorted());
   assert.equal(new Set(sections.map(({ anchor }) => anchor)).size, sections.length);
 });
 

@@ -146,6 +146,7 @@ async function simulate(scenario: Scenario) {
       hasServerStatus: true,
       splitBrain: null,
       summary: '',
+      summaryParts: { state: [''], headlines: [], caveats: [] },
       fingerprint: '',
       ...scenario.set,
       ...scenario.disturbSet?.(nowMs),
@@ -639,6 +640,7 @@ test('a finished rollout waits a limited time for a sidecar that reports a broke
   const broken = {
     causes: [createCause('reported-broken', headline, 'critical')],
     summary: `3 of 3 voters in quorum; ${headline}`,
+    summaryParts: { state: ['3 of 3 voters in quorum'], headlines: [headline], caveats: [] },
   };
   const { elapsedMs } = await simulate({ pods: HEALTHY });
   const late = await simulate({

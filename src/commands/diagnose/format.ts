@@ -6,7 +6,7 @@ import type {
   Health,
 } from '../../inspection/analyze/schema.ts';
 import { groupBy } from '../../model/collections.ts';
-import { SYMPTOMS_HEADING } from '../../model/findings.ts';
+import { hasTrait, SYMPTOMS_HEADING } from '../../model/findings.ts';
 import {
   applyStyle,
   formatTable,
@@ -81,9 +81,7 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalForm
     ...list(
       'For information:',
       notes.map(({ code, summary, remedy }) =>
-        remedy.startsWith('No action is needed')
-          ? `${code}: ${summary}`
-          : `${code}: ${summary} ${remedy}`,
+        hasTrait(code, 'needs-no-action') ? `${code}: ${summary}` : `${code}: ${summary} ${remedy}`,
       ),
     ),
     ...list('Data that could not be collected:', mergeMissingDataMessages(gaps, members)),

@@ -27,7 +27,7 @@ import { listObservations } from './observations.ts';
 import { analyzeNetworkPaths } from './paths.ts';
 import { addStrategyPatch, findPodFailureCauses } from './pod-causes.ts';
 import type { DiagnosedMember, DiagnosedProblem, EnsembleDiagnosis, Health } from './schema.ts';
-import { summarizeDiagnosis } from './summary.ts';
+import { joinSummary, type SummaryParts, summarizeDiagnosis } from './summary.ts';
 
 /**
  * The parsed data about all members of an ensemble, from which `diagnose` determines the health and
@@ -66,6 +66,7 @@ export interface ParsedEnsembleData
 export interface EnsembleAnalysis {
   readonly diagnosis: EnsembleDiagnosis;
   readonly facts: EnsembleFacts;
+  readonly summaryParts: SummaryParts;
   readonly data: DataAgreement;
   /** The members in which the inspection found neither a hang nor packet loss. */
   readonly steadyMembers: readonly string[];
@@ -99,6 +100,7 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
     members,
     paths,
     isParallel,
+    strategyPatch: evidence.strategyPatch,
     surroundings: [
       ...evidence.surroundings,
       ...(meshResources ? describeMeshResources(meshResources) : []),
@@ -116,13 +118,14 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
   );
   const kinds = members.flatMap(({ report }) => report?.mesh.kind ?? []);
   if (meshResources?.isAmbient) kinds.push('istio-ambient');
+  const summaryParts = summarizeDiagnosis({ ...evidence, members, ensemble, causes, health });
   const diagnosis: EnsembleDiagnosis = {
     schemaVersion: 1,
     at,
     target,
     namespace,
     health,
-    summary: summarizeDiagnosis({ ...evidence, members, ensemble, causes, health }),
+    summary: joinSummary(summaryParts),
     profile: { name: profile.name, by: evidence.profileBy },
     size:
       size.kind === 'known'
@@ -139,6 +142,7 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
   };
   return {
     diagnosis,
+    summaryParts,
     facts: facts ?? describeUnreadEnsemble(context),
     data: compareMemberData(context),
     steadyMembers: listSteadyMembers(context),

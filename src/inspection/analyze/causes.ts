@@ -1,6 +1,6 @@
 /** The kinds of causes that `diagnose` reports, and how they relate to each other. */
 
-import { SYMPTOM_FINDING_CODES } from '../../model/findings.ts';
+import { hasRole } from '../../model/findings.ts';
 import { findClientServiceFaults } from './client-service-causes.ts';
 import { findDivergedData } from './divergence-causes.ts';
 import {
@@ -291,5 +291,5 @@ function findSuspectedObjects(sources: CauseSources): DiagnosedProblem[] {
 }
 
 function isSymptom({ code }: DiagnosedProblem): boolean {
-  return SYMPTOM_FINDING_CODES.has(code);
+  return hasRole(code, 'symptom');
 }

@@ -6,7 +6,7 @@ import {
   type EvaluatedMember,
   isInQuorum,
 } from './evaluate-member.ts';
-import { REPLACE_POD_ADVICE } from './pod-causes.ts';
+import { describeStrategyPatch, REPLACE_POD_ADVICE } from './pod-causes.ts';
 import { collectMembers } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
@@ -64,7 +64,7 @@ export function findResolverFaults(sources: CauseContext): DiagnosedProblem[] {
         ? "the cluster's DNS has no ready pod"
         : `DNS does not work in ${joinWithAnd(names)}, although the names belong to running pods`,
       summary: `${joinWithAnd(names)} cannot resolve the names of running pods, so the server list is not the cause.`,
-      ...explainResolver(isClusterDnsDown, ownSettings ?? null),
+      ...explainResolver(isClusterDnsDown, ownSettings ?? null, sources.strategyPatch),
       evidence: affected.flatMap(({ name, log }) =>
         (log?.match?.lines ?? []).map((line) => `${name}: ${line}`),
       ),
@@ -78,6 +78,7 @@ const NO_RESTART = 'Restart no member meanwhile, because it would resolve nothin
 function explainResolver(
   isClusterDnsDown: boolean,
   ownSettings: string | null,
+  strategyPatch: string | undefined,
 ): Pick<DiagnosedProblem, 'cause' | 'remedy'> {
   if (isClusterDnsDown) {
     return {
@@ -88,7 +89,7 @@ function explainResolver(
   if (ownSettings !== null) {
     return {
       cause: `The pod has ${ownSettings}, so it does not use the cluster's DNS.`,
-      remedy: `Set dnsPolicy: ClusterFirst, or ClusterFirstWithHostNet with hostNetwork. ${REPLACE_POD_ADVICE}`,
+      remedy: `Set dnsPolicy: ClusterFirst, or ClusterFirstWithHostNet with hostNetwork. ${REPLACE_POD_ADVICE}${describeStrategyPatch(strategyPatch)}`,
     };
   }
   return {

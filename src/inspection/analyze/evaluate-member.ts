@@ -1,5 +1,6 @@
 import type { DataReading } from '../../model/data-readings.ts';
 import type { MemberReport, QueryResults } from '../../model/evidence.ts';
+import { getProblemDefinition } from '../../model/findings.ts';
 import type { Observation } from '../../model/observation.ts';
 import type { Profile } from '../../model/profile.ts';
 import { getQuorumPort } from '../../model/profile.ts';
@@ -47,6 +48,8 @@ export interface ParsedMemberData extends PodStatusSummary {
    * Null otherwise.
    */
   readonly failure: ProcReadFailureKind | null;
+  /** True if the sockets could not be read because the pod's kubelet did not answer. */
+  readonly isKubeletSilent: boolean;
   /** The container in which `kubectl exec` read the pod's /proc/net/tcp, or null if that failed. */
   readonly container: string | null;
   /** The snapshots of the pod's sockets that were read successfully, oldest first. */
@@ -218,6 +221,8 @@ export interface AnalysisContext {
   readonly paths: readonly NetworkPath[];
   readonly surroundings: readonly KubernetesResourceProblem[];
   readonly isParallel: boolean;
+  /** The command that the StatefulSet needs so that a deleted pod gets the newest template. */
+  readonly strategyPatch?: string | undefined;
   readonly clientServices: readonly ClientService[];
   readonly profile: Profile;
   /** True if a majority of the voters is known to be working. */
@@ -235,11 +240,12 @@ export interface CauseContext extends AnalysisContext {
 }
 
 /**
- * Creates a problem entry for the `diagnose` output. By default, the problem is critical,
- * confirmed, and not a symptom of another problem.
+ * Creates a problem entry for the `diagnose` output. By default, the problem has the severity of
+ * its code, is confirmed, and is not a symptom of another problem.
  */
 export function createDiagnosedProblem(
   one: Omit<DiagnosedProblem, 'severity' | 'certainty' | 'follows'> & Partial<DiagnosedProblem>,
 ): DiagnosedProblem {
-  return { severity: 'critical', certainty: 'confirmed', follows: false, ...one };
+  const { severity } = getProblemDefinition(one.code);
+  return { severity, certainty: 'confirmed', follows: false, ...one };
 }

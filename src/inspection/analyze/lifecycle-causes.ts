@@ -119,7 +119,6 @@ export function findReleasedPods({ members }: AnalysisContext): DiagnosedProblem
     const labels = missingLabels.map(quoteShellArgument).join(' ');
     return createDiagnosedProblem({
       code: 'pod-not-selected',
-      severity: 'warning',
       members: [name],
       headline: `${name} exists, but lacks the label ${joinWithAnd(missingLabels)} that its StatefulSet selects`,
       summary: `The StatefulSet no longer manages ${name}, and cannot create another pod with that name.`,

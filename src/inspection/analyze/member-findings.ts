@@ -1,6 +1,7 @@
 /** Combines the findings of `diagnose` with those of the installed sidecars. */
+
 import type { EnvoyPortConfig } from '../../model/evidence.ts';
-import type { FindingCode } from '../../model/findings.ts';
+import { hasTrait } from '../../model/findings.ts';
 import { listPeerPorts, type Profile } from '../../model/profile.ts';
 import { PROXY_CONFIGURATION_EVIDENCE } from '../../report/findings/loopback-delivery.ts';
 import type { ReportedFinding } from '../collect/sidecar-findings.ts';
@@ -11,18 +12,12 @@ import {
   isMemberDown,
 } from './evaluate-member.ts';
 
+type AttributedFinding = ReportedFinding & { readonly isFromSidecar?: boolean };
+
 export interface MemberFinding {
   readonly name: string;
-  readonly finding: ReportedFinding;
+  readonly finding: AttributedFinding;
 }
-
-/** The faults that break new connections, and that working connections therefore cannot disprove. */
-const PATH_FAULT_CODES: ReadonlySet<string> = new Set<FindingCode>([
-  'mesh-path-failed',
-  'quorum-at-risk',
-  'mesh-refuses-peers',
-  'mesh-loopback-delivery',
-]);
 
 const SIDECAR_EVIDENCE = 'the quorum-probe sidecar reports this finding';
 
@@ -31,7 +26,9 @@ export function listMemberFindings({ members, profile }: AnalysisContext): Membe
   const all = members.flatMap((member) => {
     const own: readonly ReportedFinding[] = member.report?.findings ?? [];
     const reported = listReportedFindings(member, profile).filter(
-      (finding) => PATH_FAULT_CODES.has(finding.code) && !own.some((one) => covers(one, finding)),
+      (finding) =>
+        hasTrait(finding.code, 'breaks-new-connections') &&
+        !own.some((one) => covers(one, finding)),
     );
     const kept = own.filter((finding) => !reported.some(({ code }) => code === finding.code));
     return [...reported, ...kept].map((finding) => ({ name: member.name, finding }));
@@ -45,7 +42,10 @@ export function listMemberFindings({ members, profile }: AnalysisContext): Membe
     );
   const isLoopbackRefuted =
     (deliveries.length > 0 && !deliveries.includes('loopback')) ||
-    all.some(({ finding }) => PATH_FAULT_CODES.has(finding.code) && isConfirmedByConfig(finding));
+    all.some(
+      ({ finding }) =>
+        hasTrait(finding.code, 'breaks-new-connections') && isConfirmedByConfig(finding),
+    );
   return all.filter(({ finding }) => !(isLoopbackRefuted && isLoopbackGuess(finding)));
 }
 
@@ -64,16 +64,17 @@ function isConfirmedByConfig(finding: ReportedFinding): boolean {
   return finding.certainty === 'confirmed' && citesProxyConfiguration(finding);
 }
 
+/** The reports of released sidecars name the source of a finding only in its evidence. */
 function citesProxyConfiguration({ evidence }: ReportedFinding): boolean {
   return evidence.some((row) => row.startsWith(PROXY_CONFIGURATION_EVIDENCE));
 }
 
 /** Returns true if the proxy's configuration or a sidecar's test connection shows the finding. */
-export function hasDirectMeshEvidence(finding: ReportedFinding): boolean {
-  const { code, certainty, evidence } = finding;
+export function hasDirectMeshEvidence(finding: AttributedFinding): boolean {
+  const { code, certainty, isFromSidecar = false } = finding;
   return (
     citesProxyConfiguration(finding) ||
-    (PATH_FAULT_CODES.has(code) && certainty === 'confirmed' && evidence.includes(SIDECAR_EVIDENCE))
+    (hasTrait(code, 'breaks-new-connections') && certainty === 'confirmed' && isFromSidecar)
   );
 }
 
@@ -87,7 +88,7 @@ export function listOtherSidecarFindings({ members, profile }: AnalysisContext):
     .flatMap((member) => {
       const isOut = member.probe?.verdict === 'broken' || isInQuorum(member) === false;
       return listReportedFindings(member, profile)
-        .filter(({ code }) => !PATH_FAULT_CODES.has(code))
+        .filter(({ code }) => !hasTrait(code, 'breaks-new-connections'))
         .map((finding) => ({
           name: member.name,
           finding: isOut || isConfirmedDivergence(finding) ? finding : convertToNote(finding),
@@ -104,13 +105,17 @@ function convertToNote(finding: ReportedFinding): ReportedFinding {
 }
 
 /** A sidecar cannot see mesh-wide port exclusions, so it may report settings that have no effect. */
-function listReportedFindings(member: EvaluatedMember, profile: Profile): ReportedFinding[] {
+function listReportedFindings(member: EvaluatedMember, profile: Profile): AttributedFinding[] {
   const bypassesProxy = listProxyPorts(member, profile).every(
     (port) => port?.mtls === 'not-captured' && port.sending.kind === 'past',
   );
   return (member.sidecarFindings ?? [])
     .filter((finding) => !(bypassesProxy && citesProxyConfiguration(finding)))
-    .map((finding) => ({ ...finding, evidence: [...finding.evidence, SIDECAR_EVIDENCE] }));
+    .map((finding) => ({
+      ...finding,
+      isFromSidecar: true,
+      evidence: [...finding.evidence, SIDECAR_EVIDENCE],
+    }));
 }
 
 /** Returns the proxy's configuration of each peer port, or null for a port if it was not read. */

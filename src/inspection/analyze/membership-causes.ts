@@ -126,7 +126,6 @@ export function findScaledDownVoters({ members }: AnalysisContext): DiagnosedPro
   return [
     createDiagnosedProblem({
       code: 'scaled-below-voters',
-      severity: 'warning',
       certainty: lists.some(({ source }) => source === 'server') ? 'confirmed' : 'suspected',
       members: removed,
       headline: `replicas is ${replicas}, but the voter list still includes ${joinWithAnd(removed)}`,

@@ -37,7 +37,6 @@ function listApplyingResources({ kinds }: MeshResources) {
     : ` Resources in other namespaces, such as ${ISTIO_ROOT_NAMESPACE}, may apply too, but the RBAC permission to list them is missing.`;
   return createResourceFinding({
     code: 'mesh-resources',
-    severity: 'info',
     headline: `these resources may apply to the traffic between the members: ${list}`,
     evidence: present.flatMap(({ kind, names }) => names.map((name) => `${kind} ${name}`)),
     cause: 'The resources select the members or name hosts in their namespace.',

@@ -1,15 +1,7 @@
-import { FINDING_CODES, type FindingCode } from '../../model/findings.ts';
+import { FINDING_CODES, hasTrait } from '../../model/findings.ts';
 import type { AnalysisContext } from './evaluate-member.ts';
 import { hasDirectMeshEvidence, listMemberFindings } from './member-findings.ts';
 import type { DiagnosedProblem } from './schema.ts';
-
-/** The states of a member whose connections a proxy accepts but does not deliver. */
-const CONSEQUENCE_CODES: ReadonlySet<string> = new Set<FindingCode>([
-  'member-syncing',
-  'server-not-serving',
-  'handshake-fails',
-  'proxy-missing-upstream',
-]);
 
 /** The faults that a proxy's configuration or a test connection shows, and the other findings that they explain. */
 export interface MeshCauses {
@@ -47,7 +39,9 @@ export function classifyMeshCauses(
         (finding.certainty === 'confirmed' || code === 'port-in-no-service'),
     ),
   );
-  const states = failures.filter(({ code }) => proven.length > 0 && CONSEQUENCE_CODES.has(code));
+  const states = failures.filter(
+    ({ code }) => proven.length > 0 && hasTrait(code, 'follows-mesh-fault'),
+  );
   return {
     proven,
     suspected: distinct.filter((fault) => !proven.includes(fault)),

@@ -99,7 +99,6 @@ function describeLossyPath(path: NetworkPath): DiagnosedProblem {
   if (kind === 'half-open') {
     return createDiagnosedProblem({
       code: 'half-open',
-      severity: 'warning',
       members: [a, b],
       headline: `a connection between ${a} and ${b} is half-open`,
       summary:

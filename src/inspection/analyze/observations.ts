@@ -1,5 +1,5 @@
 /** Lists what `kubectl describe` and `kubectl logs` would show about a member whose failure is unexplained. */
-import { SYMPTOM_FINDING_CODES } from '../../model/findings.ts';
+import { hasRole } from '../../model/findings.ts';
 import type { ContainerState } from '../collect/collection.ts';
 import { describeContainerState, findBlockingContainer } from './containers.ts';
 import {
@@ -13,30 +13,10 @@ import { findNewestWarning } from './event-causes.ts';
 import { isWarningOrCritical } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
-/** The codes that say that a member fails, but not why. */
-const STATE_CODES: ReadonlySet<string> = new Set([
-  ...SYMPTOM_FINDING_CODES,
-  'member-down',
-  'unrecognized-error',
-  'client-port-closed',
-  'peer-port-closed',
-  'server-not-serving',
-]);
-
-/** The codes that describe the last step of a failure, whose origin may still be in the log. */
-const PARTIAL_CODES: ReadonlySet<string> = new Set([
-  ...STATE_CODES,
-  'liveness-probe-failed',
-  'hung',
-  'isolated',
-  'member-syncing',
-  'handshake-fails',
-]);
-
 /** Returns true if the first problem only restates that a member fails. */
 export function isCauseUnknown(causes: readonly DiagnosedProblem[]): boolean {
   const first = causes.find(isWarningOrCritical);
-  return first === undefined || STATE_CODES.has(first.code);
+  return first === undefined || hasRole(first.code, 'state', 'symptom');
 }
 
 /** Returns the raw facts about a failing member, unless a confirmed cause explains its failure. */
@@ -66,9 +46,7 @@ export function listObservations(
 }
 
 function isConfirmedCause({ code, severity, certainty, follows }: DiagnosedProblem): boolean {
-  return (
-    severity === 'critical' && certainty === 'confirmed' && !follows && !PARTIAL_CODES.has(code)
-  );
+  return severity === 'critical' && certainty === 'confirmed' && !follows && hasRole(code, 'cause');
 }
 
 function describePod({ phase, node }: EvaluatedMember): string {

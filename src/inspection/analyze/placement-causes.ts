@@ -37,7 +37,6 @@ export function findPlacementRisks({
       if (domain === null || !isAvoidable || survivesLoss(voterList, names)) return [];
       return createDiagnosedProblem({
         code,
-        severity: 'info',
         members: names,
         headline: `a failure of ${kind} ${domain} would end the quorum`,
         summary: `A failure of ${kind} ${domain} would end the quorum, because it holds ${names.length} of ${size} voters (${joinWithAnd(names)}).`,

@@ -1,3 +1,4 @@
+import { hasTrait } from '../../model/findings.ts';
 import { quoteShellArgument } from '../../model/shell.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import type { ContainerState } from '../collect/collection.ts';
@@ -69,17 +70,14 @@ function explainPendingPod({
   };
 }
 
-const UNANSWERED_REQUEST = /timed out|answered no request|has stopped reporting/;
-
 /** Kubernetes shows a lost node as Ready for about 50 s, but neither the leader nor kubectl reaches it. */
 function explainSilentNode(
   member: EvaluatedMember,
   members: readonly EvaluatedMember[],
 ): MemberFailureExplanation | null {
-  const { name, node, failure, unread } = member;
-  const isSilent = failure === 'unreadable' && UNANSWERED_REQUEST.test(unread ?? '');
+  const { name, node, isKubeletSilent, unread } = member;
   const isNodeRead = members.some((other) => other.node === node && other.reads.length > 0);
-  if (!isSilent || isNodeRead || !isMissedByLeader(member, members)) return null;
+  if (!isKubeletSilent || isNodeRead || !isMissedByLeader(member, members)) return null;
   return {
     member: name,
     code: 'node-not-ready',
@@ -219,11 +217,14 @@ export function addStrategyPatch(
   problem: DiagnosedProblem,
   command: string | undefined,
 ): DiagnosedProblem {
-  if (command === undefined || !problem.remedy?.includes(REPLACE_POD_ADVICE)) return problem;
-  return {
-    ...problem,
-    remedy: `${problem.remedy} A deleted pod can return with the old template, because the StatefulSet has no rollingUpdate.partition. To prevent that, first run ${command}`,
-  };
+  if (!hasTrait(problem.code, 'changes-template')) return problem;
+  return { ...problem, remedy: problem.remedy + describeStrategyPatch(command) };
+}
+
+export function describeStrategyPatch(command: string | undefined): string {
+  return command === undefined
+    ? ''
+    : ` A deleted pod can return with the old template, because the StatefulSet has no rollingUpdate.partition. To prevent that, first run ${command}`;
 }
 
 function describeCrash(member: string, container: ContainerState): MemberFailureExplanation {

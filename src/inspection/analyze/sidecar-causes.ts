@@ -29,7 +29,6 @@ export function findUnreachableSidecars({ members }: AnalysisContext): Diagnosed
   return [
     createDiagnosedProblem({
       code: 'peer-sidecars-unreachable',
-      severity: 'info',
       certainty: isConfirmed ? 'confirmed' : 'suspected',
       members: names,
       headline: `the ${sidecars} get no reports from their peers`,

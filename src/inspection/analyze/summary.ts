@@ -1,4 +1,5 @@
 import { type EnsembleStatusDocument, formatEnsembleHealthLine } from '../../model/ensemble.ts';
+import { hasTrait } from '../../model/findings.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
 import { describeMissingProgram } from '../collect/read-pod.ts';
@@ -14,33 +15,18 @@ interface SummaryInput extends Pick<CollectedEnsembleData, 'damage' | 'size'> {
   readonly health: Health;
 }
 
-/** The codes of the problems that make a member unreachable for all other members. */
-const MEMBER_LOST_CODES: ReadonlySet<string> = new Set(['member-down', 'hung', 'partition']);
+/** The clauses of the first line of a diagnosis. */
+export interface SummaryParts {
+  readonly state: readonly string[];
+  /** The headlines of the main problems. */
+  readonly headlines: readonly string[];
+  /** The missing data, and the warnings about a restart. */
+  readonly caveats: readonly string[];
+}
 
-/**
- * The codes of the problems that stop traffic between members even if their TCP connections are
- * still established.
- */
-const OUTAGE_CODES: ReadonlySet<string> = new Set([
-  ...MEMBER_LOST_CODES,
-  'partial-partition',
-  'one-way-loss',
-]);
-
-/** The codes of the problems that leave the running members alone, but can keep a restarted one out. */
-const REJOIN_RISK_CODES: ReadonlySet<string> = new Set([
-  'peer-ports-changed',
-  'service-missing',
-  'service-without-member',
-  'names-of-no-pod',
-  'strict-mtls-without-sidecar',
-]);
-
-/** The codes of the problems that let a rolling restart stop too many members at once. */
-const ROLLOUT_RISK_CODES: ReadonlySet<string> = new Set([
-  'parallel-gated-set',
-  'roll-out-takes-several',
-]);
+export function joinSummary({ state, headlines, caveats }: SummaryParts): string {
+  return [...state, ...headlines, ...caveats].join('; ');
+}
 
 const EXEC_FORBIDDEN =
   'kubectl exec is forbidden (it needs the RBAC permission to create pods/exec)';
@@ -50,30 +36,36 @@ const EXEC_FORBIDDEN =
  * by the main cause of a failure or by the data that could not be collected, and by the
  * warnings that make a restart unsafe.
  */
-export function summarizeDiagnosis(input: SummaryInput): string {
+export function summarizeDiagnosis(input: SummaryInput): SummaryParts {
   const { damage, ensemble, health } = input;
   const [damaged, ...more] = damage;
   if (damaged !== undefined) {
-    return `${damaged}${more.length === 0 ? '' : `, and ${more.length} more ${more.length === 1 ? 'fault' : 'faults'}`}`;
+    const text = `${damaged}${more.length === 0 ? '' : `, and ${more.length} more ${more.length === 1 ? 'fault' : 'faults'}`}`;
+    return { state: [text], headlines: [], caveats: [] };
   }
   const causes = health === 'healthy' ? [] : input.causes.filter(isWarningOrCritical);
   const headlines = selectHeadlines(causes);
   // Omit the usual "N of M voters in quorum" during a split brain, because each side has its own
   // quorum.
-  if (causes[0]?.code === 'split-brain') return causes[0].headline;
+  if (causes[0]?.code === 'split-brain')
+    return { state: [causes[0].headline], headlines: [], caveats: [] };
   if (ensemble === null) return summarizeWithoutSockets(input.members, headlines);
-  return [
-    causes.length > 0 || health === 'unknown'
-      ? describeQuorum(ensemble, causes)
-      : formatEnsembleHealthLine(ensemble, Date.parse(ensemble.at)),
-    ...headlines,
-    ...(health === 'unknown' ? describeMissingData(input) : []),
-    ...(ensemble.verdict === 'broken' ? [] : describeRestartRisks(input.causes, headlines)),
-  ].join('; ');
+  return {
+    state: [
+      causes.length > 0 || health === 'unknown'
+        ? describeQuorum(ensemble, causes)
+        : formatEnsembleHealthLine(ensemble, Date.parse(ensemble.at)),
+    ],
+    headlines,
+    caveats: [
+      ...(health === 'unknown' ? describeMissingData(input) : []),
+      ...(ensemble.verdict === 'broken' ? [] : describeRestartRisks(input.causes, headlines)),
+    ],
+  };
 }
 
 export function isRejoinRisk(cause: DiagnosedProblem): boolean {
-  return isWarningOrCritical(cause) && REJOIN_RISK_CODES.has(cause.code);
+  return isWarningOrCritical(cause) && hasTrait(cause.code, 'rejoin-risk');
 }
 
 /** Describes the problems that make a restart unsafe, except those that the line already names. */
@@ -87,7 +79,7 @@ function describeRestartRisks(
       const { code, headline } = cause;
       if (isRejoinRisk(cause))
         return [`warning: a restarted member may not rejoin, because ${headline}`];
-      return ROLLOUT_RISK_CODES.has(code) ? [`warning: ${headline}`] : [];
+      return hasTrait(code, 'rollout-risk') ? [`warning: ${headline}`] : [];
     });
 }
 
@@ -97,7 +89,9 @@ function describeRestartRisks(
  */
 function selectHeadlines(causes: readonly DiagnosedProblem[]): string[] {
   const leading = causes.slice(0, 2);
-  const areOutages = leading.every(({ code, follows }) => OUTAGE_CODES.has(code) && !follows);
+  const areOutages = leading.every(
+    ({ code, follows }) => hasTrait(code, 'stops-traffic') && !follows,
+  );
   return leading.slice(0, areOutages ? 2 : 1).map(({ headline }) => headline);
 }
 
@@ -113,10 +107,10 @@ function describeQuorum(
   if (causes[0]?.code === 'quorum-at-risk' && verdict !== 'broken') {
     return `${inQuorum} of ${size ?? '?'} voters are in a quorum that would not survive an election`;
   }
-  const outages = causes.filter(({ code }) => OUTAGE_CODES.has(code));
+  const outages = causes.filter(({ code }) => hasTrait(code, 'stops-traffic'));
   if (outages.length === 0 || size === null || verdict === 'broken') return summary;
   const lost = new Set(
-    outages.filter(({ code }) => MEMBER_LOST_CODES.has(code)).flatMap((cause) => cause.members),
+    outages.filter(({ code }) => hasTrait(code, 'loses-member')).flatMap((cause) => cause.members),
   );
   const left = size - members.filter(({ name, voter }) => voter && lost.has(name)).length;
   if (quorum.majority !== null && left < quorum.majority) {
@@ -154,22 +148,21 @@ function describeMissingData({ size, members }: SummaryInput): string[] {
 function summarizeWithoutSockets(
   members: readonly EvaluatedMember[],
   headlines: readonly string[],
-): string {
+): SummaryParts {
   const running = members.find((member) => !isMemberDown(member));
-  if (running === undefined) return ['No quorum', ...headlines].join('; ');
+  if (running === undefined) return { state: ['No quorum'], headlines, caveats: [] };
   const reason =
     running.failure === 'forbidden'
       ? EXEC_FORBIDDEN
       : `${running.name}: ${running.unread ?? 'no listening socket was found'}`;
   const inQuorum = members.filter(({ probe }) => probe?.inQuorum === true).length;
-  return [
-    ...(members.some(({ probe }) => probe !== null)
+  return {
+    state: members.some(({ probe }) => probe !== null)
       ? [
           `${inQuorum} of ${members.length} members are in the quorum according to their quorum-probe sidecars`,
         ]
-      : []),
-    ...headlines,
-    `no socket table could be read: ${reason}`,
-    ...suggestDebugImage(members),
-  ].join('; ');
+      : [],
+    headlines,
+    caveats: [`no socket table could be read: ${reason}`, ...suggestDebugImage(members)],
+  };
 }

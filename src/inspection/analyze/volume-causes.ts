@@ -1,5 +1,7 @@
 /** Finds members that store their data in the same folder. */
+
 import { groupBy } from '../../model/collections.ts';
+import { hasTrait } from '../../model/findings.ts';
 import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
 import { PROFILES } from '../../profiles/index.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
@@ -20,7 +22,9 @@ const VOLUME_REPAIR_CODES: ReadonlySet<string> = new Set(
 /** Returns true if the remedy moves or edits files of one member, which would then affect all of them. */
 export function advisesChangingFiles({ code, remedy }: DiagnosedProblem): boolean {
   return (
-    code === 'data-diverged' || remedy.includes(VOLUME_REPAIR_HINT) || VOLUME_REPAIR_CODES.has(code)
+    hasTrait(code, 'changes-files') ||
+    remedy.includes(VOLUME_REPAIR_HINT) ||
+    VOLUME_REPAIR_CODES.has(code)
   );
 }
 

@@ -28,7 +28,6 @@ export function checkDisruptionBudget({
   if (budget === undefined) {
     return createResourceFinding({
       code: 'no-disruption-budget',
-      severity: 'info',
       headline: `no PodDisruptionBudget selects the pods of ${set === null ? 'this ensemble' : `statefulset/${set.metadata.name}`}`,
       evidence: [],
       cause: 'Draining a node may evict several members at once.',

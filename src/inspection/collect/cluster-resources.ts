@@ -4,6 +4,7 @@ import type {
   PeerAuthenticationObject,
   ServiceObject,
 } from '../../kubernetes/objects.ts';
+import { getProblemDefinition } from '../../model/findings.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { KubernetesResourceProblem } from './collection.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
@@ -22,12 +23,13 @@ export interface ClusterResources extends EnsembleKubernetesObjects {
 }
 
 /**
- * Creates the description of a problem in a Kubernetes object. The severity defaults to `warning`,
- * and `summary` defaults to `headline` written as a sentence.
+ * Creates the description of a problem in a Kubernetes object. The severity defaults to that of its
+ * code, and `summary` defaults to `headline` written as a sentence.
  */
 export function createResourceFinding(
   one: Omit<KubernetesResourceProblem, 'severity' | 'summary'> & Partial<KubernetesResourceProblem>,
 ): KubernetesResourceProblem {
   const [first = '', ...rest] = one.headline;
-  return { severity: 'warning', summary: `${first.toUpperCase()}${rest.join('')}.`, ...one };
+  const { severity } = getProblemDefinition(one.code);
+  return { severity, summary: `${first.toUpperCase()}${rest.join('')}.`, ...one };
 }

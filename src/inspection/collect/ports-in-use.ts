@@ -85,7 +85,6 @@ export function describePortChange(
   if (!differences.some(({ configured }) => isPeerPort(configured))) {
     return createResourceFinding({
       code: 'client-port-changed',
-      severity: 'info',
       headline: `the client port of ${pods} will change at the next restart`,
       evidence,
       cause: 'The configuration changed after these servers had started.',

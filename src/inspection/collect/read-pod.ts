@@ -293,3 +293,12 @@ export function parseSocketTable(
   }
   return scanner.table();
 }
+
+/** Returns true if the kubelet did not answer. Saved folders record that only in the reason. */
+export function isUnansweredRead(read: PodProcSnapshot): boolean {
+  return (
+    read.kind === 'failed' &&
+    read.why === 'unreadable' &&
+    /timed out|answered no request|has stopped reporting/.test(read.reason)
+  );
+}

@@ -47,7 +47,6 @@ export function checkPublishNotReadyAddresses({
   const { name } = service.metadata;
   return createResourceFinding({
     code: 'service-hides-unready',
-    severity: 'info',
     headline: `the Service ${name} does not publish DNS records for unready pods`,
     evidence: [`service/${name}: publishNotReadyAddresses is not true`],
     cause:
@@ -166,7 +165,6 @@ export function checkClientService({
   const { name } = empty.metadata;
   return createResourceFinding({
     code: 'client-service-without-endpoints',
-    severity: 'critical',
     headline: `the client Service ${name} selects no pod`,
     evidence: [describeSelectorMismatch(empty, pod)],
     cause: 'The Service has no endpoints, so clients that use it cannot reach any member.',

@@ -1,15 +1,6 @@
-import type { FindingCode } from '../../model/findings.ts';
+import { hasTrait } from '../../model/findings.ts';
 import type { NodeLoad } from '../../model/report.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
-
-/** Findings that an overloaded node can cause. */
-const SLOWNESS_CODES: ReadonlySet<FindingCode> = new Set([
-  'silent-peer',
-  'stalled-link',
-  'slow-peer',
-  'accept-queue-backlog',
-  'unread-bytes',
-]);
 
 /**
  * A node counts as short of CPU if its load average per CPU reaches this value. Tasks then spend as
@@ -30,7 +21,7 @@ export function appendNodePressureNote(
   draft: FindingWithoutSeverity,
   node: NodeLoad | null,
 ): FindingWithoutSeverity {
-  if (node === null || !SLOWNESS_CODES.has(draft.code)) return draft;
+  if (node === null || !hasTrait(draft.code, 'slowness')) return draft;
   const { load, cpus, availableBytes, memoryBytes } = node;
   const toMebibytes = (bytes: number): number => Math.round(bytes / MEBIBYTE);
   const shortages: string[] = [];

@@ -1,5 +1,5 @@
 import { MESH_REDIRECT_PORTS } from '../../links/mesh.ts';
-import type { FindingCode } from '../../model/findings.ts';
+import { type FindingCode, listFindingCodes } from '../../model/findings.ts';
 import { formatNameList } from '../../model/lists.ts';
 import { MESH_HINT_BY_KIND, MESH_HINTS } from '../../model/mesh-advice.ts';
 import {
@@ -50,12 +50,8 @@ import {
  * The codes of the network problems that can explain a broken connection between members, with the
  * most specific first.
  */
-export const NETWORK_FAULT_FINDING_CODES: readonly FindingCode[] = [
-  'mtu-black-hole',
-  'stalled-link',
-  'silent-peer',
-  'peer-connecting',
-];
+export const NETWORK_FAULT_FINDING_CODES: readonly FindingCode[] =
+  listFindingCodes('network-fault');
 
 /** The codes of the DNS and Service problems that can explain why members do not connect at all. */
 const CONFIGURATION_CAUSES: readonly FindingCode[] = [
