@@ -266,7 +266,8 @@ const ERROR_PATTERNS: readonly (readonly [KubectlFailure, RegExp])[] = [
   ['no-container', /container not found|container .* is not running|current phase is/i],
   [
     'no-such-program',
-    /executable file not found|exec: "[^"]*": .*no such file|exit code 12[67]\b/i,
+    // Unlike runc, crun puts the program's name in the middle of the phrase.
+    /executable file (?:\S+ )?not found|exec: "[^"]*": .*no such file|exit code 12[67]\b/i,
   ],
   ['not-found', /\(NotFound\)|\bnot found$/im],
 ];

@@ -127,6 +127,11 @@ const FAILURES: readonly (readonly [string, string, string])[] = [
     'Internal error occurred: exec failed: unable to start container process: exec: "cat": executable file not found in $PATH: unknown',
   ],
   [
+    'executable file `cat` not found in $PATH: No such file or directory',
+    'no-such-program',
+    'executable file `cat` not found in $PATH: No such file or directory',
+  ],
+  [
     'Unable to connect to the server: dial tcp: i/o timeout',
     'failed',
     'Unable to connect to the server: dial tcp: i/o timeout',
