@@ -1,6 +1,7 @@
 import { describeFileError, UsageError } from '../config/usage-error.ts';
 import { describeLogLevel } from '../logs/detect-system.ts';
 import { decodeLogInput } from '../logs/input.ts';
+import { reportsFailure, summarizeMessage } from '../logs/notable-messages.ts';
 import { describeOmissions } from '../logs/omissions.ts';
 import {
   analyzeExportedLog,
@@ -13,12 +14,12 @@ import { DEFAULT_PROFILE } from '../profiles/index.ts';
 import { ZTUNNEL_SIGNATURES } from '../profiles/logs/common.ts';
 import { openInput } from '../util/regular-file.ts';
 import { joinWithAnd, sanitizeLine } from '../util/terminal.ts';
+import type { MemberFailureExplanation } from './analyze/explanations.ts';
 import {
-  explainLoggedError,
-  type MemberFailureExplanation,
-  mergeFailureExplanationsByCode,
-} from './analyze/explanations.ts';
-import { explainUnrecognizedError } from './analyze/log-causes.ts';
+  explainMatch,
+  explainUnrecognizedError,
+  mergeExplanationsByQuote,
+} from './analyze/log-causes.ts';
 import { listLogNotes } from './analyze/log-notes.ts';
 import type { DiagnosedProblem, EnsembleDiagnosis } from './analyze/schema.ts';
 
@@ -95,7 +96,10 @@ function explainServers({
     };
   }
   const known = mergeKnownErrors(servers);
-  const unrecognized = mergeFailureExplanationsByCode(
+  const advisories = mergeKnownErrors(
+    servers.map((server) => ({ ...server, match: server.advisory ?? null })),
+  );
+  const unrecognized = mergeExplanationsByQuote(
     servers.toSorted(compareFatalFirst).flatMap(explainUnrecognized),
   );
   // A fatal error ranks after a known cause, but before a symptom or a routine notice.
@@ -104,7 +108,9 @@ function explainServers({
   const causes = [
     ...known.filter(isCause),
     ...unrecognized.filter(isCause),
-    ...known.filter((cause) => !isCause(cause)),
+    ...known.filter((cause) => !isCause(cause) && cause.severity === 'critical'),
+    ...advisories,
+    ...known.filter(({ severity }) => severity !== 'critical'),
     ...unrecognized.filter((cause) => !isCause(cause)),
   ];
   const [first] = causes;
@@ -141,7 +147,7 @@ function explainServers({
 function mergeKnownErrors(servers: readonly ServerLog[]): DiagnosedProblem[] {
   const profiles = new Set(servers.map(({ system }) => system.profile));
   return [...profiles].flatMap((profile) =>
-    mergeFailureExplanationsByCode(
+    mergeExplanationsByQuote(
       servers
         .filter(({ system }) => system.profile === profile)
         .flatMap((server) => explainKnownError(server, servers.length > 1)),
@@ -156,7 +162,7 @@ function explainKnownError(
   if (match === null) return [];
   // A routine notice does not explain why a server exits.
   if (unrecognized !== undefined && match.signature.notice) return [];
-  const explanation = explainLoggedError(name, match, hasPeers);
+  const explanation = explainMatch(name, match, hasPeers);
   const appliesToAnySystem = ZTUNNEL_SIGNATURES.some(({ code }) => code === explanation.code);
   if (system.by !== 'assumed' || appliesToAnySystem) return [explanation];
   const remedy = `This advice applies only if ${system.profile.title} wrote the log. ${explanation.remedy}`;
@@ -173,22 +179,37 @@ function explainUnrecognized(server: ServerLog): MemberFailureExplanation[] {
   const { name, unrecognized, isFatal } = server;
   if (unrecognized === undefined) return [];
   const severity = isFatal ? 'critical' : 'warning';
-  return [{ ...explainUnrecognizedError(name, unrecognized), severity }];
+  return [{ ...explainUnrecognizedError(name, unrecognized, isFatal === true), severity }];
 }
 
 /** A symptom, such as an unreachable peer, does not tell whether the quorum is lost, so that is added. */
-function describeCause(first: DiagnosedProblem, { outage }: ServerLog): string {
+function describeCause(first: DiagnosedProblem, server: ServerLog): string {
   const { code, headline, follows } = first;
+  const { outage, unrecognized, notable } = server;
   if (outage === undefined || !follows) return headline;
-  return `${headline}; ${outage.code === code ? 'cause unknown' : outage.title}`;
+  if (outage.code !== code) return `${headline}; ${outage.title}`;
+  const lines = unrecognized ?? notable;
+  return `${headline}; ${lines === undefined ? 'cause unknown' : `the log also shows "${summarizeMessage(lines)}"`}`;
+}
+
+function quoteNotableMessage(servers: readonly ServerLog[]): string | null {
+  const server =
+    servers.find(({ notable }) => reportsFailure(notable ?? [])) ??
+    servers.find(({ notable }) => notable);
+  if (server?.notable === undefined) return null;
+  const { name, notable, state } = server;
+  const reason = state === 'joined' ? ' because the member has joined the cluster' : '';
+  return `the log${name === '' ? '' : ` of ${name}`} shows "${summarizeMessage(notable)}", which may be harmless${reason}`;
 }
 
 function describeNoCause(servers: readonly ServerLog[]): string {
   const out = servers.filter(({ state, isUp }) => state === 'out' && !isUp);
+  const quote = quoteNotableMessage(out.length > 0 ? out : servers);
   if (out.length > 0) {
     const names = joinWithAnd(out.map(({ name }) => name).filter(Boolean)) || 'the member';
-    return `the log shows no join after ${names} last started or left the cluster; cause unknown; if the server has restarted, try kubectl logs --previous`;
+    return `the log shows no join after ${names} last started or left the cluster; ${quote ?? 'cause unknown'}; if the server has restarted, try kubectl logs --previous`;
   }
+  if (quote !== null) return quote;
   const earlier = servers.some(({ dismissed }) => dismissed !== undefined)
     ? ', but it shows an earlier error'
     : '';

@@ -10,31 +10,38 @@ import {
   MAX_SEARCHED_CHARS,
   removeQuotePrefix,
 } from './line-kinds.ts';
+import { createNotableMessages } from './notable-messages.ts';
 import {
   createLogScanner,
   type LogErrorMatch,
   type LogEvent,
   type LogScanResult,
 } from './scanner.ts';
+import { isCommandError, isLauncherError, isSeriousCommandError } from './start-errors.ts';
 import { createLogTail, MAX_QUOTE_LENGTH, type NumberedLine, removeNumbers } from './tail.ts';
 
+const WARNING_LEVEL = /^(?:w|wrn|warn|warning|#)$/i;
 const ERROR_LEVEL = /^(?:e|err|error|severe)$/i;
 const FATAL_LEVEL = /^(?:c|ftl|fatal|critical|panic)$/i;
 const FATAL_TEXT =
   /\b(?:fatal|exiting|aborting|unrecoverable|boot failed|during startup|startup failed|fail(?:ed|ure) to (?:start|launch))\b/i;
 const FATAL_WITHOUT_LEVEL =
-  /^(?:Exception in thread "main"|Exception \(.{1,200}\) encountered during startup|Error occurred during initialization|\W{0,4}(?:(?:a )?fatal|boot failed))/i;
+  /^(?:Exception in thread "main"|Exception \(.{1,200}\) encountered during startup|\W{0,4}(?:(?:a )?fatal|boot failed))/i;
 const STACK_FRAME = /^\s+(?:at |\.\.\. \d)/;
 /** A line of a Bitnami image's start script, which ignores the server's log level. */
 const START_SCRIPT_LINE = /^[\w-]{0,40} ?\d\d:\d\d:\d\d\.\d\d /;
-/** The error of a shell or of a command such as `cp`, which starts with the program's name. */
-const COMMAND_ERROR =
-  /^(?:exec )?[a-z./][\w./-]{0,200}: .*(?:[Cc]annot|can't|couldn't|[Nn]o such file|denied|not found|not permitted|Read-only|unbound variable|error|failed|Killed|Segmentation fault)/;
+/** A line that the JVM prints itself, whatever the server's log level is. */
+const JVM_LINE = /^(?:Error[: ]|WARNING: |Exception in thread "main")/;
 const MAX_DISMISSED_ERRORS = 3;
 
 export interface LogAnalysis extends LogScanResult {
-  /** The last error that no signature explains, followed by its root exception if it has one. */
+  /**
+   * The last error that no signature explains, followed by its root exception if it has one. If the
+   * server failed during its start, an earlier error of the start script comes first, as in `match`.
+   */
   readonly unrecognized?: readonly string[];
+  /** The most notable warning or survived error. It is present only if no other error is reported. */
+  readonly notable?: readonly string[];
   /** Present if the unrecognized error made the server exit. */
   readonly isFatal?: boolean;
   /** The last fatal or known errors that are not reported because the server started or joined later. */
@@ -78,16 +85,19 @@ export function isLogLine(line: string): boolean {
 export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnalyzer {
   const scanner = createLogScanner(rules);
   const tail = createLogTail();
+  const notableMessages = createNotableMessages<LoggedMessage>();
   let scanned = scanner.getResult();
   let lineNumber = 0;
+  let hasServerLines = false;
   let hasLowerLevels = false;
-  let isUp = false;
+  let isUp: boolean = false;
   // The last line, if it is an error of the start script or of one of its commands.
   let scriptError: LoggedMessage | null = null;
-  // The first error of a command since the server's own last message.
+  // The first serious error of a command since the server's own last message, or else the last one.
   let commandError: string | null = null;
-  // That error at the server's last start. It may be the origin of the server's own error.
+  // That error at the server's last start, until the server shows that it has started normally.
   let errorBeforeStart: string | null = null;
+  let hasStarted = false;
   // The message to which the next exception belongs.
   let current: LoggedMessage | null = null;
   // The last error since the server joined or finished its start.
@@ -115,12 +125,28 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
     scriptError = null;
     if (isNoise) {
       if (last === current && !last?.isFatal) last = null;
+      if (current !== null) notableMessages.remove(current);
     } else if (current !== null) {
       current.rootException = line.text;
     } else {
       current = { ...line, isFatal: false, rootException: null };
+      hasServerLines = true;
+      notableMessages.add(current, false);
       recordError(current, false);
     }
+  }
+
+  function trackPlainLine(line: NumberedLine): void {
+    // The launcher gives its reason on the next line.
+    if (current?.lineNumber === line.lineNumber - 1 && current.text.startsWith('Error occurred')) {
+      current.rootException = line.text;
+    }
+    // A running server can print such a line too, for example from a library.
+    scriptError = isCommandError(line.text)
+      ? { ...line, isFatal: !isUp, rootException: null }
+      : null;
+    if (scriptError !== null && !isSeriousCommandError(commandError ?? ''))
+      commandError = line.text;
   }
 
   function trackMessage(line: NumberedLine, level: string | undefined, isNoise: boolean): void {
@@ -128,24 +154,29 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
     const hasErrorLevel = ERROR_LEVEL.test(level ?? '');
     // Some servers mark both warnings and fatal errors with `#`.
     const isFatal =
-      level === undefined
+      isLauncherError(text) ||
+      (level === undefined
         ? FATAL_WITHOUT_LEVEL.test(text)
-        : FATAL_LEVEL.test(level) || ((hasErrorLevel || level === '#') && FATAL_TEXT.test(text));
+        : FATAL_LEVEL.test(level) || ((hasErrorLevel || level === '#') && FATAL_TEXT.test(text)));
     const isError = isFatal || hasErrorLevel || text.startsWith('Exception in thread');
     if (level === undefined && !isError) {
-      // A running server can print such a line too, for example from a library.
-      scriptError = COMMAND_ERROR.test(text)
-        ? { ...line, isFatal: !isUp, rootException: null }
-        : null;
-      commandError ??= scriptError?.text ?? null;
+      trackPlainLine(line);
       return;
     }
     const isFromScript = START_SCRIPT_LINE.test(text);
-    if (!isFromScript) commandError = null;
-    hasLowerLevels ||= !isError && !isFromScript;
+    const isFromServer = !isFromScript && !JVM_LINE.test(text);
+    // Without a pattern for the join, a normal start would never dismiss the script's error.
+    if (!hasServerLines && (isFatal || rules.joined !== undefined)) errorBeforeStart = commandError;
+    if (isFromServer) commandError = null;
+    hasServerLines ||= isFromServer;
+    hasLowerLevels ||= isFromServer && !isError;
     current = { ...line, isFatal, rootException: null };
     scriptError = isFromScript && isError ? { ...current, isFatal: !isUp } : null;
-    if (isError && !isNoise) recordError(current, EXIT_NOTICE.test(text));
+    if (isNoise) return;
+    if (isError) recordError(current, EXIT_NOTICE.test(text));
+    if (isFromServer && !isFatal && (isError || WARNING_LEVEL.test(level ?? ''))) {
+      notableMessages.add(current, isError);
+    }
   }
 
   function trackMatch(line: string): void {
@@ -173,12 +204,22 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
     if (earlier.size > MAX_DISMISSED_ERRORS) earlier.delete(earlier.keys().next().value ?? '');
   }
 
-  /** `match` is the known error from before the line that shows the event. */
-  function trackEvent(event: LogEvent, match: LogErrorMatch | null): void {
-    if (event === 'reachedLeader') return;
+  /** The second argument is the result from before the line that shows the event. */
+  function trackEvent(event: LogEvent, { state, match }: LogScanResult): void {
+    // A server may log other lines before the one that shows its start.
+    const origin = commandError ?? (hasStarted ? null : errorBeforeStart);
+    errorBeforeStart = event === 'started' ? origin : null;
+    if (event !== 'started') commandError = null;
+    hasStarted = true;
+    if (event === 'reachedLeader') {
+      if (match?.signature.symptom) notableMessages.clear();
+      return;
+    }
+    // Routine lines, such as a new session, also show that a server is up, but they resolve nothing.
+    const wasDown = !isUp && (state === 'out' || match !== null);
     isUp = event === 'joined' || event === 'running';
     if (event === 'left') return;
-    errorBeforeStart = isUp ? null : commandError;
+    if (event === 'started' || wasDown) notableMessages.clear();
     rememberErrors(match);
     if (!isUp) return;
     last = null;
@@ -212,6 +253,12 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
     return appendRoot([...start, ...lines], message.rootException);
   }
 
+  /** Puts the start script's first error before the lines of the failure that followed it. */
+  function prependOrigin(lines: readonly string[]): readonly string[] {
+    const origin = last?.isFatal ? errorBeforeStart : scriptError?.isFatal ? commandError : null;
+    return origin === null ? lines : [...new Set([quoteLine(origin), ...lines])];
+  }
+
   function listDismissed(match: LogErrorMatch | null, reported: readonly string[]): string[] {
     const shown = new Set(reported.map(removeNumbers));
     // A crash-looping server logs the same error in each run.
@@ -226,7 +273,7 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
       const unquoted = removeQuotePrefix(line);
       const text = STACK_FRAME.test(unquoted) ? '' : unquoted;
       const event = scanner.push(text, original);
-      if (event !== null) trackEvent(event, scanned.match);
+      if (event !== null) trackEvent(event, scanned);
       scanned = scanner.getResult();
       if (text === '') return;
       lineNumber += 1;
@@ -243,18 +290,24 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
       if (original !== '' && original !== text) trackMatch(original);
     },
     getResult() {
-      const { state, match, outage } = scanned;
-      const origin = errorBeforeStart === null ? [] : [quoteLine(errorBeforeStart)];
-      const lines = match === null ? [] : [...new Set([...origin, ...completeLines(match)])];
+      const { state, match, outage, advisory } = scanned;
       const error = findUnrecognized(match);
-      const unrecognized = error === null ? [] : quoteMessage(error);
+      const known = match === null ? [] : completeLines(match);
+      const lines = error === null && last?.isFatal ? prependOrigin(known) : known;
+      const unrecognized = error === null ? [] : prependOrigin(quoteMessage(error));
+      const isExplained = match !== null && !isOutage(match.signature) && !match.signature.notice;
+      const message = error !== null || isExplained ? null : notableMessages.findMostNotable();
+      const notable = match !== null && message === matched?.error ? null : message;
       const dismissed = listDismissed(match, [...lines, ...unrecognized]);
       const lastLines = tail.getLines(last === null ? [] : listNumberedLines(last));
-      const mayHideCause = lineNumber > 0 && !hasLowerLevels && scriptError === null;
+      const hasFailedBeforeServer = scriptError !== null || (!hasServerLines && last?.isFatal);
+      const mayHideCause = lineNumber > 0 && !hasLowerLevels && !hasFailedBeforeServer;
       return {
         state,
         match: match && { ...match, lines },
         ...(outage && { outage }),
+        ...(advisory && { advisory }),
+        ...(notable && { notable: quoteMessage(notable) }),
         ...(error && { unrecognized }),
         ...(error?.isFatal && { isFatal: true }),
         ...(dismissed.length > 0 && { dismissed }),

@@ -32,6 +32,8 @@ export interface LogScanResult {
   readonly match: LogErrorMatch | null;
   /** The signature of an unresolved outage. It is also in `match` if the log shows nothing else. */
   readonly outage?: LogSignature;
+  /** A known problem of this run that does not keep the member out of the cluster. */
+  readonly advisory?: LogErrorMatch;
 }
 
 /** A change in the server's life cycle, named after the pattern in the rules that shows it. */
@@ -116,6 +118,7 @@ export function createLogScanner(rules: LogRules): LogScanner {
   let outage: RankedMatch | null = null;
   // A notice outlasts the `started` line, because a start script or a launcher may log it first.
   let notice: RankedMatch | null = null;
+  let advisory: RankedMatch | null = null;
   // True from the server's start until its first join.
   let isStarting = false;
 
@@ -153,6 +156,7 @@ export function createLogScanner(rules: LogRules): LogScanner {
   function forgetResolved(line: LogLine): void {
     if (matches(cause?.until, line)) cause = null;
     if (matches(previousRunCause?.until, line)) previousRunCause = null;
+    if (matches(advisory?.until, line)) advisory = null;
     if (matches(outage?.until, line)) outage = null;
     if (symptoms.length > 0) symptoms = symptoms.filter(({ until }) => !matches(until, line));
   }
@@ -183,6 +187,7 @@ export function createLogScanner(rules: LogRules): LogScanner {
       symptoms = [];
       metPreconditions.clear();
       if (hasJoined) notice = null;
+      else advisory = null;
     } else if (event === 'left') {
       state = 'out';
       notice = null;
@@ -197,6 +202,8 @@ export function createLogScanner(rules: LogRules): LogScanner {
   function recordMatch(match: RankedMatch): void {
     const { signature, rank } = match;
     if (signature.notice) notice = match;
+    else if (signature.advisory)
+      advisory = advisory !== null && advisory.rank < rank ? advisory : match;
     else if (isOutage(signature)) outage = outage !== null && outage.rank < rank ? outage : match;
     else if (signature.symptom) symptoms = [match, ...symptoms].slice(0, MAX_RECENT_SYMPTOMS);
     else if (cause === null || rank < cause.rank) cause = match;
@@ -222,7 +229,12 @@ export function createLogScanner(rules: LogRules): LogScanner {
     getResult() {
       const best = cause ?? findBestSymptom() ?? previousRunCause ?? outage ?? notice;
       const match = best && { signature: best.signature, lines: best.lines };
-      return outage === null ? { state, match } : { state, match, outage: outage.signature };
+      return {
+        state,
+        match,
+        ...(outage && { outage: outage.signature }),
+        ...(advisory && { advisory }),
+      };
     },
   };
 }

@@ -64,6 +64,9 @@ export const logSignatureSchema = z.strictObject(
     suspected: flag.describe(
       'Set this to true if the line does not prove the cause, for example because the healthy side of a conflict also logs it.',
     ),
+    advisory: flag.describe(
+      'Set this to true for a problem that a member can have while it is in the cluster, such as a refused client. --log reports it as a warning in addition to any error, until the server restarts.',
+    ),
     notice: flag.describe(
       'Set this to true if a healthy single server also logs the line. Every error is then reported first.',
     ),

@@ -1,4 +1,5 @@
 import type { Profile } from '../model/profile.ts';
+import { CLICKHOUSE_KEEPER_LOG_RULES } from './logs/clickhouse-keeper.ts';
 import {
   DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
@@ -36,6 +37,7 @@ export const clickhouseKeeper: Profile = {
     withoutQuorum:
       'Keeper has no leader: it serves no client, and replicated tables of ClickHouse turn read-only.',
   },
+  logs: CLICKHOUSE_KEEPER_LOG_RULES,
   ownWord: null,
   status: { protocol: 'clickhouse-keeper', port: 'client' },
   ready:

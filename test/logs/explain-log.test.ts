@@ -105,15 +105,15 @@ test('--log quotes the last lines of a log without a state only if they are not 
 });
 
 test('--log reports the failed command at the end of a log', async (t) => {
-  for (const failed of [
-    "cp: cannot stat '/a': No such file or directory",
-    '/start.sh: line 4: MY_ID: unbound variable',
-    'exec /start.sh: exec format error',
-    'zookeeper 14:20:31.19 ERROR ==> The ZOO_SERVERS variable is empty',
-  ]) {
+  for (const [code, failed] of [
+    ['start-failed', "cp: cannot stat '/a': No such file or directory"],
+    ['start-failed', '/start.sh: line 4: MY_ID: unbound variable'],
+    ['start-failed', 'exec /start.sh: exec format error'],
+    ['unrecognized-error', 'zookeeper 14:20:31.19 ERROR ==> The ZOO_SERVERS variable is empty'],
+  ] as const) {
     const { summary, causes, found } = await diagnose(t, [failed]);
     assert.doesNotMatch(summary, /log level/);
-    assert.deepEqual([found, causes[0]?.evidence], [['unrecognized-error critical'], [failed]]);
+    assert.deepEqual([found, causes[0]?.evidence], [[`${code} critical`], [failed]]);
     assert.equal((await diagnose(t, [JOIN, failed])).found[0], 'unrecognized-error warning');
     assert.deepEqual((await diagnose(t, [failed, JOIN])).found, []);
   }
@@ -122,7 +122,7 @@ test('--log reports the failed command at the end of a log', async (t) => {
 test('--log adds the last lines to an outage, and ranks a fatal error before the outage', async (t) => {
   const lines = ['INFO FastLeaderElection - Notification time out: 60000', 'WARN odd vote'];
   const { summary, causes } = await diagnose(t, lines);
-  assert.match(summary, /not in a quorum; cause unknown/);
+  assert.match(summary, /not in a quorum; the log also shows "WARN odd vote"/);
   assert.deepEqual(
     causes.map(({ evidence }) => evidence),
     lines.map((line) => [line]),
@@ -199,3 +199,83 @@ test('--log detects an old etcd by its Go paths', async (t) => {
   const lines = ['panic: odd', 'github.com/coreos/etcd/raft.(*raftLog).commitTo(0xc4, 0x1)'];
   assert.match((await diagnose(t, lines)).summary, /detected etcd/);
 });
+
+const START = '10:00:00 INFO QuorumPeerConfig - Reading configuration from: zoo.cfg';
+const MISSING_COMMAND = 'bash: line 1: envsubst: command not found';
+const CHOWN_ERROR = "chown: changing ownership of '/conf': Read-only file system";
+const BAD_CONFIG =
+  '10:00:01 ERROR Invalid config, exiting abnormally\norg.a.QuorumPeerConfig$ConfigException: Error processing';
+const UNKNOWN_CRASH =
+  '10:00:01 ERROR Unexpected exception, exiting abnormally\njava.lang.IllegalStateException: odd';
+const SESSIONS = '10:00:09 INFO QuorumPeer - Committing global session 0x1\n'.repeat(400);
+const OTHER_WARNINGS = [...'ghijklmnopqrstuvwxyz'].map(
+  (name) => `10:00:05 WARN ${name} is deprecated`,
+);
+
+for (const [name, lines, headline] of [
+  [
+    'a script error before a known error',
+    [MISSING_COMMAND, START, BAD_CONFIG],
+    /script fails: .*envsubst/,
+  ],
+  [
+    'a script error before an unknown crash',
+    [CHOWN_ERROR, MISSING_COMMAND, '10:00:00 INFO banner', START, UNKNOWN_CRASH],
+    /script fails: .*envsubst/,
+  ],
+  [
+    'the first of two script errors',
+    [MISSING_COMMAND, 'cat: /a: No such file or directory'],
+    /script fails: .*envsubst/,
+  ],
+  [
+    'a known error after a harmless script error',
+    [CHOWN_ERROR, START, BAD_CONFIG],
+    /^the server cannot load/,
+  ],
+  [
+    'a crash after a normal start',
+    [MISSING_COMMAND, START, JOIN, UNKNOWN_CRASH],
+    /^the log shows "Unexpected.*odd"/,
+  ],
+  [
+    'the latest run after the script was repaired',
+    [MISSING_COMMAND, START, UNKNOWN_CRASH, START, BAD_CONFIG],
+    /^the server cannot load/,
+  ],
+  ['nothing if the server starts normally', [MISSING_COMMAND, START, JOIN], /no known error/],
+  [
+    "the JVM's reason without advice about the log level",
+    ['Error occurred during initialization of VM', 'Could not reserve enough space'],
+    /^the JVM cannot start.*enough space \(.*\)$/,
+  ],
+  [
+    'a warning before many other lines',
+    ['10:00:03 WARN Quota exceeded', ...OTHER_WARNINGS, SESSIONS],
+    /"Quota exceeded"/,
+  ],
+  [
+    'an error without its password',
+    [JOIN, '10:00:03 ERROR Cannot reach https://me:hunter2@db/', SESSIONS],
+    /"Cannot reach (?!.*hunter2)/,
+  ],
+  [
+    'no warning that a join has resolved',
+    [START, '10:00:01 WARN Cannot vote', JOIN],
+    /no known error/,
+  ],
+  [
+    'a lost quorum before a refused client',
+    [
+      START,
+      'WARN Too many connections from /10.0.0.1 - max is 60',
+      'INFO Notification time out: 60000',
+    ],
+    /^the member is not in a quorum/,
+  ],
+] as const) {
+  test(`the headline of --log names ${name}`, async (t) => {
+    const { out } = await runDiagnoseWith(['--log', writeTempFile(t, lines.join('\n')), '--json']);
+    assert.match(diagnosisSchema.parse(JSON.parse(out)).summary, headline);
+  });
+}

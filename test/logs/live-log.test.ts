@@ -72,3 +72,12 @@ for (const [code, log] of [
     assert.match(out, new RegExp(`^${code} \\(critical(?!, suspected)`, 'm'));
   });
 }
+
+test('the headline quotes the error that ended a member instead of an earlier symptom', async () => {
+  const cluster = createCrashedCluster(
+    'WARN Failed to resolve address: zk-1\nFATAL The license has expired\n',
+  );
+  const { out } = await runDiagnose(cluster, ['statefulset/zookeeper']);
+  assert.match(out, /^NOT HEALTHY.*The license has expired/);
+  assert.doesNotMatch(out, /Cause unknown/);
+});

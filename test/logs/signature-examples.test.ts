@@ -24,7 +24,8 @@ function getRules(profile: string): LogRules {
 function findMatch(rules: LogRules, log: string) {
   const scanner = createLogScanner(rules);
   for (const line of log.split('\n')) scanner.push(line);
-  return scanner.getResult().match;
+  const { match, advisory } = scanner.getResult();
+  return match ?? advisory ?? null;
 }
 
 function takeFirstScreen(output: string): string {

@@ -56,7 +56,39 @@ const FLOW_REFUSED_BECAUSE = `${FLOW_REFUSED}\nCaused by: ${UNINHERITABLE}: `;
 const FLOW_NOT_REPLACED = `${FLOW_REFUSED_BECAUSE}Proposed flow is not inheritable by the flow controller and cannot completely replace the current flow due to: `;
 
 export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
+  'clickhouse-keeper': [
+    [
+      'no-leader',
+      'should be alive to proceed commit\nconfig at index 7 is committed',
+      'at least 2 nodes (including leader) should be alive to proceed commit',
+    ],
+  ],
   zookeeper: [
+    [
+      'server-login-failed',
+      'Server successfully logged in.',
+      'SASL configuration did not allow the  ZooKeeper server to authenticate itself',
+    ],
+    [
+      'slow-fsync',
+      'fsync-ing the write ahead log in SyncThread:3 took 12ms',
+      'fsync-ing the write ahead log in SyncThread:3 took 4210ms',
+    ],
+    [
+      'client-connection-limit',
+      'Too many connections from /10.0.0.1 - max is 60\nReading configuration from: zoo.cfg',
+      'Too many connections from /10.0.0.1 - max is 60\nCommitting global session 0x1',
+    ],
+    [
+      'client-tls-handshake-failed',
+      'Cannot open channel to 1\nSSLHandshakeException: PKIX',
+      'NettyServerCnxnFactory - Exception caught\nSSLHandshakeException: PKIX path validation failed',
+    ],
+    [
+      'client-without-tls',
+      'not an SSL/TLS record: 72756f6b0a',
+      'not an SSL/TLS record: 0000002d00',
+    ],
     [
       'data-dirs-mixed-up',
       'dataLogDir set to /datalog',

@@ -11,7 +11,7 @@ interface EventRule extends Pick<MemberFailureExplanation, 'code' | 'title' | 'c
    * Returns true if the pod is still in the state that the event describes. This check is needed
    * because Kubernetes keeps an event after the problem is resolved.
    */
-  readonly appliesTo: (member: EvaluatedMember) => boolean;
+  readonly appliesTo: (member: EvaluatedMember, event: string) => boolean;
 }
 
 function isBeingCreated({ phase, addresses }: EvaluatedMember): boolean {
@@ -21,13 +21,16 @@ function isBeingCreated({ phase, addresses }: EvaluatedMember): boolean {
 export const RESTORE_NODE_ADVICE =
   'Restore the node. Force-delete the pod only after the node is powered off, because otherwise two servers can run with one identity.';
 
+const UNBOUND_CLAIM = /^FailedScheduling:.* unbound .*PersistentVolumeClaims/;
+
 const EVENT_RULES: readonly EventRule[] = [
   {
     code: 'pod-creation-failed',
     pattern: /^FailedCreate:/,
     appliesTo: ({ phase }) => phase === 'Absent',
     title: 'the pod cannot be created',
-    cause: 'A quota, a Pod Security level or an admission webhook rejects the pod.',
+    cause:
+      'The API server rejects the pod or its volume claim, for example because of an invalid field, a quota or an admission policy.',
     remedy:
       'Change the pod template, or the quota or policy that the FailedCreate event names. If a call to a webhook failed, restore the pods of that webhook. The StatefulSet controller retries automatically.',
   },
@@ -42,7 +45,7 @@ const EVENT_RULES: readonly EventRule[] = [
   },
   {
     code: 'pod-unschedulable',
-    pattern: /^FailedScheduling:.* unbound .*PersistentVolumeClaims/,
+    pattern: UNBOUND_CLAIM,
     appliesTo: ({ node }) => node === null,
     title: 'the pod cannot be scheduled because its volume claim is not bound',
     cause:
@@ -79,20 +82,31 @@ const EVENT_RULES: readonly EventRule[] = [
   },
   {
     code: 'volume-mount-failed',
+    pattern: /^FailedMount:.*(?:(?:configmap|secret)s? \S+ not found|non-existent \w+ key)/,
+    appliesTo: isBeingCreated,
+    title: 'a volume cannot be mounted',
+    cause: 'A ConfigMap, a Secret or one of their keys is missing.',
+    remedy:
+      'Create the object or key that the event names, or correct its name in the pod template.',
+  },
+  {
+    code: 'volume-mount-failed',
     pattern: /^Failed(?:Mount|AttachVolume):/,
     appliesTo: isBeingCreated,
     title: 'a volume cannot be mounted',
-    cause: 'A ConfigMap or Secret is missing, or the storage driver cannot attach the volume.',
+    cause: 'The kubelet or the storage driver cannot provide the volume that the event names.',
     remedy:
-      'Create the missing ConfigMap or Secret. For a persistent volume, check with kubectl get volumeattachments whether it is still attached to another node.',
+      'Resolve the error that the event gives. If a persistent volume does not attach, check with kubectl get volumeattachments whether it is still attached to another node.',
   },
   {
     code: 'pod-sandbox-failed',
     pattern: /^FailedCreatePodSandBox:/,
     appliesTo: isBeingCreated,
     title: 'the pod sandbox cannot be created',
-    cause: 'The container runtime or the network plugin of the node is failing.',
-    remedy: "Check the node's CNI pods and its free IP addresses.",
+    cause:
+      "The node's container runtime or network plugin fails, or it rejects a setting of the pod.",
+    remedy:
+      "If the event names a setting, such as a sysctl or a runtime class, correct it. If it names the network, check the node's CNI pods and its free IP addresses.",
   },
   {
     code: 'node-not-ready',
@@ -108,8 +122,7 @@ const EVENT_RULES: readonly EventRule[] = [
   {
     code: 'liveness-probe-failed',
     pattern: /^Killing: .*failed (?:liveness|startup) probe/,
-    appliesTo: (member) =>
-      KUBELET_KILL_EXIT_CODES.includes(findServerContainerState(member)?.lastExit?.code ?? -1),
+    appliesTo: wasServerKilled,
     title: 'the kubelet restarts the server because a liveness or startup probe fails',
     cause:
       'The liveness or startup probe is misconfigured, depends on the quorum, or gives the server too little time to load its data.',
@@ -123,6 +136,13 @@ const EVENT_RULES: readonly EventRule[] = [
  * SIGKILL, and 143 for SIGTERM.
  */
 const KUBELET_KILL_EXIT_CODES = [0, 137, 143];
+
+/** The event names its container, which may be a sidecar. */
+function wasServerKilled(member: EvaluatedMember, event: string): boolean {
+  const server = findServerContainerState(member);
+  if (!server?.lastExit || !event.includes(` ${server.name} failed `)) return false;
+  return KUBELET_KILL_EXIT_CODES.includes(server.lastExit.code);
+}
 
 function formatEvent({ reason, message }: PodEvent): string {
   return `${reason}: ${message}`;
@@ -150,19 +170,32 @@ export function findReadinessFailure({ details }: EvaluatedMember): string | nul
 export function findNewestWarning(member: EvaluatedMember): string | null {
   const isCurrent = (event: string): boolean => {
     const rule = EVENT_RULES.find(({ pattern }) => pattern.test(event));
-    if (rule !== undefined) return rule.appliesTo(member);
+    if (rule !== undefined) return rule.appliesTo(member, event);
     if (READINESS_FAILURE.test(event)) return member.ready === false && !isMemberDown(member);
     return !event.startsWith('BackOff: Back-off restarting');
   };
   return member.details.events.map(formatEvent).find(isCurrent) ?? null;
 }
 
+/**
+ * Explains the first event that still applies. The pod's present conditions come first in the list,
+ * followed by its events from the newest to the oldest.
+ */
 export function explainEvents(member: EvaluatedMember): MemberFailureExplanation | null {
-  const events = member.details.events.map(formatEvent);
-  for (const { pattern, appliesTo, ...texts } of EVENT_RULES) {
-    const summary = events.find((event) => pattern.test(event));
-    if (summary !== undefined && appliesTo(member))
-      return { ...texts, member: member.name, summary, evidence: [] };
+  const explanations = member.details.events.map(formatEvent).flatMap((summary) => {
+    const rule = EVENT_RULES.find(({ pattern }) => pattern.test(summary));
+    if (!rule?.appliesTo(member, summary)) return [];
+    const { code, title, cause, remedy } = rule;
+    return { code, title, cause, remedy, member: member.name, summary, evidence: [] };
+  });
+  const [first] = explanations;
+  if (first === undefined) return null;
+  // The claim's own event says why it is not bound.
+  if (UNBOUND_CLAIM.test(first.summary)) {
+    return explanations.find(({ code }) => code === 'storage-class-missing') ?? first;
   }
-  return null;
+  // A pod that has become ready since the event may be out of the quorum for another reason.
+  return member.ready === true && !isMemberDown(member)
+    ? { ...first, certainty: 'suspected' }
+    : first;
 }

@@ -38,9 +38,9 @@ function quoteDismissedErrors({ name, dismissed }: ServerLog): MemberFailureExpl
 }
 
 function quoteLastLines(server: ServerLog): MemberFailureExplanation[] {
-  const { name, isUp, state, match, unrecognized = [], tail = [] } = server;
+  const { name, isUp, state, match, advisory, unrecognized = [], tail = [] } = server;
   const isExplained = match !== null && !isOutage(match.signature) && !match.signature.notice;
-  if (isUp || isExplained) return [];
+  if (isUp || isExplained || (advisory !== undefined && state !== 'out')) return [];
   // The tail may hold an earlier or a later repeat of a line that is already quoted.
   const quoted = new Set([...(match?.lines ?? []), ...unrecognized].map(removeNumbers));
   const lines = tail.filter((line) => !quoted.has(removeNumbers(line)));

@@ -15,7 +15,7 @@ import {
 } from './evaluate-member.ts';
 import { explainEvents, findReadinessFailure, RESTORE_NODE_ADVICE } from './event-causes.ts';
 import { type MemberFailureExplanation, mergeFailureExplanationsByCode } from './explanations.ts';
-import { explainLog } from './log-causes.ts';
+import { explainLog, isQuotedError, mergeExplanationsByQuote } from './log-causes.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 /**
@@ -28,10 +28,10 @@ export function findPodFailureCauses({ members }: AnalysisContext): DiagnosedPro
     // Ignore an earlier crash if the server is running and has recovered. A server has recovered if
     // its log shows that it joined the cluster, or if its pod is ready and it is not known to be
     // out of the quorum.
-    const hasRecovered =
-      member.log?.state === 'joined' || (member.ready === true && isInQuorum(member) !== false);
+    const seemsToWork = member.ready === true && isInQuorum(member) !== false;
+    const hasRecovered = member.log?.state === 'joined' || seemsToWork;
     const fromContainers = !isMemberDown(member) && hasRecovered ? null : explainContainers(member);
-    const fromEvents = member.ready === true ? null : explainEvents(member);
+    const fromEvents = seemsToWork ? null : explainEvents(member);
     // A pod on a lost node also stays Terminating, and the node is then the cause.
     if (member.details.isTerminating)
       return fromEvents?.code === 'node-not-ready' ? fromEvents : explainTermination(member);
@@ -41,10 +41,11 @@ export function findPodFailureCauses({ members }: AnalysisContext): DiagnosedPro
       fromEvents ??
       explainPendingPod(member) ??
       explainSilentNode(member, members);
-    const isLogConclusive = fromLog?.follows === false && fromLog.code !== 'unrecognized-error';
+    const isLogConclusive =
+      fromLog?.follows === false && (!isQuotedError(fromLog) || fromLog.certainty === 'confirmed');
     return fromContainers ?? (isLogConclusive ? fromLog : (fromKubernetes ?? fromLog)) ?? [];
   });
-  return mergeFailureExplanationsByCode(explanations);
+  return mergeExplanationsByQuote(explanations);
 }
 
 /** A scheduler that rejects a pod says so in an event and a condition, so this pod has had no scheduler. */

@@ -17,8 +17,21 @@ export interface PodEvent {
 
 type KubernetesEvent = ReturnType<typeof parseEvents>[number];
 
+/** Each `success` shows that the earlier events with the reasons in `resolves` no longer apply. */
+const RESOLUTIONS: readonly { readonly success: RegExp; readonly resolves: readonly string[] }[] = [
+  // The controller reports the creation of a volume claim with the same reason.
+  { success: /^SuccessfulCreate: (?!create Claim)/i, resolves: ['FailedCreate'] },
+  { success: /^ProvisioningSucceeded:/, resolves: ['ProvisioningFailed'] },
+  { success: /^SuccessfulAttachVolume:/, resolves: ['FailedAttachVolume'] },
+  // The kubelet mounts the volumes and creates the sandbox before it handles any container.
+  {
+    success: /^(?:Pulling|Pulled|Created|Started):/,
+    resolves: ['FailedAttachVolume', 'FailedMount', 'FailedCreatePodSandBox'],
+  },
+];
+
 /**
- * Returns the events that concern a pod, newest first. If the pod cannot be created, its StatefulSet
+ * Returns the unresolved events of a pod, newest first. If the pod cannot be created, its StatefulSet
  * has the events. If it cannot be scheduled, its volume claims may have the reason.
  */
 export async function readPodEvents(
@@ -53,11 +66,23 @@ export async function readPodEvents(
     .flat()
     .reverse()
     .sort((a, b) => getTime(b).localeCompare(getTime(a)))
+    .filter((event, index, all) => !all.slice(0, index).some((later) => isResolvedBy(event, later)))
     .map(({ type, reason, message }) => ({
       reason,
       message: quoteUntrustedLine(message),
       isWarning: type === 'Warning',
     }));
+}
+
+function isResolvedBy(event: KubernetesEvent, later: KubernetesEvent): boolean {
+  const isResolution = RESOLUTIONS.some(
+    ({ success, resolves }) =>
+      resolves.includes(event.reason) && success.test(`${later.reason}: ${later.message}`),
+  );
+  if (!isResolution || event.involvedObject.name !== later.involvedObject.name) return false;
+  // The success of one volume says nothing about another.
+  const volume = /for volume ("[^"]+")/.exec(later.message)?.[1];
+  return volume === undefined || event.message.includes(volume);
 }
 
 function listClaimsOfUnscheduledPod(pod: PodObject | undefined): string[] {

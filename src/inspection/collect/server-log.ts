@@ -42,7 +42,7 @@ export async function scanServerLog(
     gaps.add(`${pod}: the log cannot be searched: ${error.message}`);
     return null;
   }
-  const { state, match, unrecognized, tail, hasOnlyErrors } = analyzer.getResult();
+  const { state, match, unrecognized, notable, tail, hasOnlyErrors } = analyzer.getResult();
   // The inspection sees an outage by itself, and must not present it as the cause. The tail quotes it.
   const error = match !== null && isOutage(match.signature) ? null : match;
   if (hasOnlyErrors && error === null) gaps.add(`${pod}: ${describeLogLevel(name)}`);
@@ -50,6 +50,7 @@ export async function scanServerLog(
     state,
     match: error,
     ...(unrecognized && { unrecognized }),
+    ...(notable && { notable }),
     ...(tail && { tail }),
   };
 }

@@ -22,7 +22,7 @@ export const CASSANDRA_LOG_RULES: LogRules = {
     {
       ...DATA_DIR_NOT_WRITABLE,
       pattern:
-        /Has no permission to create|Doesn't have write permissions|Insufficient permissions on directory|AccessDeniedException/
+        /Has no permission to create|Doesn't have write permissions|Insufficient permissions on directory|AccessDeniedException: \S{0,300}(?:data|commitlog|hints|saved_caches|\/var\/lib\/cassandra)/
           .source,
     },
     {

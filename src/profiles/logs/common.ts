@@ -8,10 +8,10 @@ export const OUTAGE = { symptom: true, persistent: true } as const;
 export const DISK_FULL: LogSignature = {
   code: 'disk-full',
   pattern: /[Nn]o space left on device|[Dd]isk quota exceeded/.source,
-  title: 'the data volume is full',
+  title: 'a volume is full',
   cause: 'The server cannot write because its disk has no space or no inodes left.',
   remedy:
-    'Expand the PersistentVolumeClaim (spec.resources.requests.storage) and restart the pod. Then check the retention settings for old snapshots and logs.',
+    'Find the full volume with df and df -i. If it is the data volume, expand the PersistentVolumeClaim (spec.resources.requests.storage), restart the pod, and check the retention settings for old snapshots and logs.',
 };
 
 /** The errors of ztunnel, the node proxy of Istio's ambient mode, whose log users pass to `--log` too. */
@@ -58,7 +58,7 @@ const HEAP_EXHAUSTED: LogSignature = {
   title: 'the JVM ran out of memory',
   cause: 'The heap is too small for the data or the load, or the JVM reached another memory limit.',
   remedy:
-    "Raise the heap size (-Xmx), and keep the container's memory limit at least a third above it.",
+    "If the error names another limit, such as Metaspace or direct buffer memory, raise that limit. Otherwise raise the heap size (-Xmx), and keep the container's memory limit at least a third above it.",
 };
 
 export const TOO_MANY_OPEN_FILES: LogSignature = {
@@ -67,7 +67,7 @@ export const TOO_MANY_OPEN_FILES: LogSignature = {
   title: 'the server ran out of file descriptors',
   cause: 'The process reached its open file limit, usually because clients leak connections.',
   remedy:
-    'Find and restart the client with the most connections, or raise the nofile limit of the container.',
+    'Check in /proc/PID/fd whether sockets or files use the descriptors. Repair the client that leaks connections, or raise the nofile limit of the container.',
 };
 
 /** The resource limits that any server on the JVM can reach. */
@@ -119,6 +119,17 @@ export const DATA_DIR_NOT_WRITABLE: Omit<LogSignature, 'pattern'> = {
   cause: "The volume is read-only, or the server's user has no permission to write to it.",
   remedy: `Set the pod's securityContext.fsGroup to the server's group, or correct the owner of the directory. Check that the volume is mounted at the data directory and is not readOnly. ${VOLUME_REPAIR_HINT}`,
 };
+
+/** Matches the warnings that ZooKeeper logs during every normal start, election or sync. */
+export const ROUTINE_WARNING = new RegExp(
+  [
+    /maxCnxns is not configured|contextPath|Got zxid 0x\w{1,16} expected 0x1\b/,
+    /Send worker leaving thread|Interrupting SendWorker|Interrupted while waiting for message on queue/,
+    /Unable to find proposals from txnlog|Close of session 0x0\b|\* GOODBYE |PeerState set to LOOKING/,
+  ]
+    .map(({ source }) => source)
+    .join('|'),
+);
 
 /**
  * Matches the lines that servers log when a health check sends a status request, or opens a port and

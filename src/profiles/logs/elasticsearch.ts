@@ -32,6 +32,8 @@ export const ELASTICSEARCH_LOG_RULES: LogRules = {
     {
       ...DATA_DIR_NOT_WRITABLE,
       pattern: /AccessDeniedException: \S{0,300}data|failed to obtain node locks/.source,
+      title: 'the server cannot write to or lock its data directory',
+      cause: `${DATA_DIR_NOT_WRITABLE.cause} A lock also fails if another process uses the directory.`,
     },
     {
       code: 'bootstrap-check-failed',

@@ -49,7 +49,7 @@ export const RABBITMQ_LOG_RULES: LogRules = {
       code: 'cookie-mismatch',
       pattern: /Invalid challenge reply|TCP connection succeeded but Erlang distribution failed/
         .source,
-      title: 'the Erlang cookies differ',
+      title: 'an Erlang connection is rejected, probably because the cookies differ',
       cause:
         'Two nodes, or a node and a CLI tool, have different cookies. This node may have the right one.',
       remedy:

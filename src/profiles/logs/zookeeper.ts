@@ -15,9 +15,12 @@ const RESYNC_STEPS =
 const RESYNC = `${RESYNC_STEPS} ${VOLUME_REPAIR_HINT}`;
 
 const CHECK_NAMES =
-  'Correct the Service name, the namespace and the cluster domain (usually cluster.local) in the server.N lines. The headless Service needs publishNotReadyAddresses: true.';
+  'Check the Service name, the namespace and the cluster domain (usually cluster.local) in the server.N lines. The headless Service needs publishNotReadyAddresses: true.';
 
 const REACHED_LEADER = /n\.state:LEADING|LEADING \(n\.state\)|LEADER ELECTION TOOK/.source;
+
+/** Matches the classes and threads that serve only the client ports. */
+const CLIENT_PORT_LOGGER = /ServerCnxn|NIOWorkerThread|EventLoopGroup|io\.netty\./.source;
 
 const STARTED = /Reading configuration from/.source;
 
@@ -72,9 +75,11 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
     {
       code: 'invalid-configuration',
       pattern: /QuorumPeerConfig\$ConfigException/.source,
-      title: 'zoo.cfg is invalid',
-      cause: 'The server cannot read or parse its configuration file.',
-      remedy: 'Correct the setting that the exception in the log names, and restart the pod.',
+      title: 'the server cannot load its configuration',
+      cause:
+        'zoo.cfg or a file that it names is missing, is unreadable, or has an invalid setting.',
+      remedy:
+        'Correct the setting if the exception names one. If it names a missing file, check the mount or the script that provides the file.',
     },
     {
       code: 'standalone-mode',
@@ -154,8 +159,8 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       code: 'database-unreadable',
       pattern: /Unable to load database on disk/.source,
       title: 'the database on disk cannot be loaded',
-      cause: 'A snapshot or transaction log in the data directory is corrupt or incomplete.',
-      remedy: RESYNC,
+      cause: 'A file in the data directory is damaged, or the server cannot read it.',
+      remedy: `Continue only if the exception shows a damaged file. ${RESYNC}`,
     },
     // ZooKeeperServerMain logs the EOFException of FileHeader.deserialize without a file name.
     {
@@ -198,7 +203,8 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       code: 'cannot-listen',
       pattern: /Couldn't bind to|Leader failed to initialize/.source,
       title: 'the server cannot listen on its own address',
-      cause: 'The host name in the server.N line for this member does not resolve to this pod.',
+      cause:
+        "The server failed to open its quorum port, for example because the host name in its server.N line is not this pod's.",
       remedy: CHECK_NAMES,
     },
     {
@@ -215,6 +221,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       pattern:
         /Failed to verify both host address and host name|No subject alternative (?:DNS )?names? |No name matching \S{1,253} found/
           .source,
+      unless: CLIENT_PORT_LOGGER,
       title: 'TLS host name verification fails',
       cause:
         "A member's certificate contains neither its IP address nor the DNS name that peers verify.",
@@ -228,7 +235,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
         /SSLHandshakeException|unrecognized SSL message|Failed to create (?:Key|Trust)Manager/
           .source,
       context:
-        /Cannot open (?:secure )?channel|connecting to|QuorumCnxManager|Learner|PKIX|Failed to create/
+        /Cannot open (?:secure )?channel|connecting to|QuorumCnxManager|Learner|QuorumPeer\[|QuorumConnectionThread/
           .source,
       title: 'the TLS handshake between members fails',
       cause: 'A certificate is expired, unreadable or not trusted, or only some members use TLS.',
@@ -237,10 +244,20 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       onlyWhileOut: true,
     },
     {
+      code: 'server-login-failed',
+      pattern: /SASL configuration did not allow/.source,
+      title: "the server's own SASL login fails",
+      cause:
+        'The server logs in with the JAAS section Server before it opens the client port, and that login failed.',
+      remedy:
+        'Check the section Server of the JAAS file against the quoted exception. With Kerberos, check that the keytab is readable and contains the principal (klist -k).',
+    },
+    {
       code: 'sasl-failed',
       pattern:
-        /Failed to authenticate using SASL|Authentication failed against server addr|Failed to initialize authentication mechanism|SASL configuration did not allow/
+        /Failed to authenticate using SASL|Authentication failed against server addr|Failed to initialize authentication mechanism/
           .source,
+      unless: CLIENT_PORT_LOGGER,
       title: 'SASL authentication between members fails',
       cause:
         'The members have different credentials or quorum.auth settings, or the JAAS file is missing.',
@@ -288,7 +305,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'a peer refuses connections',
       cause: 'The peer is not running, or it does not listen on the address in its server.N line.',
       remedy:
-        'Read the log of the peer at the quoted address. If it runs behind a proxy or a Service, set quorumListenOnAllIPs=true.',
+        "Check that the peer runs and listens at the quoted address. If the other members reach it there, compare this member's configuration with theirs.",
       onlyWhileOut: true,
       symptom: true,
     },
@@ -371,6 +388,45 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       remedy:
         'Compare Zxid in the output of srvr on all members. If another member is ahead, keep its volume unchanged and find out why this one does not follow it. If all are behind, check that they mount their original volumes. Restart the clients only if you accept the older data.',
       symptom: true,
+    },
+    {
+      code: 'slow-fsync',
+      pattern: /fsync-ing the write ahead log in .{1,100} took \d{4}/.source,
+      title: 'the disk is slow to sync the transaction log',
+      cause:
+        'Writes wait for this sync. A member can lose its place in the quorum if a sync takes longer than syncLimit.',
+      remedy:
+        "If the warning repeats, check the volume's latency and IOPS limit, and whether other workloads share the disk.",
+      advisory: true,
+    },
+    {
+      code: 'client-connection-limit',
+      pattern: /Too many connections from \S{1,300} - max is/.source,
+      title: 'the server refuses clients because of maxClientCnxns',
+      cause:
+        'One address has reached the connection limit. A client leaks connections, or many clients share the address of a proxy or a node.',
+      remedy:
+        'Find the client at the quoted address. Raise maxClientCnxns only if it needs that many connections.',
+      advisory: true,
+    },
+    {
+      code: 'client-tls-handshake-failed',
+      pattern: /SSLHandshakeException/.source,
+      context: CLIENT_PORT_LOGGER,
+      title: 'TLS handshakes on the client port fail',
+      cause: "A client and the server do not accept each other's certificates or TLS settings.",
+      remedy:
+        "Check the expiry dates and issuers of the client's certificate and of those in ssl.keyStore and ssl.trustStore, unless the quoted exception gives another reason.",
+      advisory: true,
+    },
+    // A client's request starts with its length, unlike the text that a health check sends.
+    {
+      code: 'client-without-tls',
+      pattern: /not an SSL\/TLS record(?:: 0000|$)/.source,
+      title: 'a client connects to the secure client port without TLS',
+      cause: 'The server received plain text on secureClientPort, and closed the connection.',
+      remedy: 'Enable TLS in that client (zookeeper.client.secure=true in Java).',
+      advisory: true,
     },
     // FastLeaderElection doubles its timeout, and a normal election ends before it reaches a second.
     // NIOServerCnxn and NettyServerCnxn refuse clients with "not running" and "ZK down".

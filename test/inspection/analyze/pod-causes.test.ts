@@ -242,3 +242,65 @@ test('prints the partition patch if a deleted pod could return with the old temp
     assert.equal(causes[0]?.remedy?.includes('"partition":0'), rollingUpdate === null);
   }
 });
+
+const ATTACH_FAILURE = ['FailedAttachVolume', 'AttachVolume.Attach failed for volume "a"'] as const;
+const READY_AFTER_KILL = {
+  conditions: [{ type: 'Ready', status: 'True' }],
+  containerStatuses: [
+    { ...RUNNING, lastState: { terminated: { reason: 'Error', exitCode: 143 } } },
+  ],
+};
+
+// The events are listed from the oldest to the newest.
+for (const [name, failure, events, expected] of [
+  [
+    "the pod's condition outranks an event",
+    FAILURES['pod-unschedulable'],
+    [['FailedScheduling', 'pod has unbound immediate PersistentVolumeClaims']],
+    /cannot be scheduled$/,
+  ],
+  [
+    'the newest event outranks an older one',
+    { status: CREATING },
+    [ATTACH_FAILURE, ['FailedCreatePodSandBox', 'no IP addresses']],
+    /sandbox/,
+  ],
+  [
+    'a success resolves an event',
+    { status: CREATING },
+    [ATTACH_FAILURE, ['SuccessfulAttachVolume', 'succeeded for volume "a"']],
+    /is not running/,
+  ],
+  [
+    'the success of another volume resolves nothing',
+    { status: CREATING },
+    [ATTACH_FAILURE, ['SuccessfulAttachVolume', 'succeeded for volume "b"']],
+    /cannot be mounted/,
+  ],
+  [
+    'events count for a ready pod that is out of the quorum',
+    { status: READY_AFTER_KILL },
+    [['Killing', 'Container zookeeper failed liveness probe']],
+    /liveness/,
+  ],
+  [
+    "a sidecar's liveness probe does not explain the server's exit",
+    { status: createCrashLoop(143) },
+    [['Killing', 'Container exporter failed liveness probe']],
+    /is not running/,
+  ],
+] as const) {
+  test(name, async () => {
+    assert.ok(failure);
+    const cluster = withObjects(stopFirstServer(failure), {
+      events: events.map(([reason, message]) => ({
+        kind: 'Event',
+        involvedObject: { name: NAME },
+        reason,
+        message,
+      })),
+    });
+    const { out } = await runDiagnose(cluster, ['statefulset/zookeeper']);
+    assert.match(out.split('\n')[0] ?? '', expected);
+  });
+}
