@@ -17,14 +17,14 @@ export interface LedgerProgress {
   /** The number of writes that a standalone server acknowledged. They are not read back. */
   readonly standaloneWrites: number;
   readonly elections: number;
+  /** The longest time in which no member acknowledged a write. */
+  readonly longestGapMs: number;
 }
 
 export interface LedgerResult extends LedgerProgress {
   /** The number of acknowledged writes that are missing on at least one member. */
   readonly lost: number;
   readonly verifiedMembers: number;
-  /** The longest time in which no member acknowledged a write. */
-  readonly longestGapMs: number;
   readonly maxLeaders: number;
 }
 
@@ -116,15 +116,15 @@ function listServingHosts(): string[] {
 }
 
 function readProgress(): LedgerProgress {
-  const { paths, standaloneWrites, epochs } = period;
-  return { acknowledged: paths.length, standaloneWrites, elections: epochs.size - 1 };
+  const { paths, standaloneWrites, epochs, longestGapMs } = period;
+  return { acknowledged: paths.length, standaloneWrites, longestGapMs, elections: epochs.size - 1 };
 }
 
 /** Ends the current period and reads each of its writes back from every serving member. */
 async function verify(): Promise<LedgerResult> {
   recordGap();
   const progress = readProgress();
-  const { paths, longestGapMs, maxLeaders } = period;
+  const { paths, maxLeaders } = period;
   period = startPeriod();
   const lost = new Set<string>();
   const readBack = async (session: Session): Promise<void> => {
@@ -140,7 +140,6 @@ async function verify(): Promise<LedgerResult> {
     ...progress,
     lost: lost.size,
     verifiedMembers: serving.length,
-    longestGapMs,
     maxLeaders,
   };
 }

@@ -153,6 +153,8 @@ async function install(story: Story): Promise<void> {
       assert.ok(!listFindingCodes(report).includes('slow-elections'));
     },
   );
+  const { longestGapMs } = await story.ledger.readProgress();
+  console.log(`  longest write gap of the installation: ${formatSeconds(longestGapMs / 1000)}`);
 }
 
 /** A follower has no connection to the other follower, so only the peers' sidecars can tell it about this fault. */
