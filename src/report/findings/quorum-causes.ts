@@ -327,7 +327,7 @@ function explainMesh(evaluation: Evaluation): CauseAndRemedy | null {
   return {
     ...explainMissingPeers(evaluation),
     cause: `The service mesh may be blocking peer traffic${missing && ` to ${missing}`}. ${mesh.cause} A stopped peer looks the same behind a proxy.`,
-    remedy: `${mesh.remedy} Also check the pods and the policies for the ${formatFilteredPorts(evaluation)} (kubectl get pod,networkpolicy).`,
+    remedy: `${mesh.remedy} Also check the other pods (kubectl get pod) and the network policies for the ${formatFilteredPorts(evaluation)}.`,
   };
 }
 
