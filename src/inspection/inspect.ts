@@ -5,6 +5,7 @@ import {
   type EnsembleAnalysis,
   type ParsedEnsembleData,
 } from './analyze/analyze.ts';
+import { deriveChangeHistory, fetchChangeHistory } from './collect/changes.ts';
 import {
   applyDetectionOverrides,
   collectEnsembleData,
@@ -75,15 +76,25 @@ async function collectAndAnalyze(
   const profile = resolveProfile(collection.profile, overrides);
   const gaps: string[] = [];
   const reportGap = (message: string) => gaps.push(message);
-  const [withLogs, meshResources] = await Promise.all([
+  const [withLogs, meshResources, changes] = await Promise.all([
     addLogsAndEvents(dependencies.kubectl, kubelets, inspection, profile),
     collectOrReportGap(reportGap, 'the mesh resources', null, () =>
       fetchMeshResources(dependencies.kubectl, located, diagnosis.mesh, reportGap),
     ),
+    request.findsChanges &&
+      collectOrReportGap(reportGap, 'the changes', deriveChangeHistory(collection), () =>
+        fetchChangeHistory(
+          dependencies.kubectl,
+          located,
+          { at: collection.at, profileName: profile.name },
+          reportGap,
+        ),
+      ),
   ]);
   const explained = {
     ...withLogs,
     ...(meshResources && { meshResources }),
+    ...(changes && { changes }),
     gaps: [...withLogs.gaps, ...gaps],
   };
   return { located, collection: explained, ...analyzeCollectedData(explained, overrides) };

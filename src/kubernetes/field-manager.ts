@@ -10,7 +10,7 @@ export const FIELD_MANAGER_FLAG = '--field-manager=flux-client-side-apply';
 
 const FLUX_LABELS = ['kustomize.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/name'];
 
-export function isManagedByFlux({ metadata }: StatefulSetObject | ServiceObject): boolean {
+export function isManagedByFlux({ metadata }: Pick<StatefulSetObject, 'metadata'>): boolean {
   return FLUX_LABELS.some((label) => metadata.labels?.[label] !== undefined);
 }
 

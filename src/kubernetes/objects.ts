@@ -23,6 +23,7 @@ const metadata = z.looseObject({
   creationTimestamp: text,
   deletionTimestamp: text,
   finalizers: list(z.string()),
+  managedFields: list(z.looseObject({ time: text, fieldsV1: anyValues })),
   labels,
   annotations: anyValues,
   ownerReferences: list(
@@ -93,10 +94,16 @@ const podSpec = z.looseObject({
 
 const containerState = maybe(
   z.looseObject({
-    running: maybe(z.looseObject({})),
+    running: maybe(z.looseObject({ startedAt: text })),
     waiting: maybe(z.looseObject({ reason: text, message: text })),
     terminated: maybe(
-      z.looseObject({ reason: text, message: text, exitCode: number, finishedAt: text }),
+      z.looseObject({
+        reason: text,
+        message: text,
+        exitCode: number,
+        startedAt: text,
+        finishedAt: text,
+      }),
     ),
   }),
 );
@@ -148,7 +155,12 @@ const statefulSet = z.looseObject({
   kind: z.literal('StatefulSet'),
   metadata,
   status: maybe(
-    z.looseObject({ updateRevision: text, observedGeneration: number, availableReplicas: number }),
+    z.looseObject({
+      currentRevision: text,
+      updateRevision: text,
+      observedGeneration: number,
+      availableReplicas: number,
+    }),
   ),
   spec: z.looseObject({
     serviceName: text,
@@ -240,6 +252,16 @@ const endpointSlice = z.looseObject({
 
 const configMap = z.looseObject({ kind: z.literal('ConfigMap'), metadata, data: labels });
 
+const controllerRevision = z.looseObject({
+  kind: z.literal('ControllerRevision'),
+  metadata,
+  revision: z.int(),
+  data: z.object({
+    spec: z.object({ template: z.object({ metadata: anyValues, spec: podSpec }) }),
+  }),
+});
+
+export type ControllerRevisionObject = z.infer<typeof controllerRevision>;
 export type PodObject = z.infer<typeof pod>;
 export type StatefulSetObject = z.infer<typeof statefulSet>;
 export type StatefulSetManifest = z.infer<typeof statefulSetManifest>;
@@ -297,6 +319,7 @@ export const parseServices = createSelector(service);
 export const parseDisruptionBudgets = createSelector(disruptionBudget);
 export const parseEndpointSlices = createSelector(endpointSlice);
 export const parseConfigMaps = createSelector(configMap);
+export const parseControllerRevisions = createSelector(controllerRevision);
 export const parsePeerAuthentications = createSelector(peerAuthentication);
 export const parseNamespaces = createSelector(
   z.looseObject({ kind: z.literal('Namespace'), metadata }),

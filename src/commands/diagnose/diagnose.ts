@@ -1,5 +1,6 @@
 import { UsageError } from '../../config/usage-error.ts';
 import type { EnsembleDiagnosis, Health } from '../../inspection/analyze/schema.ts';
+import { deriveChangeHistory } from '../../inspection/collect/changes.ts';
 import { applyDetectionOverrides } from '../../inspection/collect/collect.ts';
 import { loadCollectedData, saveCollectedData } from '../../inspection/collect/folder.ts';
 import type { DataCollectionDependencies } from '../../inspection/collect/read-pod.ts';
@@ -44,7 +45,8 @@ export async function diagnose(args: readonly string[], io: DiagnoseIo): Promise
     if (source.kind === 'log') {
       return printDiagnosis(await diagnoseLogFile(source.path, overrides.profile), settings, io);
     }
-    const collection = applyDetectionOverrides(await loadCollectedData(source.path), overrides);
+    const saved = applyDetectionOverrides(await loadCollectedData(source.path), overrides);
+    const collection = { ...saved, changes: saved.changes ?? deriveChangeHistory(saved) };
     return printDiagnosis(analyzeCollectedData(collection, overrides).diagnosis, settings, io);
   } catch (error) {
     return reportUsageError(error, io);
@@ -59,7 +61,13 @@ async function diagnoseCluster(
   const dependencies =
     io.createDependencies?.(flags) ??
     createDataCollectionDependencies(flags, (text) => io.progress?.(text));
-  const request = { target, debugImage, overrides: settings.overrides, explain: true };
+  const request = {
+    target,
+    debugImage,
+    overrides: settings.overrides,
+    explain: true,
+    findsChanges: true,
+  };
   const diagnoseOnce = async (): Promise<number> => {
     const { collection, diagnosis } = await inspectEnsemble(request, dependencies);
     io.progress?.('');

@@ -1,3 +1,4 @@
+import { isChange } from '../../inspection/analyze/change-ranking.ts';
 import { isCauseUnknown } from '../../inspection/analyze/observations.ts';
 import type {
   DiagnosedMember,
@@ -30,6 +31,7 @@ const HEALTH_LABELS: Readonly<Record<Health, readonly [string, Style]>> = {
  * for each problem. The JSON output contains all lines.
  */
 const MAX_EVIDENCE_ROWS = 8;
+const MAX_SHARED_EVIDENCE_ROWS = 3;
 
 /** Formats the first line of the `diagnose` output, such as `HEALTHY  3 of 3 voters in quorum`. */
 export function formatHealthSummaryLine(
@@ -61,15 +63,20 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalForm
   };
   const isUnknown = isCauseUnknown(causes);
   const observations = formatObservations(members, isUnknown, form);
-  const details = main.map((cause) => formatCause(cause, form));
+  // A change shares the first screen with the cause before it.
+  const leadingCount = Math.max(1, main.findLastIndex(isChange) + 1);
+  const maxRows = leadingCount > 1 ? MAX_SHARED_EVIDENCE_ROWS : MAX_EVIDENCE_ROWS;
+  const details = main.map((cause) =>
+    formatCause(cause, isChange(cause) ? MAX_EVIDENCE_ROWS : maxRows, form),
+  );
   const blocks = [
     // The first line is never wrapped, because scripts read it on its own.
     [formatHealthSummaryLine(diagnosis, form).trimEnd()],
     // The observations must be on the first screen, and lead it if no cause says more than they do.
     ...(isUnknown ? observations : []),
-    ...details.slice(0, 1),
+    ...details.slice(0, leadingCount),
     ...(isUnknown ? [] : observations),
-    ...details.slice(1),
+    ...details.slice(leadingCount),
     ...list('Further causes (-o json shows their remedies):', summarize(false)),
     ...list(`${SYMPTOMS_HEADING}:`, summarize(true)),
     ...(members.length === 0
@@ -157,16 +164,18 @@ function formatHeader(
   return wrapTextToWidth(sanitize(text), width);
 }
 
-function formatCause(cause: DiagnosedProblem, form: TerminalFormat): string[] {
+function formatCause(cause: DiagnosedProblem, maxRows: number, form: TerminalFormat): string[] {
   const texts = {
     summary: sanitize(cause.summary),
     cause: sanitize(cause.cause),
     remedy: sanitize(cause.remedy),
   };
-  const rows = cause.evidence.slice(0, MAX_EVIDENCE_ROWS);
+  const rows = cause.evidence.slice(0, maxRows);
   const more = cause.evidence.length - rows.length;
   return [
     ...formatFinding({ ...cause, ...texts }, form),
+    // Commands are never wrapped, so that they can be pasted.
+    ...(cause.commands ?? []).map((command) => `          ${sanitize(command)}`),
     ...rows.map((row) => applyStyle(`  | ${sanitize(row)}`, form, 'dim')),
     ...(more > 0 ? [applyStyle(`  | and ${more} more`, form, 'dim')] : []),
   ];

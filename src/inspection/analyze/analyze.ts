@@ -11,6 +11,7 @@ import type { DataAgreement } from '../../quorum/stop/stop-facts.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
 import type { PortDifference } from '../collect/ports-in-use.ts';
 import { findRankedFailureCauses } from './causes.ts';
+import { addChanges } from './change-ranking.ts';
 import { compareMemberData } from './divergence-causes.ts';
 import { describeUnreadEnsemble, listSteadyMembers } from './ensemble-facts.ts';
 import {
@@ -44,6 +45,7 @@ export interface ParsedEnsembleData
     | 'strategyPatch'
     | 'surroundings'
     | 'meshResources'
+    | 'changes'
     | 'clientServices'
     | 'gaps'
     | 'damage'
@@ -113,9 +115,10 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
   // Determine the health without logs and Kubernetes events, because these sources can explain a
   // failure but cannot prove one.
   const health = determineHealth(evidence, members, ensemble, findRankedFailureCauses(context, []));
-  const causes = findRankedFailureCauses(context, findPodFailureCauses(context)).map((cause) =>
+  const ranked = findRankedFailureCauses(context, findPodFailureCauses(context)).map((cause) =>
     adaptMeshAdvice(addStrategyPatch(cause, evidence.strategyPatch), meshResources, context),
   );
+  const causes = health === 'healthy' ? ranked : addChanges(ranked, context, evidence);
   const kinds = members.flatMap(({ report }) => report?.mesh.kind ?? []);
   if (meshResources?.isAmbient) kinds.push('istio-ambient');
   const summaryParts = summarizeDiagnosis({ ...evidence, members, ensemble, causes, health });

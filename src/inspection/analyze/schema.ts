@@ -36,6 +36,11 @@ const cause = z.strictObject({
   summary: text.describe('A description of the problem that `diagnose` observed.'),
   cause: text.describe('The most likely reason for the problem.'),
   remedy: text.describe('The steps that an operator should take to fix the problem.'),
+  commands: texts
+    .optional()
+    .describe(
+      'The shell commands for the steps in `remedy`, in order. Only a suspected change has this field.',
+    ),
   evidence: texts.describe(
     'The sockets, log lines and other facts that show the problem. Each entry names the pod or object that it comes from.',
   ),

@@ -3,6 +3,7 @@ import { hasTrait } from '../../model/findings.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
 import { describeMissingProgram } from '../collect/read-pod.ts';
+import { isChange } from './change-ranking.ts';
 import { type EvaluatedMember, isMemberDown } from './evaluate-member.ts';
 import { isWarningOrCritical } from './ranking.ts';
 import type { DiagnosedProblem, Health } from './schema.ts';
@@ -85,14 +86,15 @@ function describeRestartRisks(
 
 /**
  * Selects the problems for the first line of the `diagnose` output. The line normally names only
- * the top problem. If the top two problems are independent outages, the line names both.
+ * the top problem. If the top two problems are independent outages, or if the second one is a
+ * change, the line names both.
  */
 function selectHeadlines(causes: readonly DiagnosedProblem[]): string[] {
   const leading = causes.slice(0, 2);
   const areOutages = leading.every(
     ({ code, follows }) => hasTrait(code, 'stops-traffic') && !follows,
   );
-  return leading.slice(0, areOutages ? 2 : 1).map(({ headline }) => headline);
+  return leading.slice(0, areOutages || leading.slice(1).some(isChange) ? 2 : 1).map(({ headline }) => headline);
 }
 
 /**

@@ -44,6 +44,8 @@ export interface DataCollectionOptions {
   readonly debugImage: string | null;
   /** If false, only the quorum state is collected, without logs, events and related Kubernetes objects. */
   readonly explain: boolean;
+  /** If true, the explanation of a failure includes the changes to the pods and their ConfigMaps. */
+  readonly findsChanges?: boolean;
 }
 
 /**

@@ -10,6 +10,7 @@ import {
 } from '../../model/evidence-schema.ts';
 import { serverStatusSchema } from '../../model/server-status-schema.ts';
 import { type Immutable, SEVERITIES } from '../../model/vocabulary.ts';
+import { changeHistorySchema } from './change-history.ts';
 import { logResultSchema } from './log-result.ts';
 import { reportedFindingsSchema } from './sidecar-findings.ts';
 
@@ -359,6 +360,8 @@ export const savedEnsembleDataSchema = z.strictObject({
   surroundings: z.array(resourceFinding).max(64),
   /** The resources are listed only if the ensemble is not known to be healthy. */
   meshResources: meshResources.optional(),
+  /** The changes are collected only if the ensemble is not known to be healthy. */
+  changes: changeHistorySchema.optional(),
   clientServices: z.array(clientService).max(MAX_CLIENT_SERVICES).default([]),
   /**
    * One message for each piece of data that could not be collected, such as a log that RBAC forbids

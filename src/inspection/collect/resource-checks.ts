@@ -27,6 +27,7 @@ import type { ClientService, KubernetesResourceProblem } from './collection.ts';
 import { checkConfiguredNames } from './configured-names.ts';
 import { collectOrReportGap } from './gaps.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
+import { summarizePodStatus } from './pod-details.ts';
 import {
   checkClientService,
   checkPublishedMembers,
@@ -189,6 +190,8 @@ function checkMaxUnavailable({ set }: ClusterResources): KubernetesResourceProbl
   });
 }
 
+export const KEEP_OUTDATED_PODS_ADVICE = 'Do not replace these pods until every updated pod works.';
+
 function checkOutdatedPods({ set, pods }: ClusterResources): KubernetesResourceProblem | null {
   if (!set?.status?.updateRevision) return null;
   const outdated = pods.filter((pod) => isPodOutdated(pod, set));
@@ -196,6 +199,12 @@ function checkOutdatedPods({ set, pods }: ClusterResources): KubernetesResourceP
   const names = joinWithAnd(outdated.map(({ metadata }) => metadata.name));
   const target = `statefulset/${set.metadata.name}`;
   const isManual = usesOnDeleteStrategy(set);
+  const isUpdatedPodUnready = pods.some(
+    (pod) => !outdated.includes(pod) && summarizePodStatus(pod).ready === false,
+  );
+  const nextStep = isManual
+    ? `Run quorum-probe rollout ${quoteShellArgument(target)}, because the next drain would otherwise start a revision that nobody has tried.`
+    : `Follow the update with kubectl rollout status ${quoteShellArgument(target)}.`;
   return createResourceFinding({
     code: 'pods-outdated',
     severity: 'info',
@@ -204,9 +213,7 @@ function checkOutdatedPods({ set, pods }: ClusterResources): KubernetesResourceP
     cause: isManual
       ? 'With updateStrategy OnDelete, Kubernetes replaces no pod after a change.'
       : 'A rolling update is in progress, waits for an unready pod, or is held by a partition.',
-    remedy: isManual
-      ? `Run quorum-probe rollout ${quoteShellArgument(target)}, because the next drain would otherwise start a revision that nobody has tried.`
-      : `Follow the update with kubectl rollout status ${quoteShellArgument(target)}.`,
+    remedy: isUpdatedPodUnready ? KEEP_OUTDATED_PODS_ADVICE : nextStep,
   });
 }
 
