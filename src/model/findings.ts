@@ -33,6 +33,8 @@ type ProblemTrait =
   | 'changes-files'
   /** The remedy changes the pod template, and then replaces the failing pods. */
   | 'changes-template'
+  /** The problem names a change that preceded the failure, and not the fault itself. */
+  | 'names-change'
   /** The note normally needs no action, so `diagnose` prints it without its remedy. */
   | 'needs-no-action';
 
@@ -204,6 +206,9 @@ const CAUSE_CODES: readonly ProblemDefinition[] = [
     traits: ['loses-member', 'stops-traffic'],
   },
   { code: 'ordered-start-deadlock', severity: 'critical', role: 'cause' },
+  { code: 'revision-changed', severity: 'critical', role: 'cause', traits: ['names-change'] },
+  { code: 'configmap-changed', severity: 'critical', role: 'cause', traits: ['names-change'] },
+  { code: 'pod-spec-differs', severity: 'critical', role: 'cause', traits: ['names-change'] },
   { code: 'pod-not-selected', severity: 'warning', role: 'cause' },
   { code: 'shared-volume', severity: 'critical', role: 'cause' },
   { code: 'dns-unavailable', severity: 'critical', role: 'cause' },

@@ -46,7 +46,7 @@ function findRevisionChange(context: ChangeContext, revision: string): Diagnosed
       members: listNames(failing),
       headline: `${formatSubject(failing, 'fail')} on a new revision${summarizeFields(fields ?? [])}`,
       summary: `${formatSubject(failing, 'fail')} on the new revision ${revision}. ${comparison}`,
-      cause: others.some(isWorking)
+      cause: others.some(mayWork)
         ? 'The pod template changed, and no working pod has the change.'
         : 'The change is suspected only because the failure began soon after it.',
       evidence: fields ?? ['The fields are unknown, because the revisions were not read.'],
@@ -131,8 +131,8 @@ function selectAffected(
 ): ComparedMember[] {
   if (changed.some(isWorking)) return [];
   const failing = changed.filter(isFailing);
-  if (others.some(isWorking)) return others.some(isFailing) ? [] : failing;
-  if (others.some(({ isDown }) => isDown) && !failing.some(({ isDown }) => isDown)) return [];
+  if (others.some(mayWork)) return others.some(isFailing) ? [] : failing;
+  if (others.some(({ isDown }) => isDown)) return [];
   return failing.filter(({ unreadyMs, ageMs }) => {
     const sinceMs = changeAgeMs ?? ageMs;
     return sinceMs !== null && sinceMs - (unreadyMs ?? 0) <= RELATED_WITHIN_MS;
@@ -160,6 +160,11 @@ function listNames(members: readonly ComparedMember[]): string[] {
 
 function isWorking({ state }: ComparedMember): boolean {
   return state === 'working';
+}
+
+/** A ready pod that could not be read is still a better reference than the timing alone. */
+function mayWork(member: ComparedMember): boolean {
+  return isWorking(member) || (member.mayVote && member.unreadyMs === null);
 }
 
 function isFailing({ state }: ComparedMember): boolean {

@@ -33,7 +33,12 @@ export interface ChangeContext {
 export const RELATED_WITHIN_MS = 3_600_000;
 
 /** How long a normal start may take. The peers may cache a pod's old address for 30 s. */
-const START_GRACE_MS = { loggingErrors: 30_000, listening: 60_000, notListening: 120_000 };
+const START_GRACE_MS = {
+  partlyListening: 20_000,
+  loggingErrors: 30_000,
+  listening: 60_000,
+  notListening: 120_000,
+};
 
 /** A crash loop resets the time of the Ready condition, so that time no longer dates the failure. */
 const CRASH_LOOP_RESTARTS = 3;
@@ -62,7 +67,7 @@ export function classifyMembers(
       state: determineState(member, members, own, pod?.serverAgeMs ?? details.unreadyMs),
       exists,
       isDown: isMemberDown(member),
-      mayVote: isInQuorum(member) !== false,
+      mayVote: isInQuorum(member) !== false || member.server?.state === 'serving',
       unreadyMs,
       hasWorked:
         unreadyMs !== null &&
@@ -78,7 +83,7 @@ function determineState(
   causes: readonly DiagnosedProblem[],
   serverAgeMs: number,
 ): ComparedMember['state'] {
-  const { phase, details, log } = member;
+  const { phase, details } = member;
   const hasCause = (code: string) => causes.some((cause) => cause.code === code);
   if (phase === 'Absent') return hasCause('pod-creation-failed') ? 'failing' : 'undecided';
   if (details.isTerminating) return 'undecided';
@@ -90,7 +95,14 @@ function determineState(
     (one) => isContainerFailing(one) || (one.role === 'server' && one.lastExit !== null),
   );
   if (hasCrashed || (isMemberDown(member) && causes.some(isConfirmedCause))) return 'failing';
-  if (hasCause('member-syncing')) return 'undecided';
-  const stage = log?.match ? 'loggingErrors' : isMemberDown(member) ? 'notListening' : 'listening';
-  return serverAgeMs > START_GRACE_MS[stage] ? 'failing' : 'undecided';
+  if (hasCause('member-syncing') || member.server?.state === 'serving') return 'undecided';
+  return serverAgeMs > chooseStartGraceMs(member) ? 'failing' : 'undecided';
+}
+
+function chooseStartGraceMs(member: EvaluatedMember): number {
+  const isDown = isMemberDown(member);
+  const lacksPeerPort = member.report?.findings.some(({ code }) => code === 'peer-port-closed');
+  if (lacksPeerPort && !isDown) return START_GRACE_MS.partlyListening;
+  if (member.log?.match) return START_GRACE_MS.loggingErrors;
+  return isDown ? START_GRACE_MS.notListening : START_GRACE_MS.listening;
 }

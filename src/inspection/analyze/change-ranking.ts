@@ -1,14 +1,12 @@
 /** Places the suspected changes among the ranked causes: after a confirmed cause, and ahead of guesses. */
+import { hasRole, hasTrait } from '../../model/findings.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
 import { KEEP_OUTDATED_PODS_ADVICE } from '../collect/resource-checks.ts';
 import { findChanges } from './change-causes.ts';
 import { type ChangeContext, classifyMembers } from './change-members.ts';
 import type { AnalysisContext } from './evaluate-member.ts';
-import { isCauseUnknown } from './observations.ts';
 import { isWarningOrCritical } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
-
-const CHANGE_CODES = ['revision-changed', 'configmap-changed', 'pod-spec-differs'];
 
 const NETWORK_FIELDS = /^(?:labels|annotations|hostNetwork|initContainers|containers\[[^\]]*\]:)/;
 const STORAGE_FIELDS = /volume|\.image:/;
@@ -33,7 +31,7 @@ const RELEVANT_FIELDS: ReadonlyMap<string, RegExp | null> = new Map([
 ]);
 
 export function isChange({ code }: DiagnosedProblem): boolean {
-  return CHANGE_CODES.includes(code);
+  return hasTrait(code, 'names-change');
 }
 
 export function addChanges(
@@ -52,7 +50,8 @@ export function addChanges(
     log?.match?.signature.symptom ? log.match.signature.code : [],
   );
   const explained = causes.map((cause) =>
-    isWarningOrCritical(cause) && (isCauseUnknown([cause]) || loggedSymptoms.includes(cause.code))
+    isWarningOrCritical(cause) &&
+    (hasRole(cause.code, 'state', 'symptom') || loggedSymptoms.includes(cause.code))
       ? { ...cause, follows: true }
       : cause,
   );

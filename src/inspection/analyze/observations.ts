@@ -45,7 +45,12 @@ export function listObservations(
   return [...before, ...(server ? describeContainer(server) : [describePod(member)]), ...after];
 }
 
-export function isConfirmedCause({ code, severity, certainty, follows }: DiagnosedProblem): boolean {
+export function isConfirmedCause({
+  code,
+  severity,
+  certainty,
+  follows,
+}: DiagnosedProblem): boolean {
   return severity === 'critical' && certainty === 'confirmed' && !follows && hasRole(code, 'cause');
 }
 

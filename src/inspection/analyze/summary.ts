@@ -94,7 +94,9 @@ function selectHeadlines(causes: readonly DiagnosedProblem[]): string[] {
   const areOutages = leading.every(
     ({ code, follows }) => hasTrait(code, 'stops-traffic') && !follows,
   );
-  return leading.slice(0, areOutages || leading.slice(1).some(isChange) ? 2 : 1).map(({ headline }) => headline);
+  return leading
+    .slice(0, areOutages || leading.slice(1).some(isChange) ? 2 : 1)
+    .map(({ headline }) => headline);
 }
 
 /**
