@@ -7,10 +7,13 @@ import type { DiagnosedProblem } from './schema.ts';
 
 export function findChanges(context: ChangeContext): DiagnosedProblem[] {
   const revisions = new Set(context.members.flatMap(({ revision }) => revision ?? []));
+  // The pods that an operator creates without a StatefulSet have no revision.
+  const shareTemplate =
+    revisions.size === 1 || (revisions.size === 0 && context.history.set === null);
   return [
     ...[...revisions].flatMap((revision) => findRevisionChange(context, revision)),
     ...findConfigMapChanges(context),
-    ...(revisions.size > 1 ? [] : findDifferingPod(context)),
+    ...(shareTemplate ? findDifferingPod(context) : []),
   ];
 }
 

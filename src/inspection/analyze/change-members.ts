@@ -36,7 +36,7 @@ export const RELATED_WITHIN_MS = 3_600_000;
 const START_GRACE_MS = {
   partlyListening: 20_000,
   loggingErrors: 30_000,
-  listening: 60_000,
+  listening: 40_000,
   notListening: 120_000,
 };
 

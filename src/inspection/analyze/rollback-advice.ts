@@ -93,10 +93,11 @@ function adviseDeletion(context: ChangeContext, failing: readonly ComparedMember
       'Then delete one failing pod at a time. Because it may still vote, do so only while all other members are in the quorum.',
     );
   }
-  const names = pods.map(({ name }) => quoteShellArgument(name)).join(' ');
   return createStep(
     `Then delete the failing ${pods.length === 1 ? 'pod' : 'pods'}, and restart no other member.`,
-    `kubectl delete pod ${names}${formatNamespaceFlag(context)}`,
+    ...pods.map(
+      ({ name }) => `kubectl delete pod ${quoteShellArgument(name)}${formatNamespaceFlag(context)}`,
+    ),
   );
 }
 
