@@ -18,9 +18,16 @@ import type { ParsedMemberData, ParsedSocketSnapshot } from './analyze/evaluate-
 import type { CollectedEnsembleData, CollectedPod, PodProcSnapshot } from './collect/collection.ts';
 import { resolveProfile } from './collect/detect-profile.ts';
 import { convertLegacyPodStatus } from './collect/pod-details.ts';
-import { addPorts, describePortChange, findPortDifferences } from './collect/ports-in-use.ts';
+import {
+  addPorts,
+  describePortChange,
+  findPortDifferences,
+  findSwappedPorts,
+  replacePorts,
+} from './collect/ports-in-use.ts';
 import { isUnansweredRead, parseSocketTable } from './collect/read-pod.ts';
 import { type Membership, resolveMembership } from './collect/resolve-membership.ts';
+import { hasInconclusiveTimeout } from './collect/status-timeouts.ts';
 import type { DetectionOverrides } from './request.ts';
 
 /**
@@ -33,11 +40,13 @@ export function parseCollectedData(
 ): ParsedEnsembleData {
   const detected = collection.profile;
   const configured = resolveProfile(detected, overrides);
-  const portDifferences = collection.pods.flatMap(({ facts, reads }) =>
+  const renumbered = collection.pods.flatMap(({ facts, reads }) =>
     findPortDifferences(facts.name, reads[0], configured, detected, overrides),
   );
+  const swapped = findSwappedPorts(collection.pods, configured, overrides);
+  const portDifferences = [...renumbered, ...swapped];
   const portChange = describePortChange(portDifferences);
-  const withPorts = addPorts(configured, portDifferences);
+  const withPorts = addPorts(replacePorts(configured, swapped), renumbered);
   const hasNoQuorum = collection.pods.some(({ server }) => server?.status.noQuorum !== undefined);
   const profile = hasNoQuorum ? removeQuorumFromProfile(withPorts) : withPorts;
   const membership = resolveMembership(collection, profile, overrides);
@@ -100,11 +109,13 @@ function inferWhetherLeaderServes(pods: readonly CollectedPod[]): false | null {
 }
 
 function decodeMember(
-  pod: CollectedPod,
+  collected: CollectedPod,
   profile: Profile,
   names: DnsAnswers,
   membership: Membership,
 ): ParsedMemberData {
+  const isStatusInconclusive = hasInconclusiveTimeout(collected, membership.pods);
+  const pod = isStatusInconclusive ? { ...collected, server: null, srvr: null } : collected;
   const own = membership.byPod.get(pod.facts.name);
   const [first, second] = pod.reads;
   const readings = pod.reads.map((read) => parseProcSnapshot(read, pod, profile, names));
@@ -126,6 +137,7 @@ function decodeMember(
     hasDetails: pod.details !== null,
     log: updateLoggedSymptom(pod.log, profile),
     server: pod.server?.status ?? null,
+    isStatusInconclusive,
     firstDataReading: pod.srvr && readDataReading(convertSrvrToStatus(pod.srvr)),
     divergenceLine: pod.divergenceLine ?? null,
     isSurplus: pod.isSurplus,

@@ -47,6 +47,8 @@ interface ProblemDefinition {
   readonly reducedSeverity?: Severity;
   readonly role: ProblemRole;
   readonly traits?: readonly ProblemTrait[];
+  /** For a remedy that restarts a member, the step that `diagnose` advises while the problem is only suspected. */
+  readonly confirmation?: string;
 }
 
 /**
@@ -161,7 +163,13 @@ export const FINDING_CODES = [
   { code: 'members-unmatched', severity: 'warning', role: 'cause' },
   { code: 'member-list-mismatch', severity: 'warning', role: 'cause' },
   { code: 'configured-voters-differ', severity: 'warning', role: 'cause' },
-  { code: 'stale-peer-address', severity: 'warning', role: 'cause' },
+  {
+    code: 'stale-peer-address',
+    severity: 'warning',
+    role: 'cause',
+    confirmation:
+      'Compare the dialed address with kubectl get pod -o wide, and check after a minute that the server still dials it.',
+  },
   { code: 'certificate-expiring', severity: 'warning', role: 'cause' },
   { code: 'server-status-unknown', severity: 'info', role: 'cause' },
   { code: 'data-not-compared', severity: 'info', role: 'cause' },
@@ -180,9 +188,16 @@ export type FindingCode = (typeof FINDING_CODES)[number]['code'];
 /** The problems that only `diagnose` finds. `inspection/analyze/causes.ts` decides their order. */
 const CAUSE_CODES: readonly ProblemDefinition[] = [
   { code: 'split-brain', severity: 'critical', role: 'cause', traits: ['changes-files'] },
-  { code: 'voter-lists-differ', severity: 'critical', role: 'cause' },
+  {
+    code: 'voter-lists-differ',
+    severity: 'critical',
+    role: 'cause',
+    confirmation:
+      'Compare the member lists in the configuration files of the running pods. Do not scale the StatefulSet or roll a list out meanwhile.',
+  },
   { code: 'scaled-below-voters', severity: 'warning', role: 'cause' },
   { code: 'peer-ports-changed', severity: 'warning', role: 'cause', traits: ['rejoin-risk'] },
+  { code: 'peer-ports-swapped', severity: 'critical', role: 'cause' },
   { code: 'client-port-changed', severity: 'info', role: 'cause' },
   {
     code: 'partition',

@@ -298,6 +298,12 @@ function listMissingData(
         ? []
         : [`${name} ${reads.length === 0 ? 'could not be read' : 'was read only once'}: ${unread}`],
     ),
+    ...members
+      .filter(({ isStatusInconclusive }) => isStatusInconclusive)
+      .map(
+        ({ name }) =>
+          `${name}: the status requests timed out, but other requests through kubectl were slow too`,
+      ),
     ...gaps,
   ];
 }
@@ -326,8 +332,11 @@ function determineHealth(
   if (hasFailingMember || hasSeriousCause || isEnsembleFailing || members.some(isMemberDown))
     return 'not-healthy';
   const areAllHealthy = members.every(
-    ({ report, unread }) =>
-      unread === null && report?.verdict === 'healthy' && report.inQuorum !== false,
+    ({ report, unread, isStatusInconclusive }) =>
+      unread === null &&
+      !isStatusInconclusive &&
+      report?.verdict === 'healthy' &&
+      report.inQuorum !== false,
   );
   const isComplete = size.kind === 'known' && size.members === members.length;
   return areAllHealthy && isComplete && ensemble?.verdict === 'healthy' ? 'healthy' : 'unknown';

@@ -32,9 +32,11 @@ import { classifyMeshCauses, type MeshCauses } from './mesh-causes.ts';
 import { findNetworkFailureCauses } from './network-causes.ts';
 import { findPlacementRisks } from './placement-causes.ts';
 import { findUnreadyPods } from './pod-causes.ts';
+import { findMembersWithSwappedPorts } from './port-causes.ts';
 import { type CauseRule, collectMembers, isWarningOrCritical, rankCauses } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
 import { findUnreachableSidecars } from './sidecar-causes.ts';
+import { putFailingMemberFirst, verifyCause } from './verify-causes.ts';
 import { advisesChangingFiles, findSharedVolumes } from './volume-causes.ts';
 
 /** The results that several rules select from. */
@@ -58,6 +60,7 @@ type CauseKind =
   | 'released-pod'
   | 'scaled-down'
   | 'wrong-voter-list'
+  | 'swapped-ports'
   | 'naming-mistake'
   | 'resolver-fault'
   | 'hidden-from-dns'
@@ -138,6 +141,12 @@ const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
     find: findMembersWithWrongList,
     explainsOnItsMembers: EFFECTS,
     ruledOutBy: ['split-brain'],
+  },
+  {
+    kind: 'swapped-ports',
+    role: 'root',
+    find: findMembersWithSwappedPorts,
+    explainsOnItsMembers: EFFECTS,
   },
   { kind: 'naming-mistake', role: 'root', find: findNamingMistakes, explains: ['dns-error'] },
   {
@@ -263,7 +272,7 @@ export function findRankedFailureCauses(
   const reported = listOtherSidecarFindings(context);
   const notes = reported.filter(({ finding }) => finding.severity === 'info');
   const failures = findings.filter((cause) => isWarningOrCritical(cause) && !isSymptom(cause));
-  return rankCauses(CAUSE_RULES, {
+  const sources: CauseSources = {
     ...context,
     podCauses,
     down,
@@ -278,7 +287,8 @@ export function findRankedFailureCauses(
     resources: context.surroundings.map((finding) =>
       createDiagnosedProblem({ ...finding, certainty: 'suspected', members: [] }),
     ),
-  });
+  };
+  return putFailingMemberFirst(rankCauses(CAUSE_RULES, sources, verifyCause), context.members);
 }
 
 /** Any misconfigured Kubernetes object is a possible root cause if there is no quorum. */

@@ -19,7 +19,9 @@ export function listSteadyMembers(context: AnalysisContext): string[] {
     new Set([...down, ...hung]),
   );
   const faulty = new Set([...hung, ...lossy.flatMap((cause) => cause.members)]);
+  // A member whose status timed out may be hung, even if the timeout does not prove that.
   return members
+    .filter(({ isStatusInconclusive }) => !isStatusInconclusive)
     .filter(({ name, report, probe }) => (report ?? probe) !== null && !faulty.has(name))
     .map(({ name }) => name);
 }

@@ -66,6 +66,8 @@ export interface ParsedMemberData extends PodStatusSummary {
   /** False for data from a release that saved neither conditions nor events. */
   readonly hasDetails: boolean;
   readonly server: ServerStatus | null;
+  /** True if `server` is null because of timeouts that a slow path to the pod may have caused. */
+  readonly isStatusInconclusive: boolean;
   /** The reading in the first status response. `server` is the last response. */
   readonly firstDataReading: DataReading | null;
   /** The line in which the server logged that its data differs from the leader's. */

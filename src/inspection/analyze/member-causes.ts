@@ -7,6 +7,7 @@ import {
   createDiagnosedProblem,
   type EvaluatedMember,
   findSocketsOfHungServer,
+  isMissedByLeader,
 } from './evaluate-member.ts';
 import type { MemberFinding } from './member-findings.ts';
 import type { DiagnosedProblem } from './schema.ts';
@@ -23,8 +24,8 @@ export function findHungMembers({ members, profile }: AnalysisContext): Diagnose
       summary: `The server in ${name} does not read from its sockets. Received data stayed queued between two snapshots of the sockets.`,
       evidence: formatSockets(sockets).map((row) => `${name}: ${row}`),
       cause:
-        'The process is stopped, starved of CPU, in a long garbage collection, or waiting for a disk.',
-      remedy: `Check the CPU throttling, memory and disk of ${name}, and take a thread dump. If the server does not recover, delete the pod.`,
+        'The process is stopped or starved of CPU, in a long garbage collection, or waiting for a disk.',
+      remedy: `Check the CPU throttling, memory and disk of ${name} (kubectl top pod ${quoteShellArgument(name)} --containers), and take a thread dump. If the server does not recover, delete the pod.`,
     });
   });
 }
@@ -48,6 +49,14 @@ const HEADLINES: Readonly<Record<string, (members: string, cause: string) => str
   'srvr-disagrees': (members) =>
     `the status that the server on ${members} reports is inconsistent with its TCP connections`,
 };
+
+/** The leader reports a missing peer, but the first line must name the member that is missing. */
+function describeMissingMembers(members: readonly EvaluatedMember[]): string | undefined {
+  const names = members.filter((one) => isMissedByLeader(one, members)).map(({ name }) => name);
+  return names.length === 0
+    ? undefined
+    : `the leader has no working connection to ${joinWithAnd(names)}`;
+}
 
 function getFirstSentence(text: string): string {
   const [first = text] = text.split(/\.(?: |$)/);
@@ -80,7 +89,9 @@ export function groupMemberProblemsByCode(
         : 'suspected',
       members: names,
       headline:
-        headline?.(joinWithAnd(names), cause) ?? `${first.name}: ${getFirstSentence(summary)}`,
+        (code === 'peer-missing' ? describeMissingMembers(members) : undefined) ??
+        headline?.(joinWithAnd(names), cause) ??
+        `${first.name}: ${getFirstSentence(summary)}`,
       summary: `${first.name}: ${summary}${others}`,
       cause,
       remedy,

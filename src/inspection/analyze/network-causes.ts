@@ -41,7 +41,7 @@ export function findNetworkFailureCauses(
 }
 
 const NETWORK_REMEDY =
-  'Check the network policies on both sides, the routes and firewalls of the nodes, and the MTU.';
+  'Check the network policies on both sides (kubectl get networkpolicy). If none applies, check the routes and firewalls of the nodes that kubectl get pod -o wide shows.';
 
 function describePartitionedGroup({
   members,

@@ -32,12 +32,18 @@ interface Candidate<Kind extends string> {
 export function rankCauses<Kind extends string, Sources>(
   rules: readonly CauseRule<Kind, Sources>[],
   sources: Sources,
+  verify: (cause: DiagnosedProblem, sources: Sources) => DiagnosedProblem | null,
 ): DiagnosedProblem[] {
-  const found = findCandidates(rules, sources);
+  const found = findCandidates(rules, sources).flatMap(({ rule, cause }) => {
+    const verified = verify(cause, sources);
+    return verified === null ? [] : [{ rule, cause: verified }];
+  });
   const possible = found.filter((one) => !found.some((other) => isRuledOutBy(one, other)));
   const candidates = possible.map((one) => withdrawContradictedRemedy(one, possible));
   const relevant = candidates.filter(({ rule }) => rule.role !== 'aside');
-  const roots = relevant.filter((one) => one.rule.role === 'root' && !isExplained(one, candidates));
+  const roots = relevant.filter(
+    (one) => one.rule.role === 'root' && !one.cause.follows && !isExplained(one, candidates),
+  );
   const symptoms = relevant
     .filter((one) => !roots.includes(one))
     .map((one) => ({ ...one.cause, follows: roots.length > 0 || isExplained(one, candidates) }));

@@ -1,12 +1,11 @@
 import { type EnsembleStatusDocument, formatEnsembleHealthLine } from '../../model/ensemble.ts';
 import { hasTrait } from '../../model/findings.ts';
-import { joinWithAnd } from '../../util/terminal.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
-import { describeMissingProgram } from '../collect/read-pod.ts';
 import { isChange } from './change-ranking.ts';
 import { type EvaluatedMember, isMemberDown } from './evaluate-member.ts';
 import { isWarningOrCritical } from './ranking.ts';
 import type { DiagnosedProblem, Health } from './schema.ts';
+import { EXEC_FORBIDDEN, explainUnknownHealth, suggestHowToRead } from './unknown-health.ts';
 
 interface SummaryInput extends Pick<CollectedEnsembleData, 'damage' | 'size'> {
   readonly members: readonly EvaluatedMember[];
@@ -28,9 +27,6 @@ export interface SummaryParts {
 export function joinSummary({ state, headlines, caveats }: SummaryParts): string {
   return [...state, ...headlines, ...caveats].join('; ');
 }
-
-const EXEC_FORBIDDEN =
-  'kubectl exec is forbidden (it needs the RBAC permission to create pods/exec)';
 
 /**
  * Builds the first line of the `diagnose` output. The line gives the state of the quorum, followed
@@ -59,7 +55,7 @@ export function summarizeDiagnosis(input: SummaryInput): SummaryParts {
     ],
     headlines,
     caveats: [
-      ...(health === 'unknown' ? describeMissingData(input) : []),
+      ...(health === 'unknown' ? explainUnknownHealth(input.members, input.size) : []),
       ...(ensemble.verdict === 'broken' ? [] : describeRestartRisks(input.causes, headlines)),
     ],
   };
@@ -129,26 +125,6 @@ function describeQuorum(
   return inQuorum === size ? `all ${size} voters are still counted in the quorum` : summary;
 }
 
-/** Suggests the option that helps if no container has `cat`. Saved folders record that only as text. */
-function suggestDebugImage(members: readonly EvaluatedMember[]): string[] {
-  return members.some(({ unread }) => unread?.includes(describeMissingProgram('cat')))
-    ? ['set --debug-image busybox to read the sockets in an ephemeral container']
-    : [];
-}
-
-function describeMissingData({ size, members }: SummaryInput): string[] {
-  const unread = members.filter((member) => member.unread !== null);
-  const isForbidden = unread.every(({ failure }) => failure === 'forbidden');
-  const reason = isForbidden ? `because ${EXEC_FORBIDDEN}` : `(${unread[0]?.unread})`;
-  return [
-    ...(unread.length === 0
-      ? []
-      : [`${joinWithAnd(unread.map(({ name }) => name))} could not be read ${reason}`]),
-    ...suggestDebugImage(unread),
-    ...(size.kind === 'unknown' ? ['the number of members is unknown; set --ensemble-size'] : []),
-  ];
-}
-
 function summarizeWithoutSockets(
   members: readonly EvaluatedMember[],
   headlines: readonly string[],
@@ -167,6 +143,6 @@ function summarizeWithoutSockets(
         ]
       : [],
     headlines,
-    caveats: [`no socket table could be read: ${reason}`, ...suggestDebugImage(members)],
+    caveats: [`no socket table could be read: ${reason}`, suggestHowToRead(running)],
   };
 }

@@ -96,17 +96,33 @@ function findIntendedService(
 /** Explains why a host name cannot belong to a member. Returns null if it can. */
 function explainUnknownName(
   name: string,
-  { names, pods, set, services, namespace }: ClusterResources,
+  { names, pods, set, services, slices, namespace }: ClusterResources,
 ) {
   if (name === 'localhost' || /^(?:0\.0\.0\.0|127\.)/.test(name)) return null;
+  // A number before a port is another port, as in a script that edits the member list.
+  if (/^\d+$/.test(name)) return null;
+  const endpoints = (slices ?? []).flatMap((slice) => slice.endpoints ?? []);
   if (isIP(name) !== 0) {
+    if (endpoints.some(({ addresses }) => addresses?.includes(name))) return null;
     const known = pods.flatMap((pod) => summarizePodStatus(pod).addresses);
-    return known.length < names.length || known.includes(name) ? null : 'no pod has this address';
+    return known.length < names.length || known.includes(name)
+      ? null
+      : 'no pod of this ensemble has this address';
   }
   const service = set?.spec.serviceName ?? null;
   const [label = '', domain, space] = name.toLowerCase().split('.');
+  const isElsewhere = ![undefined, 'svc', namespace].includes(space) && namespace !== null;
   if (!names.includes(label)) {
-    if (domain !== undefined) return domain === service ? `there is no pod ${label}` : null;
+    if (domain !== undefined) {
+      // Pods of another workload can share the Service, and only its endpoints show them.
+      const isOwnName = label.replace(/-\d+$/, '') === set?.metadata.name;
+      const isPublished = endpoints.some(
+        ({ hostname, targetRef }) => (hostname ?? targetRef?.name) === label,
+      );
+      if (domain !== service || isPublished || isElsewhere) return null;
+      if (isOwnName) return `there is no pod ${label}`;
+      return slices === null ? null : `the Service ${service} has no endpoint ${label}`;
+    }
     // Accept a host that is the name of a Service, because some Helm charts create one Service for
     // each member.
     const isKnown = services === null || services.some(({ metadata }) => metadata.name === label);
@@ -115,6 +131,5 @@ function explainUnknownName(
   if (service === null) return null;
   if (domain === undefined) return 'a pod name resolves in DNS only in the form POD.SERVICE';
   if (domain !== service) return `the StatefulSet's serviceName is ${service}, not ${domain}`;
-  const isElsewhere = ![undefined, 'svc', namespace].includes(space) && namespace !== null;
   return isElsewhere ? `the pod's namespace is ${namespace}, not ${space}` : null;
 }

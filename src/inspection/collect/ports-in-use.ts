@@ -57,6 +57,51 @@ export function findPortDifferences(
   });
 }
 
+/** Returns the two peer ports of a system in which only the leader listens on one of them. */
+export function findSwappablePorts({ quorum: rule, ports }: Profile) {
+  if (rule.kind !== 'hub') return null;
+  const quorum = ports.find(({ role }) => role === rule.port);
+  const election = ports.find(({ role }) => role === rule.election);
+  if (quorum?.ports.length !== 1 || election?.ports.length !== 1) return null;
+  const seemSwapped = (open: readonly number[]): boolean =>
+    quorum.ports.some((port) => open.includes(port)) &&
+    !election.ports.some((port) => open.includes(port));
+  return { quorum, election, seemSwapped };
+}
+
+/**
+ * Lists the serving pods if they use the two peer ports in the opposite roles. Only a follower shows
+ * that, because the leader listens on both ports in either case.
+ */
+export function findSwappedPorts(
+  pods: readonly CollectedPod[],
+  profile: Profile,
+  overrides: DetectionOverrides,
+): PortDifference[] {
+  const roles = findSwappablePorts(profile);
+  if (roles === null) return [];
+  const { quorum, election, seemSwapped } = roles;
+  if (overrides.ports?.has(quorum.role) || overrides.ports?.has(election.role)) return [];
+  const followers = pods.filter(
+    ({ server, reads }) => server?.status.role === 'follower' && reads[0].kind === 'read',
+  );
+  const areSwapped =
+    followers.length > 0 &&
+    followers.every(({ reads }) => seemSwapped([...listListeningPorts(reads[0])]));
+  if (!areSwapped) return [];
+  // A pod whose status is missing may serve too, unless its listeners fit the configuration.
+  return pods
+    .filter(
+      ({ server, reads }) =>
+        server?.status.state === 'serving' ||
+        quorum.ports.some((port) => listListeningPorts(reads[0]).has(port)),
+    )
+    .flatMap(({ facts: { name } }) => [
+      { pod: name, configured: quorum, inUse: election.ports },
+      { pod: name, configured: election, inUse: quorum.ports },
+    ]);
+}
+
 /** Returns the profile with the ports of one pod in place of the configured ones. */
 export function replacePorts(profile: Profile, differences: readonly PortDifference[]): Profile {
   const ports = differences.map(({ configured, inUse }) => [configured.role, inUse] as const);

@@ -47,7 +47,7 @@ interface PodQuery extends DataCollectionDependencies {
 }
 
 const PORT_FORWARD_TIMEOUT_MS = 12_000;
-const SERVER_TIMEOUT_MS = 3_000;
+export const SERVER_TIMEOUT_MS = 3_000;
 
 /**
  * The total timeout for all `kubectl exec` requests to one mesh proxy. The timeout is long because
