@@ -115,7 +115,9 @@ function decodeMember(
   membership: Membership,
 ): ParsedMemberData {
   const isStatusInconclusive = hasInconclusiveTimeout(collected, membership.pods);
-  const pod = isStatusInconclusive ? { ...collected, server: null, srvr: null } : collected;
+  const pod: CollectedPod = isStatusInconclusive
+    ? { ...collected, server: null, srvr: null }
+    : collected;
   const own = membership.byPod.get(pod.facts.name);
   const [first, second] = pod.reads;
   const readings = pod.reads.map((read) => parseProcSnapshot(read, pod, profile, names));

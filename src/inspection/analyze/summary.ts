@@ -50,7 +50,7 @@ export function summarizeDiagnosis(input: SummaryInput): SummaryParts {
   return {
     state: [
       causes.length > 0 || health === 'unknown'
-        ? describeQuorum(ensemble, causes)
+        ? describeQuorum(ensemble, causes, health)
         : formatEnsembleHealthLine(ensemble, Date.parse(ensemble.at)),
     ],
     headlines,
@@ -102,8 +102,12 @@ function selectHeadlines(causes: readonly DiagnosedProblem[]): string[] {
 function describeQuorum(
   ensemble: EnsembleStatusDocument,
   causes: readonly DiagnosedProblem[],
+  health: Health,
 ): string {
   const { summary, size, inQuorum, verdict, leaders, members, quorum } = ensemble;
+  // The usual summary promises that a member may fail, which an unknown result cannot support.
+  if (health === 'unknown' && verdict === 'healthy' && size !== null && quorum.majority !== null)
+    return `${inQuorum} of ${size} voters seem to be in the quorum`;
   if (causes[0]?.code === 'quorum-at-risk' && verdict !== 'broken') {
     return `${inQuorum} of ${size ?? '?'} voters are in a quorum that would not survive an election`;
   }

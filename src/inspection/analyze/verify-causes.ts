@@ -4,7 +4,12 @@ import { listPeerPorts } from '../../model/profile.ts';
 import { quoteShellArgument } from '../../model/shell.ts';
 import { isWildcard, type Socket } from '../../model/socket.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
-import { type CauseContext, type EvaluatedMember, isLeader } from './evaluate-member.ts';
+import {
+  type CauseContext,
+  type EvaluatedMember,
+  isLeader,
+  isMemberDown,
+} from './evaluate-member.ts';
 import { collectMembers, isWarningOrCritical } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
 import { advisesChangingFiles } from './volume-causes.ts';
@@ -54,12 +59,17 @@ function dropIfEveryMember(contradicts: (member: EvaluatedMember, facts: Facts) 
       : cause;
 }
 
-function isServing({ server }: EvaluatedMember): boolean {
-  return server?.state === 'serving';
+/** In the oldest saved folders, only the report has the server's state. */
+function getServerState({ server, report }: EvaluatedMember) {
+  return (server ?? report?.asked.server)?.state;
 }
 
-function deniesServing({ server }: EvaluatedMember): boolean {
-  return server?.state === 'not-serving';
+function isServing(member: EvaluatedMember): boolean {
+  return getServerState(member) === 'serving';
+}
+
+function deniesServing(member: EvaluatedMember): boolean {
+  return getServerState(member) === 'not-serving';
 }
 
 function hasStarted(member: EvaluatedMember): boolean {
@@ -122,7 +132,7 @@ function checkLostNode(cause: DiagnosedProblem, { affected }: Facts): DiagnosedP
   };
 }
 
-/** Earlier releases saved this warning without looking for pods outside the target. */
+/** Earlier releases saved this warning also for port numbers and for pods outside the target. */
 function checkUnknownNames(
   cause: DiagnosedProblem,
   { clientServices, members }: Facts,
@@ -130,8 +140,9 @@ function checkUnknownNames(
   const otherPods = clientServices
     .flatMap(({ endpoints }) => endpoints.flatMap(({ pod }) => pod ?? []))
     .filter((pod) => !members.some(({ name }) => name === pod));
-  const namesOtherPod = (row: string) => otherPods.some((pod) => row.includes(` ${pod}.`));
-  return cause.evidence.length > 0 && cause.evidence.every(namesOtherPod) ? null : cause;
+  const isMistaken = (row: string) =>
+    /: \d+: /.test(row) || otherPods.some((pod) => row.includes(` ${pod}.`));
+  return cause.evidence.length > 0 && cause.evidence.every(isMistaken) ? null : cause;
 }
 
 /** `diagnose` does not look the names up. It infers this finding from a pod without an address. */
@@ -140,7 +151,7 @@ function checkUnresolvedNames(
   { members }: Facts,
 ): DiagnosedProblem | null {
   const isInferred = members.some(
-    ({ addresses, failure }) => addresses.length === 0 && failure === 'not-running',
+    (member) => member.addresses.length === 0 && isMemberDown(member),
   );
   return isInferred ? null : cause;
 }

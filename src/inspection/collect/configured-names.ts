@@ -6,6 +6,7 @@ import { sanitizeLine } from '../../util/terminal.ts';
 import { type ClusterResources, createResourceFinding } from './cluster-resources.ts';
 import type { KubernetesResourceProblem } from './collection.ts';
 import { summarizePodStatus } from './pod-details.ts';
+import { listSlicesOfService } from './service-checks.ts';
 
 /**
  * Matches `host:port` in a server's configuration. Host names that contain a variable, such as
@@ -101,8 +102,8 @@ function explainUnknownName(
   if (name === 'localhost' || /^(?:0\.0\.0\.0|127\.)/.test(name)) return null;
   // A number before a port is another port, as in a script that edits the member list.
   if (/^\d+$/.test(name)) return null;
-  const endpoints = (slices ?? []).flatMap((slice) => slice.endpoints ?? []);
   if (isIP(name) !== 0) {
+    const endpoints = (slices ?? []).flatMap((slice) => slice.endpoints ?? []);
     if (endpoints.some(({ addresses }) => addresses?.includes(name))) return null;
     const known = pods.flatMap((pod) => summarizePodStatus(pod).addresses);
     return known.length < names.length || known.includes(name)
@@ -116,9 +117,9 @@ function explainUnknownName(
     if (domain !== undefined) {
       // Pods of another workload can share the Service, and only its endpoints show them.
       const isOwnName = label.replace(/-\d+$/, '') === set?.metadata.name;
-      const isPublished = endpoints.some(
-        ({ hostname, targetRef }) => (hostname ?? targetRef?.name) === label,
-      );
+      const isPublished = listSlicesOfService(slices ?? [], domain)
+        .flatMap((slice) => slice.endpoints ?? [])
+        .some(({ hostname, targetRef }) => (hostname ?? targetRef?.name) === label);
       if (domain !== service || isPublished || isElsewhere) return null;
       if (isOwnName) return `there is no pod ${label}`;
       return slices === null ? null : `the Service ${service} has no endpoint ${label}`;

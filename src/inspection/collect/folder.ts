@@ -128,7 +128,9 @@ export async function loadCollectedData(folder: string): Promise<CollectedEnsemb
     const [first, second] = pod.reads;
     pods.push({ ...pod, reads: [await loadRead(name, 0, first), await loadRead(name, 1, second)] });
   }
-  return { ...saved, pods, damage: damage.slice(0, 64) };
+  const advice =
+    damage.length === 0 ? [] : ['copy the folder again, or save a new one with diagnose --save'];
+  return { ...saved, pods, gaps: [...advice, ...saved.gaps], damage: damage.slice(0, 64) };
 }
 
 async function readIndex(folder: string): Promise<SavedEnsembleData> {

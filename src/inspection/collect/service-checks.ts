@@ -64,7 +64,7 @@ function listEndpointAddresses(slices: readonly EndpointSliceObject[], service: 
   );
 }
 
-function listSlicesOfService(
+export function listSlicesOfService(
   slices: readonly EndpointSliceObject[],
   service: string,
 ): EndpointSliceObject[] {

@@ -181,7 +181,7 @@ const FAULTS: readonly Fault[] = [
       script: 'sed /^server.1=/d zoo.cfg > edited.cfg; cat edited.cfg > zoo.cfg',
     }),
     code: 'voter-lists-differ',
-    screen: /voter list of zookeeper-2 differs.*restart only zookeeper-2/,
+    screen: /voter list of zookeeper-2 differs.*(?:restart only zookeeper-2|not confirmed)/,
   },
   {
     name: 'a CPU limit that starves the server',

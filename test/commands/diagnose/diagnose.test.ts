@@ -541,7 +541,7 @@ test('an unreadable pod does not hide the pods that are down', async () => {
   assert.equal(code, 1);
   assert.equal(
     first,
-    'NOT HEALTHY  zookeeper-1 and zookeeper-2 are not running; no socket table could be read: zookeeper-0: container zookeeper: EOF',
+    'NOT HEALTHY  zookeeper-1 and zookeeper-2 are not running; no socket table could be read: zookeeper-0: container zookeeper: EOF; check that kubectl exec zookeeper-0 -- cat /proc/net/tcp works',
   );
 });
 
