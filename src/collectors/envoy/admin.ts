@@ -81,6 +81,7 @@ export async function queryEnvoy(query: EnvoyAdminQueryOptions): Promise<EnvoyRe
   );
   const missing: string[] = [];
   const tooLong: EnvoyAdminRequestName[] = [];
+  const timedOut: EnvoyAdminRequestName[] = [];
   const fetchPart = async (part: EnvoyAdminRequestName): Promise<unknown> => {
     const path = paths[part];
     const json: Json =
@@ -93,20 +94,22 @@ export async function queryEnvoy(query: EnvoyAdminQueryOptions): Promise<EnvoyRe
     if (json.kind === 'json') return json.value;
     missing.push(`${path.split('&')[0]}: ${json.reason}`);
     if (json.kind === 'too-long') tooLong.push(part);
+    if (json.kind === 'timeout') timedOut.push(part);
     return undefined;
   };
-  // Envoy has an outbound listener for every pod in the mesh that uses a peer port. If these exceed
-  // the size limit, the inbound listeners are requested alone.
+  // Envoy has an outbound listener for every pod in the mesh that uses a peer port. These can exceed
+  // the size limit, and an Envoy without Istio's bootstrap rejects their long filter
+  // (`re2.max_program_size`). The inbound listeners are then requested alone.
   const allListeners = await fetchPart('all-listeners');
-  const isOversized = [...tooLong, ...(query.skip ?? [])].includes('all-listeners');
-  const listenerDump = isOversized ? await fetchPart('listeners') : allListeners;
+  const isRetried = allListeners === undefined && !timedOut.includes('all-listeners');
+  const listenerDump = isRetried ? await fetchPart('listeners') : allListeners;
   const clusterDump = await fetchPart('clusters');
   const connectFailures = readConnectFailures(await fetchPart('peers'), peerPorts);
   const configuration = {
     info,
     peerPorts,
     listenerDump,
-    hasOutboundListeners: !isOversized,
+    hasOutboundListeners: allListeners !== undefined,
     listeners: readInboundListeners(listenerDump),
     clusters: readInboundClusters(clusterDump),
     allClusters: listClusters(clusterDump) ?? [],
@@ -176,9 +179,9 @@ type Json = { readonly kind: 'json'; readonly value: unknown } | RequestFailure;
 interface RequestFailure {
   /**
    * Why the request failed. `no-listener` means that no connection could be made, `too-long` that
-   * the response was too large, and `refused` covers every other error.
+   * the response was too large, and `refused` covers every other error except a `timeout`.
    */
-  readonly kind: 'refused' | 'too-long' | 'no-listener';
+  readonly kind: 'refused' | 'too-long' | 'timeout' | 'no-listener';
   readonly reason: string;
 }
 
@@ -209,7 +212,8 @@ async function getJson(
       return { kind: json.tooLarge ? 'too-long' : 'refused', reason: json.reason };
     }
     case 'too-long':
-      return { kind: 'too-long', reason: result.reason };
+    case 'timeout':
+      return { kind: result.kind, reason: result.reason };
     case 'refused':
     case 'not-asked':
       return { kind: 'no-listener', reason: result.reason };

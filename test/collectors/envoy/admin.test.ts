@@ -152,6 +152,15 @@ test('the cheapest request is sent first, and a hanging request leaves time for 
   }
 });
 
+test('the inbound listeners are read if Envoy rejects the filter for all listeners', async (t) => {
+  const { server } = await startAdmin(t, 'virtualOutbound', (socket) =>
+    socket.end('HTTP/1.1 400 Bad Request\r\ncontent-length: 0\r\n\r\n'),
+  );
+  const answer = await query(server.port, 10_000);
+  assert.ok(answer.kind === 'answered');
+  assert.deepEqual([answer.ports.get(2888)?.mtls, answer.missing.length], ['strict', 1]);
+});
+
 test('an oversized part is reported, and it can be skipped', async (t) => {
   const { server, requests } = await startAdmin(t, '/clusters', (socket) =>
     socket.write('HTTP/1.1 200 OK\r\nContent-Length: 9999999\r\n\r\n'),
