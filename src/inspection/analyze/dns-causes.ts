@@ -88,7 +88,7 @@ function explainResolver(
   }
   if (ownSettings !== null) {
     return {
-      cause: `The pod has ${ownSettings}, so it does not use the cluster's DNS.`,
+      cause: `The pod has ${ownSettings}, so it does not get the cluster's DNS server and search domains by default.`,
       remedy: `Set dnsPolicy: ClusterFirst, or ClusterFirstWithHostNet with hostNetwork. ${REPLACE_POD_ADVICE}${describeStrategyPatch(strategyPatch)}`,
     };
   }

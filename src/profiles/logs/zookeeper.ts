@@ -1,5 +1,5 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { MESH_HINTS } from '../../model/mesh-advice.ts';
+import { MESH_HINT_BY_KIND, MESH_HINTS } from '../../model/mesh-advice.ts';
 import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
 import {
   createJvmOptionSignature,
@@ -316,7 +316,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'too few followers reach the elected leader',
       cause:
         'The election succeeded, but a majority did not connect to the quorum port of the leader within initLimit. Something blocks that port, or the followers have stopped or are paused.',
-      remedy: `Check that the members can connect to each other on the quorum port (2888). In a service mesh, check the resources that apply to that port. ${MESH_HINTS} Also check NetworkPolicies, firewalls and the logs of the followers.`,
+      remedy: `Check that the members can connect to each other on the quorum port (2888). The log of a follower (kubectl logs) shows a timeout for a NetworkPolicy or a firewall, and a closed connection for a service mesh. ${MESH_HINT_BY_KIND.AuthorizationPolicy}`,
       onlyWhileOut: true,
       symptom: true,
       persistent: true,

@@ -99,7 +99,7 @@ test('without pods/exec, the sidecar reports are shown but the health is unknown
   assert.equal(code, 2);
   assert.equal(
     first,
-    'UNKNOWN  3 of 3 members are in the quorum according to their quorum-probe sidecars; no socket table could be read: kubectl exec is forbidden (it needs the RBAC permission to create pods/exec)',
+    'UNKNOWN  3 of 3 members are in the quorum according to their quorum-probe sidecars; no socket table could be read: kubectl exec is forbidden (it needs the RBAC permission to create pods/exec); run diagnose with an account that has this permission',
   );
   assert.match(out, /^zookeeper-1 .*\(quorum-probe report\) +healthy/m);
 });
