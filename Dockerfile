@@ -11,14 +11,15 @@ ARG TARGETARCH
 WORKDIR /src
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci --ignore-scripts
-COPY tsconfig.json tsconfig.build.json ./
-COPY deploy/build.ts deploy/
+COPY tsconfig.json ./
+COPY deploy/build.ts deploy/licenses.ts deploy/
 COPY src src
-# The second `npm ci` removes the development dependencies. `npm prune` would leave empty folders.
+# The second `npm ci` installs koffi for the target architecture. The image needs neither koffi's
+# manual, nor the C++ sources in its lib folder, nor its build for musl.
 RUN npm run build && \
     cpu=${TARGETARCH:-$(node --print process.arch)} && cpu=${cpu#amd64} && \
     npm ci --ignore-scripts --omit=dev --prefer-offline --os=linux --libc=glibc --cpu="${cpu:-x64}" && \
-    rm node_modules/.package-lock.json
+    rm -rf node_modules/koffi/doc node_modules/koffi/lib node_modules/@koromix/*/musl_*
 
 FROM ${RUNTIME_IMAGE} AS sidecar
 ARG VERSION=0.0.0
@@ -31,7 +32,10 @@ LABEL org.opencontainers.image.title="quorum-probe" \
 WORKDIR /app
 COPY LICENSE package.json ./
 COPY deploy/RUNBOOK.md deploy/
-COPY --from=build /src/node_modules node_modules
+# All other packages are bundled into dist, and their licenses are in dist/licenses.
+COPY --from=build /src/node_modules/koffi node_modules/koffi
+COPY --from=build /src/node_modules/@koromix node_modules/@koromix
+COPY --from=build /src/node_modules/re2js node_modules/re2js
 COPY --from=build /src/dist dist
 ENV NODE_ENV=production
 # The user is numeric so that the kubelet can verify runAsNonRoot.

@@ -1,33 +1,80 @@
 /**
- * `npm run build`: compiles the program into `dist/`, or into the folder given as an argument, and
- * writes the schemas that the package exports.
+ * `npm run build`: bundles the program into `dist/`, or into the folder given as an argument, and
+ * writes the schemas that the package exports. The image, the package and the tests all run this
+ * build.
  */
-import { spawnSync } from 'node:child_process';
-import { chmodSync, copyFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { build, type Plugin } from 'esbuild';
+import { writeLicenses } from './licenses.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const dist = resolve(process.argv[2] ?? join(root, 'dist'));
-const tsc = join(root, 'node_modules/typescript/bin/tsc');
-const program = join(dist, 'main.js');
 
-/** Runs Node.js and returns its standard output. If it fails, prints its output and exits. */
-function runNode(...argv: readonly string[]): string {
-  const { status, stdout, stderr } = spawnSync(process.execPath, argv, { encoding: 'utf8' });
-  if (status === 0) return stdout;
-  console.error(`${stdout}${stderr}\nnode ${argv.join(' ')} ended with exit code ${status}`);
-  process.exit(1);
-}
+/** The Dockerfile copies these packages into the image, because they cannot be bundled. */
+const EXTERNAL_PACKAGES = [
+  // koffi is optional and loads a native library.
+  'koffi',
+  // The program loads re2js on first use through `createRequire`, which esbuild does not follow.
+  're2js',
+];
+
+/** The bundled CommonJS packages call `require` for the modules of Node.js. */
+const DEFINE_REQUIRE = `import { createRequire as createBundleRequire } from 'node:module';
+const require = createBundleRequire(import.meta.url);`;
+
+/**
+ * Express loads body-parser only to export it as `express.json` and similar functions. The sidecar
+ * parses no request bodies, and that package's character tables would stay in memory as source text.
+ */
+const omitBodyParser: Plugin = {
+  name: 'omit-body-parser',
+  setup(bundler) {
+    bundler.onResolve({ filter: /^body-parser$/ }, ({ path }) => ({ path, namespace: 'omitted' }));
+    bundler.onLoad({ filter: /./, namespace: 'omitted' }, () => ({ contents: '' }));
+  },
+};
 
 rmSync(dist, { recursive: true, force: true });
-// `npm run types` checks the types. Skipping that here makes installs and test builds faster.
-runNode(tsc, '-p', join(root, 'tsconfig.build.json'), '--noCheck', '--outDir', dist);
-copyFileSync(join(root, 'src/http/page/style.css'), join(dist, 'http/page/style.css'));
-// npm sets the executable bit only when it installs, so a rebuild would break a linked checkout.
-for (const command of ['main.js', 'kubectl-quorum.js']) chmodSync(join(dist, command), 0o755);
-writeFileSync(join(dist, 'report.schema.json'), runNode(program, 'schema'));
-writeFileSync(join(dist, 'profile.schema.json'), runNode(program, 'schema', 'profile'));
-writeFileSync(join(dist, 'hosts.schema.json'), runNode(program, 'schema', 'hosts'));
-writeFileSync(join(dist, 'ensemble.schema.json'), runNode(program, 'schema', 'ensemble'));
-writeFileSync(join(dist, 'diagnosis.schema.json'), runNode(program, 'schema', 'diagnosis'));
+const { metafile } = await build({
+  absWorkingDir: root,
+  entryPoints: {
+    main: 'src/main.ts',
+    'kubectl-quorum': 'src/kubectl-quorum.ts',
+    'chunks/password-worker': 'src/http/auth/password-worker.js',
+  },
+  outdir: dist,
+  // A module that locates a file through `import.meta.url` starts from this folder.
+  chunkNames: 'chunks/[name]-[hash]',
+  bundle: true,
+  // V8 keeps all loaded source text in memory, so each `import()` must stay a separate file.
+  splitting: true,
+  format: 'esm',
+  platform: 'node',
+  target: 'node20.9',
+  external: EXTERNAL_PACKAGES,
+  plugins: [omitBodyParser],
+  banner: { js: DEFINE_REQUIRE },
+  // Removing whitespace and comments saves about 1 MiB of memory. Names are kept and lines stay
+  // short, so that stack traces are readable without source maps.
+  minifyWhitespace: true,
+  lineLimit: 120,
+  legalComments: 'external',
+  metafile: true,
+});
+writeLicenses(metafile, root, join(dist, 'licenses'));
+
+// The status page inlines these two files. Its script is sent without the comments.
+await build({
+  absWorkingDir: root,
+  entryPoints: ['src/http/page/live.js', 'src/http/page/style.css'],
+  loader: { '.css': 'copy' },
+  outdir: join(dist, 'chunks'),
+});
+
+for (const name of ['report', 'profile', 'hosts', 'ensemble', 'diagnosis']) {
+  const schema = execFileSync(process.execPath, [join(dist, 'main.js'), 'schema', name]);
+  writeFileSync(join(dist, `${name}.schema.json`), schema);
+}

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { cpus, loadavg, networkInterfaces } from 'node:os';
 import { join } from 'node:path';
-import type * as SystemInformation from 'systeminformation';
+// Importing only this file of the `systeminformation` package saves 1.6 MiB of memory.
+import { mem } from 'systeminformation/lib/memory.js';
 import { memoizeLast } from '../model/collections.ts';
 import type { InterfaceReport, NodeLoad } from '../model/report.ts';
 import type { Address } from '../model/socket.ts';
@@ -96,10 +96,6 @@ function readDeviceInfo(sysRoot: string, name: string): Pick<InterfaceInfo, 'mtu
  * container image lacks.
  */
 export function createNodeLoadReader(): () => Promise<NodeLoad> {
-  // Importing only this file of the `systeminformation` package saves 1.6 MiB of memory.
-  const { mem }: Pick<typeof SystemInformation, 'mem'> = createRequire(import.meta.url)(
-    'systeminformation/lib/memory.js',
-  );
   // The CPUs are counted once, because `cpus()` opens a file for each CPU of the node.
   const cpuCount = cpus().length;
   return async () => {

@@ -169,7 +169,7 @@ test('the image has OCI labels and a non-root user', { skip }, () => {
   assert.equal(config.Labels['org.opencontainers.image.revision'], '0123abc');
 });
 
-test('the image contains the built program and production dependencies, but no build tools', {
+test('the image contains only the bundle and the packages that cannot be bundled', {
   skip,
 }, () => {
   assert.deepEqual(readdirSync(join(root, 'app')).sort(), [
@@ -181,9 +181,13 @@ test('the image contains the built program and production dependencies, but no b
     'package.json',
   ]);
   const modules = readdirSync(join(root, 'app/node_modules'));
-  assert.ok(modules.includes('express'));
-  for (const tool of ['typescript', 'tsx', '@biomejs', '@types'])
-    assert.ok(!modules.includes(tool), tool);
+  assert.deepEqual(modules.sort(), ['@koromix', 'koffi', 're2js']);
+});
+
+test('/app takes at most 10 MB', { skip }, (t) => {
+  const bytes = Number.parseInt(run('du', ['--summarize', '--bytes', join(root, 'app')]), 10);
+  t.diagnostic(`${bytes} bytes; on disk: ${run('du', ['-sh', join(root, 'app')])}`);
+  assert.ok(bytes <= 10_000_000, `${bytes} bytes`);
 });
 
 test('inside the image netlink reads the socket table, once it agrees with /proc', {

@@ -1,14 +1,15 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Report } from '../../src/model/report.ts';
 import { resolveTestPath } from '../runner/parts.ts';
 import { followLog, type LogLine } from '../support/agent-log.ts';
 import { buildProgram } from '../support/built-program.ts';
+import { copyImageFiles } from '../support/image-layout.ts';
 import { isInstalled } from '../support/tools.ts';
 
 const built = buildProgram();
@@ -147,15 +148,8 @@ test('if koffi is not installed, /proc is used without an error', {
 function withoutKoffi(t: TestContext): string {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-without-koffi-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
-  const home = dirname(dirname(built.path));
-  for (const part of ['dist', 'package.json']) {
-    cpSync(join(home, part), join(folder, part), { recursive: true });
-  }
-  mkdirSync(join(folder, 'node_modules'));
-  for (const name of readdirSync('node_modules')) {
-    if (name === 'koffi' || name.startsWith('.')) continue;
-    symlinkSync(resolve('node_modules', name), join(folder, 'node_modules', name));
-  }
+  copyImageFiles('.', folder, dirname(built.path));
+  rmSync(join(folder, 'node_modules/koffi'), { recursive: true });
   return join(folder, 'dist', 'main.js');
 }
 

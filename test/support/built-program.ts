@@ -24,9 +24,9 @@ const RUNBOOK = join('deploy', 'RUNBOOK.md');
 const BUILD_INPUTS = [
   RUNBOOK,
   'deploy/build.ts',
+  'deploy/licenses.ts',
   'package.json',
   'package-lock.json',
-  'tsconfig.build.json',
   'tsconfig.json',
 ];
 

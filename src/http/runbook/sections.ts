@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
+import { PACKAGE_ROOT } from '../../util/package-root.ts';
 
-const RUNBOOK_FILE = new URL('../../../deploy/RUNBOOK.md', import.meta.url);
+const RUNBOOK_FILE = new URL('deploy/RUNBOOK.md', PACKAGE_ROOT);
 
 /** The part of the runbook from one heading to the next. */
 export interface RunbookSection {

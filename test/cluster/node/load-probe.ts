@@ -3,11 +3,13 @@
  * The image has the Dockerfile's layout, entry point and user. It is assembled directly, because a Dockerfile build
  * takes minutes and `npm run test:image` already covers it. With `--rollout`, it builds that target instead.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import * as z from 'zod';
 import { buildRuntimeBase } from '../../image/bases.ts';
+import { buildProgram } from '../../support/built-program.ts';
+import { copyImageFiles } from '../../support/image-layout.ts';
 import { run } from '../../support/programs.ts';
 import { toolPath } from '../../support/tools.ts';
 import { cacheFolder } from '../harness/cache.ts';
@@ -15,17 +17,6 @@ import { IMAGES } from '../harness/images.ts';
 import { writeImageArchive } from './archive.ts';
 
 const repository = join(import.meta.dirname, '../../..');
-
-const lockFileSchema = z.object({
-  packages: z.record(z.string(), z.object({ dev: z.boolean().optional() })),
-});
-
-function listRuntimePackages(): string[] {
-  const text = readFileSync(join(repository, 'package-lock.json'), 'utf8');
-  return Object.entries(lockFileSchema.parse(JSON.parse(text)).packages)
-    .filter(([path, { dev }]) => path !== '' && dev !== true && existsSync(join(repository, path)))
-    .map(([path]) => path);
-}
 
 const isRollout = process.argv.includes('--rollout');
 
@@ -39,21 +30,13 @@ function readInstruction(name: string): string {
   return value;
 }
 
-async function installProbe(app: string): Promise<void> {
-  for (const path of ['package.json', 'deploy/RUNBOOK.md', ...listRuntimePackages()]) {
-    await cp(join(repository, path), join(app, path), { recursive: true });
-  }
-  const build = join(repository, 'deploy/build.ts');
-  await run(process.execPath, ['--import', 'tsx', build, join(app, 'dist')]);
-}
-
 const folder = await mkdtemp(join(cacheFolder, 'probe-'));
 try {
   const root = join(folder, 'root');
   const file = join(folder, 'probe.tar');
   await mkdir(root);
   buildRuntimeBase(root);
-  await installProbe(join(root, 'app'));
+  copyImageFiles(repository, join(root, 'app'), dirname(buildProgram().path));
   if (isRollout)
     await cp(toolPath('kubectl'), join(root, 'usr/bin/kubectl'), { dereference: true });
   const image = isRollout ? IMAGES.rollout : IMAGES.probe;

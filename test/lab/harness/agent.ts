@@ -1,7 +1,7 @@
-import { cp, mkdir } from 'node:fs/promises';
-import { dirname, join, relative } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { IMAGE_FLAGS } from '../../support/image-flags.ts';
+import { copyImageFiles } from '../../support/image-layout.ts';
 import { run } from '../../support/programs.ts';
 import type { Pod } from './fabric.ts';
 import { type RunningProcess, start, UIDS } from './processes.ts';
@@ -14,7 +14,7 @@ const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 let staged: Promise<string> | undefined;
 
 /**
- * Copies the built code and its production dependencies to a directory that every uid can read,
+ * Copies the built program, as the image lays it out, to a directory that every uid can read,
  * because the checkout may be private. Returns that directory.
  */
 export function stageAgent(): Promise<string> {
@@ -66,13 +66,7 @@ export function startAgent(
 
 /** Copies the built agent of the checkout at `root` to `target`, and returns `target`. */
 export async function stageCheckout(root: string, target: string): Promise<string> {
-  const listing = await run('npm', ['ls', '--prefix', root, '--omit=dev', '--all', '--parseable']);
-  const packages = listing.split('\n').filter((path) => path.includes('/node_modules/'));
-  for (const path of [join(root, 'dist'), join(root, 'package.json'), ...packages]) {
-    const copy = join(target, relative(root, path));
-    await mkdir(dirname(copy), { recursive: true });
-    await cp(path, copy, { recursive: true });
-  }
+  copyImageFiles(root, target);
   await run('chmod', ['-R', 'a+rX', target]);
   return target;
 }
