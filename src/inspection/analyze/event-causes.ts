@@ -25,6 +25,16 @@ const UNBOUND_CLAIM = /^FailedScheduling:.* unbound .*PersistentVolumeClaims/;
 
 const EVENT_RULES: readonly EventRule[] = [
   {
+    // Only the API server's rejections show that the template or a policy must change.
+    code: 'pod-creation-failed',
+    pattern: /^FailedCreate:(?!.*(?:forbidden|invalid|denied|webhook|quota|violates))/i,
+    appliesTo: ({ phase }) => phase === 'Absent',
+    title: 'the pod cannot be created',
+    cause: 'The StatefulSet controller reports the quoted error for the pod or its volume claim.',
+    remedy:
+      'Read the object that the error names with kubectl describe. The StatefulSet controller retries automatically.',
+  },
+  {
     code: 'pod-creation-failed',
     pattern: /^FailedCreate:/,
     appliesTo: ({ phase }) => phase === 'Absent',

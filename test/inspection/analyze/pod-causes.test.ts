@@ -126,6 +126,20 @@ test("the StatefulSet's events explain a pod that cannot be created", async () =
   assert.equal(codes[0], 'pod-creation-failed');
 });
 
+test('a claim that is being deleted is not blamed on the template or a policy', async () => {
+  const event = {
+    involvedObject: { name: 'zookeeper' },
+    reason: 'FailedCreate',
+    message: `create Pod ${NAME} in StatefulSet zookeeper failed error: pvc data-${NAME} is being deleted`,
+  };
+  const pods = [1, 2].map((index) => pod(`zookeeper-${index}`, ADDRESSES[index] ?? ''));
+  const { causes } = await diagnoseAsJson(
+    withObjects(stopFirstServer({ status: {}, event }), { pods }),
+  );
+  assert.match(causes[0]?.summary ?? '', /is being deleted/);
+  assert.doesNotMatch(`${causes[0]?.cause} ${causes[0]?.remedy}`, /template|policy/);
+});
+
 test('a password in the URL of an event is neither printed nor saved', async (t) => {
   const event = { reason: 'FailedMount', message: 'cannot mount smb://user:hunter2@files/data' };
   const folder = createTempFolder(t);
