@@ -1,5 +1,6 @@
 import type { IncomingMessage, RequestListener, Server, ServerOptions } from 'node:http';
 import type { Socket } from 'node:net';
+import { groupBy } from '../model/collections.ts';
 import { http } from '../util/node-http.ts';
 
 interface ListenOptions {
@@ -207,7 +208,7 @@ export interface ConnectionLimits {
   readonly idleMs: number;
   /**
    * The maximum number of open client connections. Above this limit, the HTTP server closes the
-   * connection that has waited longest.
+   * oldest connection of the address that has the most.
    */
   readonly maxConnections: number;
 }
@@ -239,12 +240,14 @@ const BURST_FACTOR = 3;
 
 interface Client {
   readonly transport: Socket;
+  readonly address: string | undefined;
   readonly hasRequest: boolean;
 }
 
 /**
- * Counts connections and evicts the one that has waited longest if there are too many. Node's own
- * `maxConnections` rejects the newest connection instead, which could be the kubelet's.
+ * Counts connections and, if there are too many, evicts the oldest one of the busiest address. Node's
+ * own `maxConnections` rejects the newest connection instead, which could be the kubelet's. Age alone
+ * is not enough either, because a flood can replace all connections during one TLS handshake.
  */
 function trackClients(server: Server, maxConnections: number) {
   /**
@@ -257,8 +260,12 @@ function trackClients(server: Server, maxConnections: number) {
   let isEvictionScheduled = false;
 
   function evictAbove(limit: number): void {
-    for (const [key, { transport }] of waiting) {
-      if (waiting.size <= limit) return;
+    if (waiting.size <= limit) return;
+    const queues = [...groupBy([...waiting], ([, { address }]) => address).values()];
+    while (waiting.size > limit) {
+      const oldest = queues.reduce((a, b) => (b.length > a.length ? b : a)).shift();
+      if (oldest === undefined) return;
+      const [key, { transport }] = oldest;
       waiting.delete(key);
       // Close the connection with a TCP reset. A normal close would leave a TIME_WAIT socket, which
       // makes the sidecar's reads of the socket table more expensive.
@@ -270,7 +277,7 @@ function trackClients(server: Server, maxConnections: number) {
     accepted += 1;
     open += 1;
     const key = getConnectionKey(transport);
-    waiting.set(key, { transport, hasRequest: false });
+    waiting.set(key, { transport, address: transport.remoteAddress, hasRequest: false });
     transport.once('close', () => {
       open -= 1;
       if (waiting.get(key)?.transport === transport) waiting.delete(key);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
+import { createConnection } from 'node:net';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 import { connect } from 'node:tls';
@@ -24,16 +25,25 @@ before(() => {
   program = buildProgram();
 });
 
+/** The time for which a client on a busy node may be descheduled. The flood opens hundreds of connections in it. */
+const CLIENT_PAUSE_MS = 300;
+
+/** Sends a request like the kubelet, whose address is not that of the flood. */
 async function probeOverTls(port: number): Promise<{ status: number; tookMs: number }> {
   const beganMs = performance.now();
-  const socket = connect({ port, host: '127.0.0.1', rejectUnauthorized: false });
+  const socket = connect({
+    socket: createConnection({ port, host: '127.0.0.1', localAddress: '127.0.0.2' }),
+    rejectUnauthorized: false,
+  });
   let text = '';
   socket.setEncoding('latin1').on('error', () => {});
   socket.on('data', (chunk: string) => {
     text += chunk;
   });
   socket.setTimeout(15_000, () => socket.destroy());
-  socket.write('GET /livez HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n');
+  const sendRequest = () =>
+    socket.write('GET /livez HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n');
+  socket.once('secureConnect', () => setTimeout(sendRequest, CLIENT_PAUSE_MS));
   await new Promise((resolve) => socket.once('close', resolve));
   return {
     status: Number(/^HTTP\/1\.1 (\d{3})/.exec(text)?.[1] ?? 0),
