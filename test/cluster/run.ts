@@ -2,59 +2,19 @@
  * Runs the tests on a real Kubernetes and prints a table of their measurements. Positional
  * arguments select test files by a part of their name. `--provider` is `node` (Linux namespaces on
  * this machine), `kind`, or `none` (the kubeconfig's cluster). `--quick` runs only the cases that
- * CI runs.
+ * CI runs, and `--shard=I/N` only the Ith of N equal shares of the files.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
 import { fetchTools } from '../deploy/tools.ts';
 import { waitForExit } from '../support/programs.ts';
 import type { CaseResult } from './harness/case.ts';
-import {
-  createProvider,
-  type Extra,
-  PROVIDERS,
-  type Provider,
-  type ProviderName,
-} from './harness/providers.ts';
+import { createProvider, type Extra, PROVIDERS, type Provider } from './harness/providers.ts';
+import { listExtras, SCENARIOS, STORY, selectClusterFiles } from './selection.ts';
 
-const { values: options, positionals: wanted } = parseArgs({
-  allowPositionals: true,
-  options: {
-    provider: { type: 'string', default: 'node' },
-    quick: { type: 'boolean', default: false },
-  },
-});
-
-const SCENARIOS = join(import.meta.dirname, 'scenarios');
-
-/** The files that contain the quick cases. */
-const QUICK = [
-  'story.test.ts',
-  'gate.test.ts',
-  'guide.test.ts',
-  'rollout.test.ts',
-  'rollout-job.test.ts',
-];
-
-/** This file runs behind a stand-in proxy if Istio's source is unavailable. */
-const STORY = 'story.test.ts';
-
-/** These files need the node's own scripts, or the programs that it compiles. */
-const NODE_ONLY = ['nodes.test.ts', 'simulation.test.ts'];
-
-/** The add-ons that each test file needs. */
-const EXTRAS: ReadonlyMap<string, readonly Extra[]> = new Map([
-  ['install.test.ts', ['prometheus']],
-  ['mesh.test.ts', ['istio']],
-  ['mesh-hold.test.ts', ['istio']],
-  ['mesh-peers.test.ts', ['istio']],
-  ['prometheus.test.ts', ['prometheus']],
-  ['simulation.test.ts', ['controllers']],
-  [STORY, ['istio']],
-]);
+const { options, wanted, files: selected } = selectClusterFiles(process.argv.slice(2));
 
 async function main(): Promise<number> {
   const name = PROVIDERS.find((known) => known === options.provider);
@@ -63,7 +23,6 @@ async function main(): Promise<number> {
     return 2;
   }
   const provider = createProvider(name);
-  const selected = selectFiles().filter((file) => canRunOn(name, file));
   if (selected.length === 0) {
     console.error(`no test file for --provider=${name} matches: ${wanted.join(' ')}`);
     return 2;
@@ -88,17 +47,6 @@ async function main(): Promise<number> {
   if (skipped.length === 0) return exitCode;
   console.log(`could not run: ${skipped.join(', ')}`);
   return 1;
-}
-
-function listExtras(file: string): readonly Extra[] {
-  return EXTRAS.get(file) ?? [];
-}
-
-/** The kind provider installs no Istio, and loads only the sidecar's image. */
-function canRunOn(provider: ProviderName, file: string): boolean {
-  if (NODE_ONLY.includes(file)) return provider === 'node';
-  const needsMore = file === 'rollout-job.test.ts' || listExtras(file).includes('istio');
-  return provider !== 'kind' || !needsMore;
 }
 
 let running: ChildProcess | null = null;
@@ -133,18 +81,6 @@ async function withCluster(
     await provider.down();
     rmSync(folder, { recursive: true });
   }
-}
-
-/** Returns the test files to run, the most important ones first. */
-function selectFiles(): readonly string[] {
-  const others = readdirSync(SCENARIOS).filter(
-    (file) => file.endsWith('.test.ts') && !QUICK.includes(file),
-  );
-  return [...QUICK, ...(options.quick ? [] : others.sort())].filter((file) =>
-    wanted.length === 0
-      ? !file.endsWith('.long.test.ts')
-      : wanted.some((part) => file.includes(part)),
-  );
 }
 
 /** A failure is final, because a timeout on a cluster can mean that a rollout is stuck. */

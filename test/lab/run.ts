@@ -3,6 +3,7 @@
  * the files whose names contain them.
  *
  *   --all             include `*.fetched.test.ts` (downloads) and `*.long.test.ts`
+ *   --shard=I/N       run only the Ith of N equal shares of the files
  *   --at-once=N       run N files side by side
  *   --releases=all    test the newest ZooKeeper release as well as Debian's
  *   --soak-seconds=N  set the duration of the soak tests
@@ -10,26 +11,15 @@
  *   --both-sources    run a netlink agent and a /proc agent on each member, and compare them
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { parseArgs } from 'node:util';
 import { type FileResult, retryMissedDeadlines } from '../runner/retries.ts';
 import { waitForExit } from '../support/programs.ts';
 import { formatOutcomes, readResults } from './harness/results.ts';
+import { SCENARIOS, selectLabFiles } from './selection.ts';
 
-const { values: options, positionals: wanted } = parseArgs({
-  allowPositionals: true,
-  options: {
-    all: { type: 'boolean', default: false },
-    'at-once': { type: 'string' },
-    releases: { type: 'string' },
-    'soak-seconds': { type: 'string' },
-    'soak-pauses': { type: 'boolean', default: false },
-    'both-sources': { type: 'boolean', default: false },
-  },
-});
+const { options, files } = selectLabFiles(process.argv.slice(2));
 /** Each test file runs in its own process, so it receives the options as environment variables. */
 const passedOn = Object.entries({
   QUORUM_LAB_RELEASES: options.releases,
@@ -37,12 +27,6 @@ const passedOn = Object.entries({
   QUORUM_LAB_SOAK_PAUSES: options['soak-pauses'] ? 'yes' : undefined,
   QUORUM_LAB_BOTH_SOURCES: options['both-sources'] ? 'yes' : undefined,
 }).filter(([, value]) => value !== undefined);
-const directory = fileURLToPath(new URL('./scenarios/', import.meta.url));
-const files = readdirSync(directory)
-  .filter((name) => name.endsWith('.test.ts'))
-  .filter((name) => options.all || !/\.(?:fetched|long)\.test\.ts$/.test(name) || wanted.length > 0)
-  .filter((name) => wanted.length === 0 || wanted.some((part) => name.includes(part)))
-  .sort();
 
 /** Two agents beside each member are twice the load. */
 const sideBySide = Number(options['at-once'] ?? (options['both-sources'] ? '1' : '2'));
@@ -101,7 +85,7 @@ async function runFile(name: string): Promise<FileResult> {
     `--test-reporter=${RESULT_REPORTER}`,
     `--test-reporter-destination=${resultFile}`,
   ];
-  const argv = ['--import', 'tsx', ...reporters, join(directory, name)];
+  const argv = ['--import', 'tsx', ...reporters, join(SCENARIOS, name)];
   const child = spawn(process.execPath, argv, {
     stdio: ['inherit', 'pipe', 'pipe'],
     env: { ...process.env, ...Object.fromEntries(passedOn), QUORUM_LAB_RESULTS: outcomes },

@@ -1,0 +1,64 @@
+# Runs the lab and cluster cases that are too long for each commit. test/runner/runs.test.ts fails if these commands
+# leave out a test file.
+name: long
+on:
+  schedule:
+    - cron: "23 2 * * 6"
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  lab:
+    runs-on: ubuntu-latest
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1/4, 2/4, 3/4, 4/4]
+    container:
+      image: docker.io/library/node:20-bookworm
+      # The lab creates network namespaces.
+      options: --privileged
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with:
+          go-version: stable
+          cache: false
+      - uses: mamba-org/setup-micromamba@add3a49764cedee8ee24e82dfde87f5bc2914462 # v2.0.7
+        with:
+          init-shell: none
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: apt-get update -q && apt-get install -q -y --no-install-recommends default-jdk-headless galera-4 mariadb-server maven python3-pip rsync
+        env:
+          DEBIAN_FRONTEND: noninteractive
+      - run: .ci/run npm run test:lab -- --all --releases=all --shard=${{ matrix.shard }}
+  kind:
+    runs-on: ubuntu-latest
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1/4, 2/4, 3/4, 4/4]
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - run: npm ci
+      - run: npm run test:cluster -- --provider=kind --shard=${{ matrix.shard }}
+  # These files need the test node, and so cgroup v1, which GitHub's runners lack. Register a runner on the host that
+  # test/cluster/README.md describes. Without one, the job fails after a day in the queue.
+  node:
+    runs-on: [self-hosted, linux]
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - run: .ci/run npm run test:cluster -- story mesh nodes simulation rollout-job resources

@@ -1,0 +1,68 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { selectShard } from '../runner/shards.ts';
+import type { Extra } from './harness/providers.ts';
+
+export const SCENARIOS = join(import.meta.dirname, 'scenarios');
+
+/** The files that contain the quick cases. */
+const QUICK = [
+  'story.test.ts',
+  'gate.test.ts',
+  'guide.test.ts',
+  'rollout.test.ts',
+  'rollout-job.test.ts',
+];
+
+/** This file runs behind a stand-in proxy if Istio's source is unavailable. */
+export const STORY = 'story.test.ts';
+
+/** These files need the node's own scripts, or the programs that it compiles. */
+const NODE_ONLY = ['nodes.test.ts', 'simulation.test.ts'];
+
+/** The add-ons that each test file needs. */
+const EXTRAS: ReadonlyMap<string, readonly Extra[]> = new Map([
+  ['install.test.ts', ['prometheus']],
+  ['mesh.test.ts', ['istio']],
+  ['mesh-hold.test.ts', ['istio']],
+  ['mesh-peers.test.ts', ['istio']],
+  ['prometheus.test.ts', ['prometheus']],
+  ['simulation.test.ts', ['controllers']],
+  [STORY, ['istio']],
+]);
+
+export function listExtras(file: string): readonly Extra[] {
+  return EXTRAS.get(file) ?? [];
+}
+
+/** The kind provider installs no Istio, and loads only the sidecar's image. */
+function canRunOn(provider: string, file: string): boolean {
+  if (NODE_ONLY.includes(file)) return provider === 'node';
+  const needsMore = file === 'rollout-job.test.ts' || listExtras(file).includes('istio');
+  return provider !== 'kind' || !needsMore;
+}
+
+/** Parses the arguments of run.ts, and lists the test files that they select, the most important ones first. */
+export function selectClusterFiles(args: readonly string[]) {
+  const { values: options, positionals: wanted } = parseArgs({
+    args: [...args],
+    allowPositionals: true,
+    options: {
+      provider: { type: 'string', default: 'node' },
+      quick: { type: 'boolean', default: false },
+      shard: { type: 'string', default: '1/1' },
+    },
+  });
+  const others = readdirSync(SCENARIOS).filter(
+    (file) => file.endsWith('.test.ts') && !QUICK.includes(file),
+  );
+  const files = [...QUICK, ...(options.quick ? [] : others.sort())]
+    .filter((file) =>
+      wanted.length === 0
+        ? !file.endsWith('.long.test.ts')
+        : wanted.some((part) => file.includes(part)),
+    )
+    .filter((file) => canRunOn(options.provider, file));
+  return { options, wanted, files: selectShard(files, options.shard) };
+}

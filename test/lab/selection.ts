@@ -1,0 +1,31 @@
+import { readdirSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+import { selectShard } from '../runner/shards.ts';
+
+export const SCENARIOS = fileURLToPath(new URL('./scenarios/', import.meta.url));
+
+/** Parses the arguments of run.ts, and lists the test files that they select. */
+export function selectLabFiles(args: readonly string[]) {
+  const { values: options, positionals: wanted } = parseArgs({
+    args: [...args],
+    allowPositionals: true,
+    options: {
+      all: { type: 'boolean', default: false },
+      'at-once': { type: 'string' },
+      shard: { type: 'string', default: '1/1' },
+      releases: { type: 'string' },
+      'soak-seconds': { type: 'string' },
+      'soak-pauses': { type: 'boolean', default: false },
+      'both-sources': { type: 'boolean', default: false },
+    },
+  });
+  const files = readdirSync(SCENARIOS)
+    .filter((name) => name.endsWith('.test.ts'))
+    .filter(
+      (name) => options.all || !/\.(?:fetched|long)\.test\.ts$/.test(name) || wanted.length > 0,
+    )
+    .filter((name) => wanted.length === 0 || wanted.some((part) => name.includes(part)))
+    .sort();
+  return { options, files: selectShard(files, options.shard) };
+}
