@@ -80,7 +80,10 @@ function rejectOnUncaughtError(): Promise<never> {
 function formatInternalError(thrown: unknown): string {
   const stack = thrown instanceof Error ? (thrown.stack ?? '') : '';
   const [, place] = /^ +at .*file:.*\/([\w.-]+:\d+):\d+\)?$/m.exec(stack) ?? [];
-  const where = place === undefined ? '' : ` in ${place}`;
+  // The nearest named function identifies the module, because a file of the bundle contains many.
+  const [, name] = /^ +at (?:async |new )?([\w.]+) \(file:/m.exec(stack) ?? [];
+  const inFunction = name === undefined ? '' : ` (${name})`;
+  const where = place === undefined ? '' : ` in ${place}${inFunction}`;
   return `quorum-probe: internal error${where}: ${sanitizeLine(getErrorMessage(thrown))}. This is a fault of quorum-probe and says nothing about the ensemble. Please report it with the command that you ran.\n`;
 }
 

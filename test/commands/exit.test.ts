@@ -60,7 +60,7 @@ test('an exception that ends a command is one line and exit code 2', (t) => {
   const { status, stdout, stderr } = built.run(['diagnose', 'sts/zookeeper'], environment);
   assert.deepEqual([status, stdout], [2, '']);
   assert.match(stderr, INTERNAL_ERROR);
-  assert.match(stderr, /in kubectl\.js:\d+: /);
+  assert.match(stderr, /in [\w-]+\.js:\d+ \([\w.]+\): /);
 });
 
 for (const [command, fault] of [
