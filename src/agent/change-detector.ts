@@ -1,4 +1,5 @@
-import type { QueryResults } from '../model/evidence.ts';
+import { isDeepStrictEqual } from 'node:util';
+import type { EnvoyResponse, QueryResults } from '../model/evidence.ts';
 import type { Observation } from '../model/observation.ts';
 import { listPeerPorts, type Profile } from '../model/profile.ts';
 import {
@@ -50,6 +51,7 @@ export function createHealthInputChangeDetector(profile: Profile): HealthInputCh
     return ageMs >= fromMs && ageMs < untilMs;
   };
   let previous: readonly unknown[] = [];
+  let previousEnvoy: EnvoyResponse | undefined;
   let changedMs = 0;
   let requestedMs = 0;
   let hadQueuedBytes = false;
@@ -67,9 +69,13 @@ export function createHealthInputChangeDetector(profile: Profile): HealthInputCh
     const sockets = [...(table?.listeners ?? []), ...connections];
     const current = [...sockets.map(fingerprintSocket), ...listQueryStates(asked)];
     const isSame =
-      current.length === previous.length && current.every((value, at) => value === previous[at]);
+      current.length === previous.length &&
+      current.every((value, at) => value === previous[at]) &&
+      // Each poll of Envoy returns a new object, although the configuration rarely changes.
+      isDeepStrictEqual(asked.envoy?.answer, previousEnvoy);
     if (!isSame) changedMs = nowMs;
     previous = current;
+    previousEnvoy = asked.envoy?.answer;
     const isLarge = (table?.connections.length ?? 0) >= MANY_CONNECTIONS;
     if (isSame && isLarge && nowMs - requestedMs < MANY_CONNECTIONS_INTERVAL_MS) return false;
     requestedMs = nowMs;
@@ -95,16 +101,15 @@ function fingerprintSocket(socket: Socket): string {
 }
 
 /**
- * Converts the latest responses of the local server, Envoy and the peers' sidecars to values that
+ * Converts the latest responses of the local server and the peers' sidecars to values that
  * can be compared with `===` to detect a change between two polls. A failed request is a new object
  * each time, so it always counts as a change.
  */
-function listQueryStates({ server, srvr, envoy, peers, meshTest }: QueryResults): unknown[] {
+function listQueryStates({ server, srvr, peers, meshTest }: QueryResults): unknown[] {
   const isSteady = server?.status.state === 'serving' && server.stalledMs === 0;
   const responses = [...(peers?.answer.answers.values() ?? [])];
   return [
     isSteady ? JSON.stringify({ ...server.status, commits: null }) : (server ?? srvr),
-    envoy,
     meshTest,
     ...responses.map((response) =>
       response.kind === 'answered' ? (response.revision ?? response) : response,

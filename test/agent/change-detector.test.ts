@@ -4,6 +4,7 @@ import {
   createHealthInputChangeDetector,
   MANY_CONNECTIONS,
 } from '../../src/agent/change-detector.ts';
+import { type EnvoyResponse, NO_QUERY_RESULTS } from '../../src/model/evidence.ts';
 import { KEEP_ALL_SOCKETS } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { buildTable, POD, row } from '../links/rows.ts';
@@ -43,4 +44,30 @@ test('behind a mesh proxy, only the connections of members count as a change', (
   };
   assert.equal(isChange('10.97.0.1'), true);
   assert.equal(isChange('10.98.0.1'), false);
+});
+
+test('a poll of Envoy counts as a change only if the response differs', () => {
+  const first: EnvoyResponse = {
+    kind: 'answered',
+    version: null,
+    istioVersion: null,
+    redirection: 'told',
+    ports: new Map(),
+    connectFailures: [],
+    missing: [],
+    tooLong: [],
+  };
+  const isChange = (second: EnvoyResponse | null) => {
+    const { hasChanged } = createHealthInputChangeDetector(zookeeper);
+    const poll = (answer: EnvoyResponse | null, nowMs: number) => {
+      const asked = { ...NO_QUERY_RESULTS, envoy: answer && { answer, atMs: nowMs } };
+      return hasChanged({ ...observe(buildTable([]), { nowMs }), asked }, KEEP_ALL_SOCKETS);
+    };
+    poll(first, 0);
+    return poll(second, 60_000);
+  };
+  assert.equal(isChange(structuredClone(first)), false);
+  assert.equal(isChange({ ...first, missing: ['clusters: timeout'] }), true);
+  assert.equal(isChange({ kind: 'failed', reason: 'connection refused' }), true);
+  assert.equal(isChange(null), true);
 });
