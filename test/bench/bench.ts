@@ -84,6 +84,7 @@ const HELP = `npm run bench -- [--only installed,saturated,scan,tick,judge,idle,
   --only LIST     run only these parts; by default all but accuracy, which takes over an hour
   --against MAIN  another build's dist/main.js, which the parts installed, saturated and memory also measure
   --members LIST  the ensemble sizes for the part installed (default: 3,9,30)
+  --seconds W,M   the warm-up and each of the two measurements of the part installed (default: 240,120)
   --quick         fewer rounds: shows that it works, its figures are not to be quoted
 
 ${ACCURACY_HELP}`;
@@ -94,6 +95,7 @@ const { values } = parseArgs({
     ...ACCURACY_FLAGS,
     quick: { type: 'boolean', default: false },
     members: { type: 'string', default: '3,9,30' },
+    seconds: { type: 'string' },
     against: { type: 'string' },
     help: { type: 'boolean', default: false },
   },
@@ -114,6 +116,8 @@ if (values.help) {
 function findUnmetRequirement(parts: ReadonlySet<string>): string | null {
   const unknown = [...parts].filter((part) => !PARTS.some((known) => known === part));
   if (unknown.length > 0) return `no part "${unknown.join(',')}"; there are ${PARTS.join(', ')}`;
+  if (values.seconds !== undefined && !/^\d+,[1-9]\d*$/.test(values.seconds))
+    return '--seconds needs two whole numbers, such as 240,120';
   try {
     parseAccuracyOptions(values, values.quick);
   } catch (error) {
@@ -159,8 +163,10 @@ async function bench(parts: ReadonlySet<string>, plan: typeof FULL): Promise<voi
   if (values.against !== undefined) builds.set('the other build', values.against);
   if (parts.has('installed')) {
     const { name, path: node } = await nodeRelease(imageMajor());
+    const [warmUpMs = plan.installed.warmUpMs, durationMs = plan.installed.durationMs] =
+      values.seconds?.split(',').map((seconds) => Number(seconds) * 1_000) ?? [];
     for (const members of values.members.split(',').map(Number)) {
-      const table = await benchInstalled({ ...plan.installed, node, builds, members });
+      const table = await benchInstalled({ warmUpMs, durationMs, node, builds, members });
       printLine(`### As installed: ${members} members, ${name}\n\n${table}`);
     }
   }

@@ -1,6 +1,6 @@
 /** Runs gated sidecars beside real ZooKeeper servers, with the requests that they get in a cluster. */
-import { mkdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Fabric, Pod } from '../lab/harness/fabric.ts';
 import { getPodDnsName, HEADLESS_SERVICE, startResolver } from '../lab/harness/resolver.ts';
@@ -12,6 +12,7 @@ import {
 } from '../lab/systems/zookeeper/zookeeper.ts';
 import { eventually } from '../support/eventually.ts';
 import { readStartFlags } from '../support/image-flags.ts';
+import { copyImageFiles } from '../support/image-layout.ts';
 import { buildTestProgramCommand, run, startProgram } from '../support/programs.ts';
 import { PORT } from './pod.ts';
 
@@ -43,6 +44,13 @@ export async function startZooKeeper(fabric: Fabric): Promise<void> {
   }
 }
 
+/** Returns a folder that has the checkout's build as its image lays it out. */
+function stageImageFiles(checkout: string): string {
+  const app = join(getWorkspace().directory, 'builds', resolve(checkout), 'app');
+  if (!existsSync(app)) copyImageFiles(checkout, app);
+  return app;
+}
+
 /** Each build runs with the Node.js flags and the gate settings of its own checkout. */
 export function buildProbeCommand(
   node: string,
@@ -55,7 +63,7 @@ export function buildProbeCommand(
   return [
     node,
     ...readStartFlags(join(checkout, 'package.json')),
-    program,
+    join(stageImageFiles(checkout), 'dist/main.js'),
     `--service=${HEADLESS_SERVICE}`,
     `--replicas=${fabric.pods.length}`,
     `--pod-name=${pod.name}`,
