@@ -3,17 +3,18 @@
  * follower last received data from its leader: while idle, under load, and while the leader is
  * paused. Each reading is the time of the scan and the time of the last data, in milliseconds.
  */
+
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createEnsemble, startTogether } from './harness/ensemble.ts';
 import { startInFabric } from './harness/fabric-program.ts';
 import { groupByRole, waitUntilSettled } from './harness/scenario.ts';
-import { PORTS } from './systems/zookeeper/zookeeper.ts';
+import { defineZooKeeper, PORTS } from './systems/zookeeper/zookeeper.ts';
 
 const [file = 'heartbeats.json'] = process.argv.slice(2);
 const WRITERS = 4;
 
-const ensemble = await createEnsemble({ label: 'beats', size: 3 });
+const ensemble = await createEnsemble(defineZooKeeper({ label: 'beats' }));
 try {
   await startTogether(ensemble);
   await waitUntilSettled(ensemble);

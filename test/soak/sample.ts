@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { statusMiB } from '../bench/memory.ts';
 import type { MemoryCgroup } from '../bench/memory-cgroup.ts';
-import type { Member } from '../lab/harness/ensemble.ts';
+import type { Member } from '../lab/harness/members.ts';
 import { liveHeapMiB } from '../load/worst-case.ts';
 import type { SoakSample } from './record.ts';
 

@@ -3,6 +3,7 @@
  * whose peers keep restarting. It uses the image's Node.js, flags and memory limit, and needs root.
  * It exits with 1 if memory or descriptors leak, a probe fails, or the agent exits.
  */
+
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -16,15 +17,12 @@ import {
 } from '../bench/memory-cgroup.ts';
 import { imageMajor, nodeRelease } from '../bench/node-release.ts';
 import { AGENT_PORT } from '../lab/harness/agent.ts';
-import {
-  createEnsemble,
-  type Ensemble,
-  type Member,
-  startTogether,
-} from '../lab/harness/ensemble.ts';
+import { createEnsemble, type Ensemble, startTogether } from '../lab/harness/ensemble.ts';
 import { startInFabric } from '../lab/harness/fabric-program.ts';
+import type { Member } from '../lab/harness/members.ts';
 import { checkRequirements, NEEDS } from '../lab/harness/requirements.ts';
 import { waitUntilSettled } from '../lab/harness/scenario.ts';
+import { defineZooKeeper } from '../lab/systems/zookeeper/zookeeper.ts';
 import { LIVE_HEAP } from '../load/worst-case.ts';
 import { IMAGE_FLAGS } from '../support/image-flags.ts';
 import { type ClientCounts, listSoakFailures, type SoakSample, soakMarkdown } from './record.ts';
@@ -56,13 +54,8 @@ async function soak(forMs: number, json: string | undefined): Promise<number> {
   const preload = join(dirname(node.path), 'live-heap.mjs');
   copyFileSync(LIVE_HEAP, preload);
   const cgroup = openMemoryCgroup(CONTAINER_LIMIT_MIB);
-  const ensemble = await createEnsemble({
-    label: 'soak',
-    size: 3,
-    agentArguments: (pod, { pods }) => [
-      ...['--members', pods.map(({ address }) => address).join(',')],
-      ...['--pod-ip', pod.address, '--ask', 'srvr,peers'],
-    ],
+  const ensemble = await createEnsemble(defineZooKeeper({ label: 'soak' }), {
+    agentArguments: () => ['--ask=srvr,peers'],
     agentRuntime: ({ index }) =>
       index === 0
         ? { node: node.path, nodeArguments: [`--import=${preload}`], within: cgroup.inside }

@@ -9,8 +9,8 @@ import { buildTestProgramCommand, waitForExit } from '../../support/programs.ts'
 import { stageCheckout } from '../harness/agent.ts';
 import { checkRequirements } from '../harness/requirements.ts';
 import { getWorkspace } from '../harness/workspace.ts';
-import type { ProbeBuild } from './members.ts';
 import type { ScenarioResult } from './results.ts';
+import type { ProbeBuild } from './sidecars.ts';
 import { listFailures } from './summary.ts';
 import { SYSTEMS } from './systems.ts';
 import type { AccuracySystem } from './types.ts';

@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict';
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { WRITE_TIMEOUT_MS } from '../harness/client.ts';
 import { createFabric, type Fabric } from '../harness/fabric.ts';
-import { createMember, type ProbeBuild, startProbes } from './members.ts';
-import { removePacketFilters } from './network.ts';
+import { createMembers, type Member } from '../harness/members.ts';
+import { removePacketFilters } from '../harness/network.ts';
 import { type Phase, type ScenarioResult, type StopResult, scorePhase } from './results.ts';
-import { queryProbe, type Sampler, startSampler, WRITE_TIMEOUT_MS } from './sampler.ts';
+import { queryProbe, type Sampler, startSampler } from './sampler.ts';
 import { MAX_WRONG_SECONDS, type Sample } from './score.ts';
-import { type EnsembleSpec, type Lab, type LabMember, type PhaseOptions, PROBES } from './types.ts';
+import { type ProbeBuild, startSidecars } from './sidecars.ts';
+import { type EnsembleSpec, type Lab, type PhaseOptions, PROBES } from './types.ts';
 
 const SERVING_TIMEOUT_MS = 180_000;
 const RECOVERY_TIMEOUT_MS = 90_000;
@@ -21,6 +23,7 @@ const POLL_MS = 200;
 export class RecordingLab implements Lab {
   readonly seed: number;
   readonly faultCount: number;
+  members: readonly Member[] = [];
   readonly #build: ProbeBuild;
   readonly #samplers: Sampler[] = [];
   readonly #phases: Phase[] = [];
@@ -38,11 +41,14 @@ export class RecordingLab implements Lab {
     return this.#ensemble.fabric;
   }
 
-  async start(spec: EnsembleSpec): Promise<readonly LabMember[]> {
+  async start(spec: EnsembleSpec): Promise<readonly Member[]> {
     const fabric = await createFabric('accuracy', spec.size, { inOwnNamespace: true });
     this.#ensemble = { spec, fabric };
-    const members: LabMember[] = [];
-    for (const pod of fabric.pods) members.push(await createMember(spec, fabric, pod));
+    const members = await createMembers(spec, fabric, {
+      mesh: spec.mesh,
+      startSidecar: (place) => startSidecars(spec, place, this.#build),
+    });
+    this.members = members;
     const initial = members.slice(0, spec.initialSize);
     for (const { server } of initial) await server.start();
     await spec.form?.(initial);
@@ -54,11 +60,11 @@ export class RecordingLab implements Lab {
     return members;
   }
 
-  async addMember(member: LabMember): Promise<void> {
+  async addMember(member: Member): Promise<void> {
     assert.ok(this.#ensemble, 'call lab.start first');
     const { spec } = this.#ensemble;
     if (member.server.pid === null) await member.server.start();
-    startProbes(spec, member, this.#build);
+    await member.agent.start();
     const sampler = startSampler(member, spec.createClient(member), spec.sampleIntervalMs);
     this.#samplers.push(sampler);
     const hasReports = () => PROBES.every((probe) => sampler.reports[probe].length > 0);
@@ -76,11 +82,11 @@ export class RecordingLab implements Lab {
     this.#phases.push({ ...options, startMs, endMs: Date.now(), load: loadavg()[0] ?? 0 });
   }
 
-  async stopMember(member: LabMember): Promise<void> {
+  async stopMember(member: Member): Promise<void> {
     if (!(await this.#stopIfAllowed(member))) await member.server.stop('SIGKILL');
   }
 
-  async stopFirstAllowed(candidates: readonly LabMember[]): Promise<void> {
+  async stopFirstAllowed(candidates: readonly Member[]): Promise<void> {
     for (const candidate of candidates) {
       const sampler = this.#samplers.find(({ member }) => member === candidate);
       if (sampler?.writes.at(-1)?.value && (await this.#stopIfAllowed(candidate))) break;
@@ -115,7 +121,7 @@ export class RecordingLab implements Lab {
   }
 
   /** Returns whether the member was stopped. The outcome is checked in the background. */
-  async #stopIfAllowed(member: LabMember): Promise<boolean> {
+  async #stopIfAllowed(member: Member): Promise<boolean> {
     const { ok, body } = await queryProbe(member, 'gated', '/stop-allowed').catch((error) => ({
       ok: false,
       body: String(error),

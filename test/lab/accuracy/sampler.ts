@@ -5,24 +5,22 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Report } from '../../../src/model/report.ts';
 import { AGENT_PORT } from '../harness/agent.ts';
+import { CHECK_TIMEOUT_MS, type MemberClient, WRITE_TIMEOUT_MS } from '../harness/client.ts';
+import type { Member } from '../harness/members.ts';
 import type { MemberHistory, Sample } from './score.ts';
-import { type LabMember, type MemberClient, PROBES, type ProbeName } from './types.ts';
+import { PROBES, type ProbeName } from './types.ts';
 
 export const PROBE_PORTS = { gated: AGENT_PORT, passive: AGENT_PORT + 1 } as const;
 
-/** A write that takes longer than this has failed. */
-export const WRITE_TIMEOUT_MS = 5000;
 /** Either verdict is defensible for a member whose writes are slower than this. */
 const SLOW_WRITE_MS = 2000;
-/** The `timeoutSeconds` of the gate's readinessProbe. */
-export const CHECK_TIMEOUT_MS = 2000;
 const CHECK_INTERVAL_MS = 2000;
 /** Reports are expensive, and detection times are only summarized for the gated probe. */
 const REPORT_INTERVALS_MS = { gated: 1000, passive: 4000 };
 
 /** Records one member's writes, checks and reports until the process exits. */
 export interface Sampler extends MemberHistory {
-  readonly member: LabMember;
+  readonly member: Member;
   readonly reports: Readonly<Record<ProbeName, readonly Sample<Report>[]>>;
   /** Suspends the writer. The result of the first write afterwards also stands for the pause. */
   pauseWrites(durationMs: number): Promise<void>;
@@ -31,7 +29,7 @@ export interface Sampler extends MemberHistory {
 const keepAlive = new Agent({ keepAlive: true });
 
 export function queryProbe(
-  { pod }: LabMember,
+  { pod }: Member,
   probe: ProbeName,
   path: string,
 ): Promise<{ ok: boolean; body: string }> {
@@ -52,7 +50,7 @@ export function queryProbe(
   });
 }
 
-export function startSampler(member: LabMember, client: MemberClient, intervalMs = 500): Sampler {
+export function startSampler(member: Member, client: MemberClient, intervalMs = 500): Sampler {
   const checks: Record<string, Sample[]> = {};
   for (const probe of PROBES) {
     checks[probe] = sample(intervalMs, () =>
@@ -89,7 +87,7 @@ export function startSampler(member: LabMember, client: MemberClient, intervalMs
   };
 }
 
-function sampleReports(member: LabMember, probe: ProbeName): Sample<Report>[] {
+function sampleReports(member: Member, probe: ProbeName): Sample<Report>[] {
   return sample(REPORT_INTERVALS_MS[probe], async () => {
     const response = await queryProbe(member, probe, '/api/v1/report').catch(() => null);
     if (!response?.ok) return undefined;

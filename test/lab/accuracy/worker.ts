@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { getWorkspace } from '../harness/workspace.ts';
 import type { Job } from './benchmark.ts';
 import { RecordingLab } from './lab.ts';
 import type { ScenarioResult } from './results.ts';
@@ -14,7 +13,6 @@ const { system, scenario, build, seed, faultCount, output }: Job = JSON.parse(
 const runScenario = SYSTEMS.find(({ name }) => name === system)?.scenarios[scenario];
 assert.ok(runScenario, `there is no scenario ${system}/${scenario}`);
 
-const { directory } = getWorkspace();
 // The parent holds this pipe open, so the ensemble cannot outlive an interrupted benchmark.
 process.stdin.on('end', () => process.exit(1)).resume();
 
@@ -28,10 +26,9 @@ writeFileSync(
   join(output, 'timeline.txt'),
   result.phases.map(({ timeline }) => `${timeline}\n`).join(''),
 );
-for (const folder of readdirSync(directory, { withFileTypes: true })) {
-  const files = folder.isDirectory() ? readdirSync(join(directory, folder.name)) : [];
-  for (const file of files.filter((name) => /\.(?:log|jsonl)$/.test(name))) {
-    cpSync(join(directory, folder.name, file), join(output, folder.name, file));
+for (const { directory, pod } of lab.members) {
+  for (const file of readdirSync(directory).filter((name) => /\.(?:log|jsonl)$/.test(name))) {
+    cpSync(join(directory, file), join(output, pod.name, file));
   }
 }
 // Exiting stops the samplers, and the workspace then removes all processes and namespaces.

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Report } from '../../../src/model/report.ts';
 import { AGENT_PORT } from './agent.ts';
 import type { Fabric } from './fabric.ts';
-import type { RunningProcess } from './processes.ts';
+import { combineProcesses, type RunningProcess } from './processes.ts';
 import type { PodState, Watch } from './watch.ts';
 
 /**
@@ -26,15 +26,7 @@ export function startAgents(
   launch: (added: readonly string[], name: string) => RunningProcess,
 ): RunningProcess {
   if (!BOTH_SOURCES) return launch([], 'agent');
-  const both = [launch(BY_NETLINK, 'agent'), launch(BY_PROC, 'agent-by-proc')] as const;
-  return {
-    pid: both[0].pid,
-    ended: both[0].ended,
-    signal: (name) => both.forEach((one) => void one.signal(name)),
-    async stop(name) {
-      await Promise.all(both.map((one) => one.stop(name)));
-    },
-  };
+  return combineProcesses(launch(BY_NETLINK, 'agent'), launch(BY_PROC, 'agent-by-proc'));
 }
 
 /** How long the /proc agent may take to agree. It reads the table only every 5 to 15 s. */

@@ -11,16 +11,16 @@ import type { KubectlResult } from '../../../src/kubernetes/kubectl.ts';
 import { quoteShellArgument } from '../../../src/model/shell.ts';
 import { fakeKubectlGet } from '../../inspection/fake-cluster.ts';
 import { forwardToNamespace, runInNamespace } from './diagnose-kubectl.ts';
-import type { SystemMember } from './system.ts';
+import type { Member } from './members.ts';
 import { getWorkspace } from './workspace.ts';
 
 interface LabStatefulSet {
   /** The name of the StatefulSet, and of its container and image. */
   readonly name: string;
   /** The pods in ordinal order. Each has an outdated revision until it is evicted. */
-  readonly members: readonly SystemMember[];
+  readonly members: readonly Member[];
   /** Restarts the server of an evicted pod. The pod is terminating until the promise resolves. */
-  readonly replace: (member: SystemMember) => Promise<void>;
+  readonly replace: (member: Member) => Promise<void>;
 }
 
 interface LabKubectl {
@@ -50,7 +50,7 @@ export async function serveStatefulSet(t: TestContext, set: LabStatefulSet): Pro
     fail = reject;
   });
 
-  function findMember(name: string): SystemMember {
+  function findMember(name: string): Member {
     const found = pods.find((pod) => pod.name === name);
     if (found === undefined) throw new Error(`there is no pod ${name}`);
     return found.member;

@@ -1,4 +1,4 @@
-import type { Member } from './ensemble.ts';
+import type { Member } from './members.ts';
 
 type Series = Readonly<Record<string, number>>;
 

@@ -74,3 +74,17 @@ export function buildNamespaceArguments(
   const confinement = ['--no-new-privs', '--bounding-set=-all', '--inh-caps=-all'];
   return ['netns', 'exec', namespace, 'setpriv', ...identity, ...confinement, '--', ...command];
 }
+
+/** Makes two processes act as one container, which has the pid and the lifetime of `main`. */
+export function combineProcesses(main: RunningProcess, other: RunningProcess): RunningProcess {
+  return {
+    ...main,
+    signal(name) {
+      main.signal(name);
+      other.signal(name);
+    },
+    async stop(name) {
+      await Promise.all([main.stop(name), other.stop(name)]);
+    },
+  };
+}

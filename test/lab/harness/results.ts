@@ -84,3 +84,7 @@ function formatDetection(value: Detection | null): string {
   if (value === null) return '–';
   return value.seconds === null ? '–' : `\`${value.name}\` ${seconds(value.seconds)}`;
 }
+
+export function toSeconds(milliseconds: number | null): number | null {
+  return milliseconds === null ? null : milliseconds / 1000;
+}

@@ -1,20 +1,22 @@
+/** Compares the sidecars of ZooKeeper with the mode that each server reports through `srvr`. */
+
 import assert from 'node:assert/strict';
 import { assertWithin } from '../../support/timing.ts';
 import type { Agreement } from './agreement.ts';
 import { assertSourcesAgree, BOTH_SOURCES } from './both-sources.ts';
-import type { Ensemble, Member } from './ensemble.ts';
-import type { Fabric } from './fabric.ts';
-import { type Outcome, record } from './results.ts';
-import { isServing, type Mode } from './sample.ts';
-import type { PodState, Watch } from './watch.ts';
+import type { Ensemble } from './ensemble.ts';
+import type { Fault } from './faults.ts';
+import { measureFault, RECOVERY_MS } from './measure.ts';
+import type { Member } from './members.ts';
+import { type Outcome, record, toSeconds } from './results.ts';
+import { isServing } from './sample.ts';
+import { hasFinding } from './watch.ts';
 
-export interface Scenario {
+export interface Scenario extends Fault {
   readonly network: string;
   readonly name: string;
   /** The member whose readiness and server are watched. */
   readonly subject: Member;
-  readonly fault: () => Promise<unknown>;
-  readonly repair: () => Promise<unknown>;
   /** How long to wait for the fault to be detected. */
   readonly timeoutMs: number;
   /** How soon `/readyz` must return 503, or `never` if the subject must stay ready. */
@@ -27,18 +29,12 @@ export interface Scenario {
     readonly name: string;
     readonly changed: (series: Readonly<Record<string, number>>) => boolean;
   };
-  /**
-   * Whether the server's own mode shows the fault. By default it does once the server stops
-   * serving.
-   */
-  readonly noticed?: (mode: Mode) => boolean;
 }
 
 /** How long readiness is withheld after the quorum connection returns. */
 const SETTLE_MS = 5000;
 const DETECTION_MS = 1500;
 const POLL_MS = 500;
-const RECOVERY_MS = 90_000;
 /** The number of log lines in a failure message. */
 const LOG_LINES = 8;
 
@@ -55,30 +51,29 @@ export async function runScenario(
   await agreement.takeDisagreements();
   const { watch } = ensemble;
   const { subject, finding, metric, timeoutMs } = scenario;
-  const noticed = scenario.noticed ?? ((mode: Mode) => !isServing(mode));
   agreement.markDisruption();
   const shown = Promise.all([
-    watch.when(subject.pod.index, timeoutMs, ({ readyz }) => readyz === 503),
     finding === undefined
       ? null
-      : watch.when(finding.at.pod.index, timeoutMs, (state) => hasFinding(state, finding.code)),
+      : watch.when(finding.at.pod.index, timeoutMs, (state) => hasFinding(state, [finding.code])),
     metric === undefined
       ? null
       : watch.when(metric.at.pod.index, timeoutMs, ({ series }) =>
           series === null ? false : metric.changed(series),
         ),
-    watch.when(subject.pod.index, timeoutMs, ({ mode }) => mode !== null && noticed(mode)),
+    watch.when(subject.pod.index, timeoutMs, ({ mode }) => mode !== null && !isServing(mode)),
   ]);
-  const raised = collectFindings(watch, ensemble.fabric);
-  await scenario.fault();
-  const [notReadyMs, findingMs, metricMs, noticedMs] = await shown;
-  const difference = await assertSourcesAgree(watch, ensemble.fabric, scenario.name).catch(String);
-
-  agreement.markDisruption();
-  const servingFor = trackServing(ensemble, subject);
-  const back = watch.when(subject.pod.index, RECOVERY_MS, ({ readyz }) => readyz === 200);
-  await scenario.repair();
-  const readyMs = await back;
+  let servingFor = (): number | null => null;
+  const { notReadyMs, readyMs, observed } = await measureFault(ensemble, {
+    ...scenario,
+    during: () => shown,
+    repair() {
+      agreement.markDisruption();
+      servingFor = trackServing(ensemble, subject);
+      return scenario.repair();
+    },
+  });
+  const [findingMs, metricMs, noticedMs] = observed;
   await waitUntilSettled(ensemble);
   const servingMs = servingFor();
 
@@ -93,8 +88,6 @@ export async function runScenario(
     readyAgain: notReadyMs === null ? null : toSeconds(readyMs),
   };
   record(outcome);
-  console.log(`${scenario.name}: findings ${raised() || 'none'}`);
-  assert.equal(difference, undefined, String(difference));
   if (BOTH_SOURCES) return;
 
   const log = `\n${(await subject.agentLog()).trimEnd().split('\n').slice(-LOG_LINES).join('\n')}`;
@@ -147,32 +140,4 @@ function trackServing({ watch }: Ensemble, { pod }: Member): () => number | null
     unsubscribe();
     return servingMs;
   };
-}
-
-/**
- * Collects findings from now on. The returned function formats each code with its member and first
- * time.
- */
-export function collectFindings(watch: Watch, { pods }: Fabric): () => string {
-  const from = Date.now();
-  const seen = new Map<string, number>();
-  const unsubscribe = watch.subscribe((sample) => {
-    if (sample.kind !== 'report') return;
-    for (const { code, severity } of sample.report.findings) {
-      const key = `${code} (${severity}) at ${pods[sample.pod]?.name}`;
-      if (!seen.has(key)) seen.set(key, sample.at - from);
-    }
-  });
-  return () => {
-    unsubscribe();
-    return [...seen].map(([key, atMs]) => `${key} after ${(atMs / 1000).toFixed(1)} s`).join(', ');
-  };
-}
-
-function hasFinding({ report }: PodState, code: string): boolean {
-  return report?.findings.some((finding) => finding.code === code) ?? false;
-}
-
-function toSeconds(milliseconds: number | null): number | null {
-  return milliseconds === null ? null : milliseconds / 1000;
 }

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Ensemble, Member } from './ensemble.ts';
+import type { Ensemble } from './ensemble.ts';
+import type { Member } from './members.ts';
 import type { Resolver } from './resolver.ts';
 
 /** The settings of a StatefulSet and its headless Service that affect unready pods. */

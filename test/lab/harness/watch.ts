@@ -1,6 +1,5 @@
 import type { Report } from '../../../src/model/report.ts';
 import { TimingError } from '../../support/timing.ts';
-import { PORTS } from '../systems/zookeeper/zookeeper.ts';
 import { AGENT_PORT } from './agent.ts';
 import { BOTH_SOURCES, SECOND_PORT } from './both-sources.ts';
 import type { Fabric } from './fabric.ts';
@@ -51,7 +50,7 @@ const EMPTY_STATE: PodState = {
 };
 
 /** Starts the poller in the fabric's namespace and tracks each pod's latest responses. */
-export function startWatch(fabric: Fabric, clientPort: number | null = PORTS.client): Watch {
+export function startWatch(fabric: Fabric, clientPort: number | null = null): Watch {
   const targets = JSON.stringify({
     agentPort: AGENT_PORT,
     secondPort: BOTH_SOURCES ? SECOND_PORT : null,
@@ -136,4 +135,8 @@ function merge(state: PodState, sample: Sample): PodState {
     case 'srvr':
       return { ...state, mode: sample.mode };
   }
+}
+
+export function hasFinding({ report }: PodState, codes: readonly string[]): boolean {
+  return report?.findings.some(({ code }) => codes.includes(code)) ?? false;
 }

@@ -9,6 +9,7 @@ import { type Delivery, HAPROXY } from '../harness/mesh.ts';
 import { ENSEMBLE_LABELS, startPrometheus } from '../harness/prometheus.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { groupByRole, waitUntilSettled } from '../harness/scenario.ts';
+import { defineZooKeeper } from '../systems/zookeeper/zookeeper.ts';
 
 const TIMEOUT_MS = 20_000;
 /**
@@ -36,7 +37,7 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
         return delivery;
       },
     };
-    ensemble = await createEnsemble({ label: 'alerts', size: 3, mesh });
+    ensemble = await createEnsemble(defineZooKeeper({ label: 'alerts' }), { mesh });
     await startTogether(ensemble);
     // Prometheus starts last, because a slow start of the probes would fire QuorumProbeDown.
     await ensemble.watch.until('every probe sees its server', 90_000, (states) =>

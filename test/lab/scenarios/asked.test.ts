@@ -4,6 +4,7 @@ import { createEnsemble, startTogether } from '../harness/ensemble.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { createEmptyOutcome, record } from '../harness/results.ts';
 import { groupByRole, waitUntilSettled } from '../harness/scenario.ts';
+import { defineZooKeeper } from '../systems/zookeeper/zookeeper.ts';
 
 /** Sockets alone need almost ten seconds. Querying the peers must detect the partition sooner. */
 const DETECTION_MS = 4_000;
@@ -13,15 +14,8 @@ const skip = await checkRequirements(NEEDS.ensemble);
 
 describe('three members whose probes query the server and each other', { skip }, () => {
   it('detect an isolated follower within seconds', async () => {
-    const ensemble = await createEnsemble({
-      label: 'asked',
-      size: 3,
-      agentArguments: (pod, fabric) => [
-        `--members=${fabric.pods.map(({ address }) => address).join(',')}`,
-        `--pod-ip=${pod.address}`,
-        `--pod-name=${pod.name}`,
-        '--ask=srvr,peers',
-      ],
+    const ensemble = await createEnsemble(defineZooKeeper({ label: 'asked' }), {
+      agentArguments: (pod) => [`--pod-name=${pod.name}`, '--ask=srvr,peers'],
     });
     try {
       await startTogether(ensemble);

@@ -6,6 +6,7 @@ import { getPodDnsName, type Resolver, startResolver } from '../harness/resolver
 import { createEmptyOutcome, record } from '../harness/results.ts';
 import { waitUntilSettled } from '../harness/scenario.ts';
 import { deleteAll, type Policy, rollOut } from '../harness/stateful-set.ts';
+import { defineZooKeeper } from '../systems/zookeeper/zookeeper.ts';
 
 /**
  * Two members may each wait 30 s before an unpublished name counts as a deadlock, and the servers
@@ -87,19 +88,16 @@ async function withNames(
   more: readonly string[] = [],
 ): Promise<void> {
   let resolver: Resolver | undefined;
-  const ensemble = await createEnsemble({
-    label,
-    size: 3,
-    server: { getHost: getPodDnsName },
-    agentArguments: (pod, fabric) => [
-      ...['--members', fabric.pods.map(getPodDnsName).join(',')],
-      ...['--pod-name', pod.name, '--pod-ip', pod.address],
-      ...more,
-    ],
-    prepare: async (fabric) => {
-      resolver = await startResolver(fabric);
+  const ensemble = await createEnsemble(
+    defineZooKeeper({ label, server: { getHost: getPodDnsName } }),
+    {
+      getHost: getPodDnsName,
+      agentArguments: (pod) => [`--pod-name=${pod.name}`, ...more],
+      prepare: async (fabric) => {
+        resolver = await startResolver(fabric);
+      },
     },
-  });
+  );
   try {
     assert.ok(resolver !== undefined);
     await act(ensemble, resolver);

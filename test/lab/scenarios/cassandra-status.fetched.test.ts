@@ -4,11 +4,13 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { writeCredentials } from '../harness/credentials.ts';
+import { startEnsemble, waitUntilHealthy } from '../harness/ensemble.ts';
+import { getMember } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { startSystem, waitUntil, waitUntilHealthy } from '../harness/system.ts';
+import { waitUntil } from '../harness/system.ts';
+import { hasFinding } from '../harness/watch.ts';
 import { fetchCassandra, writeConfig } from '../systems/cassandra/cassandra.ts';
 import { readStopDecision, waitForStopDecision } from './shared/stop-decisions.ts';
-import { getMember, hasFinding } from './shared/system-scenarios.ts';
 
 const skip = await checkRequirements(NEEDS.jvmTls);
 
@@ -29,7 +31,7 @@ test('a node that the ring regards as down holds the other stops', { skip }, asy
   ];
   const cassandra = await fetchCassandra(config);
   const options = ['--ask=server,peers', `--server-client-config=${clientConfig}`];
-  const ensemble = await startSystem(cassandra, options);
+  const ensemble = await startEnsemble(cassandra, options);
   t.after(() => ensemble.stop());
   const { watch } = ensemble;
   const [healthy, faulty] = [getMember(ensemble, 0), getMember(ensemble, 2)];

@@ -4,11 +4,13 @@ import { join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { runDiagnoseWith } from '../../inspection/fake-cluster.ts';
 import { createLabKubectl, formatPodName } from '../harness/diagnose-kubectl.ts';
-import { createEnsemble, type Ensemble, type Member } from '../harness/ensemble.ts';
+import { createEnsemble, type Ensemble } from '../harness/ensemble.ts';
+import type { Member } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { isServing } from '../harness/sample.ts';
 import { groupByRole } from '../harness/scenario.ts';
 import { getWorkspace } from '../harness/workspace.ts';
+import { defineZooKeeper } from '../systems/zookeeper/zookeeper.ts';
 
 const LABEL = 'diagnose';
 const START_MS = 60_000;
@@ -24,7 +26,7 @@ describe('diagnose on an ensemble without sidecars', { skip }, () => {
   const configFiles = new Map<number, string>();
 
   before(async () => {
-    ensemble = await createEnsemble({ label: LABEL, size: 3 });
+    ensemble = await createEnsemble(defineZooKeeper({ label: LABEL }));
     for (const { pod } of ensemble.members) {
       configFiles.set(pod.index, await readFile(configOf(pod.name), 'utf8'));
     }

@@ -5,7 +5,6 @@ import { test } from 'node:test';
 import { buildTestProgramCommand, run } from '../../support/programs.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { groupByRole, waitUntilSettled } from '../harness/scenario.ts';
-import { getWorkspace } from '../harness/workspace.ts';
 import { startComparingEnsemble, writeBurst } from './shared/divergence.ts';
 
 /** A sidecar shares a new reading every 30 s. */
@@ -20,7 +19,7 @@ test('a member that ran standalone and rejoined is named, stays ready, and holds
   const { leader, followers } = groupByRole(ensemble);
   const [member] = followers;
   assert.equal(await writeBurst(ensemble, leader, 'before', 3), 'done');
-  const path = join(getWorkspace().directory, 'divergence', member.pod.name, 'zoo.cfg');
+  const path = join(member.directory, 'zoo.cfg');
   const config = await readFile(path, 'utf8');
   await member.server.stop();
   await writeFile(path, config.replace(/^(?:server\.|standaloneEnabled).*$/gm, ''));

@@ -1,6 +1,6 @@
 import { after, before, describe, it } from 'node:test';
+import { type Ensemble, startEnsemble } from '../harness/ensemble.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { type SystemEnsemble, startSystem } from '../harness/system.ts';
 import { fetchElasticsearch, findElectedMaster } from '../systems/elasticsearch/elasticsearch.ts';
 import {
   testHungMember,
@@ -12,15 +12,15 @@ import {
 const skip = await checkRequirements(NEEDS.elasticsearch);
 
 /** A node that was not elected. */
-async function findFollower(ensemble: SystemEnsemble): Promise<number> {
+async function findFollower(ensemble: Ensemble): Promise<number> {
   return ((await findElectedMaster(ensemble)) + 1) % ensemble.members.length;
 }
 
 describe('three nodes of Elasticsearch', { skip }, () => {
-  let ensemble: SystemEnsemble;
+  let ensemble: Ensemble;
 
   before(async () => {
-    ensemble = await startSystem(await fetchElasticsearch());
+    ensemble = await startEnsemble(await fetchElasticsearch());
   });
   after(() => ensemble.stop());
 
@@ -56,11 +56,11 @@ describe('three nodes of Elasticsearch', { skip }, () => {
 });
 
 describe('three Elasticsearch nodes with --ask peers', { skip }, () => {
-  let ensemble: SystemEnsemble;
+  let ensemble: Ensemble;
 
   before(async () => {
     const system = { ...(await fetchElasticsearch()), label: 'elastic-asked' };
-    ensemble = await startSystem(system, ['--ask', 'peers']);
+    ensemble = await startEnsemble(system, ['--ask', 'peers']);
   });
   after(() => ensemble.stop());
 

@@ -12,7 +12,7 @@ import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { createEmptyOutcome, record } from '../harness/results.ts';
 import { waitUntilSettled } from '../harness/scenario.ts';
 import { ISTIO_VERSION } from '../systems/envoy/envoy.ts';
-import { PORTS } from '../systems/zookeeper/zookeeper.ts';
+import { defineZooKeeper, PORTS } from '../systems/zookeeper/zookeeper.ts';
 import { defineMeshSuite } from './shared/mesh-suite.ts';
 
 const skip = await checkRequirements(NEEDS.envoy);
@@ -40,15 +40,9 @@ describe('a real Envoy whose admin API is queried', { skip }, () => {
         return mtls;
       },
     };
-    ensemble = await createEnsemble({
-      label: 'admin',
-      size: 3,
+    ensemble = await createEnsemble(defineZooKeeper({ label: 'admin' }), {
       mesh,
-      agentArguments: (pod, fabric) => [
-        `--members=${fabric.pods.map(({ address }) => address).join(',')}`,
-        `--pod-ip=${pod.address}`,
-        '--ask=envoy',
-      ],
+      agentArguments: () => ['--ask=envoy'],
     });
     await startTogether(ensemble);
   });

@@ -1,16 +1,16 @@
 import { after, before, describe, it } from 'node:test';
+import { type Ensemble, startEnsemble } from '../harness/ensemble.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { type SystemEnsemble, startSystem } from '../harness/system.ts';
 import { etcd } from '../systems/etcd/etcd.ts';
 import { testHungMember, testIsolatedMember, testKilledMember } from './shared/system-scenarios.ts';
 
 const skip = await checkRequirements(NEEDS.etcd);
 
 describe('three members of etcd', { skip }, () => {
-  let ensemble: SystemEnsemble;
+  let ensemble: Ensemble;
 
   before(async () => {
-    ensemble = await startSystem(etcd);
+    ensemble = await startEnsemble(etcd);
   });
   after(() => ensemble.stop());
 

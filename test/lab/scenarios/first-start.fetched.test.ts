@@ -1,10 +1,8 @@
 import { test } from 'node:test';
-import { stageAgent } from '../harness/agent.ts';
-import { createFabric } from '../harness/fabric.ts';
+import { createEnsemble } from '../harness/ensemble.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { getPodDnsName, startResolver } from '../harness/resolver.ts';
-import { createMember, type System } from '../harness/system.ts';
-import { startWatch } from '../harness/watch.ts';
+import type { System } from '../harness/system.ts';
 import { fetchConsul } from '../systems/consul/consul.ts';
 import { fetchElasticsearch } from '../systems/elasticsearch/elasticsearch.ts';
 import { etcd } from '../systems/etcd/etcd.ts';
@@ -38,23 +36,13 @@ for (const [title, needs, getSystem] of SYSTEMS) {
 
 /** Creates each pod only after all earlier pods are ready, and initializes the cluster once all pods exist. */
 async function startInOrder(system: System): Promise<void> {
-  const code = await stageAgent();
-  const fabric = await createFabric(system.label, system.size);
-  const resolver = await startResolver(fabric);
-  const members = await Promise.all(
-    fabric.pods.map((pod) =>
-      createMember(
-        system,
-        code,
-        fabric,
-        pod,
-        [...GATE_ARGUMENTS, `--pod-name=${pod.name}`],
-        getPodDnsName,
-      ),
-    ),
-  );
-  const watch = startWatch(fabric, null);
+  const ensemble = await createEnsemble(system, {
+    getHost: getPodDnsName,
+    agentArguments: (pod) => [...GATE_ARGUMENTS, `--pod-name=${pod.name}`],
+  });
+  const { fabric, members, watch } = ensemble;
   try {
+    const resolver = await startResolver(fabric);
     for (const { pod, server, agent } of members) {
       await watch.until(`the pods before ${pod.name} are ready`, TIMEOUT_MS, (states) =>
         states.slice(0, pod.index).every(({ readyz }) => readyz === 200),
@@ -62,7 +50,7 @@ async function startInOrder(system: System): Promise<void> {
       await resolver.publish(fabric.pods.slice(0, pod.index + 1));
       await Promise.all([server.start(), agent.start()]);
     }
-    await system.form(members);
+    await system.form?.(members);
     await watch.until('every member is ready, healthy and serving', TIMEOUT_MS, (states) =>
       states.every(
         ({ readyz, report }) =>
@@ -72,7 +60,6 @@ async function startInOrder(system: System): Promise<void> {
       ),
     );
   } finally {
-    await watch.stop();
-    fabric.remove();
+    await ensemble.stop();
   }
 }

@@ -1,16 +1,16 @@
 import { after, before, describe, it } from 'node:test';
+import { type Ensemble, startEnsemble } from '../harness/ensemble.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { type SystemEnsemble, startSystem } from '../harness/system.ts';
 import { defineGalera } from '../systems/galera/galera.ts';
 import { testHungMember, testIsolatedMember, testKilledMember } from './shared/system-scenarios.ts';
 
 const skip = await checkRequirements(NEEDS.galera);
 
 describe('three nodes of Galera Cluster', { skip }, () => {
-  let ensemble: SystemEnsemble;
+  let ensemble: Ensemble;
 
   before(async () => {
-    ensemble = await startSystem(defineGalera());
+    ensemble = await startEnsemble(defineGalera());
   });
   after(() => ensemble.stop());
 

@@ -3,20 +3,16 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { run } from '../../support/programs.ts';
-import { start, UIDS } from '../harness/processes.ts';
+import { type Ensemble, startEnsemble, waitUntilHealthy } from '../harness/ensemble.ts';
+import { collectFindings } from '../harness/measure.ts';
+import { getMember } from '../harness/members.ts';
+import { UIDS } from '../harness/processes.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { createEmptyOutcome, record } from '../harness/results.ts';
-import { collectFindings } from '../harness/scenario.ts';
-import {
-  type Place,
-  type System,
-  type SystemEnsemble,
-  startSystem,
-  waitUntilHealthy,
-} from '../harness/system.ts';
+import type { Place, System } from '../harness/system.ts';
+import { hasFinding } from '../harness/watch.ts';
 import { getWorkspace } from '../harness/workspace.ts';
-import { etcd } from '../systems/etcd/etcd.ts';
-import { getMember, hasFinding } from './shared/system-scenarios.ts';
+import { etcd, startEtcd } from '../systems/etcd/etcd.ts';
 
 const skip = await checkRequirements(NEEDS.etcdTls);
 
@@ -89,45 +85,24 @@ const secured: System = {
   ...etcd,
   label: 'etcd-tls',
   prepare: (place) => certify(place, 'lab'),
-  start: ({ directory, pod, fabric }) =>
-    start({
-      namespace: pod.namespace,
-      uid: UIDS.application,
-      workingDirectory: directory,
-      logFile: join(directory, 'etcd.log'),
-      command: [
-        'etcd',
-        '--name',
-        pod.name,
-        '--data-dir',
-        join(directory, 'data'),
-        '--listen-peer-urls',
-        `https://${pod.address}:2380`,
-        '--initial-advertise-peer-urls',
-        `https://${pod.address}:2380`,
-        '--listen-client-urls',
-        'http://0.0.0.0:2379',
-        '--advertise-client-urls',
-        `http://${pod.address}:2379`,
-        '--peer-cert-file',
-        join(directory, 'tls', 'cert.pem'),
-        '--peer-key-file',
-        join(directory, 'tls', 'key.pem'),
-        '--peer-trusted-ca-file',
-        join(directory, 'tls', 'ca.pem'),
+  start: (place) =>
+    startEtcd(place, {
+      peerScheme: 'https',
+      flags: [
+        `--peer-cert-file=${join(place.directory, 'tls', 'cert.pem')}`,
+        `--peer-key-file=${join(place.directory, 'tls', 'key.pem')}`,
+        `--peer-trusted-ca-file=${join(place.directory, 'tls', 'ca.pem')}`,
         '--peer-client-cert-auth',
-        '--initial-cluster',
-        fabric.pods.map(({ name, address }) => `${name}=https://${address}:2380`).join(','),
       ],
     }),
 };
 
 describe('three etcd members with mutual TLS', { skip }, () => {
-  let ensemble: SystemEnsemble;
+  let ensemble: Ensemble;
 
   before(async () => {
     await Promise.all(['lab', 'untrusted'].map(makeAuthority));
-    ensemble = await startSystem(secured);
+    ensemble = await startEnsemble(secured);
   });
   after(() => ensemble.stop());
 

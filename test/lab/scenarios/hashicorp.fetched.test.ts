@@ -1,6 +1,6 @@
 import { after, before, describe, it } from 'node:test';
+import { type Ensemble, startEnsemble } from '../harness/ensemble.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { type SystemEnsemble, startSystem } from '../harness/system.ts';
 import { fetchConsul } from '../systems/consul/consul.ts';
 import { fetchVault } from '../systems/vault/vault.ts';
 import { findFollower, testHungMember, testKilledMember } from './shared/system-scenarios.ts';
@@ -12,10 +12,10 @@ for (const [title, fetchSystem] of [
   ['Vault', fetchVault],
 ] as const) {
   describe(`three ${title} servers with --ask server`, { skip }, () => {
-    let ensemble: SystemEnsemble;
+    let ensemble: Ensemble;
 
     before(async () => {
-      ensemble = await startSystem(await fetchSystem(), ['--ask=server']);
+      ensemble = await startEnsemble(await fetchSystem(), ['--ask=server']);
     });
     after(() => ensemble.stop());
 

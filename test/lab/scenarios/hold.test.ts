@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { assertWithin } from '../../support/timing.ts';
-import { createEnsemble, type Ensemble, type Member, startTogether } from '../harness/ensemble.ts';
+import { createEnsemble, type Ensemble, startTogether } from '../harness/ensemble.ts';
 import { startInFabric } from '../harness/fabric-program.ts';
+import type { Member } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { createEmptyOutcome, record } from '../harness/results.ts';
 import { groupByRole, waitUntilSettled } from '../harness/scenario.ts';
+import { defineZooKeeper } from '../systems/zookeeper/zookeeper.ts';
 
 /** A stop needs two rounds of peer queries. This limit assumes that neither is late. */
 const RELEASED_WITHIN_MS = 6_000;
@@ -16,15 +18,8 @@ const skip = await checkRequirements(NEEDS.ensemble);
 describe('/stop-allowed on real members', { skip }, () => {
   let ensemble: Ensemble;
   beforeEach(async () => {
-    ensemble = await createEnsemble({
-      label: 'hold',
-      size: 3,
-      agentArguments: (pod, fabric) => [
-        `--members=${fabric.pods.map(({ address }) => address).join(',')}`,
-        `--pod-ip=${pod.address}`,
-        `--pod-name=${pod.name}`,
-        '--ask=peers',
-      ],
+    ensemble = await createEnsemble(defineZooKeeper({ label: 'hold' }), {
+      agentArguments: (pod) => [`--pod-name=${pod.name}`, '--ask=peers'],
     });
     await startTogether(ensemble);
     await waitUntilSettled(ensemble);

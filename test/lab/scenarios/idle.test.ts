@@ -7,6 +7,7 @@ import { HAPROXY } from '../harness/mesh.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { createEmptyOutcome, record } from '../harness/results.ts';
 import { waitUntilSettled } from '../harness/scenario.ts';
+import { defineZooKeeper } from '../systems/zookeeper/zookeeper.ts';
 import { type ScenarioContext, testKilledLeader } from './shared/core-scenarios.ts';
 import { collectAlarms } from './shared/steady-scenarios.ts';
 
@@ -23,7 +24,7 @@ describe('three members behind a proxy that closes silent connections', { skip }
 
   before(async () => {
     const mesh = { ...HAPROXY, idleTimeoutS: 5 };
-    ensemble = await createEnsemble({ label: 'idle', size: 3, mesh });
+    ensemble = await createEnsemble(defineZooKeeper({ label: 'idle' }), { mesh });
     agreement = watchAgreement(ensemble);
     await startTogether(ensemble);
     await waitUntilSettled(ensemble);

@@ -2,11 +2,12 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { type Ensemble, startEnsemble } from '../harness/ensemble.ts';
+import { getMember } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { type Place, type SystemEnsemble, startSystem, waitUntil } from '../harness/system.ts';
+import { type Place, waitUntil } from '../harness/system.ts';
 import type { PodState } from '../harness/watch.ts';
 import { fetchKafka } from '../systems/kafka/kafka.ts';
-import { getMember } from './shared/system-scenarios.ts';
 
 const OPTIONS = ['--ask=server,peers'];
 const TIMEOUT_MS = 90_000;
@@ -18,7 +19,7 @@ const skip = await checkRequirements(NEEDS.jvm);
 test('a controller that restarts without a quorum does not serve until it has one', {
   skip,
 }, async (t) => {
-  const ensemble = await startSystem(await fetchKafka('controller'), OPTIONS);
+  const ensemble = await startEnsemble(await fetchKafka('controller'), OPTIONS);
   t.after(() => ensemble.stop());
   const { watch, members } = ensemble;
   const first = getMember(ensemble, 0);
@@ -51,7 +52,7 @@ test('controllers with metadata.version 3.6 are ready, and the status names the 
   skip,
 }, async (t) => {
   const system = await fetchKafka('controller', null, null, '3.6');
-  const ensemble = await startSystem(system, OPTIONS);
+  const ensemble = await startEnsemble(system, OPTIONS);
   t.after(() => ensemble.stop());
   await ensemble.watch.until('every sidecar reports the reason', TIMEOUT_MS, (states) =>
     states.every(
@@ -73,7 +74,7 @@ function readLog({ directory }: Place): Promise<string> {
   return readFile(join(directory, 'kafka.log'), 'utf8');
 }
 
-async function assertNoRejectedRequest({ members }: SystemEnsemble): Promise<void> {
+async function assertNoRejectedRequest({ members }: Ensemble): Promise<void> {
   for (const member of members) {
     const lines = (await readLog(member)).split('\n');
     assert.deepEqual(

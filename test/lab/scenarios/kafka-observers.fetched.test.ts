@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { type Ensemble, startEnsemble } from '../harness/ensemble.ts';
 import { startInFabric } from '../harness/fabric-program.ts';
+import { getMember } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { type SystemEnsemble, startSystem } from '../harness/system.ts';
 import { fetchKafka } from '../systems/kafka/kafka.ts';
-import { getMember } from './shared/system-scenarios.ts';
 
 const TIMEOUT_MS = 60_000;
 /** This period includes several polls of the server and of the peers. */
@@ -14,12 +14,12 @@ const skip = await checkRequirements(NEEDS.jvm);
 
 for (const voters of [1, 2]) {
   describe(`a dynamic Kafka quorum in which ${voters} of 3 controllers vote`, { skip }, () => {
-    let ensemble: SystemEnsemble;
+    let ensemble: Ensemble;
 
     before(async () => {
       const system = await fetchKafka('controller', null, voters);
       // The sidecars are configured with three voters, so they warn that the lists differ.
-      ensemble = await startSystem({ ...system, verdict: 'degraded' }, ['--ask=server,peers']);
+      ensemble = await startEnsemble({ ...system, verdict: 'degraded' }, ['--ask=server,peers']);
     });
     after(() => ensemble.stop());
 
@@ -50,7 +50,7 @@ for (const voters of [1, 2]) {
 }
 
 /** Returns the HTTP status with which a member's sidecar answers a stop request. */
-async function requestStop(ensemble: SystemEnsemble, index: number): Promise<string | undefined> {
+async function requestStop(ensemble: Ensemble, index: number): Promise<string | undefined> {
   const args = ['4s', getMember(ensemble, index).pod.address];
   let onLine = (_line: string): void => {};
   const response = new Promise<string>((resolve) => {

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { run } from '../../support/programs.ts';
+import { type Ensemble, startEnsemble, waitUntilHealthy } from '../harness/ensemble.ts';
 import { getInterfaceName } from '../harness/fabric.ts';
 import { startInFabric } from '../harness/fabric-program.ts';
+import { getMember } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { type SystemEnsemble, startSystem, waitUntilHealthy } from '../harness/system.ts';
 import { createTlsFiles, fetchKafka, type TlsFiles } from '../systems/kafka/kafka.ts';
-import { expectToStayReady, getMember } from './shared/system-scenarios.ts';
+import { expectToStayReady } from './shared/system-scenarios.ts';
 
 const TIMEOUT_MS = 60_000;
 /** A connection attempt from the election times out within this period. */
@@ -18,13 +19,13 @@ const skip = await checkRequirements(NEEDS.jvmTls);
 
 for (const isGated of [true, false]) {
   describe(`three Kafka controllers with TLS, ${isGated ? 'gated' : 'passive'}`, { skip }, () => {
-    let ensemble: SystemEnsemble;
+    let ensemble: Ensemble;
     let files: TlsFiles;
 
     before(async () => {
       files = await createTlsFiles(isGated ? 'kafka-gated' : 'kafka-passive');
       const gate = ['--ask=server,peers', `--server-client-config=${files.clientConfig}`];
-      ensemble = await startSystem(await fetchKafka('controller', files), isGated ? gate : []);
+      ensemble = await startEnsemble(await fetchKafka('controller', files), isGated ? gate : []);
     });
     after(() => ensemble.stop());
 
@@ -37,7 +38,7 @@ for (const isGated of [true, false]) {
   });
 }
 
-async function findRoles(ensemble: SystemEnsemble) {
+async function findRoles(ensemble: Ensemble) {
   const { watch, members } = ensemble;
   await waitUntilHealthy(ensemble);
   await watch.until(
@@ -50,7 +51,7 @@ async function findRoles(ensemble: SystemEnsemble) {
   return { leader, followers: members.filter((member) => member !== leader) };
 }
 
-async function testPartitionedLeader(ensemble: SystemEnsemble): Promise<void> {
+async function testPartitionedLeader(ensemble: Ensemble): Promise<void> {
   const { watch, fabric, serverStatus } = ensemble;
   const { leader, followers } = await findRoles(ensemble);
   const { index } = leader.pod;
@@ -81,7 +82,7 @@ async function testPartitionedLeader(ensemble: SystemEnsemble): Promise<void> {
   await expectToStayReady(ensemble, ensemble.members, STAY_READY_MS)();
 }
 
-async function testCatchUp(ensemble: SystemEnsemble, { keyStore }: TlsFiles): Promise<void> {
+async function testCatchUp(ensemble: Ensemble, { keyStore }: TlsFiles): Promise<void> {
   const { watch, fabric } = ensemble;
   const { leader, followers } = await findRoles(ensemble);
   const [lagging = assert.fail('no follower'), other = assert.fail('no follower')] = followers;
@@ -120,7 +121,7 @@ async function testCatchUp(ensemble: SystemEnsemble, { keyStore }: TlsFiles): Pr
 }
 
 async function readFirstLine(
-  { fabric }: SystemEnsemble,
+  { fabric }: Ensemble,
   path: string,
   args: readonly string[],
 ): Promise<string> {

@@ -1,6 +1,6 @@
 import { after, before, describe, it } from 'node:test';
+import { type Ensemble, startEnsemble } from '../harness/ensemble.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { type SystemEnsemble, startSystem } from '../harness/system.ts';
 import { fetchKafka } from '../systems/kafka/kafka.ts';
 import { findFollower, testIsolatedMember, testKilledMember } from './shared/system-scenarios.ts';
 
@@ -8,10 +8,10 @@ const skip = await checkRequirements(NEEDS.jvm);
 
 for (const roles of ['controller', 'broker,controller'] as const) {
   describe(`three Kafka nodes with the roles ${roles}`, { skip }, () => {
-    let ensemble: SystemEnsemble;
+    let ensemble: Ensemble;
 
     before(async () => {
-      ensemble = await startSystem(await fetchKafka(roles));
+      ensemble = await startEnsemble(await fetchKafka(roles));
     });
     after(() => ensemble.stop());
 

@@ -8,6 +8,7 @@ import { HAPROXY } from '../harness/mesh.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { createEmptyOutcome, record } from '../harness/results.ts';
 import { waitUntilSettled } from '../harness/scenario.ts';
+import { defineZooKeeper } from '../systems/zookeeper/zookeeper.ts';
 import { collectAlarms } from './shared/steady-scenarios.ts';
 
 const MESH = { ...HAPROXY, delivery: 'loopback' } as const;
@@ -26,7 +27,7 @@ describe('three members behind a mesh that delivers to 127.0.0.1', {
   concurrency: true,
 }, () => {
   it('reports the mesh if the peer ports listen only on the pod address', async () => {
-    const ensemble = await createEnsemble({ label: 'loopback', size: 3, mesh: MESH });
+    const ensemble = await createEnsemble(defineZooKeeper({ label: 'loopback' }), { mesh: MESH });
     try {
       const agreement = watchAgreement(ensemble);
       const named = Promise.all(
@@ -64,7 +65,9 @@ describe('three members behind a mesh that delivers to 127.0.0.1', {
 
   it('reports nothing if the peer ports listen on all addresses', async () => {
     const server = { configuration: ['quorumListenOnAllIPs=true'] };
-    const ensemble = await createEnsemble({ label: 'wildcard', size: 3, mesh: MESH, server });
+    const ensemble = await createEnsemble(defineZooKeeper({ label: 'wildcard', server }), {
+      mesh: MESH,
+    });
     try {
       const agreement = watchAgreement(ensemble);
       await startTogether(ensemble);

@@ -1,16 +1,16 @@
 import { after, before, describe, it } from 'node:test';
+import { type Ensemble, startEnsemble } from '../harness/ensemble.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { type SystemEnsemble, startSystem } from '../harness/system.ts';
 import { buildNats } from '../systems/nats/nats.ts';
 import { testHungMember, testIsolatedMember, testKilledMember } from './shared/system-scenarios.ts';
 
 const skip = await checkRequirements(NEEDS.nats);
 
 describe('three servers of NATS JetStream', { skip }, () => {
-  let ensemble: SystemEnsemble;
+  let ensemble: Ensemble;
 
   before(async () => {
-    ensemble = await startSystem(await buildNats());
+    ensemble = await startEnsemble(await buildNats());
   });
   after(() => ensemble.stop());
 

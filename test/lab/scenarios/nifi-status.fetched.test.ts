@@ -1,19 +1,21 @@
 /** Tests NiFi with the real management server of NiFi 2 and the gate's queries. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { type Ensemble, startEnsemble, waitUntilHealthy } from '../harness/ensemble.ts';
+import { getMember } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { type SystemEnsemble, startSystem, waitUntilHealthy } from '../harness/system.ts';
+import { hasFinding } from '../harness/watch.ts';
 import { fetchManagedNifi, findNodeRoles } from '../systems/nifi/nifi.ts';
 import { readStopDecision, waitForStopDecision } from './shared/stop-decisions.ts';
-import { expectToStayReady, getMember, hasFinding } from './shared/system-scenarios.ts';
+import { expectToStayReady } from './shared/system-scenarios.ts';
 
 const skip = await checkRequirements([...NEEDS.nifi, ...NEEDS.conda]);
 
 describe('three nodes of NiFi with a management server', { skip }, () => {
-  let ensemble: SystemEnsemble;
+  let ensemble: Ensemble;
 
   before(async () => {
-    ensemble = await startSystem(await fetchManagedNifi(), ['--ask=server,peers']);
+    ensemble = await startEnsemble(await fetchManagedNifi(), ['--ask=server,peers']);
   });
   after(() => ensemble.stop());
 

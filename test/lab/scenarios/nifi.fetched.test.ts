@@ -1,6 +1,6 @@
 import { after, before, describe, it } from 'node:test';
+import { type Ensemble, startEnsemble } from '../harness/ensemble.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { type SystemEnsemble, startSystem } from '../harness/system.ts';
 import { fetchNifi, findNodeRoles } from '../systems/nifi/nifi.ts';
 import { testShortLivedConnections, testUndetectableIsolation } from './shared/short-lived.ts';
 import { testHungMember, testKilledMember } from './shared/system-scenarios.ts';
@@ -8,10 +8,10 @@ import { testHungMember, testKilledMember } from './shared/system-scenarios.ts';
 const skip = await checkRequirements(NEEDS.nifi);
 
 describe('three nodes of NiFi', { skip }, () => {
-  let ensemble: SystemEnsemble;
+  let ensemble: Ensemble;
 
   before(async () => {
-    ensemble = await startSystem(await fetchNifi());
+    ensemble = await startEnsemble(await fetchNifi());
   });
   after(() => ensemble.stop());
 

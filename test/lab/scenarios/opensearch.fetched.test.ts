@@ -1,21 +1,21 @@
 import { after, before, describe, it } from 'node:test';
+import { type Ensemble, startEnsemble } from '../harness/ensemble.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { type SystemEnsemble, startSystem } from '../harness/system.ts';
 import { fetchOpenSearch, findClusterManager } from '../systems/opensearch/opensearch.ts';
 import { testHungMember, testIsolatedMember, testKilledMember } from './shared/system-scenarios.ts';
 
 const skip = await checkRequirements(NEEDS.elasticsearch);
 
 /** A node that was not elected. */
-async function findFollower(ensemble: SystemEnsemble): Promise<number> {
+async function findFollower(ensemble: Ensemble): Promise<number> {
   return ((await findClusterManager(ensemble)) + 1) % ensemble.members.length;
 }
 
 describe('three nodes of OpenSearch', { skip }, () => {
-  let ensemble: SystemEnsemble;
+  let ensemble: Ensemble;
 
   before(async () => {
-    ensemble = await startSystem(await fetchOpenSearch());
+    ensemble = await startEnsemble(await fetchOpenSearch());
   });
   after(() => ensemble.stop());
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { type Ensemble, startEnsemble, waitUntilHealthy } from '../harness/ensemble.ts';
 import {
   applyPartition,
   formatRaised,
@@ -11,7 +12,7 @@ import {
 } from '../harness/partial.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { createEmptyOutcome, record } from '../harness/results.ts';
-import { runInPod, type SystemEnsemble, startSystem, waitUntilHealthy } from '../harness/system.ts';
+import { runInPod } from '../harness/system.ts';
 import { etcd } from '../systems/etcd/etcd.ts';
 
 const skip = await checkRequirements(NEEDS.etcd);
@@ -22,7 +23,7 @@ const TOOL_TIMEOUT_SECONDS = 5;
 const LEADER_TRIES = 10;
 
 /** Returns the index of the member that reports itself as the leader, or -1. */
-async function findLeader({ members }: SystemEnsemble): Promise<number> {
+async function findLeader({ members }: Ensemble): Promise<number> {
   const command = ['etcdctl', '--command-timeout=4s', 'endpoint', 'status', '--write-out=simple'];
   for (let tries = 0; tries < LEADER_TRIES; tries += 1) {
     const leads = await Promise.all(
@@ -104,7 +105,7 @@ const OF_FIVE: readonly Scenario[] = [
 ];
 
 async function runPartition(
-  ensemble: SystemEnsemble,
+  ensemble: Ensemble,
   [name, expectsFinding, choosePartition]: Scenario,
 ): Promise<void> {
   await waitUntilHealthy(ensemble);
@@ -139,7 +140,7 @@ async function runPartition(
 
 describe('etcd members in a partial network partition', { skip }, () => {
   it('reports a partition between two of three members, as in the outage of 2020-11-02', async () => {
-    const ensemble = await startSystem({ ...etcd, label: 'etcd3' }, ['--ask=peers']);
+    const ensemble = await startEnsemble({ ...etcd, label: 'etcd3' }, ['--ask=peers']);
     try {
       await runPartition(ensemble, CHAINED);
     } finally {
@@ -148,7 +149,7 @@ describe('etcd members in a partial network partition', { skip }, () => {
   });
 
   it('reports partial partitions of five members, but not complete ones', async () => {
-    const ensemble = await startSystem({ ...etcd, label: 'etcd5', size: 5 }, ['--ask=peers']);
+    const ensemble = await startEnsemble({ ...etcd, label: 'etcd5', size: 5 }, ['--ask=peers']);
     try {
       for (const scenario of OF_FIVE) await runPartition(ensemble, scenario);
     } finally {

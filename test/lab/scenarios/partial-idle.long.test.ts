@@ -6,6 +6,7 @@ import { HAPROXY } from '../harness/mesh.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { createEmptyOutcome, record } from '../harness/results.ts';
 import { waitUntilSettled } from '../harness/scenario.ts';
+import { defineZooKeeper } from '../systems/zookeeper/zookeeper.ts';
 import { collectAlarms } from './shared/steady-scenarios.ts';
 
 const NETWORK = 'mesh, five, idle timeout 5 s, `--ask peers`';
@@ -15,16 +16,9 @@ const skip = await checkRequirements(NEEDS.mesh);
 
 describe('five members behind a proxy that closes silent connections', { skip }, () => {
   it('do not mistake closed election connections for a partition', async () => {
-    const ensemble = await createEnsemble({
-      label: 'partial-idle',
-      size: 5,
+    const ensemble = await createEnsemble(defineZooKeeper({ label: 'partial-idle', size: 5 }), {
       mesh: { ...HAPROXY, idleTimeoutS: 5 },
-      agentArguments: (pod, fabric) => [
-        `--members=${fabric.pods.map(({ address }) => address).join(',')}`,
-        `--pod-ip=${pod.address}`,
-        `--pod-name=${pod.address}`,
-        '--ask=peers',
-      ],
+      agentArguments: (pod) => [`--pod-name=${pod.address}`, '--ask=peers'],
     });
     try {
       await startTogether(ensemble);

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createEnsemble, type Ensemble, type Member, startTogether } from '../harness/ensemble.ts';
+import { createEnsemble, type Ensemble, startTogether } from '../harness/ensemble.ts';
+import type { Member } from '../harness/members.ts';
 import {
   applyPartition,
   formatRaised,
@@ -15,6 +16,7 @@ import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { createEmptyOutcome, record } from '../harness/results.ts';
 import type { Mode } from '../harness/sample.ts';
 import { waitUntilSettled } from '../harness/scenario.ts';
+import { defineZooKeeper } from '../systems/zookeeper/zookeeper.ts';
 
 const skip = await checkRequirements(NEEDS.ensemble);
 
@@ -31,15 +33,8 @@ describe('five ZooKeeper members in a partial network partition', { skip }, () =
   let ensemble: Ensemble;
 
   before(async () => {
-    ensemble = await createEnsemble({
-      label: 'partial',
-      size: 5,
-      agentArguments: (pod, fabric) => [
-        `--members=${fabric.pods.map(({ address }) => address).join(',')}`,
-        `--pod-ip=${pod.address}`,
-        `--pod-name=${pod.address}`,
-        '--ask=peers',
-      ],
+    ensemble = await createEnsemble(defineZooKeeper({ label: 'partial', size: 5 }), {
+      agentArguments: (pod) => [`--pod-name=${pod.address}`, '--ask=peers'],
     });
     await startTogether(ensemble);
     await waitUntilSettled(ensemble);

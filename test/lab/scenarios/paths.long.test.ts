@@ -2,13 +2,15 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { run } from '../../support/programs.ts';
-import { createEnsemble, type Ensemble, type Member, startTogether } from '../harness/ensemble.ts';
+import { createEnsemble, type Ensemble, startTogether } from '../harness/ensemble.ts';
 import type { Fabric } from '../harness/fabric.ts';
 import { startInFabric } from '../harness/fabric-program.ts';
+import { collectFindings } from '../harness/measure.ts';
+import type { Member } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { createEmptyOutcome, record } from '../harness/results.ts';
-import { collectFindings, groupByRole, waitUntilSettled } from '../harness/scenario.ts';
-import { PORTS } from '../systems/zookeeper/zookeeper.ts';
+import { groupByRole, waitUntilSettled } from '../harness/scenario.ts';
+import { defineZooKeeper, PORTS } from '../systems/zookeeper/zookeeper.ts';
 
 const skip = await checkRequirements(NEEDS.ensemble);
 
@@ -29,7 +31,9 @@ describe('degraded network paths and slow peers', { skip }, () => {
   let ensemble: Ensemble;
 
   before(async () => {
-    ensemble = await createEnsemble({ label: 'paths', size: 3, prepare: shrinkBuffers });
+    ensemble = await createEnsemble(defineZooKeeper({ label: 'paths' }), {
+      prepare: shrinkBuffers,
+    });
     await startTogether(ensemble);
     await waitForNoFindings(ensemble);
   });

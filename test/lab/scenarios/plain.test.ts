@@ -3,6 +3,7 @@ import { type Agreement, watchAgreement } from '../harness/agreement.ts';
 import { createEnsemble, type Ensemble, startTogether } from '../harness/ensemble.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { waitUntilSettled } from '../harness/scenario.ts';
+import { defineZooKeeper } from '../systems/zookeeper/zookeeper.ts';
 import {
   type ScenarioContext,
   testBlockedPort,
@@ -24,7 +25,7 @@ describe('three members without a mesh', { skip }, () => {
   const getContext = (): ScenarioContext => ({ network: 'plain', ensemble, agreement });
 
   before(async () => {
-    ensemble = await createEnsemble({ label: 'plain', size: 3 });
+    ensemble = await createEnsemble(defineZooKeeper({ label: 'plain' }));
     agreement = watchAgreement(ensemble);
     await startTogether(ensemble);
     await waitUntilSettled(ensemble);

@@ -10,7 +10,7 @@ import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { groupByRole, waitUntilSettled } from '../harness/scenario.ts';
 import type { PodState } from '../harness/watch.ts';
 import { getWorkspace } from '../harness/workspace.ts';
-import type { ServerOptions } from '../systems/zookeeper/zookeeper.ts';
+import { defineZooKeeper, type ServerOptions } from '../systems/zookeeper/zookeeper.ts';
 
 const START_MS = 90_000;
 /** This is longer than three status timeouts, and than the delay of any finding in these cases. */
@@ -22,17 +22,8 @@ async function runOnGatedEnsemble(
   server: Partial<ServerOptions>,
   run: (ensemble: Ensemble) => Promise<void>,
 ): Promise<void> {
-  const ensemble = await createEnsemble({
-    label,
-    size: 3,
-    server,
-    agentArguments: (pod, fabric) => [
-      `--members=${fabric.pods.map(({ address }) => address).join(',')}`,
-      `--pod-ip=${pod.address}`,
-      `--pod-name=${pod.name}`,
-      '--ask=server,peers',
-      '--bootstrap=false',
-    ],
+  const ensemble = await createEnsemble(defineZooKeeper({ label, server }), {
+    agentArguments: (pod) => [`--pod-name=${pod.name}`, '--ask=server,peers', '--bootstrap=false'],
   });
   try {
     await startTogether(ensemble);

@@ -1,16 +1,16 @@
 import { after, before, describe, it } from 'node:test';
+import { type Ensemble, startEnsemble } from '../harness/ensemble.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { type SystemEnsemble, startSystem } from '../harness/system.ts';
 import { rabbitmq, resumeAndRestart } from '../systems/rabbitmq/rabbitmq.ts';
 import { testHungMember, testIsolatedMember, testKilledMember } from './shared/system-scenarios.ts';
 
 const skip = await checkRequirements(NEEDS.rabbitmq);
 
 describe('three nodes of RabbitMQ', { skip }, () => {
-  let ensemble: SystemEnsemble;
+  let ensemble: Ensemble;
 
   before(async () => {
-    ensemble = await startSystem(rabbitmq);
+    ensemble = await startEnsemble(rabbitmq);
   });
   after(() => ensemble.stop());
 

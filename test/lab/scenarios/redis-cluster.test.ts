@@ -1,16 +1,16 @@
 import { after, before, describe, it } from 'node:test';
+import { type Ensemble, startEnsemble } from '../harness/ensemble.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { type SystemEnsemble, startSystem } from '../harness/system.ts';
 import { defineRedisCluster } from '../systems/redis/redis.ts';
 import { testHungMember, testIsolatedMember, testKilledMember } from './shared/system-scenarios.ts';
 
 const skip = await checkRequirements(NEEDS.redis);
 
 describe('three masters of Redis Cluster', { skip }, () => {
-  let ensemble: SystemEnsemble;
+  let ensemble: Ensemble;
 
   before(async () => {
-    ensemble = await startSystem(defineRedisCluster(0));
+    ensemble = await startEnsemble(defineRedisCluster(0));
   });
   after(() => ensemble.stop());
 

@@ -1,16 +1,16 @@
 import { after, before, describe, it } from 'node:test';
+import { type Ensemble, startEnsemble } from '../harness/ensemble.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { type SystemEnsemble, startSystem } from '../harness/system.ts';
 import { defineRedisCluster } from '../systems/redis/redis.ts';
 import { testIsolatedMember } from './shared/system-scenarios.ts';
 
 const skip = await checkRequirements(NEEDS.redis);
 
 describe('three masters of Redis Cluster with a replica each', { skip }, () => {
-  let ensemble: SystemEnsemble;
+  let ensemble: Ensemble;
 
   before(async () => {
-    ensemble = await startSystem(defineRedisCluster(1));
+    ensemble = await startEnsemble(defineRedisCluster(1));
   });
   after(() => ensemble.stop());
 
@@ -20,10 +20,10 @@ describe('three masters of Redis Cluster with a replica each', { skip }, () => {
 });
 
 describe('Redis Cluster with replicas and --ask peers', { skip }, () => {
-  let ensemble: SystemEnsemble;
+  let ensemble: Ensemble;
 
   before(async () => {
-    ensemble = await startSystem({ ...defineRedisCluster(1), label: 'redis-asked' }, [
+    ensemble = await startEnsemble({ ...defineRedisCluster(1), label: 'redis-asked' }, [
       '--ask',
       'peers',
     ]);

@@ -7,6 +7,7 @@ import { getPodDnsName, type Resolver, startResolver, writeHosts } from '../harn
 import { createEmptyOutcome, record } from '../harness/results.ts';
 import { waitUntilSettled } from '../harness/scenario.ts';
 import { type PodState, startWatch, type Watch } from '../harness/watch.ts';
+import { defineZooKeeper } from '../systems/zookeeper/zookeeper.ts';
 
 const FINDING = 'stale-peer-address';
 /** The finding needs a lookup after the member left, and one more 5 s later. */
@@ -99,19 +100,19 @@ async function withMovedLeader(
   act: (moved: Moved) => Promise<void>,
 ): Promise<void> {
   let resolver: Resolver | undefined;
-  const ensemble = await createEnsemble({
-    label: `moved-${label}`,
-    size: 3,
-    server: { getHost: getPodDnsName, jvm },
-    agentArguments: (pod, fabric) => [
-      ...['--members', fabric.pods.map(getPodDnsName).join(',')],
-      ...['--pod-name', pod.name],
-    ],
-    prepare: async (fabric) => {
-      resolver = await startResolver(fabric);
-      await resolver.publish(fabric.pods);
+  const ensemble = await createEnsemble(
+    defineZooKeeper({ label: `moved-${label}`, server: { getHost: getPodDnsName, jvm } }),
+    {
+      agentArguments: (pod, fabric) => [
+        ...['--members', fabric.pods.map(getPodDnsName).join(',')],
+        ...['--pod-name', pod.name],
+      ],
+      prepare: async (fabric) => {
+        resolver = await startResolver(fabric);
+        await resolver.publish(fabric.pods);
+      },
     },
-  });
+  );
   let watch: Watch | undefined;
   try {
     const { fabric } = ensemble;
@@ -126,7 +127,7 @@ async function withMovedLeader(
     const pods = [first, second, now];
     await writeHosts(now);
     await resolver.publish(pods);
-    watch = startWatch({ ...fabric, pods });
+    watch = startWatch({ ...fabric, pods }, ensemble.system.srvrPort);
     // The other two elect a leader first, so the moved member returns as a follower.
     await watch.until('the other two serve', JOINED_MS, (states) =>
       states.slice(0, 2).every(({ readyz }) => readyz === 200),

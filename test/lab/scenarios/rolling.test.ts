@@ -1,13 +1,14 @@
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { assertWithin, TimingError } from '../../support/timing.ts';
-import { createEnsemble, type Ensemble, type Member } from '../harness/ensemble.ts';
+import { createEnsemble, type Ensemble } from '../harness/ensemble.ts';
 import { startInFabric } from '../harness/fabric-program.ts';
+import type { Member } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { createEmptyOutcome, record } from '../harness/results.ts';
 import { isServing } from '../harness/sample.ts';
 import { waitUntilSettled } from '../harness/scenario.ts';
-import { PORTS } from '../systems/zookeeper/zookeeper.ts';
+import { defineZooKeeper, PORTS } from '../systems/zookeeper/zookeeper.ts';
 
 /** Long enough after each restart for anything to have settled. */
 const GENEROUS_MS = 20_000;
@@ -22,7 +23,7 @@ const skip = await checkRequirements(NEEDS.ensemble);
 describe('a rolling restart under a client that keeps writing', { skip }, () => {
   let ensemble: Ensemble;
   before(async () => {
-    ensemble = await createEnsemble({ label: 'rolling', size: 3 });
+    ensemble = await createEnsemble(defineZooKeeper({ label: 'rolling' }));
   });
   after(() => ensemble.stop());
 

@@ -9,17 +9,11 @@ import * as z from 'zod';
 import { eventually } from '../../support/eventually.ts';
 import { waitForExit } from '../../support/programs.ts';
 import { AGENT_PORT, stageAgent } from '../harness/agent.ts';
+import { type Ensemble, startEnsemble } from '../harness/ensemble.ts';
 import { serveStatefulSet } from '../harness/kubectl-server.ts';
+import type { Member } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import {
-  type Place,
-  runInPod,
-  type System,
-  type SystemEnsemble,
-  type SystemMember,
-  startSystem,
-  waitUntil,
-} from '../harness/system.ts';
+import { type Place, runInPod, type System, waitUntil } from '../harness/system.ts';
 import { fetchElasticsearch } from '../systems/elasticsearch/elasticsearch.ts';
 import { fetchOpenSearch } from '../systems/opensearch/opensearch.ts';
 
@@ -115,7 +109,7 @@ function listenOnAllAddresses(system: System): System {
 }
 
 /** Waits until a restarted node has joined and its shards recover, and checks the sidecars then. */
-async function assertSidecarsHoldStops(ensemble: SystemEnsemble, node: Place): Promise<void> {
+async function assertSidecarsHoldStops(ensemble: Ensemble, node: Place): Promise<void> {
   await eventually({
     what: 'the ready sidecars hold a stop during a recovery',
     withinMs: 120_000,
@@ -130,7 +124,7 @@ async function assertSidecarsHoldStops(ensemble: SystemEnsemble, node: Place): P
 }
 
 async function testRollout(t: TestContext, system: System): Promise<void> {
-  const ensemble = await startSystem(listenOnAllAddresses(system), ['--ask=server']);
+  const ensemble = await startEnsemble(listenOnAllAddresses(system), ['--ask=server']);
   t.after(() => ensemble.stop());
   const members = ensemble.members.slice(-DATA_NODES);
   const [first] = members;
@@ -138,7 +132,7 @@ async function testRollout(t: TestContext, system: System): Promise<void> {
   const uuid = await createIndices(first);
   assert.equal(await countDocuments(first, system.size), DOCUMENTS);
 
-  const evicted: SystemMember[] = [];
+  const evicted: Member[] = [];
   let holding = Promise.resolve();
   const kubectl = await serveStatefulSet(t, {
     name: system.profile,

@@ -6,8 +6,9 @@ import type { Profile } from '../../../src/model/profile.ts';
 import { elasticsearch } from '../../../src/profiles/elasticsearch.ts';
 import { opensearch } from '../../../src/profiles/opensearch.ts';
 import { type Credentials, writeCredentials } from '../harness/credentials.ts';
+import { type Ensemble, startEnsemble } from '../harness/ensemble.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { runInPod, type System, type SystemEnsemble, startSystem } from '../harness/system.ts';
+import { runInPod, type System } from '../harness/system.ts';
 import { sendRequest, USERNAME } from '../systems/elasticsearch/secured/node.ts';
 import { fetchSecuredElasticsearch } from '../systems/elasticsearch/secured/secured.ts';
 import {
@@ -23,9 +24,9 @@ async function startSecuredCluster(
   t: TestContext,
   name: string,
   define: (credentials: Credentials) => Promise<System>,
-): Promise<{ ensemble: SystemEnsemble; credentials: Credentials }> {
+): Promise<{ ensemble: Ensemble; credentials: Credentials }> {
   const credentials = await writeCredentials(t, name, USERNAME);
-  const ensemble = await startSystem(await define(credentials), [
+  const ensemble = await startEnsemble(await define(credentials), [
     '--ask=server',
     `--server-client-config=${credentials.clientConfig}`,
   ]);

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { startEnsemble } from '../harness/ensemble.ts';
+import { getMember } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { type Place, runInPod, startSystem, waitUntil } from '../harness/system.ts';
+import { type Place, runInPod, waitUntil } from '../harness/system.ts';
 import { fetchElasticsearch, findElectedMaster } from '../systems/elasticsearch/elasticsearch.ts';
 import { readStopDecision } from './shared/stop-decisions.ts';
-import { expectToStayReady, getMember } from './shared/system-scenarios.ts';
+import { expectToStayReady } from './shared/system-scenarios.ts';
 
 const skip = await checkRequirements(NEEDS.elasticsearch);
 
@@ -26,7 +28,7 @@ test('two of four nodes are ready while they are a majority of the voters', { sk
         await waitUntil(`${place.pod.name} has joined`, () => nodes.isServing(place));
     },
   };
-  const ensemble = await startSystem(system, ['--ask=server,peers']);
+  const ensemble = await startEnsemble(system, ['--ask=server,peers']);
   t.after(() => ensemble.stop());
   const { members, watch, fabric } = ensemble;
   const master = getMember(ensemble, await findElectedMaster(ensemble));

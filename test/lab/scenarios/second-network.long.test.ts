@@ -13,7 +13,7 @@ import { startInFabric } from '../harness/fabric-program.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { writeHosts } from '../harness/resolver.ts';
 import type { PodState } from '../harness/watch.ts';
-import { PORTS } from '../systems/zookeeper/zookeeper.ts';
+import { defineZooKeeper, PORTS, type ZooKeeperLayout } from '../systems/zookeeper/zookeeper.ts';
 
 const TIMEOUT_MS = 90_000;
 /** A missing or unmatched peer is reported after 10 s, so a shorter observation would prove nothing. */
@@ -21,14 +21,13 @@ const OBSERVATION_MS = 13_000;
 
 const skip = await checkRequirements(NEEDS.ensemble);
 
-/** As in the manifests, the arguments name only the addresses on the first network. */
-function listArguments(pod: Pod, { pods }: Fabric): string[] {
-  const members = pods.map(({ address }) => address).join(',');
-  return [`--members=${members}`, `--pod-ip=${pod.address}`, `--pod-name=${pod.name}`];
+/** As in the manifests, the sidecars are given only the addresses on the first network. */
+function listArguments(pod: Pod): string[] {
+  return [`--pod-name=${pod.name}`];
 }
 
-function listAskingArguments(pod: Pod, fabric: Fabric): string[] {
-  return [...listArguments(pod, fabric), '--ask=server,peers'];
+function listAskingArguments(pod: Pod): string[] {
+  return [...listArguments(pod), '--ask=server,peers'];
 }
 
 const MULTI_ADDRESS = {
@@ -116,10 +115,10 @@ describe('ZooKeeper in pods with a second network', { skip }, () => {
 
 /** Starts three members, waits until a write through each one's second address commits, and runs `check`. */
 async function withEnsemble(
-  options: Omit<EnsembleOptions, 'size'>,
+  options: ZooKeeperLayout & EnsembleOptions,
   check: (ensemble: Ensemble) => Promise<void>,
 ): Promise<void> {
-  const ensemble = await createEnsemble({ ...options, size: 3 });
+  const ensemble = await createEnsemble(defineZooKeeper(options), options);
   try {
     await startTogether(ensemble);
     for (const pod of ensemble.fabric.pods)

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Credentials, writeCredentials } from '../harness/credentials.ts';
+import { startEnsemble } from '../harness/ensemble.ts';
+import { getMember } from '../harness/members.ts';
 import { checkRequirements, NEEDS, type Requirement } from '../harness/requirements.ts';
-import { type Place, type System, startSystem } from '../harness/system.ts';
+import type { Place, System } from '../harness/system.ts';
 import type { PodState } from '../harness/watch.ts';
 import { fetchSecuredConsul } from '../systems/consul/consul.ts';
 import { buildSecuredEtcd } from '../systems/etcd/etcd.ts';
@@ -10,7 +12,7 @@ import { buildNats, findMetaFollower } from '../systems/nats/nats.ts';
 import { defineCluster, defineSentinels } from '../systems/redis/redis.ts';
 import { fetchValkey } from '../systems/valkey/valkey.ts';
 import { fetchVault } from '../systems/vault/vault.ts';
-import { findFollower, getMember, testKilledMember } from './shared/system-scenarios.ts';
+import { findFollower, testKilledMember } from './shared/system-scenarios.ts';
 
 /** Consul remembers for 30 s that it did not know a token while it was starting. */
 const STATUS_TIMEOUT_MS = 90_000;
@@ -80,7 +82,7 @@ for (const { name, needs, username, listsVoters, define, askForFollower } of CAS
 
   test(`the probes read the status of ${name} with TLS and a login`, { skip }, async (t) => {
     const credentials = await writeCredentials(t, name, username);
-    const ensemble = await startSystem(await define(credentials), [
+    const ensemble = await startEnsemble(await define(credentials), [
       '--ask=server',
       `--server-client-config=${credentials.clientConfig}`,
     ]);

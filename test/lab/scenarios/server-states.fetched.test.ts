@@ -4,21 +4,18 @@ import { appendFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { writeCredentials } from '../harness/credentials.ts';
+import { type Ensemble, startEnsemble, waitUntilHealthy } from '../harness/ensemble.ts';
+import { getMember } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import {
-  type Place,
-  type SystemEnsemble,
-  startSystem,
-  waitUntil,
-  waitUntilHealthy,
-} from '../harness/system.ts';
+import { type Place, waitUntil } from '../harness/system.ts';
+import { hasFinding } from '../harness/watch.ts';
 import { buildSecuredEtcd } from '../systems/etcd/etcd.ts';
 import { buildNats, fillVolume } from '../systems/nats/nats.ts';
 import { defineCluster, runCli } from '../systems/redis/redis.ts';
 import { fetchValkey } from '../systems/valkey/valkey.ts';
 import { fetchVault } from '../systems/vault/vault.ts';
 import { readStopDecision, waitForStopDecision } from './shared/stop-decisions.ts';
-import { expectToStayReady, getMember, hasFinding } from './shared/system-scenarios.ts';
+import { expectToStayReady } from './shared/system-scenarios.ts';
 
 const TIMEOUT_MS = 30_000;
 
@@ -33,7 +30,7 @@ test('a Valkey replica that is loading does not count as a copy', {
   skip: skip.valkey,
 }, async (t) => {
   const system = defineCluster(await fetchValkey(), 'valkey-loading', 1);
-  const ensemble = await startSystem(system, ['--ask=server,peers']);
+  const ensemble = await startEnsemble(system, ['--ask=server,peers']);
   t.after(() => ensemble.stop());
   const replica = getMember(ensemble, 3);
   const masterAddress = /^master_host:(\S+)/m.exec(await readInfo(replica))?.[1];
@@ -72,7 +69,7 @@ test('a Valkey node stays ready if its peers announce other addresses to clients
   skip: skip.valkey,
 }, async (t) => {
   const system = defineCluster(await fetchValkey(), 'valkey-announced', 0);
-  const ensemble = await startSystem(system, ['--ask=server,peers']);
+  const ensemble = await startEnsemble(system, ['--ask=server,peers']);
   t.after(() => ensemble.stop());
   for (const peer of ensemble.members.slice(1)) {
     const unusedAddress = peer.pod.address.replace(/\d+$/, '200');
@@ -89,7 +86,7 @@ test('the active Vault server with Consul storage is ready without its standbys'
   skip: skip.vault,
 }, async (t) => {
   const vault = await fetchVault({ storage: 'consul' });
-  const ensemble = await startSystem(vault, ['--ask=server']);
+  const ensemble = await startEnsemble(vault, ['--ask=server']);
   t.after(() => ensemble.stop());
   const { members, watch } = ensemble;
   const active = getMember(
@@ -116,7 +113,7 @@ test('the active Vault server with Consul storage is ready without its standbys'
 test('a NATS server whose JetStream has shut down does not count as a voter', {
   skip: skip.nats,
 }, async (t) => {
-  const ensemble = await startSystem(await buildNats({ hasSmallVolume: true }), [
+  const ensemble = await startEnsemble(await buildNats({ hasSmallVolume: true }), [
     '--ask=server,peers',
   ]);
   t.after(() => ensemble.stop());
@@ -142,13 +139,13 @@ test('a probe without a login reports the request that etcd denies', {
   const credentials = await writeCredentials(t, 'etcd', null);
   const etcd = await buildSecuredEtcd(credentials);
   // The cluster is healthy until `form` enables authentication.
-  const ensemble = await startSystem({ ...etcd, form: async () => {} }, [
+  const ensemble = await startEnsemble({ ...etcd, form: async () => {} }, [
     '--ask=server',
     `--server-client-config=${credentials.clientConfig}`,
   ]);
   t.after(() => ensemble.stop());
 
-  await etcd.form(ensemble.members);
+  await etcd.form?.(ensemble.members);
   await ensemble.watch.until('every probe reports the denied request', TIMEOUT_MS, (states) =>
     states.every((state) => hasFinding(state, ['server-login-rejected'])),
   );
@@ -174,11 +171,7 @@ async function addKeys(master: Place, count: number): Promise<void> {
   assert.equal(Number(await runCli(master, ['DBSIZE'])), count);
 }
 
-function waitForNotServing(
-  { watch }: SystemEnsemble,
-  { pod }: Place,
-  reason: RegExp,
-): Promise<void> {
+function waitForNotServing({ watch }: Ensemble, { pod }: Place, reason: RegExp): Promise<void> {
   return watch.until(`${pod.name} is unready because of ${reason}`, TIMEOUT_MS, (states) => {
     const state = states[pod.index];
     return state?.readyz === 503 && reason.test(state.report?.asked?.server?.reason ?? '');

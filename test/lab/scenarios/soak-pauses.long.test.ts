@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createEnsemble, type Ensemble, type Member, startTogether } from '../harness/ensemble.ts';
+import { createEnsemble, type Ensemble, startTogether } from '../harness/ensemble.ts';
 import { startInFabric } from '../harness/fabric-program.ts';
+import type { Member } from '../harness/members.ts';
 import { HAPROXY, type MeshOptions } from '../harness/mesh.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { createEmptyOutcome, record } from '../harness/results.ts';
 import { groupByRole, waitUntilSettled } from '../harness/scenario.ts';
-import { PORTS } from '../systems/zookeeper/zookeeper.ts';
+import { defineZooKeeper, PORTS } from '../systems/zookeeper/zookeeper.ts';
 import { collectAlarms } from './shared/steady-scenarios.ts';
 
 /** The duration for each network. The second half has the pauses. */
@@ -30,9 +31,7 @@ const NETWORKS: readonly { readonly network: string; readonly mesh?: MeshOptions
 for (const { network, mesh } of NETWORKS) {
   describe(`members that are paused for a few seconds: ${network}`, { skip }, () => {
     it('keeps the other members ready, and does not mistake the end of a load for a silent peer', async () => {
-      const ensemble = await createEnsemble({
-        label: `pauses-${network}`,
-        size: 3,
+      const ensemble = await createEnsemble(defineZooKeeper({ label: `pauses-${network}` }), {
         ...(mesh === undefined ? {} : { mesh }),
       });
       try {

@@ -3,13 +3,14 @@ import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TimingError } from '../../support/timing.ts';
 import { watchAgreement } from '../harness/agreement.ts';
-import { createEnsemble, type Member, startTogether } from '../harness/ensemble.ts';
+import { createEnsemble, startTogether } from '../harness/ensemble.ts';
 import { startInFabric } from '../harness/fabric-program.ts';
+import type { Member } from '../harness/members.ts';
 import { HAPROXY } from '../harness/mesh.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { createEmptyOutcome, record } from '../harness/results.ts';
 import { waitUntilSettled } from '../harness/scenario.ts';
-import { PORTS } from '../systems/zookeeper/zookeeper.ts';
+import { defineZooKeeper, PORTS } from '../systems/zookeeper/zookeeper.ts';
 import { collectAlarms } from './shared/steady-scenarios.ts';
 
 /** `npm run test:soak` sets ten minutes. The default is short because CI runs it. */
@@ -20,7 +21,7 @@ const skip = await checkRequirements(NEEDS.mesh);
 
 describe('a healthy meshed ensemble under client load', { skip }, () => {
   it(`raises no alarm in ${SECONDS} s`, async () => {
-    const ensemble = await createEnsemble({ label: 'soak', size: 3, mesh: HAPROXY });
+    const ensemble = await createEnsemble(defineZooKeeper({ label: 'soak' }), { mesh: HAPROXY });
     try {
       const agreement = watchAgreement(ensemble);
       await startTogether(ensemble);

@@ -1,4 +1,5 @@
 // Real servers must keep a test connection open, and must still elect a leader while they are tested.
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually } from '../../support/eventually.ts';
@@ -8,7 +9,7 @@ import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { createEmptyOutcome, record } from '../harness/results.ts';
 import { groupByRole, waitUntilSettled } from '../harness/scenario.ts';
 import { createJaasFile, createKeyStore } from '../systems/zookeeper/quorum-security.ts';
-import { PORTS } from '../systems/zookeeper/zookeeper.ts';
+import { defineZooKeeper, PORTS } from '../systems/zookeeper/zookeeper.ts';
 
 /** ZooKeeper closes its election port after three errors in its accepting thread. */
 const MIN_TESTS = 5;
@@ -38,7 +39,7 @@ for (const [label, configure] of Object.entries(SERVERS)) {
   test(`test connections stay open and do not prevent an election: ${label}`, {
     skip,
   }, async (t) => {
-    const ensemble = await createEnsemble({ label, size: 3, server: await configure() });
+    const ensemble = await createEnsemble(defineZooKeeper({ label, server: await configure() }));
     t.after(() => ensemble.stop());
     await startTogether(ensemble);
     const [untested, tested]: [number[], number[]] = [[], []];

@@ -6,6 +6,7 @@ import { createEnsemble, type Ensemble, startTogether } from '../harness/ensembl
 import { startInFabric } from '../harness/fabric-program.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { groupByRole, waitUntilSettled } from '../harness/scenario.ts';
+import { defineZooKeeper } from '../systems/zookeeper/zookeeper.ts';
 
 /** The port of the real probe behind each proxy that imitates another release. */
 const BEHIND_PORT = 4889;
@@ -26,12 +27,8 @@ describe('a probe whose peers run an older and a newer release', { skip }, () =>
   const standIns: { stop(): Promise<void> }[] = [];
 
   before(async () => {
-    ensemble = await createEnsemble({
-      label: 'two-releases',
-      size: 3,
-      agentArguments: (pod, fabric) => [
-        `--members=${fabric.pods.map(({ address }) => address).join(',')}`,
-        `--pod-ip=${pod.address}`,
+    ensemble = await createEnsemble(defineZooKeeper({ label: 'two-releases' }), {
+      agentArguments: (pod) => [
         `--pod-name=${pod.name}`,
         ...(RELEASES.has(pod.index) ? [`--listen=127.0.0.1:${BEHIND_PORT}`] : ['--ask=srvr,peers']),
       ],

@@ -1,6 +1,7 @@
 import { after, before, describe, it } from 'node:test';
+import { type Ensemble, startEnsemble } from '../harness/ensemble.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { type System, type SystemEnsemble, startSystem } from '../harness/system.ts';
+import type { System } from '../harness/system.ts';
 import { defineCluster, defineSentinels } from '../systems/redis/redis.ts';
 import { fetchValkey } from '../systems/valkey/valkey.ts';
 import { testHungMember, testIsolatedMember, testKilledMember } from './shared/system-scenarios.ts';
@@ -17,10 +18,10 @@ const KINDS: readonly (readonly [string, () => Promise<System>])[] = [
 
 for (const [title, system] of KINDS) {
   describe(title, { skip }, () => {
-    let ensemble: SystemEnsemble;
+    let ensemble: Ensemble;
 
     before(async () => {
-      ensemble = await startSystem(await system());
+      ensemble = await startEnsemble(await system());
     });
     after(() => ensemble.stop());
 

@@ -2,20 +2,16 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { assertWithin } from '../../support/timing.ts';
 import { watchAgreement } from '../harness/agreement.ts';
-import {
-  createEnsemble,
-  type Ensemble,
-  type EnsembleOptions,
-  startTogether,
-} from '../harness/ensemble.ts';
+import { createEnsemble, type Ensemble, startTogether } from '../harness/ensemble.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { createEmptyOutcome, record } from '../harness/results.ts';
 import { isServing } from '../harness/sample.ts';
 import { waitUntilSettled } from '../harness/scenario.ts';
 import { selectReleases } from '../systems/zookeeper/releases.ts';
+import { defineZooKeeper, type ZooKeeperLayout } from '../systems/zookeeper/zookeeper.ts';
 import { DETECTION_MS } from './shared/core-scenarios.ts';
 
-type Variant = Pick<EnsembleOptions, 'label' | 'size' | 'server'> & { readonly title: string };
+type Variant = ZooKeeperLayout & { readonly title: string };
 
 const VARIANTS: readonly Variant[] = [
   { label: 'one', size: 1, title: 'one member' },
@@ -39,7 +35,9 @@ for (const release of releases) {
   describe(`other ensembles of ZooKeeper ${release.version}`, { skip }, () => {
     for (const { title, server, ...variant } of VARIANTS) {
       it(`agrees with every server of ${title}`, async () => {
-        const ensemble = await createEnsemble({ ...variant, server: { ...server, release } });
+        const ensemble = await createEnsemble(
+          defineZooKeeper({ ...variant, server: { ...server, release } }),
+        );
         try {
           await startAndLoseLeader(ensemble, `${title}, ZooKeeper ${release.version}`);
         } finally {
@@ -49,7 +47,9 @@ for (const release of releases) {
     }
 
     it('becomes ready member by member if the servers start in order', async () => {
-      const ensemble = await createEnsemble({ label: 'order', size: 3, server: { release } });
+      const ensemble = await createEnsemble(
+        defineZooKeeper({ label: 'order', server: { release } }),
+      );
       try {
         await startInOrder(ensemble);
       } finally {

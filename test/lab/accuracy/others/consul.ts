@@ -1,14 +1,14 @@
+import { crash } from '../../harness/faults.ts';
+import { getMember } from '../../harness/members.ts';
 import { NEEDS } from '../../harness/requirements.ts';
+import { createClient, readLeader } from '../../systems/consul/client.ts';
 import { fetchConsul, waitForVoters } from '../../systems/consul/consul.ts';
-import type { AccuracySystem, Lab, MemberLocation } from '../types.ts';
-import { createHttpClient } from './clients.ts';
+import type { AccuracySystem, Lab } from '../types.ts';
 import {
   breakFollower,
   type Cluster,
-  crash,
   defineScenario,
   findRoles,
-  getMember,
   isolateLeader,
   killFollowers,
   killLeader,
@@ -16,8 +16,6 @@ import {
   observeHealthy,
   observeIdle,
 } from './faults.ts';
-
-const request = createHttpClient(8500);
 
 export const CONSUL: AccuracySystem = {
   name: 'consul',
@@ -42,11 +40,7 @@ async function start(lab: Lab, bootstrapExpect = 3): Promise<Cluster> {
     ...(await fetchConsul(bootstrapExpect)),
     startsBroken: bootstrapExpect > 3,
     sampleIntervalMs: 1_000,
-    createClient: (member) => ({
-      write: async () =>
-        (await request(member, `/v1/kv/${member.pod.name}`, { method: 'PUT', body: 1 })).ok,
-      checks: { chart: async () => (await readLeader(member)) !== '' },
-    }),
+    createClient,
   });
   return {
     lab,
@@ -55,10 +49,6 @@ async function start(lab: Lab, bootstrapExpect = 3): Promise<Cluster> {
     isLeader: async (member) => (await readLeader(member)) === `${member.pod.address}:8300`,
     settle: () => waitForVoters(getMember({ members }, 0), 3),
   };
-}
-
-async function readLeader(member: MemberLocation): Promise<string> {
-  return JSON.parse((await request(member, '/v1/status/leader')).text);
 }
 
 /** A server that autopilot has removed returns without a vote, although it already serves. */

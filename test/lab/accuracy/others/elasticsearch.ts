@@ -1,21 +1,20 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ADMIN_TIMEOUT_MS } from '../../harness/client.ts';
+import { wipe } from '../../harness/faults.ts';
+import { getMember, type Member } from '../../harness/members.ts';
 import { NEEDS } from '../../harness/requirements.ts';
-import { waitUntil } from '../../harness/system.ts';
-import { fetchElasticsearch, writeConfig } from '../../systems/elasticsearch/elasticsearch.ts';
-import type { AccuracySystem, Lab, LabMember, MemberClient, MemberLocation } from '../types.ts';
-import { ADMIN_TIMEOUT_MS, createHttpClient } from './clients.ts';
+import type { Place } from '../../harness/system.ts';
 import {
-  breakFollower,
-  type Cluster,
-  defineScenario,
-  getMember,
-  observe,
-  observeHealthy,
-  wipe,
-} from './faults.ts';
+  createClient,
+  createIndices,
+  request,
+  waitForResponses,
+} from '../../systems/elasticsearch/client.ts';
+import { fetchElasticsearch, writeConfig } from '../../systems/elasticsearch/elasticsearch.ts';
+import type { AccuracySystem, Lab } from '../types.ts';
+import { breakFollower, type Cluster, defineScenario, observe, observeHealthy } from './faults.ts';
 
-const request = createHttpClient(9200);
 /** Long enough for the probes to read the voting configuration again. */
 const VOTING_CONFIG_POLL_MS = 35_000;
 
@@ -50,56 +49,13 @@ async function start(lab: Lab, isBootstrapped = true): Promise<Cluster> {
     form: (all) => (isBootstrapped ? createIndices(all) : waitForResponses(all, '/_cat')),
     createClient,
   });
-  const isLeader = async (member: MemberLocation) =>
+  const isLeader = async (member: Place) =>
     (await request(member, '/_cat/master?local=true&h=node')).text.trim() === member.pod.name;
   return { lab, members, seconds: 50, isLeader };
 }
 
-function createClient(member: MemberLocation): MemberClient {
-  const succeeds = async (path: string) => (await request(member, path)).ok;
-  const index = member.pod.name;
-  let wasGreen = false;
-  return {
-    // The elected master must respond through this node, and a shard on this node must accept a document.
-    // A node that has formed a cluster of its own lacks the index.
-    write: async () =>
-      (await succeeds('/_cluster/health?master_timeout=2s')) &&
-      (await succeeds(`/${index}/_settings?master_timeout=2s`)) &&
-      (await request(member, `/${index}/_doc/1?timeout=2s`, { method: 'PUT', body: {} })).ok,
-    checks: {
-      // Elastic's chart waits for green once, and then only requests `/`, which the lab's jars do not serve.
-      async chart() {
-        wasGreen ||= await succeeds('/_cluster/health?wait_for_status=green&timeout=1s');
-        return wasGreen && (await succeeds('/_cat'));
-      },
-    },
-  };
-}
-
-async function waitForResponses(members: readonly MemberLocation[], path: string): Promise<void> {
-  for (const member of members)
-    await waitUntil(
-      `${member.pod.name} serves ${path}`,
-      async () => (await request(member, path)).ok,
-    );
-}
-
-/** Creates one index for each member, with its only shard on that member. */
-async function createIndices(members: readonly MemberLocation[]): Promise<void> {
-  await waitForResponses(members, '/_cluster/health');
-  for (const member of members) {
-    const settings = { number_of_replicas: 0, 'routing.allocation.require._name': member.pod.name };
-    const { ok, text } = await request(member, `/${member.pod.name}`, {
-      method: 'PUT',
-      body: { settings },
-      timeoutMs: ADMIN_TIMEOUT_MS,
-    });
-    assert.ok(ok, text);
-  }
-}
-
 /** Deletes the members' data and lets them form a new cluster while the last member is isolated. */
-async function formNewCluster(cluster: Cluster, members: readonly LabMember[]): Promise<void> {
+async function formNewCluster(cluster: Cluster, members: readonly Member[]): Promise<void> {
   await Promise.all(members.map(wipe));
   const isolation = await cluster.lab.fabric.isolate(getMember(cluster, 2).pod);
   for (const member of members) {

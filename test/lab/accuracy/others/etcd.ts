@@ -1,23 +1,20 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { crash, partition, wipe } from '../../harness/faults.ts';
+import { getMember } from '../../harness/members.ts';
 import { NEEDS } from '../../harness/requirements.ts';
-import { waitUntil } from '../../harness/system.ts';
+import { type Place, waitUntil } from '../../harness/system.ts';
+import { call, createClient, put, readStatus } from '../../systems/etcd/client.ts';
 import { etcd, startEtcd } from '../../systems/etcd/etcd.ts';
-import type { AccuracySystem, Lab, MemberLocation } from '../types.ts';
-import { createHttpClient } from './clients.ts';
+import type { AccuracySystem, Lab } from '../types.ts';
 import {
   breakFollower,
   type Cluster,
-  crash,
   defineScenario,
-  getMember,
   isolateLeader,
   observe,
   observeHealthy,
-  partition,
-  wipe,
 } from './faults.ts';
 
-const request = createHttpClient(2379);
 const INITIAL_SIZE = 3;
 /** How long a new member keeps trying to reach its peers before it bootstraps a cluster. */
 const BOOTSTRAP_MS = 6_000;
@@ -25,12 +22,6 @@ const BOOTSTRAP_MS = 6_000;
 interface EtcdCluster extends Cluster {
   /** Extra flags for every server that starts from now on. */
   readonly flags: string[];
-}
-
-interface Status {
-  readonly header: { readonly member_id: string };
-  readonly leader?: string;
-  readonly raftAppliedIndex: string;
 }
 
 export const ETCD: AccuracySystem = {
@@ -73,36 +64,11 @@ async function start(
         flags,
         initialCluster: member.fabric.pods.slice(0, Math.max(INITIAL_SIZE, member.pod.index + 1)),
       }),
-    createClient: (member) => ({
-      write: observers.includes(member.pod.index)
-        ? () => isReplicating(member)
-        : async () => (await put(member, 'YQ==')).ok,
-      // This is what `etcdctl endpoint health` checks: a quorum read, and no alarm.
-      checks: { chart: async () => (await request(member, '/health')).ok },
-    }),
+    createClient: (member) => createClient(member, observers),
   });
-  const isLeader = (member: MemberLocation) =>
+  const isLeader = (member: Place) =>
     readStatus(member).then(({ leader, header }) => leader === header.member_id);
   return { lab, members, flags, seconds: 25, isLeader };
-}
-
-function call(member: MemberLocation, path: string, body: object) {
-  return request(member, `/v3/${path}`, { method: 'POST', body });
-}
-
-function put(member: MemberLocation, base64Value: string) {
-  return call(member, 'kv/put', { key: 'YQ==', value: base64Value });
-}
-
-async function readStatus(member: MemberLocation): Promise<Status> {
-  return JSON.parse((await call(member, 'maintenance/status', {})).text);
-}
-
-/** A learner accepts no writes, so it works if it applies the writes that the voters receive every second. */
-async function isReplicating(learner: MemberLocation): Promise<boolean> {
-  const before = await readStatus(learner);
-  await sleep(1_200);
-  return (await readStatus(learner)).raftAppliedIndex !== before.raftAppliedIndex;
 }
 
 /** Retries the change, because etcd rejects it until all members have been connected for 5 s. */
@@ -147,7 +113,7 @@ async function addLearner(cluster: EtcdCluster): Promise<void> {
 /** The first three probes are still configured with three members. */
 async function growAndPartition(cluster: EtcdCluster): Promise<void> {
   await addMembers(cluster, false);
-  await partition(cluster, cluster.members.slice(0, 2), cluster.members.slice(2));
+  await partition(cluster.lab.fabric, cluster.members.slice(0, 2), cluster.members.slice(2));
   await observe(cluster, 'grown to five, two old members partitioned');
   await cluster.lab.stopFirstAllowed(cluster.members);
 }

@@ -1,16 +1,15 @@
 /** The faults that apply to any system with three voters. */
-import assert from 'node:assert/strict';
-import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { crash, partition } from '../../harness/faults.ts';
+import { getMember, type Member } from '../../harness/members.ts';
 import { waitUntil } from '../../harness/system.ts';
-import type { Lab, LabMember, Scenario } from '../types.ts';
+import type { Lab, Scenario } from '../types.ts';
 
 export interface Cluster {
   readonly lab: Lab;
-  readonly members: readonly LabMember[];
+  readonly members: readonly Member[];
   /** How long a fault is observed. It must exceed the system's own timeouts by more than 15 s. */
   readonly seconds: number;
-  isLeader(member: LabMember): Promise<boolean>;
+  isLeader(member: Member): Promise<boolean>;
   /** Waits for anything that must happen between a recovery and the next fault. */
   settle?(): Promise<void>;
 }
@@ -29,15 +28,8 @@ export function defineScenario<Started extends Cluster>(
   };
 }
 
-export function getMember({ members }: Pick<Cluster, 'members'>, index: number): LabMember {
-  return members[index] ?? assert.fail(`there is no member ${index}`);
-}
-
 /** Returns the leader and two followers. */
-export async function findRoles({
-  members,
-  isLeader,
-}: Cluster): Promise<[LabMember, LabMember, LabMember]> {
+export async function findRoles({ members, isLeader }: Cluster): Promise<[Member, Member, Member]> {
   let leaderIndex = -1;
   await waitUntil('the cluster has a leader', async () => {
     leaderIndex = (
@@ -51,36 +43,6 @@ export async function findRoles({
 
 export function observe({ lab, seconds }: Cluster, label: string): Promise<void> {
   return lab.observe({ label, seconds });
-}
-
-/** Drops all packets between the two groups. */
-export async function partition(
-  { lab }: Cluster,
-  left: readonly LabMember[],
-  right: readonly LabMember[],
-): Promise<void> {
-  await lab.fabric.partition(
-    left.flatMap((a) =>
-      right.flatMap(
-        (b) =>
-          [
-            [a.pod, b.pod],
-            [b.pod, a.pod],
-          ] as const,
-      ),
-    ),
-  );
-}
-
-/** Kills a server and deletes its data, as if its volume had been lost. */
-export async function wipe({ server, directory }: LabMember): Promise<void> {
-  await server.stop('SIGKILL');
-  await rm(join(directory, 'data'), { recursive: true, force: true });
-}
-
-/** Kills the members at the same time, without asking `/stop-allowed`. */
-export async function crash(members: readonly LabMember[]): Promise<void> {
-  await Promise.all(members.map(({ server }) => server.stop('SIGKILL')));
 }
 
 export function observeHealthy({ lab }: Cluster): Promise<void> {
@@ -114,8 +76,9 @@ export async function killFollowers(cluster: Cluster): Promise<void> {
 const FOLLOWER_FAULTS = {
   'follower isolated': ({ lab }, follower) => lab.fabric.isolate(follower.pod),
   'follower hung': (_, follower) => follower.server.signal('SIGSTOP'),
-  'partial partition': (cluster, follower, leader) => partition(cluster, [leader], [follower]),
-} satisfies Record<string, (cluster: Cluster, follower: LabMember, leader: LabMember) => unknown>;
+  'partial partition': (cluster, follower, leader) =>
+    partition(cluster.lab.fabric, [leader], [follower]),
+} satisfies Record<string, (cluster: Cluster, follower: Member, leader: Member) => unknown>;
 
 /**
  * Breaks one follower and then asks whether the other follower may stop, which would end the quorum.

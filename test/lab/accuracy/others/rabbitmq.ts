@@ -1,16 +1,17 @@
 import assert from 'node:assert/strict';
 import { appendFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ADMIN_TIMEOUT_MS } from '../../harness/client.ts';
+import { getMember } from '../../harness/members.ts';
 import { NEEDS } from '../../harness/requirements.ts';
-import { waitUntil } from '../../harness/system.ts';
+import type { Place } from '../../harness/system.ts';
+import { createClient, declareQuorumQueue } from '../../systems/rabbitmq/client.ts';
 import { evaluate, rabbitmq, startRabbitMq } from '../../systems/rabbitmq/rabbitmq.ts';
-import type { AccuracySystem, Lab, MemberLocation } from '../types.ts';
-import { ADMIN_TIMEOUT_MS, createHttpClient } from './clients.ts';
+import type { AccuracySystem, Lab } from '../types.ts';
 import {
   breakFollower,
   type Cluster,
   defineScenario,
-  getMember,
   killFollowers,
   observe,
   observeHealthy,
@@ -18,9 +19,6 @@ import {
 } from './faults.ts';
 
 const DEFAULT_TICK_TIME_SECONDS = 60;
-
-const request = createHttpClient(15_672);
-const headers = { authorization: `Basic ${btoa('guest:guest')}` };
 
 export const RABBITMQ: AccuracySystem = {
   name: 'rabbitmq',
@@ -48,49 +46,13 @@ async function start(lab: Lab): Promise<Cluster> {
     },
     start: (member) => startRabbitMq(member, DEFAULT_TICK_TIME_SECONDS),
     form: declareQuorumQueue,
-    createClient: (member) => ({
-      write: () => publish(member),
-      // Bitnami's chart checks for local alarms.
-      checks: {
-        chart: async () =>
-          (await request(member, '/api/health/checks/local-alarms', { headers })).ok,
-      },
-    }),
+    createClient,
   });
   // The queue's leader is the node on which it was declared.
   return { lab, members, seconds: 45, isLeader: async ({ pod }) => pod.index === 0 };
 }
 
-async function declareQuorumQueue([first]: readonly MemberLocation[]): Promise<void> {
-  assert.ok(first);
-  await waitUntil('all nodes run', () => rabbitmq.isServing(first));
-  const body = { durable: true, arguments: { 'x-queue-type': 'quorum' } };
-  await waitUntil(
-    'the queue exists',
-    async () =>
-      (
-        await request(first, '/api/queues/%2F/q', {
-          method: 'PUT',
-          body,
-          headers,
-          timeoutMs: ADMIN_TIMEOUT_MS,
-        })
-      ).ok,
-  );
-}
-
-/** The management API responds only after the quorum queue has confirmed the message. */
-async function publish(member: MemberLocation): Promise<boolean> {
-  const body = { routing_key: 'q', properties: {}, payload: 'x', payload_encoding: 'string' };
-  const { text } = await request(member, '/api/exchanges/%2F/amq.default/publish', {
-    method: 'POST',
-    body,
-    headers,
-  });
-  return text.includes('"routed":true');
-}
-
-async function control(member: MemberLocation, expression: string): Promise<void> {
+async function control(member: Place, expression: string): Promise<void> {
   assert.match((await evaluate(member, expression, ADMIN_TIMEOUT_MS / 1_000)) ?? '', /ok, ok/);
 }
 

@@ -1,27 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { crash } from '../../harness/faults.ts';
+import { getMember } from '../../harness/members.ts';
 import { NEEDS } from '../../harness/requirements.ts';
 import { waitUntil } from '../../harness/system.ts';
+import { createClient, form, isMaster, send } from '../../systems/redis/cluster-client.ts';
 import { defineRedisCluster } from '../../systems/redis/redis.ts';
-import type { AccuracySystem, Lab, MemberClient, MemberLocation } from '../types.ts';
-import {
-  type Cluster,
-  crash,
-  defineScenario,
-  getMember,
-  isolateLeader,
-  observe,
-  observeHealthy,
-} from './faults.ts';
-import { createRedisClient } from './redis-client.ts';
-
-const send = createRedisClient(6379);
-
-/** Member N is the first master of shard N, and member N + 3 is its replica. Each key hashes to a slot of its shard. */
-const SHARDS = [
-  { slots: '0 5460', key: 'b' },
-  { slots: '5461 10922', key: 'c' },
-  { slots: '10923 16383', key: 'a' },
-];
+import type { AccuracySystem, Lab } from '../types.ts';
+import { type Cluster, defineScenario, isolateLeader, observe, observeHealthy } from './faults.ts';
 
 export const REDIS_CLUSTER: AccuracySystem = {
   name: 'redis-cluster',
@@ -57,46 +42,6 @@ async function start(lab: Lab, observers = [3, 4, 5]): Promise<Cluster> {
     sampleIntervalMs: 1_000,
   });
   return { lab, members, seconds: 45, isLeader: isMaster };
-}
-
-/** Assigns the replicas explicitly, because redis-cli would choose their masters itself. */
-async function form(members: readonly MemberLocation[]): Promise<void> {
-  const retry = (member: MemberLocation, command: string) =>
-    waitUntil(command, async () => (await send(member, command)) === 'OK');
-  for (const member of members) await retry(member, `CLUSTER MEET ${members[0]?.pod.address} 6379`);
-  for (const [index, member] of members.entries()) {
-    const master = members[index - SHARDS.length];
-    await retry(
-      member,
-      master === undefined
-        ? `CLUSTER ADDSLOTSRANGE ${SHARDS[index]?.slots}`
-        : `CLUSTER REPLICATE ${await send(master, 'CLUSTER MYID')}`,
-    );
-  }
-  for (const replica of members.slice(SHARDS.length)) {
-    await waitUntil('the replica is in sync', async () =>
-      (await send(replica, 'ROLE')).includes('connected'),
-    );
-  }
-}
-
-function createClient(member: MemberLocation): MemberClient {
-  const set = `SET ${SHARDS[member.pod.index % SHARDS.length]?.key} 1`;
-  return {
-    // A replica works if it redirects the write. A master's write counts only if an attached replica confirms it.
-    async write() {
-      const reply = await send(member, set);
-      if (reply !== 'OK') return reply === 'MOVED';
-      const hasReplica = (await send(member, 'INFO replication')).includes('state=online');
-      return !hasReplica || (await send(member, set, 'WAIT 1 2000')) === '1';
-    },
-    // Bitnami's chart checks cluster_state only until it has been ok once, and then sends PING.
-    checks: { chart: async () => (await send(member, 'PING')) === 'PONG' },
-  };
-}
-
-async function isMaster(member: MemberLocation): Promise<boolean> {
-  return (await send(member, 'INFO replication')).includes('role:master');
 }
 
 function killMembers(label: string, ...indexes: number[]) {

@@ -2,23 +2,21 @@
  * The truth is a write to the master that a member's Sentinel names. Every fault also stops the
  * master, so a write succeeds only if the Sentinels have completed a real failover.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { NEEDS } from '../../harness/requirements.ts';
-import { waitUntil } from '../../harness/system.ts';
-import { redisSentinel } from '../../systems/redis/redis.ts';
-import type { AccuracySystem, Lab, MemberLocation } from '../types.ts';
-import {
-  type Cluster,
-  crash,
-  defineScenario,
-  getMember,
-  observe,
-  observeHealthy,
-} from './faults.ts';
-import { createRedisClient } from './redis-client.ts';
 
-const sendToSentinel = createRedisClient(26_379);
-const sendToRedis = createRedisClient(6379);
+import { setTimeout as sleep } from 'node:timers/promises';
+import { crash } from '../../harness/faults.ts';
+import { getMember } from '../../harness/members.ts';
+import { NEEDS } from '../../harness/requirements.ts';
+import { redisSentinel } from '../../systems/redis/redis.ts';
+import {
+  createClient,
+  sendToRedis,
+  sendToSentinel,
+  waitForDiscovery,
+} from '../../systems/redis/sentinel-client.ts';
+import type { AccuracySystem, Lab } from '../types.ts';
+import { type Cluster, defineScenario, observe, observeHealthy } from './faults.ts';
+
 const SIZE = 3;
 /** Long enough for the probes to poll their servers after a configuration change. */
 const STATUS_POLL_MS = 4_000;
@@ -42,10 +40,7 @@ async function start(lab: Lab, size = SIZE): Promise<Cluster> {
     initialSize: SIZE,
     sampleIntervalMs: 1_000,
     form: waitForDiscovery,
-    createClient: (member) => ({
-      write: () => writeToNamedMaster(member),
-      checks: { chart: async () => (await sendToSentinel(member, 'PING')) === 'PONG' },
-    }),
+    createClient,
   });
   return {
     lab,
@@ -54,25 +49,6 @@ async function start(lab: Lab, size = SIZE): Promise<Cluster> {
     isLeader: async (member) =>
       (await sendToRedis(member, 'INFO replication')).includes('role:master'),
   };
-}
-
-async function writeToNamedMaster(member: MemberLocation): Promise<boolean> {
-  const [host] = (await sendToSentinel(member, 'SENTINEL GET-MASTER-ADDR-BY-NAME lab')).split(',');
-  const pod = member.fabric.pods.find(({ address }) => address === host);
-  return pod !== undefined && (await sendToRedis({ ...member, pod }, 'SET lab written')) === 'OK';
-}
-
-async function waitForDiscovery(members: readonly MemberLocation[]): Promise<void> {
-  for (const member of members) {
-    await waitUntil('the sentinel knows the replicas and the other sentinels', async () =>
-      (await sendToSentinel(member, 'INFO sentinel')).includes(
-        `slaves=${members.length - 1},sentinels=${members.length}`,
-      ),
-    );
-    await waitUntil('the server is the master or a synced replica', async () =>
-      /role:master|master_link_status:up/.test(await sendToRedis(member, 'INFO replication')),
-    );
-  }
 }
 
 /** Stops the Redis server of the first member, and leaves its Sentinel running. */

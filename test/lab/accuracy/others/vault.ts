@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { NEEDS } from '../../harness/requirements.ts';
+import { createClient, put, request } from '../../systems/vault/client.ts';
 import { fetchVault, type Vault } from '../../systems/vault/vault.ts';
-import type { AccuracySystem, Lab, MemberLocation } from '../types.ts';
-import { createHttpClient } from './clients.ts';
+import type { AccuracySystem, Lab } from '../types.ts';
 import {
   breakFollower,
   type Cluster,
@@ -15,8 +15,6 @@ import {
   observeHealthy,
   observeIdle,
 } from './faults.ts';
-
-const request = createHttpClient(8200);
 
 interface VaultCluster extends Cluster {
   readonly vault: Vault;
@@ -43,14 +41,7 @@ async function start(lab: Lab): Promise<VaultCluster> {
   const members = await lab.start({
     ...vault,
     sampleIntervalMs: 1_000,
-    createClient: (member) => ({
-      write: () => put(vault, member, `kv/${member.pod.name}`),
-      // HashiCorp's chart runs `vault status`, which succeeds if the server is unsealed.
-      checks: {
-        chart: async () =>
-          (await request(member, '/v1/sys/seal-status')).text.includes('"sealed":false'),
-      },
-    }),
+    createClient: (member) => createClient(member, vault),
   });
   return {
     lab,
@@ -59,11 +50,6 @@ async function start(lab: Lab): Promise<VaultCluster> {
     seconds: 35,
     isLeader: async (member) => (await request(member, '/v1/sys/health')).ok,
   };
-}
-
-async function put(vault: Vault, member: MemberLocation, path: string): Promise<boolean> {
-  const headers = { 'x-vault-token': vault.getToken() };
-  return (await request(member, `/v1/${path}`, { method: 'PUT', body: { value: 1 }, headers })).ok;
 }
 
 async function stepDown(cluster: VaultCluster): Promise<void> {

@@ -2,17 +2,18 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { eventually } from '../../../support/eventually.ts';
 import type { Pod } from '../../harness/fabric.ts';
+import type { Member } from '../../harness/members.ts';
+import { disableSegmentationOffload } from '../../harness/network.ts';
+import type { Place } from '../../harness/system.ts';
 import {
-  DEBIAN,
-  DEFAULT_SERVER_OPTIONS,
-  PORTS,
-  prepareServer,
-  type Release,
-  startServer,
-} from '../../systems/zookeeper/zookeeper.ts';
-import { disableSegmentationOffload } from '../network.ts';
-import type { EnsembleSpec, Lab, LabMember, MemberLocation } from '../types.ts';
-import { createClient, DEFAULT_WRITER, sendCommand, type WriterSettings } from './client.ts';
+  createClient,
+  DEFAULT_WRITER,
+  sendCommand,
+  type WriterSettings,
+} from '../../systems/zookeeper/client.ts';
+import { DEBIAN, defineZooKeeper, PORTS, type Release } from '../../systems/zookeeper/zookeeper.ts';
+import { listKnownPods } from '../sidecars.ts';
+import type { EnsembleSpec, Lab } from '../types.ts';
 
 export interface ZooKeeperOptions
   extends Partial<Omit<EnsembleSpec, 'profile' | 'start' | 'createClient'>> {
@@ -34,7 +35,7 @@ interface MemberSettings {
   readonly jvm: string[];
 }
 
-export type ZooKeeperMember = LabMember & MemberSettings;
+export type ZooKeeperMember = Member & MemberSettings;
 
 export interface Roles {
   readonly leader: ZooKeeperMember;
@@ -58,7 +59,7 @@ export function formatServerLine(pod: Pod, { getHosts, observers }: ZooKeeperOpt
 }
 
 /** Returns the probe arguments that read the member list from the server's zoo.cfg. */
-export function useConfigFile({ directory }: MemberLocation): string[] {
+export function useConfigFile({ directory }: Place): string[] {
   return [`--members-file=${join(directory, 'zoo.cfg')}`];
 }
 
@@ -80,46 +81,39 @@ export async function startMembers(
     settings[index] ??= { writer: { ...DEFAULT_WRITER }, jvm: [] };
     return settings[index];
   };
+  const system = defineZooKeeper({
+    label: 'zookeeper',
+    size,
+    server: {
+      release,
+      observers,
+      configuration: ['4lw.commands.whitelist=srvr,ruok', ...configuration],
+      within: (command) => [...wrapper, ...command],
+    },
+    serverOfPod: (pod, fabric) => ({
+      jvm: [...JVM_OPTIONS, ...jvm, ...getSettings(pod).jvm],
+      serverLines: options.standalone
+        ? []
+        : listKnownPods({ pod, fabric }, initialSize).map((known) =>
+            formatServerLine(known, options),
+          ),
+    }),
+  });
   const members = await lab.start({
     ...options,
-    profile: 'zookeeper',
-    size,
-    async prepare(location) {
-      const { directory, pod, fabric } = location;
-      const listed = options.standalone
-        ? []
-        : fabric.pods.slice(0, pod.index < initialSize ? initialSize : size);
-      await disableSegmentationOffload(pod);
-      await prepareServer(
-        directory,
-        pod,
-        { pods: [] },
-        {
-          ...DEFAULT_SERVER_OPTIONS,
-          observers,
-          configuration: [
-            '4lw.commands.whitelist=srvr,ruok',
-            ...configuration,
-            ...listed.map((member) => formatServerLine(member, options)),
-          ],
-        },
-      );
-      await options.prepare?.(location);
+    ...system,
+    async prepare(place) {
+      await disableSegmentationOffload(place.pod);
+      await system.prepare(place);
+      await options.prepare?.(place);
     },
-    start: ({ directory, pod }) =>
-      startServer(directory, pod, {
-        ...DEFAULT_SERVER_OPTIONS,
-        release,
-        jvm: [...JVM_OPTIONS, ...jvm, ...getSettings(pod).jvm],
-        within: (command) => [...wrapper, ...command],
-      }),
-    createClient: (location) => createClient(location, getSettings(location.pod).writer),
+    createClient: (place) => createClient(place, getSettings(place.pod).writer),
   });
   // The lab recognizes members by identity, so they are extended rather than copied.
   return members.map((member) => Object.assign(member, getSettings(member.pod)));
 }
 
-export async function startEnsemble(lab: Lab, options: ZooKeeperOptions = {}): Promise<Roles> {
+export async function startZooKeeper(lab: Lab, options: ZooKeeperOptions = {}): Promise<Roles> {
   return findRoles(await startMembers(lab, options));
 }
 

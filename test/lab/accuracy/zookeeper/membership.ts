@@ -5,15 +5,17 @@ import { readFileSync } from 'node:fs';
 import { appendFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { eventually } from '../../../support/eventually.ts';
+import type { Member } from '../../harness/members.ts';
+import type { Place } from '../../harness/system.ts';
+import { connectToMember } from '../../systems/zookeeper/client.ts';
 import { encodeReconfig } from '../../systems/zookeeper/jute.ts';
 import { createJaasFile, createKeyStore } from '../../systems/zookeeper/quorum-security.ts';
-import type { Lab, LabMember, MemberLocation, Scenario } from '../types.ts';
-import { connectToMember } from './client.ts';
+import type { Lab, Scenario } from '../types.ts';
 import {
   formatServerLine,
   type Roles,
-  startEnsemble,
   startMembers,
+  startZooKeeper,
   useConfigFile,
   type ZooKeeperOptions,
 } from './ensemble.ts';
@@ -38,12 +40,12 @@ export const MEMBERSHIP_SCENARIOS: Readonly<Record<string, Scenario>> = {
     await lab.observe({ seconds: 35, victim, causes: ['peer-port-closed'] });
   },
   async 'duplicate-myid'(lab) {
-    const roles = await startEnsemble(lab, { configuration: ['quorumListenOnAllIPs=true'] });
+    const roles = await startZooKeeper(lab, { configuration: ['quorumListenOnAllIPs=true'] });
     await writeFile(join(roles.follower.directory, 'data/myid'), String(roles.other.pod.index + 1));
     await restartMisconfiguredFollower(lab, roles);
   },
   async 'tls-mismatch'(lab) {
-    const roles = await startEnsemble(lab, {
+    const roles = await startZooKeeper(lab, {
       configuration: [
         'sslQuorum=true',
         'ssl.quorum.hostnameVerification=false',
@@ -57,7 +59,7 @@ export const MEMBERSHIP_SCENARIOS: Readonly<Record<string, Scenario>> = {
     await restartMisconfiguredFollower(lab, roles);
   },
   async 'sasl-mismatch'(lab) {
-    const roles = await startEnsemble(lab, {
+    const roles = await startZooKeeper(lab, {
       configuration: ['enableSasl', 'learnerRequireSasl', 'serverRequireSasl'].map(
         (key) => `quorum.auth.${key}=true`,
       ),
@@ -69,7 +71,7 @@ export const MEMBERSHIP_SCENARIOS: Readonly<Record<string, Scenario>> = {
 };
 
 async function runWithObserver(lab: Lab, options: ZooKeeperOptions): Promise<void> {
-  const { leader, follower, other } = await startEnsemble(lab, {
+  const { leader, follower, other } = await startZooKeeper(lab, {
     ...options,
     size: 4,
     observers: [3],
@@ -87,16 +89,16 @@ async function runWithObserver(lab: Lab, options: ZooKeeperOptions): Promise<voi
 /** Grows the ensemble from three to five members, then removes both original followers. */
 async function replaceFollowers(
   lab: Lab,
-  buildProbeArguments: (member: MemberLocation) => string[],
+  buildProbeArguments: (member: Place) => string[],
 ): Promise<void> {
-  const { leader, follower, other, members } = await startEnsemble(lab, {
+  const { leader, follower, other, members } = await startZooKeeper(lab, {
     size: 5,
     initialSize: 3,
     configuration: ['reconfigEnabled=true', 'standaloneEnabled=false', 'skipACL=yes'],
     form: waitForDynamicFiles,
     buildProbeArguments,
   });
-  const reconfigure = async (voters: readonly LabMember[]): Promise<void> => {
+  const reconfigure = async (voters: readonly Member[]): Promise<void> => {
     const session = await connectToMember(leader);
     const lines = voters.map(({ pod }) => formatServerLine(pod));
     assert.equal(await session.request((xid) => encodeReconfig(xid, lines)), 0);
@@ -119,13 +121,13 @@ async function replaceFollowers(
   await lab.stopFirstAllowed(members);
 }
 
-function findDynamicFile({ directory }: MemberLocation): string | null {
+function findDynamicFile({ directory }: Place): string | null {
   return (
     /^dynamicConfigFile=(.+)$/m.exec(readFileSync(join(directory, 'zoo.cfg'), 'utf8'))?.[1] ?? null
   );
 }
 
-async function waitForDynamicFiles(members: readonly MemberLocation[]): Promise<void> {
+async function waitForDynamicFiles(members: readonly Place[]): Promise<void> {
   for (const member of members) {
     await eventually({
       what: 'a dynamic configuration file',

@@ -1,22 +1,22 @@
 /** Scenarios with unusual networks, and with policies that block the probe's own requests. */
 import { AGENT_PORT } from '../../harness/agent.ts';
 import { HAPROXY } from '../../harness/mesh.ts';
-import { PORTS } from '../../systems/zookeeper/zookeeper.ts';
 import {
+  addAliasNetwork,
   addIpv6Network,
-  addSecondNetwork,
   filterAllTraffic,
   filterPodTraffic,
+  getAliasAddress,
   getIpv6Address,
-  getSecondAddress,
-} from '../network.ts';
+} from '../../harness/network.ts';
+import { PORTS } from '../../systems/zookeeper/zookeeper.ts';
 import type { Lab, Scenario } from '../types.ts';
-import { startEnsemble, useConfigFile, type ZooKeeperOptions } from './ensemble.ts';
+import { startZooKeeper, useConfigFile, type ZooKeeperOptions } from './ensemble.ts';
 import { blockPort, NETWORK_CAUSES } from './random.ts';
 
 export const NETWORK_SCENARIOS: Readonly<Record<string, Scenario>> = {
   async ipv6(lab) {
-    const { leader } = await startEnsemble(lab, {
+    const { leader } = await startZooKeeper(lab, {
       prepare: addIpv6Network,
       getHosts: (pod) => [`[${getIpv6Address(pod)}]`],
       buildProbeArguments: useConfigFile,
@@ -26,9 +26,9 @@ export const NETWORK_SCENARIOS: Readonly<Record<string, Scenario>> = {
     await lab.recover();
   },
   async 'multi-address'(lab) {
-    const { leader } = await startEnsemble(lab, {
-      prepare: addSecondNetwork,
-      getHosts: (pod) => [pod.address, getSecondAddress(pod)],
+    const { leader } = await startZooKeeper(lab, {
+      prepare: addAliasNetwork,
+      getHosts: (pod) => [pod.address, getAliasAddress(pod)],
       jvm: ['-Dzookeeper.multiAddress.enabled=true'],
       buildProbeArguments: useConfigFile,
     });
@@ -47,14 +47,14 @@ export const NETWORK_SCENARIOS: Readonly<Record<string, Scenario>> = {
   'policy-4888': (lab) => applyPolicy(lab, [AGENT_PORT]),
   'policy-4888-2181': (lab) => applyPolicy(lab, [AGENT_PORT, PORTS.client]),
   async 'no-whitelist'(lab) {
-    await startEnsemble(lab, { configuration: ['4lw.commands.whitelist=ruok'] });
+    await startZooKeeper(lab, { configuration: ['4lw.commands.whitelist=ruok'] });
     await lab.observe({ seconds: 18 });
   },
 };
 
 /** Imitates a NetworkPolicy. Some network plugins also apply a new policy to open connections. */
 async function applyPolicy(lab: Lab, ports: readonly number[]): Promise<void> {
-  await startEnsemble(lab);
+  await startZooKeeper(lab);
   for (const [label, match] of Object.entries({
     'new connections': '-p tcp --syn',
     'all connections': '-p tcp',
@@ -68,7 +68,7 @@ async function applyPolicy(lab: Lab, ports: readonly number[]): Promise<void> {
 
 /** Tries to stop the leader while its followers could not hold an election, and again after the repair. */
 async function blockElectionPort(lab: Lab, options: ZooKeeperOptions): Promise<void> {
-  const { leader, follower } = await startEnsemble(lab, options);
+  const { leader, follower } = await startZooKeeper(lab, options);
   await blockPort(follower, PORTS.election);
   for (const label of ['blocked', 'repaired']) {
     await lab.observe({ label, seconds: 18, victim: follower });

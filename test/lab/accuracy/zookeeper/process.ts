@@ -5,18 +5,19 @@ import { readdir } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '../../../support/eventually.ts';
 import { run } from '../../../support/programs.ts';
+import type { Member } from '../../harness/members.ts';
 import { buildNamespaceArguments, UIDS } from '../../harness/processes.ts';
+import { connectToMember, storeData } from '../../systems/zookeeper/client.ts';
 import { encodeGetData, encodeSetData } from '../../systems/zookeeper/jute.ts';
-import type { LabMember, Scenario } from '../types.ts';
-import { connectToMember, storeData } from './client.ts';
-import { findRoles, startEnsemble } from './ensemble.ts';
+import type { Scenario } from '../types.ts';
+import { findRoles, startZooKeeper } from './ensemble.ts';
 import { HANG_CAUSES } from './random.ts';
 
 const DEBUG_ADDRESS = '127.0.0.1:5005';
 
 export const PROCESS_SCENARIOS: Readonly<Record<string, Scenario>> = {
   async election(lab) {
-    const { members } = await startEnsemble(lab, { sampleIntervalMs: 100 });
+    const { members } = await startZooKeeper(lab, { sampleIntervalMs: 100 });
     for (let round = 0; round < 5; round++) {
       // The election must interrupt a stable quorum, not one that has just formed.
       await sleep(10_000);
@@ -27,7 +28,7 @@ export const PROCESS_SCENARIOS: Readonly<Record<string, Scenario>> = {
     }
   },
   async idle(lab) {
-    const { follower, members } = await startEnsemble(lab);
+    const { follower, members } = await startZooKeeper(lab);
     await lab.observe({ label: 'healthy', seconds: 45, idle: true });
     await lab.fabric.isolate(follower.pod);
     await lab.observe({ label: 'follower isolated', seconds: 24, idle: true, victim: follower });
@@ -35,24 +36,24 @@ export const PROCESS_SCENARIOS: Readonly<Record<string, Scenario>> = {
     await lab.recover();
   },
   async 'read-load'(lab) {
-    const { members } = await startEnsemble(lab);
+    const { members } = await startZooKeeper(lab);
     // Pipelined reads keep `Outstanding` above 0 while the zxid stays the same.
     await startLoad(members, 100, (xid) => encodeGetData(xid, '/'));
     await lab.observe({ seconds: 30, idle: true });
   },
   async 'write-load'(lab) {
-    const { members } = await startEnsemble(lab);
+    const { members } = await startZooKeeper(lab);
     await startLoad(members, 3, (xid) => encodeSetData(xid, '/', '.'.repeat(2000)), 10);
     await lab.observe({ seconds: 30 });
   },
   async 'long-synclimit-pause'(lab) {
-    const { leader } = await startEnsemble(lab, { configuration: ['syncLimit=30'] });
+    const { leader } = await startZooKeeper(lab, { configuration: ['syncLimit=30'] });
     leader.server.signal('SIGSTOP');
     await lab.observe({ seconds: 30, victim: leader, causes: HANG_CAUSES });
     await lab.recover();
   },
   async 'commit-hang'(lab) {
-    const { follower, members } = await startEnsemble(lab, {
+    const { follower, members } = await startZooKeeper(lab, {
       jvm: [`-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=${DEBUG_ADDRESS}`],
     });
     await suspendCommitThread(follower);
@@ -60,7 +61,7 @@ export const PROCESS_SCENARIOS: Readonly<Record<string, Scenario>> = {
     await lab.stopFirstAllowed(members);
   },
   async 'read-only'(lab) {
-    const { leader, follower, other } = await startEnsemble(lab, {
+    const { leader, follower, other } = await startZooKeeper(lab, {
       jvm: ['-Dreadonlymode.enabled=true'],
     });
     await Promise.all([leader, other].map(({ server }) => server.stop('SIGKILL')));
@@ -68,7 +69,7 @@ export const PROCESS_SCENARIOS: Readonly<Record<string, Scenario>> = {
     await lab.recover();
   },
   async 'max-cnxns'(lab) {
-    const { follower } = await startEnsemble(lab, { configuration: ['maxClientCnxns=60'] });
+    const { follower } = await startZooKeeper(lab, { configuration: ['maxClientCnxns=60'] });
     follower.writer.reconnects = true;
     await leakSessions(follower, 70);
     // The leak continues, so that it also takes any slot that a health check has just released.
@@ -81,7 +82,7 @@ export const PROCESS_SCENARIOS: Readonly<Record<string, Scenario>> = {
     });
   },
   async 'no-descriptors'(lab) {
-    const { follower } = await startEnsemble(lab);
+    const { follower } = await startZooKeeper(lab);
     const { pid } = follower.server;
     const limit = (await readdir(`/proc/${pid}/fd`)).length + 10;
     const command = ['prlimit', `--pid=${pid}`, `--nofile=${limit}`];
@@ -91,7 +92,7 @@ export const PROCESS_SCENARIOS: Readonly<Record<string, Scenario>> = {
     await lab.observe({ seconds: 30, victim: follower, causes: ['file-descriptors-exhausted'] });
   },
   async 'heap-leader'(lab) {
-    const { leader, follower, other } = await startEnsemble(lab, { jvm: ['-Xmx96m'] });
+    const { leader, follower, other } = await startZooKeeper(lab, { jvm: ['-Xmx96m'] });
     for (const member of [follower, other]) {
       await member.server.stop('SIGKILL');
       member.jvm.push('-Xmx300m');
@@ -109,7 +110,7 @@ export const PROCESS_SCENARIOS: Readonly<Record<string, Scenario>> = {
 
 /** Keeps `depth` requests in flight on every member. A failed request ends the scenario's process. */
 async function startLoad(
-  members: readonly LabMember[],
+  members: readonly Member[],
   depth: number,
   encode: (xid: number) => Buffer,
   pauseMs = 0,
@@ -126,7 +127,7 @@ async function startLoad(
 }
 
 /** Opens sessions and never closes them. The server is expected to reject some. */
-async function leakSessions(member: LabMember, count: number): Promise<void> {
+async function leakSessions(member: Member, count: number): Promise<void> {
   for (let index = 0; index < count; index++) {
     connectToMember(member, 60_000).catch(() => {});
     await sleep(30);
@@ -134,7 +135,7 @@ async function leakSessions(member: LabMember, count: number): Promise<void> {
 }
 
 /** Suspends one thread through the Java debugger, which imitates a deadlock. */
-async function suspendCommitThread({ pod }: LabMember): Promise<void> {
+async function suspendCommitThread({ pod }: Member): Promise<void> {
   const command = ['jdb', '-J-Xmx32m', '-attach', DEBUG_ADDRESS];
   const jdb = spawn('ip', buildNamespaceArguments(pod.namespace, UIDS.application, command));
   let output = '';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomNumbers } from '../../../support/random.ts';
+import { filterPodTraffic } from '../../harness/network.ts';
+import { DEFAULT_WRITER } from '../../systems/zookeeper/client.ts';
 import { PORTS } from '../../systems/zookeeper/zookeeper.ts';
-import { filterPodTraffic } from '../network.ts';
 import type { Lab } from '../types.ts';
-import { DEFAULT_WRITER } from './client.ts';
 import {
   findRoles,
   startMembers,

@@ -3,11 +3,12 @@ import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../../../support/programs.ts';
+import type { Member } from '../../harness/members.ts';
+import { limitBandwidth } from '../../harness/network.ts';
 import { getWorkspace } from '../../harness/workspace.ts';
-import { limitBandwidth } from '../network.ts';
-import type { Lab, LabMember, Scenario } from '../types.ts';
-import { storeData } from './client.ts';
-import { type Roles, startEnsemble } from './ensemble.ts';
+import { storeData } from '../../systems/zookeeper/client.ts';
+import type { Lab, Scenario } from '../types.ts';
+import { type Roles, startZooKeeper } from './ensemble.ts';
 
 export const STORAGE_SCENARIOS: Readonly<Record<string, Scenario>> = {
   async 'fsync-leader'(lab) {
@@ -61,7 +62,7 @@ export const STORAGE_SCENARIOS: Readonly<Record<string, Scenario>> = {
     await lab.stopFirstAllowed(members);
   },
   async 'epoch-loop'(lab) {
-    const { follower, members } = await startEnsemble(lab);
+    const { follower, members } = await startZooKeeper(lab);
     await follower.server.stop('SIGKILL');
     await writeFile(join(follower.directory, 'data/version-2/acceptedEpoch'), '99');
     await follower.server.start();
@@ -69,7 +70,7 @@ export const STORAGE_SCENARIOS: Readonly<Record<string, Scenario>> = {
     await lab.stopFirstAllowed(members);
   },
   async 'jute-loop'(lab) {
-    const { leader, follower, members } = await startEnsemble(lab);
+    const { leader, follower, members } = await startZooKeeper(lab);
     await follower.server.stop('SIGKILL');
     await storeData(leader, 1);
     follower.jvm.push('-Djute.maxbuffer=20000');
@@ -82,24 +83,24 @@ export const STORAGE_SCENARIOS: Readonly<Record<string, Scenario>> = {
 async function startWithStallableDisks(lab: Lab): Promise<Roles> {
   const library = join(getWorkspace().directory, 'stall-fsync.so');
   await run('gcc', ['-shared', '-fPIC', join(import.meta.dirname, 'stall-fsync.c'), '-o', library]);
-  return startEnsemble(lab, {
+  return startZooKeeper(lab, {
     jvm: ['-Dzookeeper.forceSync=yes'],
     wrapper: ['env', `LD_PRELOAD=${library}`],
   });
 }
 
-function stallDisk({ directory }: LabMember): Promise<void> {
+function stallDisk({ directory }: Member): Promise<void> {
   return writeFile(join(directory, 'stall'), '');
 }
 
-function resumeDisk({ directory }: LabMember): Promise<void> {
+function resumeDisk({ directory }: Member): Promise<void> {
   return rm(join(directory, 'stall'));
 }
 
 async function fillDisk(lab: Lab, role: 'leader' | 'follower'): Promise<void> {
   // Each server mounts a small volume in its own mount namespace, so no mount outlives it.
   const mount = 'mkdir -p data/version-2 && mount -t tmpfs -o size=4m data data/version-2';
-  const roles = await startEnsemble(lab, {
+  const roles = await startZooKeeper(lab, {
     wrapper: ['unshare', '--mount', 'sh', '-c', `${mount} && exec "$@"`, 'sh'],
   });
   const victim = roles[role];
@@ -112,7 +113,7 @@ async function fillDisk(lab: Lab, role: 'leader' | 'follower'): Promise<void> {
 
 /** Makes an empty follower download a snapshot of 10 MB at 1 Mbit/s, which takes over 80 s. */
 async function startSlowSync(lab: Lab, configuration: readonly string[]): Promise<Roles> {
-  const roles = await startEnsemble(lab, {
+  const roles = await startZooKeeper(lab, {
     configuration,
     jvm: ['-Dzookeeper.forceSnapshotSync=true'],
   });

@@ -3,6 +3,7 @@ import { assertWithin } from '../../../support/timing.ts';
 import type { Agreement } from '../../harness/agreement.ts';
 import type { Ensemble } from '../../harness/ensemble.ts';
 import type { NetworkFault } from '../../harness/fabric.ts';
+import { defineCrash, defineIsolation } from '../../harness/faults.ts';
 import { expectMargin, expectOutOfQuorum, expectStalledLinks } from '../../harness/metrics.ts';
 import { createEmptyOutcome, record } from '../../harness/results.ts';
 import { groupByRole, runScenario, waitUntilSettled } from '../../harness/scenario.ts';
@@ -34,8 +35,7 @@ export async function testKilledFollower(context: ScenarioContext): Promise<void
     network: context.network,
     name: 'follower killed, restarted',
     subject: follower,
-    fault: () => follower.server.stop('SIGKILL'),
-    repair: () => follower.server.start(),
+    ...defineCrash(follower),
     timeoutMs: 5000,
     notReadyWithinMs: DETECTION_MS,
     finding: { at: follower, code: 'client-port-closed' },
@@ -49,8 +49,7 @@ export async function testKilledLeader(context: ScenarioContext): Promise<void> 
     network: context.network,
     name: 'leader killed, restarted',
     subject: leader,
-    fault: () => leader.server.stop('SIGKILL'),
-    repair: () => leader.server.start(),
+    ...defineCrash(leader),
     timeoutMs: 5000,
     notReadyWithinMs: DETECTION_MS,
     finding: { at: leader, code: 'client-port-closed' },
@@ -60,13 +59,11 @@ export async function testKilledLeader(context: ScenarioContext): Promise<void> 
 
 export async function testTwoKilled(context: ScenarioContext): Promise<void> {
   const { leader, follower, other } = await waitForRoles(context);
-  const killed = [leader, follower];
   return runScenario(context.ensemble, context.agreement, {
     network: context.network,
     name: 'two of three killed, restarted',
     subject: other,
-    fault: () => Promise.all(killed.map(({ server }) => server.stop('SIGKILL'))),
-    repair: () => Promise.all(killed.map(({ server }) => server.start())),
+    ...defineCrash(leader, follower),
     timeoutMs: 6000,
     notReadyWithinMs: DETECTION_MS,
     finding: { at: other, code: 'no-quorum' },
@@ -80,15 +77,11 @@ export async function testTwoKilled(context: ScenarioContext): Promise<void> {
  */
 export async function testIsolatedFollower(context: ScenarioContext): Promise<void> {
   const { leader, follower } = await waitForRoles(context);
-  let partition: NetworkFault | undefined;
   return runScenario(context.ensemble, context.agreement, {
     network: context.network,
     name: 'follower isolated',
     subject: follower,
-    fault: async () => {
-      partition = await context.ensemble.fabric.isolate(follower.pod);
-    },
-    repair: async () => partition?.heal(),
+    ...defineIsolation(follower),
     timeoutMs: SILENCE_MS,
     notReadyWithinMs: SILENT_LEADER_MS,
     finding: { at: follower, code: 'silent-peer' },
@@ -98,15 +91,11 @@ export async function testIsolatedFollower(context: ScenarioContext): Promise<vo
 
 export async function testIsolatedLeader(context: ScenarioContext): Promise<void> {
   const { leader } = await waitForRoles(context);
-  let partition: NetworkFault | undefined;
   return runScenario(context.ensemble, context.agreement, {
     network: context.network,
     name: 'leader isolated',
     subject: leader,
-    fault: async () => {
-      partition = await context.ensemble.fabric.isolate(leader.pod);
-    },
-    repair: async () => partition?.heal(),
+    ...defineIsolation(leader),
     timeoutMs: SILENCE_MS,
     notReadyWithinMs: ISOLATED_LEADER_MS,
     finding: { at: leader, code: 'stalled-link' },

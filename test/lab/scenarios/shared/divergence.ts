@@ -1,22 +1,13 @@
-import {
-  createEnsemble,
-  type Ensemble,
-  type Member,
-  startTogether,
-} from '../../harness/ensemble.ts';
+import { createEnsemble, type Ensemble, startTogether } from '../../harness/ensemble.ts';
 import { startInFabric } from '../../harness/fabric-program.ts';
+import type { Member } from '../../harness/members.ts';
 import { waitUntilSettled } from '../../harness/scenario.ts';
+import { defineZooKeeper } from '../../systems/zookeeper/zookeeper.ts';
 
 /** Starts three members whose sidecars compare their data. */
 export async function startComparingEnsemble(label: string): Promise<Ensemble> {
-  const ensemble = await createEnsemble({
-    label,
-    size: 3,
-    agentArguments: (pod, fabric) => [
-      `--members=${fabric.pods.map(({ address }) => address).join(',')}`,
-      `--pod-ip=${pod.address}`,
-      '--ask=server,peers',
-    ],
+  const ensemble = await createEnsemble(defineZooKeeper({ label }), {
+    agentArguments: () => ['--ask=server,peers'],
   });
   await startTogether(ensemble);
   await waitUntilSettled(ensemble);

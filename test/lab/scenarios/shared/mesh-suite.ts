@@ -5,6 +5,7 @@ import { createEnsemble, type Ensemble, startTogether } from '../../harness/ense
 import type { MeshOptions } from '../../harness/mesh.ts';
 import { expectOutOfQuorum } from '../../harness/metrics.ts';
 import { groupByRole, runScenario, waitUntilSettled } from '../../harness/scenario.ts';
+import { defineZooKeeper } from '../../systems/zookeeper/zookeeper.ts';
 import {
   DETECTION_MS,
   type ScenarioContext,
@@ -31,7 +32,7 @@ export function defineMeshSuite({ network, skip, mesh }: Suite): void {
     const getContext = (): ScenarioContext => ({ network, ensemble, agreement });
 
     before(async () => {
-      ensemble = await createEnsemble({ label: 'mesh', size: 3, mesh });
+      ensemble = await createEnsemble(defineZooKeeper({ label: 'mesh' }), { mesh });
       agreement = watchAgreement(ensemble);
       await startTogether(ensemble);
       await waitUntilSettled(ensemble);

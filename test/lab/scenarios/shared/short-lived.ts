@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
-import type { NetworkFault } from '../../harness/fabric.ts';
-import { type SystemEnsemble, waitUntilHealthy } from '../../harness/system.ts';
-import { expectToStayReady, getMember, hasFinding, observe } from './system-scenarios.ts';
+import { type Ensemble, waitUntilHealthy } from '../../harness/ensemble.ts';
+import { defineIsolation } from '../../harness/faults.ts';
+import { getMember } from '../../harness/members.ts';
+import { hasFinding } from '../../harness/watch.ts';
+import { expectToStayReady, observe } from './system-scenarios.ts';
 
 /** Asserts that all members stay healthy while short-lived connections open and close. */
 export async function testShortLivedConnections(
-  ensemble: SystemEnsemble,
+  ensemble: Ensemble,
   role: string,
   forMs: number,
 ): Promise<void> {
@@ -40,12 +42,12 @@ export async function testShortLivedConnections(
  * but not asserted.
  */
 export async function testUndetectableIsolation(
-  ensemble: SystemEnsemble,
+  ensemble: Ensemble,
   index: number,
   { reporters, timeoutMs }: { readonly reporters: readonly number[]; readonly timeoutMs: number },
 ): Promise<void> {
   await waitUntilHealthy(ensemble);
-  const { watch, fabric } = ensemble;
+  const { watch } = ensemble;
   const subject = getMember(ensemble, index);
   const stayed = expectToStayReady(ensemble, ensemble.members, timeoutMs);
   const reported = reporters.map((reporter) =>
@@ -55,13 +57,9 @@ export async function testUndetectableIsolation(
       (state) => hasFinding(state, ['peer-connecting']) && state.report?.verdict === 'degraded',
     ),
   );
-  let partition: NetworkFault | undefined;
   const bounds = { notReadyWithinMs: null, timeoutMs };
   await observe(ensemble, 'isolated', subject, bounds, {
-    fault: async () => {
-      partition = await fabric.isolate(subject.pod);
-    },
-    repair: async () => partition?.heal(),
+    ...defineIsolation(subject),
     during: async () => {
       const reportedMs = (await Promise.all(reported)).filter((ms) => ms !== null);
       await stayed();

@@ -1,14 +1,15 @@
 import assert from 'node:assert/strict';
 import { assertWithin, TimingError } from '../../../support/timing.ts';
-import { assertSourcesAgree, BOTH_SOURCES } from '../../harness/both-sources.ts';
-import type { NetworkFault } from '../../harness/fabric.ts';
-import { record } from '../../harness/results.ts';
-import { collectFindings } from '../../harness/scenario.ts';
-import { type SystemEnsemble, type SystemMember, waitUntilHealthy } from '../../harness/system.ts';
-import type { PodState } from '../../harness/watch.ts';
+import { BOTH_SOURCES } from '../../harness/both-sources.ts';
+import { type Ensemble, waitUntilHealthy } from '../../harness/ensemble.ts';
+import { defineCrash, defineIsolation, type Fault } from '../../harness/faults.ts';
+import { measureFault, RECOVERY_MS } from '../../harness/measure.ts';
+import { getMember, type Member } from '../../harness/members.ts';
+import { record, toSeconds } from '../../harness/results.ts';
+import { hasFinding } from '../../harness/watch.ts';
 
 /** Returns the index of a member whose loss causes no election. */
-export function findFollower({ watch }: SystemEnsemble): number {
+export function findFollower({ watch }: Ensemble): number {
   return watch.states.findIndex(({ report }) => report?.role !== 'leader');
 }
 
@@ -24,7 +25,6 @@ export interface Bounds {
   readonly othersReadyMs?: number;
 }
 
-const RECOVERY_MS = 90_000;
 /** The findings of the other members before and after their servers drop the connection. */
 const EARLY_FINDINGS = ['stalled-link'];
 const LATE_FINDINGS = ['peer-connecting', 'peer-missing'];
@@ -34,13 +34,12 @@ const LATE_FINDINGS = ['peer-connecting', 'peer-missing'];
  * missing peer.
  */
 export async function testIsolatedMember(
-  ensemble: SystemEnsemble,
+  ensemble: Ensemble,
   index: number,
   bounds: Bounds,
   reporters: Reporters = 'every',
 ): Promise<void> {
   await waitUntilHealthy(ensemble);
-  const { fabric } = ensemble;
   const subject = getMember(ensemble, index);
   const others = ensemble.members.filter((member) => member !== subject);
   const survived = expectToStayReady(ensemble, others, bounds.othersReadyMs ?? bounds.timeoutMs);
@@ -50,12 +49,8 @@ export async function testIsolatedMember(
   const then = others.map(({ pod }) =>
     waitForFinding(ensemble, pod.index, LATE_FINDINGS, bounds.timeoutMs),
   );
-  let partition: NetworkFault | undefined;
   await observe(ensemble, 'isolated', subject, bounds, {
-    fault: async () => {
-      partition = await fabric.isolate(subject.pod);
-    },
-    repair: async () => partition?.heal(),
+    ...defineIsolation(subject),
     during: async () => {
       await survived();
       const [stalledMs, goneMs] = [await Promise.all(first), await Promise.all(then)];
@@ -73,19 +68,15 @@ export async function testIsolatedMember(
 
 /** Isolates one member and waits until its probe detects that through `--ask peers`. */
 export async function testIsolationWithPeerQueries(
-  ensemble: SystemEnsemble,
+  ensemble: Ensemble,
   index: number,
   bounds: Bounds,
 ): Promise<void> {
   await waitUntilHealthy(ensemble);
   const subject = getMember(ensemble, index);
   const reported = waitForFinding(ensemble, index, ['isolated'], bounds.timeoutMs);
-  let partition: NetworkFault | undefined;
   await observe(ensemble, 'isolated, with --ask peers', subject, bounds, {
-    fault: async () => {
-      partition = await ensemble.fabric.isolate(subject.pod);
-    },
-    repair: async () => partition?.heal(),
+    ...defineIsolation(subject),
     during: async () => {
       const ms = await reported;
       assertWithin(ms, bounds.timeoutMs, 'the partition is reported');
@@ -95,7 +86,7 @@ export async function testIsolationWithPeerQueries(
 }
 
 export async function testKilledMember(
-  ensemble: SystemEnsemble,
+  ensemble: Ensemble,
   index: number,
   bounds: Bounds,
 ): Promise<void> {
@@ -104,8 +95,7 @@ export async function testKilledMember(
   const others = ensemble.members.filter((member) => member !== subject);
   const survived = expectToStayReady(ensemble, others, bounds.timeoutMs);
   await observe(ensemble, 'killed, restarted', subject, bounds, {
-    fault: () => subject.server.stop('SIGKILL'),
-    repair: () => subject.server.start(),
+    ...defineCrash(subject),
     during: async () => {
       await survived();
       return null;
@@ -115,10 +105,10 @@ export async function testKilledMember(
 
 /** Suspends a server. Its connections stay open until the peers time out. */
 export async function testHungMember(
-  ensemble: SystemEnsemble,
+  ensemble: Ensemble,
   index: number,
   bounds: Bounds,
-  resume = async ({ server }: SystemMember): Promise<void> => server.signal('SIGCONT'),
+  resume = async ({ server }: Member): Promise<void> => server.signal('SIGCONT'),
 ): Promise<void> {
   await waitUntilHealthy(ensemble);
   const subject = getMember(ensemble, index);
@@ -139,38 +129,34 @@ export async function testHungMember(
   });
 }
 
-interface FaultSteps {
-  readonly fault: () => Promise<unknown>;
-  readonly repair: () => Promise<unknown>;
+interface FaultSteps extends Fault {
   /** Runs while the fault is active, and returns the finding for the results table. */
   readonly during: () => Promise<{ readonly name: string; readonly seconds: number } | null>;
 }
 
 export async function observe(
-  ensemble: SystemEnsemble,
+  ensemble: Ensemble,
   scenario: string,
-  { pod }: SystemMember,
+  subject: Member,
   { notReadyWithinMs, timeoutMs }: Bounds,
   { fault, repair, during }: FaultSteps,
 ): Promise<void> {
-  const { watch, serverStatus, system, fabric } = ensemble;
-  const refused = watch.when(pod.index, timeoutMs, ({ readyz }) => readyz === 503);
-  const noticed = serverStatus.when(pod.index, timeoutMs, false);
-  const raised = collectFindings(watch, fabric);
-  await fault();
-  const seen = Promise.all([refused, noticed, during()]);
-  // A failed expectation is thrown only after the repair, because the next test needs a healthy
-  // ensemble.
-  await seen.catch(() => {});
-  const difference = await assertSourcesAgree(watch, fabric, `${system.label}, ${scenario}`).catch(
-    String,
-  );
-  console.log(`${system.label}, ${scenario}: findings ${raised() || 'none'}`);
-  const served = serverStatus.when(pod.index, RECOVERY_MS, true);
-  const ready = watch.when(pod.index, RECOVERY_MS, ({ readyz }) => readyz === 200);
-  await repair();
-  const [servedMs, readyMs] = await Promise.all([served, ready]);
-  const [notReadyMs, noticedMs, finding] = await seen;
+  const { serverStatus, system } = ensemble;
+  const noticed = serverStatus.when(subject.pod.index, timeoutMs, false);
+  let servedMs: number | null = null;
+  const { notReadyMs, readyMs, observed } = await measureFault(ensemble, {
+    name: `${system.label}, ${scenario}`,
+    subject,
+    timeoutMs,
+    fault,
+    during: () => Promise.all([noticed, during()]),
+    async repair() {
+      const served = serverStatus.when(subject.pod.index, RECOVERY_MS, true);
+      await repair();
+      servedMs = await served;
+    },
+  });
+  const [noticedMs, finding] = observed;
   record({
     network: system.label,
     scenario,
@@ -181,7 +167,6 @@ export async function observe(
     servingAgain: toSeconds(servedMs),
     readyAgain: toSeconds(readyMs),
   });
-  assert.equal(difference, undefined, String(difference));
   if (notReadyWithinMs !== null && !BOTH_SOURCES) {
     assertWithin(notReadyMs, notReadyWithinMs, 'the member becomes unready');
   }
@@ -193,8 +178,8 @@ export async function observe(
  * stayed ready.
  */
 export function expectToStayReady(
-  { watch }: SystemEnsemble,
-  members: readonly SystemMember[],
+  { watch }: Ensemble,
+  members: readonly Member[],
   withinMs: number,
 ): () => Promise<void> {
   const lost = members.map(({ pod }) =>
@@ -208,22 +193,10 @@ export function expectToStayReady(
 }
 
 function waitForFinding(
-  { watch }: SystemEnsemble,
+  { watch }: Ensemble,
   pod: number,
   codes: readonly string[],
   withinMs: number,
 ): Promise<number | null> {
   return watch.when(pod, withinMs, (state) => hasFinding(state, codes));
-}
-
-export function hasFinding({ report }: PodState, codes: readonly string[]): boolean {
-  return report?.findings.some(({ code }) => codes.includes(code)) ?? false;
-}
-
-export function getMember({ members }: SystemEnsemble, index: number): SystemMember {
-  return members[index] ?? assert.fail(`no member ${index}`);
-}
-
-function toSeconds(milliseconds: number | null): number | null {
-  return milliseconds === null ? null : milliseconds / 1000;
 }

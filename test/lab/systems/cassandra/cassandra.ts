@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fetchPinnedJars } from '../../harness/jars.ts';
-import { type RunningProcess, start, UIDS } from '../../harness/processes.ts';
-import { type Place, runInPod, type System } from '../../harness/system.ts';
+import type { RunningProcess } from '../../harness/processes.ts';
+import { type Place, runInPod, type System, startInPod } from '../../harness/system.ts';
 
 const VERSION = '5.0.6';
 const HEAP = ['-Xms128m', '-Xmx320m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
@@ -47,14 +47,11 @@ export async function fetchCassandra(extraConfig: readonly string[] = []): Promi
     profile: 'cassandra',
     label: 'cassandra',
     size: 3,
-    observers: [],
-    pollIntervalMs: 500,
     async prepare(place) {
       await writeConfig(place, 'lab', extraConfig);
       await writeFile(join(place.directory, 'logback.xml'), LOGGING);
     },
     start: (place) => startCassandra(place, classPath),
-    form: async () => {},
     async runNodetool(place, command) {
       const tool = [
         '-Duser.home=/tmp',
@@ -90,26 +87,20 @@ async function seesOthers({ directory }: Place): Promise<boolean> {
 }
 
 function startCassandra({ directory, pod }: Place, classPath: string): RunningProcess {
-  return start({
-    namespace: pod.namespace,
-    uid: UIDS.application,
-    workingDirectory: directory,
-    logFile: join(directory, 'cassandra.log'),
-    command: [
-      'java',
-      ...HEAP,
-      ...MODULES,
-      `-Dcassandra.config=file://${join(directory, 'cassandra.yaml')}`,
-      `-Dcassandra.storagedir=${join(directory, 'data')}`,
-      '-Dcassandra.jmx.local.port=7199',
-      // Without this flag, Cassandra closes its standard output after start-up.
-      '-Dcassandra-foreground=yes',
-      `-Dlogback.configurationFile=${join(directory, 'logback.xml')}`,
-      '-cp',
-      classPath,
-      'org.apache.cassandra.service.CassandraDaemon',
-    ],
-  });
+  return startInPod({ directory, pod }, 'cassandra.log', [
+    'java',
+    ...HEAP,
+    ...MODULES,
+    `-Dcassandra.config=file://${join(directory, 'cassandra.yaml')}`,
+    `-Dcassandra.storagedir=${join(directory, 'data')}`,
+    '-Dcassandra.jmx.local.port=7199',
+    // Without this flag, Cassandra closes its standard output after start-up.
+    '-Dcassandra-foreground=yes',
+    `-Dlogback.configurationFile=${join(directory, 'logback.xml')}`,
+    '-cp',
+    classPath,
+    'org.apache.cassandra.service.CassandraDaemon',
+  ]);
 }
 
 export function writeConfig(

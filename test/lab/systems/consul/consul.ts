@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fetchCondaProgram } from '../../harness/conda.ts';
 import type { Credentials } from '../../harness/credentials.ts';
 import { start, UIDS } from '../../harness/processes.ts';
-import { type Place, runInPod, type System, waitUntil } from '../../harness/system.ts';
+import { type Place, runInPod, type System, startInPod, waitUntil } from '../../harness/system.ts';
 
 const VERSION = '1.7.3';
 const SIZE = 3;
@@ -18,19 +18,10 @@ export async function fetchConsul(bootstrapExpect = SIZE): Promise<System> {
     profile: 'consul',
     label: 'consul',
     size: SIZE,
-    observers: [],
-    pollIntervalMs: 500,
     prepare: (place) =>
       writeFile(join(place.directory, 'consul.json'), renderConfig(place, bootstrapExpect)),
-    start: ({ directory, pod }) =>
-      start({
-        namespace: pod.namespace,
-        uid: UIDS.application,
-        workingDirectory: directory,
-        logFile: join(directory, 'consul.log'),
-        command: [program, 'agent', '-config-file=consul.json'],
-      }),
-    form: async () => {},
+    start: (place) =>
+      startInPod(place, 'consul.log', [program, 'agent', '-config-file=consul.json']),
     isServing: async (place) => (await countVoters(place)) === SIZE,
   };
 }

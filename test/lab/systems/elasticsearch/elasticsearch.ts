@@ -1,9 +1,10 @@
 import { copyFile, mkdir, symlink, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { Ensemble } from '../../harness/ensemble.ts';
 import { fetchPinnedJars } from '../../harness/jars.ts';
-import { type RunningProcess, start, UIDS } from '../../harness/processes.ts';
-import { type Place, runInPod, type System, type SystemEnsemble } from '../../harness/system.ts';
+import type { RunningProcess } from '../../harness/processes.ts';
+import { type Place, runInPod, type System, startInPod } from '../../harness/system.ts';
 
 const VERSION = '8.19.21';
 const PROGRAM = 'LabNode.java';
@@ -18,8 +19,6 @@ export async function fetchElasticsearch(): Promise<System> {
     profile: 'elasticsearch',
     label: 'elasticsearch',
     size: 3,
-    observers: [],
-    pollIntervalMs: 500,
     async prepare(place) {
       const transport = join(place.directory, 'modules', 'transport-netty4');
       await mkdir(transport, { recursive: true });
@@ -36,7 +35,6 @@ export async function fetchElasticsearch(): Promise<System> {
         place,
         jars.filter((jar) => !isTransport(jar)),
       ),
-    form: async () => {},
     // The elected master handles this request, so it times out on a node that cannot reach one.
     isServing: async (place) => {
       const health = await get(place, '_cluster/health?master_timeout=1s&timeout=1s');
@@ -46,7 +44,7 @@ export async function fetchElasticsearch(): Promise<System> {
 }
 
 /** Returns the index of the elected master, according to the first member. */
-export async function findElectedMaster({ members }: SystemEnsemble): Promise<number> {
+export async function findElectedMaster({ members }: Ensemble): Promise<number> {
   const [first] = members;
   const address = first === undefined ? null : await get(first, '_cat/master?h=ip');
   const index = members.findIndex(({ pod }) => pod.address === address?.trim());
@@ -59,25 +57,19 @@ function get(place: Place, path: string): Promise<string | null> {
 }
 
 function startNode({ directory, pod }: Place, modules: readonly string[]): RunningProcess {
-  return start({
-    namespace: pod.namespace,
-    uid: UIDS.application,
-    workingDirectory: directory,
-    logFile: join(directory, 'elasticsearch.log'),
-    command: [
-      'java',
-      ...HEAP,
-      // The JVM unpacks native libraries here and does not remove them if it is killed.
-      `-Djava.io.tmpdir=${directory}`,
-      '--module-path',
-      modules.join(':'),
-      '--add-modules',
-      'ALL-MODULE-PATH,jdk.net',
-      '--add-opens=org.elasticsearch.server/org.elasticsearch.bootstrap=ALL-UNNAMED',
-      PROGRAM,
-      directory,
-    ],
-  });
+  return startInPod({ directory, pod }, 'elasticsearch.log', [
+    'java',
+    ...HEAP,
+    // The JVM unpacks native libraries here and does not remove them if it is killed.
+    `-Djava.io.tmpdir=${directory}`,
+    '--module-path',
+    modules.join(':'),
+    '--add-modules',
+    'ALL-MODULE-PATH,jdk.net',
+    '--add-opens=org.elasticsearch.server/org.elasticsearch.bootstrap=ALL-UNNAMED',
+    PROGRAM,
+    directory,
+  ]);
 }
 
 /** Writes elasticsearch.yml. Without initial masters, the node never bootstraps a cluster. */

@@ -3,8 +3,8 @@ import { fileURLToPath } from 'node:url';
 import { run } from '../../../support/programs.ts';
 import { type Credentials, PASSWORD } from '../../harness/credentials.ts';
 import type { Pod } from '../../harness/fabric.ts';
-import { type RunningProcess, start, UIDS } from '../../harness/processes.ts';
-import { type Place, runInPod, type System, waitUntil } from '../../harness/system.ts';
+import type { RunningProcess } from '../../harness/processes.ts';
+import { type Place, runInPod, type System, startInPod, waitUntil } from '../../harness/system.ts';
 import { getWorkspace } from '../../harness/workspace.ts';
 
 const HEALTH_COMMAND = [
@@ -21,11 +21,8 @@ export const etcd: System = {
   profile: 'etcd',
   label: 'etcd',
   size: 3,
-  observers: [],
-  pollIntervalMs: 500,
   prepare: async () => {},
   start: (place) => startEtcd(place),
-  form: async () => {},
   isServing: async (place) => (await runInPod(place, HEALTH_COMMAND)) !== null,
 };
 
@@ -89,6 +86,7 @@ interface EtcdOptions {
   readonly program?: string;
   readonly initialCluster?: readonly Pod[];
   readonly clientScheme?: 'http' | 'https';
+  readonly peerScheme?: 'http' | 'https';
   readonly flags?: readonly string[];
 }
 
@@ -99,24 +97,21 @@ export function startEtcd(
     initialCluster = fabric.pods,
     flags = [],
     clientScheme = 'http',
+    peerScheme = 'http',
   }: EtcdOptions = {},
 ): RunningProcess {
-  const members = initialCluster.map(({ name, address }) => `${name}=http://${address}:2380`);
-  return start({
-    namespace: pod.namespace,
-    uid: UIDS.application,
-    workingDirectory: directory,
-    logFile: join(directory, 'etcd.log'),
-    command: [
-      program,
-      `--name=${pod.name}`,
-      `--data-dir=${join(directory, 'data')}`,
-      `--listen-peer-urls=http://${pod.address}:2380`,
-      `--initial-advertise-peer-urls=http://${pod.address}:2380`,
-      `--listen-client-urls=${clientScheme}://0.0.0.0:2379`,
-      `--advertise-client-urls=${clientScheme}://${pod.address}:2379`,
-      `--initial-cluster=${members.join(',')}`,
-      ...flags,
-    ],
-  });
+  const members = initialCluster.map(
+    ({ name, address }) => `${name}=${peerScheme}://${address}:2380`,
+  );
+  return startInPod({ directory, pod }, 'etcd.log', [
+    program,
+    `--name=${pod.name}`,
+    `--data-dir=${join(directory, 'data')}`,
+    `--listen-peer-urls=${peerScheme}://${pod.address}:2380`,
+    `--initial-advertise-peer-urls=${peerScheme}://${pod.address}:2380`,
+    `--listen-client-urls=${clientScheme}://0.0.0.0:2379`,
+    `--advertise-client-urls=${clientScheme}://${pod.address}:2379`,
+    `--initial-cluster=${members.join(',')}`,
+    ...flags,
+  ]);
 }

@@ -1,8 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../../../support/programs.ts';
-import { start, UIDS } from '../../harness/processes.ts';
-import { type Place, runInPod, type System } from '../../harness/system.ts';
+import { type Place, runInPod, type System, startInPod } from '../../harness/system.ts';
 
 /** Three MariaDB nodes. The first node to start bootstraps the cluster. */
 export function defineGalera(): System {
@@ -11,26 +10,17 @@ export function defineGalera(): System {
     profile: 'galera',
     label: 'galera',
     size: 3,
-    observers: [],
-    pollIntervalMs: 500,
     prepare,
     start(place) {
       const { directory, pod } = place;
       const makes = pod.index === 0 && !hasRun.has(pod.name);
       hasRun.add(pod.name);
-      return start({
-        namespace: pod.namespace,
-        uid: UIDS.application,
-        workingDirectory: directory,
-        logFile: join(directory, 'mariadb.log'),
-        command: [
-          'mariadbd',
-          `--defaults-file=${join(directory, 'my.cnf')}`,
-          ...(makes ? ['--wsrep-new-cluster'] : []),
-        ],
-      });
+      return startInPod({ directory, pod }, 'mariadb.log', [
+        'mariadbd',
+        `--defaults-file=${join(directory, 'my.cnf')}`,
+        ...(makes ? ['--wsrep-new-cluster'] : []),
+      ]);
     },
-    form: async () => {},
     isServing: async (place) => (await readStatus(place, 'wsrep_cluster_status')) === 'Primary',
   };
 }

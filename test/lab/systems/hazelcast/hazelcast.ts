@@ -1,8 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fetchPinnedJars } from '../../harness/jars.ts';
-import { start, UIDS } from '../../harness/processes.ts';
-import { type Place, runInPod, type System } from '../../harness/system.ts';
+import { type Place, runInPod, type System, startInPod } from '../../harness/system.ts';
 
 const VERSION = '5.7.0';
 const HEAP = ['-Xms48m', '-Xmx128m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
@@ -14,25 +13,17 @@ export async function fetchHazelcast(): Promise<System> {
     profile: 'hazelcast',
     label: 'hazelcast',
     size: 3,
-    observers: [],
     pollIntervalMs: 1_000,
     prepare: (place) => writeFile(join(place.directory, 'hazelcast.yaml'), renderConfig(place)),
     start: ({ directory, pod }) =>
-      start({
-        namespace: pod.namespace,
-        uid: UIDS.application,
-        workingDirectory: directory,
-        logFile: join(directory, 'hazelcast.log'),
-        command: [
-          'java',
-          ...HEAP,
-          `-Dhazelcast.config=${join(directory, 'hazelcast.yaml')}`,
-          '-cp',
-          classPath,
-          'com.hazelcast.core.server.HazelcastMemberStarter',
-        ],
-      }),
-    form: async () => {},
+      startInPod({ directory, pod }, 'hazelcast.log', [
+        'java',
+        ...HEAP,
+        `-Dhazelcast.config=${join(directory, 'hazelcast.yaml')}`,
+        '-cp',
+        classPath,
+        'com.hazelcast.core.server.HazelcastMemberStarter',
+      ]),
     isServing: async (place) => {
       const url = `http://${place.pod.address}:5701/hazelcast/health`;
       const health = await runInPod(place, [

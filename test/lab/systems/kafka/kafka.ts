@@ -2,8 +2,8 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../../../support/programs.ts';
 import { fetchPinnedJars } from '../../harness/jars.ts';
-import { type RunningProcess, start, UIDS } from '../../harness/processes.ts';
-import { type Place, runInPod, type System } from '../../harness/system.ts';
+import type { RunningProcess } from '../../harness/processes.ts';
+import { type Place, runInPod, type System, startInPod } from '../../harness/system.ts';
 import { getWorkspace } from '../../harness/workspace.ts';
 
 const VERSION = '4.4.0';
@@ -61,8 +61,6 @@ export async function fetchKafka(
     profile: 'kafka-kraft',
     label: tls?.label ?? (dynamicVoters === null ? label : `kafka-dynamic-${dynamicVoters}`),
     size: 3,
-    observers: [],
-    pollIntervalMs: 500,
     async prepare(place) {
       const config = renderConfig(place, roles, tls, dynamicVoters !== null);
       await writeFile(join(place.directory, 'server.properties'), config);
@@ -79,7 +77,6 @@ export async function fetchKafka(
       ]);
     },
     start: (place) => startKafka(place, classPath),
-    form: async () => {},
     isServing: async (place) => (await accepts(place)) && isWithLeader(await readLastState(place)),
   };
 }
@@ -110,20 +107,14 @@ async function accepts(place: Place): Promise<boolean> {
 }
 
 function startKafka({ directory, pod }: Place, classPath: string): RunningProcess {
-  return start({
-    namespace: pod.namespace,
-    uid: UIDS.application,
-    workingDirectory: directory,
-    logFile: join(directory, 'kafka.log'),
-    command: [
-      'java',
-      ...HEAP,
-      '-cp',
-      classPath,
-      'kafka.Kafka',
-      join(directory, 'server.properties'),
-    ],
-  });
+  return startInPod({ directory, pod }, 'kafka.log', [
+    'java',
+    ...HEAP,
+    '-cp',
+    classPath,
+    'kafka.Kafka',
+    join(directory, 'server.properties'),
+  ]);
 }
 
 function renderConfig(

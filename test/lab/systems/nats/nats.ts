@@ -37,8 +37,6 @@ export async function buildNats({
     profile: 'nats',
     label: 'nats',
     size: 3,
-    observers: [],
-    pollIntervalMs: 500,
     async prepare(place) {
       await mkdir(getStoreDirectory(place.directory));
       await writeFile(join(place.directory, 'nats.conf'), renderConfig(place, credentials));
@@ -53,7 +51,6 @@ export async function buildNats({
         within: (command) =>
           hasSmallVolume ? wrapWithVolume(getStoreDirectory(directory), command) : command,
       }),
-    form: async () => {},
     isServing: async (place) =>
       (await runInPod(place, ['curl', '--silent', '--fail', ...healthArguments])) !== null,
   };

@@ -3,9 +3,10 @@ import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { run } from '../../../support/programs.ts';
+import type { Ensemble } from '../../harness/ensemble.ts';
 import { fetchPinnedJars } from '../../harness/jars.ts';
-import { type RunningProcess, start, UIDS } from '../../harness/processes.ts';
-import { type Place, runInPod, type System, type SystemEnsemble } from '../../harness/system.ts';
+import type { RunningProcess } from '../../harness/processes.ts';
+import { type Place, runInPod, type System, startInPod } from '../../harness/system.ts';
 import { getWorkspace } from '../../harness/workspace.ts';
 import { fetchJdk, type Jdk } from '../openjdk/openjdk.ts';
 
@@ -51,11 +52,9 @@ async function buildNifi(
     profile: 'nifi',
     label: 'nifi',
     size: 3,
-    observers: [],
     pollIntervalMs: 1000,
     prepare,
     start: (place) => startNiFi(place, java, program),
-    form: async () => {},
     isServing: async (place) =>
       (await readWebStatus(place))[0] === `CONNECTED ${place.fabric.pods.length}`,
   };
@@ -69,7 +68,7 @@ interface Nodes {
 }
 
 /** Queries the nodes for their roles. */
-export async function findNodeRoles({ members }: SystemEnsemble): Promise<Nodes> {
+export async function findNodeRoles({ members }: Ensemble): Promise<Nodes> {
   for (const member of members) {
     const [, address] = await readWebStatus(member);
     const coordinator = members.findIndex(({ pod }) => pod.address === address);
@@ -92,19 +91,13 @@ function startNiFi(
   java: string,
   program: readonly string[],
 ): RunningProcess {
-  return start({
-    namespace: pod.namespace,
-    uid: UIDS.application,
-    workingDirectory: directory,
-    logFile: join(directory, 'nifi.log'),
-    command: [
-      java,
-      ...HEAP,
-      '-Dorg.slf4j.simpleLogger.showDateTime=true',
-      ...program,
-      join(directory, 'nifi.properties'),
-    ],
-  });
+  return startInPod({ directory, pod }, 'nifi.log', [
+    java,
+    ...HEAP,
+    '-Dorg.slf4j.simpleLogger.showDateTime=true',
+    ...program,
+    join(directory, 'nifi.properties'),
+  ]);
 }
 
 async function prepare({ directory, pod, fabric }: Place): Promise<void> {

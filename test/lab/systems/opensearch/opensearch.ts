@@ -1,9 +1,9 @@
 import { copyFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { Ensemble } from '../../harness/ensemble.ts';
 import { fetchPinnedJars } from '../../harness/jars.ts';
-import { start, UIDS } from '../../harness/processes.ts';
-import { type Place, runInPod, type System, type SystemEnsemble } from '../../harness/system.ts';
+import { type Place, runInPod, type System, startInPod } from '../../harness/system.ts';
 
 const VERSION = '2.19.6';
 const PROGRAM = 'LabNode.java';
@@ -23,7 +23,6 @@ export async function fetchOpenSearch({ dataNodes = 0 } = {}): Promise<System> {
     label: 'opensearch',
     size,
     observers,
-    pollIntervalMs: 500,
     async prepare(place) {
       await mkdir(join(place.directory, 'config'));
       await writeFile(
@@ -34,23 +33,16 @@ export async function fetchOpenSearch({ dataNodes = 0 } = {}): Promise<System> {
       await copyFile(program, join(place.directory, PROGRAM));
     },
     start: ({ directory, pod }) =>
-      start({
-        namespace: pod.namespace,
-        uid: UIDS.application,
-        workingDirectory: directory,
-        logFile: join(directory, 'opensearch.log'),
-        command: [
-          'java',
-          ...HEAP,
-          // The JVM unpacks native libraries here and does not remove them if it is killed.
-          `-Djava.io.tmpdir=${directory}`,
-          '-cp',
-          classPath,
-          PROGRAM,
-          directory,
-        ],
-      }),
-    form: async () => {},
+      startInPod({ directory, pod }, 'opensearch.log', [
+        'java',
+        ...HEAP,
+        // The JVM unpacks native libraries here and does not remove them if it is killed.
+        `-Djava.io.tmpdir=${directory}`,
+        '-cp',
+        classPath,
+        PROGRAM,
+        directory,
+      ]),
     // The cluster manager handles this request, so it times out on a node that cannot reach one.
     isServing: async (place) => {
       const health = await get(place, '_cluster/health?cluster_manager_timeout=1s&timeout=1s');
@@ -60,7 +52,7 @@ export async function fetchOpenSearch({ dataNodes = 0 } = {}): Promise<System> {
 }
 
 /** Returns the index of the cluster manager, according to the first member. */
-export async function findClusterManager({ members }: SystemEnsemble): Promise<number> {
+export async function findClusterManager({ members }: Ensemble): Promise<number> {
   const [first] = members;
   const address = first === undefined ? null : await get(first, '_cat/cluster_manager?h=ip');
   const index = members.findIndex(({ pod }) => pod.address === address?.trim());

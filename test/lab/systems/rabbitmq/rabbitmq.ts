@@ -1,8 +1,9 @@
 import { chmod, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Member } from '../../harness/members.ts';
 import { type RunningProcess, start, UIDS } from '../../harness/processes.ts';
-import { type Place, runInPod, type System, type SystemMember } from '../../harness/system.ts';
+import { type Place, runInPod, type System } from '../../harness/system.ts';
 
 const COOKIE = 'quorum-probe-lab';
 
@@ -14,7 +15,6 @@ export const rabbitmq: System = {
   profile: 'rabbitmq',
   label: 'rabbitmq',
   size: 3,
-  observers: [],
   pollIntervalMs: 1000,
   async prepare({ directory, fabric }) {
     await writeFile(join(directory, '.erlang.cookie'), COOKIE);
@@ -33,7 +33,6 @@ export const rabbitmq: System = {
     await writeFile(join(directory, 'enabled_plugins'), '[].\n');
   },
   start: (place) => startRabbitMq(place, TICK_TIME_S),
-  form: async () => {},
   isServing: async (place) => {
     const nodes = await evaluate(place, 'rabbit_nodes:all_running()');
     return nodes !== null && nodes.split('rabbit@').length === place.fabric.pods.length + 1;
@@ -71,7 +70,7 @@ const SPLIT_RETRY_MS = 100;
  * knowledge, and `pause_minority` does not handle that split brain. RabbitMQ's guide recommends a
  * restart.
  */
-export async function resumeAndRestart(member: SystemMember): Promise<void> {
+export async function resumeAndRestart(member: Member): Promise<void> {
   member.server.signal('SIGCONT');
   for (let tries = 0; !(await isSplit(member)); tries++) {
     if (tries === SPLIT_TRIES) throw new Error('the node sees no partition');

@@ -1,8 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Credentials, PASSWORD } from '../../harness/credentials.ts';
-import { type RunningProcess, start, UIDS } from '../../harness/processes.ts';
-import { type Place, runInPod, type System, waitUntil } from '../../harness/system.ts';
+import { combineProcesses, type RunningProcess } from '../../harness/processes.ts';
+import { type Place, runInPod, type System, startInPod, waitUntil } from '../../harness/system.ts';
 
 /** `redis-cli --cluster create` waits until the nodes have met. */
 const FORMING_S = 30;
@@ -34,7 +34,6 @@ export function defineCluster(
     label,
     size,
     observers: Array.from({ length: size - 3 }, (_, index) => 3 + index),
-    pollIntervalMs: 500,
     prepare: ({ directory }) =>
       writeFile(
         join(directory, 'redis.conf'),
@@ -101,8 +100,6 @@ export function defineSentinels(program: string, label: string, credentials?: Cr
     profile: 'redis-sentinel',
     label,
     size: 3,
-    observers: [],
-    pollIntervalMs: 500,
     async prepare({ directory, pod, fabric }) {
       const [master] = fabric.pods;
       const following = pod.index === 0 ? [] : [`replicaof ${master?.address} 6379`];
@@ -127,15 +124,8 @@ export function defineSentinels(program: string, label: string, credentials?: Cr
       const server = startRedis(program, place, 'redis.conf', []);
       const sentinel = startRedis(program, place, 'sentinel.conf', ['--sentinel']);
       return {
-        pid: sentinel.pid,
+        ...combineProcesses(sentinel, server),
         ended: Promise.all([server.ended, sentinel.ended]).then(([, how]) => how),
-        signal(name) {
-          server.signal(name);
-          sentinel.signal(name);
-        },
-        async stop(name) {
-          await Promise.all([server.stop(name), sentinel.stop(name)]);
-        },
       };
     },
     async form(places) {
@@ -160,13 +150,7 @@ function startRedis(
   file: string,
   options: readonly string[],
 ): RunningProcess {
-  return start({
-    namespace: place.pod.namespace,
-    uid: UIDS.application,
-    workingDirectory: place.directory,
-    logFile: join(place.directory, `${file}.log`),
-    command: [program, join(place.directory, file), ...options],
-  });
+  return startInPod(place, `${file}.log`, [program, join(place.directory, file), ...options]);
 }
 
 export function runCli(place: Place, command: readonly string[]): Promise<string | null> {

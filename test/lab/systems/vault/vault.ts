@@ -85,8 +85,6 @@ export async function fetchVault(options: VaultOptions = {}): Promise<Vault> {
     profile: 'vault',
     label: 'vault',
     size: 3,
-    observers: [],
-    pollIntervalMs: 500,
     getToken,
     unseal,
     call,

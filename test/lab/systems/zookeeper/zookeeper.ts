@@ -2,6 +2,8 @@ import { chown, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Fabric, Pod } from '../../harness/fabric.ts';
 import { type RunningProcess, start, UIDS } from '../../harness/processes.ts';
+import { isServing } from '../../harness/sample.ts';
+import type { Place, System } from '../../harness/system.ts';
 
 export const PORTS = { client: 2181, quorum: 2888, election: 3888 } as const;
 
@@ -37,6 +39,8 @@ export interface ServerOptions {
   readonly jvm: readonly string[];
   /** The name or address of each member in `server.N`. */
   readonly getHost: (pod: Pod) => string;
+  /** Replaces the generated `server.N` lines. */
+  readonly serverLines?: readonly string[];
   /** Wraps the server's command, for example to preload a library. */
   readonly within: (command: readonly string[]) => readonly string[];
 }
@@ -49,6 +53,30 @@ export const DEFAULT_SERVER_OPTIONS: ServerOptions = {
   getHost: (pod) => pod.address,
   within: (command) => command,
 };
+
+export interface ZooKeeperLayout {
+  readonly label: string;
+  /** The default is three members. */
+  readonly size?: number;
+  readonly server?: Partial<ServerOptions>;
+  /** Replaces server options for one pod. The lab calls it again before each start. */
+  readonly serverOfPod?: (pod: Pod, fabric: Fabric) => Partial<ServerOptions>;
+}
+
+export function defineZooKeeper({ label, size = 3, server, serverOfPod }: ZooKeeperLayout): System {
+  const common = { ...DEFAULT_SERVER_OPTIONS, ...server };
+  const getOptions = ({ pod, fabric }: Place) => ({ ...common, ...serverOfPod?.(pod, fabric) });
+  return {
+    profile: 'zookeeper',
+    label,
+    size,
+    observers: common.observers,
+    prepare: (place) => prepareServer(place.directory, place.pod, place.fabric, getOptions(place)),
+    start: (place) => startServer(place.directory, place.pod, getOptions(place)),
+    srvrPort: PORTS.client,
+    isServing: async (_, mode) => mode !== undefined && isServing(mode),
+  };
+}
 
 /** Writes one server's files; its data directory outlives restarts, as a volume does. */
 export async function prepareServer(
@@ -108,8 +136,10 @@ function renderConfig(
     ...options.configuration,
   ];
   if (options.observers.includes(pod.index)) lines.push('peerType=observer');
-  // A single server runs standalone and needs no server list.
-  if (fabric.pods.length > 1) {
+  if (options.serverLines !== undefined) {
+    lines.push(...options.serverLines);
+  } else if (fabric.pods.length > 1) {
+    // A single server runs standalone and needs no server list.
     for (const member of fabric.pods) {
       const suffix = options.observers.includes(member.index) ? ':observer' : '';
       const ports = `${PORTS.quorum}:${PORTS.election}`;

@@ -3,8 +3,7 @@ import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { run } from '../../../../support/programs.ts';
 import { type Credentials, PASSWORD } from '../../../harness/credentials.ts';
-import { start, UIDS } from '../../../harness/processes.ts';
-import { type Place, runInPod, type System } from '../../../harness/system.ts';
+import { type Place, runInPod, type System, startInPod } from '../../../harness/system.ts';
 import { getWorkspace } from '../../../harness/workspace.ts';
 import { fetchJdk } from '../../openjdk/openjdk.ts';
 
@@ -39,8 +38,6 @@ export async function defineSecuredCluster(cluster: SecuredCluster): Promise<Sys
     profile,
     label,
     size: 3,
-    observers: [],
-    pollIntervalMs: 500,
     async prepare(place) {
       const config = join(place.directory, 'config');
       await mkdir(config);
@@ -50,23 +47,16 @@ export async function defineSecuredCluster(cluster: SecuredCluster): Promise<Sys
       await cluster.prepare(place);
     },
     start: ({ directory, pod }) =>
-      start({
-        namespace: pod.namespace,
-        uid: UIDS.application,
-        workingDirectory: directory,
-        logFile: join(directory, LOG_FILE),
-        command: [
-          java,
-          ...HEAP,
-          // The JVM unpacks native libraries here and does not remove them if it is killed.
-          `-Djava.io.tmpdir=${directory}`,
-          '-cp',
-          classPath,
-          'SecuredNode',
-          directory,
-        ],
-      }),
-    form: async () => {},
+      startInPod({ directory, pod }, LOG_FILE, [
+        java,
+        ...HEAP,
+        // The JVM unpacks native libraries here and does not remove them if it is killed.
+        `-Djava.io.tmpdir=${directory}`,
+        '-cp',
+        classPath,
+        'SecuredNode',
+        directory,
+      ]),
     // The elected master handles this request, so it times out on a node that cannot reach one.
     async isServing(place) {
       const path = `/_cluster/health?${cluster.masterTimeoutParameter}=1s&timeout=1s`;

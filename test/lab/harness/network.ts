@@ -1,7 +1,7 @@
-/** Network faults and layouts that only the accuracy scenarios need. */
+/** Network faults and layouts beyond the drop rules of `Fabric`. */
 import { run } from '../../support/programs.ts';
-import { type Fabric, getInterfaceName, type Pod } from '../harness/fabric.ts';
-import type { MemberLocation } from './types.ts';
+import { type Fabric, getInterfaceName, type Pod } from './fabric.ts';
+import type { Place } from './system.ts';
 
 const FILTER_PROGRAMS = ['iptables', 'ip6tables'];
 
@@ -19,7 +19,7 @@ export function filterAllTraffic(fabric: Fabric, rule: string): Promise<void> {
 
 /** Adds an iptables rule for the IPv4 and IPv6 traffic between one pod and its peers. */
 export async function filterPodTraffic(
-  { fabric, pod }: MemberLocation,
+  { fabric, pod }: Place,
   rule: string,
   directions: readonly ('egress' | 'ingress')[] = ['egress', 'ingress'],
 ): Promise<void> {
@@ -41,11 +41,7 @@ export function disableSegmentationOffload(pod: Pod): Promise<void> {
 }
 
 /** Limits the traffic from one pod to another to a `tc` rate such as `1mbit`. */
-export function limitBandwidth(
-  from: MemberLocation,
-  to: MemberLocation,
-  rate: string,
-): Promise<void> {
+export function limitBandwidth(from: Place, to: Place, rate: string): Promise<void> {
   const device = `dev ${getInterfaceName(to.pod)}`;
   return runInNamespace(
     to.fabric,
@@ -60,7 +56,7 @@ export function getIpv6Address({ index }: Pod): string {
   return `fd00:${index + 1}::10`;
 }
 
-export async function addIpv6Network({ fabric, pod }: MemberLocation): Promise<void> {
+export async function addIpv6Network({ fabric, pod }: Place): Promise<void> {
   const address = getIpv6Address(pod);
   const gateway = address.replace(/10$/, '1');
   await run(
@@ -76,12 +72,13 @@ export async function addIpv6Network({ fabric, pod }: MemberLocation): Promise<v
   );
 }
 
-export function getSecondAddress({ index }: Pod): string {
+export function getAliasAddress({ index }: Pod): string {
   return `10.97.${index}.10`;
 }
 
-export async function addSecondNetwork({ fabric, pod }: MemberLocation): Promise<void> {
-  const address = getSecondAddress(pod);
+/** Gives the pod's only interface a second address on another network. */
+export async function addAliasNetwork({ fabric, pod }: Place): Promise<void> {
+  const address = getAliasAddress(pod);
   const gateway = address.replace(/10$/, '1');
   await runInNamespace(fabric, `ip address add ${gateway}/24 dev ${getInterfaceName(pod)}`);
   await runInNamespace(

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { encodeCreate, encodeSetData } from '../../systems/zookeeper/jute.ts';
-import { PORTS } from '../../systems/zookeeper/zookeeper.ts';
-import { openSession, type Session } from '../../systems/zookeeper/zookeeper-client.ts';
-import { CHECK_TIMEOUT_MS, WRITE_TIMEOUT_MS } from '../sampler.ts';
-import type { MemberClient, MemberLocation } from '../types.ts';
+import { CHECK_TIMEOUT_MS, type MemberClient, WRITE_TIMEOUT_MS } from '../../harness/client.ts';
+import type { Place } from '../../harness/system.ts';
+import { encodeCreate, encodeSetData } from './jute.ts';
+import { PORTS } from './zookeeper.ts';
+import { openSession, type Session } from './zookeeper-client.ts';
 
 /** Scenarios change these settings while the writer runs. */
 export interface WriterSettings {
@@ -23,11 +23,11 @@ export const DEFAULT_WRITER: Readonly<WriterSettings> = {
   isDetached: false,
 };
 
-export function connectToMember({ pod }: MemberLocation, timeoutMs = 20_000): Promise<Session> {
+export function connectToMember({ pod }: Place, timeoutMs = 20_000): Promise<Session> {
   return openSession(pod.address, PORTS.client, timeoutMs);
 }
 
-export function createClient(member: MemberLocation, settings: WriterSettings): MemberClient {
+export function createClient(member: Place, settings: WriterSettings): MemberClient {
   let idleSession: Session | null = null;
   const takeSession = (): Session | null => {
     const session = idleSession;
@@ -58,20 +58,20 @@ export function createClient(member: MemberLocation, settings: WriterSettings): 
   };
 }
 
-function connectForCheck({ pod }: MemberLocation): Socket {
+function connectForCheck({ pod }: Place): Socket {
   const socket = connect({ host: pod.address, port: PORTS.client, timeout: CHECK_TIMEOUT_MS });
   return socket.on('timeout', () => socket.destroy(new Error('the check timed out')));
 }
 
 /** Sends a four-letter command and returns the response. */
-export function sendCommand(member: MemberLocation, command: string): Promise<string> {
+export function sendCommand(member: Place, command: string): Promise<string> {
   const socket = connectForCheck(member);
   socket.write(command);
   return text(socket);
 }
 
 /** Stores data in znodes of 100 kB each. */
-export async function storeData(member: MemberLocation, megabytes: number): Promise<void> {
+export async function storeData(member: Place, megabytes: number): Promise<void> {
   const session = await connectToMember(member);
   const data = '.'.repeat(100_000);
   for (let index = 0; index < megabytes * 10; index++) {

@@ -1,7 +1,21 @@
-import { openConnection } from '../../../../src/collectors/server/connection.ts';
-import { WRITE_TIMEOUT_MS } from '../sampler.ts';
-import type { MemberLocation } from '../types.ts';
+/** The shared parts of the clients in `systems/`. A client must run in the fabric's namespace. */
+import { openConnection } from '../../../src/collectors/server/connection.ts';
+import type { Place } from './system.ts';
 
+/** A client of one member. A call that throws or times out counts as `false`. */
+export interface MemberClient {
+  /** The ground truth: whether a write through this member commits. */
+  write(): Promise<boolean>;
+  /** The system's usual readiness checks by name. They are scored like the sidecars. */
+  readonly checks: Readonly<Record<string, () => Promise<boolean>>>;
+  /** Closes the writer's session before an idle phase. */
+  disconnect?(): Promise<void>;
+}
+
+/** A write that takes longer than this has failed. */
+export const WRITE_TIMEOUT_MS = 5000;
+/** The `timeoutSeconds` of the gate's readinessProbe. */
+export const CHECK_TIMEOUT_MS = 2000;
 export const ADMIN_TIMEOUT_MS = 60_000;
 
 interface RequestOptions {
@@ -14,7 +28,7 @@ interface RequestOptions {
 /** Returns a function that sends a JSON request to one port of a member. */
 export function createHttpClient(port: number) {
   return async (
-    { pod }: MemberLocation,
+    { pod }: Place,
     path: string,
     { method = 'GET', body, headers, timeoutMs = WRITE_TIMEOUT_MS }: RequestOptions = {},
   ) => {
@@ -32,7 +46,7 @@ export function createHttpClient(port: number) {
 
 /** Opens a TCP connection to a member, passes it to `use` and closes it afterwards. */
 export async function useConnection<Value>(
-  { pod }: MemberLocation,
+  { pod }: Place,
   port: number,
   use: (connection: ReturnType<typeof openConnection>) => Promise<Value>,
   timeoutMs = WRITE_TIMEOUT_MS,

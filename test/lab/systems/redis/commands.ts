@@ -3,12 +3,12 @@ import {
   getRedisErrorCode,
   parseReplies,
 } from '../../../../src/collectors/redis/resp.ts';
-import type { MemberLocation } from '../types.ts';
-import { useConnection } from './clients.ts';
+import { useConnection } from '../../harness/client.ts';
+import type { Place } from '../../harness/system.ts';
 
 /** Returns a function that sends commands to one port of a member. It resolves to the last reply as text, or to its error code. */
 export function createRedisClient(port: number) {
-  return (member: MemberLocation, ...commands: string[]): Promise<string> =>
+  return (member: Place, ...commands: string[]): Promise<string> =>
     useConnection(member, port, async (connection) => {
       const pipeline = commands.map((command) => encodeCommand(command.split(' '))).join('');
       const last = (
