@@ -22,17 +22,9 @@ const PAGES = [
   'CONTRIBUTING.md',
   'CHANGELOG.md',
   'SECURITY.md',
-  'deploy/DIAGNOSE.md',
-  'deploy/LOG-CODES.md',
-  'deploy/MEASURED.md',
-  'deploy/OPERATIONS.md',
-  'deploy/PROFILES.md',
-  'deploy/REFERENCE.md',
-  'deploy/README.md',
-  'deploy/READINESS.md',
-  'deploy/RESTARTS.md',
-  'deploy/ROLLOUT.md',
-  'deploy/RUNBOOK.md',
+  ...readdirSync(deployFolder)
+    .filter((name) => name.endsWith('.md'))
+    .map((name) => `deploy/${name}`),
   'test/cluster/README.md',
   'test/lab/README.md',
 ];
@@ -125,15 +117,18 @@ for (const page of PAGES) {
   });
 }
 
-test('every page and anchor of release 0.2.0 still exists', () => {
-  const released = z
-    .record(z.string(), z.string())
-    .parse(JSON.parse(readPage('test/docs/released-anchors.json')));
-  for (const [page, anchors] of Object.entries(released)) {
-    const current = readAnchors(`../${page}`);
-    const missing = anchors.split(' ').filter((anchor) => !current.includes(anchor));
-    assert.deepEqual(missing, [], page);
-  }
+// test/deploy/runbook.test.ts covers the runbook, to which the alerts and dashboards link.
+test('the sections that released programs and manifests name still exist', () => {
+  for (const [page, anchor] of [
+    ['README.md', 'examples'],
+    ['OPERATIONS.md', 'parallel-sets'],
+    ['OPERATIONS.md', 'moving-to-orderedready'],
+    ['OPERATIONS.md', 'resizing'],
+    ['OPERATIONS.md', 'if-a-resize-went-wrong'],
+    ['OPERATIONS.md', 'running-it-as-a-job'],
+    ['REFERENCE.md', 'services-and-the-gate'],
+  ] as const)
+    assert.ok(readAnchors(page).includes(anchor), `${page}#${anchor}`);
 });
 
 /** Headings within their section, and longer parts; without code, and without what `npm run docs` writes. */
