@@ -30,8 +30,17 @@ export interface YamlSource {
   readonly aliasTargets: ReadonlyMap<Alias, Node>;
 }
 
-/** Parses one document. Like kubectl, it accepts merge keys (`<<`) and duplicate keys. */
+/** `inject` plans, applies and verifies an edit in separate steps, which often read the same text. */
+let lastSource: YamlSource | null = null;
+
+/**
+ * Parses one document. Like kubectl, it accepts merge keys (`<<`) and duplicate keys. Callers share
+ * the result, so they must not modify it.
+ */
 export function parseYamlSource(text: string): YamlSource {
+  if (lastSource?.text === text) return lastSource;
+  // The previous document is released first, because two large documents may not fit into the heap.
+  lastSource = null;
   const document = parseLikeKubectl(text);
   const anchors = new Map<string, Node>();
   const aliasTargets = new Map<Alias, Node>();
@@ -44,7 +53,8 @@ export function parseYamlSource(text: string): YamlSource {
       if (target !== undefined) aliasTargets.set(alias, target);
     },
   });
-  return { text, document, aliasTargets };
+  lastSource = { text, document, aliasTargets };
+  return lastSource;
 }
 
 /** Returns the key of a mapping entry, or `undefined` for any other node. */
