@@ -9,19 +9,20 @@ import { relative } from 'node:path';
 import { run } from 'node:test';
 import { parseArgs } from 'node:util';
 import { fetchTools } from './deploy/tools.ts';
+import { bundlePrograms, createBundleFolder, restoreSourcePositions } from './runner/bundle.ts';
+import { prepareEntryPoints } from './runner/entry-points.ts';
 import {
   DEFAULT_PARTS,
-  groupFilesByPart,
   PARTS,
   resolveTestPath,
   SERIAL_TEST_FILES,
+  TEST_PROGRAMS,
   testFolder,
 } from './runner/parts.ts';
 import { report } from './runner/report.ts';
 import { classifyFailures, retryMissedDeadlines, type TestFailure } from './runner/retries.ts';
 import { buildProgram } from './support/built-program.ts';
 import { CAPTURES } from './support/captures.ts';
-import { TYPESCRIPT_FLAGS } from './support/typescript-flags.ts';
 
 /** Many files mostly wait for a child process, so one extra file keeps all cores busy. */
 const AT_ONCE = availableParallelism() + 1;
@@ -30,14 +31,24 @@ const AT_ONCE_IF_TOLERATED = AT_ONCE + 2;
 
 /**
  * The tests allocate many short-lived objects and keep all cores busy. Rare collections on the main
- * thread therefore cost less than V8's frequent parallel ones.
+ * thread therefore cost less than V8's frequent parallel ones. Most functions are hot for only a
+ * few seconds, so inlining them costs the optimizing compiler more time than it saves.
  */
-const GC_FLAGS = ['--min-semi-space-size=32', '--max-semi-space-size=32', '--single-threaded-gc'];
+const V8_FLAGS = [
+  '--min-semi-space-size=32',
+  '--max-semi-space-size=32',
+  '--single-threaded-gc',
+  '--no-turbo-inlining',
+];
 /** The parts that measure pauses and growth keep V8's defaults. */
 const DEFAULT_FLAGS = process.execArgv;
 
 /** These parts have their own runners. */
 const OWN_PROGRAM = new Set(['lab', 'cluster']);
+
+/** c8 ignores the bundles, so a run that measures coverage loads the source files. */
+const IS_BUNDLED = process.env['NODE_V8_COVERAGE'] === undefined;
+const BUNDLE_FOLDER = createBundleFolder();
 
 const { values, positionals } = parseArgs({
   options: { verbose: { type: 'boolean', default: false } },
@@ -53,28 +64,34 @@ async function runParts(names: readonly string[]): Promise<number> {
     return 2;
   }
   if (names.includes('deploy')) fetchIfPossible();
-  const files = names.flatMap(listEntryPoints);
+  const parts = names.map((name) => ({
+    ...PARTS.get(name),
+    files: prepareEntryPoints(name, BUNDLE_FOLDER),
+  }));
+  const files = parts.flatMap((part) => part.files);
   if (files.length === 0) {
     console.log(`there is no test in ${names.join(', ')} yet`);
     return 0;
   }
-  prepareTestProcesses();
-  const tolerant = names.filter((name) => PARTS.get(name)?.toleratesLoad).flatMap(listEntryPoints);
+  const tolerant = parts.flatMap((part) => (part.toleratesLoad ? part.files : []));
+  const unshared = parts.flatMap((part) => (part.sharedBy === undefined ? part.files : []));
+  const bundles = await prepareTestProcesses(IS_BUNDLED ? tolerant : []);
   const alone = files.filter((file) => SERIAL_TEST_FILES.has(toRelativePath(file)));
   const others = files.filter((file) => !tolerant.includes(file) && !alone.includes(file));
   const failed = await runRounds([
     {
-      files: tolerant,
+      files: tolerant.map((file) => bundles.get(file) ?? file),
       concurrency: AT_ONCE_IF_TOLERATED,
-      flags: [...GC_FLAGS, ...TYPESCRIPT_FLAGS],
+      flags: IS_BUNDLED ? V8_FLAGS : [...V8_FLAGS, ...DEFAULT_FLAGS],
     },
     { files: others, concurrency: AT_ONCE },
     { files: alone, concurrency: 1 },
   ]);
   let exitCode = 0;
-  for (const [file, failures] of failed) {
+  for (const [path, failures] of failed) {
+    const file = files.find((source) => bundles.get(source) === path) ?? path;
     // A file that was loaded by another file cannot run again alone, so its failures are final.
-    const result = files.includes(file) ? classifyFailures(failures) : 'failed';
+    const result = unshared.includes(file) ? classifyFailures(failures) : 'failed';
     const rerun = async () => {
       const failedAgain = await runRounds([{ files: [file], concurrency: 1 }]);
       return classifyFailures([...failedAgain.values()].flat());
@@ -84,10 +101,19 @@ async function runParts(names: readonly string[]): Promise<number> {
   return exitCode;
 }
 
-/** Does the work that the test processes would otherwise repeat. */
-function prepareTestProcesses(): void {
+/** Does the work that the test processes would otherwise repeat, and returns the files' bundles. */
+async function prepareTestProcesses(
+  files: readonly string[],
+): Promise<ReadonlyMap<string, string>> {
   buildProgram();
   process.env['QUORUM_TEST_CAPTURES'] = CAPTURES;
+  if (files.length === 0) return new Map();
+  const bundles = await bundlePrograms(
+    [...files, ...TEST_PROGRAMS.map(resolveTestPath)],
+    BUNDLE_FOLDER,
+  );
+  process.env['QUORUM_TEST_BUNDLES'] = JSON.stringify([...bundles]);
+  return bundles;
 }
 
 interface Round {
@@ -111,17 +137,14 @@ async function runRounds(rounds: readonly Round[]): Promise<Map<string, TestFail
       });
     }
   }
-  for await (const text of report(events(), values.verbose)) process.stdout.write(text);
+  for await (const text of report(events(), values.verbose)) {
+    process.stdout.write(restoreSourcePositions(text, BUNDLE_FOLDER));
+  }
   return failed;
 }
 
 function toRelativePath(file: string): string {
   return relative(testFolder, file);
-}
-
-/** Returns a part's shared entry points, or its test files if it has none. */
-function listEntryPoints(name: string): string[] {
-  return (PARTS.get(name)?.sharedBy ?? groupFilesByPart().get(name) ?? []).map(resolveTestPath);
 }
 
 /** Without a network the tests that need kubectl and helm are skipped, and under CI they fail. */

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { readDiagnoseArguments } from '../../src/commands/diagnose/arguments.ts';
 import { readPackageVersion } from '../../src/util/version.ts';
 import { invoke } from '../config/invocation.ts';
+import { buildProgram } from '../support/built-program.ts';
 
 test('diagnose says that it needs one namespace', async () => {
   for (const flag of ['-A', '--all-namespaces'])
@@ -20,9 +21,9 @@ test('diagnose mentions --log if its argument is a file', async () => {
 });
 
 test('the kubectl plugin prints the version', () => {
-  const plugin = fileURLToPath(new URL('../../src/kubectl-quorum.ts', import.meta.url));
+  const plugin = join(buildProgram().path, '../kubectl-quorum.js');
   assert.equal(
-    execFileSync(process.execPath, ['--import', 'tsx', plugin, '--version'], { encoding: 'utf8' }),
+    execFileSync(process.execPath, [plugin, '--version'], { encoding: 'utf8' }),
     `${readPackageVersion()}\n`,
   );
 });

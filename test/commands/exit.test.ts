@@ -4,15 +4,15 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { pathToFileURL } from 'node:url';
 import { diagnosisSchema } from '../../src/inspection/analyze/schema.ts';
 import { createStatefulSet } from '../inspection/fake-cluster.ts';
 import { SERVER, writeKubectl } from '../inspection/kubectl-executable.ts';
 import { buildProgram } from '../support/built-program.ts';
 import { makeFifo } from '../support/pipe.ts';
+import { buildTestProgramArguments } from '../support/programs.ts';
 
 const built = buildProgram();
-const PROGRAM = fileURLToPath(new URL('exiting-program.ts', import.meta.url));
 
 test('a thread that is blocked on a pipe does not delay the exit', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-ending-'));
@@ -21,7 +21,7 @@ test('a thread that is blocked on a pipe does not delay the exit', (t) => {
   makeFifo(pipe);
   const { status, signal, error } = spawnSync(
     process.execPath,
-    ['--import', 'tsx', PROGRAM, pipe, '7'],
+    [...buildTestProgramArguments('commands/exiting-program.ts'), pipe, '7'],
     { timeout: 30_000, killSignal: 'SIGABRT' },
   );
   assert.equal(error, undefined);

@@ -12,6 +12,7 @@ import { FINDING_CODES } from '../../src/model/findings.ts';
 import { ROLLOUT_RISKS } from '../../src/model/rollout-risks.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { STATES } from '../http/page/states.ts';
+import { buildProgram } from '../support/built-program.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const REMEDY = 'Open http://host/<img src=x> & *renew* [it](x) in `a_b_`.';
@@ -125,7 +126,7 @@ test('the completion script offers the codes', async () => {
 });
 
 test('the kubectl plugin runs explain', () => {
-  const argv = ['--import', 'tsx', 'src/kubectl-quorum.ts', 'explain', 'hung'];
+  const argv = [join(buildProgram().path, '../kubectl-quorum.js'), 'explain', 'hung'];
   assert.match(
     spawnSync(process.execPath, argv, { cwd: ROOT, encoding: 'utf8' }).stdout,
     /^hung\n/,

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { STATES } from '../http/page/states.ts';
 import { buildProgram } from '../support/built-program.ts';
-import { TYPESCRIPT_FLAGS } from '../support/typescript-flags.ts';
+import { buildTestProgramArguments } from '../support/programs.ts';
 import { pickRandomPorts } from './network.ts';
 
 function resolvePath(relative: string): string {
@@ -45,8 +45,7 @@ async function runDemo(
 ): Promise<Outcome> {
   const ports = pickRandomPorts();
   const argv = [
-    ...TYPESCRIPT_FLAGS,
-    resolvePath('demo.ts'),
+    ...buildTestProgramArguments('demo/demo.ts'),
     ...args,
     `--listen-port=${ports.election + 1}`,
     `--ports=client=${ports.client},quorum=${ports.quorum},election=${ports.election}`,
@@ -61,7 +60,7 @@ async function runDemo(
   let output = '';
   child.stdout.setEncoding('utf8').on('data', (part: string) => {
     output += part;
-    if (pending[0]?.[0].test(output)) pending.shift()?.[1](child, output);
+    while (pending[0]?.[0].test(output)) pending.shift()?.[1](child, output);
   });
   const stderr = await text(child.stderr);
   const [code] = await exited;
@@ -106,33 +105,20 @@ test('keys select a scenario and quit', async () => {
   assert.deepEqual(output.match(/(?<=── \[)\d/g), ['1', '3', '4']);
 });
 
-test('the URL works as soon as it is printed', async () => {
-  let status: unknown;
+test("the URL works once it is printed, the metrics count only the watched member's sockets, and the page needs no kubectl", async () => {
+  let status: Promise<unknown> | undefined;
+  let pages: readonly string[] = [];
   const { code, output } = await runDemo(
     ['--scenario=healthy', `--program=${buildProgram().path}`],
     {
       actions: [
         [
           /Open http\S+ /,
-          async ({ stdin }, printed) => {
+          (_, printed) => {
             const [url = ''] = /http:\/\/\S+/.exec(printed) ?? [];
-            status = await fetch(url).then((response) => response.status, String);
-            stdin?.write('q');
+            status = fetch(url).then((response) => response.status, String);
           },
         ],
-      ],
-    },
-  );
-  assert.equal(code, 0, output);
-  assert.equal(status, 200);
-});
-
-test("the metrics count only the watched member's sockets, and the page needs no kubectl", async () => {
-  let pages: readonly string[] = [];
-  const { code, output } = await runDemo(
-    ['--scenario=healthy', `--program=${buildProgram().path}`],
-    {
-      actions: [
         [
           /READY/,
           async ({ stdin }, printed) => {
@@ -147,6 +133,7 @@ test("the metrics count only the watched member's sockets, and the page needs no
     },
   );
   assert.equal(code, 0, output);
+  assert.equal(await status, 200);
   const [metrics = '', page = ''] = pages;
   const readCount = (role: string, state: string) =>
     new RegExp(`^quorum_probe_sockets.*"${role}",state="${state}"} (.*)`, 'm').exec(metrics)?.[1];

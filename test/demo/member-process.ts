@@ -1,6 +1,6 @@
-import { fork } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { fileURLToPath } from 'node:url';
+import { buildTestProgramArguments } from '../support/programs.ts';
 import type { Member, Ports } from './member.ts';
 
 /** A stand-in member that runs in a child process, so that it can really hang. */
@@ -16,8 +16,8 @@ export interface MemberRequest {
 }
 
 export function forkMember(id: number, address: string, ports: Ports): FreezableMember {
-  const program = fileURLToPath(new URL('member-program.ts', import.meta.url));
-  const child = fork(program, [JSON.stringify({ id, address, ports })], {
+  const program = buildTestProgramArguments('demo/member-program.ts');
+  const child = spawn(process.execPath, [...program, JSON.stringify({ id, address, ports })], {
     stdio: ['pipe', 'ignore', 'inherit', 'ipc'],
   });
   const exited = once(child, 'exit');

@@ -294,8 +294,10 @@ export function fakeKubectlGet(
   return parseKubectlError(notFound, 1, items.length === 0 ? EMPTY_OUTPUT : json);
 }
 
+const namedObjectSchema = z.object({ metadata: z.object({ name: z.string() }) });
+
 function getName(object: unknown): string {
-  return z.object({ metadata: z.object({ name: z.string() }) }).parse(object).metadata.name;
+  return namedObjectSchema.parse(object).metadata.name;
 }
 
 function exec(

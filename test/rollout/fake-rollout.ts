@@ -55,6 +55,8 @@ export function writeProcFolder(t: TestContext, [tcp = '', tcp6 = '']: readonly 
   return folder;
 }
 
+const statefulSetSchema = z.looseObject({ spec: z.looseObject({}) });
+
 /** Builds a StatefulSet in which only the `replaced` pods have the current revision. */
 export function buildCluster(
   { listMembers, configMaps = [], budgets = [createDisruptionBudget()] }: RolloutScenario,
@@ -64,7 +66,7 @@ export function buildCluster(
     ...member,
     name: `zookeeper-${at}`,
   }));
-  const set = z.looseObject({ spec: z.looseObject({}) }).parse(createStatefulSet(members.length));
+  const set = statefulSetSchema.parse(createStatefulSet(members.length));
   return {
     objects: {
       statefulset: [

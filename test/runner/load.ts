@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { pathToFileURL } from 'node:url';
 import fc from 'fast-check';
-import { groupFilesByPart, resolveTestPath } from './parts.ts';
 
 // CI uses a fixed seed so that its results are repeatable. Other runs try new inputs each time.
 if (process.env['CI'] === 'true') fc.configureGlobal({ seed: 1 });
@@ -11,9 +9,11 @@ if (process.env['CI'] === 'true') fc.configureGlobal({ seed: 1 });
  * Loads one shard of a part's test files into this process. A file that cannot be loaded fails a
  * test.
  */
-export async function loadPart(part: string, shard = 0, shardCount = 1): Promise<void> {
+export async function loadPart(
+  part: string,
+  files: readonly (readonly [name: string, load: () => Promise<unknown>])[],
+): Promise<void> {
   failOnEarlyExit();
-  const files = (groupFilesByPart().get(part) ?? []).filter((_, at) => at % shardCount === shard);
   const broken: string[] = [];
   let loaded: () => void = () => {};
   const all = new Promise<void>((resolve) => {
@@ -25,9 +25,9 @@ export async function loadPart(part: string, shard = 0, shardCount = 1): Promise
     assert.notEqual(files.length, 0, `no test file belongs to the part ${part}`);
     assert.equal(broken.length, 0, broken.join('\n\n'));
   });
-  for (const file of files) {
+  for (const [file, load] of files) {
     try {
-      await import(pathToFileURL(resolveTestPath(file)).href);
+      await load();
     } catch (error) {
       broken.push(`test/${file}: ${error instanceof Error ? error.stack : String(error)}`);
     }

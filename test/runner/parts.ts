@@ -7,10 +7,10 @@ export interface Part {
   /** Test files and folders, relative to `test/`. A folder ends with `/`. */
   readonly paths: readonly string[];
   /**
-   * Entry points that each load a share of the files into one process, which saves start-up time.
-   * Without them, each file runs in its own process.
+   * The number of processes that each load a share of the files, which saves start-up time. By
+   * default, each file runs in its own process.
    */
-  readonly sharedBy?: readonly string[];
+  readonly sharedBy?: number;
   /** The tests have generous deadlines, so more of their files may run at once. */
   readonly toleratesLoad?: true;
 }
@@ -23,7 +23,7 @@ export const DEFAULT_PARTS: readonly string[] = [PURE, 'demo', 'http', 'program'
 
 /** A test file belongs to the part with the longest matching path. */
 export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
-  [PURE, { paths: [''], sharedBy: ['runner/pure.ts', 'runner/pure-rest.ts'], toleratesLoad: true }],
+  [PURE, { paths: [''], sharedBy: 2, toleratesLoad: true }],
   [
     'http',
     {
@@ -45,7 +45,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'http/stop-allowed.test.ts',
         'http/tls.test.ts',
       ],
-      sharedBy: ['runner/http.ts'],
+      sharedBy: 1,
       toleratesLoad: true,
     },
   ],
@@ -123,6 +123,15 @@ export const SERIAL_TEST_FILES: ReadonlySet<string> = new Set([
   'hostile/pipelined.test.ts',
   'hostile/secured.test.ts',
 ]);
+
+/** The default parts start these programs, so test/run.ts bundles them with the tests. */
+export const TEST_PROGRAMS: readonly string[] = [
+  'commands/exiting-program.ts',
+  'demo/demo.ts',
+  'demo/member-program.ts',
+  'sockets/source-parity-process.ts',
+  'sockets/world.ts',
+];
 
 export const testFolder = fileURLToPath(new URL('..', import.meta.url));
 

@@ -69,7 +69,15 @@ export function startProgram(command: readonly string[]): Program {
 
 /** Builds the command that runs the TypeScript program `test/FILE`. */
 export function buildTestProgramCommand(file: string, ...args: readonly string[]): string[] {
-  return [process.execPath, '--import', 'tsx', resolveTestPath(file), ...args];
+  return [process.execPath, ...buildTestProgramArguments(file), ...args];
+}
+
+/** Builds the Node.js arguments that run `test/FILE`, or its bundle if test/run.ts has built one. */
+export function buildTestProgramArguments(file: string): string[] {
+  const path = resolveTestPath(file);
+  const bundles = new Map<string, string>(JSON.parse(process.env['QUORUM_TEST_BUNDLES'] ?? '[]'));
+  const bundle = bundles.get(path);
+  return bundle === undefined ? ['--import', 'tsx', path] : [bundle];
 }
 
 /** Resolves when the parent closes standard input or exits. */

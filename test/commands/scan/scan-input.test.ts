@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { Report } from '../../../src/model/report.ts';
+import { buildProgram } from '../../support/built-program.ts';
 import { CAPTURES } from '../../support/captures.ts';
 import { scan } from './cases.ts';
 
@@ -111,7 +112,7 @@ test('the table output shows the same result', async () => {
 test('--input - reads standard input', () => {
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
-    ['--import', 'tsx', 'src/main.ts', 'scan', '--json', '--input', '-', '--ensemble-size=3'],
+    [buildProgram().path, 'scan', '--json', '--input', '-', '--ensemble-size=3'],
     { input: readFileSync(AFTER), encoding: 'utf8', env: {} },
   );
   assert.equal(stderr, '');

@@ -67,7 +67,7 @@ function watch(scans: ScanSequence, fromMs: number, toMs: number, seen: Watch = 
       ...changes,
       lastHeardMs: nowMs - heard(nowMs, remote.address),
     }));
-    report = scans.scan(nowMs, rows, { table, awakeSinceMs, asked });
+    report = scans.scan(nowMs, table, { awakeSinceMs, asked });
   }
   assert.ok(report !== null);
   return report;
