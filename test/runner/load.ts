@@ -1,9 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import fc from 'fast-check';
-
-// CI uses a fixed seed so that its results are repeatable. Other runs try new inputs each time.
-if (process.env['CI'] === 'true') fc.configureGlobal({ seed: 1 });
+import '../support/property-seed.ts';
 
 /**
  * Loads one shard of a part's test files into this process. A file that cannot be loaded fails a

@@ -68,8 +68,6 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'sockets/live.test.ts',
         'sockets/serve-sources.test.ts',
         'main.test.ts',
-        'released/behavior.test.ts',
-        'released/stored.test.ts',
       ],
       toleratesLoad: true,
     },
@@ -82,7 +80,21 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
     },
   ],
   // The simulation replaces `net.connect`, so its files cannot share a process with others.
-  ['safety', { paths: ['safety/'] }],
+  [
+    'safety',
+    {
+      paths: [
+        'safety/',
+        // These files simulate thousands of scans, which is too slow for the default parts.
+        'quorum/connections/silence.test.ts',
+        'quorum/ensemble/quorum-model.test.ts',
+        'quorum/ensemble/report-timing.test.ts',
+        'quorum/readiness/bootstrap.test.ts',
+        'rollout/replicated-data.test.ts',
+        'rollout/scenarios.test.ts',
+      ],
+    },
+  ],
   ['browser', { paths: ['browser/'] }],
   [
     'deploy',
@@ -101,6 +113,8 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'deploy/release.test.ts',
         'deploy/schemas.test.ts',
         'deploy/zookeeper-example.test.ts',
+        'released/behavior.test.ts',
+        'released/stored.test.ts',
         'released/mixtures.test.ts',
         'released/install.test.ts',
         'manifests/round-trip.test.ts',

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import '../../support/property-seed.ts';
 import { blocksStop, isStopSafe } from '../../../src/model/stop-checks.ts';
 import { redisSentinel } from '../../../src/profiles/redis-sentinel.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
