@@ -92,6 +92,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'quorum/readiness/bootstrap.test.ts',
         'rollout/replicated-data.test.ts',
         'rollout/scenarios.test.ts',
+        'rollout/sentinel.test.ts',
       ],
     },
   ],
