@@ -253,13 +253,16 @@ test('a timeout is ignored if this process was suspended', async (t) => {
 test('peers are queried concurrently, up to the limit', async (t) => {
   let waiting = 0;
   let maxConcurrent = 0;
+  const held: (() => void)[] = [];
   const server = await serve(t, (socket) => {
     waiting += 1;
     maxConcurrent = Math.max(maxConcurrent, waiting);
-    setTimeout(() => {
+    held.push(() => {
       waiting -= 1;
       socket.write(withBody(REPORT));
-    }, 20);
+    });
+    // No response is sent before the limit is reached. The delay lets any excess request arrive.
+    if (maxConcurrent >= 3) for (const respond of held.splice(0)) setTimeout(respond, 20);
   });
   const targets = Array.from({ length: 9 }, (_, index) => ({
     name: `zk-${index}`,

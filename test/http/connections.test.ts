@@ -91,12 +91,15 @@ test('only responses marked with keepConnectionOpen survive the idle timeout and
 });
 
 test('a client that does not read is disconnected, and a client that reads gets the whole response', async (t) => {
-  const server = await startServer(t, { idleMs: 200 });
+  // The reader shares this process, so a shorter timeout disconnects it too if the machine is busy.
+  const server = await startServer(t, { idleMs: 2_000 });
   const [reader] = await clients(t, server.port, 1, formatRequest('/large'));
   const unread = await connectRawClient(t, server.port);
   unread.socket.pause();
   unread.send(formatRequest('/large'));
-  await waitUntil(() => (reader?.text().length ?? 0) > large.length);
+  assert.ok(reader);
+  await waitUntil(() => reader.isClosed() || reader.text().length > large.length);
+  assert.ok(reader.text().length > large.length, 'the reader was disconnected');
   await waitUntil(() => server.connections().open === 0);
 });
 
