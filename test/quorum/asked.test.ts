@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PeerQueryHistory } from '../../src/model/evidence.ts';
+import { createMemberReport } from '../../src/model/member-report.ts';
 import type { Report } from '../../src/model/report.ts';
-import { POD } from '../links/rows.ts';
+import { istioSidecar, member, POD, PROXY, row } from '../links/rows.ts';
 import { answered } from '../report/captured-ensemble.ts';
 import { peers, SERVING, silent, srvr } from './asked-evidence.ts';
 import {
@@ -240,4 +241,30 @@ test('no queried source improves the verdict of the sockets', () => {
   assert.equal(getLastReport(repeatScan(LOOKING, 20, { asked: serving })).verdict, 'broken');
   const unread = { table: null, asked: serving };
   assert.equal(getLastReport(repeatScan(LEARNER, 20, unread), AGENT).verdict, 'unknown');
+});
+
+test("a leader's votes agree with its summary if a mesh hides a silent follower", () => {
+  const followers = [1, 2].flatMap((port) => [
+    row(`${POD}:2888`, `127.0.0.6:${port}`),
+    row(`127.0.0.6:${port}`, `${POD}:2888`, PROXY),
+    // With a client, more pods reach the proxy than the server has followers.
+    ...[PEER, OTHER, '10.96.9.9'].map((peer) => row(`${POD}:15006`, `${peer}:${port}`, PROXY)),
+  ]);
+  const rows = [...istioSidecar(), ...member(POD, 'leader'), ...followers];
+  const report = createMemberReport({
+    member: { name: PEER, addresses: [PEER] },
+    role: 'learner',
+    inQuorum: true,
+    verdict: 'healthy',
+  });
+  const asked = peers(
+    [silent(10_000, 0), silent(10_000, 1)],
+    new Map([[PEER, { kind: 'answered', rttMs: 1, report }]]),
+  );
+  const { quorum, ensemble, ready } = getLastReport(
+    [...repeatScan(rows, 10), { rows, atMs: 11_000, asked }],
+    { ensemble: listByAddress(POD, PEER, OTHER) },
+  );
+  assert.match(ensemble.summary, /^at least 2 of 3/);
+  assert.deepEqual([quorum.votes, quorum.margin, ready], [2, 0, true]);
 });

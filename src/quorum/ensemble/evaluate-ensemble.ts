@@ -75,7 +75,7 @@ export function evaluateEnsemble(
   const isDisputed = report.inQuorum === true && ensemble.verdict === 'broken';
   let { votes } = report.quorum;
   if (votes !== null && size !== null && !isDisputed)
-    votes = Math.min(votes, model.workingVoters + model.unknownVoters);
+    votes = Math.min(votes, countReportedVoters(model));
   // If a listing omits the client port, the member's verdict is unknown, and the model ignores its
   // connections. Those connections still prove the votes, so the margin must count them.
   const marginModel =
@@ -98,6 +98,16 @@ export function evaluateEnsemble(
       listSinceMs: getConditionAge(history, toMemberListCondition(view)).sinceMs,
     },
   };
+}
+
+/**
+ * A mesh proxy can hide whose connection the leader counts. The summary and the margin leave out such a
+ * vote if its member is silent, so the count does too, unless it would then deny a working quorum.
+ */
+function countReportedVoters(model: ClusterQuorumState): number {
+  const { workingVoters, unknownVoters, countedVotes, majority } = model;
+  const isQuorumConfirmed = countedVotes !== null && majority !== null && workingVoters >= majority;
+  return isQuorumConfirmed ? workingVoters : workingVoters + unknownVoters;
 }
 
 /** Returns the margin that the local member reports. Only a member that counts votes has one. */
