@@ -24,9 +24,13 @@ function toFlagSyntax(value: unknown, shape: keyof typeof ACCEPTED_FORMS): strin
 
 /**
  * Reads a YAML configuration file and returns its values in command-line syntax. A key without a
- * value counts as not set.
+ * value counts as not set, and is passed to `onEmpty`.
  */
-export function readConfigFile(file: string, text: string): RawSettings {
+export function readConfigFile(
+  file: string,
+  text: string,
+  onEmpty?: (key: string) => void,
+): RawSettings {
   const root = parseYamlFile(file, text) ?? {};
   if (!isRecord(root)) {
     throw new UsageError(
@@ -49,7 +53,10 @@ export function readConfigFile(file: string, text: string): RawSettings {
         `${file}: unknown key ${quote(key)}; ${formatTypoSuggestion(key, names, 'the valid keys are the options in "quorum-probe serve --help" without the leading dashes')}`,
       );
     }
-    if (value === null) continue;
+    if (value === null) {
+      onEmpty?.(key);
+      continue;
+    }
     const { shape } = option.type;
     const where = `${option.name} in ${file}`;
     const written = toFlagSyntax(value, shape);

@@ -137,20 +137,27 @@ async function resolveAgentCommand(
 ): Promise<ParsedCliCommand> {
   const environment = readEnvironment(inputs.environment);
   const outside = new Map([...environment, ...flags]);
+  const ignored: string[] = [];
+  const warnAboutFile = (problem: string): void => {
+    ignored.push(`${describeOptionSource(outside, INPUT_SOURCE_OPTIONS.config)}: ${problem}`);
+  };
+  // A template with an unset value produces such a key.
+  const warnAboutEmptyKey = (key: string): void => {
+    if (!outside.has(key))
+      warnAboutFile(
+        `the key "${key}" has no value, so its default applies; set a value or remove the key`,
+      );
+  };
   // The YAML parser is loaded on demand, because its memory is never released.
   const inFile = await readOptionFile(
     outside,
     INPUT_SOURCE_OPTIONS.config,
     inputs,
-    async (path, text) => (await import('./config-file.ts')).readConfigFile(path, text),
+    async (path, text) =>
+      (await import('./config-file.ts')).readConfigFile(path, text, warnAboutEmptyKey),
   );
   const all = new Map([...(inFile ?? []), ...outside]);
-  const ignored =
-    inFile?.size === 0
-      ? [
-          `${describeOptionSource(outside, INPUT_SOURCE_OPTIONS.config)}: the configuration file contains no settings`,
-        ]
-      : [];
+  if (inFile?.size === 0) warnAboutFile('the configuration file contains no settings');
   const settings = resolveExclusiveOptions(all, [
     ENSEMBLE_OPTIONS.profile,
     ENSEMBLE_OPTIONS.profileFile,

@@ -1,4 +1,4 @@
-import { type Document, Lexer } from 'yaml';
+import { type Document, isMap, Lexer } from 'yaml';
 import * as z from 'zod';
 import { describeCopyPasteError } from '../config/config-file.ts';
 import { UsageError } from '../config/usage-error.ts';
@@ -126,6 +126,9 @@ function parseValue(documentText: string, line: number, stream: string, source: 
   // Only kubectl takes this line for a separator, so `splitDocuments` returns it on its own.
   if (documentText.startsWith('---#')) return null;
   const { document } = parseYamlSource(documentText);
+  // The parser does not take a bare CR for a line break, so a comment would hide the lines after it.
+  if (/^[ \t]*#[^\r\n]*\r+[^\r\n]/m.test(documentText) && !isMap(document.contents))
+    throw new UsageError(`${source}: ${describeCopyPasteError(stream)}`);
   const [error] = document.errors;
   if (error !== undefined && !isUnrelatedObject(document, documentText, stream)) {
     const pasted = describeCopyPasteError(stream);

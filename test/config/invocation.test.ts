@@ -87,6 +87,16 @@ test('warns about a configuration file that sets nothing', async () => {
   }
 });
 
+test('a key without a value keeps its default and causes a warning', async () => {
+  const invocation = await invoke({
+    argv: ['--config=probe.yaml'],
+    file: 'profile:\nensemble-size: 3\n',
+  });
+  assert.ok(invocation.kind === 'serve');
+  assert.equal(invocation.settings.evaluation.profile.name, 'zookeeper');
+  assert.match(invocation.settings.ignored.join(), /"profile" has no value/);
+});
+
 test('ignores --ask srvr for a profile that does not support it', async () => {
   for (const name of PROFILES.keys()) {
     const environment = { QUORUM_PROBE_PROFILE: name, QUORUM_PROBE_ASK: 'srvr,peers' };

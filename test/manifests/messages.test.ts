@@ -102,6 +102,18 @@ test('warns about input that is not a manifest, but not about a chart without a 
   assert.equal(getWarnings('', '--helm'), '');
 });
 
+test('refuses CR line endings, also if a comment hides the whole manifest from the parser', () => {
+  for (const start of ['', '# ZooKeeper\n', '---\n# ZooKeeper\n\n'])
+    assert.throws(() => runInject(`${start}${THREE}`.replaceAll('\n', '\r')), /carriage return/);
+});
+
+test('warns about a misspelled kind, but not about the other kinds of its API group', () => {
+  const withKind = (kind: string) => getWarnings(`apiVersion: apps/v1\nkind: ${kind}\n`);
+  for (const kind of ['Statefulset', 'STATEFULSET', 'StatefullSet', 'Stateful Set'])
+    assert.match(withKind(kind), /did you mean StatefulSet/);
+  for (const kind of ['Deployment', 'DaemonSet', 'ReplicaSet']) assert.equal(withKind(kind), '');
+});
+
 test('wraps text, marks warnings, keeps commands whole and prints the next command last', () => {
   const { messages } = runInject(`${SINGLE}---\n${OTHER}`, '--on-delete');
   for (let width = 50; width <= 100; width++) {

@@ -2,7 +2,12 @@ import { dirname, join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
 import { parse } from 'yaml';
 import { isRecord } from '../../config/config-file.ts';
-import { describeFileError, UsageError } from '../../config/usage-error.ts';
+import {
+  describeFileError,
+  findClosestMatch,
+  quote,
+  UsageError,
+} from '../../config/usage-error.ts';
 import { groupManifestsByKind } from '../../manifests/declared-config.ts';
 import { parseManifests } from '../../manifests/documents.ts';
 import { editDocuments } from '../../manifests/edit.ts';
@@ -110,6 +115,8 @@ async function readKustomization(file: string, { readText }: InjectIo): Promise<
   return [];
 }
 
+/** A kind is a DNS label. */
+const MAX_KIND_LENGTH = 63;
 const BYTE_ORDER_MARK = '\uFEFF';
 
 /**
@@ -152,6 +159,7 @@ export function injectIntoManifests(
     ...findStatefulSetsWithInvalidReplicas(objects).flatMap(({ name, why }) =>
       listMessagesAbout(`StatefulSet ${name}`, [`unchanged: ${why}`]),
     ),
+    ...inputObjects.flatMap(warnAboutMisspelledKind),
     ...warnAboutUneditableCustomResources(objects),
   ];
   return {
@@ -159,6 +167,17 @@ export function injectIntoManifests(
     messages:
       messages.length > 0 ? messages : [explainUnchangedInput(inputObjects, source, settings)],
   };
+}
+
+/** The API group `apps` has no custom resources, so a similar kind there must be a typo. */
+function warnAboutMisspelledKind(object: unknown): Message[] {
+  if (!isRecord(object) || object['apiVersion'] !== 'apps/v1') return [];
+  const { kind } = object;
+  if (typeof kind !== 'string' || kind === 'StatefulSet' || kind.length > MAX_KIND_LENGTH)
+    return [];
+  if (findClosestMatch(kind.toLowerCase(), ['statefulset']) === null) return [];
+  const text = `an object with the kind ${quote(kind)} was not changed, and Kubernetes will reject it; did you mean StatefulSet?`;
+  return [{ level: 'warning', text }];
 }
 
 /**
