@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { ADDED_LATER, convertToJsonSchema } from './added-fields.ts';
 import { ensembleReportSchema } from './ensemble-schema.ts';
 import { PEER_RESPONSE_KINDS } from './evidence.ts';
 import { FINDING_CODES } from './findings.ts';
@@ -602,6 +603,7 @@ export const reportSchema = z
     interfaces: list(networkInterface),
     node: nodeLoad
       .nullable()
+      .meta(ADDED_LATER)
       .describe(
         "The load and memory of the pod's Kubernetes node; null if unknown, for example if the report was made from saved data.",
       ),
@@ -653,5 +655,5 @@ export function toPublishedJsonSchema(type: z.ZodType): unknown {
       ...(values === undefined ? {} : { examples: values }),
     };
   };
-  return JSON.parse(JSON.stringify(z.toJSONSchema(type), open));
+  return JSON.parse(JSON.stringify(convertToJsonSchema(type), open));
 }
