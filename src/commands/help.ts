@@ -52,7 +52,7 @@ function formatOverview(width: number): readonly string[] {
       ...wrapWithIndent('  ', '  ', 'The default command is serve.', width),
     ]),
     formatExamples(OVERVIEW_EXAMPLES, width),
-    ...formatOptionGroups(GENERAL_OPTIONS, width),
+    ...formatOptionGroups(GENERAL_OPTIONS, [], width),
     formatParagraph(
       'Run "quorum-probe COMMAND --help" for the options of a command and more examples. "quorum-probe serve --help" lists the options of the sidecar.',
       width,
@@ -83,7 +83,7 @@ function formatCommandHelp(command: Command, width: number): readonly string[] {
     wrapWithIndent('Usage: ', '    ', usage, width).join('\n'),
     formatExamples(examples, width),
     ...formatCommandOptions(command, width),
-    ...formatOptionGroups(GENERAL_OPTIONS, width),
+    ...formatOptionGroups(GENERAL_OPTIONS, [command], width),
     formatParagraph(`Exit codes: ${exitCodes}.`, width),
   ];
 }
@@ -93,14 +93,14 @@ function formatCommandOptions(command: Command, width: number): readonly string[
     const { note } = COMMAND_HELP[command];
     return [
       ...(note === undefined ? [] : [formatParagraph(note, width)]),
-      ...formatOptionGroups({ Options: listCommandOptions(command) }, width),
+      ...formatOptionGroups({ Options: listCommandOptions(command) }, [command], width),
     ];
   }
   const hasEffect = ({ only = command }: Option) => only === command;
   const ignored = listCommandOptions(command).filter((option) => !hasEffect(option));
   const names = ignored.map(({ name }) => `--${name}`);
   return [
-    ...formatOptionGroups(SERVE_AND_SCAN_OPTION_GROUPS, width, hasEffect),
+    ...formatOptionGroups(SERVE_AND_SCAN_OPTION_GROUPS, [command], width, hasEffect),
     ...(names.length === 0
       ? []
       : [
@@ -115,15 +115,27 @@ function formatCommandOptions(command: Command, width: number): readonly string[
 
 function formatOptionGroups(
   groups: OptionGroups,
+  commands: readonly Command[],
   width: number,
   isIncluded: (option: Option) => boolean = () => true,
 ): readonly string[] {
   return Object.entries(groups).flatMap(([title, options]) => {
     const rows = options
       .filter(isIncluded)
-      .map((one) => [formatOptionSyntax(one), one.help + formatDefault(one)] as const);
+      .map(
+        (one) =>
+          [formatOptionSyntax(one), describeOption(one, commands) + formatDefault(one)] as const,
+      );
     return rows.length === 0 ? [] : [formatSection(title, formatTwoColumns(rows, width))];
   });
+}
+
+/** Describes what an option does in the given commands. */
+export function describeOption(
+  { help, helpByCommand }: Option,
+  commands: readonly Command[],
+): string {
+  return [help, ...commands.flatMap((command) => helpByCommand?.[command] ?? [])].join(' ');
 }
 
 /** Formats an option with its alias and placeholder, such as `-n, --namespace NAME`. */

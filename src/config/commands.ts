@@ -12,6 +12,7 @@ export type Shell = (typeof COMPLETION_SHELLS)[number];
 export interface CommandHelp {
   readonly purpose: string;
   readonly usage: string;
+  /** The table of commands in REFERENCE.md is generated from this text too. */
   readonly exitCodes: string;
   /** Explains how the command works. */
   readonly note?: string;
@@ -60,7 +61,8 @@ export const COMMAND_HELP: Readonly<Record<Command, CommandHelp>> = {
       'Inspect all pods of an ensemble through kubectl, or a saved folder, and explain its state.',
     usage:
       'quorum-probe diagnose statefulset/NAME | POD... | -l SELECTOR | --from DIR | --log FILE [options]',
-    exitCodes: '0 healthy, 1 not healthy, 2 unknown (with a diagnosis) or bad usage (without one)',
+    exitCodes:
+      '0 healthy, 1 not healthy, 2 unknown (with a diagnosis) or bad usage (without one), 130 interrupted',
     note: 'The command uses the kubectl on the PATH, with your own RBAC permissions. It runs kubectl exec … cat /proc/net/… twice in each pod, kubectl port-forward to query the status of the servers, kubectl logs for members that are out of the quorum, and kubectl get for events, Services, endpoints and related objects. It installs nothing, and it changes nothing unless you set --debug-image.',
     examples: [
       [
@@ -84,7 +86,8 @@ export const COMMAND_HELP: Readonly<Record<Command, CommandHelp>> = {
   inject: {
     purpose: 'Add the quorum-probe sidecar to the StatefulSets in a manifest, or remove it.',
     usage: 'quorum-probe inject [FILE|-] [options]',
-    exitCodes: '0 done, 2 bad usage or invalid input (with nothing on standard output)',
+    exitCodes:
+      '0 done, 2 bad usage, invalid input or a refused change (with nothing on standard output)',
     note: 'The command reads YAML or JSON from FILE or standard input and prints it with the changes. It preserves comments and formatting. Standard error lists what was changed and what else you should change.',
     examples: [
       [
@@ -95,14 +98,17 @@ export const COMMAND_HELP: Readonly<Record<Command, CommandHelp>> = {
         'Add the sidecar, and make the readiness of the pods depend on the quorum.',
         'quorum-probe inject statefulset.yaml --image IMAGE --gate',
       ],
-      ['Remove the sidecar from a manifest.', 'quorum-probe inject --remove < injected.yaml'],
+      [
+        'Remove the sidecar. Apply the result, and then run "quorum-probe rollout".',
+        'quorum-probe inject --remove --on-delete < injected.yaml',
+      ],
     ],
   },
   rollout: {
     purpose: 'Replace the pods of a StatefulSet one at a time without losing the quorum.',
     usage: 'quorum-probe rollout statefulset/NAME [options]',
     exitCodes:
-      '0 complete, 1 timed out, refused or cancelled, 2 bad usage or missing RBAC permissions',
+      '0 complete (even with warnings) or a dry run without a refusal; 1 timed out, refused or cancelled; 2 bad usage, missing RBAC permissions, an update strategy other than OnDelete or an internal error; 130 interrupted',
     note: 'The command evicts members that are already out of the quorum first, then the followers, and the leader last. Before each eviction it checks the quorum as diagnose does, so the sidecar does not have to be installed. The StatefulSet must have updateStrategy OnDelete. After an interruption, run the command again to continue.',
     examples: [
       [

@@ -61,6 +61,8 @@ export interface Option<T = unknown> extends OptionDetails {
 
 interface OptionDetails {
   readonly help: string;
+  /** Sentences that follow `help` only in the help of one command. */
+  readonly helpByCommand?: Readonly<Partial<Record<Command, string>>>;
   /** The default value, written as a user would write it. */
   readonly default?: string;
   /** The single-letter alias. */
@@ -144,11 +146,15 @@ export const OUTPUT_OPTIONS = {
 export const INPUT_SOURCE_OPTIONS = {
   proc: defineOption('proc', createStringOptionType('DIR'), {
     default: '/proc',
-    help: 'The path of the proc file system. The scan command also accepts a saved copy that contains net/tcp; it then uses no data from this host and sends no requests.',
+    help: 'The path of the proc file system.',
+    helpByCommand: {
+      scan: 'The scan command also accepts a saved copy that contains net/tcp; it then uses no data from this host and sends no requests.',
+    },
   }),
   socketSource: defineOption('socket-source', createEnumOptionType(SOCKET_SOURCES), {
     default: 'auto',
-    help: "How to read the kernel's socket table. With auto, quorum-probe starts with /proc and switches to netlink once both give the same result. Netlink uses less CPU and has more data for each connection. The option does not apply to saved input.",
+    help: "How to read the kernel's socket table. With auto, quorum-probe starts with /proc and switches to netlink once both give the same result. Netlink uses less CPU and has more data for each connection.",
+    helpByCommand: { scan: 'The option does not apply to saved input.' },
   }),
   input: defineScanOption('input', createStringOptionType('FILE|-'), {
     help: 'Scan saved output of netstat, ss, lsof or /proc/net/tcp instead of this host; - is standard input.',
@@ -161,7 +167,10 @@ export const INPUT_SOURCE_OPTIONS = {
 export const ENSEMBLE_OPTIONS = {
   profile: defineOption('profile', profileOrAutoOptionType, {
     default: DEFAULT_PROFILE,
-    help: 'The clustered system to monitor. Run "quorum-probe profiles" for the supported names. The scan command also accepts auto, which detects the system from the listening ports and fails if they are ambiguous.',
+    help: 'The clustered system to monitor. Run "quorum-probe profiles" for the supported names.',
+    helpByCommand: {
+      scan: 'The scan command also accepts auto, which detects the system from the listening ports and fails if they are ambiguous.',
+    },
   }),
   profileFile: defineOption('profile-file', createStringOptionType('FILE'), {
     help: 'A YAML file that describes the ports and the quorum rule of a custom system. Run "quorum-probe profiles --show NAME" for an example.',
@@ -170,7 +179,8 @@ export const ENSEMBLE_OPTIONS = {
     help: 'The host names or IP addresses of all members, including this member and non-voting observers.',
   }),
   membersFile: defineOption('members-file', createStringOptionType('FILE'), {
-    help: 'Read the members from the server.N= lines of zoo.cfg or its dynamic configuration file. The file is reloaded when it changes.',
+    help: 'Read the members from the server.N= lines of zoo.cfg or its dynamic configuration file.',
+    helpByCommand: { serve: 'The sidecar reloads the file when it changes.' },
   }),
   service: defineOption('service', createScalarOptionType(parseServiceName, 'NAME'), {
     help: "The StatefulSet's headless Service. The members' names are derived from it and --replicas. By default the Service name is read from the pod's /etc/hosts.",
@@ -198,7 +208,8 @@ export const POD_OPTIONS = {
     help: "This pod's name, which identifies it in the member list; by default the host name.",
   }),
   podAddresses: defineOption('pod-ip', createListOptionType(parsePodAddress, String), {
-    help: "The pod's IP addresses. By default they are read from its network interfaces, or from the sockets if the input is saved data.",
+    help: "The pod's IP addresses. By default they are read from its network interfaces.",
+    helpByCommand: { scan: 'If the input is saved data, they are read from the sockets.' },
   }),
   ports: defineOption('ports', portOverrideOptionType, {
     help: 'Override the default ports of the monitored server, for example client=2281,quorum=2889.',
@@ -223,7 +234,7 @@ export const READINESS_OPTIONS = {
   }),
   bootstrap: defineServeOption('bootstrap', booleanOptionType, {
     default: 'true',
-    help: 'Controls when a member is reported as ready without a quorum, so that a new StatefulSet can start more than its first pod. Use true if the headless Service hides unready pods: readiness then needs no quorum until the first one forms, for at most ten minutes. Use false if the Service has publishNotReadyAddresses: readiness then needs a quorum unless DNS shows that a pod of the StatefulSet is missing.',
+    help: 'Whether a member whose name is not in DNS is ready until its first quorum forms, for at most ten minutes. A new StatefulSet needs true if its headless Service hides unready pods. Use false if the Service has publishNotReadyAddresses.',
   }),
   leaderServes: defineOption('leader-serves', YES_OR_NO, {
     help: 'Whether the leader serves clients (leaderServes in zoo.cfg). With no, a leader is ready even though it reports that it is not serving. The default comes from the members file, and is otherwise yes.',
@@ -235,7 +246,8 @@ export const STATUS_QUERY_OPTIONS = {
     help: `The status sources to query over the network in addition to reading the socket table: ${QUERY_SOURCES.join(', ')}. By default none is queried.`,
   }),
   serverClientConfig: defineOption('server-client-config', createStringOptionType('FILE'), {
-    help: 'TLS settings and credentials for status requests to the server: a YAML file with tls_config and either basic_auth or authorization. The sidecar reloads the file when it changes.',
+    help: 'TLS settings and credentials for status requests to the server: a YAML file with tls_config and either basic_auth or authorization.',
+    helpByCommand: { serve: 'The sidecar reloads the file when it changes.' },
   }),
   serverStatusPort: defineOption('server-status-port', createScalarOptionType(parsePort, 'PORT'), {
     help: 'The port on which --ask server queries the status of the local server, if it is not the default port for that system.',
@@ -337,7 +349,8 @@ export const CLUSTER_INSPECTION_OPTIONS = {
     help: 'The groups that kubectl impersonates.',
   }),
   profile: defineOption('profile', profileOrAutoOptionType, {
-    help: 'The clustered system that the pods run. By default it is detected from their images, commands and container ports. With auto, their listening ports are used too. With --log, it is detected from the lines.',
+    help: 'The clustered system that the pods run. By default it is detected from their images, commands and container ports. With auto, their listening ports are used too.',
+    helpByCommand: { diagnose: 'With --log, it is detected from the lines.' },
   }),
   profileFile: ENSEMBLE_OPTIONS.profileFile,
   ports: POD_OPTIONS.ports,
@@ -442,7 +455,7 @@ export const INJECT_OPTIONS = {
     'web-config-secret',
     createScalarOptionType(parseSecretName, 'NAME'),
     {
-      help: "A Secret in the pod's namespace with TLS and authentication settings for the sidecar. Its key web.yaml is used as --web-config and, if peers are queried, peers.yaml as --peer-client-config. The kubelet then uses --listen-health, by default 4889.",
+      help: "A Secret in the pod's namespace with TLS and authentication settings for the sidecar. Its key web.yaml holds the web configuration. If peers are queried, peers.yaml holds the client configuration for those requests. The kubelet then uses --listen-health, by default 4889.",
     },
   ),
   ports: defineOption('ports', portOverrideOptionType, {
@@ -456,7 +469,7 @@ export const INJECT_OPTIONS = {
     'server-client-secret',
     createScalarOptionType(parseSecretName, 'NAME'),
     {
-      help: 'Mount this Secret with the credentials and TLS settings for querying the server. Its key server.yaml is used as --server-client-config. The sidecar then queries the server by default.',
+      help: 'Mount this Secret with the credentials and TLS settings for querying the server. Its key server.yaml holds tls_config and either basic_auth or authorization. The sidecar then queries the server by default.',
     },
   ),
   runAsUser: defineOption('run-as-user', RUN_AS_USER, {
@@ -497,19 +510,42 @@ export const GENERAL_OPTIONS: OptionGroups = {
   ],
 };
 
+const COMMON_OPTIONS: readonly Option[] = [
+  INPUT_SOURCE_OPTIONS.input,
+  ENSEMBLE_OPTIONS.profile,
+  ENSEMBLE_OPTIONS.replicas,
+  ENSEMBLE_OPTIONS.members,
+  POD_OPTIONS.ports,
+  STATUS_QUERY_OPTIONS.ask,
+  SERVE_OPTIONS.listen,
+  INPUT_SOURCE_OPTIONS.config,
+];
+
+const TUNING_OPTIONS: readonly Option[] = [
+  INPUT_SOURCE_OPTIONS.socketSource,
+  ...Object.values(SOCKET_SCAN_OPTIONS),
+];
+
+/** Lists the options that the help shows neither in its first group nor in its last. */
+function listRemainingOptions(options: Readonly<Record<string, Option>>): readonly Option[] {
+  return Object.values(options).filter(
+    (option) => !COMMON_OPTIONS.includes(option) && !TUNING_OPTIONS.includes(option),
+  );
+}
+
 /**
  * The options of `serve` and `scan`, grouped by their heading in the help text. They can also be
  * set through environment variables or a configuration file.
  */
 export const SERVE_AND_SCAN_OPTION_GROUPS: OptionGroups = {
-  Output: Object.values(OUTPUT_OPTIONS),
-  Source: Object.values(INPUT_SOURCE_OPTIONS),
-  Ensemble: Object.values(ENSEMBLE_OPTIONS),
-  'This pod': Object.values(POD_OPTIONS),
-  Readiness: Object.values(READINESS_OPTIONS),
-  Queries: Object.values(STATUS_QUERY_OPTIONS),
-  Serving: Object.values(SERVE_OPTIONS),
-  Scanning: Object.values(SOCKET_SCAN_OPTIONS),
+  'Common options': COMMON_OPTIONS,
+  Output: listRemainingOptions(OUTPUT_OPTIONS),
+  Ensemble: listRemainingOptions(ENSEMBLE_OPTIONS),
+  'This pod': listRemainingOptions({ ...POD_OPTIONS, ...INPUT_SOURCE_OPTIONS }),
+  Readiness: listRemainingOptions(READINESS_OPTIONS),
+  Queries: listRemainingOptions(STATUS_QUERY_OPTIONS),
+  Serving: listRemainingOptions(SERVE_OPTIONS),
+  'Tuning (rarely needed)': TUNING_OPTIONS,
 };
 
 export const SERVE_AND_SCAN_OPTIONS = Object.values(SERVE_AND_SCAN_OPTION_GROUPS).flat();

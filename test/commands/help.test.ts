@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formatHelp } from '../../src/commands/help.ts';
 import { COMMAND_HELP } from '../../src/config/commands.ts';
-import { COMMANDS, SERVE_AND_SCAN_OPTIONS } from '../../src/config/options.ts';
+import { COMMANDS, listCommandOptions, SERVE_AND_SCAN_OPTIONS } from '../../src/config/options.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { invoke } from '../config/invocation.ts';
 
@@ -22,6 +22,42 @@ test('the help of a command lists the options that have an effect on it', () => 
       if (listed && byDefault !== undefined && type.form !== null)
         assert.ok(help.includes(`(${byDefault})`), name);
     }
+  }
+});
+
+for (const command of COMMANDS) {
+  test(`the help of ${command} names no option that the command rejects`, () => {
+    // An option in a complete command line belongs to the command of that line.
+    const parts = formatHelp(command, 10_000)
+      .replace(/^ +kubectl [^|\n]*/gm, '')
+      .split(/("quorum-probe [^"]*"|^ +quorum-probe .*)/m);
+    for (const part of parts) {
+      const named = /^[" ]+quorum-probe (\w+)/.exec(part)?.[1];
+      const owner = COMMANDS.find((one) => one === named) ?? command;
+      const accepted = listCommandOptions(owner).flatMap(({ name, short }) => [name, short]);
+      for (const [flag, name] of part.matchAll(/(?<![\w-])--?([a-z][a-z-]*)/g)) {
+        assert.ok([...accepted, 'help', 'h', 'version', 'v'].includes(name), `${owner} ${flag}`);
+      }
+    }
+  });
+}
+
+test('a sentence about one command appears only in the help of that command', () => {
+  const findCommands = (text: string) =>
+    COMMANDS.filter((command) => formatHelp(command, 10_000).includes(text));
+  assert.deepEqual(findCommands('reload'), ['serve']);
+  assert.deepEqual(findCommands('The scan command'), ['scan']);
+  assert.deepEqual(findCommands('With --log'), ['diagnose']);
+});
+
+test('the help of serve and scan lists the common options first and the tuning options last', () => {
+  for (const command of ['serve', 'scan'] as const) {
+    const groups = formatHelp(command, 100)
+      .split('\n\n')
+      .filter((part) => /^ {2}--/m.test(part));
+    assert.match(groups.at(0) ?? '', /^Common options:.* --profile .* --replicas .* --ask /s);
+    assert.match(groups.at(-1) ?? '', /^Tuning .* --scan-row-cap /s);
+    assert.doesNotMatch(groups.slice(0, -1).join('\n'), /--scan-/);
   }
 });
 

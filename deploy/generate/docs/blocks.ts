@@ -5,7 +5,7 @@ import { renderFindings } from './findings-markdown.ts';
 import { renderListingFormats } from './listings-markdown.ts';
 import { renderLogCodes } from './log-codes-markdown.ts';
 import { renderMetrics } from './metrics-markdown.ts';
-import { renderOptions } from './options-markdown.ts';
+import { renderCommands, renderOptions } from './options-markdown.ts';
 import { renderStatefulSetFields } from './statefulset-markdown.ts';
 import {
   renderDistributions,
@@ -36,6 +36,7 @@ export const GENERATED_BLOCKS: readonly GeneratedBlock[] = [
   { page: 'deploy/REFERENCE.md', name: 'listings', text: renderListingFormats() },
   { page: 'deploy/REFERENCE.md', name: 'options', text: renderOptions() },
   { page: 'deploy/REFERENCE.md', name: 'metrics', text: renderMetrics() },
+  { page: 'deploy/REFERENCE.md', name: 'commands', text: renderCommands() },
   { page: 'deploy/RUNBOOK.md', name: 'findings', text: renderFindings() },
   { page: 'deploy/RUNBOOK.md', name: 'without-quorum', text: renderSystemsWithoutQuorum() },
 ];

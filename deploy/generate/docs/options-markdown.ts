@@ -1,6 +1,16 @@
-import { formatOptionSyntax } from '../../../src/commands/help.ts';
-import { SERVE_AND_SCAN_OPTIONS } from '../../../src/config/options.ts';
+import { describeOption, formatOptionSyntax } from '../../../src/commands/help.ts';
+import { COMMAND_HELP } from '../../../src/config/commands.ts';
+import { COMMANDS, SERVE_AND_SCAN_OPTIONS } from '../../../src/config/options.ts';
 import { code, renderTable } from './markdown-table.ts';
+
+/** Lists the commands with the purpose and the exit codes that their help shows. */
+export function renderCommands(): string {
+  const rows = COMMANDS.map((command) => {
+    const { purpose, exitCodes } = COMMAND_HELP[command];
+    return [code(command), purpose, exitCodes];
+  });
+  return renderTable(['Command', 'Purpose', 'Exit codes'], rows);
+}
 
 /** Lists the options, grouped by the commands that accept them. */
 export function renderOptions(): string {
@@ -10,7 +20,7 @@ export function renderOptions(): string {
       const rows = own.map((option) => [
         code(formatOptionSyntax(option)),
         option.type.form === null || option.default === undefined ? '' : code(option.default),
-        option.help,
+        describeOption(option, ['serve', 'scan']),
       ]);
       return `For ${only ?? 'serve and scan'}:\n\n${renderTable(['Option', 'Default', 'Meaning'], rows)}`;
     })
