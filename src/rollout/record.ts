@@ -15,7 +15,9 @@ const recordSchema = z.object({
 
 /**
  * What a rollout writes down before each eviction, because the pods do not show it. The record tells
- * a concurrent rollout to wait, and a repeated rollout whether it continues a repair.
+ * a concurrent rollout to wait, and a repeated rollout whether it continues a repair. It is not a
+ * lock, because the rollout that wrote it may have been killed. The remaining pods are not recorded,
+ * because their revisions identify them.
  */
 export type RolloutRecord = Readonly<z.infer<typeof recordSchema>>;
 

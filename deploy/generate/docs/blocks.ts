@@ -33,7 +33,7 @@ export const GENERATED_BLOCKS: readonly GeneratedBlock[] = [
   { page: 'deploy/PROFILES.md', name: 'systems', text: renderSystems() },
   { page: 'deploy/PROFILES.md', name: 'distributions', text: renderDistributions() },
   { page: 'deploy/REFERENCE.md', name: 'operators', text: renderOperators() },
-  { page: 'deploy/REFERENCE.md', name: 'listings', text: renderListingFormats() },
+  { page: 'deploy/DIAGNOSE.md', name: 'listings', text: renderListingFormats() },
   { page: 'deploy/REFERENCE.md', name: 'options', text: renderOptions() },
   { page: 'deploy/REFERENCE.md', name: 'metrics', text: renderMetrics() },
   { page: 'deploy/REFERENCE.md', name: 'commands', text: renderCommands() },

@@ -7,6 +7,9 @@
  *
  * The controller does not wait for a pod that a scale-down removed, but DNS returns NXDOMAIN for
  * that pod too. The rule therefore ignores a pod that stayed missing while this member was ready.
+ *
+ * Only NXDOMAIN shows that a pod is missing. A timeout or SERVFAIL does not, because a partitioned
+ * member gets those results for pods that exist.
  */
 import type { DnsAnswer } from '../../model/names.ts';
 
