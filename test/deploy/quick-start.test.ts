@@ -41,7 +41,7 @@ for (const [, title, kustomization = ''] of kustomizations) {
   });
 }
 
-test("the main README's YAML turns a plain StatefulSet into a valid gated one", {
+test("the guide's pasted YAML turns a plain StatefulSet into a valid gated one", {
   skip: skipWithout('kubectl'),
 }, () => {
   const rendered = run(toolPath('kubectl'), [

@@ -41,7 +41,7 @@ async function remove(...pods: readonly string[]): Promise<void> {
 const listPods = (): Promise<readonly Pod[]> =>
   Promise.all(PODS.map((pod) => getPod(ensemble.namespace, pod)));
 
-clusterCase('quick', "the README's YAML and curl commands work as printed", async () => {
+clusterCase('quick', "the pasted YAML and the README's curl commands work", async () => {
   const namespace = await makeNamespace('readme');
   try {
     const from = timeline.now();

@@ -151,8 +151,7 @@ clusterCase('whole', "the guide's commands for plain files work as printed", () 
       'RollingUpdate',
     );
 
-    await followWithRollout(user, 'Uninstall');
-    await user.follow('Remove from plain files or kustomize');
+    await followWithRollout(user, 'Remove from plain files or kustomize');
     await expectNoSidecar(user);
     assert.equal(await readField(user, 'sts/zookeeper', '.spec'), spec);
     return (await ledger.verify(MEMBERS)).summary;
