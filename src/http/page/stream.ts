@@ -20,6 +20,9 @@ export const STREAM_LIMITS: StreamLimits = { maxStreams: 16, heartbeatMs: 5_000,
  * `beat` (a heartbeat). Clients that fetch the report themselves use `changed` (a new report
  * exists) and `alive` (a heartbeat). The HTML is rendered once for all clients, and only while at
  * least one is connected.
+ *
+ * The data of each event is a JSON object whose `nowMs` is the sidecar's clock in Unix milliseconds.
+ * A `page` event also has the fields of `PageUpdate`, whose HTML can differ between releases.
  */
 export function createLiveUpdateHandler(
   view: StatusPageDataProvider,
