@@ -24,7 +24,7 @@ interface SupportedFormat {
   readonly lacks: string;
 }
 
-/** The supported formats by tool. The table in REFERENCE.md is generated from this object. */
+/** The supported formats by tool. The table in DIAGNOSE.md is generated from this object. */
 export const SUPPORTED_FORMATS: Readonly<Record<SocketToolName, SupportedFormat>> = {
   proc: {
     name: '/proc/net/tcp',

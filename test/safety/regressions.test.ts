@@ -1,3 +1,4 @@
+// The stop histories with the seeds 3307323182 and 863719120 are the unfixed violations that deploy/MEASURED.md describes.
 // Each seed once found a fault of the product, or gives a violation if one safety rule is removed.
 // A change of the generators gives it another history.
 import assert from 'node:assert/strict';
