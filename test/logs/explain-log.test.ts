@@ -260,6 +260,15 @@ for (const [name, lines, headline] of [
     /"Cannot reach (?!.*hunter2)/,
   ],
   [
+    "no warning that a sidecar's test connection causes",
+    [
+      JOIN,
+      '10:00:03 WARN QuorumCnxManager - Exception reading or writing challenge',
+      'java.io.EOFException',
+    ],
+    /no known error/,
+  ],
+  [
     'no warning that a join has resolved',
     [START, '10:00:01 WARN Cannot vote', JOIN],
     /no known error/,

@@ -124,6 +124,8 @@ export const DATA_DIR_NOT_WRITABLE: Omit<LogSignature, 'pattern'> = {
 export const ROUTINE_WARNING = new RegExp(
   [
     /maxCnxns is not configured|contextPath|Got zxid 0x\w{1,16} expected 0x1\b/,
+    // The sidecars' test connections and TCP probes of the election port cause this warning.
+    /Exception reading or writing challenge/,
     /Send worker leaving thread|Interrupting SendWorker|Interrupted while waiting for message on queue/,
     /Unable to find proposals from txnlog|Close of session 0x0\b|\* GOODBYE |PeerState set to LOOKING/,
   ]
