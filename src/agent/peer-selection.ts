@@ -1,4 +1,5 @@
 import type { QueryableMember } from '../model/evidence.ts';
+import { hashText } from '../model/hash.ts';
 
 /**
  * The sidecar polls all of its peers up to this number. Each report lists all members, so the memory
@@ -23,22 +24,16 @@ export function selectPeersToPoll(
 ): readonly QueryableMember[] {
   if (peers.length <= MAX_FULLY_POLLED_PEERS) return peers;
   if (peers.length > MAX_PEERS_FOR_SAMPLING) return [];
-  const seed = hashText(podName, FNV_OFFSET);
+  const seed = mixBits(hashText(podName));
   const voters = peers.filter(({ voter }) => voter);
   return (voters.length >= SAMPLED_PEERS ? voters : peers)
-    .map((peer) => ({ peer, rank: hashText(peer.name, seed) }))
+    .map((peer) => ({ peer, rank: mixBits(hashText(peer.name, seed)) }))
     .sort((a, b) => Number(b.peer.voter) - Number(a.peer.voter) || a.rank - b.rank)
     .slice(0, SAMPLED_PEERS)
     .map(({ peer }) => peer);
 }
 
-const FNV_OFFSET = 0x811c9dc5;
-const FNV_PRIME = 0x01000193;
-
-/** Computes the 32-bit FNV-1a hash, and mixes its bits so that similar names rank far apart. */
-function hashText(text: string, seed: number): number {
-  let hash = seed;
-  for (let at = 0; at < text.length; at += 1)
-    hash = Math.imul(hash ^ text.charCodeAt(at), FNV_PRIME);
+/** Makes the hashes of similar names rank far apart. */
+function mixBits(hash: number): number {
   return Math.imul(hash ^ (hash >>> 15), 0x85ebca6b) >>> 0;
 }

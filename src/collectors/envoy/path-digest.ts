@@ -1,3 +1,4 @@
+import { hashText } from '../../model/hash.ts';
 import { getString } from '../json-fields.ts';
 import { isEvaluatedRbacFilter } from './authorization.ts';
 import type { PathSide, PortPath } from './path.ts';
@@ -51,10 +52,6 @@ function removeEvaluatedRbac(filters: readonly unknown[]): readonly unknown[] {
     : filters.filter((filter) => !isEvaluatedRbacFilter(filter));
 }
 
-/** Computes the 32-bit FNV-1a hash, because loading `node:crypto` would cost the sidecar memory. */
 function hashToHex(text: string): string {
-  let hash = 0x811c9dc5;
-  for (let at = 0; at < text.length; at += 1)
-    hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
-  return (hash >>> 0).toString(16).padStart(8, '0');
+  return hashText(text).toString(16).padStart(8, '0');
 }
