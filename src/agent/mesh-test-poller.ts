@@ -27,13 +27,18 @@ export function createMeshTestPoller(dependencies: MeshTestDependencies): () => 
   let testedConfiguration = '';
   let published: MeshTestResult | null = null;
   let electionStartMs: number | null = null;
+  let wasInQuorum = false;
 
   /** An election that outlasts the limit is stuck, and a test may show why. */
   function isElectionInProgress(own: Report): boolean {
     const isLooking = [...(asked().peers?.answer.answers.values() ?? [])].some(
       (response) => response.kind === 'answered' && response.report.role === 'looking',
     );
-    electionStartMs = isLooking || own.inQuorum !== true ? (electionStartMs ?? clock()) : null;
+    const isInQuorum = own.inQuorum === true;
+    // The loss of the quorum begins a new election, even if a peer has long been looking.
+    if (wasInQuorum && !isInQuorum) electionStartMs = null;
+    wasInQuorum = isInQuorum;
+    electionStartMs = isLooking || !isInQuorum ? (electionStartMs ?? clock()) : null;
     return electionStartMs !== null && clock() - electionStartMs < MAX_ELECTION_MS;
   }
 
@@ -72,7 +77,8 @@ export function createMeshTestPoller(dependencies: MeshTestDependencies): () => 
     const failedPeers = [...failures].flatMap(([name, count]) =>
       count < MIN_FAILURES ? [] : name,
     );
-    const result = electionCheck.canTestMesh() ? { failedPeers } : null;
+    const hasUnconfirmedFailure = failures.size > failedPeers.length;
+    const result = electionCheck.canTestMesh() ? { failedPeers, hasUnconfirmedFailure } : null;
     if (JSON.stringify(result) !== JSON.stringify(published)) onResult(result);
     published = result;
   }

@@ -163,6 +163,8 @@ export interface QueryResults {
 export interface MeshTestResult {
   /** The running voters to which new connections fail repeatedly. */
   readonly failedPeers: readonly string[];
+  /** The latest test of a further voter has failed, but not yet often enough for a finding. */
+  readonly hasUnconfirmedFailure?: boolean;
 }
 
 export const NO_QUERY_RESULTS: QueryResults = {

@@ -478,7 +478,7 @@ export const reportSchema = z
       meshPaths: z
         .object({
           configuration: oneOf(CHECK_RESULTS).describe(
-            "`failed` if the mesh proxy's configuration has a known fault, and `passed` if it covers every peer port that has no test connection.",
+            "`failed` if the mesh proxy's configuration has a known fault, and `passed` if it covers every peer port that has no test connection. It is `unknown` while a failed test awaits confirmation.",
           ),
           failedPeers: z
             .array(z.string())

@@ -48,7 +48,8 @@ function startPoller(own: Partial<Report> = {}, peer: Partial<MemberReport> = {}
   const poll = createMeshTestPoller({
     ...common,
     electionCheck,
-    onResult: (result) => results.push(result?.failedPeers),
+    onResult: (result) =>
+      results.push(result?.hasUnconfirmedFailure ? 'unconfirmed' : result?.failedPeers),
   });
   async function runFor(durationMs: number): Promise<void> {
     for (const endMs = nowMs + durationMs; nowMs < endMs; ) nowMs += await poll();
@@ -67,19 +68,19 @@ test('a fault is reported within seconds of a configuration change, and so is it
   await runFor(30_000);
   Object.assign(world, { path: 'closed', proxy: describeProxy({}, { pathDigest: 'other' }) });
   await runFor(7_000);
-  assert.deepEqual(results, [[], ['zk-0']]);
+  assert.deepEqual(results, [[], 'unconfirmed', ['zk-0']]);
   world.path = 'open';
   await runFor(13_000);
-  assert.deepEqual(results, [[], ['zk-0'], []]);
+  assert.deepEqual(results, [[], 'unconfirmed', ['zk-0'], []]);
 });
 
-test('a single failed test is not reported', async () => {
+test('a single failed test names no peer, but leaves the paths unconfirmed until one passes', async () => {
   const { world, runFor, results } = startPoller();
   world.path = 'closed';
   await runFor(1);
   world.path = 'open';
   await runFor(60_000);
-  assert.deepEqual(results, [[]]);
+  assert.deepEqual(results, ['unconfirmed', []]);
 });
 
 test('the mesh is not blamed for a peer that cannot accept connections', async () => {
@@ -106,6 +107,19 @@ test('nothing is tested during an election, unless the election is stuck', async
     await runFor(5_000);
     assert.equal(tests.callCount(), 1);
   }
+});
+
+test('a new election pauses the tests although a peer has long been looking', async () => {
+  const own = { inQuorum: true };
+  const { world, runFor, tests } = startPoller(own, { role: 'looking', inQuorum: false });
+  world.path = 'closed';
+  await runFor(90_000);
+  tests.resetCalls();
+  own.inQuorum = false;
+  await runFor(59_000);
+  assert.equal(tests.callCount(), 0);
+  await runFor(5_000);
+  assert.equal(tests.callCount(), 1);
 });
 
 test('nothing is tested outside a mesh', async () => {

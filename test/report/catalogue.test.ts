@@ -554,3 +554,15 @@ test('an unknown setting on the untested port is a suspected fault, which names 
   assert.deepEqual([first?.code, first?.certainty], ['mesh-path-failed', 'suspected']);
   assert.match(first?.summary ?? '', /port 2888 .*VirtualService data\/route/);
 });
+
+test('the first failed test connection withdraws the passed result, but raises no finding', () => {
+  const envoy = { answer: describeProxy(), atMs: 0 };
+  const [passing, failing] = [false, true].map((hasUnconfirmedFailure) =>
+    scanSockets(PROXIED_LEARNER, {
+      asked: { envoy, meshTest: { failedPeers: [], hasUnconfirmedFailure } },
+    }),
+  );
+  assert.equal(passing?.quorum.meshPaths?.configuration, 'passed');
+  assert.equal(failing?.quorum.meshPaths?.configuration, 'unknown');
+  assert.deepEqual(failing?.findings, passing?.findings);
+});

@@ -13,13 +13,13 @@ import { detectMeshMisconfigurations } from './mesh-config.ts';
 export function describeMeshPaths(evaluation: Evaluation): Report['quorum']['meshPaths'] {
   const { envoy, meshTest = null } = evaluation.observation.asked;
   if (envoy === null && meshTest === null) return undefined;
+  const failedPeers = [...(meshTest?.failedPeers ?? [])];
+  if (hasKnownFault(evaluation)) return { configuration: 'failed', failedPeers };
+  // The peers would otherwise call a stop safe while this member repeats a failed test.
+  if (meshTest?.hasUnconfirmedFailure) return { configuration: 'unknown', failedPeers };
   const { profile } = evaluation.settings;
-  return {
-    configuration: hasKnownFault(evaluation)
-      ? 'failed'
-      : checkProxyConfiguration(envoy?.answer, profile, meshTest !== null).result,
-    failedPeers: [...(meshTest?.failedPeers ?? [])],
-  };
+  const { result } = checkProxyConfiguration(envoy?.answer, profile, meshTest !== null);
+  return { configuration: result, failedPeers };
 }
 
 function hasKnownFault(evaluation: Evaluation): boolean {
