@@ -1,11 +1,11 @@
 import { request } from 'node:http';
 import type { TestContext } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { Router } from 'express';
 import { createSidecarHttpApp, type SidecarHttpAppOptions } from '../../src/http/app.ts';
 import type { ConnectionLimits } from '../../src/http/server.ts';
 import { type HttpServer, startHttpServer } from '../../src/http/server.ts';
 import type { SidecarStateReader } from '../../src/model/agent-view.ts';
+import { eventually } from '../support/eventually.ts';
 import { BUILD, WATCHED } from './sample-report.ts';
 
 export interface TestResponse {
@@ -76,9 +76,12 @@ function createFakePage(): Router {
 
 /** Polls until the condition is true. */
 export async function waitUntil(condition: () => boolean): Promise<void> {
-  while (!condition()) {
-    await delay(5);
-  }
+  await eventually({
+    what: String(condition),
+    withinMs: 60_000,
+    pollMs: 5,
+    check: () => condition() || null,
+  });
 }
 
 function ask(

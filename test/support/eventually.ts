@@ -5,6 +5,7 @@ import { TimingError } from './timing.ts';
 export interface PollCondition<T> {
   readonly what: string;
   readonly withinMs: number;
+  readonly pollMs?: number;
   /**
    * Returns a value once the condition holds. `null` or an exception means that polling continues.
    */
@@ -17,7 +18,12 @@ const POLL_MS = 250;
  * Polls until the condition holds. At the timeout it throws a `TimingError` with the description
  * and the last error.
  */
-export async function eventually<T>({ what, withinMs, check: ask }: PollCondition<T>): Promise<T> {
+export async function eventually<T>({
+  what,
+  withinMs,
+  pollMs = POLL_MS,
+  check: ask,
+}: PollCondition<T>): Promise<T> {
   const deadline = performance.now() + withinMs;
   let last: unknown;
   do {
@@ -27,7 +33,7 @@ export async function eventually<T>({ what, withinMs, check: ask }: PollConditio
     } catch (error) {
       last = error;
     }
-    await sleep(POLL_MS);
+    await sleep(pollMs);
   } while (performance.now() < deadline);
   throw new TimingError(
     `not within ${withinMs} ms: ${what}${last === undefined ? '' : ` (${String(last)})`}`,
