@@ -7,7 +7,6 @@
  *   --at-once=N       run N files side by side
  *   --releases=all    test the newest ZooKeeper release as well as Debian's
  *   --soak-seconds=N  set the duration of the soak tests
- *   --soak-pauses     also pause members for a few seconds during the soak
  *   --both-sources    run a netlink agent and a /proc agent on each member, and compare them
  */
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -24,7 +23,6 @@ const { options, files } = selectLabFiles(process.argv.slice(2));
 const passedOn = Object.entries({
   QUORUM_LAB_RELEASES: options.releases,
   QUORUM_LAB_SOAK_SECONDS: options['soak-seconds'],
-  QUORUM_LAB_SOAK_PAUSES: options['soak-pauses'] ? 'yes' : undefined,
   QUORUM_LAB_BOTH_SOURCES: options['both-sources'] ? 'yes' : undefined,
 }).filter(([, value]) => value !== undefined);
 
@@ -100,11 +98,15 @@ async function runFile(name: string): Promise<FileResult> {
   const code = await waitForExit(child);
   children.delete(child);
   console.log(`\n== ${name}\n${printed.trimEnd()}`);
+  // A process that crashed has written no result.
+  const result = existsSync(resultFile) ? readFileSync(resultFile, 'utf8') : 'failed';
+  if (result === 'skipped' && process.env['CI'] === 'true') {
+    failureReports.set(name, 'The file skipped a test, which CI=true does not allow.');
+    return 'failed';
+  }
   if (code === 0) return 'passed';
   failureReports.set(name, extractFailureReport(printed));
-  // A process that crashed has written no result.
-  const isLate = existsSync(resultFile) && readFileSync(resultFile, 'utf8') === 'late';
-  return isLate && !interrupted ? 'late' : 'failed';
+  return result === 'late' && !interrupted ? 'late' : 'failed';
 }
 
 const together = files.filter((name) => !ALONE.test(name));

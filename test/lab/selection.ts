@@ -16,7 +16,6 @@ export function selectLabFiles(args: readonly string[]) {
       shard: { type: 'string', default: '1/1' },
       releases: { type: 'string' },
       'soak-seconds': { type: 'string' },
-      'soak-pauses': { type: 'boolean', default: false },
       'both-sources': { type: 'boolean', default: false },
     },
   });

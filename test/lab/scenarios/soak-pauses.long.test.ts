@@ -18,10 +18,7 @@ const PAUSES_S = [1, 2, 3, 5];
 const REST_MS = 6_000;
 const WRITERS = 8;
 
-const skip =
-  process.env['QUORUM_LAB_SOAK_PAUSES'] === 'yes'
-    ? await checkRequirements(NEEDS.mesh)
-    : 'it takes long: run it with --soak-pauses';
+const skip = await checkRequirements(NEEDS.mesh);
 
 const NETWORKS: readonly { readonly network: string; readonly mesh?: MeshOptions }[] = [
   { network: 'plain' },
