@@ -58,11 +58,7 @@ export function selectClusterFiles(args: readonly string[]) {
     (file) => file.endsWith('.test.ts') && !QUICK.includes(file),
   );
   const files = [...QUICK, ...(options.quick ? [] : others.sort())]
-    .filter((file) =>
-      wanted.length === 0
-        ? !file.endsWith('.long.test.ts')
-        : wanted.some((part) => file.includes(part)),
-    )
+    .filter((file) => wanted.length === 0 || wanted.some((part) => file.includes(part)))
     .filter((file) => canRunOn(options.provider, file));
   return { options, wanted, files: selectShard(files, options.shard) };
 }

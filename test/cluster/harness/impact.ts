@@ -11,6 +11,7 @@ const TIMEOUT_MS = 600_000;
 export interface Impact {
   /** The longest time without a write, formatted for the results table. */
   readonly gap: string;
+  readonly longestGapMs: number;
   /** The highest number of servers that were down at the same time. */
   readonly away: number;
 }
@@ -30,7 +31,7 @@ export async function measureImpact(
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const away = countMaxUnready(timeline, from, ensemble.pods, 'server');
   const { longestGapMs } = await stopWriter();
-  return { gap: `longest gap ${formatSeconds(longestGapMs / 1000)}`, away };
+  return { gap: `longest gap ${formatSeconds(longestGapMs / 1000)}`, longestGapMs, away };
 }
 
 /** Replaces every pod of a StatefulSet, and waits until that is done. */

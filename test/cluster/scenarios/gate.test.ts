@@ -69,8 +69,9 @@ clusterCase(
   'whole',
   'a rolling update right after the first start replaces one pod at a time',
   async () => {
-    const { gap, away } = await measure(rollOut);
+    const { gap, longestGapMs, away } = await measure(rollOut);
     assert.equal(away, 1, 'only one server may be down at a time');
+    assert.ok(longestGapMs < 15_000, gap);
     return `one member down at a time, ${gap}`;
   },
 );

@@ -1,6 +1,9 @@
+// Runs everyday kubectl commands against the gated example. gate.test.ts has the rollouts.
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
+import type { Report } from '../../../src/model/report.ts';
 import { eventually } from '../../support/eventually.ts';
+import { startProgram } from '../../support/programs.ts';
 import { clusterCase, formatSeconds } from '../harness/case.ts';
 import {
   type Ensemble,
@@ -10,13 +13,14 @@ import {
   listContainerStatuses,
   waitUntilHealthy,
 } from '../harness/ensemble.ts';
+import { IMAGES } from '../harness/images.ts';
 import { kubectl, runKubectl, startApi } from '../harness/kubernetes.ts';
 import { makeNamespace, TEST_LABEL } from '../harness/namespace.ts';
 import { apply, renderExample } from '../harness/overlay.ts';
 import { countMaxUnready, startTimeline, type Timeline } from '../harness/timeline.ts';
-import { startWriter } from '../harness/writer.ts';
 
 const PODS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
+const POD = 'zookeeper-0';
 const TIMEOUT_MS = 120_000;
 
 let ensemble: Ensemble;
@@ -37,26 +41,45 @@ before(async () => {
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
 });
 
+clusterCase('whole', 'kubectl exec scans in the container, which has no shell', async () => {
+  const scan = ['/nodejs/bin/node', '/app/dist/main.js', 'scan', '--json'];
+  const exec = ['exec', POD, '--container=quorum-probe', '--', ...scan];
+  const report: Report = JSON.parse(await runKubectl(ensemble.namespace, exec));
+  assert.equal(report.verdict, 'healthy');
+  return `${report.role}, ${report.verdict}`;
+});
+
+clusterCase('whole', 'the page is read through kubectl port-forward', async () => {
+  const forward = ['port-forward', `pod/${POD}`, ':4888'];
+  const forwarding = startProgram(['kubectl', '--namespace', ensemble.namespace, ...forward]);
+  try {
+    const port = /127\.0\.0\.1:(\d+)/.exec(await forwarding.nextLine())?.[1];
+    const answer = await fetch(`http://127.0.0.1:${port}/`);
+    assert.equal(answer.status, 200);
+    const page = await answer.text();
+    assert.match(page, /zookeeper-0/);
+    return `${page.length} characters`;
+  } finally {
+    await forwarding.stop();
+  }
+});
+
 clusterCase(
   'whole',
-  'a rolling restart replaces one pod at a time while a client writes',
+  'the image as an ephemeral container scans the pod that it is added to',
   async () => {
     const { namespace } = ensemble;
-    await waitUntilHealthy(ensemble, TIMEOUT_MS);
-    const stopWriter = await startWriter(namespace);
-    const from = timeline.now();
-    await runKubectl(namespace, ['rollout', 'restart', 'statefulset/zookeeper']);
-    await runKubectl(namespace, ['rollout', 'status', 'statefulset/zookeeper', '--timeout=300s']);
-    const took = timeline.now() - from;
-    const { writes, longestGapMs } = await stopWriter();
-    assert.equal(
-      countMaxUnready(timeline, from, PODS, 'server'),
-      1,
-      'only one server may be down at a time',
-    );
-    const unready = countMaxUnready(timeline, from, PODS, 'endpoints');
-    assert.ok(longestGapMs < 15_000, `no write for ${longestGapMs} ms`);
-    return `${formatSeconds(took)}, ${writes} writes, longest gap ${formatSeconds(longestGapMs / 1000)}; at most ${unready} out of the client service at once`;
+    const container = ['--container=look', '--profile=restricted', `--image=${IMAGES.probe}`];
+    const scan = ['scan', '--json', '--ensemble-size=3'];
+    await runKubectl(namespace, ['debug', POD, ...container, '--arguments-only', '--', ...scan]);
+    const report = await eventually({
+      what: 'the ephemeral container has printed its report',
+      withinMs: 30_000,
+      check: async (): Promise<Report> =>
+        JSON.parse(await runKubectl(namespace, ['logs', POD, '--container=look'])),
+    });
+    assert.equal(report.inQuorum, true);
+    return `${report.role}, ${report.verdict}`;
   },
 );
 
