@@ -293,7 +293,8 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
       const { state, match, outage, advisory } = scanned;
       const error = findUnrecognized(match);
       const known = match === null ? [] : completeLines(match);
-      const lines = error === null && last?.isFatal ? prependOrigin(known) : known;
+      const hasOrigin = error === null && last?.isFatal && !isSameFault(errorBeforeStart, match);
+      const lines = hasOrigin ? prependOrigin(known) : known;
       const unrecognized = error === null ? [] : prependOrigin(quoteMessage(error));
       const isExplained = match !== null && !isOutage(match.signature) && !match.signature.notice;
       const message = error !== null || isExplained ? null : notableMessages.findMostNotable();
@@ -317,6 +318,14 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
       };
     },
   };
+}
+
+/** A fault such as a full disk makes both the start script and the server fail, so neither is the origin. */
+function isSameFault(commandError: string | null, match: LogErrorMatch | null): boolean {
+  if (commandError === null || match === null) return false;
+  const scanner = createLogScanner({ signatures: [match.signature] });
+  scanner.push(commandError);
+  return scanner.getResult().match !== null;
 }
 
 function listNumberedLines({ lineNumber, text, rootException }: LoggedMessage): NumberedLine[] {

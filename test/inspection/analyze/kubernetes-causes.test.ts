@@ -443,6 +443,18 @@ test("the start script's error outranks the known error after it", async () => {
   assert.match(causes[0]?.evidence[0] ?? '', /Read-only file system/);
 });
 
+test('a known error is named if the start script and the server both log it', async () => {
+  const log = [
+    'cat: write error: No space left on device',
+    '15:02:49.707 [main] INFO QuorumPeerConfig - Reading configuration from: /data/zoo.cfg',
+    '15:02:50.646 [main] ERROR QuorumPeerMain - Unexpected exception, exiting abnormally',
+    'java.lang.RuntimeException: Unable to run quorum server',
+    'Caused by: java.io.IOException: No space left on device',
+  ].join('\n');
+  const { causes } = await diagnoseAsJson(withPod(breakFirstPod({}), 'zookeeper-0', { log }));
+  assert.equal(causes[0]?.code, 'disk-full');
+});
+
 test("the kubelet's notice of a removed log is not quoted as a log line", async () => {
   const log = 'unable to retrieve container logs for containerd://81a2e3dea4cf';
   const cluster = withPod(breakFirstPod({}), 'zookeeper-0', { log });
