@@ -92,7 +92,7 @@ const FAULTS: readonly Fault[] = [
       container: { volumeMounts: [{ name: 'config', mountPath: '/config' }] },
     }),
     code: 'volume-mount-failed',
-    screen: /configmap "absent" not found.*Create the missing ConfigMap/,
+    screen: /configmap "absent" not found.*Create the object or key/,
   },
   {
     name: 'a missing Secret',
