@@ -86,14 +86,14 @@ async function dial(host: string, port: number): Promise<Connection> {
  * Starts another user's listener that stops accepting, so that its queue holds ownerless sockets.
  */
 async function otherUser(): Promise<void> {
+  // The child changes its user itself, because that user may be unable to execute a Node.js in root's home.
   const script = `
+    process.setuid(${OTHER_UID});
     const net = require('node:net');
     net.createServer().listen(3889, '127.0.0.1', () => {
       net.connect(3888, '127.0.0.1', () => process.stdout.write('ready\\n'));
     });`;
   const child = spawn(process.execPath, ['-e', script], {
-    uid: OTHER_UID,
-    cwd: '/',
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   children.push(child);
