@@ -52,8 +52,16 @@ const SERVING_CHECK = [
 ];
 const RESYNC = /have a quorum.*move version-2/;
 
+interface Fault extends Setup {
+  readonly code: string;
+  readonly fix: RegExp;
+  /** The advice if the view role cannot confirm the cause, because the server keeps running. */
+  readonly viewerFix?: RegExp;
+  readonly pods?: readonly string[];
+}
+
 /** The faults of a single pod come first, because they need the other two members to be healthy. */
-const FAULTS: readonly (Setup & { code: string; fix: RegExp; pods?: readonly string[] })[] = [
+const FAULTS: readonly Fault[] = [
   // A snapshot that ends with this marker passes the check for truncation.
   {
     code: 'corrupt-snapshot',
@@ -67,7 +75,12 @@ const FAULTS: readonly (Setup & { code: string; fix: RegExp; pods?: readonly str
       'mkdir -p version-2; printf 2 > version-2/currentEpoch; printf 1 > version-2/acceptedEpoch',
   },
   { code: 'myid-not-in-server-list', fix: /Set myid/, script: 'echo 7 > myid' },
-  { code: 'own-address-not-local', fix: /duplicate.*Set myid/, script: 'echo 2 > myid' },
+  {
+    code: 'own-address-not-local',
+    fix: /duplicate.*Set myid/,
+    viewerFix: /duplicate.*change no file yet.*explain own-address-not-local/,
+    script: 'echo 2 > myid',
+  },
   {
     code: 'duplicate-myid',
     fix: /compare myid in each pod/,
@@ -95,10 +108,10 @@ const FAULTS: readonly (Setup & { code: string; fix: RegExp; pods?: readonly str
   },
 ];
 
-for (const { code, fix, pods = [LAST_POD], ...setup } of FAULTS) {
+for (const { code, fix, viewerFix = fix, pods = [LAST_POD], ...setup } of FAULTS) {
   clusterCase('whole', `the first screen names ${code} and its fix`, async () => {
     await deployZooKeeper(namespace, setup, ...pods);
-    return `${await expectFirstScreen(namespace, code, fix)}; with the view role ${await expectFirstScreen(namespace, code, fix, { args: VIEWER })}`;
+    return `${await expectFirstScreen(namespace, code, fix)}; with the view role ${await expectFirstScreen(namespace, code, viewerFix, { args: VIEWER })}`;
   });
 }
 
