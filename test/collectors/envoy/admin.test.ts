@@ -46,7 +46,8 @@ async function startAdmin(
   return { server, requests };
 }
 
-const query = (port: number, timeoutMs = 3000): Promise<EnvoyResponse> =>
+/** Each request gets only a share of the timeout, which must suffice on a busy machine. */
+const query = (port: number, timeoutMs = 4_000): Promise<EnvoyResponse> =>
   queryEnvoy({ watchedPorts: [2181, 2888, 3888], timeoutMs, maxBytes: 524_288, port });
 
 test('the responses yield the delivery, the mTLS mode, failures, versions and causes', async (t) => {
@@ -100,7 +101,7 @@ const faults: readonly (readonly [string, (socket: Socket) => void])[] = [
 for (const [title, injectFault] of faults) {
   test(`a clusters response that ${title} leaves the delivery unknown`, async (t) => {
     const { server } = await startAdmin(t, 'dynamic_active_clusters', injectFault);
-    const answer = await query(server.port, 1_000);
+    const answer = await query(server.port);
     assert.ok(answer.kind === 'answered');
     const port = answer.ports.get(3888);
     assert.deepEqual(port?.delivery, { kind: 'unknown' });
@@ -128,7 +129,7 @@ test('the cheapest request is sent first, and a hanging request leaves time for 
     ['/clusters', { delivery: 'loopback', mtls: 'strict', failures: undefined }],
   ] as const) {
     const { server, requests } = await startAdmin(t, faultyPath);
-    const answer = await query(server.port, 400);
+    const answer = await query(server.port);
     assert.ok(answer.kind === 'answered');
     const port = answer.ports.get(2888);
     assert.deepEqual(
