@@ -1,6 +1,10 @@
 import { type Request, type Response, Router } from 'express';
 import type { SidecarStateReader } from '../model/agent-view.ts';
-import { formatPrimaryFinding, groupFindingsByCause, SYMPTOMS_HEADING } from '../model/findings.ts';
+import {
+  formatPrimaryFinding,
+  groupFindingsByCause,
+  SYMPTOMS_HEADING,
+} from '../model/finding-groups.ts';
 import { describeReadiness } from '../model/readiness.ts';
 import { type Check, isCheckNotApplicable, type Report } from '../model/report.ts';
 import type { TcpState } from '../model/socket.ts';

@@ -1,4 +1,4 @@
-import { formatPrimaryFinding } from '../model/findings.ts';
+import { formatPrimaryFinding } from '../model/finding-groups.ts';
 import { isLinkEstablished, type Link, type Listener } from '../model/link.ts';
 import type { Observation } from '../model/observation.ts';
 import {

@@ -1,4 +1,4 @@
-import { formatPrimaryFinding } from '../../src/model/findings.ts';
+import { formatPrimaryFinding } from '../../src/model/finding-groups.ts';
 import type { ReadinessReport } from '../../src/model/readiness.ts';
 import type { Report } from '../../src/model/report.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { formatHealthText } from '../../src/http/health.ts';
-import { formatPrimaryFinding } from '../../src/model/findings.ts';
+import { formatPrimaryFinding } from '../../src/model/finding-groups.ts';
 import { CHECK_STATUSES } from '../../src/model/vocabulary.ts';
 import { createCheck, createFinding } from './sample-report.ts';
 

@@ -7,7 +7,8 @@ import type {
   Health,
 } from '../../inspection/analyze/schema.ts';
 import { groupBy } from '../../model/collections.ts';
-import { hasTrait, SYMPTOMS_HEADING } from '../../model/findings.ts';
+import { SYMPTOMS_HEADING } from '../../model/finding-groups.ts';
+import { hasTrait } from '../../model/findings.ts';
 import {
   applyStyle,
   formatTable,

@@ -1,4 +1,4 @@
-import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../model/findings.ts';
+import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../model/finding-groups.ts';
 import { isCheckNotApplicable, type Report } from '../../model/report.ts';
 import { formatRole } from '../../model/vocabulary.ts';
 import { applyStyle, formatTable, type Style, type TerminalFormat } from '../../util/terminal.ts';

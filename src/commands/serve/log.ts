@@ -3,7 +3,7 @@ import { type Logger, pino } from 'pino';
 import sonic from 'sonic-boom';
 import { ABSENT_FINDING_CODE, type HealthTransitionHistory } from '../../agent/transitions.ts';
 import type { ServeCommandSettings } from '../../config/settings.ts';
-import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../model/findings.ts';
+import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../model/finding-groups.ts';
 import type { Finding, Report } from '../../model/report.ts';
 import {
   formatTransitionValue,

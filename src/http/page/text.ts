@@ -1,5 +1,6 @@
 import type { LinkStatus } from '../../model/ensemble.ts';
-import { groupFindingsByCause, REDUCED_SEVERITY_BY_FINDING_CODE } from '../../model/findings.ts';
+import { groupFindingsByCause } from '../../model/finding-groups.ts';
+import { REDUCED_SEVERITY_BY_FINDING_CODE } from '../../model/findings.ts';
 
 import type { Profile } from '../../model/profile.ts';
 import { describeReadiness } from '../../model/readiness.ts';

@@ -1,4 +1,4 @@
-import { groupFindingsByCause } from '../../../src/model/findings.ts';
+import { groupFindingsByCause } from '../../../src/model/finding-groups.ts';
 import type { Report } from '../../../src/model/report.ts';
 import type { Sampler } from './sampler.ts';
 import {

@@ -1,8 +1,5 @@
-import {
-  groupFindingsByCause,
-  REDUCED_SEVERITY_BY_FINDING_CODE,
-  SYMPTOMS_HEADING,
-} from '../../../model/findings.ts';
+import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../../model/finding-groups.ts';
+import { REDUCED_SEVERITY_BY_FINDING_CODE } from '../../../model/findings.ts';
 import type { Finding } from '../../../model/report.ts';
 import { canReadSockets } from '../../health.ts';
 import { renderOmittedItemsNote, renderTextWithInlineCode } from '../components.ts';
