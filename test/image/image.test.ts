@@ -258,12 +258,12 @@ test('readiness follows a server that opens its port in the same network', { ski
   // A ZooKeeper that runs alone opens its client port and nothing else.
   const server = `import { createServer } from 'node:net';
 const server = createServer().listen(2181, '0.0.0.0');
-const poll = async () => {
-  const { status } = await fetch('http://127.0.0.1:4888/readyz');
-  if (status === 200) { console.log('ready'); server.close(); clearInterval(timer); }
-};
-const timer = setInterval(poll, 100);
-setTimeout(() => process.exit(1), 15000).unref();`;
+setTimeout(() => process.exit(1), 15000).unref();
+while ((await fetch('http://127.0.0.1:4888/readyz', { method: 'HEAD' })).status !== 200) {
+  await new Promise((resolve) => setTimeout(resolve, 100));
+}
+console.log('ready');
+server.close();`;
   assert.equal(running().inNetwork(server).trim(), 'ready');
   const { status } = await eventually(
     () => get('/readyz'),
