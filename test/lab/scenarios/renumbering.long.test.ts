@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { assertWithin } from '../../support/timing.ts';
 import { createEnsemble, type Ensemble, startTogether } from '../harness/ensemble.ts';
 import type { Pod } from '../harness/fabric.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
@@ -12,6 +13,7 @@ import { defineZooKeeper } from '../systems/zookeeper/zookeeper.ts';
 const FINDING = 'stale-peer-address';
 /** The finding needs a lookup after the member left, and one more 5 s later. */
 const FOUND_MS = 45_000;
+const NOT_READY_MS = 2_000;
 const JOINED_MS = 90_000;
 
 const skip = await checkRequirements(NEEDS.names);
@@ -25,6 +27,7 @@ describe('a member comes back under another address', { skip }, () => {
     await withMovedLeader('kept', ['-Dsun.net.inetaddr.ttl=-1'], async (moved) => {
       const { ensemble, now, was, watch, fault } = moved;
       const found = watch.when(STAYED, FOUND_MS, (state) => findStaleAddress(state) !== undefined);
+      const lost = watch.when(STAYED, FOUND_MS, ({ readyz }) => readyz === 503);
       await fault();
       const foundMs = await found;
       const finding = findStaleAddress(watch.states[STAYED]);
@@ -33,11 +36,19 @@ describe('a member comes back under another address', { skip }, () => {
         assert.ok(finding.summary.includes(address), finding.summary);
       assert.equal(finding.certainty, 'confirmed');
       assert.match(finding.remedy, /networkaddress\.cache\.ttl/);
+      // The finding can appear a moment before the loss of the leader changes the readiness.
+      const lostMs = await lost;
+      await watch.until(
+        'the moved member leads and is ready',
+        JOINED_MS,
+        ([, , state]) => state?.mode === 'leader' && state.readyz === 200,
+      );
       assert.notEqual(
         watch.states[STAYED]?.readyz,
         200,
         'the member must be unready because it cannot reach the leader',
       );
+      assertWithin(lostMs, NOT_READY_MS, 'the member becomes unready');
       const repaired = Date.now();
       const server = ensemble.members[STAYED]?.server;
       await server?.stop();
