@@ -82,6 +82,13 @@ async function isEvictionAllowed(name: string): Promise<boolean> {
 
 async function startMeasurement(): Promise<void> {
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
+  // `--may-stop` refuses every stop until all pods have been ready for `minReadySeconds`.
+  await runKubectl(ensemble.namespace, [
+    'wait',
+    'statefulset/zookeeper',
+    `--for=jsonpath={.status.availableReplicas}=${PODS.length}`,
+    `--timeout=${TIMEOUT_MS}ms`,
+  ]);
   await ledger.waitForMembers(PODS.length);
   await ledger.reset();
 }
