@@ -101,7 +101,7 @@ clusterCase('whole', 'a drain evicts one member, and a second drain is refused',
   assert.equal(await isEvictionAllowed('zookeeper-2'), false);
   const { code, output } = await drainByManual(third, 'zookeeper-2');
   assert.notEqual(code, 0);
-  assert.match(output.replace(/\s+/g, ' '), /zookeeper-1.*(?:cordoned|unschedulable)/);
+  assert.match(output.replace(/\s+/g, ' '), /zookeeper-1.*cannot be scheduled/);
   await ledger.waitForWrites();
   await kubectl(['uncordon', second.name, third.name]);
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
