@@ -33,8 +33,13 @@ export interface Scenario extends Fault {
 
 /** How long readiness is withheld after the quorum connection returns. */
 const SETTLE_MS = 5000;
+/** How long the sidecar may take to see and confirm the new connection. */
 const DETECTION_MS = 1500;
+/** The sidecar notices the end of `SETTLE_MS` at its next check (`--scan-hint-interval`). */
+const SCAN_INTERVAL_MS = 1000;
+/** A resumed server can leave its quorum and rejoin it unseen between two `srvr` polls. */
 const POLL_MS = 500;
+const READY_AFTER_SERVING_MS = POLL_MS + DETECTION_MS + SETTLE_MS + SCAN_INTERVAL_MS;
 /** The number of log lines in a failure message. */
 const LOG_LINES = 8;
 
@@ -100,7 +105,7 @@ export async function runScenario(
   assert.deepEqual(await agreement.takeDisagreements(), [], 'agent and server disagree');
   if (scenario.notReadyWithinMs !== 'never') {
     assert.ok(servingMs !== null, 'the member must come back');
-    const limitMs = servingMs + SETTLE_MS + DETECTION_MS + POLL_MS;
+    const limitMs = servingMs + READY_AFTER_SERVING_MS;
     assertWithin(readyMs, limitMs, `the member is ready, serving after ${servingMs} ms${log}`);
   }
   if (finding !== undefined) assertWithin(findingMs, timeoutMs, `${finding.code} is reported`);
