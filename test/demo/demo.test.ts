@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { STATES } from '../http/page/states.ts';
 import { buildProgram } from '../support/built-program.ts';
+import { SKIP_WITHOUT_UNSHARE, UNSHARE_ARGS } from '../support/isolated-network.ts';
 import { buildTestProgramArguments } from '../support/programs.ts';
 import { pickRandomPorts } from './network.ts';
 
@@ -17,16 +18,6 @@ interface Outcome {
   readonly code: unknown;
   readonly output: string;
 }
-
-const UNSHARE_ARGS = [
-  '--map-root-user',
-  '--net',
-  'sh',
-  '-c',
-  'ip link set lo up && exec "$@"',
-  'sh',
-];
-const canUnshare = spawnSync('unshare', [...UNSHARE_ARGS, 'true']).status === 0;
 
 interface RunOptions {
   /** Runs the demo in its own network namespace, so that other tests' probes do not see its proxy. */
@@ -70,7 +61,7 @@ async function runDemo(
 const FAKE_PROBE = `--program=${resolvePath('always-ready.mjs')}`;
 
 test('the real probe names the cause of each fault and recovers', {
-  skip: !canUnshare && process.env['CI'] !== 'true' && 'needs unshare and ip',
+  skip: SKIP_WITHOUT_UNSHARE,
 }, async () => {
   const { code, output } = await runDemo(['--once', `--program=${buildProgram().path}`], {
     isIsolated: true,

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -171,7 +173,11 @@ test('if netlink is required but denied, startup fails with a one-line remedy', 
   }
 });
 
-test('the scan command reports netlink as its source', () => {
+test('the scan command reports netlink as its source', async (t) => {
+  // A scan of an empty socket table fails, and the host may have no other socket.
+  const server = createServer().listen(0, '127.0.0.1');
+  t.after(() => server.close());
+  await once(server, 'listening');
   const { stdout } = built.run(['scan', '--json', '--socket-source=netlink']);
   const report: Report = JSON.parse(stdout);
   assert.equal(report.scan.source, 'netlink');

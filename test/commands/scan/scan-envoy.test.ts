@@ -49,10 +49,3 @@ for (const name of readdirSync(CASES)) {
     );
   });
 }
-
-test('scan --ask=envoy reports nothing about Envoy in a pod without an Istio proxy', async () => {
-  for (const mesh of ['none', 'linkerd', 'istio-ambient']) {
-    const text = await scan('--ask=envoy', `--mesh=${mesh}`, '--json');
-    assert.equal(reportSchema.parse(JSON.parse(text)).asked.envoy, null);
-  }
-});

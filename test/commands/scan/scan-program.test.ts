@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import type { Report } from '../../../src/model/report.ts';
 import { reportSchema } from '../../../src/model/report-schema.ts';
 import { buildProgram } from '../../support/built-program.ts';
+import { SKIP_WITHOUT_UNSHARE, UNSHARE_ARGS } from '../../support/isolated-network.ts';
 import { buildCaptureArguments, CAPTURES, ROWS } from './captures.ts';
 
 const built = buildProgram();
@@ -33,6 +34,25 @@ test('a missing socket table gives exit code 2 and a one-line error', () => {
   ]);
   assert.deepEqual([status, stdout], [2, '']);
   assert.match(stderr, /^quorum-probe: [^\n]*net\/tcp[^\n]*\n$/);
+});
+
+// The scan needs its own network namespace, because it queries any listener on Envoy's admin port.
+test('scan --ask=envoy reports nothing about Envoy in a pod without an Istio proxy', {
+  skip: SKIP_WITHOUT_UNSHARE,
+}, () => {
+  // A scan of an empty socket table fails, so the process first opens a listener.
+  const listen = "import net from 'node:net'; net.createServer().listen(0).unref();";
+  const program = [process.execPath, `--import=data:text/javascript,${listen}`, built.path];
+  const queryEnvoy = (mesh: string) => {
+    const scan = [...program, 'scan', '--ask=envoy', `--mesh=${mesh}`, '--json'];
+    const { stdout, stderr } = spawnSync('unshare', [...UNSHARE_ARGS, ...scan], {
+      encoding: 'utf8',
+    });
+    assert.equal(stderr, '');
+    return parseReport(stdout).asked.envoy;
+  };
+  for (const mesh of ['none', 'linkerd', 'istio-ambient']) assert.equal(queryEnvoy(mesh), null);
+  assert.notEqual(queryEnvoy('istio-sidecar'), null);
 });
 
 test('a closed output pipe causes no error', () => {

@@ -21,7 +21,6 @@ const built = buildProgram();
  */
 const POD = '127.0.0.1';
 const PEERS = ['127.0.0.2', '127.0.0.3'] as const;
-const ADMIN_PORT = 15_000;
 
 /**
  * How long the fake servers send malformed responses, and how long a health check may take on a
@@ -148,9 +147,8 @@ test('malformed responses from peers, server and proxy do not affect the verdict
     flood(socket, 'Zookeeper version: 3.9\n'),
   );
   assert.ok(server);
-  const proxy = await startFakeServer(t, POD, ADMIN_PORT, () => undefined);
-  if (proxy === null)
-    t.diagnostic(`port ${ADMIN_PORT} is in use, so the unresponsive proxy is not tested`);
+  const proxy = await startFakeServer(t, POD, 0, () => undefined);
+  assert.ok(proxy);
   // The member is neither the leader nor connected to one. No response may change that result.
   const pod = createFakeProcDirectory(t, [listens(`*:${server.port}`), listens(`${POD}:3888`)]);
 
@@ -161,8 +159,8 @@ test('malformed responses from peers, server and proxy do not affect the verdict
     `--pod-ip=${POD}`,
     `--members=${[POD, ...PEERS].join(',')}`,
     `--ports=client=${server.port}`,
-    `--ask=${proxy === null ? 'srvr,peers' : 'srvr,envoy,peers'}`,
-    `--envoy-admin=${ADMIN_PORT}`,
+    '--ask=srvr,envoy,peers',
+    `--envoy-admin=${proxy.port}`,
     '--log-level=warn',
   ]);
   let logOutput = '';
@@ -212,7 +210,7 @@ test('malformed responses from peers, server and proxy do not affect the verdict
   );
   assert.ok(states.has('srvr failed'), [...states].join());
   assert.ok(states.has('peer invalid'), [...states].join());
-  if (proxy !== null) assert.ok(states.has('envoy failed'), [...states].join());
+  assert.ok(states.has('envoy failed'), [...states].join());
   const grownKb = readRssKb(pid) - startKb;
   t.diagnostic(`grew by ${grownKb} KiB, slowest answer ${slowestMs.toFixed(0)} ms`);
   assert.ok(startKb > 0 && grownKb < MAX_GROWTH_KB, `grew by ${grownKb} KiB`);
