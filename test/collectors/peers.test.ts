@@ -236,7 +236,8 @@ test('a closed port is reported as refused, not as a timeout', async () => {
 });
 
 test('a name that does not resolve is not reported as a timeout', async () => {
-  const target = { name: 'zk-1.zk', address: 'no-such-host.invalid', port: 4888 };
+  // A DNS label has at most 63 characters, so the resolver fails without sending a query.
+  const target = { name: 'zk-1.zk', address: `${'x'.repeat(64)}.invalid`, port: 4888 };
   const answers = await queryPeers([target], { ...PEER_REQUEST_LIMITS, timeoutMs: 5000 });
   assert.equal(answers.get('zk-1.zk')?.kind, 'not-asked');
 });

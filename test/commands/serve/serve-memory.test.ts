@@ -6,11 +6,15 @@ import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { createFakeProcDirectory } from '../../agent/pod.ts';
-import { member, PEERS, POD, row } from '../../links/rows.ts';
+import { member, row } from '../../links/rows.ts';
 import { READ_PATHS, STREAM_PATHS } from '../../load/paths.ts';
 import { LIVE_HEAP, liveHeapMiB } from '../../load/worst-case.ts';
 import { buildProgram } from '../../support/built-program.ts';
 import { HEAP_LIMIT_MIB, IMAGE_FLAGS } from '../../support/image-flags.ts';
+
+/** The sidecar really connects to its peers, so they need loopback addresses. */
+const POD = '127.96.8.10';
+const PEERS = ['127.96.6.11', '127.96.7.10'] as const;
 
 const ROUNDS = 25;
 const SCHEMAS = 200;
