@@ -99,7 +99,8 @@ async function otherUser(): Promise<void> {
   children.push(child);
   await once(child.stdout, 'data');
   child.kill('SIGSTOP');
-  while (!/\) T /.test(readFileSync(`/proc/${child.pid}/stat`, 'latin1'))) await pause();
+  // The state is `t` instead of `T` if a tracer such as strace is attached.
+  while (!/\) [Tt] /.test(readFileSync(`/proc/${child.pid}/stat`, 'latin1'))) await pause();
   await dial('127.0.0.1', 3889);
   const unread = await dial('127.0.0.1', 3889);
   unread.write('not read');
