@@ -81,6 +81,8 @@ async function isEvictionAllowed(name: string): Promise<boolean> {
 }
 
 async function startMeasurement(): Promise<void> {
+  // A case that failed may have left a node cordoned.
+  await kubectl(['uncordon', second.name, third.name]);
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
   // `--may-stop` refuses every stop until all pods have been ready for `minReadySeconds`.
   await runKubectl(ensemble.namespace, [
