@@ -17,6 +17,8 @@ export function launch(): Promise<Browser> {
       '--disable-background-networking',
       '--disable-component-update',
       '--disable-sync',
+      // Despite these flags, Chromium looks up its vendor's hosts at each start.
+      '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*, EXCLUDE localhost',
     ],
   });
 }
