@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { request } from 'node:http';
-import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Report } from '../../../src/model/report.ts';
 import { createFakeProcDirectory } from '../../agent/pod.ts';
-import { drip, flood } from '../../collectors/hostile-server.ts';
+import { drip, flood, startHostileServer } from '../../collectors/hostile-server.ts';
 import { createLeaderReport } from '../../http/sample-report.ts';
 import { listens } from '../../links/rows.ts';
 import { buildProgram } from '../../support/built-program.ts';
@@ -69,45 +69,26 @@ interface FakeServer {
   connectionCount(): number;
 }
 
-/**
- * Starts a TCP server that passes each connection to `behave`. Returns `null` if the address is in
- * use.
- */
+/** Starts a TCP server that passes each connection to `behave`, until the test ends. */
 async function startFakeServer(
   t: TestContext,
   host: string,
   port: number,
   behave: (socket: Socket) => void,
-): Promise<FakeServer | null> {
-  const sockets = new Set<Socket>();
-  let connectionCount = 0;
-  const server: Server = createServer((socket) => {
-    connectionCount += 1;
-    sockets.add(socket);
-    socket.on('error', () => undefined).on('close', () => sockets.delete(socket));
-    socket.resume();
-    behave(socket);
-  });
-  const listening = new Promise<boolean>((resolve) => {
-    server.once('error', () => resolve(false)).once('listening', () => resolve(true));
-  });
-  server.listen(port, host);
-  if (!(await listening)) return null;
-  t.after(() => {
-    for (const socket of sockets) socket.destroy();
-    server.close();
-  });
-  const address: AddressInfo | string | null = server.address();
-  assert.ok(typeof address === 'object' && address !== null);
-  return { port: address.port, connectionCount: () => connectionCount };
+): Promise<FakeServer> {
+  const handler = t.mock.fn(behave);
+  const server = await startHostileServer(handler, port, host);
+  t.after(() => server.close());
+  return { port: server.port, connectionCount: () => handler.mock.callCount() };
 }
 
 /** Starts two fake peer sidecars on the same free port of two loopback addresses. */
 async function startFaultyPeers(t: TestContext): Promise<readonly [FakeServer, FakeServer]> {
   for (;;) {
     const first = await startFakeServer(t, PEERS[0], 0, createRotatingHandler());
-    assert.ok(first);
-    const second = await startFakeServer(t, PEERS[1], first.port, createRotatingHandler());
+    const second = await startFakeServer(t, PEERS[1], first.port, createRotatingHandler()).catch(
+      () => null,
+    );
     if (second !== null) return [first, second];
   }
 }
@@ -146,9 +127,7 @@ test('malformed responses from peers, server and proxy do not affect the verdict
   const server = await startFakeServer(t, POD, 0, (socket) =>
     flood(socket, 'Zookeeper version: 3.9\n'),
   );
-  assert.ok(server);
   const proxy = await startFakeServer(t, POD, 0, () => undefined);
-  assert.ok(proxy);
   // The member is neither the leader nor connected to one. No response may change that result.
   const pod = createFakeProcDirectory(t, [listens(`*:${server.port}`), listens(`${POD}:3888`)]);
 
