@@ -110,6 +110,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'deploy/overlays.test.ts',
         'deploy/promtool-settings.test.ts',
         'deploy/promtool.test.ts',
+        'deploy/quick-elections.test.ts',
         'deploy/quick-start.test.ts',
         'deploy/release.test.ts',
         'deploy/schemas.test.ts',
