@@ -14,10 +14,10 @@ import { DEFAULT_PROFILE } from '../profiles/index.ts';
 import { ZTUNNEL_SIGNATURES } from '../profiles/logs/common.ts';
 import { openInput } from '../util/regular-file.ts';
 import { joinWithAnd, sanitizeLine } from '../util/terminal.ts';
-import type { MemberFailureExplanation } from './analyze/explanations.ts';
 import {
   explainMatch,
   explainUnrecognizedError,
+  type LogExplanation,
   mergeExplanationsByQuote,
 } from './analyze/log-causes.ts';
 import { listLogNotes } from './analyze/log-notes.ts';
@@ -158,7 +158,7 @@ function mergeKnownErrors(servers: readonly ServerLog[]): DiagnosedProblem[] {
 function explainKnownError(
   { name, match, unrecognized, system }: ServerLog,
   hasPeers: boolean,
-): MemberFailureExplanation[] {
+): LogExplanation[] {
   if (match === null) return [];
   // A routine notice does not explain why a server exits.
   if (unrecognized !== undefined && match.signature.notice) return [];
@@ -175,7 +175,7 @@ function compareFatalFirst(a: ServerLog, b: ServerLog): number {
 }
 
 /** An error that the server survived is only a warning, because clients can cause such errors. */
-function explainUnrecognized(server: ServerLog): MemberFailureExplanation[] {
+function explainUnrecognized(server: ServerLog): LogExplanation[] {
   const { name, unrecognized, isFatal } = server;
   if (unrecognized === undefined) return [];
   const severity = isFatal ? 'critical' : 'warning';

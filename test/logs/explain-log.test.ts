@@ -119,6 +119,24 @@ test('--log reports the failed command at the end of a log', async (t) => {
   }
 });
 
+test('--log ranks the later failure before an error that the start script survived', async (t) => {
+  const survived = "mkdir: cannot create directory '/logs': Permission denied";
+  for (const [code, lines] of [
+    ['corrupt-snapshot', [readLogFixture('corrupt-snapshot')]],
+    ['epoch-mismatch', [readLogFixture('epoch-mismatch')]],
+    ['unrecognized-error', CRASH],
+    ['start-failed', ['Error: Could not find or load main class Server']],
+    ['start-failed', ['/start.sh: line 4: MY_ID: unbound variable']],
+  ] as const) {
+    const alone = await diagnose(t, lines);
+    const { summary, causes, found } = await diagnose(t, [survived, ...lines]);
+    assert.deepEqual(found, [`${code} critical`, 'start-failed warning']);
+    assert.equal(summary, alone.summary);
+    assert.equal(causes[0]?.remedy, alone.causes[0]?.remedy);
+    assert.deepEqual(causes[1]?.evidence, [survived]);
+  }
+});
+
 test('--log adds the last lines to an outage, and ranks a fatal error before the outage', async (t) => {
   const lines = ['INFO FastLeaderElection - Notification time out: 60000', 'WARN odd vote'];
   const { summary, causes } = await diagnose(t, lines);
@@ -214,19 +232,19 @@ const OTHER_WARNINGS = [...'ghijklmnopqrstuvwxyz'].map(
 
 for (const [name, lines, headline] of [
   [
-    'a script error before a known error',
+    'a known error after a script error',
     [MISSING_COMMAND, START, BAD_CONFIG],
-    /script fails: .*envsubst/,
+    /^the server cannot load/,
   ],
   [
-    'a script error before an unknown crash',
+    'an unknown crash after a script error',
     [CHOWN_ERROR, MISSING_COMMAND, '10:00:00 INFO banner', START, UNKNOWN_CRASH],
-    /script fails: .*envsubst/,
+    /^the log shows .*IllegalStateException: odd/,
   ],
   [
-    'the first of two script errors',
+    'the last of two script errors',
     [MISSING_COMMAND, 'cat: /a: No such file or directory'],
-    /script fails: .*envsubst/,
+    /script fails: cat: /,
   ],
   [
     'a known error after a harmless script error',

@@ -11,11 +11,13 @@ import {
 } from './explanations.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
+export interface LogExplanation extends MemberFailureExplanation {
+  /** An earlier error after which the start script continued. It becomes a separate warning. */
+  readonly survivedError?: string | undefined;
+}
+
 /** Explains why a member is out of the quorum from its server's log. */
-export function explainLog(
-  member: EvaluatedMember,
-  ensembleSize: number,
-): MemberFailureExplanation | null {
+export function explainLog(member: EvaluatedMember, ensembleSize: number): LogExplanation | null {
   const { name, log } = member;
   if (log === null) return null;
   const { match, unrecognized, notable } = log;
@@ -50,22 +52,35 @@ export function explainLog(
   return seemsOut && ensembleSize > 1 ? { ...explanation, certainty: 'suspected' } : null;
 }
 
-/** Explains a known error, or the failure of the start script that preceded it. */
+/** Explains a known error, and records an error of the start script that preceded it. */
 export function explainMatch(
   member: string,
   match: LogErrorMatch,
   hasPeers: boolean,
-): MemberFailureExplanation {
+): LogExplanation {
   const { signature, lines } = match;
   const known = explainLoggedError(member, match, hasPeers);
   if (signature.advisory) return { ...known, severity: 'warning' };
-  // A single line is the signature's own, even if a command printed it.
-  const origin = lines.length > 1 && !signature.symptom ? explainFailedStart(member, lines) : null;
-  if (origin === null || !isCommandError(lines[0] ?? '')) return known;
+  return signature.symptom ? known : { ...known, survivedError: findSurvivedError(lines) };
+}
+
+/** A single line is the failure itself, even if a command printed it. */
+function findSurvivedError([first = '', ...later]: readonly string[]): string | undefined {
+  return later.length > 0 && isSeriousCommandError(first) ? first : undefined;
+}
+
+function explainSurvivedError(member: string, line: string): MemberFailureExplanation {
   return {
-    ...origin,
-    title: `${origin.title} (followed by ${signature.code})`,
-    remedy: `${origin.remedy} If working members log the same line, run quorum-probe explain ${signature.code} for the later error.`,
+    member,
+    code: 'start-failed',
+    title: `the start script continued after an error: ${line}`,
+    summary: `The start script${member === '' ? '' : ` of ${member}`} logs an error and continues: ${line}`,
+    cause: 'A command failed without ending the script. The later failure may be unrelated to it.',
+    remedy:
+      'If working members log the same line, ignore it. Otherwise, check whether the command provides a file or a setting that the later error names.',
+    evidence: [line],
+    severity: 'warning',
+    certainty: 'suspected',
   };
 }
 
@@ -87,14 +102,13 @@ function explainFailedStart(
       certainty: 'confirmed',
     };
   }
-  // Any command can end a script, but only a serious error explains what fails after it.
-  if (!(lines.length === 1 ? isCommandError(first) : isSeriousCommandError(first))) return null;
+  if (!isCommandError(first)) return null;
   return {
     ...common,
     title: `a command of the start script fails: ${first}`,
     summary: `The start script${member === '' ? '' : ` of ${member}`} logs an error: ${first}`,
     cause:
-      'This is the first failure of the start, so any later error is probably its consequence.',
+      'The script probably ended at this command, because the log shows no later start of the server.',
     remedy:
       "Check the quoted command in the container's script, and the program, file or variable that it needs.",
     certainty: 'suspected',
@@ -108,9 +122,13 @@ export function isQuotedError({ code }: MemberFailureExplanation): boolean {
 
 /** Merges explanations by code, but never attributes one member's log line to another member. */
 export function mergeExplanationsByQuote(
-  explanations: readonly MemberFailureExplanation[],
+  explanations: readonly LogExplanation[],
 ): DiagnosedProblem[] {
-  const groups = groupBy(explanations, (one) =>
+  const failures = explanations.map(({ survivedError: _, ...failure }) => failure);
+  const warnings = explanations.flatMap(({ member, survivedError }) =>
+    survivedError === undefined ? [] : explainSurvivedError(member, survivedError),
+  );
+  const groups = groupBy([...failures, ...warnings], (one) =>
     isQuotedError(one) ? removeNumbers(one.title) : one.code,
   );
   return [...groups.values()].flatMap((group) => mergeFailureExplanationsByCode(group));
@@ -121,15 +139,15 @@ export function explainUnrecognizedError(
   member: string,
   lines: readonly string[],
   isFatal: boolean,
-): MemberFailureExplanation {
+): LogExplanation {
   const [first = '', ...rest] = lines;
-  const startsHarmlessly =
-    rest.length > 0 && isCommandError(first) && !isSeriousCommandError(first);
-  const decisive = startsHarmlessly ? rest : lines;
+  const decisive = rest.length > 0 && isCommandError(first) ? rest : lines;
+  const survivedError = isFatal ? findSurvivedError(lines) : undefined;
   const failedStart = isFatal ? explainFailedStart(member, decisive) : null;
-  if (failedStart !== null) return failedStart;
+  if (failedStart !== null) return { ...failedStart, survivedError };
   return {
     member,
+    survivedError,
     code: 'unrecognized-error',
     title: `the log shows "${summarizeMessage(decisive)}"`,
     summary: `The log${member === '' ? '' : ` of ${member}`} shows an error that is not recognized: ${lines.at(-1)}`,
@@ -142,9 +160,9 @@ export function explainUnrecognizedError(
 }
 
 function addUnrecognizedError(
-  explanation: MemberFailureExplanation,
+  explanation: LogExplanation,
   lines: readonly string[] | undefined,
-): MemberFailureExplanation {
+): LogExplanation {
   if (lines === undefined) return explanation;
   return {
     ...explanation,

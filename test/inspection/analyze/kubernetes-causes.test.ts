@@ -430,7 +430,7 @@ test('a scheduling gate is not blamed on the nodes', async () => {
   assert.match((await diagnoseAsJson(cluster)).summary, /a scheduling gate holds the pod back/);
 });
 
-test("the start script's error outranks the known error after it", async () => {
+test('a known error outranks an error that the start script survived', async () => {
   const log = [
     'bash: line 1: zoo.cfg: Read-only file system',
     'Using config: /data/zoo.cfg',
@@ -439,8 +439,10 @@ test("the start script's error outranks the known error after it", async () => {
     'org.apache.zookeeper.server.quorum.QuorumPeerConfig$ConfigException: Error processing /data/zoo.cfg',
   ].join('\n');
   const { causes } = await diagnoseAsJson(withPod(breakFirstPod({}), 'zookeeper-0', { log }));
-  assert.equal(causes[0]?.code, 'start-failed');
-  assert.match(causes[0]?.evidence[0] ?? '', /Read-only file system/);
+  assert.equal(causes[0]?.code, 'invalid-configuration');
+  const survived = causes.find(({ code }) => code === 'start-failed');
+  assert.equal(survived?.severity, 'warning');
+  assert.match(survived?.evidence[0] ?? '', /Read-only file system/);
 });
 
 test('a known error is named if the start script and the server both log it', async () => {
