@@ -27,6 +27,7 @@ const COMPONENT_PLAN: SidecarPlan = {
   firstOrdinal: 0,
   overrides: {},
   ask: ['envoy'],
+  extendsStoredAsk: true,
   gate: false,
   hold: false,
   placement: 'container',
@@ -36,6 +37,12 @@ const COMPONENT_PLAN: SidecarPlan = {
   uid: SIDECAR_USER_ID,
 };
 const HELM_PLAN: SidecarPlan = { ...COMPONENT_PLAN, service: 'zookeeper-headless', replicas: 3 };
+
+/** The gate and the hold keep the whole list in one variable, so that an overlay can replace it. */
+const ASK_ALL_SOURCES: readonly Json[] = [
+  { name: 'QUORUM_PROBE_ASK', value: 'server,peers,envoy' },
+  { name: 'QUORUM_PROBE_ALSO_ASK', $patch: 'delete' },
+];
 
 /** Returns the generated files by their path below `deploy/`. */
 export function generateSidecarFiles(): ReadonlyMap<string, string> {
@@ -60,7 +67,7 @@ export function generateSidecarFiles(): ReadonlyMap<string, string> {
 }
 
 function addGate(plan: SidecarPlan): SidecarPlan {
-  return { ...plan, ask: ['server', 'peers', 'envoy'], gate: true };
+  return { ...plan, ask: ['server', 'peers', 'envoy'], extendsStoredAsk: false, gate: true };
 }
 
 function joinLines(all: readonly string[]): string {
@@ -105,10 +112,7 @@ function formatNativePatch(plan: SidecarPlan): string {
 }
 
 function formatGatePatch(list: 'containers' | 'initContainers'): string {
-  const env = [
-    { name: 'QUORUM_PROBE_ASK', value: 'server,peers,envoy' },
-    { name: 'QUORUM_PROBE_BOOTSTRAP', value: 'false' },
-  ];
+  const env = [...ASK_ALL_SOURCES, { name: 'QUORUM_PROBE_BOOTSTRAP', value: 'false' }];
   const container = {
     name: CONTAINER_NAME,
     env,
@@ -133,10 +137,9 @@ function formatServerReadinessPatch(): readonly string[] {
 }
 
 function formatHoldPatch(): string {
-  const env = [{ name: 'QUORUM_PROBE_ASK', value: 'server,peers,envoy' }];
   const pod = {
     terminationGracePeriodSeconds: PRE_STOP_GRACE_PERIOD_SECONDS,
-    initContainers: [{ name: CONTAINER_NAME, env }],
+    initContainers: [{ name: CONTAINER_NAME, env: ASK_ALL_SOURCES }],
   };
   return joinLines(formatMergePatch(pod).flatMap(addComment));
 }

@@ -30,7 +30,7 @@ extraContainers:
         value: zookeeper-headless.$(POD_NAMESPACE)
       - name: QUORUM_PROBE_REPLICAS
         value: "3"
-      - name: QUORUM_PROBE_ASK
+      - name: QUORUM_PROBE_ALSO_ASK
         value: envoy
     startupProbe:
       tcpSocket:

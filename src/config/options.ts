@@ -245,6 +245,9 @@ export const STATUS_QUERY_OPTIONS = {
   ask: defineOption('ask', createEnumListOptionType(QUERY_SOURCES), {
     help: `The status sources to query over the network in addition to reading the socket table: ${QUERY_SOURCES.join(', ')}. By default none is queried.`,
   }),
+  alsoAsk: defineOption('also-ask', createEnumListOptionType(QUERY_SOURCES), {
+    help: 'Status sources to query in addition to those of --ask. A manifest can use this option to enable a source without replacing the list in a configuration file.',
+  }),
   serverClientConfig: defineOption('server-client-config', createStringOptionType('FILE'), {
     help: 'TLS settings and credentials for status requests to the server: a YAML file with tls_config and either basic_auth or authorization.',
     helpByCommand: { serve: 'The sidecar reloads the file when it changes.' },

@@ -36,7 +36,8 @@ import { UsageError } from './usage-error.ts';
 import { validatePortOverrides } from './values.ts';
 
 /** The settings that `serve` and `scan` share. */
-export interface Settings extends OptionValues<typeof STATUS_QUERY_OPTIONS & typeof SERVE_OPTIONS> {
+export interface Settings
+  extends OptionValues<Omit<typeof STATUS_QUERY_OPTIONS, 'alsoAsk'> & typeof SERVE_OPTIONS> {
   readonly evaluation: EvaluationSettings;
   /** The pod's own addresses, or `null` to take them from its interfaces. */
   readonly podAddresses: readonly string[] | null;
@@ -278,14 +279,15 @@ function resolveListeners(settings: RawSettings): OptionValues<typeof SERVE_OPTI
  * which pass `--ask srvr` for every system.
  */
 function resolveQueries(settings: RawSettings, { name, ownWord }: Profile) {
-  const values = parseOptions(settings, STATUS_QUERY_OPTIONS);
-  const given = values.ask ?? [];
+  const { alsoAsk, ...values } = parseOptions(settings, STATUS_QUERY_OPTIONS);
+  const given = [...new Set([...(values.ask ?? []), ...(alsoAsk ?? [])])];
   if (ownWord !== null || !given.includes('srvr')) return { ...values, ask: given, ignored: [] };
+  const option = STATUS_QUERY_OPTIONS[values.ask?.includes('srvr') ? 'ask' : 'alsoAsk'];
   const why = `srvr is ignored, because ${name} servers do not support that status command`;
   return {
     ...values,
     ask: given.filter((source) => source !== 'srvr'),
-    ignored: [`${describeOptionSource(settings, STATUS_QUERY_OPTIONS.ask)}: ${why}`],
+    ignored: [`${describeOptionSource(settings, option)}: ${why}`],
   };
 }
 

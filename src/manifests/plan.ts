@@ -273,6 +273,8 @@ export function resolveSidecarSettings(
   // With `--web-config-secret`, `--gate` does not enable queries between sidecars. These queries
   // would need the credentials in peers.yaml, and the Secret may lack that file.
   if (hold || (gate && webConfigSecret === null)) defaultSources.push('peers');
+  // If no option selects a source, the user may have stored a list elsewhere.
+  const extendsStoredAsk = ask === null && defaultSources.length === 0;
   // Only the mesh proxy reveals a misconfiguration that will break the next leader election. The
   // manifests often do not show the mesh, and the sidecar sends no request if there is no proxy.
   defaultSources.push('envoy');
@@ -282,6 +284,7 @@ export function resolveSidecarSettings(
     profile: profileName,
     uid: runAsUser === 'none' ? null : (runAsUser ?? defaultUid),
     ask: ask?.filter((source) => source !== 'srvr' || profile.ownWord === 'srvr') ?? defaultSources,
+    extendsStoredAsk,
   };
 }
 

@@ -73,6 +73,8 @@ export interface MembershipConfig {
 export interface SidecarPlan extends SidecarOptions, MembershipConfig {
   readonly profile: string;
   readonly ask: readonly StatusQueryTarget[];
+  /** Whether `ask` extends a list from `envFrom` or a configuration file instead of replacing it. */
+  readonly extendsStoredAsk: boolean;
   /** The container's user and group ID, or `null` to leave them to the pod, the image or the platform. */
   readonly uid: number | null;
 }
@@ -313,6 +315,7 @@ export function buildSidecarContainer(plan: SidecarPlan): JsonObject {
 
 function buildEnv(plan: SidecarPlan): readonly JsonObject[] {
   const { overrides, firstOrdinal, ask, healthPort, webConfigSecret } = plan;
+  const askVariable = plan.extendsStoredAsk ? 'QUORUM_PROBE_ALSO_ASK' : 'QUORUM_PROBE_ASK';
   const byService = overrides.QUORUM_PROBE_MEMBERS === undefined;
   const values: Readonly<Record<string, string | false | null | undefined>> = {
     QUORUM_PROBE_PROFILE: plan.profile,
@@ -323,7 +326,7 @@ function buildEnv(plan: SidecarPlan): readonly JsonObject[] {
     QUORUM_PROBE_OBSERVERS: overrides.QUORUM_PROBE_OBSERVERS,
     QUORUM_PROBE_LEADER_SERVES: overrides.QUORUM_PROBE_LEADER_SERVES,
     QUORUM_PROBE_FIRST_ORDINAL: byService && firstOrdinal !== 0 && String(firstOrdinal),
-    QUORUM_PROBE_ASK: ask.length > 0 && ask.join(','),
+    [askVariable]: ask.length > 0 && ask.join(','),
     QUORUM_PROBE_LISTEN_HEALTH: healthPort !== null && String(healthPort),
     QUORUM_PROBE_WEB_CONFIG:
       webConfigSecret !== null && `${WEB_FOLDER}/${WEB_CONFIG_SECRET_KEYS.web}`,

@@ -173,7 +173,8 @@ test('--gate queries the server and the peers by default', () => {
     /QUORUM_PROBE_ASK\n +value: (.*)/.exec(
       runInject(buildSet(`image: ${image}`), ...args).text,
     )?.[1];
-  assert.equal(of('zookeeper'), 'envoy');
+  assert.equal(of('zookeeper'), undefined);
+  assert.equal(of('zookeeper', '--ask=envoy'), 'envoy');
   assert.equal(of('zookeeper', '--gate'), 'server,peers,envoy');
   assert.equal(of('zookeeper', '--gate', '--web-config-secret=web'), 'server,envoy');
   assert.equal(of('zookeeper', '--gate', '--ask=peers'), 'peers');

@@ -40,7 +40,7 @@ test("suggests an EnvoyFilter with the pods' labels in a mesh", () => {
 
 test('queries Envoy unless --ask is set, even if the input shows no mesh', () => {
   const getAskValue = (...args: string[]): string | undefined =>
-    /QUORUM_PROBE_ASK\n +value: (.*)/.exec(runInject(SET, ...args).text)?.[1];
+    /QUORUM_PROBE_(?:ALSO_)?ASK\n +value: (.*)/.exec(runInject(SET, ...args).text)?.[1];
   assert.deepEqual(
     [
       getAskValue(),

@@ -21,6 +21,7 @@ const PLAN: SidecarPlan = {
   firstOrdinal: 0,
   overrides: {},
   ask: ['server', 'peers', 'envoy'],
+  extendsStoredAsk: false,
   gate: true,
   hold: false,
   placement: 'container',
