@@ -66,6 +66,10 @@ metadata:
 spec:
   # A rollout that has stopped needs a person, so Kubernetes must not retry it.
   backoffLimit: 0
+  # A Flux Kustomization creates the Job again once it is gone, and so picks up the next change.
+  # Argo CD needs no TTL. Do not shorten it there, because a sync can hang if the Job disappears
+  # before Argo CD has read its result.
+  ttlSecondsAfterFinished: 600
   template:
     metadata:
       # A mesh proxy would keep the Job from completing, and the Job talks only to the API server.

@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { parseAllDocuments } from 'yaml';
+import { invoke, type TestInputs } from '../config/invocation.ts';
+import { runInject } from '../manifests/fixtures.ts';
+
+const MONITORING_MANIFESTS = new Map([
+  ['inject', runInject(readDeployFile('examples/zookeeper/statefulset.yaml')).text],
+  ...[
+    'components/observe/container.yaml',
+    'components/native-sidecar/container.yaml',
+    'helm/zookeeper-values.yaml',
+    'helm/extra-containers-values.yaml',
+    'examples/nifi-embedded-zookeeper/zookeeper-probe.yaml',
+    'examples/redis-with-sentinel/redis-probe.yaml',
+  ].map((path): [string, string] => [path, readDeployFile(path)]),
+]);
+
+function readDeployFile(path: string): string {
+  return readFileSync(`deploy/${path}`, 'utf8');
+}
+
+async function resolveSources(
+  environment: TestInputs['environment'] = {},
+  file = '',
+): Promise<string> {
+  const command = await invoke({ argv: ['--config=config.yaml'], environment, file });
+  assert.ok(command.kind === 'serve', JSON.stringify(command));
+  return command.settings.ask.join(',');
+}
+
+for (const [name, text] of MONITORING_MANIFESTS) {
+  test(`${name} adds envoy to a stored ask list`, async () => {
+    const variables = text.matchAll(/name: (QUORUM_PROBE_\w*ASK)\n +value: (.*)/g);
+    const env = Object.fromEntries([...variables].map(([, key = '', value]) => [key, value]));
+    const all = 'server,peers,envoy';
+    assert.equal(await resolveSources(env), 'envoy');
+    assert.equal(await resolveSources(env, 'ask: [server, peers]'), all);
+    // The container's env overrides envFrom, and an overlay overrides the container's env.
+    assert.equal(await resolveSources({ QUORUM_PROBE_ASK: 'server,peers', ...env }), all);
+    assert.equal(await resolveSources({ ...env, QUORUM_PROBE_ASK: all }), all);
+  });
+}
+
+test('QUORUM_PROBE_ASK replaces the list in a configuration file', async () => {
+  assert.equal(await resolveSources({ QUORUM_PROBE_ASK: 'envoy' }, 'ask: [server]'), 'envoy');
+});
+
+test('job.yaml has the TTL with which a Flux Kustomization runs the Job again', () => {
+  const documents = parseAllDocuments(readDeployFile('rollout-job/job.yaml'));
+  const job = documents.find((document) => document.get('kind') === 'Job');
+  assert.equal(job?.getIn(['spec', 'ttlSecondsAfterFinished']), 600);
+});
+
+test('the ZooKeeper example allows the commands that compare data', () => {
+  const config = readDeployFile('examples/zookeeper/zoo.cfg');
+  assert.match(config, /^4lw\.commands\.whitelist=srvr,mntr,hash$/m);
+});
