@@ -10,7 +10,7 @@ export interface Section {
   readonly text: string;
 }
 
-function buildAnchor(heading: string): string {
+export function buildAnchor(heading: string): string {
   return heading
     .toLowerCase()
     .replace(/[^\w\- ]/g, '')

@@ -117,20 +117,6 @@ for (const page of PAGES) {
   });
 }
 
-// test/deploy/runbook.test.ts covers the runbook, to which the alerts and dashboards link.
-test('the sections that released programs and manifests name still exist', () => {
-  for (const [page, anchor] of [
-    ['README.md', 'examples'],
-    ['OPERATIONS.md', 'parallel-sets'],
-    ['OPERATIONS.md', 'moving-to-orderedready'],
-    ['OPERATIONS.md', 'resizing'],
-    ['OPERATIONS.md', 'if-a-resize-went-wrong'],
-    ['OPERATIONS.md', 'running-it-as-a-job'],
-    ['REFERENCE.md', 'services-and-the-gate'],
-  ] as const)
-    assert.ok(readAnchors(page).includes(anchor), `${page}#${anchor}`);
-});
-
 /** Headings within their section, and longer parts; without code, and without what `npm run docs` writes. */
 function partsOf(page: string): readonly { readonly text: string; readonly section: string }[] {
   let section = '';

@@ -8,6 +8,10 @@ const LINE = 116;
 const intendedBreak = z.strictObject({
   /** What users notice, in a sentence. */
   what: z.string(),
+  /** False for an upgrade step after which every input still gives the same result. */
+  changesResult: z.boolean().default(true),
+  /** Why the old result was wrong. A release after 0.4.0 may not change a result without it. */
+  wasWrong: z.string().trim().min(1).optional(),
   why: z.string(),
   /** The upgrade step for users. */
   do: z.string(),
@@ -27,7 +31,8 @@ export function renderUpgradeNotes(version: string): string {
   const lines = new RegExp(`.{1,${LINE}}(?: |$)`, 'g');
   return readIntendedBreaks()
     .filter(({ after }) => after === version)
-    .map((one) => `**${one.what}** ${one.why} ${one.do}`.match(lines) ?? [])
+    .map((one) => [`**${one.what}**`, one.wasWrong ?? [], one.why, one.do].flat().join(' '))
+    .map((note) => note.match(lines) ?? [])
     .map((text) => `- ${text.map((line) => line.trimEnd()).join('\n  ')}\n`)
     .join('');
 }

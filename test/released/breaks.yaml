@@ -1,5 +1,6 @@
 # Incompatible changes. `gone` lists the affected paths in the release records in this folder.
-# `npm run docs` copies the list into CHANGELOG.md.
+# `npm run docs` copies the list into CHANGELOG.md, whose "Upgrading" sections after 0.4.0 may contain nothing else.
+# An entry for those sections needs `wasWrong`, which says why the old result was wrong, or `changesResult: false`.
 - what: A reload no longer removes passwords, credentials or TLS settings.
   why: An empty or half-written file had the same effect.
   do: Restart the sidecar after you remove them from a web or client configuration, or after you lower `min_version`.
@@ -147,3 +148,24 @@
   do: For Kubernetes 1.34 or older, build the image with `--build-arg KUBECTL_IMAGE=registry.k8s.io/kubectl:TAG`.
   gone: []
   after: 0.2.0
+- what: Installations that only monitor set `QUORUM_PROBE_ALSO_ASK=envoy` instead of `QUORUM_PROBE_ASK=envoy`.
+  wasWrong: The old variable silently disabled an `ask` list in a configuration file or in `envFrom`.
+  why: The new variable adds `envoy` to your list, also if you have moved that list into `QUORUM_PROBE_ASK`.
+  do: >-
+    Update the image together with the manifests or `inject`, because earlier images reject the new variable. If you copied a
+    values file from 0.4.0 and have such a list, rename the variable in your copy. If a kustomize replacement writes to
+    `QUORUM_PROBE_ASK`, rename its target.
+  gone:
+    - /manifests/components/observe/QUORUM_PROBE_ASK
+    - /manifests/components/native-sidecar/QUORUM_PROBE_ASK
+    - /manifests/examples/nifi-embedded-zookeeper/QUORUM_PROBE_ASK
+    - /manifests/examples/redis-with-sentinel/QUORUM_PROBE_ASK
+    - /manifests/helm/zookeeper-values.yaml/QUORUM_PROBE_ASK
+    - /manifests/helm/extra-containers-values.yaml/QUORUM_PROBE_ASK
+  after: 0.4.0
+- what: If a start script continues after an error, `diagnose` reports the later failure first, and `start-failed` as a warning.
+  wasWrong: An unrelated error of the script removed the real cause, such as `corrupt-snapshot`, and its remedy from `causes`.
+  why: Both codes are now listed.
+  do: If a script looks for `start-failed`, search all of `causes` instead of its first entry.
+  gone: []
+  after: 0.4.0

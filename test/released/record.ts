@@ -1,6 +1,6 @@
 /**
  * Usage: `node --import tsx test/released/record.ts FOLDER COMMIT`. Records the interface and
- * behavior of the release that `npm ci` built in FOLDER.
+ * behavior of the release that `npm ci` built in FOLDER. record-links.ts records its links.
  */
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
