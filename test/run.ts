@@ -2,7 +2,8 @@
  * Runs the named parts of the tests, such as `pure http`, or else the default ones, and prints
  * failures and totals. With --verbose it lists every test. runner/parts.ts defines the parts, and
  * runner/retries.ts decides which failures are retried. The parts start in the given order, so name
- * those with the longest files first.
+ * those with the longest files first. With --download-only it downloads kubectl and helm and runs
+ * no test, so that the part `deploy` can run without a network afterwards.
  */
 import { availableParallelism } from 'node:os';
 import { relative } from 'node:path';
@@ -51,10 +52,21 @@ const IS_BUNDLED = process.env['NODE_V8_COVERAGE'] === undefined;
 const BUNDLE_FOLDER = createBundleFolder();
 
 const { values, positionals } = parseArgs({
-  options: { verbose: { type: 'boolean', default: false } },
+  options: {
+    verbose: { type: 'boolean', default: false },
+    'download-only': { type: 'boolean', default: false },
+  },
   allowPositionals: true,
 });
-process.exitCode = await runParts(positionals.length > 0 ? positionals : DEFAULT_PARTS);
+if (values['download-only']) {
+  fetchTools();
+} else if (positionals.length > 0) {
+  process.exitCode = await runParts(positionals);
+} else {
+  // A plain `npm test` must pass with only Node.js, even on a machine that sets CI=true.
+  process.env['QUORUM_TEST_TOOLS'] = 'optional';
+  process.exitCode = await runParts(DEFAULT_PARTS);
+}
 
 async function runParts(names: readonly string[]): Promise<number> {
   const unknown = names.filter((name) => !PARTS.has(name) || OWN_PROGRAM.has(name));

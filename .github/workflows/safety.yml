@@ -36,7 +36,7 @@ jobs:
           package-manager-cache: false
       - run: npm ci
       # The simulation draws a new seed, and prints the command that replays each kind of violation.
-      - run: npm run test:safety -- --only "$SUBJECT" --runs "$RUNS" --match "$MATCH"
+      - run: sudo env "PATH=$PATH" CI=true .ci/offline npm run test:safety -- --only "$SUBJECT" --runs "$RUNS" --match "$MATCH"
         env:
           SUBJECT: ${{ matrix.subject }}
           RUNS: ${{ matrix.runs }}

@@ -16,7 +16,7 @@ jobs:
     timeout-minutes: 90
     container:
       image: docker.io/library/node:20-bookworm
-      # The lab creates network namespaces, and the image tests run containers.
+      # The tests run in network namespaces, and the image tests run containers.
       options: --privileged
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1

@@ -30,9 +30,13 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
       paths: [
         'inspection/collect/query-sidecar.test.ts',
         'inspection/collect/server-status.test.ts',
+        'collectors/cassandra/adapter.test.ts',
         'collectors/envoy/admin.test.ts',
+        'collectors/kafka/adapter.test.ts',
+        'collectors/peer-client.test.ts',
         'collectors/peer-pool.test.ts',
         'collectors/peers.test.ts',
+        'collectors/server/http.test.ts',
         'collectors/zookeeper/srvr.test.ts',
         'http/app.test.ts',
         'http/basic-auth.test.ts',
@@ -118,13 +122,13 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'released/behavior.test.ts',
         'released/stored.test.ts',
         'released/mixtures.test.ts',
-        'released/install.test.ts',
         'manifests/round-trip.test.ts',
         'manifests/tools.test.ts',
       ],
     },
   ],
-  ['image', { paths: ['image/'] }],
+  // These tests download packages while they run, so CI cannot run them without a network.
+  ['image', { paths: ['image/', 'released/install.test.ts'] }],
   // test/lab/run.ts runs this part.
   ['lab', { paths: ['lab/'] }],
   // test/cluster/run.ts runs this part.

@@ -23,19 +23,42 @@ test('every file that a part names exists, and each part has its files', () => {
   }
 });
 
-test('every part has a script of its own, and the continuous integration runs it', () => {
+/** Lists the commands of the steps that .ci/run runs. */
+function listCiCommands(): string[] {
+  const [, names = ''] = /^steps=\((.*)\)$/m.exec(readFileSync('.ci/environment', 'utf8')) ?? [];
+  const script = readFileSync('.ci/step', 'utf8');
+  return names.split(' ').flatMap((name) => {
+    const [, commands] = new RegExp(`^ +${name}\\)(.*?);;`, 'ms').exec(script) ?? [];
+    assert.ok(commands !== undefined, `.ci/step has no step ${name}`);
+    return commands.split('\n').map((command) => command.trim());
+  });
+}
+
+test('every part has a script of its own', () => {
   const { scripts } = z
     .looseObject({ scripts: z.record(z.string(), z.string()) })
     .parse(JSON.parse(readFileSync('package.json', 'utf8')));
-  const script = readFileSync('.ci/run', 'utf8');
-  const [, looped = ''] = /^for script in (.*); do$/m.exec(script) ?? [];
-  assert.match(looped, / test (?!--)/);
-  const called = [looped, ...(script.match(/^ *npm run test:.*/gm) ?? [])];
-  const run = [...DEFAULT_PARTS, ...called.join(' ').split(/[^a-z]+/)];
-  for (const part of PARTS.keys()) {
-    assert.ok(scripts[`test:${part}`], part);
-    assert.ok(run.includes(part), part);
+  for (const part of PARTS.keys()) assert.ok(scripts[`test:${part}`], part);
+});
+
+test('CI runs every part, and gives a network only to those that download', () => {
+  const commands = listCiCommands();
+  assert.ok(commands.includes('.ci/offline .ci/fresh npm test'));
+  assert.ok(DEFAULT_PARTS.includes(PURE));
+  for (const part of [...PARTS.keys()].filter((name) => name !== PURE)) {
+    const command = commands.find((line) => line.split(/[ :]/).includes(part));
+    assert.ok(command !== undefined, part);
+    assert.equal(command.startsWith('.ci/offline '), !['image', 'cluster'].includes(part), part);
   }
+});
+
+test('no test of the pure part needs a tool, because CI runs that part only without tools', () => {
+  const needingTools = groupFilesByPart()
+    .get(PURE)
+    ?.filter((file) =>
+      /support\/(?:tools|isolated-network)\.ts/.test(readFileSync(resolveTestPath(file), 'utf8')),
+    );
+  assert.deepEqual(needingTools, []);
 });
 
 test('files that share a process have no hook that would run for the tests of another file', () => {

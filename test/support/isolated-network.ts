@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process';
+import { ARE_TOOLS_REQUIRED } from './tools.ts';
 
 /**
  * With these arguments, `unshare` runs a command in a new network namespace that has only loopback.
@@ -15,6 +16,5 @@ export const UNSHARE_ARGS: readonly string[] = [
 
 const canUnshare = spawnSync('unshare', [...UNSHARE_ARGS, 'true']).status === 0;
 
-/** The `skip` option of a test that uses `UNSHARE_ARGS`. In CI, such a test fails instead. */
-export const SKIP_WITHOUT_UNSHARE =
-  !canUnshare && process.env['CI'] !== 'true' && 'needs unshare and ip';
+/** The `skip` option of a test that uses `UNSHARE_ARGS`. If tools are required, it fails instead. */
+export const SKIP_WITHOUT_UNSHARE = !canUnshare && !ARE_TOOLS_REQUIRED && 'needs unshare and ip';

@@ -13,6 +13,10 @@ export type Tool =
   | 'openssl'
   | 'chromium';
 
+/** With `CI=true`, a missing tool fails its tests. test/run.ts exempts a plain `npm test`. */
+export const ARE_TOOLS_REQUIRED =
+  process.env['CI'] === 'true' && process.env['QUORUM_TEST_TOOLS'] !== 'optional';
+
 interface Provided {
   /** Returns the tool's path, or `null` if it is not installed. */
   find(): string | null;
@@ -61,12 +65,12 @@ export function toolPath(tool: Tool): string {
 }
 
 /**
- * Returns a reason to skip the test if the tool is missing, otherwise `false`. With `CI=true` a
- * missing tool throws instead.
+ * Returns a reason to skip the test if the tool is missing, otherwise `false`. If tools are
+ * required, a missing tool throws instead.
  */
 export function skipWithout(tool: Tool): string | false {
   if (TOOLS[tool].find() !== null) return false;
-  if (process.env['CI'] === 'true') throw new Error(missing(tool));
+  if (ARE_TOOLS_REQUIRED) throw new Error(missing(tool));
   return missing(tool);
 }
 

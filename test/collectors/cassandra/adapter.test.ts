@@ -6,6 +6,7 @@ import { createCassandraAdapter } from '../../../src/collectors/cassandra/adapte
 import { parseResponse } from '../../../src/collectors/cassandra/protocol.ts';
 import { RequestError } from '../../../src/collectors/server/connection.ts';
 import { createCertificateAuthority } from '../../support/certificates.ts';
+import { skipWithout } from '../../support/tools.ts';
 import { queryStatus, serveTcp } from '../server/fake-servers.ts';
 
 function encodeInts(...values: readonly number[]): Buffer {
@@ -98,7 +99,9 @@ test('the adapter logs in if the server asks for it', async (t) => {
   assert.equal((await queryStatus('cassandra', port)).state, 'unauthorized');
 });
 
-test('a client certificate is a login, unless the server accepts only passwords', async (t) => {
+test('a client certificate is a login, unless the server accepts only passwords', {
+  skip: skipWithout('openssl'),
+}, async (t) => {
   const authority = createCertificateAuthority(t);
   const files = authority.issue('node', 'IP:127.0.0.1');
   const keyPair = { cert: authority.textOf(files.cert), key: authority.textOf(files.key) };

@@ -23,6 +23,7 @@ import {
 import { RequestError } from '../../../src/collectors/server/connection.ts';
 import { createCertificateAuthority } from '../../support/certificates.ts';
 import { randomNumbers } from '../../support/random.ts';
+import { skipWithout } from '../../support/tools.ts';
 import { queryStatus, serveTcp } from '../server/fake-servers.ts';
 
 const RECORDED = z
@@ -238,7 +239,9 @@ test('a SASL listener and a denied request give unauthorized', async (t) => {
     assert.equal((await queryMock(t, bodies)).state, 'unauthorized');
 });
 
-test('a TLS listener gives a status with TLS settings, and unknown without them', async (t) => {
+test('a TLS listener gives a status with TLS settings, and unknown without them', {
+  skip: skipWithout('openssl'),
+}, async (t) => {
   const authority = createCertificateAuthority(t);
   const { cert, key } = authority.issue('controller');
   const server = createServer(

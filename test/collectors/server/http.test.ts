@@ -12,6 +12,7 @@ import { PROFILES } from '../../../src/profiles/index.ts';
 import { vault } from '../../../src/profiles/vault.ts';
 import { readShardHealth, THREE_VOTERS, WITH_MASTER } from '../../profiles/shard-health.ts';
 import { createCertificateAuthority } from '../../support/certificates.ts';
+import { skipWithout } from '../../support/tools.ts';
 import { queryStatus, serveHttp, serveResponses } from './fake-servers.ts';
 
 /** These responses were written from the systems' sources and documentation, not recorded. */
@@ -207,7 +208,9 @@ for (const [title, authorization, deniedUntilSeconds, expectedSeconds] of [
   });
 }
 
-test('TLS settings and a token are read from files, and a misconfiguration never gives not-serving', async (t) => {
+test('TLS settings and a token are read from files, and a misconfiguration never gives not-serving', {
+  skip: skipWithout('openssl'),
+}, async (t) => {
   const { folder, ca, issue, textOf } = createCertificateAuthority(t);
   const { cert, key } = issue('server');
   issue('probe');
