@@ -37,19 +37,39 @@ export function createListOptionType<T>(
     shape: 'list',
     parse: (text) => {
       const seen = new Set<string>();
-      return text.split(',').map((entry) => {
-        if (entry.trim() === '')
+      return splitList(text, item).map((entry) => {
+        if (entry === '')
           throw new UsageError('the list has an empty entry; remove the extra comma');
-        const value = item(entry.trim());
+        const value = item(entry);
         if (seen.has(key(value)))
-          throw new UsageError(
-            `the list contains ${quote(entry.trim())} twice; remove the duplicate`,
-          );
+          throw new UsageError(`the list contains ${quote(entry)} twice; remove the duplicate`);
         seen.add(key(value));
         return value;
       });
     },
   };
+}
+
+/**
+ * Splits a list at its commas. npm's launcher for PowerShell passes an unquoted `a,b` as `a b`, so
+ * spaces separate the entries too if only that reading is valid. An entry that may contain a space,
+ * such as the name of a group, therefore stays whole.
+ */
+function splitList(text: string, parseEntry: (text: string) => unknown): string[] {
+  const isValid = (entry: string): boolean => {
+    try {
+      parseEntry(entry);
+      return true;
+    } catch (error) {
+      if (error instanceof UsageError) return false;
+      throw error;
+    }
+  };
+  return text.split(',').flatMap((written) => {
+    const entry = written.trim();
+    const words = entry.split(/ +/);
+    return words.length > 1 && !isValid(entry) && words.every(isValid) ? words : [entry];
+  });
 }
 
 export function createStringOptionType(form: string): OptionValueType<string> {
@@ -166,13 +186,8 @@ export const portOverrideOptionType: OptionValueType<PortOverride> = {
   shape: 'ports',
   parse: (text) => {
     const override = new Map<string, readonly number[]>();
-    for (const entry of text.split(',')) {
-      const [, role, ports] = /^\s*([^=\s]+)\s*=\s*(\S+)\s*$/.exec(entry) ?? [];
-      if (role === undefined || ports === undefined) {
-        throw new UsageError(
-          `${quote(entry.trim())} does not have the format ROLE=PORT[+PORT]; use a value such as client=2181+2281`,
-        );
-      }
+    for (const entry of splitList(text, parsePortEntry)) {
+      const { role, ports } = parsePortEntry(entry);
       if (override.has(role)) {
         throw new UsageError(
           `the port role ${quote(role)} is specified twice; combine its ports, as in ${role}=2181+2281`,
@@ -183,6 +198,14 @@ export const portOverrideOptionType: OptionValueType<PortOverride> = {
     return override;
   },
 };
+
+function parsePortEntry(entry: string): { role: string; ports: string } {
+  const [, role, ports] = /^([^=\s]+)\s*=\s*(\S+)$/.exec(entry) ?? [];
+  if (role !== undefined && ports !== undefined) return { role, ports };
+  throw new UsageError(
+    `${quote(entry)} does not have the format ROLE=PORT[+PORT]; use a value such as client=2181+2281`,
+  );
+}
 
 /** Parses the runbook's HTTP or HTTPS URL. It must have neither credentials nor a fragment. */
 export function parseRunbookUrl(text: string): string {

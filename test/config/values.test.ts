@@ -4,10 +4,12 @@ import fc from 'fast-check';
 import { UsageError } from '../../src/config/usage-error.ts';
 import {
   createDurationOptionType,
+  createEnumListOptionType,
   createIntegerOptionType,
   createListOptionType,
   flagOptionType,
   percentOptionType,
+  portOverrideOptionType,
 } from '../../src/config/values.ts';
 
 const anyDuration = createDurationOptionType('0s', '60m');
@@ -104,4 +106,19 @@ test('lists are trimmed and refuse empty and repeated entries', () => {
   assert.throws(() => words.parse('a,A'), {
     message: 'the list contains "A" twice; remove the duplicate',
   });
+});
+
+test('a list may have spaces instead of commas, as PowerShell passes it', () => {
+  const sources = createEnumListOptionType(['server', 'peers', 'envoy']);
+  assert.deepEqual(sources.parse('server peers envoy'), ['server', 'peers', 'envoy']);
+  assert.throws(() => sources.parse('server server'), /twice/);
+  assert.throws(() => sources.parse('server envy'), /is unknown/);
+  assert.deepEqual(
+    portOverrideOptionType.parse('client=2181+2281 quorum=2889'),
+    portOverrideOptionType.parse('client = 2181+2281, quorum=2889'),
+  );
+});
+
+test('a list entry that is valid with a space stays whole', () => {
+  assert.deepEqual(createListOptionType(String, String).parse('Domain Admins'), ['Domain Admins']);
 });
