@@ -7,8 +7,9 @@ const STYLE = readAsset('./style.css')
   .replace(/\n\s*/g, '');
 const SCRIPT = readAsset('./live.js');
 
+/** Line endings become LF, because a browser converts them before it checks an inline hash. */
 function readAsset(path: string): string {
-  return readFileSync(new URL(path, import.meta.url), 'utf8');
+  return readFileSync(new URL(path, import.meta.url), 'utf8').replace(/\r\n?/g, '\n');
 }
 
 /**
