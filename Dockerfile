@@ -5,7 +5,8 @@ ARG RUNTIME_IMAGE=gcr.io/distroless/nodejs26-debian13:nonroot
 ARG KUBECTL_IMAGE=registry.k8s.io/kubectl:v1.36.5
 
 # The build stage runs on the builder's own architecture. Only koffi has architecture-specific files,
-# and `npm ci --cpu` selects those.
+# and `npm ci --cpu` selects those. Docker needs buildx, because its legacy builder leaves
+# BUILDPLATFORM empty.
 FROM --platform=${BUILDPLATFORM} ${BUILD_IMAGE} AS build
 ARG TARGETARCH
 WORKDIR /src

@@ -47,7 +47,7 @@ test('the documented build command matches the package version and the base imag
     .looseObject({ version: z.string() })
     .parse(JSON.parse(readFileSync(join(repository, 'package.json'), 'utf8')));
   const [, argument, tag] =
-    /docker build --build-arg VERSION=(\S+) -t \S+:(\S+) \./.exec(page) ?? [];
+    /docker build --platform \S+ --build-arg VERSION=(\S+) -t \S+:(\S+) \./.exec(page) ?? [];
   assert.deepEqual([argument, tag], [version, version]);
   for (const name of ['BUILD_IMAGE', 'RUNTIME_IMAGE']) {
     const [, base] = new RegExp(`--build-arg ${name}=(\\S+)@sha256:`).exec(page) ?? [];

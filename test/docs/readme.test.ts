@@ -4,7 +4,12 @@ import { test } from 'node:test';
 import * as z from 'zod';
 import { readPage } from '../../deploy/generate/docs/blocks.ts';
 import type { Report } from '../../src/model/report.ts';
-import { readCommandBlocks, readCurlExamples } from '../cluster/harness/manual.ts';
+import {
+  readCodeBlocks,
+  readCommandBlocks,
+  readCurlExamples,
+  readPastedStatefulSet,
+} from '../cluster/harness/manual.ts';
 import { createFakeView } from '../http/sample-report.ts';
 import { serve } from '../http/test-server.ts';
 import { capturedReports } from '../report/captured-ensemble.ts';
@@ -73,4 +78,13 @@ test('the story on a real cluster finds the commands that install and uninstall 
     const commands = lines.map((line) => /quorum-probe (\w+)/.exec(line)?.[1]);
     assert.deepEqual(commands, ['inject', 'rollout'], marker);
   }
+});
+
+test("the README's container with the readiness probe is an excerpt of the guide's YAML", () => {
+  const listLines = (yaml: string): string[] =>
+    yaml.split('\n').map((line) => line.replace(/ #.*/, '').trim());
+  const [container = ''] = readCodeBlocks('README.md', 'Use it as a readiness probe', 'yaml');
+  assert.match(container, /^ {2}readinessProbe: /m);
+  const complete = listLines(readPastedStatefulSet());
+  for (const line of listLines(container)) assert.ok(complete.includes(line), line);
 });
