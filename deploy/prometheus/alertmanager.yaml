@@ -20,7 +20,7 @@ inhibit_rules:
   - source_matchers:
       - alertname="QuorumLost"
     target_matchers:
-      - alertname=~"QuorumNoLeader|QuorumTwoLeaders|QuorumMarginZero|QuorumMembersMissing|QuorumAtRisk|QuorumPartialPartition|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady|QuorumProbeDown"
+      - alertname=~"QuorumNoLeader|QuorumTwoLeaders|QuorumMarginZero|QuorumMembersMissing|QuorumAtRisk|QuorumPartialPartition|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady|QuorumProbeDown|QuorumProbeRemoved"
     equal:
       - cluster
       - namespace

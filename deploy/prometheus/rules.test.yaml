@@ -1475,9 +1475,134 @@ tests:
               ensemble: zk
               severity: warning
             exp_annotations:
-              description: "Prometheus had targets for data/zk within the last day, but has had none for 15 minutes, so no other alert can fire for this ensemble. An upgrade may have removed the sidecar."
+              description: "Prometheus had targets for data/zk within the last day, but has had none for 15 minutes, so the state of its members is unknown. Either all its pods are gone, which is a total outage, or the sidecar or the ensemble was removed."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumproberemoved
               summary: data/zk has lost all its sidecars.
+
+  - name: The page continues without a gap when the last pod disappears, until the ensemble is back.
+    interval: 1m
+    input_series:
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '1x4 0x4 stale _x69 1x2'
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="etcd",pod="etcd-0"}'
+        values: '1x82'
+      - series: 'kube_statefulset_replicas{namespace="data",statefulset="zk"}'
+        values: '3x82'
+      - series: 'kube_statefulset_status_replicas_ready{namespace="data",statefulset="zk"}'
+        values: '3x4 0x77'
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: QuorumLost
+        exp_alerts:
+          - exp_labels:
+              namespace: data
+              ensemble: zk
+              severity: critical
+            exp_annotations:
+              description: "None of the 3 desired pods of data/zk is ready, and Prometheus reaches none of its sidecars. Check whether the pods can be created, scheduled and started."
+              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
+              summary: data/zk has no quorum.
+      - eval_time: 79m
+        alertname: QuorumLost
+        exp_alerts:
+          - exp_labels:
+              namespace: data
+              ensemble: zk
+              severity: critical
+            exp_annotations:
+              description: "None of the 3 desired pods of data/zk is ready, and Prometheus reaches none of its sidecars. Check whether the pods can be created, scheduled and started."
+              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
+              summary: data/zk has no quorum.
+      - eval_time: 80m
+        alertname: QuorumLost
+
+  - name: A healthy ensemble of two StatefulSets disappears, and pages once neither has a ready pod.
+    interval: 1m
+    input_series:
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="ring",pod="rack-1-0"}'
+        values: '1x4 stale'
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="ring",pod="rack-1-1"}'
+        values: '1x4 stale'
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="ring",pod="rack-2-0"}'
+        values: '1x4 stale'
+      - series: 'kube_statefulset_replicas{namespace="data",statefulset="rack-1"}'
+        values: '2x12'
+      - series: 'kube_statefulset_status_replicas_ready{namespace="data",statefulset="rack-1"}'
+        values: '2x4 0x7'
+      - series: 'kube_statefulset_replicas{namespace="data",statefulset="rack-2"}'
+        values: '3x12'
+      - series: 'kube_statefulset_status_replicas_ready{namespace="data",statefulset="rack-2"}'
+        values: '3x8 0x3'
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: QuorumLost
+      - eval_time: 11m
+        alertname: QuorumLost
+        exp_alerts:
+          - exp_labels:
+              namespace: data
+              ensemble: ring
+              severity: critical
+            exp_annotations:
+              description: "None of the 5 desired pods of data/ring is ready, and Prometheus reaches none of its sidecars. Check whether the pods can be created, scheduled and started."
+              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
+              summary: data/ring has no quorum.
+
+  - name: Removing the sidecar, deleting an ensemble or scaling it to zero does not page.
+    interval: 1m
+    input_series:
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="uninjected",pod="uninjected-0"}'
+        values: '1x4 stale'
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="deleted",pod="deleted-0"}'
+        values: '1x4 stale'
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="scaled",pod="scaled-0"}'
+        values: '1x4 stale'
+      - series: 'kube_statefulset_replicas{namespace="data",statefulset="uninjected"}'
+        values: '3x10'
+      - series: 'kube_statefulset_status_replicas_ready{namespace="data",statefulset="uninjected"}'
+        values: '3x2 2x4 3x2'
+      - series: 'kube_statefulset_replicas{namespace="data",statefulset="deleted"}'
+        values: '3x4 stale'
+      - series: 'kube_statefulset_status_replicas_ready{namespace="data",statefulset="deleted"}'
+        values: '3x4 stale'
+      - series: 'kube_statefulset_replicas{namespace="data",statefulset="scaled"}'
+        values: '3x4 0x5'
+      - series: 'kube_statefulset_status_replicas_ready{namespace="data",statefulset="scaled"}'
+        values: '3x4 0x5'
+      # These StatefulSets are down, but never had a sidecar.
+      - series: 'kube_statefulset_replicas{namespace="data",statefulset="web"}'
+        values: '3x10'
+      - series: 'kube_statefulset_status_replicas_ready{namespace="data",statefulset="web"}'
+        values: '0x10'
+      - series: 'kube_statefulset_replicas{namespace="other",statefulset="deleted"}'
+        values: '3x10'
+      - series: 'kube_statefulset_status_replicas_ready{namespace="other",statefulset="deleted"}'
+        values: '0x10'
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: QuorumLost
+      - eval_time: 10m
+        alertname: QuorumLost
+
+  - name: A target counts as reached only if its sidecar answers.
+    interval: 1m
+    input_series:
+      - series: 'up{namespace="data",ensemble="zk",pod="zk-0",job="quorum-probe"}'
+        values: '1x2'
+      - series: 'up{namespace="data",ensemble="zk",pod="zk-1",job="quorum-probe"}'
+        values: '1x2'
+      - series: 'up{namespace="data",ensemble="zk",pod="zk-2",job="quorum-probe"}'
+        values: '0x2'
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '1x2'
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: QuorumLost
+    promql_expr_test:
+      - expr: sum(cluster_namespace_ensemble:up:sum)
+        eval_time: 2m
+        exp_samples:
+          - value: 1
 
   - name: The mesh's agent answers the scrapes of a dead sidecar.
     interval: 1m
@@ -1522,7 +1647,7 @@ tests:
               job: quorum-probe
               severity: warning
             exp_annotations:
-              description: "Prometheus has discovered no target for the job quorum-probe for 10 minutes, so none of the other alerts can fire."
+              description: "Prometheus has discovered no target for the job quorum-probe for 10 minutes, so the state of all members is unknown."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobeabsent
               summary: Prometheus has no target for any probe.
 

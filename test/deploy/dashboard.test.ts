@@ -52,6 +52,15 @@ for (const { file, text, panels } of dashboards) {
     for (const { expr } of others) assert.deepEqual(findUnknownNames(expr), []);
   });
 
+  test(`the stat panels of ${file} show neither an old value nor 0 if their series disappear`, () => {
+    const targets = panels.filter(({ type }) => type === 'stat').flatMap((panel) => panel.targets);
+    assert.ok(targets.length > 0);
+    for (const { expr, instant, range } of targets) {
+      assert.deepEqual({ instant, range }, { instant: true, range: false }, expr);
+      assert.doesNotMatch(expr, /vector\(/);
+    }
+  });
+
   test(`the panels of ${file} do not overlap`, () => {
     for (const [index, { title, gridPos: a }] of panels.entries()) {
       for (const { title: other, gridPos: b } of panels.slice(index + 1)) {
@@ -62,8 +71,11 @@ for (const { file, text, panels } of dashboards) {
   });
 }
 
-test('every recording rule is used by an alert or a dashboard', () => {
+test('every recording rule is used by an alert, a dashboard or another rule', () => {
   const used = [
+    ...Object.values(buildRecordingRules(DEFAULT_SETTINGS)).map(({ record, expr }) =>
+      expr.replaceAll(record, ''),
+    ),
     ...buildAlerts(DEFAULT_SETTINGS).map(({ expr }) => expr),
     ...dashboards.map(({ text }) => text),
   ].join('\n');

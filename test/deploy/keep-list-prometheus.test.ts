@@ -235,9 +235,9 @@ test('alerts, recording rules and dashboards show the same with the keep-list as
   });
 
   const atSeconds = Date.now() / 1000;
-  for (const { record } of Object.values<RecordingRule>({
-    ...buildRecordingRules(DEFAULT_SETTINGS),
-  })) {
+  // `lostReplicas` has a value only if an ensemble's targets are missing.
+  const { lostReplicas: _, ...records } = buildRecordingRules(DEFAULT_SETTINGS);
+  for (const { record } of Object.values<RecordingRule>(records)) {
     await t.test(`${record} is recorded alike`, async () => {
       const [whole = [], kept = []] = await Promise.all(
         SCRAPES.map((cluster) => prometheus.query(`${record}{cluster="${cluster}"}`, atSeconds)),

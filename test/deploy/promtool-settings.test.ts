@@ -25,6 +25,7 @@ function inFolder(work: (folder: string) => void): void {
 test('rules with custom labels pass the same unit tests', { skip }, () => {
   const { settings } = parseGeneratorArgs(['--by=namespace,statefulset', '--cluster-label=k8s']);
   const unitTests = readFileSync(join(deployFolder, 'prometheus/rules.test.yaml'), 'utf8')
+    .replaceAll('cluster_namespace_ensemble:', 'k8s_namespace_statefulset:')
     .replaceAll('ensemble="', 'statefulset="')
     .replace(/^( +)ensemble: /gm, '$1statefulset: ')
     .replace(/ensemble(?=\\?" label)/g, 'statefulset')

@@ -113,7 +113,10 @@ test('the recording rules query only exported metrics', () => {
     [],
   );
   for (const { record } of records)
-    assert.match(record, /^(cluster_namespace_ensemble(_role)?|statefulset):\w+:(max|sum|count)$/);
+    assert.match(
+      record,
+      /^(cluster_namespace_ensemble(_role|_owner)?|statefulset):\w+:(max|sum|count)$/,
+    );
 });
 
 test('every recording rule that an alert uses exists', () => {

@@ -14,6 +14,8 @@ function buildStats({ selectRecorded, records, selectTarget, settings }: QuerySc
   const { inQuorumMax, marginMax, votersMax, readyCount, readySum, up, roles } = records;
   const countRole = (role: string): string =>
     `sum by (${settings.by.join(', ')}) (${selectRecorded(roles, `role=~"${role}"`)})`;
+  // A count is 0 only if some ensemble is scraped. Otherwise it is unknown.
+  const zero = `0 * count(${selectRecorded(inQuorumMax)})`;
   const buildCount = (
     title: string,
     description: string,
@@ -32,18 +34,18 @@ function buildStats({ selectRecorded, records, selectTarget, settings }: QuerySc
     ),
     buildCount(
       'Without a quorum',
-      'Ensembles in which no scraped member is in a quorum.',
-      `count(${selectRecorded(inQuorumMax)} == 0) or vector(0)`,
+      'Ensembles in which no scraped member is in a quorum, or whose pods are all down.',
+      `count(${selectRecorded(inQuorumMax)} == 0 or ${selectRecorded(records.lostReplicas)}) or ${zero}`,
     ),
     buildCount(
       'Without a leader',
       'Ensembles in which no scraped member is the leader. Only systems with a visible leader count.',
-      `count(${countRole('leader')} == 0 and ${countRole('member|standalone')} == 0) or vector(0)`,
+      `count(${countRole('leader')} == 0 and ${countRole('member|standalone')} == 0) or ${zero}`,
     ),
     buildCount(
       'No failure tolerance',
       'Ensembles of three or more voters that lose their quorum if one more voter fails.',
-      `count(${selectRecorded(marginMax)} == 0 and ${selectRecorded(votersMax)} >= 3) or vector(0)`,
+      `count(${selectRecorded(marginMax)} == 0 and ${selectRecorded(votersMax)} >= 3) or ${zero}`,
     ),
     buildCount(
       'Not ready',
@@ -73,7 +75,9 @@ function buildTables({ selectRecorded, records, settings }: QueryScope): Panels 
         description: 'The current state of each ensemble. Click a name to open its dashboard.',
         columns: 14,
         queries: [
-          each(selectRecorded(records.inQuorumSum)),
+          each(
+            `${selectRecorded(records.inQuorumSum)} or 0 * ${selectRecorded(records.lostReplicas)}`,
+          ),
           each(selectRecorded(records.votersMax)),
           each(selectRecorded(records.marginMax)),
           each(selectRecorded(records.readySum)),

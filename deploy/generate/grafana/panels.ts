@@ -38,7 +38,12 @@ type QueriedPanel<T> = Builder<Panel> & {
   unit(unit: string): T;
 };
 
-function configurePanel<T extends QueriedPanel<T>>(panel: T, spec: PanelSpec, rows: number): T {
+function configurePanel<T extends QueriedPanel<T>>(
+  panel: T,
+  spec: PanelSpec,
+  rows: number,
+  createQuery = (): DataqueryBuilder => new DataqueryBuilder(),
+): T {
   const titled = panel
     .title(spec.title)
     .description(spec.description)
@@ -48,7 +53,7 @@ function configurePanel<T extends QueriedPanel<T>>(panel: T, spec: PanelSpec, ro
   const withUnit = spec.unit === undefined ? titled : titled.unit(spec.unit);
   return spec.queries.reduce(
     (all, { expr, legend }, index) =>
-      all.withTarget(new DataqueryBuilder().refId(getRefId(index)).expr(expr).legendFormat(legend)),
+      all.withTarget(createQuery().refId(getRefId(index)).expr(expr).legendFormat(legend)),
     withUnit,
   );
 }
@@ -77,7 +82,9 @@ export function buildStat(spec: PanelSpec, healthy: HealthyRange): StatBuilder {
           { value: null, color: 'green' },
           { value: healthy.upTo + 1, color: 'red' },
         ];
-  return configurePanel(new StatBuilder(), spec, 4)
+  // With a range query, Grafana would keep showing the last value of a series that has disappeared.
+  return configurePanel(new StatBuilder(), spec, 4, () => new DataqueryBuilder().instant())
+    .mappings([buildUnknownMapping(0)])
     .noValue('unknown')
     .thresholds(new ThresholdsConfigBuilder().mode(ThresholdsMode.Absolute).steps(steps));
 }
@@ -90,14 +97,18 @@ function buildMappings(states: readonly State[]): ValueMapping[] {
         states.map(({ value, text, color }, index) => [String(value), { text, color, index }]),
       ),
     },
-    {
-      type: MappingType.SpecialValue,
-      options: {
-        match: SpecialValueMatch.NullAndNan,
-        result: { text: 'unknown', color: 'gray', index: states.length },
-      },
-    },
+    buildUnknownMapping(states.length),
   ];
+}
+
+function buildUnknownMapping(index: number): ValueMapping {
+  return {
+    type: MappingType.SpecialValue,
+    options: {
+      match: SpecialValueMatch.NullAndNan,
+      result: { text: 'unknown', color: 'gray', index },
+    },
+  };
 }
 
 /** Builds a state timeline panel with one lane per series. */

@@ -1,3 +1,4 @@
+import { buildSidecarUpQuery } from '../prometheus/sidecar-up.ts';
 import { buildStat, buildTable, buildTimeline } from './panels.ts';
 import type { Panels } from './rows.ts';
 import type { QueryScope } from './scope.ts';
@@ -140,7 +141,7 @@ function buildTables({ select, selectTarget, settings }: QueryScope): Panels {
         description: 'The scraped pods. Click a pod to open its status page.',
         columns: 8,
         queries: [
-          { expr: each(selectTarget('up')), legend: '' },
+          { expr: each(buildSidecarUpQuery(settings, selectTarget('up'))), legend: '' },
           { expr: each(select('ready')), legend: '' },
         ],
       },

@@ -78,11 +78,12 @@ function buildLostAlert(context: AlertContext): Alert {
   const { settings, templates, records } = context;
   return {
     name: 'QuorumLost',
-    expr: `${records.inQuorumMax.record} == 0`,
+    // Both sides have the same labels, so the alert keeps firing when the last pod disappears.
+    expr: `${records.inQuorumMax.record} == 0 or ${records.lostReplicas.record}`,
     for: '1m',
     severity: 'critical',
     summary: `${templates.ensemble} has no quorum.`,
-    description: `None of the scraped members of ${templates.ensemble} is in a quorum:${listPodsOutOfQuorum(context)}. ${buildImpactTemplate(settings)} Critical findings:${listCriticalFindings(context)}.`,
+    description: `{{ if gt $value 0.0 }}None of the {{ $value }} desired pods of ${templates.ensemble} is ready, and Prometheus reaches none of its sidecars. Check whether the pods can be created, scheduled and started.{{ else }}None of the scraped members of ${templates.ensemble} is in a quorum:${listPodsOutOfQuorum(context)}. ${buildImpactTemplate(settings)} Critical findings:${listCriticalFindings(context)}.{{ end }}`,
   };
 }
 

@@ -1,5 +1,6 @@
 import { type Alert, type AlertContext, maxBy } from './alert.ts';
 import { getGroupingLabels } from './settings.ts';
+import { buildSidecarUpQuery } from './sidecar-up.ts';
 
 /** Builds the alerts about the probes themselves, on which all other alerts depend. */
 export function buildProbeAlerts(context: AlertContext): readonly Alert[] {
@@ -10,13 +11,11 @@ function buildScrapeAlerts({ settings, templates }: AlertContext): readonly Aler
   const ensemble = settings.by.at(-1) ?? '';
   const names = getGroupingLabels(settings).slice(settings.by.length - 1);
   const up = `up{job="${settings.job}"}`;
-  const target = [...settings.by.slice(0, -1), 'pod', 'instance'].join(', ');
   const grouping = getGroupingLabels(settings).join(', ');
   return [
     {
       name: 'QuorumProbeDown',
-      // Istio's agent answers a scrape of its merged metrics even if the sidecar does not.
-      expr: `${up} == 0 or (${up} unless on (${target}) quorum_probe_in_quorum)`,
+      expr: `(${buildSidecarUpQuery(settings, up)}) == 0`,
       for: '5m',
       severity: 'warning',
       summary: `The probe in ${templates.pod} cannot be scraped.`,
@@ -29,7 +28,7 @@ function buildScrapeAlerts({ settings, templates }: AlertContext): readonly Aler
       for: '10m',
       severity: 'warning',
       summary: 'Prometheus has no target for any probe.',
-      description: `Prometheus has discovered no target for the job ${settings.job} for 10 minutes, so none of the other alerts can fire.`,
+      description: `Prometheus has discovered no target for the job ${settings.job} for 10 minutes, so the state of all members is unknown.`,
     },
     {
       name: 'QuorumProbeRemoved',
@@ -37,7 +36,8 @@ function buildScrapeAlerts({ settings, templates }: AlertContext): readonly Aler
       for: '15m',
       severity: 'warning',
       summary: `${templates.ensemble} has lost all its sidecars.`,
-      description: `Prometheus had targets for ${templates.ensemble} within the last day, but has had none for 15 minutes, so no other alert can fire for this ensemble. An upgrade may have removed the sidecar.`,
+      description: `Prometheus had targets for ${templates.ensemble} within the last day, but has had none for 15 minutes, so the state of its members is unknown. Either all its pods are gone, which is a total outage, or the sidecar or the ensemble was removed.`,
+      inhibitedByEnsemble: ['QuorumLost'],
     },
     {
       name: 'QuorumProbeUnlabelled',

@@ -4,6 +4,7 @@ import {
   type RuleSettings,
   supportsLegacyLabel,
 } from './settings.ts';
+import { buildSidecarUpQuery } from './sidecar-up.ts';
 
 /** A per-ensemble aggregate that Prometheus evaluates once for the alerts and dashboards. */
 export interface RecordingRule {
@@ -22,6 +23,10 @@ export interface RecordingRules {
   readonly readySum: RecordingRule;
   readonly readyCount: RecordingRule;
   readonly up: RecordingRule;
+  /** The StatefulSets of each ensemble, in the label `owner_name`. */
+  readonly owners: RecordingRule;
+  /** The desired replicas of an ensemble that has neither a ready pod nor a scraped sidecar. */
+  readonly lostReplicas: RecordingRule;
 }
 
 /** Builds the recording rules, aggregated by the configured ensemble labels. */
@@ -55,7 +60,51 @@ export function buildRecordingRules(settings: RuleSettings): RecordingRules {
     readyCount: aggregate('count', 'quorum_probe_ready'),
     up: {
       record: `${level}:up:sum`,
-      expr: `sum by (${by.join(', ')}) (up{job="${settings.job}"})`,
+      expr: `sum by (${by.join(', ')}) (${buildSidecarUpQuery(settings, `up{job="${settings.job}"}`)})`,
+    },
+    ...buildOutageRecords(settings),
+  };
+}
+
+/**
+ * How long an ensemble's StatefulSets are remembered after its last scrape. This time covers the
+ * delay of kube-state-metrics and a restart of Prometheus. It does not run during an outage.
+ */
+const OWNER_RETENTION = '1h';
+
+/**
+ * Builds the recording rules that detect an outage which leaves no sidecar to report it. Prometheus
+ * has no target for a pod without an address, so only kube-state-metrics can tell such an outage from
+ * a removal: a StatefulSet without sidecars has ready pods, and a removed one wants no replicas.
+ */
+function buildOutageRecords(
+  settings: RuleSettings,
+): Pick<RecordingRules, 'owners' | 'lostReplicas'> {
+  const level = settings.by.join('_');
+  const ensemble = getGroupingLabels(settings).join(', ');
+  const owner = [...settings.by.slice(0, -1), 'owner_name'].join(', ');
+  const owners = `${level}_owner:quorum_probe_in_quorum:count`;
+  const lostReplicas = `${level}:lost_replicas:sum`;
+  const remembered = `last_over_time(${owners}[${OWNER_RETENTION}])`;
+  const sumOverOwners = (metric: string): string =>
+    `sum by (${ensemble}) ((${remembered} > bool 0) * on (${owner}) group_left () max by (${owner}) (label_replace(${metric}, "owner_name", "$1", "statefulset", "(.+)")))`;
+  return {
+    // The pods' names identify the StatefulSets, because an ensemble can have another name and can
+    // span several StatefulSets.
+    owners: {
+      record: owners,
+      expr: [
+        `count by (${ensemble}, owner_name) (label_replace(quorum_probe_in_quorum, "owner_name", "$1", "pod", "(.+)-[0-9]+"))`,
+        `or (${remembered} and on (${ensemble}) ${lostReplicas})`,
+      ].join('\n'),
+    },
+    lostReplicas: {
+      record: lostReplicas,
+      expr: [
+        `${sumOverOwners('kube_statefulset_replicas')} > 0`,
+        `and ${sumOverOwners('kube_statefulset_status_replicas_ready')} == 0`,
+        `unless on (${ensemble}) quorum_probe_in_quorum`,
+      ].join('\n'),
     },
   };
 }
