@@ -84,7 +84,7 @@ export function detectProxyForwardingToLoopback(
       'no connection comes from 127.0.0.6, which the mesh proxy would use as its source address if it forwarded traffic to the pod IP',
       ...resets,
     ],
-    cause: `Failed connections do not prove this fault, because a proxy that rejects the peers, for example over a TLS mismatch, can look the same. If the proxy does deliver to loopback, ${GENERIC_CAUSE}`,
+    cause: `${GENERIC_CAUSE} Failed connections do not prove this fault, because a proxy that rejects the peers, for example over a TLS mismatch, can look the same.`,
     remedy: `Confirm the cause before you change anything: run quorum-probe diagnose, set --ask envoy, or look for 127.0.0.1 in the output of \`kubectl exec POD -c istio-proxy -- pilot-agent request GET clusters | grep "^inbound"\`. If it is confirmed, apply one of these fixes. ${listAllRemedies(evaluation)}`,
   });
 }
