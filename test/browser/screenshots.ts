@@ -5,12 +5,17 @@
 import { mkdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { Browser } from 'playwright-core';
+import { queryMeshProxy } from '../../src/collectors/envoy/query-once.ts';
 import { EMPTY_TIMELINE } from '../../src/http/page/timeline.ts';
 import type { PageState } from '../../src/http/page/view.ts';
+import type { EnvoyResponse } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { summarizeEnsembleHealth } from '../../src/quorum/ensemble/summary.ts';
 import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
+import { buildResponse } from '../collectors/envoy/fake-admin.ts';
+import { readLoopbackConfiguration } from '../demo/mesh-proxy.ts';
+import { ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
 import { NOW, NOW_MS } from '../http/page/states.ts';
 import { listByName, scanCapture } from '../quorum/scans.ts';
 import { answered, PODS } from '../report/captured-ensemble.ts';
@@ -28,14 +33,14 @@ const PICTURES = [
     file: 'ensemble.png',
     capture: 'none-basic/follower-down-3s',
     pod: 1,
-    queriesPeers: true,
+    queriesEnvoy: false,
     lastSection: 'graph',
   },
   {
     file: 'mesh.png',
     capture: 'loopback-podip/16s',
     pod: 0,
-    queriesPeers: false,
+    queriesEnvoy: true,
     lastSection: 'ports',
   },
 ] as const;
@@ -43,13 +48,25 @@ const PICTURES = [
 mkdirSync(IMAGES, { recursive: true });
 const browser = await launch();
 for (const picture of PICTURES) {
-  const state = await loadState(picture.capture, picture.pod, picture.queriesPeers);
+  const state = await loadState(picture.capture, picture.pod, picture.queriesEnvoy);
   await takeScreenshot(browser, state, picture.file, picture.lastSection);
 }
 await browser.close();
 
+function queryDemoProxy(): Promise<EnvoyResponse> {
+  const configuration = readLoopbackConfiguration(ZOOKEEPER_PORTS);
+  return queryMeshProxy(zookeeper, {
+    get: async (path) => ({
+      kind: 'body',
+      elapsedMs: 0,
+      text: JSON.stringify(buildResponse(new URL(path, 'http://localhost'), configuration)),
+    }),
+  });
+}
+
 /** Builds the page state of one pod from a capture. */
-async function loadState(capture: string, pod: number, queriesPeers: boolean): Promise<PageState> {
+async function loadState(capture: string, pod: number, queriesEnvoy: boolean): Promise<PageState> {
+  const envoy = queriesEnvoy ? { answer: await queryDemoProxy(), atMs: 0 } : null;
   const names = new Map(
     MEMBERS.map((name, at) => [
       name,
@@ -62,7 +79,7 @@ async function loadState(capture: string, pod: number, queriesPeers: boolean): P
         `${CAPTURES}/zookeeper/${capture}/${at}`,
         address,
         { ensemble: listByName(...MEMBERS), podName: `zk-${at}` },
-        { names, at: NOW },
+        { names, at: NOW, asked: { envoy } },
       ),
     ),
   );
@@ -71,7 +88,7 @@ async function loadState(capture: string, pod: number, queriesPeers: boolean): P
   const others = reports.flatMap((report, at) =>
     at === pod ? [] : [[MEMBERS[at] ?? '', answered(report)] as const],
   );
-  const answers = queriesPeers ? new Map(others) : null;
+  const answers = new Map(others);
   const ensemble = buildEnsembleView({ own, answers, profile: zookeeper, observers: new Set() });
   const { ensemble: summary } = summarizeEnsembleHealth(ensemble, zookeeper.quorum, {
     at: NOW,

@@ -26,6 +26,8 @@ export interface AgentOptions {
   readonly watched?: { readonly name: string; readonly address: string };
   /** The value of `--ask`. With `peers`, all agents must listen on the same port. */
   readonly ask?: string;
+  /** The value of `--envoy-admin`. */
+  readonly envoyAdmin?: string;
   readonly ports: Ports;
   /** `[HOST:]PORT` */
   readonly listen: string;
@@ -48,6 +50,7 @@ export function buildAgentArguments(options: AgentOptions): string[] {
     `--settle=${options.settleMs}ms`,
     `--listen=${options.listen}`,
     ...(options.ask === undefined ? [] : [`--ask=${options.ask}`]),
+    ...(options.envoyAdmin === undefined ? [] : [`--envoy-admin=${options.envoyAdmin}`]),
     '--log-level=error',
   ];
 }

@@ -71,6 +71,26 @@ test('the real probe names the cause of each fault and recovers', {
     output,
     /^mesh-loopback-delivery \(.*^(?:server-unresponsive|unread-bytes|accept-queue-backlog) \(.*has been elected/ms,
   );
+  assert.match(output, /^ {2}cause {3}The mesh has meshConfig\.inboundTrafficPolicy/m);
+  assert.doesNotMatch(output, /^mesh-loopback-delivery .*suspected/m);
+});
+
+test('the healthy ensemble answers that a stop is safe', async () => {
+  let answer = '';
+  async function requestStop({ stdin }: ChildProcess, printed: string): Promise<void> {
+    const [url = ''] = /http:\/\/\S+/.exec(printed) ?? [];
+    answer = await fetch(`${url}stop-allowed?format=json&wait=60s`).then(
+      (response) => response.text(),
+      String,
+    );
+    stdin?.write('q');
+  }
+  const { code, output } = await runDemo(
+    ['--scenario=healthy', `--program=${buildProgram().path}`],
+    { actions: [[/READY/, requestStop]] },
+  );
+  assert.equal(code, 0, output);
+  assert.match(answer, /"safe": ?true/);
 });
 
 test('the demo fails if the probe stays ready without a leader', async () => {

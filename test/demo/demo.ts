@@ -5,6 +5,7 @@
 import { existsSync } from 'node:fs';
 import { getErrorMessage } from '../../src/model/errors.ts';
 import { type Agent, startAgent } from './agent.ts';
+import { createClientHandler, readClockMs } from './client-port.ts';
 import type { Member } from './member.ts';
 import { forkMember } from './member-process.ts';
 import { findDemoNetwork, findPort } from './network.ts';
@@ -14,6 +15,7 @@ import { SCENARIOS } from './scenarios.ts';
 import { startStandIn, ZOOKEEPER_PORTS } from './stand-in.ts';
 import { listenForKeys, printIntroduction } from './terminal.ts';
 
+const ADMIN_PORT = 15_000;
 const SETTLE_MS = 2_000;
 /** A terminal in raw mode sends Ctrl-C as a character instead of a signal. */
 const QUIT_KEYS = ['q', '\u0003'];
@@ -34,15 +36,22 @@ async function runDemo(options: DemoOptions): Promise<void> {
     options.ports === null ? 'replace' : 'refuse',
   );
   const port = await findPort(options.listenPort, network.addresses);
-  const watched = forkMember(1, network.addresses[0] ?? '', network.ports);
-  const standIn = await startStandIn({ ...network, watched });
+  const adminPort = await findPort(ADMIN_PORT, network.addresses);
+  const settings = { ...network, startMs: readClockMs() };
+  const watched = forkMember(1, network.addresses[0] ?? '', settings);
+  const standIn = await startStandIn({
+    ...network,
+    watched,
+    handleClient: createClientHandler(settings),
+  });
   const startProbe = (member: Member) =>
     startAgent({
       ...network,
       program: options.program,
       watched: member,
-      // Only the watched stand-in responds to status requests.
-      ask: member === watched ? 'server,peers' : 'peers',
+      ask: 'server,peers,envoy',
+      // The members share one network namespace, and therefore one proxy.
+      envoyAdmin: `${watched.address}:${adminPort}`,
       listen: `${member.address}:${port}`,
       settleMs: SETTLE_MS,
     });
@@ -50,7 +59,7 @@ async function runDemo(options: DemoOptions): Promise<void> {
   const agents = [agent, ...standIn.members.slice(1).map(startProbe)];
   try {
     const playing = playUntilQuit(
-      createPlayer({ standIn, watched }, agent, options),
+      createPlayer({ standIn, watched, adminPort }, agent, options),
       agents,
       options,
     );

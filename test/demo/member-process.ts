@@ -1,7 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { buildTestProgramArguments } from '../support/programs.ts';
-import type { Member, Ports } from './member.ts';
+import type { ServerSettings } from './client-port.ts';
+import type { Member } from './member.ts';
 
 /** A stand-in member that runs in a child process, so that it can really hang. */
 export interface FreezableMember extends Member {
@@ -15,9 +16,9 @@ export interface MemberRequest {
   readonly peer: Pick<Member, 'address'>;
 }
 
-export function forkMember(id: number, address: string, ports: Ports): FreezableMember {
+export function forkMember(id: number, address: string, settings: ServerSettings): FreezableMember {
   const program = buildTestProgramArguments('demo/member-program.ts');
-  const child = spawn(process.execPath, [...program, JSON.stringify({ id, address, ports })], {
+  const child = spawn(process.execPath, [...program, JSON.stringify({ id, address, settings })], {
     stdio: ['pipe', 'ignore', 'inherit', 'ipc'],
   });
   const exited = once(child, 'exit');

@@ -8,6 +8,11 @@ export interface Ports {
 }
 type Role = keyof Ports;
 
+export type Mode = 'leader' | 'follower' | 'looking';
+
+/** Takes over a connection to the client port when its first request has arrived. */
+export type ClientHandler = (client: Socket, request: Buffer, mode: Mode) => void;
+
 /** A stand-in server that opens the same TCP sockets as a ZooKeeper server but stores nothing. */
 export interface Member {
   readonly id: number;
@@ -37,7 +42,7 @@ export function createMember(
   id: number,
   address: string,
   ports: Ports,
-  getSrvrResponse?: (hasLeader: boolean) => string,
+  handleClient?: ClientHandler,
 ): Member {
   const servers = new Map<Role, Server>();
   const sockets = new Map<Role, Set<Socket>>();
@@ -69,6 +74,11 @@ export function createMember(
     return socket;
   }
 
+  function getMode(): Mode {
+    if (!sockets.get('quorum')?.size) return 'looking';
+    return servers.has('quorum') ? 'leader' : 'follower';
+  }
+
   function drop(role: Role): void {
     for (const socket of sockets.get(role) ?? []) socket.destroy();
   }
@@ -79,10 +89,7 @@ export function createMember(
     address,
     async start() {
       await listen('client', (client) => {
-        if (getSrvrResponse === undefined) return;
-        client.once('data', () =>
-          client.end(getSrvrResponse(Boolean(sockets.get('quorum')?.size))),
-        );
+        client.once('data', (request: Buffer) => handleClient?.(client, request, getMode()));
       });
       await listen('election', () => {});
     },

@@ -1,5 +1,9 @@
 import { once } from 'node:events';
+import { createServer as createHttpServer } from 'node:http';
 import { connect, createServer } from 'node:net';
+import { buildResponse, type FakeAdminResponses } from '../collectors/envoy/fake-admin.ts';
+import { readEnvoyFixture } from '../collectors/envoy/fixture.ts';
+import type { Ports } from './member.ts';
 import type { StandIn } from './stand-in.ts';
 
 /** The outbound, inbound and health ports by which the probe recognizes an Istio sidecar. */
@@ -7,11 +11,41 @@ const ISTIO_PORTS = [15_001, 15_006, 15_021];
 /** The kernel's counters cover the whole host, so these attempts must outweigh other programs' resets. */
 const RETRY_MS = 20;
 
+/** Returns the configuration that Istiod generates with `inboundTrafficPolicy.mode: LOCALHOST`. */
+export function readLoopbackConfiguration(ports: Ports): FakeAdminResponses {
+  const replacements: Readonly<Record<string, number>> = {
+    2181: ports.client,
+    2888: ports.quorum,
+    3888: ports.election,
+  };
+  const recorded = JSON.parse(
+    readEnvoyFixture('istiod/exclude-inbound-ports-localhost').replace(/\d+/g, (digits) =>
+      String(replacements[digits] ?? digits),
+    ),
+  );
+  // The recorded pod avoids the fault with an annotation that excludes its peer ports from the mesh.
+  recorded.server_info.node.metadata.ANNOTATIONS = {};
+  return {
+    serverInfo: recorded.server_info,
+    clusters: recorded.clusters_answer,
+    listeners: recorded.listeners_answer_all_inbound,
+  };
+}
+
 /**
- * Reproduces what the kernel shows if an Istio sidecar delivers to loopback: the proxy's listeners,
+ * Reproduces an Istio sidecar that delivers to loopback: the proxy's listeners, its admin interface,
  * and local connection attempts that are refused. Returns a function that removes the proxy.
  */
-export async function startFaultyProxy({ watched, ports }: StandIn): Promise<() => void> {
+export async function startFaultyProxy(
+  { watched, ports }: StandIn,
+  adminPort: number,
+): Promise<() => void> {
+  const configuration = readLoopbackConfiguration(ports);
+  const admin = createHttpServer((request, response) => {
+    const url = new URL(request.url ?? '/', 'http://localhost');
+    response.end(JSON.stringify(buildResponse(url, configuration)));
+  }).listen(adminPort, watched.address);
+  await once(admin, 'listening');
   const servers = ISTIO_PORTS.map((port) =>
     createServer((socket) => socket.destroy()).listen(port, watched.address),
   );
@@ -25,6 +59,7 @@ export async function startFaultyProxy({ watched, ports }: StandIn): Promise<() 
   }, RETRY_MS);
   return () => {
     clearInterval(attempts);
+    admin.close();
     for (const server of servers) server.close();
   };
 }

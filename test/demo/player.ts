@@ -21,7 +21,7 @@ export interface Player {
 }
 
 export function createPlayer(
-  ensemble: Pick<ScenarioContext, 'standIn' | 'watched'>,
+  ensemble: Pick<ScenarioContext, 'standIn' | 'watched' | 'adminPort'>,
   agent: Agent,
   options: DemoOptions,
 ): Player {
@@ -46,6 +46,10 @@ export function createPlayer(
 
   const context: ScenarioContext = {
     ...ensemble,
+    async waitFor(event, condition) {
+      printText(event);
+      await waitForReport(condition);
+    },
     async show(event, condition) {
       printText(event);
       printReport(await waitForReport(condition));

@@ -8,8 +8,12 @@ export interface ScenarioContext {
   readonly standIn: StandIn;
   /** The member whose status page the user watches. */
   readonly watched: FreezableMember;
+  /** The port on which the sidecars query Envoy's admin interface. */
+  readonly adminPort: number;
   /** Announces an event, waits until the probe's report meets the condition, and prints the report. */
   show(event: string, condition: (report: Report) => boolean): Promise<void>;
+  /** Like `show`, but does not print the report. */
+  waitFor(event: string, condition: (report: Report) => boolean): Promise<void>;
   /** Gives the user time to read. */
   pause(): Promise<void>;
   /** Like `pause`, but a scenario that the user selected stays in this state until the next key. */
@@ -23,7 +27,14 @@ export interface Scenario {
   play(context: ScenarioContext): Promise<void>;
 }
 
-export function isHealthy({ ready, verdict, ensemble }: Report): boolean {
+function hasProxyConfiguration({ asked }: Report): boolean {
+  return asked.envoy?.state === 'answered';
+}
+
+export function isHealthy(report: Report): boolean {
+  // Until its next poll, the sidecar would blame the removed proxy for the next scenario's fault.
+  if (hasProxyConfiguration(report)) return false;
+  const { ready, verdict, ensemble } = report;
   return ready && verdict === 'healthy' && ensemble.verdict === 'healthy';
 }
 
@@ -43,13 +54,22 @@ export const SCENARIOS: readonly Scenario[] = [
   {
     name: 'mesh',
     title: 'The mesh delivers to loopback',
-    async play({ standIn, show, hold }) {
-      await standIn.disconnectAll();
-      const stopProxy = await startFaultyProxy(standIn);
+    async play({ standIn, adminPort, waitFor, show, hold }) {
+      const stopProxy = await startFaultyProxy(standIn, adminPort);
       try {
+        await waitFor(
+          'A mesh proxy is starting. The sidecar reads its configuration within 15 seconds.',
+          hasProxyConfiguration,
+        );
+        await standIn.disconnectAll();
         await show(
-          'A mesh proxy now sends peer traffic to an address on which the server does not listen. Every server is still running, so a TCP check would pass.',
-          isUnreadyWith('mesh-loopback-delivery'),
+          'The proxy now sends peer traffic to an address on which the server does not listen. Every server is still running, so a TCP check would pass.',
+          ({ ready, findings }) =>
+            !ready &&
+            findings.some(
+              ({ code, certainty }) =>
+                code === 'mesh-loopback-delivery' && certainty === 'confirmed',
+            ),
         );
         await hold();
       } finally {

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { createMember, type Member, type Ports } from './member.ts';
+import { type ClientHandler, createMember, type Member, type Ports } from './member.ts';
 
 export const ZOOKEEPER_PORTS: Ports = { client: 2181, quorum: 2888, election: 3888 };
 
@@ -32,18 +32,17 @@ export interface StandInOptions {
   readonly ports?: Ports;
   /** Replaces the first member, for example with one that runs in its own process. */
   readonly watched?: Member;
-  /** The response to `srvr`. Without it, the client ports never respond. */
-  readonly srvr?: string;
+  /** Answers the clients. Without it, the client ports never respond. */
+  readonly handleClient?: ClientHandler;
 }
 
 /** Starts all members, links every pair and elects the largest id. */
 export async function startStandIn(options: StandInOptions): Promise<StandIn> {
   const ports = options.ports ?? ZOOKEEPER_PORTS;
-  const { srvr } = options;
   const members = options.addresses.map((address, index) =>
     index === 0 && options.watched
       ? options.watched
-      : createMember(index + 1, address, ports, srvr === undefined ? undefined : () => srvr),
+      : createMember(index + 1, address, ports, options.handleClient),
   );
   const [watched] = members;
   if (watched === undefined) throw new Error('a stand-in needs at least one address');

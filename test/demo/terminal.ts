@@ -26,7 +26,7 @@ export function printText(text: string): void {
 export function printIntroduction({ members }: StandIn): void {
   const names = members.map(({ name, address }) => `${name} (${address})`).join(', ');
   printText(
-    `Three real sidecars watch ${names}. The servers and the mesh proxy are stand-ins: they open real sockets like ZooKeeper and Istio do, but they store and forward nothing. No result is recorded or scripted.`,
+    `Three real sidecars watch ${names}. The servers and the mesh proxy are stand-ins: they open real sockets and answer status requests like ZooKeeper and Istio do, but they store and forward nothing. No result is recorded or scripted.`,
   );
 }
 

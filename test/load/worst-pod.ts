@@ -17,7 +17,11 @@ const ADMIN_PORT = 15_000;
 const CHANGE_EVERY_MS = 5_000;
 
 const [watched = '', ...others] = WORST_MEMBERS;
-const ensemble = await startStandIn({ addresses: WORST_MEMBERS, srvr: fixture('srvr/leader.txt') });
+const srvr = fixture('srvr/leader.txt');
+const ensemble = await startStandIn({
+  addresses: WORST_MEMBERS,
+  handleClient: (client) => client.end(srvr),
+});
 const probes = new Map<string, Server>();
 for (const address of others) probes.set(address, createPeerSidecar(address));
 createHttpServer((request, response) => response.end(getAdminResponse(request.url ?? ''))).listen(
