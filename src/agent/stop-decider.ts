@@ -151,8 +151,8 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
   };
 }
 
-function hasFailed({ name, result }: StopCheck): boolean {
-  return result === 'failed' && name !== 'election' && name !== 'mesh';
+function hasFailed({ name, kind }: StopCheck): boolean {
+  return kind === 'failed' && name !== 'election' && name !== 'mesh';
 }
 
 /** A connection counts only from its second scan, so a new sidecar can mistake a leader for a candidate. */

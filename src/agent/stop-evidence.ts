@@ -110,11 +110,12 @@ function collectMeshEvidence(
   }
   const latest = checkProxyConfiguration(envoy?.answer, profile, canTestMesh);
   // The next report names the fault if the latest configuration has a known one.
-  const isReportOutdated = reported === 'passed' && latest.result !== 'passed';
-  const pending = leaveCheckUnknown("the mesh proxy's configuration is still being checked", {
-    isCovered: true,
-    risk: 'quorum-at-risk',
-  });
+  const isReportOutdated = reported === 'passed' && latest.kind !== 'passed';
+  const pending = leaveCheckUnknown(
+    'pending',
+    "the mesh proxy's configuration is still being checked",
+    'quorum-at-risk',
+  );
   return {
     needsTest,
     ownConfiguration: isProxyConfigurationRecent && !isReportOutdated ? latest : pending,

@@ -1,5 +1,5 @@
 import { type Request, type Response, Router } from 'express';
-import type { StopAnswer } from '../model/stop-checks.ts';
+import { type StopAnswer, toCheckResult } from '../model/stop-checks.ts';
 import { replaceControlCharacters } from '../util/terminal.ts';
 import { hasJsonParameter } from './health.ts';
 import { keepConnectionOpen } from './server.ts';
@@ -133,12 +133,14 @@ export function formatStopAnswer({ kind, reason, release, checks }: StopAnswer):
     safe: kind === 'allowed' && release === null,
     release,
     reason: replaceControlCharacters(reason),
-    checks: checks.map(({ name, result, reason: why, risk }) => ({
-      name,
-      result,
-      reason: replaceControlCharacters(why),
-      ...(risk && { risk }),
+    checks: checks.map((check) => ({
+      name: check.name,
+      result: toCheckResult(check),
+      reason: replaceControlCharacters(check.reason),
+      ...(check.risk && { risk: check.risk }),
     })),
-    notCovered: checks.filter(({ isCovered }) => !isCovered).map(({ name }) => name),
+    notCovered: checks
+      .filter((check) => check.kind === 'not-covered' || check.kind === 'waived')
+      .map(({ name }) => name),
   };
 }

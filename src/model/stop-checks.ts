@@ -30,18 +30,32 @@ export type StopCheckName =
   | 'mesh'
   | 'confirmed-votes';
 
+/** The results in the JSON of `/stop-allowed`, which `toCheckResult` derives from the outcomes. */
 export const CHECK_RESULTS = ['passed', 'failed', 'unknown'] as const;
 export type CheckResult = (typeof CHECK_RESULTS)[number];
 
+/**
+ * - `passed`: evidence shows that the stop meets the condition.
+ * - `failed`: evidence shows that it does not. The stop waits.
+ * - `pending`: evidence that should arrive is missing. The stop waits.
+ * - `not-covered`: waiting cannot bring the evidence, for example because nothing is configured to
+ *   collect it. The stop does not wait, but it is not called safe.
+ * - `waived`: the servers have said that their own configuration forbids the check. The stop can be
+ *   safe, and the answer names the gap. Only `same-data` has this outcome.
+ */
+type OutcomeKind = 'passed' | 'failed' | 'pending' | 'not-covered' | 'waived';
+
+/**
+ * The outcome of a check that does not apply, and that the answer omits. It must follow from the
+ * profile or from positive evidence, and never from missing evidence.
+ */
+export const NOT_NEEDED = { kind: 'not-needed' } as const;
+export type OptionalOutcome = CheckOutcome | typeof NOT_NEEDED;
+
 export interface CheckOutcome {
-  readonly result: CheckResult;
+  readonly kind: OutcomeKind;
   /** A clause that can follow "because" in a message. */
   readonly reason: string;
-  /**
-   * False if the result is unknown because nothing is configured that could make the check. Waiting
-   * cannot change such a result.
-   */
-  readonly isCovered: boolean;
   /** The risk that a person can accept instead. A failed check has one only if time may not remove the fault. */
   readonly risk: RolloutRisk | null;
 }
@@ -64,28 +78,31 @@ export interface StopAnswer {
 }
 
 export function passCheck(reason: string): CheckOutcome {
-  return { result: 'passed', reason, isCovered: true, risk: null };
+  return { kind: 'passed', reason, risk: null };
 }
 
 export function failCheck(reason: string, risk: RolloutRisk | null = null): CheckOutcome {
-  return { result: 'failed', reason, isCovered: true, risk };
+  return { kind: 'failed', reason, risk };
 }
 
 export function leaveCheckUnknown(
+  kind: Exclude<OutcomeKind, 'passed' | 'failed'>,
   reason: string,
-  { isCovered, risk = null }: { readonly isCovered: boolean; readonly risk?: RolloutRisk | null },
+  risk: RolloutRisk | null = null,
 ): CheckOutcome {
-  return { result: 'unknown', reason, isCovered, risk };
+  return { kind, reason, risk };
 }
 
-/** A stop is safe only if every check that it needs has passed. */
+export function toCheckResult({ kind }: CheckOutcome): CheckResult {
+  return kind === 'passed' || kind === 'failed' ? kind : 'unknown';
+}
+
 export function isStopSafe(checks: readonly CheckOutcome[]): boolean {
-  return checks.every(({ result }) => result === 'passed');
+  return checks.every(({ kind }) => kind === 'passed' || kind === 'waived');
 }
 
-/** Returns true if the stop must wait for the check, because it has failed or can still be made. */
-export function blocksStop({ result, isCovered }: CheckOutcome): boolean {
-  return result !== 'passed' && isCovered;
+export function blocksStop({ kind }: OptionalOutcome): boolean {
+  return kind === 'failed' || kind === 'pending';
 }
 
 export function joinReasons(checks: readonly CheckOutcome[]): string {

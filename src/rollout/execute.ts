@@ -237,7 +237,7 @@ export async function consultSidecar(
   const { objections, unchecked } = mergeChecks(checks, usable, acceptedRisks);
   // Waiting does not repair diverged data, which a sidecar can see under constant writes too.
   const diverged = objections.find(
-    ({ result, risk }) => result === 'failed' && risk === 'data-diverged',
+    ({ kind, risk }) => kind === 'failed' && risk === 'data-diverged',
   );
   if (diverged !== undefined) {
     const text = `${pod.name} cannot stop, because its sidecar reports that ${diverged.reason}. Run quorum-probe explain data-diverged for the remedy.`;

@@ -1,6 +1,6 @@
 /** Combines the checks that `rollout` has made itself with those of the pod's sidecar. */
 import type { RolloutRisk } from '../model/rollout-risks.ts';
-import { blocksStop, type StopCheck } from '../model/stop-checks.ts';
+import { blocksStop, type StopCheck, toCheckResult } from '../model/stop-checks.ts';
 import { type SidecarAnswer, WHOLE_ANSWER } from './sidecar-veto.ts';
 
 export interface MergedChecks {
@@ -20,13 +20,13 @@ export function mergeChecks(
 ): MergedChecks {
   const { checks = [], arePeersAlike = true, hasCredentials = false } = answer ?? {};
   const hasPassed = (list: readonly StopCheck<string>[], check: StopCheck<string>): boolean =>
-    list.some(({ name, result }) => name === check.name && result === 'passed');
+    list.some(({ name, kind }) => name === check.name && kind === 'passed');
   const isAccepted = ({ risk }: StopCheck<string>): boolean =>
     risk !== null && acceptedRisks.includes(risk);
 
   function objects(check: StopCheck<string>): boolean {
     if (!blocksStop(check) || isAccepted(check)) return false;
-    const isUnasked = check.name === WHOLE_ANSWER && check.result === 'unknown';
+    const isUnasked = check.name === WHOLE_ANSWER && toCheckResult(check) === 'unknown';
     if (isUnasked) return true;
     // The members of a split brain count different voters, and a person has accepted that.
     if (COUNTS.includes(check.name) && (!arePeersAlike || acceptedRisks.includes('split-brain')))
@@ -40,9 +40,11 @@ export function mergeChecks(
   }
 
   const theirs = checks.filter(
-    (check) => check.result !== 'passed' && !own.some(({ name }) => name === check.name),
+    (check) => check.kind !== 'passed' && !own.some(({ name }) => name === check.name),
   );
-  const unknown = own.filter((check) => check.result === 'unknown' && !hasPassed(checks, check));
+  const unknown = own.filter(
+    (check) => toCheckResult(check) === 'unknown' && !hasPassed(checks, check),
+  );
   return {
     objections: checks.filter(objects),
     unchecked: [...unknown, ...theirs].filter((check) => !isAccepted(check)),

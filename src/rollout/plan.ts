@@ -207,7 +207,7 @@ function replaceVotingMember(
       isAboutOutsiders(check) ? !doOthersServe : !acceptedRisks.some((risk) => risk === check.risk),
     );
   const { risk = null, reason = '' } =
-    blocking.find((check) => check.result === 'failed' && check.risk !== null) ?? {};
+    blocking.find((check) => check.kind === 'failed' && check.risk !== null) ?? {};
   if (risk !== null) return { kind: 'refuse', ...explainUnsafeStop(state, pod, { risk, reason }) };
   if (blocking.length > 0)
     return wait(`${pod.name} cannot stop safely: ${explainBlockingChecks(state, blocking)}`);
@@ -251,8 +251,8 @@ function waitForData(
       );
 }
 
-function reliesOnConnections({ name, result }: StopCheck): boolean {
-  return name === 'confirmed-votes' && result !== 'passed';
+function reliesOnConnections({ name, kind }: StopCheck): boolean {
+  return name === 'confirmed-votes' && kind !== 'passed';
 }
 
 function explainBlockingChecks({ pods }: RolloutState, blocking: readonly StopCheck[]): string {

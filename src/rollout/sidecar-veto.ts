@@ -96,8 +96,11 @@ async function requestChecks(
   ];
 }
 
-function describeMissingAnswer(reason: string, isCovered: boolean): StopCheck<string> {
-  const outcome = leaveCheckUnknown(`the sidecar cannot be asked (${reason})`, { isCovered });
+function describeMissingAnswer(reason: string, mayAnswerLater: boolean): StopCheck<string> {
+  const outcome = leaveCheckUnknown(
+    mayAnswerLater ? 'pending' : 'not-covered',
+    `the sidecar cannot be asked (${reason})`,
+  );
   return { name: WHOLE_ANSWER, ...outcome };
 }
 
@@ -126,13 +129,16 @@ export function parseSidecarChecks(body: string): StopCheck<string>[] {
   const answer = answerSchema.safeParse(decodeAnswer(body)).data;
   if (answer === undefined) return [describeMissingAnswer('its answer is not understood', true)];
   const { result, safe, reason, checks, notCovered } = answer;
-  if (checks.length > 0)
-    return checks.map((check) => ({ ...check, isCovered: !notCovered.includes(check.name) }));
-  const isAllowed = result === 'allowed';
-  const verdict = isAllowed ? (safe ? 'passed' : 'unknown') : 'failed';
-  return [
-    { name: WHOLE_ANSWER, result: verdict, reason, isCovered: !isAllowed || safe, risk: null },
-  ];
+  if (checks.length === 0) {
+    const allowed = safe ? 'passed' : 'not-covered';
+    return [
+      { name: WHOLE_ANSWER, kind: result === 'allowed' ? allowed : 'failed', reason, risk: null },
+    ];
+  }
+  return checks.map(({ result: known, ...check }) => {
+    const unknown = notCovered.includes(check.name) ? 'not-covered' : 'pending';
+    return { ...check, kind: known === 'unknown' ? unknown : known };
+  });
 }
 
 function decodeAnswer(body: string): unknown {

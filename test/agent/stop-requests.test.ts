@@ -12,6 +12,7 @@ import {
 } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { StopAnswer } from '../../src/model/stop-checks.ts';
+import { toCheckResult } from '../../src/model/stop-checks.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
 import { createLeaderReport } from '../http/sample-report.ts';
@@ -349,7 +350,8 @@ test('a dry run tests the election ports although a peer has lost its sidecar', 
   const { requests, completePeerPoll } = createMember(LEARNER, async () => 'open');
   completePeerPoll({ 'zk-2': {} });
   const { checks } = await requests.decide();
-  const getResult = (name: string) => checks.find((check) => check.name === name)?.result;
+  const getResult = (name: string) =>
+    checks.filter((check) => check.name === name).map(toCheckResult)[0];
   assert.deepEqual([getResult('quorum'), getResult('election')], ['failed', 'passed']);
 });
 
@@ -488,6 +490,9 @@ for (const [title, { states, proxy = describeProxy(), own, peer }, expected] of 
     );
     completePeerPoll({ 'zk-0': reportPaths(peer), 'zk-2': reportPaths() });
     const { kind, checks } = await requests.decide();
-    assert.equal(`${kind} ${checks.find(({ name }) => name === 'mesh')?.result}`, expected);
+    assert.equal(
+      `${kind} ${checks.filter(({ name }) => name === 'mesh').map(toCheckResult)[0]}`,
+      expected,
+    );
   });
 }

@@ -15,7 +15,7 @@ const CHECKS = [
   { name: 'quorum', ...passCheck('two remain') },
   {
     name: 'same-data',
-    ...leaveCheckUnknown('no\tdigest', { isCovered: false, risk: 'data-diverged' }),
+    ...leaveCheckUnknown('not-covered', 'no\tdigest', 'data-diverged'),
   },
 ] as const;
 

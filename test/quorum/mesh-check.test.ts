@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { blocksStop } from '../../src/model/stop-checks.ts';
+import { blocksStop, toCheckResult } from '../../src/model/stop-checks.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { checkProxyConfiguration } from '../../src/quorum/stop/mesh-check.ts';
 import { queryRecordedPath } from '../collectors/envoy/recorded-paths.ts';
@@ -18,7 +18,7 @@ for (const [recording, withTest, withoutTest] of [
     const { answer } = await queryRecordedPath(t, recording);
     const results = [true, false]
       .map((hasTest) => checkProxyConfiguration(answer, zookeeper, hasTest))
-      .map((outcome) => (blocksStop(outcome) ? 'blocking' : outcome.result));
+      .map((outcome) => (blocksStop(outcome) ? 'blocking' : toCheckResult(outcome)));
     assert.deepEqual(results, [withTest, withoutTest]);
   });
 }

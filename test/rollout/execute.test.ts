@@ -732,7 +732,7 @@ test("an accepted risk silences only the sidecar's check for that risk", async (
 });
 
 test('the sidecar watches the voters of other StatefulSets before every eviction', async () => {
-  const unseen = leaveCheckUnknown('no sidecar', { isCovered: true, risk: 'unseen-voters' });
+  const unseen = leaveCheckUnknown('pending', 'no sidecar', 'unseen-voters');
   const { order } = await simulate({
     pods: [{}, {}],
     facts: { voterList: WITH_OUTSIDERS },
@@ -751,7 +751,7 @@ test("while the sidecars differ, only the checks that need no peer's report can 
 });
 
 test('a sidecar that cannot read its server vetoes only if nobody else can, although it has a login', async () => {
-  const unread = leaveCheckUnknown('denied', { isCovered: true, risk: 'status-unreadable' });
+  const unread = leaveCheckUnknown('pending', 'denied', 'status-unreadable');
   const blind = HEALTHY.map((pod) => ({ ...pod, confirmation: 'not-asked' }) as const);
   for (const [pods, hasCredentials, code] of [
     [HEALTHY, true, 0],
@@ -764,12 +764,12 @@ test('a sidecar that cannot read its server vetoes only if nobody else can, alth
 });
 
 test('a sidecar that should answer but does not is an objection', async () => {
-  const silent = answerWith({ sidecar: leaveCheckUnknown('timeout', { isCovered: true }) });
+  const silent = answerWith({ sidecar: leaveCheckUnknown('pending', 'timeout') });
   assert.deepEqual((await simulate({ pods: HEALTHY, askSidecar: () => silent })).order, []);
 });
 
 test('a sidecar that this command can never ask causes one warning and no delay', async () => {
-  const locked = answerWith({ sidecar: leaveCheckUnknown('it is locked', { isCovered: false }) });
+  const locked = answerWith({ sidecar: leaveCheckUnknown('not-covered', 'it is locked') });
   const { code, output, elapsedMs } = await simulate({
     pods: HEALTHY,
     askSidecar: (_, { name }) => (name === 'zk-2' ? locked : CONSENT),

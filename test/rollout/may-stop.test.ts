@@ -76,15 +76,15 @@ test('--may-stop cannot be combined with a restart', async () => {
 });
 
 test("only a safe answer of an earlier release's sidecar counts as passed", () => {
-  for (const [body, result, isCovered] of [
-    ['{"result":"allowed","safe":true,"release":null,"reason":"ok"}', 'passed', true],
-    ['{"result":"allowed","safe":false,"release":"unknown","reason":"blind"}', 'unknown', false],
-    ['{"result":"held","safe":false,"release":null,"reason":"one is out"}', 'failed', true],
-    ['allowed: ok\n', 'unknown', false],
-    ['held: one is out\n', 'failed', true],
-    ['<html>', 'unknown', true],
+  for (const [body, kind] of [
+    ['{"result":"allowed","safe":true,"release":null,"reason":"ok"}', 'passed'],
+    ['{"result":"allowed","safe":false,"release":"unknown","reason":"blind"}', 'not-covered'],
+    ['{"result":"held","safe":false,"release":null,"reason":"one is out"}', 'failed'],
+    ['allowed: ok\n', 'not-covered'],
+    ['held: one is out\n', 'failed'],
+    ['<html>', 'pending'],
   ] as const) {
-    const checks = parseSidecarChecks(body).map((check) => [check.result, check.isCovered]);
-    assert.deepEqual(checks, [[result, isCovered]], body);
+    const checks = parseSidecarChecks(body).map((check) => check.kind);
+    assert.deepEqual(checks, [kind], body);
   }
 });

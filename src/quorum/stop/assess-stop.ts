@@ -9,6 +9,8 @@ import {
   failCheck,
   isStopSafe,
   leaveCheckUnknown,
+  NOT_NEEDED,
+  type OptionalOutcome,
   passCheck,
   type StopCheck,
   type StopCheckName,
@@ -25,8 +27,7 @@ import {
   type Stop,
 } from './vote-checks.ts';
 
-/** A check returns null if the stop does not need it. */
-type Checks = readonly (readonly [StopCheckName, (stop: Stop) => CheckOutcome | null])[];
+type Checks = readonly (readonly [StopCheckName, (stop: Stop) => OptionalOutcome])[];
 
 /** These checks count every member that is connected and shows no fault. */
 const VOTE_CHECKS: Checks = [
@@ -67,49 +68,49 @@ export function assessStop(
 function runChecks(checks: Checks, stop: Stop): StopCheck[] {
   return checks.flatMap(([name, check]) => {
     const outcome = check(stop);
-    return outcome === null ? [] : { name, ...outcome };
+    return outcome.kind === 'not-needed' ? [] : { name, ...outcome };
   });
 }
 
-function checkServerStatus({ facts, self }: Stop): CheckOutcome | null {
+function checkServerStatus({ facts, self }: Stop): OptionalOutcome {
   const { status = null, confirmation = 'unanswered', serving = null } = self ?? {};
   if (status?.isMarkedDown)
-    return leaveCheckUnknown('its server no longer watches the other members', {
-      isCovered: false,
-    });
+    return leaveCheckUnknown('not-covered', 'its server no longer watches the other members');
   if (status?.stopRisk) return failCheck(status.stopRisk);
-  if (!facts.requirements.needsOwnStatus) return null;
+  if (!facts.requirements.needsOwnStatus) return NOT_NEEDED;
   const hasAnswered = confirmation === 'own' || status?.isVoteSuspended;
   if (hasAnswered && status !== null && status.unreadStopRisk === undefined)
     return passCheck('its server sees no risk in the stop');
   const subject = 'only its own server knows whether the stop is safe';
   if (confirmation === 'not-asked')
-    return leaveCheckUnknown(`${subject}, and that server is not asked or has no status request`, {
-      isCovered: false,
-    });
+    return leaveCheckUnknown(
+      'not-covered',
+      `${subject}, and that server is not asked or has no status request`,
+    );
   // The stop of a failed server is its repair, so the stop does not wait for that server to answer.
   if (confirmation === 'none' && serving === false && status?.unreadStopRisk === undefined)
-    return leaveCheckUnknown(`${subject}, and that server does not work`, { isCovered: false });
+    return leaveCheckUnknown('not-covered', `${subject}, and that server does not work`);
   const reason = status?.unreadStopRisk ?? `${subject}, and that server has not answered`;
-  return leaveCheckUnknown(reason, { isCovered: true, risk: 'status-unreadable' });
+  return leaveCheckUnknown('pending', reason, 'status-unreadable');
 }
 
-function checkDataCopy(stop: Stop): CheckOutcome | null {
+function checkDataCopy(stop: Stop): OptionalOutcome {
   const {
     requirements: { dataCheck },
     holdsData,
   } = stop.facts;
-  if (dataCheck === 'vote' || !holdsData) return null;
+  if (dataCheck === 'vote' || !holdsData) return NOT_NEEDED;
   if (dataCheck === 'data-server') return checkDataServerCopy(stop);
-  return (
-    (dataCheck === 'status' ? checkServerStatus(stop) : null) ??
-    leaveCheckUnknown("nothing shows whether another complete copy of the pod's data exists", {
-      isCovered: false,
-    })
-  );
+  const status = dataCheck === 'status' ? checkServerStatus(stop) : NOT_NEEDED;
+  return status.kind === 'not-needed'
+    ? leaveCheckUnknown(
+        'not-covered',
+        "nothing shows whether another complete copy of the pod's data exists",
+      )
+    : status;
 }
 
-function checkSameData({ facts: { data, requirements }, name }: Stop): CheckOutcome | null {
+function checkSameData({ facts: { data, requirements }, name }: Stop): OptionalOutcome {
   if (data.kind === 'diverged') {
     return data.minority.includes(name)
       ? passCheck("only this member's data differs from that of a majority")
@@ -118,19 +119,19 @@ function checkSameData({ facts: { data, requirements }, name }: Stop): CheckOutc
           'data-diverged',
         );
   }
-  if (!requirements.needsSameData) return null;
+  if (!requirements.needsSameData) return NOT_NEEDED;
   if (data.kind === 'equal') return passCheck("the members' data shows no difference");
   const isPending = data.kind === 'pending';
   const reason = `the members' data ${isPending ? 'is still being compared' : 'was not compared'}`;
-  return leaveCheckUnknown(reason, { isCovered: isPending, risk: 'data-diverged' });
+  return leaveCheckUnknown(isPending ? 'pending' : 'not-covered', reason, 'data-diverged');
 }
 
 /**
  * Where the votes move with a failover, the members hold shards. Two members may then be the only
  * copies of one shard, and neither server's status shows the other stop in time.
  */
-function checkTurn({ facts: { rule }, ahead }: Stop): CheckOutcome | null {
-  if (needsMajority(rule) && !holdsShards(rule)) return null;
+function checkTurn({ facts: { rule }, ahead }: Stop): OptionalOutcome {
+  if (needsMajority(rule) && !holdsShards(rule)) return NOT_NEEDED;
   return ahead.length === 0
     ? passCheck('no other member is stopping')
     : failCheck('the members of this system must stop one at a time');
@@ -147,7 +148,7 @@ function checkConfirmedVotes(stop: Stop): CheckOutcome {
       (one): StopMember => (members.includes(one) ? { ...one, vote: 'guessed' } : one),
     );
     const strict = { ...stop, facts: { ...facts, ...changes }, remaining: counted };
-    return isStopSafe(runChecks(VOTE_CHECKS, strict)) && checkElection(strict)?.result !== 'failed';
+    return isStopSafe(runChecks(VOTE_CHECKS, strict)) && checkElection(strict).kind !== 'failed';
   };
   const hasUnnamedVotes = facts.unnamedVotes > 0 || facts.unlistedVoters.length > 0;
   if (
@@ -157,8 +158,8 @@ function checkConfirmedVotes(stop: Stop): CheckOutcome {
     return passCheck('the members that count have themselves shown that they work');
   if (unanswered.length > 0 && !passesWithout(unanswered)) {
     const reason = `the status of ${formatMemberNames(facts, unanswered)} cannot be read`;
-    return leaveCheckUnknown(reason, { isCovered: true, risk: 'status-unreadable' });
+    return leaveCheckUnknown('pending', reason, 'status-unreadable');
   }
   const names = unconfirmed.length > 0 ? formatMemberNames(facts, unconfirmed) : 'some voters';
-  return leaveCheckUnknown(`only connections show the state of ${names}`, { isCovered: false });
+  return leaveCheckUnknown('not-covered', `only connections show the state of ${names}`);
 }

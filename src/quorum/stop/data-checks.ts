@@ -3,6 +3,8 @@ import {
   type CheckOutcome,
   failCheck,
   leaveCheckUnknown,
+  NOT_NEEDED,
+  type OptionalOutcome,
   passCheck,
 } from '../../model/stop-checks.ts';
 import type { StopMember } from './stop-facts.ts';
@@ -20,7 +22,11 @@ export function checkDataServerCopy(stop: Stop): CheckOutcome {
   const own = self?.status?.replication;
   if (self === undefined || own === undefined) {
     const isCovered = self?.confirmation !== 'not-asked';
-    return leaveCheckUnknown('its data server has not been asked', { isCovered, risk: RISK });
+    return leaveCheckUnknown(
+      isCovered ? 'pending' : 'not-covered',
+      'its data server has not been asked',
+      RISK,
+    );
   }
   // The stop of a broken replica is its repair, so the other servers may show the copy instead.
   const isRepair = own.role !== 'primary' && hasOtherPrimary(stop);
@@ -33,22 +39,20 @@ function checkReplication({ facts }: Stop, member: StopMember): CheckOutcome | n
   const { role, problem = null } = member.status?.replication ?? {};
   if (problem === null) return null;
   const reason = `the data server of ${formatMemberNames(facts, [member])} ${problem}`;
-  return role === 'unknown'
-    ? leaveCheckUnknown(reason, { isCovered: true, risk: RISK })
-    : failCheck(reason, RISK);
+  return role === 'unknown' ? leaveCheckUnknown('pending', reason, RISK) : failCheck(reason, RISK);
 }
 
 /** A primary without persistence can return empty before a failover begins, and its replicas then copy that state. */
-export function checkHandover(stop: Stop): CheckOutcome | null {
+export function checkHandover(stop: Stop): OptionalOutcome {
   const { facts, self } = stop;
-  if (facts.requirements.dataCheck !== 'data-server' || !facts.holdsData) return null;
+  if (facts.requirements.dataCheck !== 'data-server' || !facts.holdsData) return NOT_NEEDED;
   const { replication, failover } = self?.status ?? {};
   if (replication?.role === 'replica') return passCheck('its data server is a replica');
   // The check of the copy already waits for an unread server, unless another pod runs the primary.
   if (replication?.role !== 'primary')
-    return leaveCheckUnknown('the role of its data server is unknown', { isCovered: false });
+    return leaveCheckUnknown('not-covered', 'the role of its data server is unknown');
   // A failover must not be advised while it could promote a replica that lacks data.
-  const isDue = failover !== undefined && checkDataServerCopy(stop).result === 'passed';
+  const isDue = failover !== undefined && checkDataServerCopy(stop).kind === 'passed';
   const advice = isDue
     ? `, so move that role first by sending ${failover.command} to one of the voters`
     : '';

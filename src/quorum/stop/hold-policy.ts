@@ -107,7 +107,7 @@ export function decideIfServerMayStop(input: StopDecisionInput): StopDecision {
   }
   const released = blocking.length === 0 ? allowStop(checks) : releaseFailedMember(request);
   if (released !== null) return { kind: 'allowed', ...released, checks };
-  const failed = blocking.filter(({ result }) => result === 'failed');
+  const failed = blocking.filter(({ kind }) => kind === 'failed');
   const first = ahead.at(-1);
   const reason = `${joinReasons(failed.length > 0 ? failed : blocking)}${first === undefined ? '' : `; ${first.pod} stops first`}`;
   return { kind: 'held', reason, release: null, checks };
@@ -115,7 +115,7 @@ export function decideIfServerMayStop(input: StopDecisionInput): StopDecision {
 
 /** Holds a stop until the sidecar has seen enough of the ensemble. */
 export function holdToObserve(reason: string, others: readonly StopCheck[] = []): StopDecision {
-  const check = { name: 'observation', ...leaveCheckUnknown(reason, { isCovered: true }) } as const;
+  const check = { name: 'observation', ...leaveCheckUnknown('pending', reason) } as const;
   return { kind: 'held', reason, release: null, checks: [check, ...others] };
 }
 
@@ -123,7 +123,7 @@ export function holdToObserve(reason: string, others: readonly StopCheck[] = [])
 function allowStop(checks: readonly StopCheck[]): Release {
   const votes = checks.filter(({ name }) => name === 'quorum' || name === 'other-members');
   if (isStopSafe(checks)) return { release: null, reason: joinReasons(votes) };
-  const gaps = joinReasons(checks.filter(({ result }) => result !== 'passed'));
+  const gaps = joinReasons(checks.filter(({ kind }) => kind !== 'passed'));
   return isStopSafe(votes)
     ? { release: 'unconfirmed', reason: `${joinReasons(votes)}, but ${gaps}` }
     : { release: 'unknown', reason: `it is unknown whether the stop is safe: ${gaps}` };

@@ -10,6 +10,8 @@ import {
   type CheckOutcome,
   failCheck,
   leaveCheckUnknown,
+  NOT_NEEDED,
+  type OptionalOutcome,
   passCheck,
 } from '../../model/stop-checks.ts';
 import { getTestedPort } from '../../model/test-connection.ts';
@@ -18,9 +20,9 @@ import { formatMemberNames, listWorking, type Stop } from './vote-checks.ts';
 
 const risk = 'quorum-at-risk';
 
-export function checkMesh(stop: Stop): CheckOutcome | null {
+export function checkMesh(stop: Stop): OptionalOutcome {
   const { facts } = stop;
-  if (facts.mesh === null) return null;
+  if (facts.mesh === null) return NOT_NEEDED;
   const { needsTest, ownConfiguration } = facts.mesh;
   const others = listWorking(stop).filter(({ isVoter }) => isVoter);
   const outcomes = [
@@ -33,20 +35,24 @@ export function checkMesh(stop: Stop): CheckOutcome | null {
 }
 
 function pickWorst(outcomes: readonly (CheckOutcome | null)[]): CheckOutcome | undefined {
-  const open = outcomes.filter((one) => one !== null).filter(({ result }) => result !== 'passed');
-  return open.find(({ result }) => result === 'failed') ?? open.find(blocksStop) ?? open[0];
+  const open = outcomes.filter((one) => one !== null).filter(({ kind }) => kind !== 'passed');
+  return open.find(({ kind }) => kind === 'failed') ?? open.find(blocksStop) ?? open[0];
 }
 
 function checkOwnTests({ facts }: Stop, others: readonly StopMember[]): CheckOutcome | null {
-  const isCovered = facts.testsElectionPorts;
+  const mustWait = facts.testsElectionPorts;
   const failed = others.filter(({ electionPort }) => electionPort === 'failed');
-  if (isCovered && failed.length > 0) {
+  if (mustWait && failed.length > 0) {
     const names = formatMemberNames(facts, failed);
     return failCheck(`new connections through the mesh to ${names} fail`, risk);
   }
   return others.every(({ electionPort }) => electionPort === 'passed')
     ? null
-    : leaveCheckUnknown('no test connection has crossed the mesh', { isCovered, risk });
+    : leaveCheckUnknown(
+        mustWait ? 'pending' : 'not-covered',
+        'no test connection has crossed the mesh',
+        risk,
+      );
 }
 
 /** The paths between the remaining members matter most, and only their own sidecars can test them. */
@@ -69,7 +75,7 @@ function checkOtherProxies({ facts }: Stop, others: readonly StopMember[]): Chec
   const unverified = others.filter(({ meshPaths }) => meshPaths?.configuration !== 'passed');
   return unverified.length === 0
     ? null
-    : leaveCheckUnknown(`${describe(unverified)} is not verified`, { isCovered: false, risk });
+    : leaveCheckUnknown('not-covered', `${describe(unverified)} is not verified`, risk);
 }
 
 /**
@@ -82,10 +88,7 @@ export function checkProxyConfiguration(
   hasTest: boolean,
 ): CheckOutcome {
   if (envoy?.kind !== 'answered')
-    return leaveCheckUnknown("the mesh proxy's configuration was not read", {
-      isCovered: false,
-      risk,
-    });
+    return leaveCheckUnknown('not-covered', "the mesh proxy's configuration was not read", risk);
   const testedNumber = hasTest ? getTestedPort(profile) : null;
   const tested = testedNumber === null ? undefined : envoy.ports.get(testedNumber);
   const outcomes = listPeerPorts(profile)
@@ -115,11 +118,12 @@ function checkUntestedPort(
     ? `the mesh treats port ${number} differently from the tested port`
     : `the mesh proxy's configuration does not show the whole path on port ${number}`;
   // If only the untested port has settings that are not known to work, a person must judge them.
-  const isCovered = differs && !isComplete;
-  return leaveCheckUnknown(resources === null ? doubt : `${doubt} (${resources})`, {
-    isCovered,
+  const mustWait = differs && !isComplete;
+  return leaveCheckUnknown(
+    mustWait ? 'pending' : 'not-covered',
+    resources === null ? doubt : `${doubt} (${resources})`,
     risk,
-  });
+  );
 }
 
 /** Names the mesh resources that apply to a port, or returns null if the proxy names none. */

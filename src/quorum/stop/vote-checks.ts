@@ -6,6 +6,8 @@ import {
   type CheckOutcome,
   failCheck,
   leaveCheckUnknown,
+  NOT_NEEDED,
+  type OptionalOutcome,
   passCheck,
 } from '../../model/stop-checks.ts';
 import {
@@ -34,9 +36,9 @@ export interface Stop {
 }
 
 /** The remaining voters must reach each other, and be a quorum by each remaining member's own list. */
-export function checkQuorum(stop: Stop): CheckOutcome | null {
+export function checkQuorum(stop: Stop): OptionalOutcome {
   const { facts, remaining } = stop;
-  if (!needsMajority(facts.rule)) return null;
+  if (!needsMajority(facts.rule)) return NOT_NEEDED;
   const lists = listVoterLists(stop);
   const [first] = lists;
   if (first === undefined)
@@ -66,7 +68,7 @@ export function checkQuorum(stop: Stop): CheckOutcome | null {
     : failCheck(reason);
 }
 
-export function checkOtherMembers(stop: Stop): CheckOutcome | null {
+export function checkOtherMembers(stop: Stop): OptionalOutcome {
   const { facts, self, remaining } = stop;
   // Only a server that serves can tell whether it holds the last copy of its shard.
   const mayBeLastCopy =
@@ -74,7 +76,7 @@ export function checkOtherMembers(stop: Stop): CheckOutcome | null {
     (self?.vote === 'guessed' || (self?.vote === 'confirmed' && self.confirmation !== 'own'));
   if (!needsMajority(facts.rule) || mayBeLastCopy || findListThatNeedsMember(stop) !== undefined)
     return checkAllMembers(stop);
-  if (!holdsShards(facts.rule)) return null;
+  if (!holdsShards(facts.rule)) return NOT_NEEDED;
   // The server notices a failing copy of its shard later than the connections and sidecars show it.
   const doubtful = remaining.filter(({ vote }) => vote === 'guessed');
   const details = describeUnconfirmedMembers(facts, doubtful);
@@ -100,24 +102,22 @@ function checkAllMembers(stop: Stop): CheckOutcome {
     : passCheck('all other members work');
 }
 
-export function checkVoterList({ facts, remaining }: Stop): CheckOutcome | null {
-  if (!needsMajority(facts.rule)) return null;
+export function checkVoterList({ facts, remaining }: Stop): OptionalOutcome {
+  if (!needsMajority(facts.rule)) return NOT_NEEDED;
   if (findSplitBrainRisk(listOwnVoterLists(remaining)) !== null)
     return failCheck("the members' voter lists allow two separate quorums", 'split-brain-risk');
   if (facts.isVoterListStated) return passCheck('the voter list is the one that a server uses');
   // Only systems with the quorum rule `hub` have vote weights, which a list of names does not show.
   if (facts.rule.kind === 'hub')
-    return leaveCheckUnknown('no server has stated the voters and their weights', {
-      isCovered: false,
-    });
+    return leaveCheckUnknown('not-covered', 'no server has stated the voters and their weights');
   return facts.members.every(({ confirmation }) => confirmation !== 'own')
-    ? leaveCheckUnknown('no server has stated which members vote', { isCovered: false })
+    ? leaveCheckUnknown('not-covered', 'no server has stated which members vote')
     : passCheck('the voter list comes from the configuration, because no server has stated one');
 }
 
-export function checkElection(stop: Stop): CheckOutcome | null {
+export function checkElection(stop: Stop): OptionalOutcome {
   const { facts, remaining } = stop;
-  if (!needsMajority(facts.rule)) return null;
+  if (!needsMajority(facts.rule)) return NOT_NEEDED;
   const lists = listVoterLists(stop);
   const isQuorumOf = (voters: readonly StopMember[]): boolean =>
     lists.every((list) => isQuorum(list, collectVotes(facts, voters)));
@@ -145,14 +145,14 @@ export function checkElection(stop: Stop): CheckOutcome | null {
       facts.rule.kind === 'hub' && (canElect === false || electionPort !== 'passed'),
   );
   if (untested.length === 0) return passCheck('nothing keeps the other voters from an election');
-  const isCovered = facts.testsElectionPorts;
-  const reason = `the election port of ${formatMemberNames(facts, untested)} ${isCovered ? 'has not been tested yet' : 'was not tested'}`;
-  return leaveCheckUnknown(reason, { isCovered, risk: 'quorum-at-risk' });
+  const isTested = facts.testsElectionPorts;
+  const reason = `the election port of ${formatMemberNames(facts, untested)} ${isTested ? 'has not been tested yet' : 'was not tested'}`;
+  return leaveCheckUnknown(isTested ? 'pending' : 'not-covered', reason, 'quorum-at-risk');
 }
 
 /** The stop is safe only if members work about which nothing is known. */
 function leaveOthersUnknown({ canObserveOthers }: Stop, reason: string): CheckOutcome {
-  return leaveCheckUnknown(reason, { isCovered: canObserveOthers, risk: 'unseen-voters' });
+  return leaveCheckUnknown(canObserveOthers ? 'pending' : 'not-covered', reason, 'unseen-voters');
 }
 
 export function listWorking({ remaining }: Stop): StopMember[] {

@@ -2,7 +2,7 @@
 import { formatNameList } from '../../model/lists.ts';
 import { createNameShortener } from '../../model/member-names.ts';
 import type { Report } from '../../model/report.ts';
-import { blocksStop } from '../../model/stop-checks.ts';
+import { blocksStop, toCheckResult } from '../../model/stop-checks.ts';
 import { getTestedPort } from '../../model/test-connection.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { checkProxyConfiguration, formatMeshResources } from '../../quorum/stop/mesh-check.ts';
@@ -18,8 +18,8 @@ export function describeMeshPaths(evaluation: Evaluation): Report['quorum']['mes
   // The peers would otherwise call a stop safe while this member repeats a failed test.
   if (meshTest?.hasUnconfirmedFailure) return { configuration: 'unknown', failedPeers };
   const { profile } = evaluation.settings;
-  const { result } = checkProxyConfiguration(envoy?.answer, profile, meshTest !== null);
-  return { configuration: result, failedPeers };
+  const outcome = checkProxyConfiguration(envoy?.answer, profile, meshTest !== null);
+  return { configuration: toCheckResult(outcome), failedPeers };
 }
 
 function hasKnownFault(evaluation: Evaluation): boolean {

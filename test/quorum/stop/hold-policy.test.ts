@@ -125,10 +125,10 @@ test('a check that is not configured releases the stop at once, and is named', (
     ],
   ] as const) {
     const { kind, release, checks } = assess(THREE, 1, { evidence: { ...evidence, ...changes } });
-    const open = checks.filter(({ result }) => result !== 'passed');
+    const open = checks.filter((check) => check.kind !== 'passed');
     assert.deepEqual(
-      [kind, release, open.map((check) => [check.name, check.result, check.isCovered])],
-      ['allowed', 'unconfirmed', [[name, 'unknown', false]]],
+      [kind, release, open.map((check) => [check.name, check.kind])],
+      ['allowed', 'unconfirmed', [[name, 'not-covered']]],
     );
   }
 });
