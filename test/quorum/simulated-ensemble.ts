@@ -100,7 +100,7 @@ export function simulate(
       return recordServerStatus(null, createServerStatus('unauthorized'), 0);
     const state = conditions[self] === 'not-serving' ? 'not-serving' : 'serving';
     const digest = isLost('digest', self)
-      ? { digestGap: 'unavailable' as const }
+      ? { digestGap: 'pending' as const }
       : { hasDigestMismatch: diverged.includes(self) };
     const risk = isLost('stop-risk', self)
       ? { unreadStopRisk: 'denied' }

@@ -170,13 +170,14 @@ test('a missing status excuses a dead node of another rack only if the stop is n
   assert.deepEqual(approve(world, member, { ...blind, isCalledSafe: true }), violation);
 });
 
-test('diverged data that nobody can compare excuses a release and an eviction, but no safe answer', () => {
+test('diverged data that nobody can compare excuses a safe answer only if the servers were asked', () => {
   const { world, member, second } = createEnsemble(/^zookeeper with 3 voters, Parallel.*writes$/);
   injectFault(world, 'diverged', second, 20);
   assert.deepEqual(approve(world, member), excuseAs('data-not-comparable'));
   assert.deepEqual(evict(world, member), excuseAs('data-not-comparable'));
+  assert.deepEqual(approve(world, member, { isCalledSafe: true }), excuseAs('data-not-comparable'));
   assert.deepEqual(
-    approve(world, member, { isCalledSafe: true }),
+    approve(world, member, { isCalledSafe: true, hasServerStatus: false }),
     rejectAs('diverged-data-spreads'),
   );
   assert.deepEqual(approve(world, second, { isCalledSafe: true }), CORRECT);

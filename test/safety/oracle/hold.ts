@@ -140,7 +140,9 @@ function judgeDataOfStop(world: World, circumstances: StopCircumstances): Verdic
   const mustWait =
     getVoterList(world, member).voters.includes(member.id) ||
     hasHadTimeToCompare(world, member, getSidecarStartMs);
-  const isComparisonDue = isCalledSafe || (isPossible && mustWait);
+  // A safe answer may omit the comparison only if the servers have shown that their settings forbid it.
+  const isForbidden = hasPeerReports && hasServerStatus && !isDataComparable(world);
+  const isComparisonDue = isCalledSafe ? !isForbidden : isPossible && mustWait;
   return judgeData(world, { member, isComparisonDue, evidenceAgeMs: EVIDENCE_AGE_MS });
 }
 
