@@ -7,20 +7,11 @@ import type { Report } from '../model/report.ts';
 import { isReadable, type ServerStatus } from '../model/server-status.ts';
 import { failCheck, leaveCheckUnknown } from '../model/stop-checks.ts';
 import { getTestedPort } from '../model/test-connection.ts';
-import {
-  collectDigestResults,
-  compareDataWithPeers,
-  findDivergence,
-} from '../quorum/ensemble/divergence.ts';
 import type { EnsembleFacts } from '../quorum/ensemble/quorum-model.ts';
 import { combineCoordinatorHeartbeats } from '../quorum/local/coordinator-heartbeats.ts';
 import { checkProxyConfiguration } from '../quorum/stop/mesh-check.ts';
-import {
-  type DataAgreement,
-  type MemberEvidence,
-  NO_EVIDENCE,
-  type StopEvidence,
-} from '../quorum/stop/stop-facts.ts';
+import { type MemberEvidence, NO_EVIDENCE, type StopEvidence } from '../quorum/stop/stop-facts.ts';
+import { type ComparisonHistory, compareData } from './data-comparison.ts';
 
 interface CurrentState {
   readonly view: EnsembleView;
@@ -30,7 +21,7 @@ interface CurrentState {
   readonly hasMembersFile: boolean;
 }
 
-interface OwnObservations {
+interface OwnObservations extends ComparisonHistory {
   /**
    * The voters that rejoined the quorum moments ago. They are not relied on yet, because a voter
    * that keeps joining and dropping out looks healthy for a second at a time.
@@ -38,12 +29,6 @@ interface OwnObservations {
   readonly rejoined: readonly string[];
   /** The voters that a peer has recently reported as unavailable, under that peer's names for them. */
   readonly missedByPeers: readonly string[];
-  /** True if this sidecar has recently found that the members' data differs. */
-  readonly wasDiverged: boolean;
-  /** True if a peer has recently begun to list a voter, and may still be comparing that voter's data. */
-  readonly hasNewVoter?: boolean;
-  /** True if the local server's status was unreadable until moments ago, so that its readings are new. */
-  readonly hasStatusReturned?: boolean;
   /** Whether each tested election port accepts connections from this pod. Null if none is ever tested. */
   readonly openElectionPorts: ReadonlyMap<string, boolean> | null;
   /** True if those tests also show whether a new connection crosses the mesh. */
@@ -85,7 +70,7 @@ export function collectStopEvidence(
   return {
     requirements: getStopRequirements(profile),
     members: new Map([...listedByPeers, ...members]),
-    data: compareData(state, asked, observations),
+    data: compareData(view, state.reported, asked.server?.data?.stable ?? [], observations),
     holdsData: holdsClientData(
       profile,
       own.ports.flatMap(({ port, listener }) => (listener ? port : [])),
@@ -211,32 +196,3 @@ export function haveVotersResponded(peers: QueryResults['peers']): boolean {
 }
 
 const UNREADABLE_REPORTS = ['reset', 'http-error', 'not-understood'] as const;
-
-function compareData(
-  { view, reported }: CurrentState,
-  { server }: QueryResults,
-  { wasDiverged, hasNewVoter, hasStatusReturned }: OwnObservations,
-): DataAgreement {
-  const { members, reports } = view;
-  const offsets = compareDataWithPeers(view, server?.data?.stable ?? []);
-  const divergence = findDivergence(offsets, members.length, collectDigestResults(view));
-  if (divergence !== null) return { kind: 'diverged', minority: divergence.minority };
-  const areEqual = (some: readonly { readonly name: string }[]): boolean =>
-    some.length <= 1 ||
-    some.every(({ name }) => offsets.some((one) => one.name === name)) ||
-    some.every(({ name }) => reports.get(name)?.digestMismatch === false);
-  // A peer may have compared a member that this sidecar cannot. A server that stops answering takes
-  // its reading with it, but the difference remains.
-  const isReported = [...reports.values()].some(({ dataDiverged }) => dataDiverged);
-  if (isReported || (wasDiverged && !areEqual(members))) return { kind: 'diverged', minority: [] };
-  const running = reported.members.filter(({ vote }) => vote !== 'none');
-  // Equal numbers of entries say less than a digest, so they do not end the wait for one.
-  if (running.some(({ name }) => reports.get(name)?.digestGap === 'pending'))
-    return { kind: 'pending' };
-  // During a resize, the peers can list a voter that this sidecar does not poll.
-  const isComplete = [...reports.values()]
-    .flatMap(({ voters }) => voters ?? [])
-    .every((voter) => members.some(({ name }) => name === view.resolveName(voter)));
-  if (isComplete && areEqual(running)) return { kind: 'equal' };
-  return { kind: hasStatusReturned || (!isComplete && hasNewVoter) ? 'pending' : 'not-comparable' };
-}

@@ -517,7 +517,7 @@ export const reportSchema = z
       digestGap: oneOf(DIGEST_GAPS)
         .optional()
         .describe(
-          'Why `digestMismatch` is absent. `pending`: the check has no result yet. `unproven`: the server counts no mismatch, but does not show that it compares digests. `unavailable`: the server compares no digests, or does not reveal the result.',
+          'Why `digestMismatch` is absent. `pending`: the check has no result yet. `unproven`: the server counts no mismatch, but does not show that it compares digests. `unavailable`: the server compares no digests, or does not reveal the result. `oversized`: the response that contains the result exceeds the size limit.',
         ),
       coordinatorHeartbeats: oneOf(COORDINATOR_HEARTBEATS)
         .optional()

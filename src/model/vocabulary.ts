@@ -124,8 +124,9 @@ export type VoteEvidence = (typeof VOTE_EVIDENCE)[number];
  * - `pending`: the check has no result yet, or its latest response was lost or not understood.
  * - `unproven`: a transaction has raised no mismatch, but nothing shows that the server compares digests.
  * - `unavailable`: the server has said that it compares no digests, or does not reveal the result.
+ * - `oversized`: the response that contains the result exceeds the size limit.
  */
-export const DIGEST_GAPS = ['pending', 'unproven', 'unavailable'] as const;
+export const DIGEST_GAPS = ['pending', 'unproven', 'unavailable', 'oversized'] as const;
 export type DigestGap = (typeof DIGEST_GAPS)[number];
 
 /** The result of a sidecar's latest requests to the other members' sidecars. */

@@ -6,6 +6,7 @@ import { getQuorumPort, type Profile } from '../../src/model/profile.ts';
 import type { Report } from '../../src/model/report.ts';
 import { createServerStatus, recordServerStatus } from '../../src/model/server-status.ts';
 import type { Socket } from '../../src/model/socket.ts';
+import type { DigestGap } from '../../src/model/vocabulary.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import {
   type ClusterQuorumState,
@@ -48,6 +49,8 @@ export interface Scenario {
   readonly listSizes?: readonly number[];
   /** The members whose digest differs from the leader's. */
   readonly diverged?: readonly number[];
+  /** Why each member's digest check has no result. A member without an entry has one. */
+  readonly digestGaps?: readonly (DigestGap | undefined)[];
   /** The members whose server sees a risk in its own stop, if the system has such risks. */
   readonly atRisk?: readonly number[];
   readonly closedElectionPorts?: readonly number[];
@@ -99,9 +102,8 @@ export function simulate(
     if (isLost('status', self))
       return recordServerStatus(null, createServerStatus('unauthorized'), 0);
     const state = conditions[self] === 'not-serving' ? 'not-serving' : 'serving';
-    const digest = isLost('digest', self)
-      ? { digestGap: 'pending' as const }
-      : { hasDigestMismatch: diverged.includes(self) };
+    const digestGap = isLost('digest', self) ? 'pending' : scenario.digestGaps?.[self];
+    const digest = digestGap ? { digestGap } : { hasDigestMismatch: diverged.includes(self) };
     const risk = isLost('stop-risk', self)
       ? { unreadStopRisk: 'denied' }
       : { stopRisk: atRisk.includes(self) ? 'the last copy' : null };

@@ -1,6 +1,6 @@
 /** Sends and parses `mntr` and `hash`, the two four-letter commands that reveal ZooKeeper's digests. */
 import { parseCount } from '../numbers.ts';
-import type { ServerTarget } from '../server/connection.ts';
+import { type ServerTarget, toRequestError } from '../server/connection.ts';
 import { isCommandDenied, sendCommand } from './srvr.ts';
 
 /** `mntr` prints about 400 bytes for each top-level node, so it can exceed the usual size limit. */
@@ -9,7 +9,7 @@ const MAX_MNTR_BYTES = 4_194_304;
 const LINE_WITHOUT_METRIC = /^zk_(?:version|server_state|peer_state|observer_master_id)\t/;
 
 /** `unavailable` means that the server does not reveal the count, and null that the count is unknown. */
-type MismatchCount = number | 'unavailable' | null;
+type MismatchCount = number | 'unavailable' | 'oversized' | null;
 
 /** `denied` means that `hash` is not on the allow list, and `empty` that it lists no transaction yet. */
 export type DigestSetting = 'enabled' | 'disabled' | 'denied' | 'empty';
@@ -17,7 +17,9 @@ export type DigestSetting = 'enabled' | 'disabled' | 'denied' | 'empty';
 /** Never rejects. */
 export function queryMismatchCount(target: ServerTarget): Promise<MismatchCount> {
   const limits = { ...target, maxBytes: MAX_MNTR_BYTES };
-  return sendCommand(limits, 'mntr').then(parseMismatchCount, () => null);
+  return sendCommand(limits, 'mntr').then(parseMismatchCount, (error) =>
+    toRequestError(error).reason === 'too-long' ? 'oversized' : null,
+  );
 }
 
 /** Resolves to null if the response was lost or not understood. Never rejects. */

@@ -58,6 +58,7 @@ export function createDigestChecker(clock: () => number): DigestChecker {
   /** False for a server that grants local sessions and denies their requests. */
   let canCommit = true;
   let isCountHidden = false;
+  let isOversized = false;
   let setting: DigestSetting = 'empty';
   let hashEntry: bigint | null = null;
   let dueMs = Number.NEGATIVE_INFINITY;
@@ -67,6 +68,8 @@ export function createDigestChecker(clock: () => number): DigestChecker {
   function getResult(): DigestResult {
     if (rises >= REQUIRED_RISES) return { hasDigestMismatch: true };
     if (isCountHidden || setting === 'disabled') return { digestGap: 'unavailable' };
+    // A rise that was seen before the response grew too large is a doubt that must not expire.
+    if (isOversized && rises === 0) return { digestGap: 'oversized' };
     if (readAtMs === null || clock() - readAtMs > MAX_READING_AGE_MS)
       return { digestGap: 'pending' };
     if (!isClean) return { digestGap: canCommit || rises > 0 ? 'pending' : 'unavailable' };
@@ -108,6 +111,7 @@ export function createDigestChecker(clock: () => number): DigestChecker {
   async function read(target: ServerTarget, zxid: string, isTested = false): Promise<void> {
     const count = await queryMismatchCount(target);
     needsTransaction = false;
+    isOversized = count === 'oversized';
     if (typeof count !== 'number') {
       // The allow list and the release change only with a restart.
       isCountHidden = count === 'unavailable' && baseline === null;

@@ -120,10 +120,26 @@ function checkSameData({ facts: { data, requirements }, name }: Stop): OptionalO
         );
   }
   if (!requirements.needsSameData) return NOT_NEEDED;
-  if (data.kind === 'equal') return passCheck("the members' data shows no difference");
-  const isPending = data.kind === 'pending';
-  const reason = `the members' data ${isPending ? 'is still being compared' : 'was not compared'}`;
-  return leaveCheckUnknown(isPending ? 'pending' : 'not-covered', reason, 'data-diverged');
+  const risk = 'data-diverged';
+  const cause = 'cause' in data ? ` (${data.cause})` : '';
+  switch (data.kind) {
+    case 'equal':
+      return passCheck("the members' data shows no difference");
+    case 'forbidden':
+      return leaveCheckUnknown(
+        'waived',
+        "the servers' settings allow no complete comparison of their data while clients write",
+        risk,
+      );
+    case 'pending':
+      return leaveCheckUnknown(
+        'pending',
+        `the members' data is still being compared${cause}`,
+        risk,
+      );
+    case 'not-comparable':
+      return leaveCheckUnknown('not-covered', `the members' data was not compared${cause}`, risk);
+  }
 }
 
 /**

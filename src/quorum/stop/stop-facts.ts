@@ -49,7 +49,10 @@ export interface MemberEvidence {
 }
 
 export type DataAgreement =
-  | { readonly kind: 'equal' | 'pending' | 'not-comparable' }
+  /** `forbidden` means that the servers' own settings allow no complete comparison under writes. */
+  | { readonly kind: 'equal' | 'forbidden' }
+  /** `cause` is a clause that says why the comparison has no result. */
+  | { readonly kind: 'pending' | 'not-comparable'; readonly cause?: string }
   /** `minority` names the members that are known to differ from a majority. */
   | { readonly kind: 'diverged'; readonly minority: readonly string[] };
 

@@ -50,6 +50,11 @@ const FIRST_RESULTS: readonly (readonly [string, ZooKeeperSettings, string])[] =
   ['a denied hash', { allowList: ['srvr', 'mntr'] }, 'unproven'],
   ['a denied mntr', { allowList: ['srvr'] }, 'unavailable'],
   ['a release without digests', { mntr: OLD_MNTR }, 'unavailable'],
+  [
+    'too many top-level nodes',
+    { mntr: 'zk_cnt_a_write_per_namespace\t1\n'.repeat(150_000) },
+    'oversized',
+  ],
   ['a count that is no number', { formatCount: () => 'NaN' }, 'pending'],
   ['required SASL', { requiresSasl: true }, 'match'],
   [

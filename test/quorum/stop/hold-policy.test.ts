@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { formatStopAnswer } from '../../../src/http/stop-allowed.ts';
 import type { ShutdownRequestState } from '../../../src/model/vocabulary.ts';
 import { redisSentinel } from '../../../src/profiles/redis-sentinel.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
@@ -130,6 +131,28 @@ test('a check that is not configured releases the stop at once, and is named', (
       [kind, release, open.map((check) => [check.name, check.kind])],
       ['allowed', 'unconfirmed', [[name, 'not-covered']]],
     );
+  }
+});
+
+test("a stop is safe if only the servers' settings forbid the comparison of their data", () => {
+  for (const gap of ['unavailable', 'unproven'] as const) {
+    const answer = formatStopAnswer(assess({ ...THREE, digestGaps: [gap, gap, gap] }, 1));
+    assert.deepEqual(answer, { ...answer, safe: true, release: null, notCovered: ['same-data'] });
+  }
+});
+
+test("one server's settings excuse neither a difference nor a failed comparison of another", () => {
+  for (const [changes, expected] of [
+    [{ diverged: [2] }, 'held'],
+    [{ losses: [['digest', [2]]] }, 'held'],
+    [{ withoutProbe: [2] }, 'unconfirmed'],
+    [{ digestGaps: ['unavailable', 'unavailable', 'oversized'] }, 'unconfirmed'],
+  ] as const) {
+    const { kind, release } = assess(
+      { ...THREE, digestGaps: ['unavailable', 'unavailable'], ...changes },
+      1,
+    );
+    assert.equal(release ?? kind, expected);
   }
 });
 

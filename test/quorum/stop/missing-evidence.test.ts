@@ -38,6 +38,7 @@ const cases = fc.constantFrom(3, 5).chain((size) => {
     profile: fc.constantFrom(zookeeper, zookeeper, redisSentinel, redisCluster, cassandra),
     conditions: fc.array(condition, { minLength: size, maxLength: size }),
     diverged: someMembers,
+    digestGaps: fc.array(fc.constantFrom('unavailable' as const, undefined), { maxLength: size }),
     atRisk: someMembers,
     closedElectionPorts: someMembers,
     self: member,
