@@ -184,6 +184,7 @@ function readSharedQuorumValues(
     atRisk: getField(report, 'quorum', 'atRisk') === true ? true : null,
     meshPaths: readMeshPaths(getField(report, 'quorum', 'meshPaths'), schema),
     leads: getField(report, 'quorum', 'leads') === true ? true : null,
+    votersAssumed: getField(report, 'quorum', 'votersAssumed') === true ? true : null,
     peerSidecars: readEnum(getField(report, 'quorum', 'peerSidecars'), PEER_SIDECARS_STATES),
     dataDiverged: readBoolean(getField(report, 'quorum', 'dataDiverged')),
     digestMismatch: readBoolean(getField(report, 'quorum', 'digestMismatch')),
@@ -255,7 +256,10 @@ function readMeshPaths(
   const { entries, isWhole } = readList(getField(value, 'failedPeers'), schema, (name) =>
     readText(name, MAX_NAME_LENGTH),
   );
-  return configuration !== null && isWhole ? { configuration, failedPeers: entries } : null;
+  const holdsStops = getField(value, 'holdsStops') === true;
+  return configuration !== null && isWhole
+    ? { configuration, failedPeers: entries, ...(holdsStops && { holdsStops }) }
+    : null;
 }
 
 function readServerMembers(

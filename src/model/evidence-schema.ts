@@ -270,8 +270,11 @@ export const memberReportSchema = z.strictObject({
     .strictObject({
       configuration: z.enum(CHECK_RESULTS),
       failedPeers: z.array(printableTextSchema),
+      holdsStops: z.boolean().optional(),
     })
     .optional(),
+  /** Present if the peer counts every member as a voter, because its server has not said which ones vote. */
+  votersAssumed: z.literal(true).optional(),
   /** Present if the peer's server says that it is the leader. */
   leads: z.literal(true).optional(),
   /** The member list of the peer's server. Present if it leads, and only a leader reports the list. */

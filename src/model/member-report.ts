@@ -18,6 +18,7 @@ export const SHARED_QUORUM_FIELDS = [
   'digestGap',
   'coordinatorHeartbeats',
   'meshPaths',
+  'votersAssumed',
 ] as const;
 
 type FieldName = (typeof SHARED_QUORUM_FIELDS)[number];

@@ -483,10 +483,22 @@ export const reportSchema = z
           failedPeers: z
             .array(z.string())
             .describe('The running voters to which test connections fail repeatedly.'),
+          holdsStops: z
+            .boolean()
+            .optional()
+            .describe(
+              'True if `configuration` is unknown because of a failed test or of settings that are not known to work. The stops of the other members then wait.',
+            ),
         })
         .optional()
         .describe(
           'What is known about new connections through the service mesh. Absent if the proxy was not asked and no connection was tested.',
+        ),
+      votersAssumed: z
+        .literal(true)
+        .optional()
+        .describe(
+          'Present if `size`, `majority` and `votes` count every member, because the server has not said which members vote. The margin is then unknown.',
         ),
       peerSidecars: oneOf(PEER_SIDECARS_STATES)
         .optional()

@@ -87,6 +87,7 @@ function decideVerdict(
   if (readiness.kind === 'unknown') return 'unknown';
   if (quorumStatus.inQuorum.kind === 'out') return 'broken';
   const hasProblem =
+    quorumStatus.inQuorum.kind === 'unknown' ||
     checks.some((check) => check.status === 'warn' || check.status === 'fail') ||
     findings.some((finding) => finding.severity !== 'info');
   return hasProblem ? 'degraded' : 'healthy';

@@ -285,13 +285,17 @@ function checkLeaderLink({ history, quorumStatus }: Evaluation, link: Link): Res
 
 /** Checks that this member is part of a majority of the voters. */
 function checkMajority(
-  { quorumStatus, majority, size, votes }: Evaluation,
+  { quorumStatus, majority, size, votes, model }: Evaluation,
   findings: readonly Finding[],
 ): Result {
   const isolated = findings.find(({ code }) => code === 'isolated');
   if (isolated !== undefined) return ['fail', isolated.summary];
   const { role, inQuorumByLinks } = quorumStatus;
-
+  if (model.hasAssumedVoters && votes !== null)
+    return checkMembership(
+      quorumStatus,
+      `${votes} of ${size} members are connected, and the voters are unknown`,
+    );
   return checkMembership(
     quorumStatus,
     votes === null || majority === null

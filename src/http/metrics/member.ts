@@ -107,17 +107,17 @@ export const memberMetrics: readonly MetricDefinition[] = [
   defineGauge(
     'quorum_probe_voters',
     'Number of voters in the ensemble. NaN if unknown.',
-    ({ report }) => report.quorum.size,
+    ({ report: { quorum } }) => (quorum.votersAssumed ? null : quorum.size),
   ),
   defineGauge(
     'quorum_probe_members',
     'Deprecated: the same as quorum_probe_voters.',
-    ({ report }) => report.quorum.size,
+    ({ report: { quorum } }) => (quorum.votersAssumed ? null : quorum.size),
   ),
   defineGauge(
     'quorum_probe_majority',
     'Voters needed for a quorum; NaN if the size of the ensemble is unknown.',
-    ({ report }) => report.quorum.majority,
+    ({ report: { quorum } }) => (quorum.votersAssumed ? null : quorum.majority),
   ),
   defineGauge(
     'quorum_probe_quorum_margin',

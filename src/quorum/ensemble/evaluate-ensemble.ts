@@ -7,6 +7,7 @@ import type { VoteEvidence } from '../../model/vocabulary.ts';
 import { listVoterWeights } from '../../model/vote-weights.ts';
 import { getConditionAge, type TrackedConditionKey } from '../conditions.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
+import { areVotersAssumed } from '../local/assumed-voters.ts';
 import { getConnectedVoterCount, getListenerState, toInQuorumFlag } from '../local/in-quorum.ts';
 import type { ConfiguredPeer, QuorumStatus } from '../local/quorum-status.ts';
 import {
@@ -112,11 +113,11 @@ function countReportedVoters(model: ClusterQuorumState): number {
 
 /** Returns the margin that the local member reports. Only a member that counts votes has one. */
 function computeLocalMargin(
-  { majority, minMargin }: ClusterQuorumState,
+  { majority, minMargin, hasAssumedVoters }: ClusterQuorumState,
   votes: number | null,
   isDisputed: boolean,
 ): number | null {
-  if (votes === null) return null;
+  if (votes === null || hasAssumedVoters) return null;
   if (majority === null) return isDisputed && minMargin !== null ? 0 : minMargin;
   return Math.min(votes - majority, isDisputed ? 0 : Math.max(0, minMargin ?? votes));
 }
@@ -196,6 +197,7 @@ export function describeLocalVote(
   return {
     evidence: findVoteEvidence(input, status),
     ...(hasJoined && isElectionPortClosed(input) && { atRisk: true }),
+    ...(areVotersAssumed(input) && { votersAssumed: true }),
     ...(dataReading && { dataReading }),
     ...(digestMismatch !== undefined && { digestMismatch }),
     ...(digestGap && { digestGap }),

@@ -46,6 +46,8 @@ export interface EnsembleFacts {
 export interface ClusterQuorumState extends EnsembleFacts {
   readonly size: number | null;
   readonly majority: number | null;
+  /** True if every member is counted as a voter, because no server has said which members vote. */
+  readonly hasAssumedVoters: boolean;
   /**
    * The number of voting members that work. It includes followers that are connected to the leader
    * but cannot be identified, for example because a mesh proxy hides their addresses.
@@ -82,11 +84,14 @@ export function computeClusterQuorumState(
   };
   const { workingVoters, unknownVoters } = countVotersByState(facts, size);
   const hasQuorumRule = majority !== null || Boolean(voterList?.weights);
-  const minMargin = hasQuorumRule ? computeMargin(facts, workingVoters, majority) : null;
+  const hasAssumedVoters = view.reports.get(voterList?.member ?? '')?.votersAssumed === true;
+  const minMargin =
+    hasQuorumRule && !hasAssumedVoters ? computeMargin(facts, workingVoters, majority) : null;
   return {
     ...facts,
     size,
     majority,
+    hasAssumedVoters,
     workingVoters,
     unknownVoters,
     margin: unknownVoters > 0 ? null : minMargin,

@@ -5,6 +5,7 @@ import {
   SINGLE_SCAN_CONDITION_TRACKER,
   type TrackedConditionKey,
 } from '../conditions.ts';
+import { SMALLEST_MAJORITY } from '../local/assumed-voters.ts';
 import { getVoterState, isMemberReportingQuorum } from './member-facts.ts';
 import { findPersistentNetworkPartition, type PartialPartition } from './partition.ts';
 import { type ClusterHealthProblem, listEnsembleProblems } from './problems.ts';
@@ -112,6 +113,7 @@ function decideVerdict(
 /** Returns true if too few voters work, even if all voters in an unknown state do. */
 function isQuorumLost(model: ClusterQuorumState): boolean {
   const { voterList, members, majority, workingVoters, unknownVoters } = model;
+  if (model.hasAssumedVoters) return workingVoters + unknownVoters < SMALLEST_MAJORITY;
   if (!voterList?.weights) return workingVoters + unknownVoters < (majority ?? 1);
   const names = new Set(members.filter(({ serving }) => serving !== false).map(({ name }) => name));
   return !isQuorum(voterList, { names, unnamed: 0 });
@@ -120,12 +122,12 @@ function isQuorumLost(model: ClusterQuorumState): boolean {
 function describeQuorum(
   verdict: EnsembleReport['verdict'],
   { members, asked }: EnsembleView,
-  { size, majority, workingVoters, unknownVoters, margin }: ClusterQuorumState,
+  { size, majority, workingVoters, unknownVoters, margin, hasAssumedVoters }: ClusterQuorumState,
   rule: QuorumRule,
 ): string {
   if (verdict === 'broken') {
     if (!needsMajority(rule)) return 'No member is in the cluster';
-    return size === null || majority === null
+    return size === null || majority === null || hasAssumedVoters
       ? 'No quorum'
       : `No quorum: too few voters are serving (the ensemble has ${size} and needs ${majority})`;
   }
@@ -137,8 +139,10 @@ function describeQuorum(
       : 'No member reports that it has joined the cluster';
   }
   if (verdict === 'unknown' && !asked) return 'This member is in the quorum';
-  const unit = needsMajority(rule) ? 'voters in quorum' : 'members in the cluster';
-  const count = `${unknownVoters > 0 ? 'at least ' : ''}${workingVoters}${size === null ? '' : ` of ${size}`} ${unit}`;
+  const working = `${unknownVoters > 0 ? 'at least ' : ''}${workingVoters}${size === null ? '' : ` of ${size}`}`;
+  if (hasAssumedVoters)
+    return `${working} members are connected; the voters are unknown without the servers' status, which may need a login`;
+  const count = `${working} ${needsMajority(rule) ? 'voters in quorum' : 'members in the cluster'}`;
   if (verdict === 'unknown' || margin === null || size === 1) return count;
   if (margin === 0) return `${count}; cannot tolerate another failure`;
   return `${count}; can tolerate ${margin === 1 ? 'one failure' : `${margin} failures`}`;

@@ -26,6 +26,8 @@ const UNKNOWN_REASONS = {
     'connections from members cannot be distinguished from client connections on the same port: set --members',
   'too-many':
     'more peers are connected than the ensemble has voters: check --members, --replicas, --ensemble-size or --observers',
+  'assumed-voters':
+    'many members are disconnected, and only the server knows whether they vote: use --ask server, with a login if the server needs one',
   'whose-votes':
     'votes have weights, and some connections cannot be attributed to a member (a mesh hides the source, or the address is unknown)',
 } as const;

@@ -8,6 +8,7 @@ import { evaluateReachability } from '../connections/reachability.ts';
 import type { EnsembleEvaluation } from '../ensemble/evaluate-ensemble.ts';
 import { listOwnVoterLists } from '../ensemble/quorum-model.ts';
 import { isNewVoterRiskingSplitBrain } from '../ensemble/split-brain.ts';
+import { areVotersAssumed } from '../local/assumed-voters.ts';
 import { isListening } from '../local/in-quorum.ts';
 import { isAwaitingLeaderReport } from '../local/lagging-voters.ts';
 import type { QuorumStatus } from '../local/quorum-status.ts';
@@ -101,7 +102,12 @@ function hasJoinedByReconfiguration({ observation, view }: ReadinessInput): bool
 function evaluateQuorumReadiness(input: ReadinessInput, before: Readiness): ReadinessResult {
   const { quorumStatus, history, observation, settings } = input;
   const { nowMs } = observation;
-  if (quorumStatus.inQuorum.kind === 'unknown') return { kind: 'unknown' };
+  const wasReady = before.kind === 'ready' && getReadinessOverride(before) === null;
+  // The loss of members that may all be replicas is no evidence that a ready member has stopped serving.
+  if (quorumStatus.inQuorum.kind === 'unknown')
+    return wasReady && quorumStatus.inQuorum.reason === 'assumed-voters'
+      ? before
+      : { kind: 'unknown' };
   const server = getFreshServerStatus(observation);
   if (quorumStatus.inQuorum.kind === 'out') {
     return {
@@ -116,8 +122,7 @@ function evaluateQuorumReadiness(input: ReadinessInput, before: Readiness): Read
   const joined = getConditionAge(history, `in-quorum ${quorumStatus.basis}`);
   if (quorumStatus.serving === 'not-seen') return { kind: 'unknown' };
 
-  if (before.kind === 'ready' && getReadinessOverride(before) === null && joined.scans > 1)
-    return before;
+  if (wasReady && (joined.scans > 1 || areVotersAssumed(input))) return before;
   // Ignore a server status from before the member joined, because it may describe an earlier
   // quorum.
   const serves = server?.status.state === 'serving' && server.atMs >= joined.sinceMs;

@@ -6,8 +6,13 @@ import {
   countVoters,
   isLocalMemberObserver,
 } from '../../members/resolve-members.ts';
+import { areVotersAssumed, SMALLEST_MAJORITY } from '../assumed-voters.ts';
 import { countVotesAndCheckQuorum, recheckQuorumWithVoteCount } from '../count-votes.ts';
-import { OUT_OF_QUORUM, type RoleAndQuorumMembership } from '../in-quorum.ts';
+import {
+  createUnknownMembership,
+  OUT_OF_QUORUM,
+  type RoleAndQuorumMembership,
+} from '../in-quorum.ts';
 import { listReportedLeaderAddresses } from '../server-faults.ts';
 
 /**
@@ -32,6 +37,17 @@ export function evaluateAllToAllQuorum(
       ? count.votes
       : estimateVotesAfterFailovers(input, count.votes);
   const result = recheckQuorumWithVoteCount(count, votes, majority);
+  if (
+    result.inQuorum.kind === 'out' &&
+    areVotersAssumed(input) &&
+    (votes ?? 0) >= SMALLEST_MAJORITY
+  )
+    return {
+      role: 'member',
+      basis: 'member',
+      ...result,
+      inQuorum: createUnknownMembership('assumed-voters'),
+    };
   const leader = result.inQuorum.kind === 'in' ? findStalledLeaderConnection(input) : undefined;
   return leader === undefined
     ? { role: 'member', basis: 'member', ...result }

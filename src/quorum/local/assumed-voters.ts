@@ -1,0 +1,17 @@
+/** Recognizes a voter list that is only an assumption, because only the servers know which members vote. */
+import { holdsShards } from '../../model/profile.ts';
+import type { QuorumEvaluationInput } from '../input.ts';
+import { countObservers } from '../members/resolve-members.ts';
+
+/** The tools that create a sharded cluster require three voters, so any further member may be a replica. */
+const MIN_VOTERS = 3;
+export const SMALLEST_MAJORITY = 2;
+
+export function areVotersAssumed({ settings, voterSource, size }: QuorumEvaluationInput): boolean {
+  return (
+    holdsShards(settings.profile.quorum) &&
+    voterSource !== 'server' &&
+    (size ?? 0) > MIN_VOTERS &&
+    countObservers(settings.ensemble) === 0
+  );
+}

@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { redisCluster } from '../../../src/profiles/redis-cluster.ts';
+import { listens, POD, row } from '../../links/rows.ts';
+import { listByAddress, startScans } from '../scans.ts';
+
+const OTHERS = [1, 2, 3, 4, 5].map((host) => `10.96.9.${host}`);
+
+/** Scans a node of six for 20 s with each number of connected peers, and returns all reports. */
+function watchNode(...counts: number[]) {
+  const scans = startScans({ profile: redisCluster, ensemble: listByAddress(POD, ...OTHERS) });
+  return counts
+    .flatMap((count) => Array<number>(20).fill(count))
+    .map((count, second) =>
+      scans.scan(second * 1_000, [
+        listens('*:6379'),
+        listens('*:16379'),
+        ...OTHERS.slice(0, count).flatMap((peer) => [
+          row(`${POD}:16379`, `${peer}:40000`),
+          row(`${POD}:40000`, `${peer}:16379`),
+        ]),
+      ]),
+    );
+}
+
+test('a node that does not know the voters states no tolerance', () => {
+  const { verdict, quorum, ensemble } = watchNode(5).at(-1) ?? assert.fail();
+  assert.deepEqual(
+    [verdict, quorum.votersAssumed, quorum.margin, ensemble.spare],
+    ['healthy', true, null, null],
+  );
+  assert.match(ensemble.summary, /^6 of 6 members are connected; the voters are unknown/);
+});
+
+test('a ready node stays ready if the lost members may all be replicas', () => {
+  assert.ok(
+    watchNode(5, 2, 5)
+      .slice(19)
+      .every(({ ready }) => ready),
+  );
+  const { inQuorum, verdict, ensemble } = watchNode(5, 2).at(-1) ?? assert.fail();
+  assert.deepEqual([inQuorum, verdict, ensemble.verdict], [null, 'degraded', 'unknown']);
+});
+
+test('a node is unready if it is alone, or has never reached most members', () => {
+  assert.equal(watchNode(5, 0).at(-1)?.ready, false);
+  assert.equal(watchNode(2).at(-1)?.ready, false);
+});
