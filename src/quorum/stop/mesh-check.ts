@@ -72,6 +72,9 @@ function checkOtherProxies({ facts }: Stop, others: readonly StopMember[]): Chec
     `the mesh configuration of ${formatMemberNames(facts, members)}`;
   const faulty = others.filter(({ meshPaths }) => meshPaths?.configuration === 'failed');
   if (faulty.length > 0) return failCheck(`${describe(faulty)} breaks new connections`, risk);
+  const doubted = others.filter(({ meshPaths }) => meshPaths?.holdsStops);
+  if (doubted.length > 0)
+    return leaveCheckUnknown('pending', `${describe(doubted)} may break new connections`, risk);
   const unverified = others.filter(({ meshPaths }) => meshPaths?.configuration !== 'passed');
   return unverified.length === 0
     ? null

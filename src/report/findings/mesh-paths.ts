@@ -16,10 +16,15 @@ export function describeMeshPaths(evaluation: Evaluation): Report['quorum']['mes
   const failedPeers = [...(meshTest?.failedPeers ?? [])];
   if (hasKnownFault(evaluation)) return { configuration: 'failed', failedPeers };
   // The peers would otherwise call a stop safe while this member repeats a failed test.
-  if (meshTest?.hasUnconfirmedFailure) return { configuration: 'unknown', failedPeers };
+  if (meshTest?.hasUnconfirmedFailure)
+    return { configuration: 'unknown', failedPeers, holdsStops: true };
   const { profile } = evaluation.settings;
   const outcome = checkProxyConfiguration(envoy?.answer, profile, meshTest !== null);
-  return { configuration: toCheckResult(outcome), failedPeers };
+  return {
+    configuration: toCheckResult(outcome),
+    failedPeers,
+    ...(blocksStop(outcome) && { holdsStops: true }),
+  };
 }
 
 function hasKnownFault(evaluation: Evaluation): boolean {
