@@ -1,4 +1,5 @@
 /** Collects the sidecar's evidence about the ensemble, and decides from it whether the server may stop. */
+import { getStopRequirements } from '../collectors/server/stop-requirements.ts';
 import { MAX_READING_AGE_MS } from '../model/data-readings.ts';
 import type { QueryResults } from '../model/evidence.ts';
 import { getQuorumPort, type Profile } from '../model/profile.ts';
@@ -6,6 +7,7 @@ import type { Report } from '../model/report.ts';
 import type { StopCheck } from '../model/stop-checks.ts';
 import { computeClusterQuorumState } from '../quorum/ensemble/quorum-model.ts';
 import { buildEnsembleView } from '../quorum/ensemble/view.ts';
+import { type DataPresence, detectClientData } from '../quorum/stop/client-data.ts';
 import {
   decideIfServerMayStop,
   holdToObserve,
@@ -40,6 +42,8 @@ export interface StopDeciderDependencies {
   readonly electionCheck: ElectionPortCheck | null;
   /** Reads the mesh proxy's configuration again, if the sidecar asks the proxy at all. */
   readonly refreshEnvoy: () => Promise<void>;
+  /** Lists the pod's listening ports, except the sidecar's own. Returns null if the last scan failed. */
+  readonly listOpenPorts: () => readonly number[] | null;
   /** The names of the members without a vote. */
   readonly observers: () => ReadonlySet<string>;
   /** A monotonic clock in milliseconds. */
@@ -72,7 +76,19 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
   let divergedMs = Number.NEGATIVE_INFINITY;
   let unansweredMs = Number.NEGATIVE_INFINITY;
   let wasUnanswered = false;
+  const requirements = getStopRequirements(profile);
+  let clientData: DataPresence = 'unknown';
+  function updateClientData(): DataPresence {
+    const failovers = [asked().server?.status.failover ?? []].flat();
+    clientData = detectClientData(profile, requirements, {
+      openPorts: dependencies.listOpenPorts(),
+      failovers,
+      earlier: clientData,
+    });
+    return clientData;
+  }
   dependencies.onReport((report) => {
+    if (clientData !== 'present') updateClientData();
     if (wasUnanswered) unansweredMs = clock();
     wasUnanswered = report.quorum.evidence === 'unanswered';
     noteFirstScan(report);
@@ -111,6 +127,7 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
     return decideIfServerMayStop({
       reported,
       evidence: collectStopEvidence({ view, reported, own, profile, hasMembersFile }, asked(), {
+        clientData: updateClientData(),
         rejoined: listRejoined(),
         missedByPeers: listMissedByPeers(),
         // The memory must expire, because constant writes can prevent every later comparison.

@@ -2,13 +2,14 @@
 import { getStopRequirements } from '../collectors/server/stop-requirements.ts';
 import type { EnsembleView } from '../model/ensemble.ts';
 import type { QueryResults } from '../model/evidence.ts';
-import { holdsClientData, type Profile } from '../model/profile.ts';
+import type { Profile } from '../model/profile.ts';
 import type { Report } from '../model/report.ts';
 import { isReadable, type ServerStatus } from '../model/server-status.ts';
 import { failCheck, leaveCheckUnknown } from '../model/stop-checks.ts';
 import { getTestedPort } from '../model/test-connection.ts';
 import type { EnsembleFacts } from '../quorum/ensemble/quorum-model.ts';
 import { combineCoordinatorHeartbeats } from '../quorum/local/coordinator-heartbeats.ts';
+import type { DataPresence } from '../quorum/stop/client-data.ts';
 import { checkProxyConfiguration } from '../quorum/stop/mesh-check.ts';
 import { type MemberEvidence, NO_EVIDENCE, type StopEvidence } from '../quorum/stop/stop-facts.ts';
 import { type ComparisonHistory, compareData } from './data-comparison.ts';
@@ -22,6 +23,7 @@ interface CurrentState {
 }
 
 interface OwnObservations extends ComparisonHistory {
+  readonly clientData: DataPresence;
   /**
    * The voters that rejoined the quorum moments ago. They are not relied on yet, because a voter
    * that keeps joining and dropping out looks healthy for a second at a time.
@@ -41,7 +43,7 @@ export function collectStopEvidence(
   asked: QueryResults,
   observations: OwnObservations,
 ): StopEvidence {
-  const { rejoined, missedByPeers, openElectionPorts } = observations;
+  const { rejoined, missedByPeers, openElectionPorts, clientData } = observations;
   const { view, own, profile } = state;
   const departed = listDepartedPeers(own, asked.server?.status);
   const members = view.members.map(({ name, self }): [string, MemberEvidence] => {
@@ -71,10 +73,9 @@ export function collectStopEvidence(
     requirements: getStopRequirements(profile),
     members: new Map([...listedByPeers, ...members]),
     data: compareData(view, state.reported, asked.server?.data?.stable ?? [], observations),
-    holdsData: holdsClientData(
-      profile,
-      own.ports.flatMap(({ port, listener }) => (listener ? port : [])),
-    ),
+    // A sidecar that has restarted does not know whether a failed primary ran in its own pod.
+    clientData:
+      clientData === 'absent' && asked.server?.status.failover?.activity ? 'unknown' : clientData,
     testsElectionPorts: openElectionPorts !== null,
     mesh: collectMeshEvidence(state, asked, observations),
     isVoterListStated: state.hasMembersFile || doesServerStateVoters(own, asked),
@@ -122,10 +123,16 @@ function readOwnStatus(
 ): MemberEvidence['status'] {
   const stopRisk = findCoordinatorRisk(view, own);
   if (stopRisk !== null) return { stopRisk };
+  if (server === null || isReadable(server.status)) return server?.status ?? null;
+  const { state, replication } = server.status;
   // A server that ignores status requests may still serve its peers, and only it knows whether they need it.
-  if (server?.status.state === 'unresponsive')
-    return { stopRisk: null, unreadStopRisk: 'its server does not answer status requests' };
-  return server !== null && isReadable(server.status) ? server.status : null;
+  if (state === 'unresponsive')
+    return {
+      stopRisk: null,
+      unreadStopRisk: 'its server does not answer status requests',
+      replication,
+    };
+  return replication === undefined ? null : { stopRisk: null, replication };
 }
 
 /**

@@ -10,8 +10,8 @@ import { dispatchCommand } from './dispatch.ts';
 
 export type SignalHandler = (signal: 'SIGTERM' | 'SIGINT') => void;
 
-/** The process is terminated if a graceful shutdown takes longer than this. */
-const SHUTDOWN_TIMEOUT_MS = 7_000;
+/** The process is terminated if a graceful shutdown takes longer than this. `rollout` first completes a failover. */
+const SHUTDOWN_TIMEOUT_MS = { sidecar: 7_000, command: 25_000 };
 const STDERR_FLUSH_TIMEOUT_MS = 1_000;
 
 /**
@@ -45,7 +45,7 @@ export async function runCommandAndExit(
         uncaught.catch(reject);
         onSignal((signal) => {
           onSignal(exitWithSignal);
-          setTimeout(() => forceExit(0), SHUTDOWN_TIMEOUT_MS);
+          setTimeout(() => forceExit(0), SHUTDOWN_TIMEOUT_MS[isSidecar ? 'sidecar' : 'command']);
           resolve(signal);
         });
       }),

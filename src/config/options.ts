@@ -401,6 +401,9 @@ export const ROLLOUT_OPTIONS = {
   restart: defineFlag('restart', {
     help: 'Replace all pods, not only the outdated ones. If a restart is unfinished, continue it.',
   }),
+  failover: defineFlag('failover', {
+    help: "Move a primary data server's role to a replica before its pod is evicted. The login must be allowed to start a failover. The option has no effect on systems without such a role.",
+  }),
   only: defineOption('only', createListOptionType(String, String, 'POD[,POD]'), {
     help: 'Replace only the listed pods.',
   }),

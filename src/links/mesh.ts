@@ -49,6 +49,13 @@ export const MESH_DETECTION_PORTS: readonly number[] = [
 ];
 const PROXY_PORTS: ReadonlySet<number> = new Set([...MESH_REDIRECT_PORTS, ...MESH_DETECTION_PORTS]);
 
+/** Istio's agent also listens on these ports, for debugging and for DNS. */
+const ISTIO_AGENT_PORTS: readonly number[] = [15004, 15053];
+
+export function isMeshProxyPort(port: number): boolean {
+  return PROXY_PORTS.has(port) || ISTIO_AGENT_PORTS.includes(port);
+}
+
 /** A socket table, and the ports and addresses that are needed to classify its sockets. */
 export interface SocketTableContext {
   readonly table: SocketTable;

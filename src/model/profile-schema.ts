@@ -257,6 +257,11 @@ export const profileSchema = z
         'One sentence that states the conditions under which a member of this system is ready.',
       ),
       checkedAgainst: optional.describe('The real servers with which the profile was tested.'),
+      rolloutCheckedAgainst: optional
+        .optional()
+        .describe(
+          'The real servers that `rollout` has replaced under writes without losing one. Without this key, `rollout` prints a warning.',
+        ),
     },
     'must be a mapping with the keys name, title, ports, quorum, advice and ready',
   )

@@ -135,9 +135,3 @@ export function listOptionalDataPorts({ ports }: Profile): number[] {
     ? clients.flatMap((spec) => spec.ports)
     : [];
 }
-
-/** Returns false if the pod's listeners show that it runs only a voter. */
-export function holdsClientData(profile: Profile, openPorts: readonly number[]): boolean {
-  const ports = listOptionalDataPorts(profile);
-  return ports.length === 0 || ports.some((port) => openPorts.includes(port));
-}

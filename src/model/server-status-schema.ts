@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { countSchema, printableTextSchema, voterWeightSchema } from './evidence-schema.ts';
 import {
   MAX_SERVER_MEMBERS,
+  REDUNDANCY_LEVELS,
   REPLICATION_ROLES,
   SERVER_ROLES,
   SERVER_STATES,
@@ -23,13 +24,27 @@ export const serverStatusSchema = z.strictObject({
   warning: printableTextSchema.nullable(),
   stopRisk: printableTextSchema.nullable(),
   unreadStopRisk: printableTextSchema.optional(),
+  isPermissionMissing: z.boolean().optional(),
+  redundancy: z.enum(REDUNDANCY_LEVELS).optional(),
   replication: z
-    .strictObject({ role: z.enum(REPLICATION_ROLES), problem: printableTextSchema.nullable() })
+    .strictObject({
+      role: z.enum(REPLICATION_ROLES),
+      problem: printableTextSchema.nullable(),
+      isDenied: z.boolean().optional(),
+      group: printableTextSchema.optional(),
+      isPersistent: z.boolean().optional(),
+      needsManualFailover: z.boolean().optional(),
+      dataFolder: printableTextSchema.optional(),
+      writeRisk: printableTextSchema.optional(),
+      isLastCandidate: z.boolean().optional(),
+    })
     .optional(),
   failover: z
     .strictObject({
       activity: printableTextSchema.nullable(),
-      command: printableTextSchema,
+      isPrimaryDown: z.boolean().optional(),
+      // Only the folders that release 0.4.0 saved have this field.
+      command: printableTextSchema.optional(),
       ports: z.array(countSchema).max(MAX_SERVER_MEMBERS),
     })
     .optional(),
@@ -61,6 +76,7 @@ export const serverStatusSchema = z.strictObject({
   unsupportedRemedy: printableTextSchema.optional(),
   noQuorum: printableTextSchema.optional(),
   deniedRequest: printableTextSchema.optional(),
+  areVotesUnread: z.boolean().optional(),
   isMemberListDynamic: z.boolean().optional(),
   isMemberListLeaderOnly: z.boolean().optional(),
   heartbeatMs: countSchema.optional(),

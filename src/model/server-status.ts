@@ -58,9 +58,20 @@ export interface CommitProgress {
   readonly isBlocked?: boolean | undefined;
 }
 
-export const REPLICATION_ROLES = ['primary', 'replica', 'unknown'] as const;
+/**
+ * What a server has shown about the copies of the data that its stop affects, from best to worst.
+ * - `replicated`: all that data has a working copy on another member.
+ * - `unreplicated`: some data is configured to have no second copy.
+ * - `degraded`: some of the configured copies are missing.
+ * - `unavailable`: some data has no working copy at all.
+ */
+export const REDUNDANCY_LEVELS = ['replicated', 'unreplicated', 'degraded', 'unavailable'] as const;
+export type Redundancy = (typeof REDUNDANCY_LEVELS)[number];
 
-/** The state of a data server that shares its pod with a voter, but replicates outside the quorum. */
+/** An `unassigned` server is responsible for no data. */
+export const REPLICATION_ROLES = ['primary', 'replica', 'unassigned', 'unknown'] as const;
+
+/** The state of a data server that replicates outside the quorum. It is the voter itself, or shares its pod. */
 export interface Replication {
   readonly role: (typeof REPLICATION_ROLES)[number];
   /**
@@ -68,14 +79,28 @@ export interface Replication {
    * the server, such as "has no synced replica".
    */
   readonly problem: string | null;
+  /** True if the role is unknown because the server has rejected the login or denied the request. */
+  readonly isDenied?: boolean | undefined;
+  /** The system's own name for a primary together with its replicas. */
+  readonly group?: string | undefined;
+  /** Whether a primary writes its data to disk before it exits. Absent if that was not read. */
+  readonly isPersistent?: boolean | undefined;
+  /** True if no synced replica would take over from this primary by itself. */
+  readonly needsManualFailover?: boolean | undefined;
+  /** The folder to which a primary writes its data. */
+  readonly dataFolder?: string | undefined;
+  /** Explains why the primary may reject writes while this replica is stopped, as a clause. */
+  readonly writeRisk?: string | undefined;
+  /** True if the primary has other replicas, but none of them may take over its role. */
+  readonly isLastCandidate?: boolean | undefined;
 }
 
 /** What a voter knows about the primaries whose failover it votes on. */
 export interface Failover {
   /** Says that a primary is down or is being replaced, as a clause. Null if neither is the case. */
   readonly activity: string | null;
-  /** The command with which a client makes this voter move the role of the primary to a replica. */
-  readonly command: string;
+  /** True if the voters agree that a primary is down. */
+  readonly isPrimaryDown?: boolean | undefined;
   /** The ports of the primaries, which may differ from those in the profile. */
   readonly ports: readonly number[];
 }
@@ -94,7 +119,11 @@ export interface ServerStatus {
   readonly stopRisk: string | null;
   /** Present if the server answered, but withheld what would show a `stopRisk`. The clause says what is missing. */
   readonly unreadStopRisk?: string | undefined;
-  /** Absent unless the pod's separate data server was asked. */
+  /** True if `unreadStopRisk` is due to a permission that the login lacks. */
+  readonly isPermissionMissing?: boolean | undefined;
+  /** Absent if the server has not shown it. */
+  readonly redundancy?: Redundancy | undefined;
+  /** Absent unless a data server with the role of a primary or a replica was asked. */
   readonly replication?: Replication | undefined;
   readonly failover?: Failover | undefined;
   /** True if the server serves clients, but would not act on a failure at present. */
@@ -149,6 +178,8 @@ export interface ServerStatus {
   readonly unsupportedRemedy?: string | undefined;
   /** Explains why the servers form no quorum in their configuration, as a clause. */
   readonly noQuorum?: string | undefined;
+  /** True if only `members` would show whether a server that serves also votes, and the latest response lacks it. */
+  readonly areVotesUnread?: boolean | undefined;
   /** True if the servers agree on `members` through the quorum, instead of each reading its own file. */
   readonly isMemberListDynamic?: boolean | undefined;
   /**

@@ -141,6 +141,12 @@ const members = z.strictObject(
       .describe(
         'Maps JSON keys of a member list entry to regular expressions. If all of them match, the member does not vote.',
       ),
+    rejoinsWithoutVote: z
+      .boolean('must be true or false')
+      .optional()
+      .describe(
+        'Set this to true if a restarted server serves for a while before it votes again. A rollout then waits for that vote, and no stop is safe while the list cannot be read.',
+      ),
   },
   'must be a mapping with the keys "list" and "address"',
 );
@@ -152,6 +158,17 @@ const activeVoters = z.strictObject(
     address: text.describe('The JSON key that holds IP:PORT in each of those objects.'),
   },
   'must be a mapping with the keys "ids", "nodes" and "address"',
+);
+
+const shards = z.strictObject(
+  {
+    health: field.describe(
+      'The field that is green if all copies are active, yellow if a replica is missing, and red if a shard has no active copy.',
+    ),
+    primaries: field.describe('The field that holds the number of active primary shards.'),
+    copies: field.describe('The field that holds the number of active primary and replica shards.'),
+  },
+  'must be a mapping with the keys "health", "primaries" and "copies"',
 );
 
 const httpQuery = z.strictObject({
@@ -186,6 +203,11 @@ const httpQuery = z.strictObject({
   selfId: field.optional().describe("The field that holds this server's member ID."),
   leaderId: field.optional().describe("The field that holds the leader's member ID."),
   members: members.optional(),
+  shards: shards
+    .optional()
+    .describe(
+      'The fields that show whether the data has a second copy. With dataCheck: status, a stop is safe only if it has.',
+    ),
   activeVoters: activeVoters
     .optional()
     .describe(

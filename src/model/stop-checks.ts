@@ -7,7 +7,7 @@ import type { StopRelease } from './vocabulary.ts';
  * - `server-status`: the member's own server sees no risk in its stop.
  * - `same-data`: the members hold the same data.
  * - `data-copy`: another complete copy of the pod's data exists, where the vote does not show that.
- * - `handover`: the pod does not run the primary data server, whose role must move first.
+ * - `handover`: the pod runs no primary data server whose role must move first.
  * - `turn`: no other member must stop first.
  * - `quorum`: the remaining voters are a quorum and can reach each other.
  * - `other-members`: all other members work, where a majority is not enough.
@@ -105,6 +105,11 @@ export function blocksStop({ kind }: OptionalOutcome): boolean {
   return kind === 'failed' || kind === 'pending';
 }
 
+/** Returns true if the check protects data that replicates outside the quorum. */
+export function isAboutData({ risk }: CheckOutcome): boolean {
+  return risk === 'data-copy-missing' || risk === 'primary-not-moved';
+}
+
 export function joinReasons(checks: readonly CheckOutcome[]): string {
   return [...new Set(checks.map(({ reason }) => reason))].join('; ');
 }
@@ -119,4 +124,10 @@ export interface StopRequirements {
   readonly needsSameData: boolean;
   /** The profile's `dataCheck`, or `data-server` if the status comes from a second server in the pod. */
   readonly dataCheck: 'vote' | 'status' | 'data-server' | 'none';
+  /** True if the status reports the copies of the data. Otherwise a custom profile's stop risks stand for them. */
+  readonly needsRedundancy: boolean;
+  /** When the role of a primary data server must move to a replica before the stop. */
+  readonly handover: 'never' | 'unless-persistent' | 'always';
+  /** True if a restarted server serves for a while before it votes again. */
+  readonly rejoinsWithoutVote: boolean;
 }

@@ -44,6 +44,7 @@ export const cassandra: Profile = {
   logs: CASSANDRA_LOG_RULES,
   ready:
     'the storage and native transport ports are open, and at least one peer responds if the node has any',
+  rolloutCheckedAgainst: '5.0',
   checkedAgainst: 'real servers, 5.0.6 from Maven Central',
 };
 

@@ -34,6 +34,8 @@ export const consul: Profile = {
     givesUp: 'after an election timeout without a heartbeat (1 to 2 s, times raft_multiplier)',
     withoutQuorum:
       'Consul has no leader: it refuses writes and consistent reads; stale reads and DNS keep working.',
+    rolloutWithoutStatus:
+      'The rollout cannot see when a replaced server votes again either, which takes longer than server_stabilization_time (10 s by default). With ACLs, it needs a token with operator:read.',
   },
   ownWord: null,
   status: {
@@ -55,7 +57,13 @@ export const consul: Profile = {
       { when: { 'leader.code': '200', 'leader.json': '.+' }, state: 'serving' },
     ],
     leader: 'leader.json',
-    members: { list: 'raft.json.Servers', address: 'Address', nonVoterWhen: { Voter: 'false' } },
+    members: {
+      list: 'raft.json.Servers',
+      address: 'Address',
+      nonVoterWhen: { Voter: 'false' },
+      // With `leave_on_terminate`, which the Helm chart sets, a stopped server leaves the voters.
+      rejoinsWithoutVote: true,
+    },
   },
   ready:
     'the server is the leader and is connected to a majority, or has a working connection to the leader',

@@ -79,7 +79,7 @@ export const elasticsearch: Profile = {
     rolloutWithoutStatus:
       'The rollout cannot wait for shards to recover either, so it can stop the node that has the only usable copy of a shard. If security is enabled, set --server-client-config with a user who may monitor the cluster.',
     rolloutWithClientData:
-      'The rollout waits for shards to recover, but it does not check that every shard has a replica. A shard without one is unavailable while its node restarts, and is lost unless the node keeps its volume.',
+      'The rollout does not require every shard to have a replica. A shard without one is unavailable while its node restarts, and is lost unless the node keeps its volume.',
   },
   ownWord: null,
   status: {
@@ -175,6 +175,11 @@ export const elasticsearch: Profile = {
         stopRisk: 'the server has not returned its voting configuration',
       },
     ],
+    shards: {
+      health: 'health.json.status',
+      primaries: 'health.json.active_primary_shards',
+      copies: 'health.json.active_shards',
+    },
     clusterId: 'state.json.cluster_uuid',
     leader: 'master.json.0.ip',
     // The voting configuration has an odd size, and shrinks to three as nodes leave (`Reconfigurator`).
@@ -187,6 +192,7 @@ export const elasticsearch: Profile = {
   logs: ELASTICSEARCH_LOG_RULES,
   ready:
     'the node is connected in both directions to a majority of the master-eligible nodes, and its HTTP port is open',
+  rolloutCheckedAgainst: '9.5',
   checkedAgainst: 'real servers, 8.19.21 and 9.5.3 from Maven Central',
 };
 

@@ -105,6 +105,7 @@ export const etcd: Profile = {
   logs: ETCD_LOG_RULES,
   ready:
     'the member is connected in both directions to a majority of the voters, and its client port is open',
+  rolloutCheckedAgainst: '3.4',
   checkedAgainst: "real servers, Debian's 3.4 and 3.7.3 from its Go module",
 };
 

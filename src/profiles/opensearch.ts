@@ -22,6 +22,7 @@ export const opensearch: Profile = {
   },
   ready:
     'the node is connected in both directions to a majority of the cluster-manager-eligible nodes, and its HTTP port is open',
+  rolloutCheckedAgainst: null,
   checkedAgainst: 'real servers, 2.19.6 and 3.4.0 from Maven Central',
 };
 

@@ -2,6 +2,9 @@ import type { Profile } from '../model/profile.ts';
 import { REDIS_LOG_RULES } from './logs/redis.ts';
 import { DEFAULT_TROUBLESHOOTING_HINTS, type DetectionRules, definePort } from './system.ts';
 
+export const ACCEPT_WRITES_AGAIN =
+  'Resolve the reported condition: free space on the volume, raise maxmemory, or repair the replicas. Redis then accepts writes again by itself. Do not restart the master, because it may have data that it could not save.';
+
 /**
  * A Redis Cluster node dials every other node on the bus port, which is the client port plus 10000.
  * It pings one random node each second, and any node that has been silent for half of
@@ -29,14 +32,14 @@ export const redisCluster: Profile = {
       "Run redis-cli CLUSTER MEET ADDRESS PORT on this server with the node's new address.",
     givesUp: 'after cluster-node-timeout (15 s by default)',
     withoutQuorum: 'Redis Cluster answers CLUSTERDOWN to every query.',
-    rolloutWithClientData:
-      'The rollout waits for replicas to sync, but it does not check that every master has a replica, and it starts no failover. A master without persistence loses its keys if it returns before a replica has taken over, so run CLUSTER FAILOVER on its replica first.',
+    acceptWorkAgain: ACCEPT_WRITES_AGAIN,
   },
   ownWord: null,
   status: { protocol: 'redis-cluster', port: 'client' },
   logs: REDIS_LOG_RULES,
   ready:
     'the node is connected in both directions to a majority of the masters, and its client port is open',
+  rolloutCheckedAgainst: '7.0, with and without persistence',
   checkedAgainst:
     "real servers, Debian's 7.0, three masters, and with replicas; Valkey 9.1.0 from conda-forge, three masters",
 };

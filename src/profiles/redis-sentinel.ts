@@ -1,5 +1,6 @@
 import type { Profile } from '../model/profile.ts';
 import { REDIS_LOG_RULES } from './logs/redis.ts';
+import { ACCEPT_WRITES_AGAIN } from './redis-cluster.ts';
 import { DEFAULT_TROUBLESHOOTING_HINTS, type DetectionRules, definePort } from './system.ts';
 
 /**
@@ -29,11 +30,13 @@ export const redisSentinel: Profile = {
     staleAddress:
       'Run SENTINEL RESET MASTER-NAME on one sentinel at a time to remove old addresses. Set resolve-hostnames and announce-hostnames to yes to use DNS names instead.',
     withoutQuorum: 'No sentinel can start a failover; the Redis servers keep running.',
+    acceptWorkAgain: ACCEPT_WRITES_AGAIN,
   },
   ownWord: null,
   status: { protocol: 'redis-sentinel', port: 'sentinel' },
   logs: REDIS_LOG_RULES,
   ready: 'the sentinel is connected in both directions to a majority of all sentinels',
+  rolloutCheckedAgainst: '7.0',
   checkedAgainst: "real servers, Debian's 7.0; Valkey 9.1.0 from conda-forge",
 };
 

@@ -48,6 +48,7 @@ export const zookeeper: Profile = {
   logs: ZOOKEEPER_LOG_RULES,
   ready:
     'the member is the leader and is connected to a majority of the voters, or has a working connection to the leader, and its client port is open',
+  rolloutCheckedAgainst: '3.9',
   checkedAgainst: "real servers, Debian's 3.8 and 3.9.5 from Maven Central",
 };
 

@@ -2,6 +2,8 @@
  * The Kubernetes operations of the `rollout` command, which run through kubectl: reading the
  * members' state, setting the restart annotation, and evicting a pod.
  */
+
+import type { HandoverFailure } from '../collectors/server/adapter.ts';
 import { UsageError } from '../config/usage-error.ts';
 import { collectOrReportGap } from '../inspection/collect/gaps.ts';
 import { fetchEnsembleKubernetesObjects } from '../inspection/collect/locate.ts';
@@ -12,7 +14,9 @@ import { FIELD_MANAGER_FLAG } from '../kubernetes/field-manager.ts';
 import { DEFAULT_KUBECTL_LIMITS, getObjects, type KubectlResult } from '../kubernetes/kubectl.ts';
 import { parseDisruptionBudgets, parsePods } from '../kubernetes/objects.ts';
 import { listMembersWithoutPod } from '../kubernetes/stateful-set.ts';
-import { EMPTY_ROLLOUT_MEMORY, rememberInspection } from './evidence.ts';
+import { findRedundancyToRestore } from './data-plan.ts';
+import { formatHandoverCommand, runHandover } from './handover.ts';
+import { EMPTY_ROLLOUT_MEMORY, rememberInspection } from './memory.ts';
 import { RECORD_ANNOTATION, type RolloutRecord } from './record.ts';
 import { isRepairing } from './revision-guard.ts';
 import type { RolloutSettings } from './settings.ts';
@@ -26,6 +30,7 @@ import {
   type RolloutPod,
   type RolloutState,
 } from './state.ts';
+import type { Handover } from './step.ts';
 
 /** Why a pod was not evicted. The caller may retry later. */
 interface EvictionRejection {
@@ -50,6 +55,13 @@ export interface RolloutClusterClient {
     state: RolloutState,
     ignoresBudget?: boolean,
   ): Promise<EvictionRejection | null>;
+  /** Resolves to null once the role has moved. A rejection means that nothing was tried. */
+  handOver(
+    handover: Handover,
+    state: RolloutState,
+  ): Promise<HandoverFailure | EvictionRejection | null>;
+  /** Returns the lines of the command with which a person can carry out the handover. */
+  formatHandover(handover: Handover): string[];
   /** Asks the pod's sidecar whether the server may stop. Resolves to null if the pod has none. */
   askSidecar(pod: RolloutPod): Promise<SidecarAnswer | null>;
   /** Replaces the rollout's record on the StatefulSet, or removes it. */
@@ -61,10 +73,16 @@ export interface RolloutClusterClient {
   isReplaced(pod: RolloutPod): Promise<boolean>;
 }
 
+interface InterruptibleClient extends RolloutClusterClient {
+  /** Prevents further evictions, and waits for a running handover, which could lose writes if it ended halfway. */
+  interrupt(): Promise<unknown>;
+}
+
 export function createRolloutClusterClient(
-  { name, overrides, debugImage, acceptedRisks, mayStop }: RolloutSettings,
+  settings: RolloutSettings,
   dependencies: DataCollectionDependencies,
-): RolloutClusterClient {
+): InterruptibleClient {
+  const { name, overrides, debugImage, acceptedRisks, mayStop } = settings;
   const { kubectl, clock, wallClock } = dependencies;
   const target = { kind: 'statefulset', name } as const;
   let memory = EMPTY_ROLLOUT_MEMORY;
@@ -72,6 +90,8 @@ export function createRolloutClusterClient(
   /** This rollout's latest record. It is kept here too, because the permission to patch is optional. */
   let own: { readonly record: RolloutRecord | null; readonly isSaved: boolean } | undefined;
   let lastInspection: EnsembleInspectionResult | undefined;
+  let latestHandover: Promise<HandoverFailure | null> = Promise.resolve(null);
+  let isInterrupted = false;
 
   /**
    * Returns the StatefulSet's newest event about a missing pod if it is a FailedCreate. The event only
@@ -86,6 +106,11 @@ export function createRolloutClusterClient(
       () => readPodEvents({ kubectl, gaps: new Set() }, { set, pods: [] }, podName),
     );
     return newest?.reason === 'FailedCreate' ? `${newest.reason}: ${newest.message}` : null;
+  }
+
+  function getInspection(): EnsembleInspectionResult {
+    if (lastInspection === undefined) throw new Error('the state has not been read yet');
+    return lastInspection;
   }
 
   function patchStatefulSet(patch: object): Promise<KubectlResult> {
@@ -125,10 +150,16 @@ export function createRolloutClusterClient(
       returnUsageErrorOrRethrow,
     );
     if (latest instanceof UsageError) return latest.message;
-    const record = { revision: state.revision, evicting: pod.uid, isRepair: isRepairing(state) };
+    const record = {
+      revision: state.revision,
+      evicting: pod.uid,
+      isRepair: isRepairing(state),
+      redundancy: findRedundancyToRestore(state),
+    };
     const isUnchanged =
       fingerprintStatefulSetAndPods(latest) === state.fingerprint &&
       (await saveRecord(record, latest.set?.metadata.resourceVersion ?? undefined));
+    if (isInterrupted) return 'the rollout was interrupted';
     return isUnchanged ? null : 'the StatefulSet or its pods changed during the quorum check';
   }
 
@@ -158,7 +189,21 @@ export function createRolloutClusterClient(
 
     async askSidecar({ name: podName, uid }) {
       const pod = { name: podName, hasReported: memory.reportingPods.has(uid) };
-      return lastInspection ? await askSidecarAboutStop(kubectl, lastInspection, pod) : null;
+      return await askSidecarAboutStop(kubectl, getInspection(), pod);
+    },
+
+    async handOver(handover, state) {
+      const conflict = await claimEviction(handover.primary, state);
+      if (conflict !== null) return { reason: conflict, isByBudget: false };
+      latestHandover = runHandover(handover, getInspection(), settings, dependencies);
+      return await latestHandover;
+    },
+
+    formatHandover: (handover) => formatHandoverCommand(handover, getInspection(), settings),
+
+    interrupt() {
+      isInterrupted = true;
+      return latestHandover;
     },
 
     async isReplaced(pod) {

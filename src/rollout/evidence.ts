@@ -6,105 +6,15 @@ import {
   type ParsedMemberData,
 } from '../inspection/analyze/evaluate-member.ts';
 import type { CollectedPod } from '../inspection/collect/collection.ts';
-import { findQuorumProbeSidecarPort } from '../inspection/collect/detect-profile.ts';
 import { listPodsOnUnknownPorts } from '../inspection/collect/ports-in-use.ts';
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
 import { MESH_DETECTION_PORTS } from '../links/mesh.ts';
-import { holdsClientData } from '../model/profile.ts';
 import type { Report } from '../model/report.ts';
-import { isReadable, type ServerStatus } from '../model/server-status.ts';
+import { isReadable } from '../model/server-status.ts';
 import { getTestedPort } from '../model/test-connection.ts';
-import type { VoterList } from '../quorum/ensemble/voter-list.ts';
-import { type MemberEvidence, SETTLE_MS, type StopEvidence } from '../quorum/stop/stop-facts.ts';
-
-/** What the inspections of one rollout have shown so far. A failed request must not undo it. */
-export interface RolloutMemory {
-  /** True if a server has answered, which shows that the command has the credentials that it needs. */
-  readonly hasServerAnswered: boolean;
-  /** The UIDs of the pods whose sidecars have sent a report. */
-  readonly reportingPods: ReadonlySet<string>;
-  /** The latest voter list that a server has stated. */
-  readonly voterList: VoterList | null;
-  /** The number of inspections that have seen an unconfirmed difference in the members' data. */
-  readonly dataDifferences: number;
-  /** The restarts of each pod's server, by the pod's UID. */
-  readonly restarts: ReadonlyMap<string, RestartHistory>;
-}
-
-interface RestartHistory {
-  readonly count: number;
-  /** The time from which the server's vote may be relied on. It is null if that is the case now. */
-  readonly steadyAtMs: number | null;
-}
-
-export const EMPTY_ROLLOUT_MEMORY: RolloutMemory = {
-  hasServerAnswered: false,
-  reportingPods: new Set(),
-  voterList: null,
-  dataDifferences: 0,
-  restarts: new Map(),
-};
-
-export function rememberInspection(
-  memory: RolloutMemory,
-  inspection: EnsembleInspectionResult,
-  nowMs: number,
-): RolloutMemory {
-  const { parsed, facts } = inspection;
-  const reporting = parsed.members.filter(({ probe }) => probe !== null);
-  return {
-    hasServerAnswered:
-      memory.hasServerAnswered ||
-      parsed.members.some(({ server }) => isReadable(server ?? undefined)),
-    reportingPods: new Set([
-      ...memory.reportingPods,
-      ...reporting.map(({ name }) => getPodUid(inspection, name)),
-    ]),
-    voterList: doesServerStateList(inspection) ? facts.voterList : memory.voterList,
-    dataDifferences: memory.dataDifferences + (inspection.data.kind === 'pending' ? 1 : 0),
-    restarts: new Map(
-      parsed.members.map((member) => {
-        const uid = getPodUid(inspection, member.name);
-        const count = countServerRestarts(inspection, member);
-        const isServing = facts.members.some(
-          ({ name, serving }) => name === member.name && serving,
-        );
-        return [uid, updateRestartHistory(memory.restarts.get(uid), count, isServing, nowMs)];
-      }),
-    ),
-  };
-}
-
-function doesServerStateList({ parsed }: EnsembleInspectionResult): boolean {
-  return parsed.members.some(({ list }) => list?.source === 'server');
-}
-
-function countServerRestarts(
-  { located }: EnsembleInspectionResult,
-  member: ParsedMemberData,
-): number {
-  const pod = located.pods.find(({ metadata }) => metadata.name === member.name);
-  const serverName = findServerContainerState(member)?.name;
-  return pod?.status.containerStatuses?.find(({ name }) => name === serverName)?.restartCount ?? 0;
-}
-
-/** A server that has crashed and rejoined may crash again, so its vote counts only after a while. */
-function updateRestartHistory(
-  previous: RestartHistory | undefined,
-  count: number,
-  isServing: boolean,
-  nowMs: number,
-): RestartHistory {
-  if (count > 0 && !isServing) return { count, steadyAtMs: Number.POSITIVE_INFINITY };
-  if (previous === undefined) return { count, steadyAtMs: null };
-  const earlierMs = count > previous.count ? Number.POSITIVE_INFINITY : previous.steadyAtMs;
-  const isSteady = earlierMs === null || earlierMs <= nowMs;
-  return { count, steadyAtMs: isSteady ? null : Math.min(earlierMs, nowMs + SETTLE_MS) };
-}
-
-function getPodUid({ located }: EnsembleInspectionResult, name: string): string {
-  return located.pods.find(({ metadata }) => metadata.name === name)?.metadata.uid ?? name;
-}
+import type { MemberEvidence, StopEvidence } from '../quorum/stop/stop-facts.ts';
+import { listSidecarPorts, readReplication } from './data-servers.ts';
+import { doesServerStateList, getPodUid, type RolloutMemory } from './memory.ts';
 
 interface Tolerances {
   /** The members that may vote on ports that are not watched. */
@@ -113,15 +23,15 @@ interface Tolerances {
   readonly trustsConnections: boolean;
 }
 
-export function collectStopEvidence(
+export function collectRolloutEvidence(
   inspection: EnsembleInspectionResult,
   memory: RolloutMemory,
   { onUnknownPorts, trustsConnections }: Tolerances,
 ): StopEvidence {
   const { parsed, diagnosis, steadyMembers, data } = inspection;
   const requirements = getStopRequirements(parsed.settings.profile);
-  const holdsData = doPodsHoldData(inspection);
-  const hasDataServer = holdsData && requirements.dataCheck === 'data-server';
+  const { clientData } = memory;
+  const hasPrimaries = requirements.handover !== 'never' && clientData !== 'absent';
   const doSocketsSuffice = trustsConnections || !requirements.needsStatus;
   const members = parsed.members.map((member): [string, MemberEvidence] => {
     const { name, probe } = member;
@@ -129,6 +39,11 @@ export function collectStopEvidence(
     const restarts = memory.restarts.get(getPodUid(inspection, name));
     const isAsked = !doSocketsSuffice && isStatusConfigured(inspection, memory, name);
     const status = readStopRisk(member, parsed.members);
+    // A voter that is its own data server has no role to read if it has shown that it has failed.
+    const mayBePrimary =
+      requirements.dataCheck === 'data-server' ||
+      readAbsence(member, report, false) !== 'confirmed';
+    const replication = hasPrimaries && readReplication(inspection, member, mayBePrimary);
     return [
       name,
       {
@@ -141,7 +56,9 @@ export function collectStopEvidence(
         electionPort: probe?.atRisk || report?.quorum.atRisk ? 'failed' : 'unknown',
         // The sidecar of the stopping pod checks the paths that the other sidecars have tested.
         meshPaths: report?.quorum.meshPaths,
-        status: hasDataServer ? { stopRisk: null, ...status, ...readDataServer(member) } : status,
+        status: replication
+          ? { stopRisk: null, ...status, replication, failover: member.server?.failover }
+          : status,
       },
     ];
   });
@@ -152,7 +69,7 @@ export function collectStopEvidence(
       data.kind === 'pending' && memory.dataDifferences > 1
         ? { kind: 'diverged', minority: [] }
         : data,
-    holdsData,
+    clientData,
     testsElectionPorts: false,
     mesh: hasMesh(inspection)
       ? { needsTest: getTestedPort(parsed.settings.profile) !== null, ownConfiguration: null }
@@ -167,32 +84,15 @@ export function hasMesh({ diagnosis }: EnsembleInspectionResult): boolean {
   return diagnosis.mesh !== 'none' && diagnosis.mesh !== 'unknown';
 }
 
-/** The pods share one template, so a data server in any of them means that each should have one. */
-function doPodsHoldData({ parsed: { members, settings } }: EnsembleInspectionResult): boolean {
-  const tables = members.flatMap(({ reads }) => reads.at(-1)?.table ?? []);
-  const open = tables.flatMap(({ listeners }) => listeners.map(({ local }) => local.port));
-  return (
-    holdsClientData(settings.profile, open) ||
-    members.some(({ server }) => server?.failover?.ports.some((port) => open.includes(port))) ||
-    (tables.length === 0 && members.some((member) => !isMemberDown({ ...member, report: null })))
-  );
-}
-
-function readDataServer({
-  server,
-}: ParsedMemberData): Pick<ServerStatus, 'replication' | 'failover'> {
-  const replication = server?.replication ?? { role: 'unknown', problem: 'cannot be read' };
-  return { replication, failover: server?.failover };
-}
-
 /** A server that does not answer may still hold data, so it matters whom the other servers regard as down. */
 function readStopRisk(
   { server, addresses }: ParsedMemberData,
   all: readonly ParsedMemberData[],
 ): MemberEvidence['status'] {
   if (server !== null && isReadable(server)) {
-    const { stopRisk, unreadStopRisk, isMarkedDown, isVoteSuspended } = server;
-    return { stopRisk, unreadStopRisk, isMarkedDown, isVoteSuspended };
+    const { stopRisk, unreadStopRisk, isMarkedDown, isVoteSuspended, redundancy, areVotesUnread } =
+      server;
+    return { stopRisk, unreadStopRisk, isMarkedDown, isVoteSuspended, redundancy, areVotesUnread };
   }
   const stopRisk = all.find(
     (other) =>
@@ -251,7 +151,7 @@ function readAbsence(
 
 /** Lists the members that seem to have no vote, but may have one on ports that are not watched. */
 export function listFailedMembersOnUnknownPorts(inspection: EnsembleInspectionResult): string[] {
-  const { located, collection, parsed, diagnosis, facts } = inspection;
+  const { collection, parsed, diagnosis, facts } = inspection;
   const { profile } = parsed.settings;
   const suspects = facts.members.filter(({ name, vote }) => {
     const member = parsed.members.find((each) => each.name === name);
@@ -267,11 +167,8 @@ export function listFailedMembersOnUnknownPorts(inspection: EnsembleInspectionRe
     );
   });
   if (suspects.length === 0) return [];
-  const sidecarPorts = located.pods.flatMap(
-    (pod) => findQuorumProbeSidecarPort(pod, profile) ?? [],
-  );
   return listPodsOnUnknownPorts(collection.pods, profile, [
-    ...sidecarPorts,
+    ...listSidecarPorts(inspection),
     ...MESH_DETECTION_PORTS,
   ]).filter((name) => suspects.some((member) => member.name === name));
 }

@@ -9,13 +9,15 @@ import { joinWithAnd } from '../util/terminal.ts';
 import { type RolloutClusterClient, returnUsageErrorOrRethrow } from './cluster.ts';
 import { describeMemberRoleOrState, formatElapsed, formatPlan } from './format.ts';
 import { mergeChecks } from './merge-checks.ts';
-import { chooseNextStep, type Eviction } from './plan.ts';
+import { chooseNextStep } from './plan.ts';
 import { explainBlockedRepair, formatRefusal, type Refusal } from './refusals.ts';
 import { reviseRecord } from './revision-guard.ts';
+import { isAccepted, offerRisks, type RiskAcceptance } from './risks.ts';
 import { isLeftOut, listPodsToReplace, type RolloutPodSelection, selectPods } from './selection.ts';
 import type { RolloutSettings } from './settings.ts';
 import { createStabilityTimer, STABLE_MS } from './stability.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
+import type { Eviction, Handover } from './step.ts';
 import {
   describeCompletion,
   listPlanWarnings,
@@ -52,6 +54,10 @@ const MAX_REPLACEMENT_WAIT_MS = 60_000;
  * several seconds older than the status that shows the last member in the quorum.
  */
 const MAX_SIDECAR_WAIT_MS = 30_000;
+/** Each attempt can pause writes, so their number is limited for each pod. */
+const MAX_HANDOVER_ATTEMPTS = 3;
+/** A voter's view of the replicas can be this old. */
+const HANDOVER_RETRY_MS = 10_000;
 
 const ON_DELETE_PATCH = '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}';
 
@@ -68,7 +74,7 @@ export async function executeRollout(
   const pending = listPodsToReplace(state, selection);
   print(`statefulset/${options.name} in namespace ${state.namespace}: ${state.summary}`);
   if (selection.isResuming) print('Continuing the restart that is in progress.');
-  for (const line of formatPlan(pending, step)) print(line);
+  for (const line of formatPlan(state, selection, step)) print(line);
   for (const line of listPlanWarnings(state, pending, STABLE_MS)) print(line);
   if (options.dryRun) print('This was a dry run. Nothing was changed.');
   if (options.dryRun) return;
@@ -133,6 +139,7 @@ async function replacePods(
   let evicted = 0;
   let lastReason = '';
   const warnings = new Set<string>();
+  const handoverUids: string[] = [];
   let sidecarDeadlineMs: number | undefined;
 
   function reportWait(reason: string): void {
@@ -170,9 +177,26 @@ async function replacePods(
     // stays exceeded, because the broken pods cannot be replaced.
     const blocksRepair = rejection?.isByBudget === true && pod.vote === 'none' && !pod.isReady;
     if (!blocksRepair || !timer.isStable()) return rejection?.reason ?? null;
-    if (!options.acceptedRisks.includes('budget-blocks-repair'))
+    if (!isAccepted(options, 'budget-blocks-repair'))
       throw createRefusal(explainBlockedRepair(pod));
     return (await cluster.evict(pod, state, true))?.reason ?? null;
+  }
+
+  async function handOver(handover: Handover, state: RolloutState): Promise<void> {
+    const { name, uid } = handover.primary;
+    const giveUp = (reason: string) =>
+      new RolloutStoppedError(
+        `cannot move the primary role away from ${name}: ${reason}. The pod was not evicted`,
+      );
+    const attempt = 1 + handoverUids.filter((one) => one === uid).length;
+    if (attempt > MAX_HANDOVER_ATTEMPTS) throw giveUp('the role keeps returning');
+    const failure = await cluster.handOver(handover, state);
+    if (failure !== null && !('isTemporary' in failure)) return reportWait(failure.reason);
+    handoverUids.push(uid);
+    if (failure === null) return report(`Moved the primary role away from ${name}`);
+    if (!failure.isTemporary || attempt === MAX_HANDOVER_ATTEMPTS) throw giveUp(failure.reason);
+    reportWait(`the failover of ${name} will be repeated, because ${failure.reason}`);
+    await delay(HANDOVER_RETRY_MS);
   }
 
   for (let state = initialState ?? (await readNextState()); ; state = await readNextState()) {
@@ -201,10 +225,21 @@ async function replacePods(
     }
     if (step.kind === 'refuse') throw createRefusal(step);
     if (step.kind === 'wait') {
+      const isNew = step.reason !== lastReason;
       reportWait(step.reason);
+      if (isNew && step.handover)
+        for (const line of [
+          'To move the role yourself, run this command in another terminal:',
+          ...cluster.formatHandover(step.handover),
+        ])
+          print(line);
       continue;
     }
-    const { veto, warning } = await consultSidecar(cluster, step, options.acceptedRisks);
+    const { veto, warning } = await consultSidecar(cluster, step, options);
+    if (veto === null && step.handover !== null) {
+      await handOver(step.handover, state);
+      continue;
+    }
     if (veto === null) warnOnce(warning);
     warnOnce(warnAboutSlowElection(state, step.pod));
     const rejection = veto ?? (await evict(step.pod, state));
@@ -226,15 +261,18 @@ async function replacePods(
 /** Asks the pod's sidecar. `veto` is the reason to wait, and `warning` names what nobody has checked. */
 export async function consultSidecar(
   cluster: RolloutClusterClient,
-  { pod, checks }: Eviction,
-  acceptedRisks: RolloutOptions['acceptedRisks'],
+  { pod, checks, handover }: Eviction,
+  acceptance: RiskAcceptance,
 ): Promise<{ readonly veto: string | null; readonly warning: string | null }> {
   // A sidecar may not keep a member without a vote from being repaired.
   if (checks === null) return { veto: null, warning: null };
-  const answer = acceptedRisks.includes('sidecar-objects') ? null : await cluster.askSidecar(pod);
+  const answer = isAccepted(acceptance, 'sidecar-objects') ? null : await cluster.askSidecar(pod);
   // A sidecar waits for its own failed server, whereas this command has asked the other servers.
   const usable = answer && pod.serving === false ? { ...answer, hasCredentials: false } : answer;
-  const { objections, unchecked } = mergeChecks(checks, usable, acceptedRisks);
+  const merged = mergeChecks(checks, usable, acceptance);
+  const objections = merged.objections.filter(
+    ({ name }) => handover === null || name !== 'handover',
+  );
   // Waiting does not repair diverged data, which a sidecar can see under constant writes too.
   const diverged = objections.find(
     ({ kind, risk }) => kind === 'failed' && risk === 'data-diverged',
@@ -243,8 +281,12 @@ export async function consultSidecar(
     const text = `${pod.name} cannot stop, because its sidecar reports that ${diverged.reason}. Run quorum-probe explain data-diverged for the remedy.`;
     throw createRefusal({ risk: 'data-diverged', text });
   }
-  const veto = `the sidecar of ${pod.name} objects, because ${joinReasons(objections)} (if it is wrong, add --accept-risk=sidecar-objects)`;
-  return { veto: objections.length > 0 ? veto : null, warning: warnAboutUncheckedStop(unchecked) };
+  const risks = objections.map(({ risk }) => risk ?? 'sidecar-objects');
+  const veto = `the sidecar of ${pod.name} objects, because ${joinReasons(objections)}; if it is wrong, ${offerRisks(...risks)}`;
+  return {
+    veto: objections.length > 0 ? veto : null,
+    warning: warnAboutUncheckedStop(merged.unchecked),
+  };
 }
 
 /** Names the working members whose sidecars still report them as broken. Returns null if there is none. */

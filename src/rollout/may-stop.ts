@@ -9,9 +9,11 @@ import {
 } from './execute.ts';
 import { chooseNextStep } from './plan.ts';
 import { explainUnreadStatus, formatRefusal, listPodsWithUnreadStatus } from './refusals.ts';
+import { isAccepted, offerRisks } from './risks.ts';
 import { selectPods } from './selection.ts';
 import { createStabilityTimer } from './stability.ts';
 import type { RolloutState } from './state.ts';
+import type { Eviction } from './step.ts';
 
 /**
  * Resolves if a restart of only this pod would evict it now, and throws a `RolloutStoppedError`
@@ -34,9 +36,15 @@ export async function checkIfPodMayStop(
     );
     if (step.kind === 'refuse')
       throw new RolloutStoppedError(formatRefusal(step, `${name} may not stop`));
+    if (step.kind === 'wait' && step.handover)
+      for (const line of [
+        'This command moves the primary role:',
+        ...cluster.formatHandover(step.handover),
+      ])
+        print(line);
     if (step.kind !== 'evict')
       throw deny(step.kind === 'wait' ? step.reason : 'it is not selected');
-    const doubt = findDoubt(state, options);
+    const doubt = findDoubt(state, options) ?? findMissingCopy(step, options);
     if (doubt !== null) throw deny(doubt);
     const lasting = timer.delayUntilStable(step, state);
     if (lasting.kind === 'wait') {
@@ -46,7 +54,7 @@ export async function checkIfPodMayStop(
       lastReason = step.precondition ?? '';
       continue;
     }
-    const { veto, warning } = await consultSidecar(cluster, step, options.acceptedRisks);
+    const { veto, warning } = await consultSidecar(cluster, step, options);
     if (veto !== null) throw deny(veto);
     print(`${name} may stop: ${state.summary}`);
     if (warning !== null) print(warning);
@@ -58,15 +66,21 @@ export async function checkIfPodMayStop(
  * Finds what a rollout tolerates, because its new template may be the remedy and it stops at the first
  * pod that does not rejoin. A drain does neither.
  */
-function findDoubt(
-  { causes, pods }: RolloutState,
-  { acceptedRisks }: RolloutOptions,
-): string | null {
+function findDoubt({ causes, pods }: RolloutState, options: RolloutOptions): string | null {
   const cause = causes.find(isRejoinRisk);
-  if (cause !== undefined && !acceptedRisks.includes('quorum-at-risk'))
-    return `a restarted member may not rejoin, because ${cause.headline}. ${cause.remedy} To continue anyway, add --accept-risk=quorum-at-risk.`;
+  if (cause !== undefined && !isAccepted(options, 'quorum-at-risk'))
+    return `a restarted member may not rejoin, because ${cause.headline}. ${cause.remedy} To continue anyway, ${offerRisks('quorum-at-risk')}.`;
   const unread = listPodsWithUnreadStatus(pods);
-  return unread.length === 0 || acceptedRisks.includes('status-unreadable')
+  return unread.length === 0 || isAccepted(options, 'status-unreadable')
     ? null
     : explainUnreadStatus(unread);
+}
+
+/** A drained pod may not return soon, so its data needs a copy. The check has no risk in a system that cannot show one. */
+function findMissingCopy({ checks }: Eviction, options: RolloutOptions): string | null {
+  const risk = 'data-copy-missing';
+  const check = checks?.find((one) => one.risk === risk);
+  return check === undefined || isAccepted(options, risk)
+    ? null
+    : `${check.reason}; to continue anyway, ${offerRisks(risk)}`;
 }

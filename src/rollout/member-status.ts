@@ -3,14 +3,15 @@
 import type { DiagnosedMember, EnsembleDiagnosis } from '../inspection/analyze/schema.ts';
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
 import { isPeerPort } from '../model/profile.ts';
-import type { RolloutRisk } from '../model/rollout-risks.ts';
 import { buildStopFacts, type StopFacts, type StopMember } from '../quorum/stop/stop-facts.ts';
+import { type AccessProblem, findAccessProblem } from './access-problems.ts';
 import {
-  collectStopEvidence,
+  collectRolloutEvidence,
   findStatusGap,
   listFailedMembersOnUnknownPorts,
-  type RolloutMemory,
 } from './evidence.ts';
+import type { RolloutMemory } from './memory.ts';
+import { isAccepted, type RiskAcceptance } from './risks.ts';
 
 export interface RolloutMember extends StopMember {
   /** The pod names of the voting members according to this member, or `null` if they are unknown. */
@@ -24,6 +25,9 @@ export interface RolloutMember extends StopMember {
   readonly problem: string | null;
   /** Why the server returned no status, and what would change that. Null if it did, or was not asked. */
   readonly statusGap: string | null;
+  readonly accessProblem: AccessProblem | null;
+  /** True if the server has rejoined, and has yet to get its vote back. */
+  readonly awaitsVote: boolean;
   /** Whether the server accepts writes on its own, although the StatefulSet has other members. */
   readonly standalone: 'confirmed' | 'suspected' | null;
   /** True if the server is connected with other members but does not listen on the expected ports. */
@@ -32,21 +36,26 @@ export interface RolloutMember extends StopMember {
   readonly hasOtherPeerPorts: boolean;
 }
 
+const MIN_VOTERS_FOR_STOP = 3;
+const UNREAD_VOTES =
+  'the server has not shown which members vote; if that needs a login, set --server-client-config';
+
 /** Returns the facts on which an eviction may rely, and a description of each pod's member. */
 export function describeRolloutMembers(
   inspection: EnsembleInspectionResult,
   memory: RolloutMemory,
-  acceptedRisks: readonly RolloutRisk[],
+  acceptance: RiskAcceptance,
 ): { readonly facts: StopFacts; readonly members: readonly RolloutMember[] } {
   const { collection, diagnosis, parsed } = inspection;
-  const onUnknownPorts = acceptedRisks.includes('unknown-ports')
+  const onUnknownPorts = isAccepted(acceptance, 'unknown-ports')
     ? []
     : listFailedMembersOnUnknownPorts(inspection);
-  const trustsConnections = acceptedRisks.includes('status-unreadable');
+  const trustsConnections = isAccepted(acceptance, 'status-unreadable');
   const facts = buildStopFacts(
     inspection.facts,
-    collectStopEvidence(inspection, memory, { onUnknownPorts, trustsConnections }),
+    collectRolloutEvidence(inspection, memory, { onUnknownPorts, trustsConnections }),
   );
+  const nonVoters = listPermanentNonVoters(inspection, memory);
   const members = collection.pods.flatMap(({ facts: { name } }): RolloutMember[] => {
     const member = facts.members.find((each) => each.name === name);
     const diagnosed = diagnosis.members.find((each) => each.name === name);
@@ -60,7 +69,12 @@ export function describeRolloutMembers(
         voters: diagnosed.voters,
         symptoms: member.serving ? [] : listSymptoms(diagnosed, diagnosis),
         problem: describeProblem(diagnosed, diagnosis),
-        statusGap: findStatusGap(inspection, name)?.reason ?? null,
+        statusGap:
+          findStatusGap(inspection, name)?.reason ??
+          (member.status?.areVotesUnread ? UNREAD_VOTES : null),
+        accessProblem: findAccessProblem(inspection, name),
+        awaitsVote:
+          facts.requirements.rejoinsWithoutVote && !member.isVoter && !nonVoters.includes(name),
         standalone: collection.pods.length > 1 ? detectStandalone(diagnosed, inspection) : null,
         usesUnknownPorts: votesWithClosedPort || onUnknownPorts.includes(name),
         hasOtherPeerPorts: parsed.portDifferences.some(
@@ -70,6 +84,15 @@ export function describeRolloutMembers(
     ];
   });
   return { facts, members };
+}
+
+/** A member that had no vote before the first eviction is meant to have none, unless too few others vote. */
+function listPermanentNonVoters(
+  { parsed }: EnsembleInspectionResult,
+  { initialNonVoters }: RolloutMemory,
+): readonly string[] {
+  const initial = initialNonVoters ?? [];
+  return parsed.members.length - initial.length >= MIN_VOTERS_FOR_STOP ? initial : [];
 }
 
 function listSymptoms({ name, report }: DiagnosedMember, { causes }: EnsembleDiagnosis): string[] {

@@ -1,6 +1,7 @@
 /** Combines the checks that `rollout` has made itself with those of the pod's sidecar. */
-import type { RolloutRisk } from '../model/rollout-risks.ts';
-import { blocksStop, type StopCheck, toCheckResult } from '../model/stop-checks.ts';
+
+import { blocksStop, isAboutData, type StopCheck, toCheckResult } from '../model/stop-checks.ts';
+import { isAccepted, type RiskAcceptance } from './risks.ts';
 import { type SidecarAnswer, WHOLE_ANSWER } from './sidecar-veto.ts';
 
 export interface MergedChecks {
@@ -11,42 +12,90 @@ export interface MergedChecks {
 }
 
 /** These checks of a sidecar rest on the reports of the other sidecars. */
-const COUNTS: readonly string[] = ['quorum', 'other-members', 'confirmed-votes', WHOLE_ANSWER];
+const COUNTS: readonly string[] = ['quorum', 'other-members', 'confirmed-votes'];
+
+/** A check of the sidecar that blocks the stop, with what `rollout` knows itself. */
+interface Objection {
+  readonly check: StopCheck<string>;
+  readonly answer: SidecarAnswer;
+  readonly own: readonly StopCheck[];
+  readonly acceptance: RiskAcceptance;
+}
+
+/** The reasons for which `rollout` disregards an objection. Any one suffices. */
+const EXCEPTIONS: readonly ((objection: Objection) => boolean)[] = [
+  isRiskAccepted,
+  isCountUnreliable,
+  mayConcernAcceptedRisk,
+  isDataKnownBetter,
+  isStatusNotNeeded,
+];
+
+function isRiskAccepted({ check, acceptance }: Objection): boolean {
+  return isAccepted(acceptance, check.risk);
+}
+
+/** A sidecar misses the reports of unlike peers, and the members of a split brain count different voters. */
+function isCountUnreliable({ check, answer, acceptance }: Objection): boolean {
+  const isCount = COUNTS.includes(check.name) || isHoldWithoutChecks(check);
+  return isCount && (!answer.arePeersAlike || isAccepted(acceptance, 'split-brain'));
+}
+
+/** A sidecar of an earlier release does not say whether it objects to an accepted risk. */
+function mayConcernAcceptedRisk({ check, own, acceptance }: Objection): boolean {
+  return (
+    isHoldWithoutChecks(check) &&
+    own.some((one) => blocksStop(one) && isAccepted(acceptance, one.risk))
+  );
+}
+
+/** This command reads the data servers of all pods, whereas a sidecar reads at most its own. */
+function isDataKnownBetter({ check, own }: Objection): boolean {
+  if (!isAboutData(check)) return false;
+  if (check.kind === 'pending')
+    return own.some((one) => one.name === check.name && !blocksStop(one));
+  return check.name === 'data-copy' && hasPassed(own, check.name);
+}
+
+/** This command reads the servers itself. If it cannot, a sidecar with a login should be able to. */
+function isStatusNotNeeded({ check, own, answer }: Objection): boolean {
+  const name = check.name === 'data-copy' ? 'server-status' : check.name;
+  return check.risk === 'status-unreadable' && (!answer.hasCredentials || hasPassed(own, name));
+}
+
+function isHoldWithoutChecks({ name, kind }: StopCheck<string>): boolean {
+  return name === WHOLE_ANSWER && kind === 'failed';
+}
+
+function hasPassed(checks: readonly StopCheck<string>[], name: string): boolean {
+  return checks.some((check) => check.name === name && check.kind === 'passed');
+}
+
+/** An ignored count would otherwise read like a lost quorum. */
+function explainIgnoredHold(check: StopCheck<string>): StopCheck<string> {
+  const reason =
+    "the sidecar's objection was ignored, because its release can neither tell an accepted risk from others nor count members whose sidecars are being replaced";
+  return isHoldWithoutChecks(check) ? { ...check, reason } : check;
+}
 
 export function mergeChecks(
   own: readonly StopCheck[],
   answer: SidecarAnswer | null,
-  acceptedRisks: readonly RolloutRisk[],
+  acceptance: RiskAcceptance,
 ): MergedChecks {
-  const { checks = [], arePeersAlike = true, hasCredentials = false } = answer ?? {};
-  const hasPassed = (list: readonly StopCheck<string>[], check: StopCheck<string>): boolean =>
-    list.some(({ name, kind }) => name === check.name && kind === 'passed');
-  const isAccepted = ({ risk }: StopCheck<string>): boolean =>
-    risk !== null && acceptedRisks.includes(risk);
-
-  function objects(check: StopCheck<string>): boolean {
-    if (!blocksStop(check) || isAccepted(check)) return false;
-    const isUnasked = check.name === WHOLE_ANSWER && toCheckResult(check) === 'unknown';
-    if (isUnasked) return true;
-    // The members of a split brain count different voters, and a person has accepted that.
-    if (COUNTS.includes(check.name) && (!arePeersAlike || acceptedRisks.includes('split-brain')))
-      return false;
-    // A sidecar of an earlier release does not say whether it objects to an accepted risk.
-    if (check.name === WHOLE_ANSWER) return !own.some((one) => blocksStop(one) && isAccepted(one));
-    // This command reads the data servers of all pods, whereas a sidecar reads only its own.
-    if (check.risk === 'data-copy-missing') return !hasPassed(own, check);
-    // This command reads the servers itself. If it cannot, a sidecar with a login should be able to.
-    return check.risk !== 'status-unreadable' || (hasCredentials && !hasPassed(own, check));
-  }
-
+  const checks = answer?.checks ?? [];
+  const isExcepted = (check: StopCheck<string>): boolean =>
+    answer !== null && EXCEPTIONS.some((applies) => applies({ check, answer, own, acceptance }));
   const theirs = checks.filter(
     (check) => check.kind !== 'passed' && !own.some(({ name }) => name === check.name),
   );
   const unknown = own.filter(
-    (check) => toCheckResult(check) === 'unknown' && !hasPassed(checks, check),
+    (check) => toCheckResult(check) === 'unknown' && !hasPassed(checks, check.name),
   );
   return {
-    objections: checks.filter(objects),
-    unchecked: [...unknown, ...theirs].filter((check) => !isAccepted(check)),
+    objections: checks.filter((check) => blocksStop(check) && !isExcepted(check)),
+    unchecked: [...unknown, ...theirs.map(explainIgnoredHold)].filter(
+      ({ risk }) => !isAccepted(acceptance, risk),
+    ),
   };
 }

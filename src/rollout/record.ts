@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { type StatefulSetObject, tryParseJson } from '../kubernetes/objects.ts';
+import { REDUNDANCY_LEVELS } from '../model/server-status.ts';
 
 /** The annotation of the StatefulSet that holds the record while a rollout is unfinished. */
 export const RECORD_ANNOTATION = 'quorum-probe/rollout';
@@ -11,6 +12,8 @@ const recordSchema = z.object({
   evicting: z.string(),
   /** True if the ensemble has had no quorum since before the first eviction. */
   isRepair: z.boolean(),
+  /** The best redundancy that the data had before an eviction. The next eviction waits until it is back. */
+  redundancy: z.enum(REDUNDANCY_LEVELS).optional(),
 });
 
 /**

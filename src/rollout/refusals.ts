@@ -5,6 +5,7 @@ import type { RolloutRisk } from '../model/rollout-risks.ts';
 import { quoteShellArgument } from '../model/shell.ts';
 import { joinWithAnd } from '../util/terminal.ts';
 import { findCreationBlocker } from './revision-guard.ts';
+import { isAccepted, offerRisks } from './risks.ts';
 import { isLeftOut, type RolloutPodSelection } from './selection.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 
@@ -13,6 +14,10 @@ export interface Refusal {
   readonly risk: RolloutRisk | null;
   /** The cause and the way out, in whole sentences. */
   readonly text: string;
+  /** The other risks that a person would have to accept too. */
+  readonly furtherRisks?: readonly RolloutRisk[];
+  /** Describes a fault that may be temporary. The rollout then refuses only if the fault lasts. */
+  readonly condition?: string;
 }
 
 /** `pending` holds the pods that still need to be replaced, in eviction order. */
@@ -36,16 +41,22 @@ const CHECKS: readonly RefusalCheck[] = [
 
 /** Returns the first refusal that the user has not overridden, or null if there is none. */
 export function findRefusal(...input: Parameters<RefusalCheck>): Refusal | null {
-  const [, { acceptedRisks }] = input;
+  const [, selection] = input;
   const refusals = CHECKS.flatMap((check) => check(...input) ?? []);
-  return refusals.find(({ risk }) => risk === null || !acceptedRisks.includes(risk)) ?? null;
+  return refusals.find(({ risk }) => !isAccepted(selection, risk)) ?? null;
 }
 
-export function formatRefusal({ risk, text }: Refusal, lead = 'refusing to replace pods'): string {
+export function formatRefusal(
+  { risk, furtherRisks = [], text }: Refusal,
+  lead = 'refusing to replace pods',
+): string {
   return risk === null
     ? `${lead}: ${text}`
-    : `${lead}: ${risk}: ${text} To continue anyway, add --accept-risk=${risk}.`;
+    : `${lead}: ${risk}: ${text} To continue anyway, ${offerRisks(risk, ...furtherRisks)}.`;
 }
+
+/** A new server can join before it has resolved its own name and opened its election port. */
+const ELECTION_CONDITION = 'a member cannot take part in an election yet';
 
 /** Explains a stop that the assessment refused, with the cause that `diagnose` found for it. */
 export function explainUnsafeStop(
@@ -53,13 +64,18 @@ export function explainUnsafeStop(
   pod: RolloutPod,
   { risk, reason }: { readonly risk: RolloutRisk; readonly reason: string },
 ): Refusal {
-  return { risk, text: `${pod.name} cannot stop, because ${reason}. ${describeRisk(state, risk)}` };
+  return {
+    risk,
+    text: `${pod.name} cannot stop, because ${reason}. ${describeRisk(state, risk)}`,
+    ...(risk === 'quorum-at-risk' && { condition: ELECTION_CONDITION }),
+  };
 }
 
 export function explainElectionRisk(state: RolloutState, { name }: RolloutPod): Refusal {
   const risk = 'quorum-at-risk';
   return {
     risk,
+    condition: ELECTION_CONDITION,
     text: `All pods are up to date, but ${name} cannot take part in an election. ${describeRisk(state, risk)}`,
   };
 }
@@ -99,7 +115,7 @@ export function explainUnreadStatus(pods: readonly RolloutPod[]): string {
   return `the status of ${joinWithAnd(pods.map(({ name }) => name))} cannot be read (${[...gaps].join('; ')}); ${ACCEPT_UNREAD_STATUS}`;
 }
 
-export const ACCEPT_UNREAD_STATUS = 'to continue without it, add --accept-risk=status-unreadable';
+export const ACCEPT_UNREAD_STATUS = `to continue without it, ${offerRisks('status-unreadable')}`;
 
 export function explainBlockedRepair({ name }: RolloutPod): Refusal {
   return {

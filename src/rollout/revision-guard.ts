@@ -6,6 +6,7 @@ import { holdsShards } from '../model/profile.ts';
 import { mayHaveQuorum } from '../quorum/ensemble/quorum-model.ts';
 import { isQuorum } from '../quorum/ensemble/voter-list.ts';
 import type { RolloutRecord } from './record.ts';
+import { isAccepted } from './risks.ts';
 import { isLeftOut, isPodSelected, type RolloutPodSelection } from './selection.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 
@@ -44,7 +45,7 @@ export function findUnprovenReplacement(
   selection: RolloutPodSelection,
   candidate: RolloutPod,
 ): RolloutPod | undefined {
-  if (selection.acceptedRisks.includes('revision-not-joined')) return undefined;
+  if (isAccepted(selection, 'revision-not-joined')) return undefined;
   const replaced = listReplacements(state, selection, candidate);
   // A pod outside `--only` proves nothing, because it may have started with an earlier ConfigMap.
   if (replaced.some((pod) => hasJoined(state, pod) && isPodSelected(pod, selection)))

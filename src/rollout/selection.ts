@@ -4,7 +4,7 @@ import type { RolloutSettings } from './settings.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 
 export interface RolloutPodSelection
-  extends Pick<RolloutSettings, 'only' | 'departing' | 'skip' | 'acceptedRisks'> {
+  extends Pick<RolloutSettings, 'only' | 'departing' | 'skip' | 'acceptedRisks' | 'failover'> {
   /** The UIDs of the pods that are replaced even if they are up to date. */
   readonly restartUids: ReadonlySet<string>;
   /** True if `--restart` continues an unfinished restart instead of starting another. */
@@ -16,10 +16,10 @@ export function selectPods(
   { pods }: RolloutState,
   options: Pick<
     RolloutSettings,
-    'name' | 'restart' | 'only' | 'departing' | 'skip' | 'acceptedRisks'
+    'name' | 'restart' | 'only' | 'departing' | 'skip' | 'acceptedRisks' | 'failover'
   >,
 ): RolloutPodSelection {
-  const { name, restart, only, departing, skip, acceptedRisks } = options;
+  const { name, restart, only, departing, skip, acceptedRisks, failover } = options;
   const names = pods.map((pod) => pod.name);
   const unknown = [...(only ?? []), ...skip, departing].find(
     (pod) => pod !== null && !names.includes(pod),
@@ -35,7 +35,7 @@ export function selectPods(
   // corrected since they started.
   const restarted = selected.filter((pod) => restart && (!isResuming || hasFailedToJoin(pod)));
   const restartUids = new Set(restarted.map(({ uid }) => uid));
-  return { only, departing, skip, acceptedRisks, restartUids, isResuming };
+  return { only, departing, skip, acceptedRisks, failover, restartUids, isResuming };
 }
 
 function hasFailedToJoin({ vote, lifecycle, isOutdated }: RolloutPod): boolean {

@@ -6,6 +6,8 @@ export interface RolloutSettings {
   /** The name of the StatefulSet. */
   readonly name: string;
   readonly restart: boolean;
+  /** True if the rollout moves the role of a primary data server before it evicts that server. */
+  readonly failover: boolean;
   /** The pods to which the rollout is limited. `null` means that any pod may be replaced. */
   readonly only: readonly string[] | null;
   /**

@@ -5,8 +5,8 @@
 import { formatDuration } from '../model/duration.ts';
 import { mayHaveQuorum } from '../quorum/ensemble/quorum-model.ts';
 import { MAX_ELECTION_MS } from '../quorum/stop/stop-facts.ts';
-import type { RolloutStep } from './plan.ts';
 import type { RolloutState } from './state.ts';
+import type { RolloutStep } from './step.ts';
 
 /** The duration exceeds a leader election outside a mesh, so that an election does not trigger an eviction. */
 export const STABLE_MS = 30_000;
@@ -32,9 +32,8 @@ export function createStabilityTimer(clock: () => number): StabilityTimer {
     delayUntilStable(step, state) {
       const fingerprint = fingerprintReading(step, state);
       if (latest?.fingerprint !== fingerprint) latest = { fingerprint, sinceMs: clock() };
-      // A new server can join before it has resolved its own name and opened its election port.
-      if (step.kind === 'refuse' && step.risk === 'quorum-at-risk' && !isStable())
-        return { kind: 'wait', reason: 'a member cannot take part in an election yet' };
+      if (step.kind === 'refuse' && step.condition !== undefined && !isStable())
+        return { kind: 'wait', reason: step.condition };
       const durationMs = state.hasMesh && !mayHaveQuorum(state.facts) ? MAX_ELECTION_MS : STABLE_MS;
       if (step.kind !== 'evict' || step.precondition === null || isStable(durationMs)) return step;
       const reason = `${step.precondition}; ${step.pod.name} will be evicted if nothing changes for ${formatDuration(durationMs)}`;

@@ -23,8 +23,9 @@ import { type EnsemblePods, isPodOutdated } from '../kubernetes/stateful-set.ts'
 import type { RolloutRisk } from '../model/rollout-risks.ts';
 import type { StopFacts } from '../quorum/stop/stop-facts.ts';
 import { sanitizeLine } from '../util/terminal.ts';
-import { hasMesh, type RolloutMemory } from './evidence.ts';
+import { hasMesh } from './evidence.ts';
 import { describeRolloutMembers, type RolloutMember } from './member-status.ts';
+import type { RolloutMemory } from './memory.ts';
 import { type RolloutRecord, readRolloutRecord } from './record.ts';
 
 interface PodStatus {
@@ -95,6 +96,8 @@ export interface RolloutState {
     readonly withoutStatus: string | null;
     readonly uncheckedData: string | null;
   };
+  /** The title of the system, if `rollout` has not been tested with it under writes. */
+  readonly untestedSystem: string | null;
   readonly summary: string;
   readonly summaryParts: SummaryParts;
   /**
@@ -131,14 +134,14 @@ export function buildRolloutState(
     );
   }
   const { spec, status, metadata } = set;
-  const { advice } = parsed.settings.profile;
-  const { facts, members } = describeRolloutMembers(inspection, memory, acceptedRisks);
+  const { advice, title, rolloutCheckedAgainst } = parsed.settings.profile;
+  const { facts, members } = describeRolloutMembers(inspection, memory, { acceptedRisks });
   const pods = members.map((member) => {
     const pod = located.pods.find((each) => each.metadata.name === member.name);
     return { ...member, ...readPodStatus(member.name, pod, set, creationErrors) };
   });
   // A server that is down may hold the clients' data too.
-  const mayHoldData = facts.holdsData || pods.some(({ running }) => running !== true);
+  const mayHoldData = facts.clientData !== 'absent' || pods.some(({ running }) => running !== true);
   return {
     namespace,
     pods,
@@ -163,7 +166,9 @@ export function buildRolloutState(
       (status?.availableReplicas ?? 0) >= pods.filter(({ isReady }) => isReady).length,
     hasServerStatus:
       facts.requirements.needsStatus &&
-      pods.every(({ confirmation }) => confirmation !== 'not-asked'),
+      pods.every(
+        ({ confirmation, status: own }) => confirmation !== 'not-asked' && !own?.areVotesUnread,
+      ),
     hasMesh: hasMesh(inspection),
     splitBrain,
     causes: diagnosis.causes,
@@ -172,6 +177,7 @@ export function buildRolloutState(
       withoutStatus: advice.rolloutWithoutStatus ?? null,
       uncheckedData: mayHoldData ? (advice.rolloutWithClientData ?? null) : null,
     },
+    untestedSystem: rolloutCheckedAgainst ? null : title,
     summary: diagnosis.summary,
     summaryParts: inspection.summaryParts,
     fingerprint: fingerprintStatefulSetAndPods(located),

@@ -23,6 +23,9 @@ export function listPlanWarnings(
   return [
     ...(state.hasServerStatus ? [] : [[noStatusWarning, withoutStatus ?? []].flat().join(' ')]),
     ...(uncheckedData === null ? [] : [`Warning: ${uncheckedData}`]),
+    ...(state.untestedSystem === null
+      ? []
+      : [`Warning: rollout has not been tested with ${state.untestedSystem} while clients write.`]),
     ...(state.budgets?.length === 0 ? [NO_BUDGET_WARNING] : []),
     ...pending.flatMap((pod) => warnAboutSlowElection(state, pod) ?? []),
   ];

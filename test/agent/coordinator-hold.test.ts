@@ -18,7 +18,13 @@ function findStopRisk(lastHeartbeatSecond: number): string | null {
   const { members } = collectStopEvidence(
     { view, reported, own, profile: nifi, hasMembersFile: false },
     { ...NO_QUERY_RESULTS, ...asked },
-    { rejoined: [], missedByPeers: [], wasDiverged: false, openElectionPorts: null },
+    {
+      clientData: 'present',
+      rejoined: [],
+      missedByPeers: [],
+      wasDiverged: false,
+      openElectionPorts: null,
+    },
   );
   return members.get(own.member.name)?.status?.stopRisk ?? null;
 }

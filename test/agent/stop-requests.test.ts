@@ -67,6 +67,7 @@ function createMember(
     asked: () => asked,
     profile: zookeeper,
     hasMembersFile: false,
+    listOpenPorts: () => [],
     queries: {
       server: true,
       get peers() {
@@ -448,6 +449,11 @@ const MESH_CASES: readonly (readonly [string, MeshCase, string])[] = [
   ['the own proxy has a known fault', { own: { configuration: 'failed' } }, 'held failed'],
   ["a peer's proxy has a known fault", { peer: { configuration: 'failed' } }, 'held failed'],
   ["a peer's proxy is not verified", { peer: UNVERIFIED }, 'allowed unknown'],
+  [
+    'a peer has a setting for which its own stop would wait',
+    { peer: { ...UNVERIFIED, holdsStops: true } },
+    'held unknown',
+  ],
   ['the proxy is not asked', { proxy: null, own: UNVERIFIED }, 'allowed unknown'],
   [
     'the test covers an unknown setting',

@@ -7,6 +7,7 @@ import type { Report } from '../../src/model/report.ts';
 import { createServerStatus, recordServerStatus } from '../../src/model/server-status.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import type { DigestGap } from '../../src/model/vocabulary.ts';
+import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import {
   type ClusterQuorumState,
@@ -58,6 +59,11 @@ export interface Scenario {
   readonly losses?: readonly (readonly [EvidenceSource, readonly number[]])[];
 }
 
+const SYNCED_REPLICA = {
+  redundancy: 'replicated',
+  replication: { role: 'replica', problem: null },
+} as const;
+
 export function toAddress(index: number): string {
   return `10.0.0.${index + 1}`;
 }
@@ -106,7 +112,10 @@ export function simulate(
     const digest = digestGap ? { digestGap } : { hasDigestMismatch: diverged.includes(self) };
     const risk = isLost('stop-risk', self)
       ? { unreadStopRisk: 'denied' }
-      : { stopRisk: atRisk.includes(self) ? 'the last copy' : null };
+      : {
+          stopRisk: atRisk.includes(self) ? 'the last copy' : null,
+          ...(profile !== redisSentinel && SYNCED_REPLICA),
+        };
     const status = createServerStatus(state, profile === zookeeper ? digest : risk);
     const stalledMs = conditions[self] === 'commits-stalled' ? 5_000 : 0;
     return { ...recordServerStatus(null, status, 0), stalledMs };
@@ -153,6 +162,7 @@ export function simulate(
       { view, reported: model, own: report, profile, hasMembersFile: true },
       { ...NO_QUERY_RESULTS, ...peers([], answers), server: readStatus(self) },
       {
+        clientData: profile === redisSentinel ? 'absent' : 'present',
         rejoined: [],
         missedByPeers: [],
         wasDiverged: false,

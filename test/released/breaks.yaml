@@ -169,3 +169,43 @@
   do: If a script looks for `start-failed`, search all of `causes` instead of its first entry.
   gone: []
   after: 0.4.0
+- what: "`/stop-allowed` says `safe` again if only ZooKeeper's own settings forbid the comparison of the members' data."
+  wasWrong: A healthy ensemble with default settings was never safe while clients wrote, so a script that followed the manual waited for ever.
+  why: The answer lists `same-data` in `notCovered` instead.
+  do: If you need the comparison, allow `mntr` and `hash`, and also require an empty `notCovered`.
+  gone: []
+  after: 0.4.0
+- what: "`rollout` no longer evicts a Redis master that is not known to keep its data, and the hold delays that stop."
+  wasWrong: A rollout of Redis Cluster without persistence erased every shard and exited with 0, and the stop was called safe.
+  why: Without a login, `rollout` cannot recognize the masters, so it refuses. That includes Sentinel pods with another listener that may be Redis.
+  do: >-
+    Add `--failover` and a login, also in the Job. If you know that the masters keep their data, add `--accept-risk primary-not-moved`,
+    which `data-copy-missing` no longer implies.
+  gone: []
+  after: 0.4.0
+- what: The check `data-copy` passes only if a second copy was seen.
+  wasWrong: It passed for a red Elasticsearch, a Redis master without a replica, and a Cassandra keyspace with one replica.
+  why: >-
+    `--may-stop` now exits with 1 in these cases. `rollout` waits while Elasticsearch's health is worse than before, and refuses to stop a
+    replica that `min-replicas-to-write` needs.
+  do: Add replicas, or add `--accept-risk data-copy-missing`.
+  gone: []
+  after: 0.4.0
+- what: No stop of a Consul server is safe while its list of voters cannot be read.
+  wasWrong: A restarted server counted as a voter before it had a vote, so a rollout could leave one voter.
+  why: "`--may-stop` now exits with 1, and `rollout` warns and waits 30 s before each eviction."
+  do: With ACLs, give the sidecar and `rollout` a token with `operator:read`.
+  gone: []
+  after: 0.4.0
+- what: In a mesh, a stop also waits if a remaining member's proxy has settings that are not known to work.
+  wasWrong: The check was strict only about the pod that stopped, although the next election uses the paths between the others.
+  why: The sidecars share that result as `quorum.meshPaths.holdsStops`.
+  do: Follow the finding `mesh-path-failed`, or add `--accept-risk quorum-at-risk`.
+  gone: []
+  after: 0.4.0
+- what: Without the server's status, a Redis Cluster of more than three nodes has no number of voters, majority or margin in its metrics.
+  wasWrong: Replicas counted as voters, so the tolerance was too high, and dead replicas made working masters unready.
+  why: The report marks its counts with `quorum.votersAssumed`.
+  do: Use `--ask server` with a login, or list the replicas in `--observers`.
+  gone: []
+  after: 0.4.0

@@ -70,6 +70,8 @@ function createPod(fields: PodFields, ordinal: number): RolloutPod {
     problem: null,
     status: null,
     statusGap: null,
+    accessProblem: null,
+    awaitsVote: false,
     electionPort: 'unknown',
     standalone: null,
     usesUnknownPorts: false,
@@ -121,8 +123,11 @@ async function simulate(scenario: Scenario) {
           needsOwnStatus: false,
           needsSameData: true,
           dataCheck: 'vote',
+          needsRedundancy: false,
+          handover: 'never',
+          rejoinsWithoutVote: false,
         },
-        holdsData: true,
+        clientData: 'present',
         testsElectionPorts: false,
         mesh: null,
         isVoterListStated: true,
@@ -145,6 +150,7 @@ async function simulate(scenario: Scenario) {
       areReadyPodsAvailable: true,
       hasServerStatus: true,
       splitBrain: null,
+      untestedSystem: null,
       summary: '',
       summaryParts: { state: [''], headlines: [], caveats: [] },
       fingerprint: '',
@@ -156,6 +162,7 @@ async function simulate(scenario: Scenario) {
   const options = {
     name: 'zk',
     restart: false,
+    failover: false,
     only: null,
     departing: null,
     skip: [],
@@ -176,6 +183,8 @@ async function simulate(scenario: Scenario) {
     confirm: () => Promise.resolve(scenario.confirms ?? true),
     cluster: {
       readState,
+      handOver: () => assert.fail('the system has no primary'),
+      formatHandover: () => assert.fail('the system has no primary'),
       askSidecar: (pod) => Promise.resolve(scenario.askSidecar?.(nowMs, pod) ?? null),
       isReplaced: () => Promise.resolve(true),
       markRestart() {
@@ -710,7 +719,7 @@ test("a sidecar's objection delays an eviction, unless the risk is accepted", as
   assert.deepEqual([late.code, (late.evictions[0]?.atMs ?? 0) >= 60_000], [0, true]);
   const never = await simulate({ pods: HEALTHY, askSidecar: () => held });
   assert.deepEqual([never.code, never.order], [1, []]);
-  assert.match(never.message, /election port of zk-2.*--accept-risk=sidecar-objects/);
+  assert.match(never.message, /election port of zk-2.*--accept-risk=quorum-at-risk/);
   for (const risk of ['sidecar-objects', 'quorum-at-risk'] as const) {
     const options = { acceptedRisks: [risk] };
     assert.equal((await simulate({ pods: HEALTHY, askSidecar: () => held, options })).code, 0);
@@ -786,4 +795,11 @@ test('only the member with different data may be replaced while the data is dive
   const run = (only: string) => simulate({ pods: HEALTHY, facts, options: { only: [only] } });
   assert.deepEqual((await run('zk-2')).order, [2]);
   assert.match((await run('zk-0')).message, /data-diverged/);
+});
+
+test('a repair waits if the failed server sees a risk in its stop', async () => {
+  const { order } = await simulate({
+    pods: [{ ...OUT, status: { stopRisk: 'it has the last copy' } }, LEADER, {}],
+  });
+  assert.deepEqual(order, []);
 });

@@ -6,7 +6,12 @@ import * as z from 'zod';
 import { readRolloutArguments } from '../../src/commands/rollout/arguments.ts';
 import type { Kubectl } from '../../src/kubernetes/kubectl.ts';
 import { createRolloutClusterClient } from '../../src/rollout/cluster.ts';
-import { executeRollout, RolloutStoppedError } from '../../src/rollout/execute.ts';
+import {
+  executeRollout,
+  type RolloutDependencies,
+  RolloutStoppedError,
+} from '../../src/rollout/execute.ts';
+import { checkIfPodMayStop } from '../../src/rollout/may-stop.ts';
 import {
   createDisruptionBudget,
   createFakeDependencies,
@@ -33,12 +38,12 @@ export interface RolloutScenario {
   readonly configMaps?: readonly object[];
   /** By default, the set has a budget with `maxUnavailable: 1`. */
   readonly budgets?: readonly object[];
-  /** Receives each line of the output. */
+  /** Receives each line of the output, and the error message. */
   readonly print?: (line: string) => void;
 }
 
 export interface RolloutResult {
-  /** `complete`, `timeout`, or the code of the refusal. */
+  /** `complete`, `timeout`, or the codes of the refusal. */
   readonly outcome: string;
   readonly evicted: readonly string[];
 }
@@ -119,7 +124,7 @@ export async function runRollout(
     return Promise.resolve({ kind: 'ok', out: Buffer.alloc(0) });
   };
   const settings = await readRolloutArguments(['sts/zookeeper', '--yes', '--timeout=1m', ...args]);
-  const outcome = await executeRollout(settings, {
+  const engine: RolloutDependencies = {
     cluster: createRolloutClusterClient(settings, {
       ...dependencies,
       kubectl: { ...dependencies.kubectl, run },
@@ -128,12 +133,23 @@ export async function runRollout(
     delay: dependencies.delay,
     confirm: () => Promise.resolve(true),
     print: (line) => scenario.print?.(line),
-  }).then(() => 'complete', classifyStop);
+  };
+  const command =
+    settings.mayStop === null
+      ? executeRollout(settings, engine)
+      : checkIfPodMayStop(settings.mayStop, settings, engine);
+  const outcome = await command.then(
+    () => 'complete',
+    (error: unknown) => {
+      scenario.print?.(String(error));
+      return classifyStop(error);
+    },
+  );
   return { outcome, evicted };
 }
 
 function classifyStop(error: unknown): string {
   if (!(error instanceof RolloutStoppedError)) throw error;
   if (error.message.startsWith('timed out')) return 'timeout';
-  return /--accept-risk=([a-z-]+)/.exec(error.message)?.[1] ?? error.message;
+  return /--accept-risk=([a-z,-]+)/.exec(error.message)?.[1] ?? error.message;
 }

@@ -68,6 +68,28 @@ test('connections stand in for a status only if that risk is accepted', async ()
   assert.ok((await ask(blind, '--accept-risk=status-unreadable')).mayStop);
 });
 
+test("no member may stop against its sidecar's objection", async () => {
+  const dependencies = createFakeDependencies(loadHealthyCluster(), [], []);
+  const settings = await readRolloutArguments(['sts/zookeeper', '--may-stop=zookeeper-1']);
+  const answer = {
+    checks: parseSidecarChecks('held: a port is blocked'),
+    arePeersAlike: true,
+    hasCredentials: false,
+  };
+  await assert.rejects(
+    checkIfPodMayStop('zookeeper-1', settings, {
+      ...dependencies,
+      cluster: {
+        ...createRolloutClusterClient(settings, dependencies),
+        askSidecar: () => Promise.resolve(answer),
+      },
+      print: assert.fail,
+      confirm: assert.fail,
+    }),
+    /objects, because a port is blocked/,
+  );
+});
+
 test('--may-stop cannot be combined with a restart', async () => {
   await assert.rejects(
     readRolloutArguments(['sts/zk', '--may-stop=zk-0', '--restart']),

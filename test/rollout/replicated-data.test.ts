@@ -63,7 +63,7 @@ test('a rollout stops no further node while shards recover', async () => {
 
 test('a rollout stops no node if the user may not read the state of the shards', async () => {
   assert.deepEqual(await runRollout({ listMembers: () => listNodes('403 {}') }), {
-    outcome: 'timeout',
+    outcome: 'status-unreadable',
     evicted: [],
   });
 });
@@ -71,7 +71,10 @@ test('a rollout stops no node if the user may not read the state of the shards',
 test('a rollout stops no node without a status while the others report a recovery', async () => {
   const listMembers = () =>
     listNodes(RECOVERING, (ordinal) => (ordinal === 0 ? '401 {}' : WITH_MASTER));
-  assert.deepEqual(await runRollout({ listMembers }), { outcome: 'timeout', evicted: [] });
+  assert.deepEqual(await runRollout({ listMembers }), {
+    outcome: 'status-unreadable',
+    evicted: [],
+  });
 });
 
 test('a rollout repairs a node that has not joined, although shards recover', async () => {
@@ -87,6 +90,32 @@ test('a rollout warns that it cannot wait for shards only if no server returns i
   assert.ok((await printPlan(listNodes('401 {}', () => '401 {}'))).includes(advice));
   assert.ok(!(await printPlan(listNodes(YELLOW))).includes(advice));
 });
+
+function describeHealth(status: string, copies = 6): string {
+  return `200 ${JSON.stringify({ ...JSON.parse(YELLOW.slice(4)), status, active_primary_shards: 3, active_shards: copies })}`;
+}
+
+test('a rollout waits while the health is worse than before, unless that risk is accepted', async () => {
+  const listMembers = ({ length }: readonly string[]) =>
+    listNodes(describeHealth(length === 0 ? 'green' : 'yellow'));
+  assert.deepEqual(await runRollout({ listMembers }), { outcome: 'timeout', evicted: [PODS[0]] });
+  assert.deepEqual(await runRollout({ listMembers }, ['--accept-risk=data-copy-missing']), {
+    outcome: 'complete',
+    evicted: PODS,
+  });
+});
+
+for (const [status, copies, expected] of [
+  ['green', 6, 'complete'],
+  ['green', 5, 'data-copy-missing'],
+  ['yellow', 5, 'data-copy-missing'],
+  ['red', 6, 'data-copy-missing'],
+] as const) {
+  test(`--may-stop ends with "${expected}" in a ${status} cluster with ${copies} copies of 3 shards`, async () => {
+    const listMembers = () => listNodes(describeHealth(status, copies));
+    assert.equal((await runRollout({ listMembers }, ['--may-stop=zookeeper-1'])).outcome, expected);
+  });
+}
 
 function listKafkaNodes(t: TestContext, ports: readonly number[]): FakeMember[] {
   const sockets = fileText(ports.map((port) => listens(`*:${port}`)));

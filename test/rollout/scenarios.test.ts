@@ -302,3 +302,21 @@ for (const [inspections, expected] of [
     assert.deepEqual(result, expected);
   });
 }
+
+for (const [problem, change, fix] of [
+  ['the image has no cat', { containers: [] }, 'Add --debug-image'],
+  [
+    'exec is forbidden',
+    { exec: 'Error from server (Forbidden): pods is forbidden' },
+    'Request the RBAC permission to create pods/exec',
+  ],
+] as const) {
+  test(`a rollout names the fix at once if ${problem}`, async (t) => {
+    const members = createEnsemble(t)
+      .listMembers([])
+      .map((member) => ({ ...member, ...change }));
+    const { outcome, evicted } = await runRollout({ listMembers: () => members });
+    assert.ok(outcome.startsWith(`refusing to replace pods: ${fix}`), outcome);
+    assert.deepEqual(evicted, []);
+  });
+}

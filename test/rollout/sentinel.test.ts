@@ -11,6 +11,7 @@ const MASTER = 'role:master\r\nslave0:ip=10.96.6.11,port=6379,state=online,offse
 const LONE_MASTER = 'role:master\r\nconnected_slaves:0\r\n';
 const REPLICA = 'role:slave\r\nmaster_link_status:up\r\n';
 const SYNCING = 'role:slave\r\nmaster_link_status:down\r\nmaster_sync_in_progress:1\r\n';
+const BOTH_DATA_RISKS = 'data-copy-missing,primary-not-moved';
 const ACCEPT_PRIMARY = ['--accept-risk=primary-not-moved'];
 
 interface Setup {
@@ -25,6 +26,7 @@ interface Setup {
   /** Null if the pods run no Redis. */
   readonly redisPort?: number | null;
   readonly deadSentinel?: number;
+  readonly wantsPassword?: boolean;
   readonly args?: readonly string[];
 }
 
@@ -40,6 +42,7 @@ async function rollOut(t: TestContext, setup: Setup) {
 
   async function createPod(address: string, at: number): Promise<FakeMember> {
     const sentinel = await serveRedis(t, (command) => {
+      if (setup.wantsPassword) return '-NOAUTH';
       if (command === 'SENTINEL MASTERS')
         return [
           `name main port ${redisPort ?? 6379} flags ${flags} num-other-sentinels 2 quorum 2`.split(
@@ -50,6 +53,7 @@ async function rollOut(t: TestContext, setup: Setup) {
       return '+OK 3 usable Sentinels.';
     });
     const redis = await serveRedis(t, () => {
+      if (setup.wantsPassword) return '-NOAUTH';
       const current = replaced.includes(`zookeeper-${at}`) ? after : before;
       return ((advisesFailover && setup.failedOver) || current)[at] ?? '-ERR';
     });
@@ -172,7 +176,7 @@ const CASES: readonly [
   [
     'stops nothing if Redis rejects the login',
     { before: Array(3).fill('-NOAUTH') },
-    'timeout',
+    BOTH_DATA_RISKS,
     [],
     false,
   ],
@@ -183,13 +187,35 @@ const CASES: readonly [
     [],
     false,
   ],
-  ['stops nothing if Redis uses an unknown port', { redisPort: 6380 }, 'timeout', [], false],
+  ['stops nothing if Redis uses an unknown port', { redisPort: 6380 }, BOTH_DATA_RISKS, [], false],
+  ['refuses at once without a login', { wantsPassword: true }, BOTH_DATA_RISKS, [], false],
   [
-    "does not repair a dead sentinel in the master's pod",
+    'refuses without a login if Redis may use an unknown port',
+    { wantsPassword: true, redisPort: 6380 },
+    BOTH_DATA_RISKS,
+    [],
+    false,
+  ],
+  [
+    'needs no login for pods with only a sentinel',
+    { wantsPassword: true, redisPort: null },
+    'complete',
+    [0, 1, 2],
+    false,
+  ],
+  [
+    'keeps an unknown master although other risks are accepted',
+    { wantsPassword: true, args: ['--accept-risk=data-copy-missing,status-unreadable'] },
+    'primary-not-moved',
+    [],
+    false,
+  ],
+  [
+    "advises a failover before it repairs a dead sentinel in the master's pod",
     { deadSentinel: 0 },
     'timeout',
     [],
-    false,
+    true,
   ],
   ["repairs a dead sentinel in a replica's pod", { deadSentinel: 2 }, 'timeout', [2], false],
   [
@@ -207,9 +233,9 @@ const CASES: readonly [
     false,
   ],
   [
-    'waits if it may not ask for TILT mode',
+    'refuses at once if it may not ask for TILT mode',
     { redisPort: null, sentinelInfo: Array(3).fill('-NOPERM') },
-    'timeout',
+    'status-unreadable',
     [],
     false,
   ],

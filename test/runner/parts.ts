@@ -94,6 +94,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'quorum/ensemble/quorum-model.test.ts',
         'quorum/ensemble/report-timing.test.ts',
         'quorum/readiness/bootstrap.test.ts',
+        'rollout/redis-cluster.test.ts',
         'rollout/replicated-data.test.ts',
         'rollout/scenarios.test.ts',
         'rollout/sentinel.test.ts',

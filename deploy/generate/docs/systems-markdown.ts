@@ -19,9 +19,19 @@ export function renderSystems(): string {
       'Another copy of the data',
       'Connected when',
       'Tested with',
+      'Rollout under writes',
     ],
     [...PROFILES.values()].map(
-      ({ name, title, ports, status, dataCheck = 'vote', ready, checkedAgainst }) => {
+      ({
+        name,
+        title,
+        ports,
+        status,
+        dataCheck = 'vote',
+        ready,
+        checkedAgainst,
+        rolloutCheckedAgainst,
+      }) => {
         const byRole = ports.map(
           ({ role, ports: numbers, listens, alsoUsedBy }) =>
             `${role} ${numbers.join(', ')}${listens === 'optional' ? ' (optional)' : ''}${alsoUsedBy === undefined ? '' : ` (also ${alsoUsedBy})`}`,
@@ -34,6 +44,9 @@ export function renderSystems(): string {
           DATA_CHECKS[dataCheck],
           ready,
           checkedAgainst ?? 'unproven: written from its source code',
+          rolloutCheckedAgainst
+            ? `[no write lost](MEASURED.md#rollouts-and-resizing) on ${rolloutCheckedAgainst}`
+            : '**not tested**',
         ];
       },
     ),

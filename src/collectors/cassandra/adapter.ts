@@ -12,6 +12,7 @@ import {
   type GossipHistory,
   recordGossipReading,
 } from './gossip.ts';
+import { deriveRedundancy, KEYSPACES_QUERY } from './keyspaces.ts';
 import { createInvalidResponseError, encodeQuery, type Row } from './protocol.ts';
 import { openSession, RejectedRequest, type Session } from './session.ts';
 
@@ -21,6 +22,9 @@ const GOSSIP_QUERY = encodeQuery(
 );
 /** Every role may read this table, as it may read `system.local`. */
 const SAVED_PEERS_QUERY = encodeQuery('SELECT peer, host_id FROM system.peers');
+
+/** Replication factors rarely change, so they are read less often than the gossip table. */
+const KEYSPACES_INTERVAL_MS = 30_000;
 
 const LOGIN_PENDING = createServerStatus('unknown', {
   reason: 'the server is still checking the login',
@@ -33,6 +37,19 @@ export function createCassandraAdapter(clock: () => number): ServerStatusAdapter
   let history: GossipHistory | null = null;
   /** The latest result, if it was that the server rejects the current credentials. */
   let rejection: ServerStatus | null = null;
+  let redundancy: ServerStatus['redundancy'];
+  let keyspacesDueMs = Number.NEGATIVE_INFINITY;
+
+  /** A failure leaves the redundancy unknown, and does not affect the rest of the status. */
+  async function addRedundancy(open: Session, status: ServerStatus): Promise<ServerStatus> {
+    if (status.state !== 'serving') return status;
+    if (status.ringPeers?.length === 0) return { ...status, redundancy: 'unreplicated' };
+    if (clock() >= keyspacesDueMs) {
+      keyspacesDueMs = clock() + KEYSPACES_INTERVAL_MS;
+      redundancy = await open.select(KEYSPACES_QUERY).then(deriveRedundancy, () => undefined);
+    }
+    return redundancy === undefined ? status : { ...status, redundancy };
+  }
 
   async function readStatus(target: ServerTarget): Promise<ServerResponse> {
     if (session !== null && !isSameServerTarget(session.target, target)) {
@@ -50,7 +67,8 @@ export function createCassandraAdapter(clock: () => number): ServerStatusAdapter
     rejection = null;
     ownAddress ??= parseAddress((await session.select(ADDRESS_QUERY))[0]?.[0]);
     history = recordGossipReading(history, await readGossipTable(session, ownAddress), clock());
-    return { ...deriveNodeStatus(history), srvr: null };
+    const { status, isProvisional } = deriveNodeStatus(history);
+    return { status: await addRedundancy(session, status), isProvisional, srvr: null };
   }
 
   return {

@@ -1,6 +1,5 @@
 import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
 import { readBasicCredentials } from '../client-connection.ts';
-import type { ServerStatusAdapter } from '../server/adapter.ts';
 import {
   type Connection,
   convertErrorToServerStatus,
@@ -21,35 +20,41 @@ export type RedisCommandSender = (
   commands: readonly RedisCommand[],
 ) => Promise<readonly RedisReply[]>;
 
-/** Creates an adapter that runs `queryStatus` over one persistent, authenticated connection. */
-export function createRedisAdapter(
-  queryStatus: (send: RedisCommandSender) => Promise<ServerStatus>,
-): ServerStatusAdapter {
+interface RedisClient {
+  /** Returns a sender for an authenticated connection, which it opens unless one is open already. */
+  connect(target: ServerTarget): Promise<RedisCommandSender>;
+  close(): void;
+}
+
+export function createRedisClient(): RedisClient {
   let connection: Connection | null = null;
-
-  async function connect(target: ServerTarget): Promise<Connection> {
-    if (connection?.isOpen() === true && isSameServerTarget(connection.target, target))
-      return connection;
-    connection?.close();
-    connection = openConnection(target);
-    // The reply to AUTH is ignored. Redis rejects AUTH if it needs no password, which is harmless,
-    // and a wrong password shows up as an error on the next command.
-    const command = buildAuthCommand(target.client);
-    if (command !== null) await send(connection, [command]);
-    return connection;
-  }
-
   return {
-    async query(target) {
-      const status = await connect(target)
-        .then((open) => queryStatus((commands) => send(open, commands)))
-        .catch(convertErrorToServerStatus);
-      // The next query logs in again, in case the server's password has changed.
-      if (status.state === 'unauthorized') connection?.close();
-      return { status, srvr: null };
+    async connect(target) {
+      if (connection?.isOpen() !== true || !isSameServerTarget(connection.target, target)) {
+        connection?.close();
+        connection = openConnection(target);
+        // The reply to AUTH is ignored. Redis rejects AUTH if it needs no password, which is harmless,
+        // and a wrong password shows up as an error on the next command.
+        const command = buildAuthCommand(target.client);
+        if (command !== null) await send(connection, [command]);
+      }
+      const open = connection;
+      return (commands) => send(open, commands);
     },
     close: () => connection?.close(),
   };
+}
+
+/** Runs `queryStatus` over the client's connection. Never rejects. */
+export async function queryRedis(
+  client: RedisClient,
+  target: ServerTarget,
+  queryStatus: (send: RedisCommandSender) => Promise<ServerStatus>,
+): Promise<ServerStatus> {
+  const status = await client.connect(target).then(queryStatus).catch(convertErrorToServerStatus);
+  // The next query logs in again, in case the server's password has changed.
+  if (status.state === 'unauthorized') client.close();
+  return status;
 }
 
 function send(connection: Connection, commands: readonly RedisCommand[]): Promise<RedisReply[]> {

@@ -1,33 +1,26 @@
-import {
-  createServerStatus,
-  type ServerMember,
-  type ServerStatus,
-} from '../../model/server-status.ts';
+import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
 import { parseCount } from '../numbers.ts';
 import { type ServerStatusAdapter, validateReportedMemberList } from '../server/adapter.ts';
 import { toRequestError } from '../server/connection.ts';
-import { extractHost } from '../server/hosts.ts';
 import {
   convertUnexpectedReplyToStatus,
-  createRedisAdapter,
+  createRedisClient,
+  queryRedis,
   type RedisCommandSender,
 } from './adapter.ts';
-import { countSyncedReplicas } from './replication.ts';
+import {
+  type ClusterNode,
+  describeStopRisk,
+  getShardId,
+  listShardPeers,
+  needsManualFailover,
+  parseNode,
+} from './cluster-nodes.ts';
+import { describeUnreadReplication, parseReplication } from './replication.ts';
 import type { RedisReply } from './resp.ts';
+import { findWriteRejection, findWriteRisk, queryDataFolder, queryPersistence } from './writes.ts';
 
 const SLOT_COUNT = 16_384;
-
-/** One line of `CLUSTER NODES`. */
-interface ClusterNode {
-  readonly id: string;
-  readonly masterId: string;
-  readonly isFailing: boolean;
-  /** True for a master without slots that has failed, which is how a failover leaves the old master. */
-  readonly wasFailedOver: boolean;
-  /** True if the node has `cluster-replica-no-failover yes`, so that it never promotes itself. */
-  readonly isFailoverDisabled: boolean;
-  readonly member: ServerMember;
-}
 
 /** A command whose reply was an error or was not understood, and the status that the reply implies. */
 interface FailedCommand {
@@ -35,11 +28,24 @@ interface FailedCommand {
   readonly status: ServerStatus;
 }
 
-export function createRedisClusterAdapter(): ServerStatusAdapter {
-  return createRedisAdapter(queryCluster);
+/** Only a command that knows the pod's volumes has a use for the data folder, and such a command queries once. */
+export function createRedisClusterAdapter(
+  { isOneShot } = { isOneShot: false },
+): ServerStatusAdapter {
+  const client = createRedisClient();
+  return {
+    async query(target) {
+      const status = await queryRedis(client, target, (send) => queryCluster(send, isOneShot));
+      return { status, srvr: null };
+    },
+    close: client.close,
+  };
 }
 
-async function queryCluster(send: RedisCommandSender): Promise<ServerStatus> {
+async function queryCluster(
+  send: RedisCommandSender,
+  readsDataFolder: boolean,
+): Promise<ServerStatus> {
   const [info, replication, persistence] = await send([
     ['CLUSTER', 'INFO'],
     ['INFO', 'replication'],
@@ -60,10 +66,51 @@ async function queryCluster(send: RedisCommandSender): Promise<ServerStatus> {
   ];
   const outage = failures.find(({ status }) => status.state === 'not-serving');
   if (outage !== undefined) return outage.status;
-  return {
-    ...deriveStatus(info, nodeList.nodes, typeof replication === 'string' ? replication : ''),
-    ...describeFailures(failures),
+  const replies = {
+    nodes: nodeList.nodes,
+    replication: typeof replication === 'string' ? replication : '',
+    persistence,
   };
+  const status = deriveStatus(info, replies.nodes, replies.replication);
+  const failure = failures.find((one) => one.status.state === 'unauthorized') ?? failures[0];
+  if (failure !== undefined) return { ...status, ...describeFailure(failure) };
+  return {
+    ...status,
+    ...(await queryShard(send, replies, readsDataFolder)),
+    warning: (await findWriteRejection(send, replies.replication, persistence)) ?? status.warning,
+  };
+}
+
+interface NodeReplies {
+  readonly nodes: readonly ClusterNode[];
+  readonly replication: string;
+  readonly persistence: RedisReply | undefined;
+}
+
+/** Describes the node's part in its shard. `stopRisk` says whether the other copies work. */
+async function queryShard(
+  send: RedisCommandSender,
+  { nodes, replication, persistence }: NodeReplies,
+  readsDataFolder: boolean,
+): Promise<Pick<ServerStatus, 'replication' | 'redundancy'>> {
+  const self = nodes.find(({ member }) => member.self);
+  if (self === undefined || getShardId(self) === '-')
+    return { replication: { role: 'unassigned', problem: null }, redundancy: 'replicated' };
+  const peers = listShardPeers(nodes, self);
+  const redundancy = peers.length > 0 ? 'replicated' : 'unreplicated';
+  const group = /^\w{1,40}$/.exec(getShardId(self))?.[0];
+  if (self.member.voter) {
+    const details = {
+      ...(needsManualFailover(peers, replication) && { needsManualFailover: true }),
+      ...(await queryPersistence(send, persistence)),
+      ...(readsDataFolder && (await queryDataFolder(send))),
+    };
+    return { replication: { role: 'primary', problem: null, group, ...details }, redundancy };
+  }
+  const problem = parseReplication(replication)?.problem ?? null;
+  const others = peers.filter(({ member, isFailing }) => !member.voter && !isFailing);
+  const risk = problem === null && (await findWriteRisk(send, replication, others.length));
+  return { replication: { role: 'replica', problem, group, ...risk }, redundancy };
 }
 
 function checkReply(
@@ -77,17 +124,15 @@ function checkReply(
 }
 
 /** `CLUSTER INFO` still decides the state if another command fails, but the risk of a stop is then unknown. */
-function describeFailures(
-  failures: readonly FailedCommand[],
-): Pick<ServerStatus, 'unreadStopRisk' | 'deniedRequest'> {
-  const denied = failures.find(({ status }) => status.state === 'unauthorized');
-  const failure = denied ?? failures[0];
-  if (failure === undefined) return {};
-  const unreadStopRisk = `${failure.status.reason}, so this node may be the last working copy of its hash slots`;
-  if (denied === undefined) return { unreadStopRisk };
+function describeFailure({ command, status }: FailedCommand): Partial<ServerStatus> {
+  const replication = describeUnreadReplication(status);
+  const unreadStopRisk = `${status.reason}, so this node may be the last working copy of its hash slots`;
+  if (status.state !== 'unauthorized') return { replication, unreadStopRisk };
   return {
+    replication,
     unreadStopRisk: `${unreadStopRisk}; the user needs the ACL permissions +info and +cluster|nodes`,
-    deniedRequest: denied.command,
+    isPermissionMissing: true,
+    deniedRequest: command,
   };
 }
 
@@ -161,72 +206,4 @@ function isCopyingFromMaster(nodes: readonly ClusterNode[], replication: string)
     replication.includes('master_link_status:down') &&
     nodes.some(({ id, isFailing }) => id === masterId && !isFailing)
   );
-}
-
-/**
- * Returns a warning if stopping this Redis node would leave its hash slots without a working copy,
- * and null otherwise. A master that never had a replica gets no warning, because delaying its shutdown
- * would not make the shutdown safer.
- */
-function describeStopRisk(nodes: readonly ClusterNode[], replication: string): string | null {
-  // `INFO replication` is checked too, because `CLUSTER NODES` shows a restarted replica as healthy
-  // long before the replica has copied the master's data.
-  const syncedReplicas = countSyncedReplicas(replication);
-  const isMaster = replication.includes('role:master');
-  const lacksSyncedReplica = isMaster && syncedReplicas === 0;
-  const self = nodes.find(({ member }) => member.self);
-  if (self === undefined) {
-    return lacksSyncedReplica
-      ? 'this master has no synced replica, and its list of nodes could not be read'
-      : null;
-  }
-  const masterId = self.member.voter ? self.id : self.masterId;
-  const shardPeers = nodes.filter(
-    (node) =>
-      node !== self && masterId !== '-' && (node.id === masterId || node.masterId === masterId),
-  );
-  // After a failover, the old master belongs to no shard until it returns as a replica. A master
-  // without a replica may then be the node that took over from it.
-  const isLastCopy =
-    shardPeers.length === 0
-      ? self.member.voter && nodes.some(({ wasFailedOver }) => wasFailedOver)
-      : lacksSyncedReplica || shardPeers.every(({ isFailing }) => isFailing);
-  if (isLastCopy) return 'this node is the last working copy of its hash slots';
-  return isMaster && needsManualFailover(shardPeers, syncedReplicas)
-    ? 'cluster-replica-no-failover may keep every synced replica from replacing this master; run CLUSTER FAILOVER on a synced replica first'
-    : null;
-}
-
-/**
- * Returns true if every synced replica may be one that never promotes itself. The replicas are counted
- * instead of matched, because `INFO` and `CLUSTER NODES` can list them under different addresses.
- */
-function needsManualFailover(replicas: readonly ClusterNode[], syncedReplicas: number): boolean {
-  const working = replicas.filter(({ isFailing }) => !isFailing);
-  const disabled = working.filter(({ isFailoverDisabled }) => isFailoverDisabled).length;
-  return disabled > 0 && disabled >= Math.min(syncedReplicas, working.length);
-}
-
-/** Parses `ID IP:PORT@BUS[,HOSTNAME] FLAGS MASTER PING PONG EPOCH LINK SLOT...`. */
-function parseNode(line: string): ClusterNode[] {
-  const [id = '', endpoint = '', flagList = '', masterId = '', , , , link, ...slots] = line
-    .trim()
-    .split(' ');
-  const flags = flagList.split(',');
-  if (link === undefined || flags.includes('handshake')) return [];
-  // In Redis Cluster, only masters that own a hash slot vote (`clusterUpdateState` in the Redis
-  // source). A slot in brackets does not count, because it is still being migrated.
-  const voter = flags.includes('master') && slots.some((slot) => !slot.startsWith('['));
-  const self = flags.includes('myself');
-  const [address = '', hostname] = endpoint.split(',');
-  const hosts = [address.slice(0, address.lastIndexOf(':')), hostname].flatMap(
-    (host) => extractHost(host) ?? [],
-  );
-  if (hosts.length === 0 && !voter && !self) return [];
-  const isFailing = link !== 'connected' || flags.some((flag) => flag.startsWith('fail'));
-  const wasFailedOver = isFailing && !voter && flags.includes('master');
-  const isFailoverDisabled = flags.includes('nofailover');
-  return [
-    { id, masterId, isFailing, wasFailedOver, isFailoverDisabled, member: { hosts, voter, self } },
-  ];
 }

@@ -1,20 +1,15 @@
-/** Reads the replication state of the Redis server that shares a pod with a sentinel. */
-import {
-  createServerStatus,
-  type Replication,
-  type ServerStatus,
-} from '../../model/server-status.ts';
-import { convertUnexpectedReplyToStatus, type RedisCommandSender } from './adapter.ts';
+/** Parses the reply to `INFO replication`. */
+import type { Replication, ServerStatus } from '../../model/server-status.ts';
 
-export async function queryReplication(send: RedisCommandSender): Promise<ServerStatus> {
-  const [info] = await send([['INFO', 'replication']]);
-  const replication = typeof info === 'string' ? parseReplication(info) : null;
-  return replication === null
-    ? convertUnexpectedReplyToStatus('INFO', info)
-    : createServerStatus('serving', { replication });
+export function describeUnreadReplication({ state, reason }: ServerStatus): Replication {
+  return {
+    role: 'unknown',
+    problem: `cannot be read (${reason})`,
+    ...(state === 'unauthorized' && { isDenied: true }),
+  };
 }
 
-function parseReplication(info: string): Replication | null {
+export function parseReplication(info: string): Replication | null {
   if (/^role:master$/m.test(info))
     return {
       role: 'primary',

@@ -57,3 +57,15 @@ export function parseReplies(bytes: Buffer, count: number): RedisReply[] | undef
 
   return readList(count, 0);
 }
+
+/** Returns a value from a list of alternating keys and values, such as the reply to `CONFIG GET`. */
+export function readMapValue(reply: RedisReply | undefined, key: string): string | undefined {
+  if (!Array.isArray(reply)) return undefined;
+  const value = reply.find((_, index) => index % 2 === 1 && reply[index - 1] === key);
+  return typeof value === 'string' ? value : undefined;
+}
+
+/** Returns a field from the reply to `INFO`. */
+export function readInfoField(reply: RedisReply | undefined, name: string): string | undefined {
+  return typeof reply === 'string' ? new RegExp(`^${name}:(.*)`, 'm').exec(reply)?.[1] : undefined;
+}

@@ -1,23 +1,21 @@
-import {
-  createServerStatus,
-  type Failover,
-  isReadable,
-  type ServerStatus,
-} from '../../model/server-status.ts';
+import { createServerStatus, type Failover, type ServerStatus } from '../../model/server-status.ts';
 import { parseCount } from '../numbers.ts';
 import type { ServerStatusAdapter } from '../server/adapter.ts';
 import {
   convertUnexpectedReplyToStatus,
-  createRedisAdapter,
+  createRedisClient,
+  queryRedis,
   type RedisCommandSender,
 } from './adapter.ts';
-import { queryReplication } from './replication.ts';
-import { getRedisErrorCode, type RedisReply } from './resp.ts';
+import { queryMonitoredServer, type ReplicaCounts } from './monitored-server.ts';
+import { describeUnreadReplication } from './replication.ts';
+import { getRedisErrorCode, type RedisReply, readMapValue } from './resp.ts';
 
 interface MonitoredMaster {
   readonly name: string;
   readonly port: number;
   readonly flags: readonly string[];
+  readonly knownReplicas: number;
   /**
    * The number of sentinels known to monitor this master. It includes dead sentinels until
    * `SENTINEL RESET` is run, so they still raise the size of the majority.
@@ -35,6 +33,7 @@ const FAILOVER_FLAGS = [
   ['failover_in_progress', 'is being failed over'],
   ['o_down', 'is down'],
   ['s_down', 'is down'],
+  ['disconnected', 'is unreachable'],
 ] as const;
 
 /**
@@ -42,35 +41,72 @@ const FAILOVER_FLAGS = [
  * is up to ten seconds old, and its announced address does not always show which pod it belongs to.
  */
 export function createSentinelAdapter(): ServerStatusAdapter {
-  const sentinel = createRedisAdapter(querySentinel);
-  const redis = createRedisAdapter(queryReplication);
+  const sentinel = createRedisClient();
+  const redis = createRedisClient();
   return {
     async query(target) {
-      const [{ status }, data] = await Promise.all([
-        sentinel.query(target),
-        target.dataServer && redis.query({ ...target, ...target.dataServer }),
-      ]);
-      if (data === undefined || !isReadable(status)) return { status, srvr: null };
-      const { reason, replication = { role: 'unknown', problem: `cannot be read (${reason})` } } =
-        data.status;
-      return { status: { ...status, replication }, srvr: null };
+      const { dataServer } = target;
+      const known: { replicas: ReplicaCounts | null; group?: string } = { replicas: null };
+      const status = await queryRedis(sentinel, target, async (send) => {
+        const [list, info] = await send([
+          ['SENTINEL', 'MASTERS'],
+          ['INFO', 'sentinel'],
+        ]);
+        const masters = parseMasters(list);
+        if (masters === null) return convertUnexpectedReplyToStatus('SENTINEL MASTERS', list);
+        const [master, second] = masters;
+        if (dataServer !== undefined && master !== undefined && second === undefined) {
+          known.replicas = await countReplicas(send, master);
+          if (/^[!-~]{1,128}$/.test(master.name)) known.group = master.name;
+        }
+        return await queryQuorum(send, masters, info);
+      });
+      if (dataServer === undefined) return { status, srvr: null };
+      // Redis can be a working master although its sentinel has failed, so it is asked in any case.
+      const { replicas, ...group } = known;
+      const data = await queryRedis(redis, { ...target, ...dataServer }, (send) =>
+        queryMonitoredServer(send, replicas),
+      );
+      const replication = { ...(data.replication ?? describeUnreadReplication(data)), ...group };
+      return {
+        status: { ...status, warning: data.warning ?? status.warning, replication },
+        srvr: null,
+      };
     },
     close() {
-      sentinel.close?.();
-      redis.close?.();
+      sentinel.close();
+      redis.close();
     },
   };
 }
 
-async function querySentinel(send: RedisCommandSender): Promise<ServerStatus> {
-  const [list, info] = await send([
-    ['SENTINEL', 'MASTERS'],
-    ['INFO', 'sentinel'],
-  ]);
-  if (!Array.isArray(list)) return convertUnexpectedReplyToStatus('SENTINEL MASTERS', list);
+/** Returns null unless every entry is understood, because any master's failover may depend on this sentinel. */
+function parseMasters(list: RedisReply | undefined): MonitoredMaster[] | null {
+  if (!Array.isArray(list)) return null;
   const masters = list.flatMap(parseMaster);
-  // A master that is left out could be the one whose failover depends on this sentinel.
-  if (masters.length < list.length) return convertUnexpectedReplyToStatus('SENTINEL MASTERS', list);
+  return masters.length === list.length ? masters : null;
+}
+
+/** A sentinel lists every replica that it has ever seen, so its reply could exceed the size limit. */
+const MAX_LISTED_REPLICAS = 64;
+
+async function countReplicas(
+  send: RedisCommandSender,
+  { name, knownReplicas }: MonitoredMaster,
+): Promise<ReplicaCounts> {
+  const isListUseful = knownReplicas > 1 && knownReplicas <= MAX_LISTED_REPLICAS;
+  const [list] = isListUseful ? await send([['SENTINEL', 'REPLICAS', name]]) : [];
+  if (!Array.isArray(list)) return { working: knownReplicas, candidates: null };
+  const working = list.filter((entry) => readMapValue(entry, 'flags') === 'slave');
+  const candidates = working.filter((entry) => readMapValue(entry, 'slave-priority') !== '0');
+  return { working: working.length, candidates: candidates.length };
+}
+
+async function queryQuorum(
+  send: RedisCommandSender,
+  masters: readonly MonitoredMaster[],
+  info: RedisReply | undefined,
+): Promise<ServerStatus> {
   if (masters.length === 0)
     return createServerStatus('unknown', { reason: 'the sentinel does not monitor a master' });
   const replies = await send(masters.map(({ name }) => ['SENTINEL', 'CKQUORUM', name]));
@@ -105,8 +141,11 @@ async function querySentinel(send: RedisCommandSender): Promise<ServerStatus> {
 function readTiltMode(info: RedisReply | undefined): Partial<ServerStatus> {
   const tilt = typeof info === 'string' ? /^sentinel_tilt:([01])$/m.exec(info)?.[1] : undefined;
   if (tilt === undefined) {
-    const { reason } = convertUnexpectedReplyToStatus('INFO', info);
-    return { unreadStopRisk: `it is unknown whether the sentinel is in TILT mode (${reason})` };
+    const { state, reason } = convertUnexpectedReplyToStatus('INFO', info);
+    return {
+      unreadStopRisk: `it is unknown whether the sentinel is in TILT mode (${reason})`,
+      ...(state === 'unauthorized' && { isPermissionMissing: true }),
+    };
   }
   const warning =
     'the sentinel is in TILT mode, in which it does not act on the failure of a master';
@@ -119,11 +158,9 @@ function describeFailover(masters: readonly MonitoredMaster[]): Failover {
       ([, state]) => `the master ${formatName(name)} ${state}`,
     ),
   );
-  const name = masters.length === 1 ? masters[0]?.name : undefined;
-  const isPrintable = name !== undefined && name === formatName(name) && !name.includes('?');
   return {
     activity,
-    command: `SENTINEL FAILOVER ${isPrintable ? name : 'MASTER-NAME'}`,
+    ...(masters.some(({ flags }) => flags.includes('o_down')) && { isPrimaryDown: true }),
     ports: [...new Set(masters.map(({ port }) => port))],
   };
 }
@@ -141,9 +178,7 @@ function parseUsableCount(reply: RedisReply): number | null {
  * values.
  */
 function parseMaster(entry: RedisReply): MonitoredMaster[] {
-  if (!Array.isArray(entry)) return [];
-  const getValue = (key: string) =>
-    entry.find((_, index) => index % 2 === 1 && entry[index - 1] === key);
+  const getValue = (key: string) => readMapValue(entry, key);
   const name = getValue('name');
   const otherSentinels = parseCount(getValue('num-other-sentinels'));
   const quorum = parseCount(getValue('quorum'));
@@ -153,7 +188,10 @@ function parseMaster(entry: RedisReply): MonitoredMaster[] {
   if (port === null || typeof flags !== 'string') return [];
   const knownSentinels = otherSentinels + 1;
   const requiredSentinels = Math.max(quorum, Math.floor(knownSentinels / 2) + 1);
-  return [{ name, port, flags: flags.split(','), knownSentinels, requiredSentinels }];
+  const knownReplicas = parseCount(getValue('num-slaves')) ?? 0;
+  return [
+    { name, port, flags: flags.split(','), knownReplicas, knownSentinels, requiredSentinels },
+  ];
 }
 
 function describeRequirement({ name, knownSentinels, requiredSentinels }: MonitoredMaster): string {

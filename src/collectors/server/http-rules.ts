@@ -70,12 +70,14 @@ export function deriveStatusFromHttpResponses(
   // lost its quorum can still report its previous leader.
   if (state !== 'serving') return createServerStatus(state, { ...common, reason });
   const leaderEntry = entries.find(({ id }) => id !== null && id === leaderId);
-  const unreadStopRisk = describeUnreadStopRisk(query, responses, budget);
+  const redundancy = readRedundancy(query, responses);
   const activeVoters = readActiveVoters(query, responses);
   return createServerStatus(state, {
     warning: rules.find((rule) => rule.warning !== undefined)?.warning ?? null,
     stopRisk: rules.find((rule) => rule.stopRisk !== undefined)?.stopRisk ?? null,
-    ...(unreadStopRisk !== undefined && { unreadStopRisk }),
+    ...describeUnreadStopRisk(query, responses, budget),
+    ...(redundancy !== undefined && { redundancy }),
+    ...(query.members?.rejoinsWithoutVote && members === null && { areVotesUnread: true }),
     role: rules.find((rule) => rule.role !== undefined)?.role ?? deriveRole(selfId, leaderId),
     leader: extractHost(readValue(responses, query.leader)) ?? leaderEntry?.member.hosts[0] ?? null,
     ...(activeVoters !== undefined && { activeVoters }),
@@ -108,13 +110,32 @@ function describeUnreadStopRisk(
   query: HttpStatusQuery,
   responses: HttpResponses,
   budget: BacktrackingBudget,
-): string | undefined {
+): Pick<ServerStatus, 'unreadStopRisk' | 'isPermissionMissing'> {
   const unread = findUnreadRequest(query, responses, 'stopRisk', budget);
-  if (unread === undefined) return undefined;
+  if (unread === undefined) return {};
   const [path] = unread.path.split('?');
   return DENIED_CODES.includes(responses[unread.name]?.code ?? 0)
-    ? `the server has denied ${path}, which shows whether a stop is safe, so the user needs the privilege to read it`
-    : `the server has not returned ${path}, which shows whether a stop is safe`;
+    ? {
+        isPermissionMissing: true,
+        unreadStopRisk: `the server has denied ${path}, which shows whether a stop is safe, so the user needs the privilege to read it`,
+      }
+    : { unreadStopRisk: `the server has not returned ${path}, which shows whether a stop is safe` };
+}
+
+function readRedundancy(
+  { shards }: HttpStatusQuery,
+  responses: HttpResponses,
+): ServerStatus['redundancy'] {
+  if (shards === undefined) return undefined;
+  const health = readValue(responses, shards.health);
+  if (health === 'red') return 'unavailable';
+  if (health === 'yellow') return 'degraded';
+  const primaries = readValue(responses, shards.primaries);
+  const copies = readValue(responses, shards.copies);
+  if (health !== 'green' || typeof primaries !== 'number' || typeof copies !== 'number')
+    return undefined;
+  // A shard that is configured without a replica is green too.
+  return copies >= 2 * primaries ? 'replicated' : 'unreplicated';
 }
 
 function deriveRole(selfId: string | null, leaderId: string | null): ServerRole | null {

@@ -45,7 +45,7 @@ export async function loadStatusAdapter(
     case 'cassandra':
       return (await import('../cassandra/adapter.ts')).createCassandraAdapter(options.clock);
     case 'redis-cluster':
-      return (await import('../redis/cluster.ts')).createRedisClusterAdapter();
+      return (await import('../redis/cluster.ts')).createRedisClusterAdapter(options);
     case 'redis-sentinel':
       return (await import('../redis/sentinel.ts')).createSentinelAdapter();
   }

@@ -13,11 +13,19 @@ export function getStopRequirements(profile: Profile): StopRequirements {
   const implied = needsOwnStatus ? 'status' : 'vote';
   const dataCheck = profile.dataCheck ?? (advice.rolloutWithClientData ? 'none' : implied);
   const hasDataServer = dataCheck === 'status' && listDataServerPorts(profile).length > 0;
+  const http = status?.protocol === 'http' ? status : undefined;
+  const hasShardPrimaries = dataCheck === 'status' && protocol === 'redis-cluster';
   return {
     needsStatus: status !== undefined,
     needsOwnStatus,
     needsSameData: protocol === 'zookeeper',
     dataCheck: hasDataServer ? 'data-server' : dataCheck,
+    needsRedundancy:
+      http?.shards !== undefined || protocol === 'cassandra' || protocol === 'redis-cluster',
+    // The start scripts of charts make a restarted Redis server a master or a replica by what the
+    // sentinels say, so persistence alone does not make its stop safe.
+    handover: hasDataServer ? 'always' : hasShardPrimaries ? 'unless-persistent' : 'never',
+    rejoinsWithoutVote: http?.members?.rejoinsWithoutVote === true,
   };
 }
 

@@ -12,7 +12,8 @@ import {
 export async function readRolloutArguments(args: readonly string[]): Promise<RolloutSettings> {
   const { given, positionals } = parseCommandLine(args, 'rollout');
   const options = parseOptions(given, ROLLOUT_OPTIONS);
-  const { restart, only, departing, mayStop, dryRun, yes, timeoutMs, debugImage } = options;
+  const { restart, failover, only, departing, mayStop, dryRun, yes, timeoutMs, debugImage } =
+    options;
   // kubectl accepts both `statefulset/NAME` and `statefulset NAME`.
   const reference = positionals.join('/');
   const target = reference.split('/').length === 2 ? parseTarget([reference], null) : null;
@@ -26,9 +27,9 @@ export async function readRolloutArguments(args: readonly string[]): Promise<Rol
       '--dry-run and --debug-image are mutually exclusive, because adding an ephemeral container changes the pod; set only one of them',
     );
   }
-  if (mayStop !== null && (restart || only !== null)) {
+  if (mayStop !== null && (restart || failover || only !== null)) {
     throw new UsageError(
-      '--may-stop replaces no pod, so it cannot be combined with --restart or --only; remove them',
+      '--may-stop replaces no pod, so it cannot be combined with --restart, --failover or --only; remove them',
     );
   }
   const flags = buildKubectlFlags(options);
@@ -36,6 +37,7 @@ export async function readRolloutArguments(args: readonly string[]): Promise<Rol
   return {
     name: target.name,
     restart,
+    failover,
     only,
     departing,
     skip: options.skip ?? [],

@@ -1,4 +1,5 @@
 import { createInterface } from 'node:readline';
+import { setTimeout as delay } from 'node:timers/promises';
 import { UsageError } from '../../config/usage-error.ts';
 import { createDataCollectionDependencies } from '../../inspection/inspect.ts';
 import { createRolloutClusterClient } from '../../rollout/cluster.ts';
@@ -23,6 +24,8 @@ interface RolloutIo extends Pick<TerminalOutput, 'out' | 'error'> {
 
 /** The exit code that shells report after Ctrl-C. */
 const INTERRUPTED = 130;
+/** An interrupted command must exit by itself before `commands/process.ts` forces it to. */
+const MAX_HANDOVER_WAIT_MS = 20_000;
 
 /** Runs the `rollout` command. Resolves to 0 if it completed, 1 if it stopped, and 2 on a usage error. */
 export async function rollout(args: readonly string[], io: RolloutIo): Promise<number> {
@@ -41,8 +44,9 @@ async function runUntilInterrupted(args: readonly string[], io: RolloutIo): Prom
     io.progress?.(text),
   );
   const { mayStop } = settings;
+  const cluster = createRolloutClusterClient(settings, dependencies);
   const engine: RolloutDependencies = {
-    cluster: createRolloutClusterClient(settings, dependencies),
+    cluster,
     clock: dependencies.clock,
     delay: dependencies.delay,
     confirm: () => askForConfirmation(io),
@@ -63,7 +67,10 @@ async function runUntilInterrupted(args: readonly string[], io: RolloutIo): Prom
     if (code === INTERRUPTED) printError('interrupted; run rollout again to continue', io);
     return code;
   } finally {
-    dependencies.kubectl.end();
+    await Promise.race([
+      cluster.interrupt(),
+      delay(MAX_HANDOVER_WAIT_MS, null, { ref: false }),
+    ]).finally(() => dependencies.kubectl.end());
   }
 }
 

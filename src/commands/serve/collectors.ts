@@ -57,6 +57,8 @@ export interface Collectors
   listOtherMembers(): QueryableMember[];
   /** Returns the names of the observers, which are the members that do not vote. */
   listObservers(): ReadonlySet<string>;
+  /** Returns undefined if the last scan failed. */
+  listOpenPorts(): number[] | undefined;
   /** Starts resolving the members' DNS names and watching the member list and certificate files. */
   start(): void;
   /**
@@ -209,6 +211,7 @@ export async function createCollectors(
     getQueryResults: pollers.getResults,
     listOtherMembers: () => listOtherMembers(podName, getMembership()),
     listObservers: () => listObservers(podName, getMembership()),
+    listOpenPorts: () => last?.listeners?.map(({ local }) => local.port),
     start() {
       repeat(read, REFRESH_INTERVAL_MS);
       repeat(readInterfacesAndLoad, NODE_LOAD_INTERVAL_MS);

@@ -144,6 +144,10 @@ async function start(
     asked: getQueryResults,
     queries: { server: isServerStatusQueryEnabled(command), peers: command.ask.includes('peers') },
     observers: listObservers,
+    listOpenPorts: () =>
+      podContext
+        .listOpenPorts()
+        ?.filter((port) => port !== listeners?.port && port !== listeners?.healthPort) ?? null,
     electionCheck,
     refreshEnvoy,
     clock,

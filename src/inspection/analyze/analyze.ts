@@ -4,7 +4,7 @@ import { createMemberReport } from '../../model/member-report.ts';
 import type { Report } from '../../model/report.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
 import { listVoterWeights } from '../../model/vote-weights.ts';
-import type { EnsembleFacts } from '../../quorum/ensemble/quorum-model.ts';
+import type { ClusterQuorumState, EnsembleFacts } from '../../quorum/ensemble/quorum-model.ts';
 import { summarizeEnsembleHealth } from '../../quorum/ensemble/summary.ts';
 import { buildEnsembleView, toMemberReport } from '../../quorum/ensemble/view.ts';
 import type { DataAgreement } from '../../quorum/stop/stop-facts.ts';
@@ -121,7 +121,14 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
   const causes = health === 'healthy' ? ranked : addChanges(ranked, context, evidence);
   const kinds = members.flatMap(({ report }) => report?.mesh.kind ?? []);
   if (meshResources?.isAmbient) kinds.push('istio-ambient');
-  const summaryParts = summarizeDiagnosis({ ...evidence, members, ensemble, causes, health });
+  const summaryParts = summarizeDiagnosis({
+    ...evidence,
+    members,
+    ensemble,
+    causes,
+    health,
+    areVotersAssumed: facts?.hasAssumedVoters === true,
+  });
   const diagnosis: EnsembleDiagnosis = {
     schemaVersion: 1,
     at,
@@ -180,7 +187,7 @@ function evaluateMembers(
 function mergeReports(
   members: readonly EvaluatedMember[],
   { settings: { profile }, at, observers }: ParsedEnsembleData,
-): { readonly ensemble: EnsembleStatusDocument; readonly facts: EnsembleFacts } | null {
+): { readonly ensemble: EnsembleStatusDocument; readonly facts: ClusterQuorumState } | null {
   // Choose the member whose voter list defines the quorum size. Prefer the leader, then a member in
   // the quorum, then any member with a known state.
   const own =

@@ -13,6 +13,8 @@ interface SummaryInput extends Pick<CollectedEnsembleData, 'damage' | 'size'> {
   readonly ensemble: EnsembleStatusDocument | null;
   readonly causes: readonly DiagnosedProblem[];
   readonly health: Health;
+  /** True if no server has said which members vote, so that no number of voters may be stated. */
+  readonly areVotersAssumed: boolean;
 }
 
 /** The clauses of the first line of a diagnosis. */
@@ -23,6 +25,9 @@ export interface SummaryParts {
   /** The missing data, and the warnings about a restart. */
   readonly caveats: readonly string[];
 }
+
+const UNREAD_VOTES =
+  'this count assumes that every server votes, because the list of voters could not be read';
 
 export function joinSummary({ state, headlines, caveats }: SummaryParts): string {
   return [...state, ...headlines, ...caveats].join('; ');
@@ -50,11 +55,12 @@ export function summarizeDiagnosis(input: SummaryInput): SummaryParts {
   return {
     state: [
       causes.length > 0 || health === 'unknown'
-        ? describeQuorum(ensemble, causes, health)
+        ? describeQuorum(ensemble, causes, health, input.areVotersAssumed)
         : formatEnsembleHealthLine(ensemble, Date.parse(ensemble.at)),
     ],
     headlines,
     caveats: [
+      ...(input.members.some(({ server }) => server?.areVotesUnread) ? [UNREAD_VOTES] : []),
       ...(health === 'unknown' ? explainUnknownHealth(input.members, input.size) : []),
       ...(ensemble.verdict === 'broken' ? [] : describeRestartRisks(input.causes, headlines)),
     ],
@@ -103,8 +109,10 @@ function describeQuorum(
   ensemble: EnsembleStatusDocument,
   causes: readonly DiagnosedProblem[],
   health: Health,
+  areVotersAssumed: boolean,
 ): string {
   const { summary, size, inQuorum, verdict, leaders, members, quorum } = ensemble;
+  if (areVotersAssumed) return summary;
   // The usual summary promises that a member may fail, which an unknown result cannot support.
   if (health === 'unknown' && verdict === 'healthy' && size !== null && quorum.majority !== null)
     return `${inQuorum} of ${size} voters seem to be in the quorum`;

@@ -172,10 +172,11 @@ const polledStatus = z.strictObject({
  * Why a running server returned no status.
  * - `unavailable`: an RBAC permission is missing, or the server's release has no status request.
  * - `wants-credentials`: the server rejected a request that had neither a login nor TLS settings.
+ * - `rejected`: the server rejected a request with the configured login and TLS settings.
  * - `failed`: the request failed in any other way.
  */
 const statusGap = z.strictObject({
-  kind: z.enum(['unavailable', 'wants-credentials', 'failed']),
+  kind: z.enum(['unavailable', 'wants-credentials', 'rejected', 'failed']),
   /** The cause, and what would remove it. */
   reason: printableTextSchema,
 });
@@ -192,6 +193,8 @@ const pod = z.strictObject({
   divergenceLine: printableTextSchema.optional(),
   server: polledStatus.nullable().default(null),
   statusGap: statusGap.optional(),
+  /** The answer of the pod's separate data server, if `server` is null. */
+  dataServer: serverStatusSchema.shape.replication,
   /** The member list in the pod's environment, arguments or ConfigMaps. */
   configuredMembers: serverStatusSchema.shape.members.default(null),
   /** The revision of the StatefulSet from which the pod was created. */

@@ -19,7 +19,7 @@ import {
 } from './query-sidecar.ts';
 import type { DataCollectionDependencies } from './read-pod.ts';
 
-type ServerResponses = Pick<CollectedPod, 'srvr' | 'server' | 'statusGap'>;
+type ServerResponses = Pick<CollectedPod, 'srvr' | 'server' | 'statusGap' | 'dataServer'>;
 
 type PodResponses = ServerResponses &
   Pick<CollectedPod, 'envoy' | 'report' | 'sidecarFindings'> & {
@@ -181,7 +181,7 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
     return { srvr: null, server: null, statusGap };
   }
   const { srvr, server } = result.response;
-  const { state, reason } = server.status;
+  const { state, reason, replication } = server.status;
   if (isReadable(server.status) || server.status.isAwaitingPeer) return { srvr, server };
   // A server that repeatedly accepts the request and never answers is not serving. For example, a
   // member that belongs to another cluster has working peer connections but serves no client.
@@ -191,7 +191,12 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
   // fault may be in `kubectl port-forward`.
   const hint = state === 'unauthorized' ? '; set --server-client-config' : '';
   reportGap(`the server returned no status on port ${port}: ${reason}${hint}`);
-  return { srvr, server: null, statusGap: classifyStatusGap(server.status, serverClient) };
+  return {
+    srvr,
+    server: null,
+    statusGap: classifyStatusGap(server.status, serverClient),
+    ...(replication && { dataServer: replication }),
+  };
 }
 
 /** A server that expects TLS may only close the connection, which cannot be told from other rejections. */
@@ -207,7 +212,7 @@ function classifyStatusGap(
         kind: 'wants-credentials',
         reason: `${cause}; if the server needs a login or TLS, set --server-client-config`,
       }
-    : { kind: 'failed', reason: `${cause}; check --server-client-config` };
+    : { kind: 'rejected', reason: `${cause}; check --server-client-config` };
 }
 
 /** Includes the pod's separate data server in the status requests, if the profile has one. */

@@ -15,7 +15,7 @@ import {
   type StopCheck,
   type StopCheckName,
 } from '../../model/stop-checks.ts';
-import { checkDataServerCopy, checkHandover } from './data-checks.ts';
+import { checkDataCopy, checkHandover, checkServerStatus } from './data-checks.ts';
 import { checkMesh } from './mesh-check.ts';
 import type { StopFacts, StopMember } from './stop-facts.ts';
 import {
@@ -70,44 +70,6 @@ function runChecks(checks: Checks, stop: Stop): StopCheck[] {
     const outcome = check(stop);
     return outcome.kind === 'not-needed' ? [] : { name, ...outcome };
   });
-}
-
-function checkServerStatus({ facts, self }: Stop): OptionalOutcome {
-  const { status = null, confirmation = 'unanswered', serving = null } = self ?? {};
-  if (status?.isMarkedDown)
-    return leaveCheckUnknown('not-covered', 'its server no longer watches the other members');
-  if (status?.stopRisk) return failCheck(status.stopRisk);
-  if (!facts.requirements.needsOwnStatus) return NOT_NEEDED;
-  const hasAnswered = confirmation === 'own' || status?.isVoteSuspended;
-  if (hasAnswered && status !== null && status.unreadStopRisk === undefined)
-    return passCheck('its server sees no risk in the stop');
-  const subject = 'only its own server knows whether the stop is safe';
-  if (confirmation === 'not-asked')
-    return leaveCheckUnknown(
-      'not-covered',
-      `${subject}, and that server is not asked or has no status request`,
-    );
-  // The stop of a failed server is its repair, so the stop does not wait for that server to answer.
-  if (confirmation === 'none' && serving === false && status?.unreadStopRisk === undefined)
-    return leaveCheckUnknown('not-covered', `${subject}, and that server does not work`);
-  const reason = status?.unreadStopRisk ?? `${subject}, and that server has not answered`;
-  return leaveCheckUnknown('pending', reason, 'status-unreadable');
-}
-
-function checkDataCopy(stop: Stop): OptionalOutcome {
-  const {
-    requirements: { dataCheck },
-    holdsData,
-  } = stop.facts;
-  if (dataCheck === 'vote' || !holdsData) return NOT_NEEDED;
-  if (dataCheck === 'data-server') return checkDataServerCopy(stop);
-  const status = dataCheck === 'status' ? checkServerStatus(stop) : NOT_NEEDED;
-  return status.kind === 'not-needed'
-    ? leaveCheckUnknown(
-        'not-covered',
-        "nothing shows whether another complete copy of the pod's data exists",
-      )
-    : status;
 }
 
 function checkSameData({ facts: { data, requirements }, name }: Stop): OptionalOutcome {

@@ -6,6 +6,7 @@ import { compareNames } from '../../model/member-names.ts';
 import { holdsShards, needsMajority } from '../../model/profile.ts';
 import {
   blocksStop,
+  isAboutData,
   isStopSafe,
   joinReasons,
   leaveCheckUnknown,
@@ -99,14 +100,19 @@ export function decideIfServerMayStop(input: StopDecisionInput): StopDecision {
     canObserveOthers: canStateBecomeKnown(request),
   });
   const blocking = checks.filter(blocksStop);
-  const needless = releaseIfCheckIsNeedless(request, blocking);
+  // The releases concern the voter, so they do not apply to a data server that runs beside it.
+  const isDataAtRisk =
+    facts.requirements.dataCheck === 'data-server' &&
+    request.self?.status?.replication !== undefined &&
+    blocking.some(isAboutData);
+  const needless = isDataAtRisk ? null : releaseIfCheckIsNeedless(request, blocking);
   if (needless !== null) return { kind: 'allowed', ...needless, checks };
   if (rounds !== null && rounds < MIN_ROUNDS) {
     const reason = 'quorum-probe is still checking whether other members are also stopping';
     return holdToObserve(reason, checks);
   }
   const released = blocking.length === 0 ? allowStop(checks) : releaseFailedMember(request);
-  if (released !== null) return { kind: 'allowed', ...released, checks };
+  if (released !== null && !isDataAtRisk) return { kind: 'allowed', ...released, checks };
   const failed = blocking.filter(({ kind }) => kind === 'failed');
   const first = ahead.at(-1);
   const reason = `${joinReasons(failed.length > 0 ? failed : blocking)}${first === undefined ? '' : `; ${first.pod} stops first`}`;

@@ -10,6 +10,7 @@ import type { VoteEvidence } from '../../model/vocabulary.ts';
 import type { MemberFacts } from '../ensemble/member-facts.ts';
 import type { EnsembleFacts } from '../ensemble/quorum-model.ts';
 import type { VoterList } from '../ensemble/voter-list.ts';
+import type { DataPresence } from './client-data.ts';
 
 /**
  * How long a change needs to reach every observer. A recovered voter must keep working for this long
@@ -40,7 +41,14 @@ export interface MemberEvidence {
   /** What the member's server has recently said about its own stop. Null if it has said nothing. */
   readonly status: Pick<
     ServerStatus,
-    'stopRisk' | 'unreadStopRisk' | 'isMarkedDown' | 'isVoteSuspended' | 'replication' | 'failover'
+    | 'stopRisk'
+    | 'unreadStopRisk'
+    | 'isMarkedDown'
+    | 'isVoteSuspended'
+    | 'replication'
+    | 'failover'
+    | 'redundancy'
+    | 'areVotesUnread'
   > | null;
   /** What is known in the member's pod about new connections through the mesh. */
   readonly meshPaths?: MemberReport['meshPaths'];
@@ -61,8 +69,8 @@ export interface StopEvidence {
   /** A member without an entry is not confirmed in any way. */
   readonly members: ReadonlyMap<string, MemberEvidence>;
   readonly data: DataAgreement;
-  /** False if the listeners show that the pods run only voters, and no server for the clients' data. */
-  readonly holdsData: boolean;
+  /** Whether the pods run a server for the clients' data, and not only a voter. */
+  readonly clientData: DataPresence;
   /** True if the caller is configured to test the election ports. */
   readonly testsElectionPorts: boolean;
   /** Null outside a service mesh. */

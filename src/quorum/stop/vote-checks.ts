@@ -106,6 +106,12 @@ export function checkVoterList({ facts, remaining }: Stop): OptionalOutcome {
   if (!needsMajority(facts.rule)) return NOT_NEEDED;
   if (findSplitBrainRisk(listOwnVoterLists(remaining)) !== null)
     return failCheck("the members' voter lists allow two separate quorums", 'split-brain-risk');
+  if (facts.members.some(({ status }) => status?.areVotesUnread))
+    return leaveCheckUnknown(
+      'not-covered',
+      'the server has not shown which members vote, and a restarted one serves before it votes again',
+      'status-unreadable',
+    );
   if (facts.isVoterListStated) return passCheck('the voter list is the one that a server uses');
   // Only systems with the quorum rule `hub` have vote weights, which a list of names does not show.
   if (facts.rule.kind === 'hub')
@@ -123,13 +129,13 @@ export function checkElection(stop: Stop): OptionalOutcome {
     lists.every((list) => isQuorum(list, collectVotes(facts, voters)));
   // While too few voters work, the election fails for good only if it would fail with all of them.
   const voters = isQuorumOf(listWorking(stop)) ? listWorking(stop) : remaining;
-  const listNeeded = (isUnable: (voter: StopMember) => boolean): StopMember[] => {
+  const listUnableIfNeeded = (isUnable: (voter: StopMember) => boolean): StopMember[] => {
     const unable = voters.filter((voter) => voter.vote !== 'none' && isUnable(voter));
     const able = voters.filter((voter) => !unable.includes(voter));
     // A restarted member joins through an election too, in which it must hear from the leader.
     return isQuorumOf(able) && !unable.some(({ isLeader }) => isLeader) ? [] : unable;
   };
-  const unable = listNeeded(({ canElect }) => canElect === false);
+  const unable = listUnableIfNeeded(({ canElect }) => canElect === false);
   if (unable.length > 0) {
     const names = formatMemberNames(facts, unable);
     const reason =
@@ -140,7 +146,7 @@ export function checkElection(stop: Stop): OptionalOutcome {
   }
   // Only systems with the quorum rule `hub` use a separate port for elections. In the others, the
   // connections that carry a member's vote also carry its part in an election.
-  const untested = listNeeded(
+  const untested = listUnableIfNeeded(
     ({ canElect, electionPort }) =>
       facts.rule.kind === 'hub' && (canElect === false || electionPort !== 'passed'),
   );

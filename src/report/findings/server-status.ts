@@ -27,7 +27,7 @@ export const SERVER_STATUS_DETECTORS: readonly ProblemDetector[] = [
   detectServerNotServing,
   detectMarkedDown,
   detectMissingCoordinator,
-  detectRejectedWork,
+  (evaluation) => detectMissingPrimary(evaluation) ?? detectRejectedWork(evaluation),
   detectRejectedLogin,
   detectLostStatus,
   detectUnknownStatus,
@@ -135,6 +135,22 @@ function detectMarkedDown({ observation }: Evaluation): FindingWithoutSeverity |
     cause:
       'The server is shutting down, or an operator has disabled its gossip. It stays ready while it can still pass writes on to the others.',
     remedy: "Enable gossip again with the system's own tools, or restart this member first.",
+  };
+}
+
+/** The voters stay ready, because clients need them to find the next primary. */
+function detectMissingPrimary({ observation }: Evaluation): FindingWithoutSeverity | null {
+  const { isPrimaryDown, activity } = getFreshServerStatus(observation)?.status.failover ?? {};
+  if (!isPrimaryDown || !activity) return null;
+  return {
+    code: 'server-rejects-work',
+    certainty: 'confirmed',
+    summary: `No server accepts writes, because ${activity}.`,
+    evidence: ['server status: the voters agree that the primary is down'],
+    cause:
+      'The primary data server has failed, and no replica has taken over. If this lasts, no replica qualifies, for example because of its priority or because its data is too old.',
+    remedy:
+      "Read the voters' logs for the reason why the failover was aborted, and let a replica take over. Do that before the old primary returns, unless it has saved its data, because the replicas would copy its empty data set.",
   };
 }
 

@@ -233,12 +233,33 @@ for (const [replicas, synced, mayStop] of [
     const lines = replicas.map(
       (flags, index) => `r${index} 192.0.2.${index + 2}:6379@16379 ${flags} a 0 0 1 connected\n`,
     );
-    const { stopRisk, unreadStopRisk } = await queryMaster(t, {
+    const { stopRisk, unreadStopRisk, replication } = await queryMaster(t, {
       'CLUSTER NODES': MASTER_LINE + lines.join(''),
       'INFO replication': `role:master\r\n${'slave0:state=online,offset=14\r\n'.repeat(synced)}`,
     });
     assert.equal(unreadStopRisk, undefined);
-    if (mayStop) assert.equal(stopRisk, null);
-    else assert.match(stopRisk ?? '', /CLUSTER FAILOVER/);
+    assert.equal(stopRisk, null);
+    assert.equal(replication?.needsManualFailover ?? false, !mayStop);
+  });
+}
+
+const FAILED_SAVE = 'loading:0\r\naof_enabled:1\r\nrdb_last_bgsave_status:err\r\n';
+const FULL = 'used_memory:2000\r\nmaxmemory:1000\r\nmaxmemory_policy:';
+
+for (const [state, replies, code] of [
+  ['has failed to save', { 'INFO persistence': FAILED_SAVE, PING: '-MISCONF' }, 'MISCONF'],
+  ['ignores a failed save', { 'INFO persistence': FAILED_SAVE, PING: '+PONG' }, undefined],
+  ['is full', { 'INFO memory': `${FULL}noeviction\r\n` }, 'OOM'],
+  ['evicts keys', { 'INFO memory': `${FULL}allkeys-lru\r\n` }, undefined],
+  [
+    'lacks replicas',
+    { 'INFO replication': 'role:master\r\nmin_slaves_good_slaves:0\r\n' },
+    'NOREPLICAS',
+  ],
+] as const) {
+  test(`a master that ${state} serves with the warning ${code ?? 'none'}`, async (t) => {
+    const status = await queryMaster(t, replies);
+    assert.deepEqual([status.state, status.warning?.split(' ').at(-1)], ['serving', code]);
+    assert.notEqual(status.replication?.isPersistent, true);
   });
 }

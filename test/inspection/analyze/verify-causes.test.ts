@@ -12,8 +12,8 @@ import type { CollectedPod } from '../../../src/inspection/collect/collection.ts
 import { loadCollectedData } from '../../../src/inspection/collect/folder.ts';
 import { analyzeCollectedData } from '../../../src/inspection/inspect.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { EMPTY_ROLLOUT_MEMORY, rememberInspection } from '../../../src/rollout/evidence.ts';
 import { describeRolloutMembers } from '../../../src/rollout/member-status.ts';
+import { EMPTY_ROLLOUT_MEMORY, rememberInspection } from '../../../src/rollout/memory.ts';
 import { ADDRESSES } from '../../commands/scan/captures.ts';
 import {
   pod as createPod,
@@ -90,7 +90,8 @@ for (const { readMs, health, serving } of [
     assert.equal(inspection.diagnosis.health, health);
     const memory = rememberInspection(EMPTY_ROLLOUT_MEMORY, inspection, 0);
     for (const risks of [[], ['status-unreadable']] as const) {
-      const leader = describeRolloutMembers(inspection, memory, risks).members[2];
+      const leader = describeRolloutMembers(inspection, memory, { acceptedRisks: risks })
+        .members[2];
       assert.deepEqual([leader?.vote, leader?.isAbsenceConfirmed], ['guessed', false]);
       assert.equal(leader?.serving, serving);
     }
@@ -101,7 +102,7 @@ test('a rollout sees which members would change their ports after a swap', async
   const inspection = await analyzeSaved(t, 'swapped-ports-configmap');
   const memory = rememberInspection(EMPTY_ROLLOUT_MEMORY, inspection, 0);
   assert.deepEqual(
-    describeRolloutMembers(inspection, memory, []).members.map((one) => [
+    describeRolloutMembers(inspection, memory, { acceptedRisks: [] }).members.map((one) => [
       one.vote,
       one.hasOtherPeerPorts,
     ]),
@@ -180,3 +181,16 @@ for (const [text, isReported] of [
     assert.equal(codes.includes('names-of-no-pod'), isReported);
   });
 }
+
+test('a rollout forgets an unconfirmed difference only once the data has been equal', async (t) => {
+  const inspection = await analyzeSaved(t, 'swapped-ports-configmap');
+  for (const [between, expected] of [
+    ['equal', 1],
+    ['not-comparable', 2],
+  ] as const) {
+    let memory = EMPTY_ROLLOUT_MEMORY;
+    for (const kind of ['pending', between, 'pending'] as const)
+      memory = rememberInspection(memory, { ...inspection, data: { kind } }, 0);
+    assert.equal(memory.dataDifferences, expected);
+  }
+});

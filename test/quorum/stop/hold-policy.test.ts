@@ -205,6 +205,32 @@ test('a voter whose election port fails its test holds the stop', () => {
   assert.equal(decide(THREE, 1, { evidence }), 'held');
 });
 
+test('a leader that cannot take part in an election holds the stop, although enough others can', () => {
+  assert.equal(decide({ ...FIVE, closedElectionPorts: [2] }, 1), 'allowed');
+  assert.equal(decide({ ...FIVE, closedElectionPorts: [0] }, 1), 'held');
+});
+
+function withDataServer(scenario: Scenario, role: 'primary' | 'replica'): StopEvidence {
+  const status = { stopRisk: null, replication: { role, problem: null } };
+  return {
+    ...changeEvidence(simulate(scenario)(2).evidence, [2], { status }),
+    clientData: 'present',
+  };
+}
+
+test('a replica is held while another pod with data stops, although enough voters would remain', () => {
+  const scenario = { ...FIVE, profile: redisSentinel };
+  const evidence = withDataServer(scenario, 'replica');
+  assert.equal(decide(scenario, 2, { evidence }), 'allowed');
+  assert.equal(decide(scenario, 2, { evidence, stopping: [requestStop(0)] }), 'held');
+});
+
+test('a dead voter does not release the primary data server in its pod', () => {
+  const scenario = { ...ONE_DEAD, profile: redisSentinel };
+  assert.equal(decide(scenario, 2, { evidence: withDataServer(scenario, 'primary') }), 'held');
+  assert.equal(decide(scenario, 2, { evidence: withDataServer(scenario, 'replica') }), 'allowed');
+});
+
 test('only the member with different data may stop while the data is diverged', () => {
   const listDecisions = (minority: readonly string[]) =>
     [0, 1, 2].map((self) => {

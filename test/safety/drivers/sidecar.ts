@@ -91,6 +91,7 @@ export function startSidecar(environment: SidecarEnvironment): Sidecar {
     queries,
     hasMembersFile: environment.membersFile !== null,
     electionCheck: checksElections ? createElectionPortCheck(electionDependencies) : null,
+    listOpenPorts: () => report.ports.flatMap(({ port, listener }) => (listener ? port : [])),
     refreshEnvoy: async () => {},
     report: () => report,
     onReport: (listener: (report: Report) => void) => reportListeners.push(listener),

@@ -42,6 +42,10 @@ export function encodeNodeResponse(replies: NodeReplies, request: Buffer): Buffe
 
 function listRows({ ownAddress, gossip }: NodeReplies, table: string): Row[] | null {
   if (table === 'system.local') return [{ broadcast_address: encodeAddress(ownAddress) }];
+  if (table === 'system_schema.keyspaces')
+    return [
+      { keyspace_name: Buffer.from('shop'), 'toJson(replication)': Buffer.from('{"dc1": "3"}') },
+    ];
   if (gossip === null) return null;
   if (table === 'system.peers') {
     return [...gossip]

@@ -135,18 +135,21 @@ function renderPodSpec(world: World, revision: Revision) {
   const { sidecar } = revision;
   const image = revision.defect === 'bad-image' ? `${system.image}-missing` : system.image;
   const volumes = [{ name: 'config', configMap: { name: formatConfigMapName(revision) } }];
+  const hasShards = system.agreement === 'shards';
   return {
     containers: [
       {
         name: 'server',
         image,
         env: renderEnvironment(world, revision),
+        ...(hasShards && { volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
         ...(sidecar && renderSidecarHandlers(sidecar)),
       },
       ...(hasMesh ? [{ name: PROXY_CONTAINER, image: 'istio/proxyv2:1.31.0' }] : []),
       ...(sidecar === null ? [] : [renderSidecarContainer(system, sidecar)]),
     ],
     ...(system.name === 'zookeeper' && { volumes }),
+    ...(hasShards && { volumes: [{ name: 'data', hostPath: { path: '/data' } }] }),
   };
 }
 

@@ -218,7 +218,7 @@ function describeRedis(world: World, member: Member): ServerReplies {
     replies: {
       'CLUSTER INFO': `cluster_state:${failedMasters === 0 ? 'ok' : 'fail'}\r\ncluster_slots_assigned:16384\r\ncluster_slots_fail:${failedMasters * 5_461}\r\n`,
       'CLUSTER NODES': `${nodes.join('\n')}\n`,
-      'INFO PERSISTENCE': '# Persistence\r\nloading:0\r\n',
+      'INFO PERSISTENCE': '# Persistence\r\nloading:0\r\naof_enabled:1\r\n',
       'INFO REPLICATION': `# Replication\r\n${replication.join('\r\n')}\r\n`,
     },
   };

@@ -1,0 +1,60 @@
+/** Writes the steps of `handover.ts` as shell scripts, which a person runs in the server's container. */
+import { quoteShellArgument } from '../../model/shell.ts';
+import type { HandoverScriptInput } from '../server/adapter.ts';
+import { PAUSE_MS } from './handover.ts';
+
+const PASSWORD_VARIABLE = /^(?:(?:REDIS|VALKEY)_PASSWORD(?:_FILE)?|AUTH)$/;
+
+export function formatClusterFailover(input: HandoverScriptInput): string[] {
+  return [
+    ...formatLogin(input),
+    `${formatClient(input)} -p ${input.ports.partner} CLUSTER FAILOVER`,
+  ];
+}
+
+/** The script runs with `sh -e`. `ROLE` prints the master's offset, and then the host, port and offset of each replica. */
+export function formatSentinelFailover(input: HandoverScriptInput): string[] {
+  const { ports, group = 'MASTER-NAME', partnerHost } = input;
+  const name = quoteShellArgument(group);
+  return [
+    ...formatLogin(input),
+    `master() { ${formatClient(input)} -p ${ports.primary} "$@"; }`,
+    `sentinel() { ${formatClient(input)} -h ${quoteShellArgument(partnerHost)} -p ${ports.partner} "$@"; }`,
+    'synced() { set -- $(master ROLE); [ "$1" = master ] && [ "$5" ] || return; end=$2; while [ "$5" ]; do [ "$5" = "$end" ] || return; shift 3; done; }',
+    `moved() { new=$(sentinel SENTINEL GET-MASTER-ADDR-BY-NAME ${name}) && [ "$new" != "$old" ]; }`,
+    'await() { for try in 1 2 3 4 5 6 7; do sleep 1; "$1" && return; done; echo "not $1"; false; }',
+    `old=$(sentinel SENTINEL GET-MASTER-ADDR-BY-NAME ${name})`,
+    `master CLIENT PAUSE ${PAUSE_MS} WRITE`,
+    `await synced && sentinel SENTINEL FAILOVER ${name} || { master CLIENT UNPAUSE; exit 1; }`,
+    'await moved',
+    'master REPLICAOF $new',
+    'master CLIENT KILL TYPE normal',
+    'master CLIENT UNPAUSE',
+  ];
+}
+
+/** The password comes from the container, so that it appears neither in the output nor in any arguments. */
+function formatLogin({ variableNames, client }: HandoverScriptInput): string[] {
+  if (client?.authorization == null || variableNames.includes('REDISCLI_AUTH')) return [];
+  const name = variableNames.find((one) => PASSWORD_VARIABLE.test(one));
+  if (name === undefined)
+    return ['echo "Password of the default user:"; read -r REDISCLI_AUTH; export REDISCLI_AUTH'];
+  return [`export REDISCLI_AUTH="${name.endsWith('_FILE') ? `$(cat "$${name}")` : `$${name}`}"`];
+}
+
+/** A certificate whose path no variable of the container names gets a placeholder, such as CA_FILE. */
+function formatClient({ image, variableNames, client }: HandoverScriptInput): string {
+  const program = `${image.includes('valkey') ? 'valkey' : 'redis'}-cli -e`;
+  if (client?.tls == null) return program;
+  const findFile = (suffix: string): string => {
+    const name = ['REDIS', 'VALKEY']
+      .map((prefix) => `${prefix}_TLS_${suffix}`)
+      .find((one) => variableNames.includes(one));
+    return name === undefined ? suffix : `"$${name}"`;
+  };
+  const identity =
+    client.tls.cert === undefined
+      ? ''
+      : ` --cert ${findFile('CERT_FILE')} --key ${findFile('KEY_FILE')}`;
+  return `${program} --tls --cacert ${findFile('CA_FILE')}${identity}`;
+}

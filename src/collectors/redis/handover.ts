@@ -1,0 +1,217 @@
+/** Moves the role of a Redis master to a replica without losing an acknowledged write. */
+import type { HandoverDependencies, HandoverFailure, HandoverSide } from '../server/adapter.ts';
+import type { ServerTarget } from '../server/connection.ts';
+import { createRedisClient } from './adapter.ts';
+import {
+  getRedisErrorCode,
+  type RedisCommand,
+  type RedisReply,
+  readInfoField,
+  readMapValue,
+} from './resp.ts';
+
+/** Redis ends the pause by itself after this time, even if this process has been killed. */
+export const PAUSE_MS = 20_000;
+/** A replica acknowledges its offset once a second. */
+const CATCH_UP_MS = 3_000;
+/** Redis Cluster gives up a manual failover after five seconds, and a sentinel needs about two. */
+const PROMOTION_MS = 10_000;
+const POLL_INTERVAL_MS = 100;
+/** A sentinel answers with this error until it has seen a restarted replica. */
+const TEMPORARY_ERROR = 'NOGOODSLAVE';
+
+/** Resolves to undefined if the reply was lost. */
+type Send = (...command: RedisCommand) => Promise<RedisReply | undefined>;
+
+interface Link {
+  /** Repeats the command once if its reply is lost. */
+  readonly send: Send;
+  readonly sendOnce: Send;
+  close(): void;
+}
+
+/** Ctrl-C also ends `kubectl port-forward`, so a link opens a new path after each failure. */
+function createLink({ openTarget }: HandoverDependencies, side: HandoverSide): Link {
+  const client = createRedisClient();
+  let target: ServerTarget | null = null;
+  const sendOnce: Send = async (...command) => {
+    try {
+      target ??= await openTarget(side);
+      const [reply] = await (await client.connect(target))([command]);
+      return reply;
+    } catch {
+      target = null;
+      return undefined;
+    }
+  };
+  return {
+    sendOnce,
+    send: async (...command) => (await sendOnce(...command)) ?? sendOnce(...command),
+    close: client.close,
+  };
+}
+
+/** Polls until `read` returns a result. Resolves to null after the timeout. */
+async function waitFor<Result>(
+  { clock, delay }: HandoverDependencies,
+  timeoutMs: number,
+  read: () => Promise<Result | false>,
+): Promise<Result | null> {
+  for (const endMs = clock() + timeoutMs; clock() < endMs; await delay(POLL_INTERVAL_MS)) {
+    const result = await read();
+    if (result !== false) return result;
+  }
+  return null;
+}
+
+function explainReply(command: string, reply: RedisReply | undefined): HandoverFailure {
+  const code = getRedisErrorCode(reply);
+  if (code === null)
+    return { reason: `the server gave no usable answer to ${command}`, isTemporary: true };
+  const hint = code === 'NOPERM' ? '; use a login that may run this command' : '';
+  return {
+    reason: `the server rejected ${command} with ${code}${hint}`,
+    isTemporary: code === TEMPORARY_ERROR,
+  };
+}
+
+/** With `CLUSTER FAILOVER`, the master itself pauses its clients until the replica has all writes. */
+export async function moveClusterMaster(
+  dependencies: HandoverDependencies,
+): Promise<HandoverFailure | null> {
+  const replica = createLink(dependencies, 'partner');
+  try {
+    const reply = await replica.sendOnce('CLUSTER', 'FAILOVER');
+    if (reply !== 'OK') return explainReply('CLUSTER FAILOVER', reply);
+    const isPromoted = await waitFor(
+      dependencies,
+      PROMOTION_MS,
+      async () => readInfoField(await replica.send('INFO', 'replication'), 'role') === 'master',
+    );
+    return isPromoted ? null : { reason: 'the replica has not been elected', isTemporary: true };
+  } finally {
+    replica.close();
+  }
+}
+
+/**
+ * `SENTINEL FAILOVER` promotes a replica without telling the master, which then accepts writes for about
+ * ten more seconds and loses them. The master therefore stays paused until it is a replica.
+ */
+export async function moveSentinelMaster(
+  dependencies: HandoverDependencies,
+): Promise<HandoverFailure | null> {
+  const master = createLink(dependencies, 'primary');
+  const sentinel = createLink(dependencies, 'partner');
+  try {
+    const monitored = await identifyMaster(master, sentinel);
+    if ('reason' in monitored) return monitored;
+    // This command does nothing on a master. It shows in time whether the master could be demoted.
+    const permission = await master.send('REPLICAOF', 'NO', 'ONE');
+    if (permission !== 'OK') return explainReply('REPLICAOF', permission);
+    const failure =
+      (await pauseWrites(master, dependencies)) ?? (await startFailover(sentinel, monitored));
+    if (failure === null) return await demoteMaster(master, sentinel, monitored, dependencies);
+    await master.send('CLIENT', 'UNPAUSE');
+    return failure;
+  } finally {
+    master.close();
+    sentinel.close();
+  }
+}
+
+interface MonitoredMaster {
+  readonly name: string;
+  readonly address: readonly string[];
+}
+
+/** Finds the master among those that the sentinel monitors. The run ID identifies it under any address. */
+async function identifyMaster(
+  master: Link,
+  sentinel: Link,
+): Promise<MonitoredMaster | HandoverFailure> {
+  const info = await master.send('INFO');
+  const runId = readInfoField(info, 'run_id');
+  if (runId === undefined) return explainReply('INFO', info);
+  const list = await sentinel.send('SENTINEL', 'MASTERS');
+  if (!Array.isArray(list)) return explainReply('SENTINEL MASTERS', list);
+  const entry = list.find(
+    (one) => readMapValue(one, 'runid') === runId && readMapValue(one, 'flags') === 'master',
+  );
+  const name = readMapValue(entry, 'name');
+  if (name === undefined || readInfoField(info, 'role') !== 'master')
+    return {
+      reason: 'the sentinel does not regard this server as a working master',
+      isTemporary: true,
+    };
+  const address = await sentinel.send('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', name);
+  return Array.isArray(address)
+    ? { name, address: address.map(String) }
+    : explainReply('SENTINEL GET-MASTER-ADDR-BY-NAME', address);
+}
+
+/** The sentinel chooses the replica, so all replicas must have every write. */
+async function pauseWrites(
+  master: Link,
+  dependencies: HandoverDependencies,
+): Promise<HandoverFailure | null> {
+  const reply = await master.send('CLIENT', 'PAUSE', String(PAUSE_MS), 'WRITE');
+  if (reply !== 'OK') return explainReply('CLIENT PAUSE WRITE (Redis 6.2 or later)', reply);
+  const haveCaughtUp = await waitFor(dependencies, CATCH_UP_MS, async () => {
+    const info = await master.sendOnce('INFO', 'replication');
+    const replicas = [...String(info).matchAll(/^slave\d+:.*,offset=(\d+)/gm)];
+    return (
+      replicas.length > 0 &&
+      replicas.every(([, offset]) => offset === readInfoField(info, 'master_repl_offset'))
+    );
+  });
+  return haveCaughtUp
+    ? null
+    : { reason: 'a replica has not received all writes', isTemporary: true };
+}
+
+/** If the reply is lost, the failover may have started, so only a rejection counts as a failure. */
+async function startFailover(
+  sentinel: Link,
+  { name }: MonitoredMaster,
+): Promise<HandoverFailure | null> {
+  // The first command replaces a path that has failed, because the second must not be repeated.
+  const address = await sentinel.send('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', name);
+  if (!Array.isArray(address)) return explainReply('SENTINEL GET-MASTER-ADDR-BY-NAME', address);
+  const reply = await sentinel.sendOnce('SENTINEL', 'FAILOVER', name);
+  const code = getRedisErrorCode(reply);
+  // A failover that somebody else has just started needs the pause too.
+  return code === null || code === 'INPROG' ? null : explainReply('SENTINEL FAILOVER', reply);
+}
+
+/**
+ * The pause also blocks the sentinels' connections to the old master, so they would demote it only after
+ * it had acknowledged the waiting writes. These are the commands of `sentinelSendSlaveOf`.
+ */
+async function demoteMaster(
+  master: Link,
+  sentinel: Link,
+  { name, address }: MonitoredMaster,
+  dependencies: HandoverDependencies,
+): Promise<HandoverFailure | null> {
+  const promoted = await waitFor(dependencies, PROMOTION_MS, async () => {
+    const latest = await sentinel.sendOnce('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', name);
+    return Array.isArray(latest) && latest.join() !== address.join() && latest.map(String);
+  });
+  const reply = promoted && (await master.send('REPLICAOF', ...promoted));
+  // The clients then ask a sentinel for the master again, and their waiting writes are never acknowledged.
+  for (const type of ['normal', 'pubsub']) await master.send('CLIENT', 'KILL', 'TYPE', type);
+  if (typeof reply !== 'string') {
+    const cause =
+      promoted === null
+        ? 'the sentinel has not promoted a replica in time'
+        : explainReply('REPLICAOF', reply).reason;
+    return {
+      reason: `${cause}; the failover may still complete, so the old master stays paused for the rest of ${PAUSE_MS / 1_000} s`,
+      isTemporary: false,
+    };
+  }
+  await master.send('CLIENT', 'UNPAUSE');
+  await master.send('CONFIG', 'REWRITE');
+  return null;
+}

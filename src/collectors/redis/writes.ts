@@ -1,0 +1,103 @@
+/**
+ * Reads whether a Redis master accepts writes and keeps them. A restricted user may not run `CONFIG GET`,
+ * so that command is sent only if `INFO` leaves a question open.
+ */
+import type { Replication } from '../../model/server-status.ts';
+import { parseCount } from '../numbers.ts';
+import type { RedisCommandSender } from './adapter.ts';
+import { type RedisReply, readInfoField, readMapValue } from './resp.ts';
+
+/** The buffers of clients count too, so a full server rejects writes while it reports slightly less. */
+const FULL_MEMORY_RATIO = 0.99;
+
+async function querySetting(send: RedisCommandSender, name: string): Promise<string | undefined> {
+  const [reply] = await send([['CONFIG', 'GET', name]]);
+  return readMapValue(reply, name);
+}
+
+/** Explains why a master rejects writes, by the conditions of `processCommand`. Resolves to null if none applies. */
+export async function findWriteRejection(
+  send: RedisCommandSender,
+  replication: string,
+  persistence: RedisReply | undefined,
+): Promise<string | null> {
+  if (readInfoField(replication, 'role') !== 'master') return null;
+  if (hasSaveFailed(persistence)) {
+    // PING gets the same error as a write, unless `stop-writes-on-bgsave-error` is off.
+    const [pong] = await send([['PING']]);
+    if (pong !== 'PONG')
+      return 'the master cannot save its data, which makes Redis reject writes with MISCONF';
+  }
+  const [memory] = await send([['INFO', 'memory']]);
+  if (isMemoryFull(memory))
+    return 'the master has reached maxmemory and may evict no key, so it rejects writes with OOM';
+  const goodReplicas = countGoodReplicas(replication);
+  return goodReplicas !== null && goodReplicas < ((await queryRequiredReplicas(send)) ?? 1)
+    ? 'the master has fewer replicas than min-replicas-to-write, so it rejects writes with NOREPLICAS'
+    : null;
+}
+
+function hasSaveFailed(persistence: RedisReply | undefined): boolean {
+  return ['rdb_last_bgsave_status', 'aof_last_write_status'].some(
+    (name) => readInfoField(persistence, name) === 'err',
+  );
+}
+
+function isMemoryFull(memory: RedisReply | undefined): boolean {
+  const readBytes = (name: string): number => parseCount(readInfoField(memory, name)) ?? 0;
+  const limitBytes = readBytes('maxmemory');
+  return (
+    limitBytes > 0 &&
+    readInfoField(memory, 'maxmemory_policy') === 'noeviction' &&
+    readBytes('used_memory') - readBytes('mem_not_counted_for_evict') >=
+      FULL_MEMORY_RATIO * limitBytes
+  );
+}
+
+/** Returns null unless `min-replicas-to-write` is in effect. */
+function countGoodReplicas(replication: string): number | null {
+  return parseCount(readInfoField(replication, 'min_slaves_good_slaves'));
+}
+
+async function queryRequiredReplicas(send: RedisCommandSender): Promise<number | null> {
+  return parseCount(await querySetting(send, 'min-replicas-to-write'));
+}
+
+/** Checks whether the master needs this replica. The pods share a template, so the replica's setting stands for the master's. */
+export async function findWriteRisk(
+  send: RedisCommandSender,
+  replication: string,
+  otherReplicas: number,
+): Promise<Pick<Replication, 'writeRisk'>> {
+  if (countGoodReplicas(replication) === null) return {};
+  const required = (await queryRequiredReplicas(send)) ?? 1;
+  return otherReplicas >= required
+    ? {}
+    : {
+        writeRisk:
+          'its master would reject writes without it, so add a replica or lower min-replicas-to-write',
+      };
+}
+
+export async function queryPersistence(
+  send: RedisCommandSender,
+  persistence: RedisReply | undefined,
+): Promise<Pick<Replication, 'isPersistent'>> {
+  if (hasSaveFailed(persistence)) return { isPersistent: false };
+  if (readInfoField(persistence, 'aof_enabled') === '1') return { isPersistent: true };
+  // A server with any save point writes a snapshot when it gets SIGTERM (`finishShutdown`).
+  const savePoints = await querySetting(send, 'save');
+  if (savePoints === undefined) return {};
+  const onSigterm = (await querySetting(send, 'shutdown-on-sigterm'))?.split(' ') ?? [];
+  return {
+    isPersistent:
+      onSigterm.includes('save') || (savePoints !== '' && !onSigterm.includes('nosave')),
+  };
+}
+
+export async function queryDataFolder(
+  send: RedisCommandSender,
+): Promise<Pick<Replication, 'dataFolder'>> {
+  const dataFolder = await querySetting(send, 'dir');
+  return dataFolder !== undefined && /^\/[ -~]{0,255}$/.test(dataFolder) ? { dataFolder } : {};
+}
