@@ -98,7 +98,8 @@ function findConfigMapChanges(context: ChangeContext): DiagnosedProblem[] {
       members: listNames(failing),
       headline,
       summary: `${headline}${others.length === 0 ? '' : `, and after ${joinWithAnd(listNames(others))} started`}.`,
-      cause: 'No working server has started with the new content.',
+      cause:
+        'The new content of the ConfigMap is the likely cause, because no working server has started with it.',
       evidence: [`configmap/${map.name}: last written ${formatAge(map.ageMs)} ago`],
       ...adviseConfigMapRestore(context, failing, map),
     });

@@ -151,7 +151,8 @@ export function explainUnrecognizedError(
     code: 'unrecognized-error',
     title: `the log shows "${summarizeMessage(decisive)}"`,
     summary: `The log${member === '' ? '' : ` of ${member}`} shows an error that is not recognized: ${lines.at(-1)}`,
-    cause: 'No signature matches the quoted lines, so they may or may not be the cause.',
+    cause:
+      'The quoted error may be the cause. No signature matches it, so it may also be harmless.',
     remedy:
       "Read the log around the quoted lines, and look up the error in the server's documentation.",
     evidence: lines,

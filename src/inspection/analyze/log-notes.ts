@@ -53,7 +53,8 @@ function quoteLastLines(server: ServerLog): MemberFailureExplanation[] {
       code: 'last-log-lines',
       title: 'the last lines of the log match no signature',
       summary: `${describeLog(name)} has these lines near its end: ${joinQuotes(lines)}.`,
-      cause: 'The log does not show that the server works. The quoted lines may be harmless.',
+      cause:
+        'The quoted lines may explain a failure, because the log does not show that the server works. They may also be harmless.',
       remedy:
         'If the server fails and these lines do not say why, pass a longer log or the logs of the other members.',
       evidence: lines,
