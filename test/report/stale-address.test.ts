@@ -1,14 +1,24 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Ensemble } from '../../src/model/settings.ts';
+import { cassandra } from '../../src/profiles/cassandra.ts';
+import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
 import {
   findFormerAddressOwner,
   type Member,
   updateAddressHistory,
 } from '../../src/quorum/members/resolve-members.ts';
-import { APP, POD, row, unanswered } from '../links/rows.ts';
+import { APP, listens, POD, row, unanswered } from '../links/rows.ts';
 import { published } from '../quorum/observation.ts';
-import { getFinding, listCodes, startScans } from '../quorum/scans.ts';
+import {
+  getFinding,
+  getLastReport,
+  listByAddress,
+  listCodes,
+  repeatScan,
+  scanOnce,
+  startScans,
+} from '../quorum/scans.ts';
 import { LEARNER, LOOKING, OTHER, PEER } from '../quorum/zookeeper-rows.ts';
 
 const NEW = '10.96.9.9';
@@ -146,3 +156,31 @@ test('the remedy for a member that keeps writing to a replaced pod is to delete 
     /^Delete this member's own pod.* of zk-2,/,
   );
 });
+
+for (const [title, profile, port, dialed, isReported] of [
+  ['is harmless if a ring is fully connected', cassandra, 7000, [PEER, NEW], false],
+  ['is reported if the server does not dial the new one', cassandra, 7000, [PEER], true],
+  ['is reported if it may count toward the majority', redisSentinel, 26379, [PEER, NEW], true],
+] as const) {
+  test(`dialing an old address ${title}`, () => {
+    const rows = [
+      ...profile.ports.map(({ ports }) => listens(`*:${ports[0]}`)),
+      ...[PEER, NEW].map((peer) => row(`${POD}:${port}`, `${peer}:40000`)),
+      ...dialed.map((peer) => row(`${POD}:40001`, `${peer}:${port}`)),
+      row(`${POD}:45812`, `${OTHER}:${port}`, APP, {
+        state: 'syn_sent',
+        txQueueBytes: 1,
+        retransmits: 1,
+      }),
+    ];
+    const settings = { profile, ensemble: listByAddress(POD, PEER, NEW) };
+    for (const report of [
+      scanOnce(rows, settings),
+      getLastReport(repeatScan(rows, 70), settings),
+    ]) {
+      assert.equal(listCodes(report).includes('stale-peer-address'), isReported);
+      assert.equal(listCodes(report).includes('peer-connecting'), isReported);
+      assert.equal(report.verdict === 'healthy', !isReported);
+    }
+  });
+}

@@ -25,6 +25,7 @@ import {
 import type { CauseAndRemedy, FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 import { hasOutageLasted } from './grace-period.ts';
 import { formatFilteredPorts } from './mesh-remedies.ts';
+import { isTargetSuperseded } from './peer-facts.ts';
 
 /** Detects failed attempts to connect to peers. */
 export const CONNECT_FAILURE_DETECTORS: readonly ProblemDetector[] = [
@@ -62,11 +63,15 @@ export function formatPeerEndpoints(evaluation: Evaluation, targets: readonly En
 
 function detectConnectTimeouts(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { sockets, history } = evaluation;
+  const isNeeded = (target: Endpoint): boolean => !isTargetSuperseded(evaluation, target);
   const links = sockets.links.filter(
-    (link) => isPendingConnect(link) && isConnectionSeenInTwoScans(link, history),
+    (link) =>
+      isPendingConnect(link) &&
+      isConnectionSeenInTwoScans(link, history) &&
+      listPeerEndpoints([link]).every(isNeeded),
   );
   const earlier = listConnectFailures(evaluation, 'timeout').filter(
-    ({ lastSeenMs }) => lastSeenMs < history.nowMs,
+    (failure) => failure.lastSeenMs < history.nowMs && isNeeded(failure),
   );
   if (links.length === 0 && earlier.length === 0) return null;
   const targets = [...listPeerEndpoints(links), ...earlier];

@@ -30,6 +30,7 @@ import {
 import { findLocalMemberMissingFromDns } from '../../quorum/readiness/evaluate-readiness.ts';
 import { formatPortNumbersForRole, formatSocketEvidence } from '../format.ts';
 import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
+import { isTargetSuperseded } from './peer-facts.ts';
 
 /** Detects problems with the configured member list and with the members' DNS names. */
 export const MEMBER_DETECTORS: readonly ProblemDetector[] = [
@@ -246,6 +247,8 @@ function detectStaleAddresses(evaluation: Evaluation): FindingWithoutSeverity | 
   const { members, addressHistory, history, settings } = evaluation;
   const { resolvesNames, staleAddress } = settings.profile.advice;
   const stale = listLinksToNonMembers(evaluation).flatMap(({ link, address }) => {
+    if (link.state !== 'up' && isTargetSuperseded(evaluation, { address, port: link.port }))
+      return [];
     const former = findFormerAddressOwner(addressHistory, members, address);
     if (former === null && isOnUnlistedNetwork(evaluation, link)) return [];
     if (!isPeerAddressStale(link, former, history) || !isConnectionSeenInTwoScans(link, history))

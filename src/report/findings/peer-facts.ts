@@ -1,11 +1,13 @@
 import { groupBy } from '../../model/collections.ts';
 import type { Link } from '../../model/link.ts';
 import { formatNameList } from '../../model/lists.ts';
-import { getElectionPort } from '../../model/profile.ts';
+import { getElectionPort, requiresConnectionInEachDirection } from '../../model/profile.ts';
+import type { Endpoint } from '../../model/socket.ts';
 import { getConnectionsByPortName } from '../../quorum/connections/peer-connections.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getPeerReport } from '../../quorum/local/peer-report.ts';
 import type { ConfiguredPeer } from '../../quorum/local/quorum-status.ts';
+import { findMemberByAddress } from '../../quorum/members/resolve-members.ts';
 
 /**
  * Counts the peers that have an established connection. If a mesh proxy hides the source addresses,
@@ -81,6 +83,33 @@ export function areAllPeersUnreachable({ sockets: { links }, peers, size }: Eval
 
 export function listPeersWithoutWorkingConnection({ peers }: Evaluation): ConfiguredPeer[] {
   return peers.filter(({ status }) => status !== 'linked');
+}
+
+/**
+ * Returns true if the server loses nothing by failing to connect to `target`, because no member has
+ * that address and every peer is connected on that kind of port. Some servers keep dialing a replaced
+ * pod's old address for minutes after they have connected to its new one. The rule needs no history
+ * of addresses, so it also holds for a single scan.
+ */
+export function isTargetSuperseded(evaluation: Evaluation, target: Endpoint): boolean {
+  const { members, peers, sockets, settings, voterSource } = evaluation;
+  const { quorum, ports } = settings.profile;
+  // The server may count the address toward its majority, unless it has listed its voters.
+  if (quorum.kind !== 'gossip' && voterSource !== 'server') return false;
+  const spec = ports.find((one) => one.ports.includes(target.port));
+  if (spec === undefined || findMemberByAddress(members, target.address) !== undefined)
+    return false;
+  const connected = new Set(
+    getConnectionsByPortName(sockets, spec.role)
+      .filter(({ state }) => state === 'up')
+      .filter(
+        ({ direction }) => direction === 'outbound' || !requiresConnectionInEachDirection(spec),
+      )
+      .map(({ peer }) => peer),
+  );
+  return (
+    peers.length > 0 && peers.every(({ addresses }) => addresses.some((one) => connected.has(one)))
+  );
 }
 
 /**
