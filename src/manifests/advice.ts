@@ -11,7 +11,8 @@ import { OPERATORS } from '../profiles/operators.ts';
 import { listAccessRequirements } from '../profiles/status-access.ts';
 import { hasMajority, warnAboutDisruptionBudgets, warnAboutTooFewVoters } from './availability.ts';
 import { listMissingConfigMaps, listServerSettings, type Manifests } from './declared-config.ts';
-import { findServerContainer, listAppContainers, type StatefulSet } from './manifest.ts';
+import { listHeldContainers } from './hold.ts';
+import { listAppContainers, type StatefulSet } from './manifest.ts';
 import { suggestConnectRetryEnvoyFilter } from './mesh.ts';
 import { type Advice, createNote } from './messages.ts';
 import { adviseOnHeadlessService } from './services.ts';
@@ -153,16 +154,18 @@ function adviseOnAutoscaler(set: StatefulSet, objects: readonly unknown[]): Advi
 }
 
 /**
- * Warns that the sidecar may count non-voting replicas as voters. In some systems only the current
+ * Warns that the sidecar may be unable to tell voters from replicas. In some systems only the current
  * masters vote, and a manifest cannot show which pods those are.
  */
 function adviseOnNonVotingReplicas({ profile, ask, overrides }: SidecarPlan): Advice {
   const { quorum, title } = getBuiltInProfile(profile);
   const hasMovingVotes = quorum.kind === 'pairwise' && quorum.voters === 'moving';
   if (!hasMovingVotes || overrides.QUORUM_PROBE_OBSERVERS !== undefined) return null;
+  const consequence =
+    'does not know the voters among more than three nodes. It then reports no margin, so the alerts on the margin cannot fire, and a node can stay ready although the cluster is down';
   return ask.includes('server')
-    ? `only masters vote in ${title}, and replicas have no vote, so the sidecar queries the server for the current masters. If the server requires a password or TLS, add --server-client-secret. If the query fails, the sidecar counts every pod that is not listed in --observers as a voting member`
-    : `only masters vote in ${title}, but the sidecar will count every pod toward the quorum. Add --ask=server so that the sidecar queries the server for the current masters, or list the non-voting replicas in --observers`;
+    ? `only masters vote in ${title}, and replicas have no vote, so the sidecar queries the server for the current masters. If the server requires a password or TLS, add --server-client-secret. Without a login, the sidecar ${consequence}. Use --gate only if the sidecar can log in`
+    : `only masters vote in ${title}, but the sidecar ${consequence}. Add --ask=server so that the sidecar queries the server for the current masters, or list the non-voting replicas in --observers`;
 }
 
 /** Warns that the gate defeats an external tiebreaker, whose decision the sidecar cannot read. */
@@ -246,12 +249,13 @@ function adviseOnUids(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
  */
 function adviseOnServerContainer(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
   const { hold, ask, profile } = plan;
-  const server = findServerContainer(set, profile);
   const port = getHealthCheckPort(plan);
   return [
-    hold &&
-      server?.lifecycle?.preStop !== undefined &&
-      `container ${server.name} already has a preStop hook, which inject did not change. For --hold to delay the shutdown until the quorum is safe, make that hook first request http://127.0.0.1:${port}/stop-allowed?wait=60s`,
+    ...listHeldContainers(set, plan).map(
+      ({ name, lifecycle }) =>
+        lifecycle?.preStop !== undefined &&
+        `container ${name} already has a preStop hook, which inject did not change. For --hold to delay the shutdown until the quorum is safe, make that hook first request http://127.0.0.1:${port}/stop-allowed?wait=60s`,
+    ),
     hold &&
       !ask.includes('peers') &&
       '--hold can delay the shutdown only of a leader or of a member that connects to all other members, because the sidecars do not query each other. Add peers to --ask so that every member is protected',

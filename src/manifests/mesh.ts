@@ -16,7 +16,7 @@ import {
 } from './peer-port.ts';
 import { SIDECAR_HTTP_PORT, type SidecarPlan } from './sidecar.ts';
 
-const PROXY = 'istio-proxy';
+export const PROXY = 'istio-proxy';
 
 /** Whether the input shows that Istio injects its proxy into the StatefulSet's pods. */
 function hasSidecarProxy(set: StatefulSet, objects: readonly unknown[]): boolean {

@@ -21,6 +21,7 @@ import {
   readServerConfigFromManifests,
   summarizeContainersWithConfigMaps,
 } from './declared-config.ts';
+import { listHeldContainers } from './hold.ts';
 import {
   findServerContainer,
   formatObjectName,
@@ -290,7 +291,7 @@ export function resolveSidecarSettings(
 
 /**
  * Lists the field changes that add the quorum-probe sidecar to a StatefulSet. An existing
- * readinessProbe or preStop hook on the server container is kept.
+ * readinessProbe or preStop hook is kept.
  */
 export function listSidecarFieldChanges(
   set: StatefulSet,
@@ -324,12 +325,13 @@ export function listSidecarFieldChanges(
         path: [...POD_SPEC_PATH, 'terminationGracePeriodSeconds'],
         value: PRE_STOP_GRACE_PERIOD_SECONDS,
       },
-    plan.hold &&
-      server !== null &&
-      server.lifecycle?.preStop === undefined && {
-        path: [...POD_SPEC_PATH, 'containers', server.name, 'lifecycle', 'preStop'],
-        value: buildPreStopHook(port),
-      },
+    ...listHeldContainers(set, plan).map(
+      ({ name, lifecycle }) =>
+        lifecycle?.preStop === undefined && {
+          path: [...POD_SPEC_PATH, 'containers', name, 'lifecycle', 'preStop'],
+          value: buildPreStopHook(port),
+        },
+    ),
   ];
   return changes.filter((one) => one !== false);
 }

@@ -5,6 +5,9 @@
 #
 # The server must be the first container, and its `lifecycle` is replaced. The hook is best effort
 # and cannot prevent a stop. Read ../../OPERATIONS.md first.
+#
+# The component hooks no other container. If the data server has its own container, as Redis does
+# beside a Sentinel, use `quorum-probe inject --hold`, which hooks both.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
