@@ -28,7 +28,7 @@ import { readInput } from '../../util/regular-file.ts';
 import type { TerminalFormat, TerminalOutput } from '../../util/terminal.ts';
 import { escapeControlCharacters } from '../../util/terminal.ts';
 import { applyMembersFile } from '../shared/apply-members-file.ts';
-import { formatEnsembleTable } from '../shared/ensemble-table.ts';
+import { chooseHeadlineLeaders, formatEnsembleTable } from '../shared/ensemble-table.ts';
 import { scanProcFilesystem } from './scan-sources.ts';
 import { formatScanTable } from './scan-table.ts';
 
@@ -166,12 +166,10 @@ function formatEnsemble(
   const { ensemble, podName, profile } = evaluation;
   const answers = asked.peers?.answer.answers ?? null;
   const observers = listObservers(podName, { asked, ensemble, names, podAddresses });
-  const document = buildEnsembleStatusDocument(
-    own,
-    buildEnsembleView({ own, answers, profile, observers }),
-  );
+  const view = buildEnsembleView({ own, answers, profile, observers });
+  const document = buildEnsembleStatusDocument(own, view);
   if (output === 'json') return `${JSON.stringify(document, null, 2)}\n`;
-  const table = formatEnsembleTable(document, form);
+  const table = formatEnsembleTable(document, form, chooseHeadlineLeaders(view, profile.quorum));
   return document.verdict === 'degraded' && !allowDegraded
     ? `${table}\nThe exit code is 1 because the ensemble is degraded. Use --allow-degraded to exit with 0 as long as there is a quorum.\n`
     : table;

@@ -2,12 +2,15 @@ import {
   type EnsembleMember,
   type EnsembleStatusDocument,
   type EnsembleTopology,
+  type EnsembleView,
   formatEnsembleHealthLine,
   getLinkStatus,
   type LinkStatus,
 } from '../../model/ensemble.ts';
 import { createNameShortener, type NameShortener } from '../../model/member-names.ts';
+import type { QuorumRule } from '../../model/profile.ts';
 import { formatRole } from '../../model/vocabulary.ts';
+import { findLeaders } from '../../quorum/ensemble/leaders.ts';
 import {
   alignColumns,
   applyStyle,
@@ -20,15 +23,17 @@ import { wrapTextToWidth } from '../../util/text-layout.ts';
 
 /**
  * Formats the output of `scan --ensemble`: the overall health, a table of the members, and one
- * member-by-member table of connections for each kind of peer port.
+ * member-by-member table of connections for each kind of peer port. `leaders` is null if the
+ * headline should say nothing about a leader.
  */
 export function formatEnsembleTable(
   document: EnsembleStatusDocument,
   form: TerminalFormat,
+  leaders: readonly string[] | null = document.leaders,
 ): string {
   const formatName = createNameFormatter(document);
   const blocks = [
-    formatHeadline(document, formatName, form),
+    formatHeadline(document, leaders, formatName, form),
     alignColumns(
       [
         [['MEMBER'], ['ROLE'], ['QUORUM'], ['READY'], ['PROBE']],
@@ -71,19 +76,34 @@ const VERDICT_COLOURS: Readonly<Record<EnsembleStatusDocument['verdict'], Style>
 
 function formatHeadline(
   document: EnsembleStatusDocument,
+  leaders: readonly string[] | null,
   formatName: NameShortener,
   form: TerminalFormat,
 ): string {
   const { verdict, members } = document;
   const answered = members.filter(({ report }) => report !== null).length;
   const label = applyStyle(verdict.toUpperCase(), form, VERDICT_COLOURS[verdict]);
+  const reports = `received reports from ${answered} of ${members.length} members`;
   return [
     `${label}  ${sanitizeLine(formatEnsembleHealthLine(document, Date.parse(document.at)))}`,
-    `${describeLeaders(document, formatName)}; received reports from ${answered} of ${members.length} members`,
+    leaders === null ? reports : `${describeLeaders(leaders, formatName)}; ${reports}`,
   ].join('\n');
 }
 
-function describeLeaders({ leaders }: EnsembleTopology, formatName: NameShortener): string {
+/**
+ * Chooses the leaders for the headline. Returns null if no server says that it leads and the system's
+ * connections cannot show a leader, because a healthy ensemble then looks the same.
+ */
+export function chooseHeadlineLeaders(
+  view: EnsembleView,
+  rule: QuorumRule,
+): readonly string[] | null {
+  if (rule.kind === 'hub' || rule.kind === 'star') return view.leaders;
+  const leaders = findLeaders(view, rule);
+  return leaders.length > 0 ? leaders : null;
+}
+
+function describeLeaders(leaders: readonly string[], formatName: NameShortener): string {
   const names = leaders.map(formatName);
   if (names.length === 0) return 'no leader found';
   return names.length === 1

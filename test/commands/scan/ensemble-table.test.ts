@@ -1,9 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
-import { formatEnsembleTable } from '../../../src/commands/shared/ensemble-table.ts';
+import {
+  chooseHeadlineLeaders,
+  formatEnsembleTable,
+} from '../../../src/commands/shared/ensemble-table.ts';
+import { cassandra } from '../../../src/profiles/cassandra.ts';
+import { elasticsearch } from '../../../src/profiles/elasticsearch.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
+import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
 import { createLeaderReport } from '../../http/sample-report.ts';
+import { scanOnce } from '../../quorum/scans.ts';
 import {
   buildDocument,
   buildEvidence,
@@ -97,3 +104,18 @@ test('control characters in a name do not reach the terminal', async () => {
   assert.ok([...text].every((character) => character === '\n' || character >= ' '));
   assert.match(text, /\?\[2J\?evil /);
 });
+
+for (const [profile, leads, expected] of [
+  [cassandra, false, /^received reports/m],
+  [elasticsearch, false, /^received reports/m],
+  [elasticsearch, true, /^pod is the leader; received reports/m],
+  [zookeeper, false, /^no leader found; received reports/m],
+] as const) {
+  test(`the headline suits ${profile.name} if ${leads ? 'a' : 'no'} server says that it leads`, () => {
+    const report = scanOnce([], { profile });
+    const own = { ...report, quorum: { ...report.quorum, ...(leads && { leads }) } };
+    const evidence = { own, answers: null, profile, observers: new Set<string>() };
+    const leaders = chooseHeadlineLeaders(buildEnsembleView(evidence), profile.quorum);
+    assert.match(formatEnsembleTable(buildDocument(evidence), PLAIN, leaders), expected);
+  });
+}
