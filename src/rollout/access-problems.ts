@@ -53,6 +53,11 @@ function findStatusProblem(
   if (gap !== undefined && gap.kind !== 'failed') {
     // The advice that follows the cause would repeat the fix.
     const [cause = ''] = gap.reason.split('; ');
+    if (gap.isClosedOnLoopback)
+      return describe(
+        'Make the servers also listen for status requests on a loopback address.',
+        cause,
+      );
     return describe(
       gap.kind === 'unavailable'
         ? 'Allow the status requests, which need the RBAC permission to create pods/portforward.'

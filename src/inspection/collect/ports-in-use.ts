@@ -5,7 +5,7 @@
 
 import { portOverrideOptionType } from '../../config/values.ts';
 import { isPeerPort, type PortSpec, type Profile } from '../../model/profile.ts';
-import { isLoopback, type SocketTable } from '../../model/socket.ts';
+import { isLoopback, isWildcard, type SocketTable } from '../../model/socket.ts';
 import { overridePorts, PROFILES } from '../../profiles/index.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import type { DetectionOverrides } from '../request.ts';
@@ -175,6 +175,20 @@ export function listPodsOnUnknownPorts(
   return pods
     .filter((_, at) => dialed[at]?.length || used.some((port) => listening[at]?.has(port)))
     .map(({ facts }) => facts.name);
+}
+
+/**
+ * Returns the address to which a port is bound, if the port is closed on loopback. Most container
+ * runtimes connect a port-forward only to loopback (kubernetes/kubernetes#72488).
+ */
+export function findAddressUnreachableByPortForward(
+  read: PodProcSnapshot,
+  port: number,
+): string | undefined {
+  const addresses = (parseSockets(read, [])?.listeners ?? [])
+    .filter(({ local }) => local.port === port)
+    .map(({ local }) => local.address);
+  return addresses.some((one) => isWildcard(one) || isLoopback(one)) ? undefined : addresses[0];
 }
 
 function listListeningPorts(read: PodProcSnapshot): ReadonlySet<number> {

@@ -11,6 +11,7 @@ import { isServerFaultUnconfirmed } from '../../quorum/local/server-faults.ts';
 import type { CollectedPod } from './collection.ts';
 import { findMeshProxy, findQuorumProbeSidecarPort } from './detect-profile.ts';
 import { collectOrReportGap, type GapReporter } from './gaps.ts';
+import { findAddressUnreachableByPortForward } from './ports-in-use.ts';
 import { applyProxyBypass } from './proxy-bypass.ts';
 import {
   fetchSidecarReport,
@@ -42,6 +43,7 @@ export const EMPTY_POD_STATUS_RESPONSES: PodResponses = {
 interface PodQuery extends DataCollectionDependencies {
   readonly serverClient: HttpClientConfig | undefined;
   readonly pod: PodObject;
+  readonly sockets: CollectedPod['reads'][number];
   readonly profile: Profile;
   readonly reportGap: GapReporter;
 }
@@ -190,11 +192,20 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
   // Report any other failed request as missing data rather than as a server failure, because the
   // fault may be in `kubectl port-forward`.
   const hint = state === 'unauthorized' ? '; set --server-client-config' : '';
-  reportGap(`the server returned no status on port ${port}: ${reason}${hint}`);
+  const gap = classifyStatusGap(server.status, serverClient);
+  // Any response shows that the port-forward has reached the server.
+  const isUnanswered = state === 'unknown' && gap.kind !== 'failed' && gap.kind !== 'unavailable';
+  const address = isUnanswered
+    ? findAddressUnreachableByPortForward(query.sockets, port)
+    : undefined;
+  const unreachable =
+    address &&
+    `the server listens only on ${address}, but kubectl port-forward connects to the pod's loopback address; make the server also listen on loopback port ${port}`;
+  reportGap(`the server returned no status on port ${port}: ${unreachable ?? reason}${hint}`);
   return {
     srvr,
     server: null,
-    statusGap: classifyStatusGap(server.status, serverClient),
+    statusGap: unreachable ? { ...gap, reason: unreachable, isClosedOnLoopback: true } : gap,
     ...(replication && { dataServer: replication }),
   };
 }
@@ -203,7 +214,7 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
 function classifyStatusGap(
   { state, reason, unsupportedRemedy, isGarbled }: ServerStatus,
   client: HttpClientConfig | undefined,
-): CollectedPod['statusGap'] {
+): NonNullable<CollectedPod['statusGap']> {
   const cause = reason ?? 'the response was not understood';
   if (unsupportedRemedy !== undefined) return { kind: 'unavailable', reason: cause };
   if (state === 'unresponsive' || isGarbled) return { kind: 'failed', reason: cause };

@@ -87,6 +87,7 @@ test("Istio's proxy is queried through a real kubectl process", async (t) => {
     ...createProcessDependencies(program),
     serverClient: undefined,
     pod: meshed,
+    sockets: { kind: 'failed', why: 'unreadable', reason: 'the sockets were not read' },
     profile: zookeeper,
   });
   assert.equal(envoy?.kind === 'answered' && envoy.ports.get(3888)?.delivery.kind, 'loopback');
