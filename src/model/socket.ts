@@ -128,6 +128,8 @@ export interface Socket {
    * established or have just closed.
    */
   readonly vitals?: TcpInfo;
+  /** Present for a listener on 0.0.0.0 whose port is not also open on `::`. Pasted listings do not provide it. */
+  readonly isIPv4Wildcard?: true;
   /** A listener's backlog limit. `/proc` does not provide it. */
   readonly acceptQueueLimit?: number;
   /** The netlink socket ID, which allows this connection to be queried individually. */

@@ -107,8 +107,9 @@ function readSocket(position: RowPosition, integers: IntegerReader): Socket {
   const pending = u8(bytes, at + 3);
   const probing = timer === 'keepalive' || timer === 'window-probe';
   const queues = readQueues(bytes, at, state, integers);
+  const local = readEndpoint(bytes, at, 8, 4);
   return {
-    local: readEndpoint(bytes, at, 8, 4),
+    local,
     remote: readEndpoint(bytes, at, 24, 6),
     state,
     txQueueBytes: queues.tx,
@@ -125,6 +126,9 @@ function readSocket(position: RowPosition, integers: IntegerReader): Socket {
       ? { vitals: info.vitals }
       : {}),
     ...(state === 'listen' ? { acceptQueueLimit: integers.u32(bytes, at + 60) } : {}),
+    ...(state === 'listen' &&
+      local.address === '*' &&
+      u8(bytes, at) === AF_INET && { isIPv4Wildcard: true }),
     ...(needsLookup(state) ? { kernelId: new Uint8Array(bytes.subarray(at, at + ID_BYTES)) } : {}),
   };
 }

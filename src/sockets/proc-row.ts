@@ -171,6 +171,7 @@ export function parseProcSocketLine(
     retransmits,
     unansweredProbes: queues.probes,
     ...getSocketOwner(queues),
+    ...(state === 'listen' && local === '*' && digits === 8 && { isIPv4Wildcard: true }),
   };
 }
 

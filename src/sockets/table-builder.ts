@@ -245,7 +245,7 @@ export function createListeningSocketStore(
       const twin = rows.get(key);
       // Merge listeners with the same address and port by adding up their accept queues. For
       // example, each Envoy worker thread has its own listening socket (SO_REUSEPORT).
-      if (twin !== undefined) rows.set(key, addAcceptQueue(twin, socket));
+      if (twin !== undefined) rows.set(key, mergeListeners(twin, socket));
       else if (hasRoomFor(socket)) rows.set(key, socket);
       return 'counted';
     },
@@ -258,8 +258,12 @@ export function createListeningSocketStore(
   };
 }
 
-function addAcceptQueue(listener: Socket, twin: Socket): Socket {
-  return { ...listener, rxQueueBytes: listener.rxQueueBytes + twin.rxQueueBytes };
+function mergeListeners({ isIPv4Wildcard, ...listener }: Socket, twin: Socket): Socket {
+  return {
+    ...listener,
+    rxQueueBytes: listener.rxQueueBytes + twin.rxQueueBytes,
+    ...(isIPv4Wildcard && twin.isIPv4Wildcard && { isIPv4Wildcard }),
+  };
 }
 
 /**

@@ -185,7 +185,10 @@ for (const [reason, line] of MALFORMED) {
     for (const size of [text.length, 13]) {
       const table = read([text], {}, (bytes) => pieces(bytes, size));
       assert.deepEqual(table.malformed, { [reason]: 1 });
-      assert.deepEqual([...table.listeners, ...table.connections], [before, after]);
+      assert.deepEqual(
+        [...table.listeners, ...table.connections],
+        [{ ...before, isIPv4Wildcard: true }, after],
+      );
       assert.equal(table.rowsRead, 2);
       assert.equal(table.ports.get(3888)?.states.established, 0);
     }

@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module';
-import { connect, type Socket } from 'node:net';
+import { connect, type Socket, type TcpNetConnectOpts } from 'node:net';
 import type * as Tls from 'node:tls';
 import type { StatusRequestFailureReason } from '../../model/evidence.ts';
 import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
@@ -12,9 +12,7 @@ import {
 import type { Endpoint } from './hosts.ts';
 
 /** The address, credentials and limits for status requests to the monitored server. */
-export interface ServerTarget {
-  readonly host: string;
-  readonly port: number;
+export interface ServerTarget extends Endpoint {
   /** The address of the pod's separate data server, if the profile has one. */
   readonly dataServer?: Endpoint | undefined;
   readonly client?: HttpClientConfig | undefined;
@@ -106,15 +104,37 @@ export function isSameServerTarget(a: ServerTarget, b: ServerTarget): boolean {
   return a.host === b.host && a.port === b.port && a.client === b.client;
 }
 
+function buildConnectOptions({
+  host,
+  port,
+  mayBeIPv6Only,
+  timeoutMs,
+}: ServerTarget): TcpNetConnectOpts {
+  if (!mayBeIPv6Only) return { host, port };
+  const addresses = [
+    { address: host, family: 4 },
+    { address: '::1', family: 6 },
+  ];
+  // Node.js tries several addresses only for a name. This lookup sends no DNS request.
+  return {
+    host: 'localhost',
+    port,
+    lookup: (_name, _options, callback) => process.nextTick(callback, null, addresses),
+    autoSelectFamily: true,
+    // The request must time out first, because a refusal from `::1` would hide a hung server.
+    autoSelectFamilyAttemptTimeout: Math.ceil(10 * timeoutMs),
+  };
+}
+
 /** Opens a TCP or TLS socket. Throws if the TLS key or certificate is invalid. */
-export function openSocket({ host, port, client }: ServerTarget): Socket {
-  if (client?.tls == null) return connect({ host, port });
+export function openSocket(target: ServerTarget): Socket {
+  const { host, client } = target;
+  if (client?.tls == null) return connect(buildConnectOptions(target));
   // The TLS module is loaded on demand to save memory, because most sidecars never use it.
   const tls: typeof Tls = createRequire(import.meta.url)('node:tls');
   const expectedName = client.tls.serverName ?? host;
   return tls.connect({
-    host,
-    port,
+    ...buildConnectOptions(target),
     ...buildTlsOptions(client.tls, host),
     checkServerIdentity: (_, certificate) => tls.checkServerIdentity(expectedName, certificate),
   });
@@ -152,6 +172,8 @@ export function openConnection(target: ServerTarget): Connection {
     pending?.reject(error);
   }
 
+  // An attempt on a second address uses a new handle, which would keep the process alive.
+  socket.on('connect', () => socket.unref());
   socket.on('secureConnect', () => {
     isHandshaking = false;
   });

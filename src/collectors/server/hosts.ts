@@ -17,6 +17,11 @@ export function extractHost(endpoint: unknown): string | null {
 export interface Endpoint {
   readonly host: string;
   readonly port: number;
+  /**
+   * True if the server listens on a wildcard address, so that `::1` is tried if `host` refuses. /proc
+   * does not show whether a listener on `::` also accepts IPv4 connections.
+   */
+  readonly mayBeIPv6Only?: boolean;
 }
 
 /**
@@ -51,5 +56,9 @@ export function chooseLocalServerEndpoint(
     : ['127.0.0.1', '::1', ...localAddresses, ...bound.filter(isLoopback)].find((address) =>
         bound.includes(address),
       );
-  return { host: host ?? '127.0.0.1', port: port ?? fallbackPort };
+  return {
+    host: host ?? '127.0.0.1',
+    port: port ?? fallbackPort,
+    mayBeIPv6Only: bound.includes('*'),
+  };
 }

@@ -22,7 +22,7 @@ export const SERVER_DETECTORS: readonly ProblemDetector[] = [
   detectAbsentServer,
   detectClosedClientPort,
   detectClosedPeerPorts,
-  detectLoopbackListeners,
+  (evaluation) => detectLoopbackListeners(evaluation) ?? detectIPv4OnlyListeners(evaluation),
   detectLoopbackClientPort,
   detectMixedOwners,
   detectForeignSockets,
@@ -152,6 +152,35 @@ function detectLoopbackListeners({
       ? `${title} listens on loopback by default.`
       : 'The server is bound to localhost, most often because its own host name resolves to a loopback address in the pod.',
     remedy: `Bind the server to the pod address or to all addresses (${advice.listenEverywhere}).`,
+  };
+}
+
+/** Detects a peer port on 0.0.0.0 in an IPv6-only pod, where that wildcard covers only loopback. */
+function detectIPv4OnlyListeners({
+  sockets,
+  settings,
+  members,
+}: Evaluation): FindingWithoutSeverity | null {
+  const { podAddresses, listeners, provenRoles, mesh } = sockets;
+  const addresses = [...podAddresses, ...members.flatMap((member) => member.addresses)];
+  const isIPv6Only = podAddresses.length > 0 && addresses.every((one) => one.includes(':'));
+  if (!isIPv6Only || members.length < 2 || mesh.inbound === 'loopback') return null;
+  const unreachable = listeners.filter(
+    ({ role, rows }) =>
+      settings.profile.ports.some((spec) => spec.role === role && isPeerPort(spec)) &&
+      !provenRoles.has(role) &&
+      rows.some(({ isIPv4Wildcard }) => isIPv4Wildcard) &&
+      rows.every(({ isIPv4Wildcard, local }) => isIPv4Wildcard || isLoopback(local.address)),
+  );
+  if (unreachable.length === 0) return null;
+  return {
+    code: 'loopback-only-listener',
+    certainty: 'confirmed',
+    summary: `The server listens on 0.0.0.0, but the members have only IPv6 addresses, so other pods cannot connect to its ${formatNameList(unreachable.map(({ role, port }) => `${role} port ${port}`))}.`,
+    evidence: formatSocketEvidence(unreachable),
+    cause:
+      'The address 0.0.0.0 covers only IPv4, and the only IPv4 address of an IPv6-only pod is loopback.',
+    remedy: "Bind the server to the pod's IPv6 address or to the IPv6 wildcard address (::).",
   };
 }
 

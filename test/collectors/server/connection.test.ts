@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
 import { test } from 'node:test';
 import { extractHost } from '../../../src/collectors/server/hosts.ts';
 import { buildLocalServerTarget } from '../../../src/collectors/server/query.ts';
@@ -59,3 +61,28 @@ test('a host is extracted from a URL, an endpoint or a bare address', () => {
     ['etcd-0.etcd', 'fd00::1', 'fd00::1', null, null, null, null],
   );
 });
+
+for (const host of ['127.0.0.1', '::1']) {
+  test(`a wildcard listener is reached if it accepts connections only on ${host}`, async (t) => {
+    const server = createServer((socket) =>
+      socket.once('data', () =>
+        socket.end('This ZooKeeper instance is not currently serving requests\n'),
+      ),
+    );
+    t.after(() => server.close());
+    try {
+      await once(server.listen(0, host), 'listening');
+    } catch {
+      return t.skip(`this machine does not have the address ${host}`);
+    }
+    const bound = server.address();
+    assert.ok(typeof bound === 'object' && bound !== null);
+    const { port } = bound;
+    const target = buildLocalServerTarget(zookeeper, port, undefined, {
+      listeners: [{ address: '*', port }],
+      localAddresses: [],
+    });
+    const { state } = await queryStatus('zookeeper', port, { ...target, timeoutMs: 30_000 });
+    assert.equal(state, 'not-serving');
+  });
+}
