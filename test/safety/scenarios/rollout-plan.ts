@@ -195,6 +195,8 @@ export function chooseExpectation(world: World, plan: RolloutPlan, canElect: boo
   if (expectation === 'refuse') return 'nothing';
   // The operator runs the command again once the evidence is readable.
   if (Number.isFinite(unreadable.untilMs)) return expectation;
+  // Without the status, nothing shows which nodes are masters, or whether they keep their data.
+  if (world.system.agreement === 'shards') return 'nothing';
   const isHealthy =
     plan.situation === 'healthy' &&
     plan.passingFaults.length === 0 &&
