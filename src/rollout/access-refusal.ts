@@ -48,13 +48,11 @@ function listRisksOfUnreadStatus(
   unread: readonly RolloutPod[],
   next: RolloutPod | undefined,
 ): RolloutRisk[] {
-  const risks = (next === undefined ? [] : assessStop(facts, next.name))
-    .filter(
-      (check) =>
-        check.kind === 'pending' && (check.risk === 'status-unreadable' || isAboutData(check)),
-    )
+  const dataRisks = (next === undefined ? [] : assessStop(facts, next.name))
+    .filter((check) => check.kind === 'pending' && isAboutData(check))
     .flatMap(({ risk }) => risk ?? []);
-  return unread.some(({ confirmation }) => confirmation === 'unanswered')
-    ? ['status-unreadable', ...risks]
-    : risks;
+  const isStatusAwaited = unread.some(
+    (pod) => pod.confirmation === 'unanswered' || (pod === next && pod.status?.unreadStopRisk),
+  );
+  return isStatusAwaited ? ['status-unreadable', ...dataRisks] : dataRisks;
 }

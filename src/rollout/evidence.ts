@@ -104,11 +104,11 @@ function readStopRisk(
 /** Returns false if the command's permissions and options, or the server's release, allow no status request. */
 function isStatusConfigured(
   inspection: EnsembleInspectionResult,
-  { hasServerAnswered }: RolloutMemory,
+  { answeringPods }: RolloutMemory,
   name: string,
 ): boolean {
   const kind = findStatusGap(inspection, name)?.kind;
-  return kind !== 'unavailable' && (kind !== 'wants-credentials' || hasServerAnswered);
+  return kind !== 'unavailable' && (kind !== 'wants-credentials' || answeringPods.size > 0);
 }
 
 export function findStatusGap(

@@ -10,7 +10,7 @@ import {
   findStatusGap,
   listFailedMembersOnUnknownPorts,
 } from './evidence.ts';
-import type { RolloutMemory } from './memory.ts';
+import { getPodUid, type RolloutMemory } from './memory.ts';
 import { isAccepted, type RiskAcceptance } from './risks.ts';
 
 export interface RolloutMember extends StopMember {
@@ -63,6 +63,10 @@ export function describeRolloutMembers(
       throw new Error(`the inspection did not describe the member ${name}`);
     const votesWithClosedPort =
       member.vote !== 'none' && diagnosed.report?.quorum.fault === 'port-closed';
+    // The options have worked for such a server, so its failure may end by itself.
+    const hasStoppedAnswering =
+      findStatusGap(inspection, name) !== undefined &&
+      memory.answeringPods.has(getPodUid(inspection, name));
     return [
       {
         ...member,
@@ -72,7 +76,7 @@ export function describeRolloutMembers(
         statusGap:
           findStatusGap(inspection, name)?.reason ??
           (member.status?.areVotesUnread ? UNREAD_VOTES : null),
-        accessProblem: findAccessProblem(inspection, name),
+        accessProblem: hasStoppedAnswering ? null : findAccessProblem(inspection, name),
         awaitsVote:
           facts.requirements.rejoinsWithoutVote && !member.isVoter && !nonVoters.includes(name),
         standalone: collection.pods.length > 1 ? detectStandalone(diagnosed, inspection) : null,

@@ -12,8 +12,8 @@ import { detectDataInPods } from './data-servers.ts';
 
 /** What the inspections of one rollout have shown so far. A failed request must not undo it. */
 export interface RolloutMemory {
-  /** True if a server has answered, which shows that the command has the credentials that it needs. */
-  readonly hasServerAnswered: boolean;
+  /** The UIDs of the pods whose servers have answered, which shows that the command has the credentials that it needs. */
+  readonly answeringPods: ReadonlySet<string>;
   /** The UIDs of the pods whose sidecars have sent a report. */
   readonly reportingPods: ReadonlySet<string>;
   /** The latest voter list that a server has stated. */
@@ -34,7 +34,7 @@ interface RestartHistory {
 }
 
 export const EMPTY_ROLLOUT_MEMORY: RolloutMemory = {
-  hasServerAnswered: false,
+  answeringPods: new Set(),
   reportingPods: new Set(),
   voterList: null,
   dataDifferences: 0,
@@ -49,11 +49,13 @@ export function rememberInspection(
   nowMs: number,
 ): RolloutMemory {
   const { parsed, facts, data } = inspection;
+  const answering = parsed.members.filter(({ server }) => isReadable(server ?? undefined));
   const reporting = parsed.members.filter(({ probe }) => probe !== null);
   return {
-    hasServerAnswered:
-      memory.hasServerAnswered ||
-      parsed.members.some(({ server }) => isReadable(server ?? undefined)),
+    answeringPods: new Set([
+      ...memory.answeringPods,
+      ...answering.map(({ name }) => getPodUid(inspection, name)),
+    ]),
     reportingPods: new Set([
       ...memory.reportingPods,
       ...reporting.map(({ name }) => getPodUid(inspection, name)),
