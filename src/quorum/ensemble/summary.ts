@@ -5,7 +5,7 @@ import {
   SINGLE_SCAN_CONDITION_TRACKER,
   type TrackedConditionKey,
 } from '../conditions.ts';
-import { SMALLEST_MAJORITY } from '../local/assumed-voters.ts';
+import { MIN_SHARDS } from '../local/assumed-voters.ts';
 import { getVoterState, isMemberReportingQuorum } from './member-facts.ts';
 import { findPersistentNetworkPartition, type PartialPartition } from './partition.ts';
 import { type ClusterHealthProblem, listEnsembleProblems } from './problems.ts';
@@ -113,7 +113,7 @@ function decideVerdict(
 /** Returns true if too few voters work, even if all voters in an unknown state do. */
 function isQuorumLost(model: ClusterQuorumState): boolean {
   const { voterList, members, majority, workingVoters, unknownVoters } = model;
-  if (model.hasAssumedVoters) return workingVoters + unknownVoters < SMALLEST_MAJORITY;
+  if (model.hasAssumedVoters) return workingVoters + unknownVoters < MIN_SHARDS;
   if (!voterList?.weights) return workingVoters + unknownVoters < (majority ?? 1);
   const names = new Set(members.filter(({ serving }) => serving !== false).map(({ name }) => name));
   return !isQuorum(voterList, { names, unnamed: 0 });

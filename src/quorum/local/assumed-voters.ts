@@ -3,15 +3,17 @@ import { holdsShards } from '../../model/profile.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import { countObservers } from '../members/resolve-members.ts';
 
-/** The tools that create a sharded cluster require three voters, so any further member may be a replica. */
-const MIN_VOTERS = 3;
-export const SMALLEST_MAJORITY = 2;
+/**
+ * The tools that create a sharded cluster require three voters, each with its own shard. Any further
+ * member may be a replica, and fewer members cannot serve all shards.
+ */
+export const MIN_SHARDS = 3;
 
 export function areVotersAssumed({ settings, voterSource, size }: QuorumEvaluationInput): boolean {
   return (
     holdsShards(settings.profile.quorum) &&
     voterSource !== 'server' &&
-    (size ?? 0) > MIN_VOTERS &&
+    (size ?? 0) > MIN_SHARDS &&
     countObservers(settings.ensemble) === 0
   );
 }

@@ -42,7 +42,7 @@ test('a ready node stays ready if the lost members may all be replicas', () => {
   assert.deepEqual([inQuorum, verdict, ensemble.verdict], [null, 'degraded', 'unknown']);
 });
 
-test('a node is unready if it is alone, or has never reached most members', () => {
-  assert.equal(watchNode(5, 0).at(-1)?.ready, false);
+test('a node is unready if too few nodes remain for three shards, or has never reached most members', () => {
+  assert.equal(watchNode(5, 1).at(-1)?.ready, false);
   assert.equal(watchNode(2).at(-1)?.ready, false);
 });

@@ -6,7 +6,7 @@ import {
   countVoters,
   isLocalMemberObserver,
 } from '../../members/resolve-members.ts';
-import { areVotersAssumed, SMALLEST_MAJORITY } from '../assumed-voters.ts';
+import { areVotersAssumed, MIN_SHARDS } from '../assumed-voters.ts';
 import { countVotesAndCheckQuorum, recheckQuorumWithVoteCount } from '../count-votes.ts';
 import {
   createUnknownMembership,
@@ -37,11 +37,7 @@ export function evaluateAllToAllQuorum(
       ? count.votes
       : estimateVotesAfterFailovers(input, count.votes);
   const result = recheckQuorumWithVoteCount(count, votes, majority);
-  if (
-    result.inQuorum.kind === 'out' &&
-    areVotersAssumed(input) &&
-    (votes ?? 0) >= SMALLEST_MAJORITY
-  )
+  if (result.inQuorum.kind === 'out' && areVotersAssumed(input) && (votes ?? 0) >= MIN_SHARDS)
     return {
       role: 'member',
       basis: 'member',
