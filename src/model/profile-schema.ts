@@ -257,7 +257,8 @@ export const profileSchema = z
         'One sentence that states the conditions under which a member of this system is ready.',
       ),
       checkedAgainst: optional.describe('The real servers with which the profile was tested.'),
-      rolloutCheckedAgainst: optional
+      rolloutCheckedAgainst: sentence
+        .nullable()
         .optional()
         .describe(
           'The real servers that `rollout` has replaced under writes without losing one. Without this key, `rollout` prints a warning.',

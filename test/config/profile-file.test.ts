@@ -27,7 +27,7 @@ for (const name of ['zookeeper', 'rabbitmq', 'etcd'] as const) {
   test(`reads ${name} in the legacy profile format`, () => {
     const file = new URL(`../fixtures/profiles/old-form-${name}.yaml`, import.meta.url);
     const read = readProfileFile('old.yaml', readFileSync(file, 'utf8'));
-    const { advice, status, logs, dataCheck, ...now } =
+    const { advice, status, logs, dataCheck, rolloutCheckedAgainst, ...now } =
       PROFILES.get(name) ?? assert.fail(`no ${name}`);
     const { listenEverywhere, memberList, keepalive } = advice;
     assert.deepEqual(read, {

@@ -13,6 +13,7 @@ type Row = Readonly<Record<string, Buffer>>;
 
 const OPCODES = { error: 0, startup: 1, ready: 2, authenticate: 3, result: 8, login: 15 };
 const ERROR_CODES = { badCredentials: 0x0100, unauthorized: 0x2100, invalid: 0x2200 };
+const KEYSPACE = { name: 'shop', replication: '{"dc1": "3"}' };
 const ROWS_RESULT = 2;
 const NO_METADATA_FLAG = 4;
 
@@ -44,7 +45,10 @@ function listRows({ ownAddress, gossip }: NodeReplies, table: string): Row[] | n
   if (table === 'system.local') return [{ broadcast_address: encodeAddress(ownAddress) }];
   if (table === 'system_schema.keyspaces')
     return [
-      { keyspace_name: Buffer.from('shop'), 'toJson(replication)': Buffer.from('{"dc1": "3"}') },
+      {
+        keyspace_name: Buffer.from(KEYSPACE.name),
+        'toJson(replication)': Buffer.from(KEYSPACE.replication),
+      },
     ];
   if (gossip === null) return null;
   if (table === 'system.peers') {
