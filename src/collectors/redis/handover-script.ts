@@ -1,7 +1,7 @@
 /** Writes the steps of `handover.ts` as shell scripts, which a person runs in the server's container. */
 import { quoteShellArgument } from '../../model/shell.ts';
 import type { HandoverScriptInput } from '../server/adapter.ts';
-import { PAUSE_MS } from './handover.ts';
+import { CATCH_UP_MS, PAUSE_MS, PROMOTION_MS } from './handover.ts';
 
 const PASSWORD_VARIABLE = /^(?:(?:REDIS|VALKEY)_PASSWORD(?:_FILE)?|AUTH)$/;
 
@@ -16,19 +16,26 @@ export function formatClusterFailover(input: HandoverScriptInput): string[] {
 export function formatSentinelFailover(input: HandoverScriptInput): string[] {
   const { ports, group = 'MASTER-NAME', partnerHost } = input;
   const name = quoteShellArgument(group);
+  const awaitReplicas = `await synced ${CATCH_UP_MS / 1_000}`;
   return [
     ...formatLogin(input),
     `master() { ${formatClient(input)} -p ${ports.primary} "$@"; }`,
     `sentinel() { ${formatClient(input)} -h ${quoteShellArgument(partnerHost)} -p ${ports.partner} "$@"; }`,
-    'synced() { set -- $(master ROLE); [ "$1" = master ] && [ "$5" ] || return; end=$2; while [ "$5" ]; do [ "$5" = "$end" ] || return; shift 3; done; }',
+    'mark() { set -- $(master ROLE); end=$2; [ "$1" = master ] || { echo "not the master" >&2; false; }; }',
+    'synced() { set -- $(master ROLE); [ "$1" = master ] && [ "$5" ] || return; while [ "$5" ]; do [ "$5" -ge "$end" ] || return; shift 3; done; }',
     `moved() { new=$(sentinel SENTINEL GET-MASTER-ADDR-BY-NAME ${name}) && [ "$new" != "$old" ]; }`,
-    'await() { for try in 1 2 3 4 5 6 7; do sleep 1; "$1" && return; done; echo "not $1"; false; }',
+    `moving() { case $(sentinel SENTINEL MASTER ${name}) in *s_down*|*failover_in_progress*) ;; *) moved;; esac; }`,
+    'await() { left=$2; until "$1"; do [ $((left -= 1)) -ge 0 ] || { echo "not $1" >&2; return 1; }; sleep 1; done; }',
     `old=$(sentinel SENTINEL GET-MASTER-ADDR-BY-NAME ${name})`,
+    // These lines change nothing. They end the script before the pause if a later step would fail.
+    'mark; master REPLICAOF NO ONE; master CLIENT UNPAUSE',
+    awaitReplicas,
+    'trap "" HUP INT PIPE',
     `master CLIENT PAUSE ${PAUSE_MS} WRITE`,
-    `await synced && sentinel SENTINEL FAILOVER ${name} || { master CLIENT UNPAUSE; exit 1; }`,
-    'await moved',
+    `mark && ${awaitReplicas} && { moved || sentinel SENTINEL FAILOVER ${name}; } || moving || { master CLIENT UNPAUSE; exit 1; }`,
+    `await moved ${PROMOTION_MS / 1_000}`,
     'master REPLICAOF $new',
-    'master CLIENT KILL TYPE normal',
+    'master CLIENT KILL TYPE normal || true',
     'master CLIENT UNPAUSE',
   ];
 }

@@ -13,9 +13,9 @@ import {
 /** Redis ends the pause by itself after this time, even if this process has been killed. */
 export const PAUSE_MS = 20_000;
 /** A replica acknowledges its offset once a second. */
-const CATCH_UP_MS = 3_000;
+export const CATCH_UP_MS = 3_000;
 /** Redis Cluster gives up a manual failover after five seconds, and a sentinel needs about two. */
-const PROMOTION_MS = 10_000;
+export const PROMOTION_MS = 10_000;
 const POLL_INTERVAL_MS = 100;
 /** A sentinel answers with this error until it has seen a restarted replica. */
 const TEMPORARY_ERROR = 'NOGOODSLAVE';
@@ -106,12 +106,14 @@ export async function moveSentinelMaster(
   try {
     const monitored = await identifyMaster(master, sentinel);
     if ('reason' in monitored) return monitored;
-    // This command does nothing on a master. It shows in time whether the master could be demoted.
-    const permission = await master.send('REPLICAOF', 'NO', 'ONE');
-    if (permission !== 'OK') return explainReply('REPLICAOF', permission);
+    // A pause that waits for a stalled replica would look like an outage to the sentinels.
+    const obstacle =
+      (await checkPermissions(master)) ?? (await waitForReplicas(master, dependencies));
+    if (obstacle !== null) return obstacle;
     const failure =
       (await pauseWrites(master, dependencies)) ?? (await startFailover(sentinel, monitored));
-    if (failure === null) return await demoteMaster(master, sentinel, monitored, dependencies);
+    if (failure === null || (await isFailoverExpected(sentinel, monitored)))
+      return await demoteMaster(master, sentinel, monitored, dependencies);
     await master.send('CLIENT', 'UNPAUSE');
     return failure;
   } finally {
@@ -150,19 +152,37 @@ async function identifyMaster(
     : explainReply('SENTINEL GET-MASTER-ADDR-BY-NAME', address);
 }
 
-/** The sentinel chooses the replica, so all replicas must have every write. */
+/** These commands do nothing on a working master. They show in time whether it could be demoted and resumed. */
+async function checkPermissions(master: Link): Promise<HandoverFailure | null> {
+  const demotion = await master.send('REPLICAOF', 'NO', 'ONE');
+  if (demotion !== 'OK') return explainReply('REPLICAOF', demotion);
+  const resumption = await master.send('CLIENT', 'UNPAUSE');
+  return resumption === 'OK'
+    ? null
+    : explainReply('CLIENT UNPAUSE (Redis 6.2 or later)', resumption);
+}
+
 async function pauseWrites(
   master: Link,
   dependencies: HandoverDependencies,
 ): Promise<HandoverFailure | null> {
   const reply = await master.send('CLIENT', 'PAUSE', String(PAUSE_MS), 'WRITE');
-  if (reply !== 'OK') return explainReply('CLIENT PAUSE WRITE (Redis 6.2 or later)', reply);
+  if (reply !== 'OK') return explainReply('CLIENT PAUSE WRITE', reply);
+  return await waitForReplicas(master, dependencies);
+}
+
+/** The sentinel chooses the replica, so all replicas must have every write that the master has now. */
+async function waitForReplicas(
+  master: Link,
+  dependencies: HandoverDependencies,
+): Promise<HandoverFailure | null> {
+  let endOffset: string | undefined;
   const haveCaughtUp = await waitFor(dependencies, CATCH_UP_MS, async () => {
     const info = await master.sendOnce('INFO', 'replication');
+    endOffset ??= readInfoField(info, 'master_repl_offset');
     const replicas = [...String(info).matchAll(/^slave\d+:.*,offset=(\d+)/gm)];
     return (
-      replicas.length > 0 &&
-      replicas.every(([, offset]) => offset === readInfoField(info, 'master_repl_offset'))
+      replicas.length > 0 && replicas.every(([, offset]) => Number(offset) >= Number(endOffset))
     );
   });
   return haveCaughtUp
@@ -173,15 +193,31 @@ async function pauseWrites(
 /** If the reply is lost, the failover may have started, so only a rejection counts as a failure. */
 async function startFailover(
   sentinel: Link,
-  { name }: MonitoredMaster,
+  { name, address: oldAddress }: MonitoredMaster,
 ): Promise<HandoverFailure | null> {
   // The first command replaces a path that has failed, because the second must not be repeated.
   const address = await sentinel.send('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', name);
   if (!Array.isArray(address)) return explainReply('SENTINEL GET-MASTER-ADDR-BY-NAME', address);
+  // If the sentinels have promoted a replica by themselves, another failover would lose its writes.
+  if (address.join() !== oldAddress.join()) return null;
   const reply = await sentinel.sendOnce('SENTINEL', 'FAILOVER', name);
   const code = getRedisErrorCode(reply);
   // A failover that somebody else has just started needs the pause too.
   return code === null || code === 'INPROG' ? null : explainReply('SENTINEL FAILOVER', reply);
+}
+
+/** If the pause outlasts `down-after-milliseconds`, the sentinels replace the master without being asked. */
+async function isFailoverExpected(
+  sentinel: Link,
+  { name, address }: MonitoredMaster,
+): Promise<boolean> {
+  const list = await sentinel.send('SENTINEL', 'MASTERS');
+  const entry = Array.isArray(list) && list.find((one) => readMapValue(one, 'name') === name);
+  if (!entry) return false;
+  return (
+    /s_down|failover_in_progress/.test(readMapValue(entry, 'flags') ?? '') ||
+    ['ip', 'port'].some((key, index) => readMapValue(entry, key) !== address[index])
+  );
 }
 
 /**
