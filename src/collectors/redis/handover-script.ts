@@ -1,7 +1,13 @@
 /** Writes the steps of `handover.ts` as shell scripts, which a person runs in the server's container. */
 import { quoteShellArgument } from '../../model/shell.ts';
 import type { HandoverScriptInput } from '../server/adapter.ts';
-import { CATCH_UP_MS, PAUSE_MS, PROMOTION_MS } from './handover.ts';
+import {
+  CATCH_UP_MS,
+  MIN_DOWN_AFTER_MS,
+  PAUSE_MS,
+  PROMOTION_MS,
+  SHORT_DOWN_AFTER,
+} from './handover.ts';
 
 const PASSWORD_VARIABLE = /^(?:(?:REDIS|VALKEY)_PASSWORD(?:_FILE)?|AUTH)$/;
 
@@ -28,6 +34,8 @@ export function formatSentinelFailover(input: HandoverScriptInput): string[] {
     'await() { left=$2; until "$1"; do [ $((left -= 1)) -ge 0 ] || { echo "not $1" >&2; return 1; }; sleep 1; done; }',
     `old=$(sentinel SENTINEL GET-MASTER-ADDR-BY-NAME ${name})`,
     // These lines change nothing. They end the script before the pause if a later step would fail.
+    `state=$(sentinel SENTINEL MASTER ${name}); set -- \${state#*down-after-milliseconds}`,
+    `[ "$1" -ge ${MIN_DOWN_AFTER_MS} ] || { echo "${SHORT_DOWN_AFTER}" >&2; exit 1; }`,
     'mark; master REPLICAOF NO ONE; master CLIENT UNPAUSE',
     awaitReplicas,
     'trap "" HUP INT PIPE',
