@@ -37,6 +37,8 @@ test('a Valkey replica that is loading does not count as a copy', {
   const master = ensemble.members.find(({ pod }) => pod.address === masterAddress);
   assert.ok(master);
   await addKeys(master, 20_000);
+  // The stop of a master without persistence is held even if it has a replica.
+  await runCli(master, ['CONFIG', 'SET', 'save', '3600 1']);
   await waitForStopDecision(master, /^allowed/);
 
   await replica.server.stop('SIGKILL');

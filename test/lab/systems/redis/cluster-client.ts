@@ -5,7 +5,7 @@ import { createRedisClient } from './commands.ts';
 export const send = createRedisClient(6379);
 
 /** Member N is the first master of shard N, and member N + 3 is its replica. Each key hashes to a slot of its shard. */
-const SHARDS = [
+export const SHARDS = [
   { slots: '0 5460', key: 'b' },
   { slots: '5461 10922', key: 'c' },
   { slots: '10923 16383', key: 'a' },
