@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { serveRedis } from '../collectors/server/fake-servers.ts';
+import { diagnoseAsJson } from '../inspection/fake-cluster.ts';
 import { listens, row } from '../links/rows.ts';
 import { fileText } from '../sockets/kernel-text.ts';
-import { type FakeMember, runRollout, writeProcFolder } from './fake-rollout.ts';
+import { buildCluster, type FakeMember, runRollout, writeProcFolder } from './fake-rollout.ts';
 
 const SLOTS = ['0-5460', '5461-10922', '10923-16383'];
 const APPEND_ONLY = { 'INFO persistence': 'loading:0\r\naof_enabled:1\r\n' };
@@ -13,6 +14,7 @@ interface Setup {
   readonly size?: 3 | 6;
   /** The replies that differ from those of a server without persistence. */
   readonly replies?: Readonly<Record<string, string | string[]>>;
+  readonly repliesByPod?: readonly Setup['replies'][];
   readonly replicationInfo?: string;
   readonly replicaFlags?: string;
   readonly volume?: object;
@@ -50,6 +52,7 @@ async function rollOut(t: TestContext, setup: Setup) {
       'CONFIG GET save': ['save', ''],
       'CONFIG GET dir': ['dir', '/data/redis'],
       ...setup.replies,
+      ...setup.repliesByPod?.[self],
     };
     if (command === 'CLUSTER FAILOVER') {
       events.push(`f${self}`);
@@ -90,7 +93,7 @@ async function rollOut(t: TestContext, setup: Setup) {
     return members;
   };
   await runRollout({ listMembers, print: (line) => lines.push(line) }, setup.args);
-  return { events: events.join(' '), output: lines.join('\n') };
+  return { events: events.join(' '), output: lines.join('\n'), members };
 }
 
 const COMPLETE = /The rollout is complete/;
@@ -218,3 +221,14 @@ for (const [behavior, setup, expectedEvents, expectedOutput] of CASES) {
     assert.match(output, expectedOutput);
   });
 }
+
+test("diagnose names each master's own reason to reject writes", async (t) => {
+  const repliesByPod = [
+    { 'INFO persistence': 'loading:0\r\nrdb_last_bgsave_status:err', PING: '-MISCONF' },
+    { 'INFO memory': 'used_memory:2\r\nmaxmemory:1\r\nmaxmemory_policy:noeviction' },
+  ];
+  const { members } = await rollOut(t, { repliesByPod, args: ['--dry-run'] });
+  const diagnosis = await diagnoseAsJson(buildCluster({ listMembers: () => members }));
+  assert.equal(diagnosis.health, 'not-healthy');
+  assert.match(diagnosis.causes[0]?.summary ?? '', /zookeeper-0: .*MISCONF.*zookeeper-1: .*OOM/);
+});

@@ -58,6 +58,11 @@ function describeMissingMembers(members: readonly EvaluatedMember[]): string | u
     : `the leader has no working connection to ${joinWithAnd(names)}`;
 }
 
+function summarizeForMembers(summary: string, findings: readonly MemberFinding[]): string {
+  const [first, ...others] = new Set(findings.map(({ name }) => name));
+  return `${first}: ${summary}${others.length === 0 ? '' : ` The same applies to ${joinWithAnd(others)}.`}`;
+}
+
 function getFirstSentence(text: string): string {
   const [first = text] = text.split(/\.(?: |$)/);
   return first.replace(/^(?:The|There|This|No|An?) /, (article) => article.toLowerCase());
@@ -80,7 +85,10 @@ export function groupMemberProblemsByCode(
     const isOutage = code === 'server-rejects-work' && names.length === members.length;
     // A sidecar can send any code, including the name of an inherited property.
     const headline = Object.hasOwn(HEADLINES, code) ? HEADLINES[code] : undefined;
-    const others = names.length === 1 ? '' : ` The same applies to ${joinWithAnd(names.slice(1))}.`;
+    // The summary of this code quotes each server's own reason.
+    const variants = groupBy(group, ({ finding }) =>
+      code === 'server-rejects-work' ? finding.summary : summary,
+    );
     return createDiagnosedProblem({
       code,
       severity: isOutage ? 'critical' : severity,
@@ -92,7 +100,7 @@ export function groupMemberProblemsByCode(
         (code === 'peer-missing' ? describeMissingMembers(members) : undefined) ??
         headline?.(joinWithAnd(names), cause) ??
         `${first.name}: ${getFirstSentence(summary)}`,
-      summary: `${first.name}: ${summary}${others}`,
+      summary: [...variants].map(([text, alike]) => summarizeForMembers(text, alike)).join(' '),
       cause,
       remedy,
       evidence: group.flatMap(({ finding, name }) =>
