@@ -56,9 +56,9 @@ jobs:
   # test/cluster/README.md describes. Without one, the job fails after a day in the queue.
   node:
     runs-on: [self-hosted, linux]
-    timeout-minutes: 180
+    timeout-minutes: 300
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - run: .ci/run npm run test:cluster -- story mesh nodes simulation rollout-job
+      - run: .ci/run npm run test:cluster -- story mesh nodes simulation rollout-job acceptance

@@ -27,7 +27,10 @@ async function main(): Promise<number> {
     console.error(`no test file for --provider=${name} matches: ${wanted.join(' ')}`);
     return 2;
   }
-  const needed = [...new Set(selected.flatMap(listExtras))];
+  // No quick case runs one of the large images.
+  const needed = [...new Set(selected.flatMap(listExtras))].filter(
+    (extra) => !options.quick || extra !== 'large-images',
+  );
   const unavailable = await provider.prepare(needed);
   const skipped = selected.filter(
     (file) => file !== STORY && listExtras(file).some((extra) => unavailable.includes(extra)),

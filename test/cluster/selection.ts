@@ -13,16 +13,18 @@ const QUICK = [
   'guide.test.ts',
   'rollout.test.ts',
   'rollout-job.test.ts',
+  'acceptance.test.ts',
 ];
 
 /** This file runs behind a stand-in proxy if Istio's source is unavailable. */
 export const STORY = 'story.test.ts';
 
-/** These files need the node's own scripts, or the programs that it compiles. */
-const NODE_ONLY = ['nodes.test.ts', 'simulation.test.ts'];
+/** These files need the node's own scripts, the programs that it compiles, or its route to the pods. */
+const NODE_ONLY = ['acceptance.test.ts', 'nodes.test.ts', 'simulation.test.ts'];
 
 /** The add-ons that each test file needs. */
 const EXTRAS: ReadonlyMap<string, readonly Extra[]> = new Map([
+  ['acceptance.test.ts', ['large-images']],
   ['install.test.ts', ['prometheus']],
   ['mesh.test.ts', ['istio']],
   ['mesh-hold.test.ts', ['istio']],

@@ -13,6 +13,8 @@ export const IMAGES = {
   zookeeper: 'docker.io/library/zookeeper:3.9',
   etcd: 'quay.io/coreos/etcd:v3.4.23',
   redis: 'docker.io/library/redis:7.0.15',
+  elasticsearch: 'docker.io/library/elasticsearch:9.5.3',
+  cassandra: 'docker.io/library/cassandra:5.0.6',
   prometheus: 'docker.io/prom/prometheus:v3.16.0',
   /** HAProxy with iptables, which replaces Istio's proxy if Istio cannot be compiled. */
   standInProxy: 'localhost/stand-in-proxy:test',

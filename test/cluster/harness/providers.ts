@@ -5,8 +5,8 @@ import { isInstalled } from '../../support/tools.ts';
 import { cacheFolder } from './cache.ts';
 import { IMAGES } from './images.ts';
 
-/** An add-on that only some tests need. */
-export type Extra = 'controllers' | 'istio' | 'prometheus';
+/** An add-on that only some tests need. The large images are those of Elasticsearch and Cassandra. */
+export type Extra = 'controllers' | 'istio' | 'large-images' | 'prometheus';
 
 /**
  * Creates and removes a cluster. The tests do not depend on the provider; they only use the
@@ -61,7 +61,12 @@ function createNodeProvider(): Provider {
     },
     async up(extras) {
       const program = ['--import', 'tsx'];
-      const archives = await run(process.execPath, [...program, script('images.ts'), cacheFolder]);
+      const archives = await run(process.execPath, [
+        ...program,
+        script('images.ts'),
+        cacheFolder,
+        ...extras,
+      ]);
       await runWithOutput(script('up'), ...archives.split('\n').filter(Boolean));
       for (const flags of [[], ['--rollout']])
         await runWithOutput(process.execPath, ...program, script('load-probe.ts'), ...flags);

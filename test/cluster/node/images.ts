@@ -1,15 +1,19 @@
 /**
- * Usage: images.ts CACHE. Assembles the node's images from programs on this machine, under the names that a cluster
+ * Usage: images.ts CACHE [EXTRA...]. Assembles the node's images from programs on this machine, under the names that a cluster
  * would pull from a registry, and prints the path of each archive. Archives that exist are reused.
  */
 import { existsSync } from 'node:fs';
-import { chmod, chown, cp, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises';
-import { basename, join } from 'node:path';
-import { installLibraries } from '../../image/bases.ts';
-import { fetchPinnedJars } from '../../lab/harness/jars.ts';
-import { run } from '../../support/programs.ts';
+import { chmod, cp, mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { IMAGES } from '../harness/images.ts';
+import type { Extra } from '../harness/providers.ts';
 import { type ImageConfig, writeImageArchive } from './archive.ts';
+import {
+  installCassandra,
+  installElasticsearch,
+  installZooKeeper,
+  ZOOKEEPER,
+} from './java-images.ts';
 import {
   ISTIO_VERSION,
   installIstiod,
@@ -24,35 +28,11 @@ interface Recipe {
   readonly name: string;
   /** An optional program in the cache. If the program is missing, the image is skipped. */
   readonly needs?: string;
+  /** The image is skipped unless the arguments name this add-on. */
+  readonly extra?: Extra;
   /** Fills an empty root file system and returns the image configuration. */
   readonly fill: (root: string, cache: string) => Promise<ImageConfig>;
 }
-
-const ZOOKEEPER = '3.9.5';
-const JAVA = '/usr/lib/jvm/java-17-openjdk-amd64';
-/** The programs that the image's scripts and the fault injector run. */
-const SHELL = [
-  'bash',
-  'sh',
-  'env',
-  'cat',
-  'sed',
-  'grep',
-  'dirname',
-  'kill',
-  'nsenter',
-  'sleep',
-  'tail',
-  'head',
-  'ls',
-  'mv',
-  'rm',
-  'mkdir',
-  'chmod',
-  'hostname',
-  'getent',
-];
-const ZOOKEEPER_USER = 1000;
 
 const RECIPES: readonly Recipe[] = [
   { file: 'pause-1.tar', name: IMAGES.pause, fill: installPause },
@@ -60,9 +40,18 @@ const RECIPES: readonly Recipe[] = [
   { file: `zookeeper-${ZOOKEEPER}-3.tar`, name: IMAGES.zookeeper, fill: installZooKeeper },
   { file: 'etcd-2.tar', name: IMAGES.etcd, fill: createInstaller(['etcd', 'etcdctl', 'cat']) },
   {
-    file: 'redis-2.tar',
+    file: 'redis-3.tar',
     name: IMAGES.redis,
-    fill: createInstaller(['redis-server', 'redis-cli', 'bash', 'cat', 'head', 'timeout']),
+    fill: createInstaller([
+      'redis-server',
+      'redis-cli',
+      'bash',
+      'sh',
+      'sleep',
+      'cat',
+      'head',
+      'timeout',
+    ]),
   },
   {
     file: 'prometheus-2.tar',
@@ -83,6 +72,18 @@ const RECIPES: readonly Recipe[] = [
     fill: installIstioProxy,
   },
   { file: 'stand-in-proxy-1.tar', name: IMAGES.standInProxy, fill: installStandInProxy },
+  {
+    file: 'elasticsearch-1.tar',
+    name: IMAGES.elasticsearch,
+    extra: 'large-images',
+    fill: installElasticsearch,
+  },
+  {
+    file: 'cassandra-1.tar',
+    name: IMAGES.cassandra,
+    extra: 'large-images',
+    fill: installCassandra,
+  },
 ];
 
 async function installPause(root: string, cache: string): Promise<ImageConfig> {
@@ -109,55 +110,6 @@ function createInstaller(names: readonly string[]) {
   };
 }
 
-/** Installs ZooKeeper's jars and Debian's Java in the layout of the official image. */
-async function installZooKeeper(root: string): Promise<ImageConfig> {
-  await createSkeleton(root);
-  for (const program of SHELL) await installProgram(root, program);
-  for (const part of ['bin', 'conf', 'lib']) {
-    const options = { recursive: true, dereference: true, filter: isNeeded };
-    await cp(join(JAVA, part), join(root, JAVA, part), options);
-  }
-  const native = await run('find', [
-    join(JAVA, 'bin/java'),
-    join(JAVA, 'lib'),
-    '-name',
-    '*.so',
-    '-o',
-    '-name',
-    'java',
-  ]);
-  for (const file of native.split('\n').filter(Boolean)) installLibraries(file, root);
-  await symlink(join(JAVA, 'bin/java'), join(root, 'usr/bin/java'));
-
-  const home = `apache-zookeeper-${ZOOKEEPER}-bin`;
-  await mkdir(join(root, home, 'lib'), { recursive: true });
-  for (const jar of await fetchPinnedJars('zookeeper/newest', ZOOKEEPER)) {
-    await cp(jar, join(root, home, 'lib', basename(jar)));
-  }
-  const scripts = join(import.meta.dirname, 'images/zookeeper');
-  await cp(join(scripts, 'zkServer.sh'), join(root, home, 'bin/zkServer.sh'));
-  await cp(join(scripts, 'docker-entrypoint.sh'), join(root, 'docker-entrypoint.sh'));
-  for (const folder of ['conf', 'data', 'datalog', 'logs']) {
-    await mkdir(join(root, folder));
-    await chown(join(root, folder), ZOOKEEPER_USER, ZOOKEEPER_USER);
-  }
-  return {
-    Entrypoint: ['/docker-entrypoint.sh'],
-    Cmd: ['zkServer.sh', 'start-foreground'],
-    WorkingDir: `/${home}`,
-    Env: [
-      `PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/${home}/bin`,
-      'ZOOCFGDIR=/conf',
-      'ZOO_DATA_DIR=/data',
-    ],
-  };
-}
-
-/** A headless server needs neither sources nor a desktop. */
-function isNeeded(path: string): boolean {
-  return !/\/(?:src\.zip|ct\.sym|libawt_xawt\.so)$/.test(path);
-}
-
 async function make({ file, name, fill }: Recipe, cache: string): Promise<string> {
   const path = join(cache, 'images', file);
   if (existsSync(path)) return path;
@@ -171,9 +123,10 @@ async function make({ file, name, fill }: Recipe, cache: string): Promise<string
   }
 }
 
-const [cache = ''] = process.argv.slice(2);
+const [cache = '', ...extras] = process.argv.slice(2);
 await mkdir(join(cache, 'images'), { recursive: true });
 for (const recipe of RECIPES) {
-  const { needs } = recipe;
+  const { needs, extra } = recipe;
+  if (extra !== undefined && !extras.includes(extra)) continue;
   if (needs === undefined || existsSync(join(cache, needs))) console.log(await make(recipe, cache));
 }

@@ -1,11 +1,8 @@
 import assert from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { clusterCase, formatSeconds } from '../harness/case.ts';
+import { clusterCase } from '../harness/case.ts';
 import { waitUntilHealthy } from '../harness/ensemble.ts';
 import { startFaultInjector } from '../harness/fault-injector.ts';
-import { IMAGES } from '../harness/images.ts';
-import { runKubectl, startApi } from '../harness/kubernetes.ts';
-import { dropNamespace, makeNamespace } from '../harness/namespace.ts';
+import { runKubectl } from '../harness/kubernetes.ts';
 import { apply } from '../harness/overlay.ts';
 import {
   completeRollout,
@@ -16,7 +13,6 @@ import {
   TARGET,
   withLedger,
 } from '../harness/rollout-fixture.ts';
-import { defineEtcd } from '../harness/systems.ts';
 import { countMaxUnready, startTimeline } from '../harness/timeline.ts';
 
 const PODS = listPodNames(3);
@@ -187,52 +183,3 @@ clusterCase('whole', 'rollout obeys a PodDisruptionBudget and replaces a failed 
     });
   }),
 );
-
-clusterCase('whole', 'rollout restarts etcd', async () => {
-  const namespace = await makeNamespace('rollout-etcd');
-  const pods = ['etcd-0', 'etcd-1', 'etcd-2'];
-  const items = Object.values(defineEtcd(IMAGES.etcd).objects);
-  const etcdctl = (pod: string, ...args: readonly string[]) =>
-    runKubectl(namespace, ['exec', pod, '--', 'etcdctl', ...args]);
-  await apply(namespace, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
-  await runKubectl(namespace, ['rollout', 'status', 'statefulset/etcd', '--timeout=300s']);
-  const args = ['statefulset/etcd', '--yes', '--timeout=3m'];
-  assert.equal((await runRollout(namespace, args)).code, 2, 'RollingUpdate is rejected');
-  const patch = JSON.stringify({
-    spec: { updateStrategy: { type: 'OnDelete', rollingUpdate: null } },
-  });
-  await runKubectl(namespace, ['patch', 'statefulset/etcd', '--type=merge', '-p', patch]);
-  assert.equal((await runRollout(namespace, args)).code, 0);
-
-  const timeline = startTimeline({ api: await startApi(), namespace, pods: [] });
-  const from = timeline.now();
-  const writes: { key: string; at: number }[] = [];
-  const writing = new AbortController();
-  const writers = pods.map(async (pod) => {
-    for (let count = 0; !writing.signal.aborted; count += 1) {
-      const key = `${pod}/${count}`;
-      await etcdctl(pod, 'put', key, 'value').then(
-        () => writes.push({ key, at: timeline.now() }),
-        () => null,
-      );
-      await sleep(1_000);
-    }
-  });
-  const { code, evicted, output } = await runRollout(namespace, [...args, '--restart']);
-  writing.abort();
-  await Promise.all(writers);
-  assert.deepEqual([code, [...evicted].sort()], [0, pods]);
-  assert.match(output, /\(leader\), 3 of 3/);
-  assert.equal(countMaxUnready(timeline, from, pods, 'server'), 1);
-  assert.ok(writes.length > 0);
-  for (const pod of pods) {
-    const keys = (await etcdctl(pod, 'get', '--prefix', '--keys-only', 'etcd-')).split('\n');
-    assert.deepEqual(
-      writes.filter(({ key }) => !keys.includes(key)),
-      [],
-    );
-  }
-  await dropNamespace(namespace);
-  const gap = Math.max(...writes.map(({ at }, index) => at - (writes[index - 1]?.at ?? at)));
-  return `one member down at a time, 0 of ${writes.length} writes lost, longest write gap ${formatSeconds(gap)}`;
-});

@@ -59,37 +59,17 @@ async function startRedisWithKeys(namespace: string): Promise<void> {
   );
 }
 
-/** Repeats the request, because Sentinel answers NOGOODSLAVE until it has polled a restarted replica. */
-function requestFailover(namespace: string): Promise<string> {
-  return eventually({
-    what: 'Sentinel starts the failover',
-    withinMs: 60_000,
-    check: () =>
-      runRedisCli(namespace, FIRST_MASTER, [
-        '-e',
-        ...SENTINEL_PORT,
-        'SENTINEL',
-        'FAILOVER',
-        'main',
-      ]),
-  });
-}
-
-clusterCase('whole', 'a rollout of Redis with Sentinel keeps every key', async () => {
+clusterCase('whole', 'a rollout waits for slow Sentinel replicas', async () => {
   const namespace = await makeNamespace('sentinel', 'privileged');
   await startRedisWithKeys(namespace);
 
-  let failoverReply: Promise<string> | undefined;
-  const { code, output, evicted } = await runRollout(
-    namespace,
-    ['statefulset/redis', '--restart', '--yes', '--timeout=8m'],
-    {
-      onLine(line) {
-        if (/Waiting: .*SENTINEL FAILOVER main/.test(line))
-          failoverReply ??= requestFailover(namespace).catch(String);
-      },
-    },
-  );
+  const { code, output, evicted } = await runRollout(namespace, [
+    'statefulset/redis',
+    '--restart',
+    '--failover',
+    '--yes',
+    '--timeout=8m',
+  ]);
 
   await waitForSync(namespace);
   const counts = await Promise.all(PODS.map((pod) => countIntactKeys(namespace, pod)));
@@ -98,7 +78,6 @@ clusterCase('whole', 'a rollout of Redis with Sentinel keeps every key', async (
     PODS.map(() => KEYS.length),
     `the pods have ${counts.join(', ')} of ${KEYS.length} keys`,
   );
-  assert.equal((await failoverReply)?.trim(), 'OK');
   assert.equal(code, 0, output);
   assert.deepEqual([...evicted].sort(), PODS);
   assert.equal(evicted.at(-1), FIRST_MASTER);

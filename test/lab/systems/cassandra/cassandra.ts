@@ -5,7 +5,7 @@ import { fetchPinnedJars } from '../../harness/jars.ts';
 import type { RunningProcess } from '../../harness/processes.ts';
 import { type Place, runInPod, type System, startInPod } from '../../harness/system.ts';
 
-const VERSION = '5.0.6';
+export const VERSION = '5.0.6';
 const HEAP = ['-Xms128m', '-Xmx320m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
 /** The subset of the Java module options in `conf/jvm17-server.options` that the lab needs. */
 const EXPORTED = [
@@ -28,7 +28,7 @@ const OPENED = [
   'java.base/java.util.concurrent.atomic',
   'java.base/java.lang.reflect',
 ];
-const MODULES = [
+export const MODULES = [
   ...EXPORTED.map((name) => `--add-exports=${name}=ALL-UNNAMED`),
   ...OPENED.map((name) => `--add-opens=${name}=ALL-UNNAMED`),
 ];
@@ -129,7 +129,7 @@ export function writeConfig(
   return writeFile(join(directory, 'cassandra.yaml'), `${lines.join('\n')}\n`);
 }
 
-const LOGGING = `<configuration>
+export const LOGGING = `<configuration>
   <appender name="out" class="ch.qos.logback.core.ConsoleAppender">
     <encoder><pattern>%d %-5level %msg%n</pattern></encoder>
   </appender>

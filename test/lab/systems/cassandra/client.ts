@@ -5,8 +5,8 @@ import { type Place, waitUntil } from '../../harness/system.ts';
 // These constants come from version 4 of Cassandra's native protocol.
 const OPCODES = { startup: 1, query: 7, result: 8 };
 const CONSISTENCY = { one: 1, quorum: 4 };
-const HEADER_BYTES = 9;
-const STARTUP_OPTIONS = Buffer.from('\0\x01\0\x0bCQL_VERSION\0\x053.0.0');
+export const HEADER_BYTES = 9;
+export const STARTUP_OPTIONS = Buffer.from('\0\x01\0\x0bCQL_VERSION\0\x053.0.0');
 
 const SCHEMA = [
   "CREATE KEYSPACE IF NOT EXISTS k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}",
@@ -54,7 +54,7 @@ function execute(
   );
 }
 
-function encodeFrame(opcode: number, body: Buffer): Buffer {
+export function encodeFrame(opcode: number, body: Buffer): Buffer {
   return Buffer.concat([Buffer.of(4, 0, 0, 0, opcode), prefixLength(body)]);
 }
 

@@ -7,13 +7,13 @@ import { fetchPinnedJars } from '../../../harness/jars.ts';
 import type { Place, System } from '../../../harness/system.ts';
 import { defineSecuredCluster, installPlugin, listNetworkSettings, USERNAME } from './node.ts';
 
-const VERSION = '9.5.3';
+export const VERSION = '9.5.3';
 
 /**
  * The descriptors have no `modulename`, so the modules load without Java's module system. That
  * system would demand SAML libraries that are not on Maven Central.
  */
-const MODULES = [
+export const MODULES = [
   {
     jars: /^(?:netty|transport)-/,
     name: 'transport-netty4',
@@ -32,7 +32,7 @@ const MODULES = [
   },
 ];
 /** Elasticsearch refuses to start with these jars, because other jars contain the same classes. */
-const DUPLICATE_JARS = /^(?:jakarta\.activation-api-|jcip-annotations-1\.0-1)/;
+export const DUPLICATE_JARS = /^(?:jakarta\.activation-api-|jcip-annotations-1\.0-1)/;
 
 /**
  * Defines three nodes with Elasticsearch's own security module. As in Elastic's chart, both ports

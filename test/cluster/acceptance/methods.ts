@@ -1,0 +1,177 @@
+// The ways in which a user replaces the pods. Each method returns its measurements as one line.
+import assert from 'node:assert/strict';
+import { loadavg } from 'node:os';
+import { eventually } from '../../support/eventually.ts';
+import { formatSeconds } from '../harness/case.ts';
+import { waitForReports } from '../harness/ensemble.ts';
+import { IMAGES } from '../harness/images.ts';
+import { GUIDE } from '../harness/install-guide.ts';
+import { readCommandBlocks } from '../harness/manual.ts';
+import { type CommandResult, runRollout } from '../harness/rollout-fixture.ts';
+import type { Shell } from '../harness/shell.ts';
+import { countMaxUnready, startTimeline } from '../harness/timeline.ts';
+import {
+  completeStep,
+  type Deployment,
+  type Login,
+  NO_LOGIN,
+  supplyLogin,
+  TARGET,
+} from './deployment.ts';
+import { NAME, PASSWORD } from './servers.ts';
+import { runUnderWrites } from './writer.ts';
+
+/** DNS can keep the address of a replaced pod for 30 s, and the sidecars then have to look it up again. */
+const HEALTHY_WITHIN_MS = 60_000;
+const PRINTED_COMMAND =
+  /run this command in another terminal:\s*(kubectl exec .*? sh -ec '(?:[^']|'\\'')*')$/s;
+
+interface Measurement<Outcome> {
+  readonly outcome: Outcome;
+  readonly lost: number;
+  readonly longestGapMs: number;
+  readonly summary: string;
+}
+
+/** The baseline must finish and leave readable data, but it may lose writes. */
+export async function measureRollingUpdate(deployment: Deployment): Promise<string> {
+  const { summary } = await measure(deployment, () =>
+    deployment.shell.run(
+      `kubectl rollout restart ${TARGET}; kubectl rollout status ${TARGET} --timeout=15m`,
+    ),
+  );
+  return summary;
+}
+
+export async function installWithoutLogin(deployment: Deployment): Promise<string> {
+  const { outcome, summary } = await install(deployment, NO_LOGIN, []);
+  if (deployment.setup.needsLogin) {
+    assert.deepEqual([outcome.code, outcome.evicted], [1, []], outcome.output);
+    assert.doesNotMatch(outcome.output, /timed out/);
+    return `refused; ${summary}`;
+  }
+  await finishInstallation(deployment, NO_LOGIN, outcome);
+  return summary;
+}
+
+export async function installWithFailover(deployment: Deployment): Promise<string> {
+  const login = await supplyLogin(deployment);
+  const { outcome, longestGapMs, summary } = await install(deployment, login, ['--failover']);
+  await finishInstallation(deployment, login, outcome);
+  const { maxGapMs = Number.POSITIVE_INFINITY } = deployment.setup;
+  assert.ok(longestGapMs < maxGapMs, `a write gap exceeds ${maxGapMs} ms: ${summary}`);
+  return summary;
+}
+
+export async function installWithPrintedCommands(deployment: Deployment): Promise<string> {
+  const login = await supplyLogin(deployment);
+  const attempts: ReturnType<Shell['attempt']>[] = [];
+  let unread = '';
+  const { outcome, summary } = await install(deployment, login, [], (line) => {
+    unread += `\n${line}`;
+    const command = PRINTED_COMMAND.exec(unread)?.[1];
+    if (command === undefined) return;
+    unread = '';
+    attempts.push(deployment.shell.attempt(command, `${PASSWORD}\n`));
+  });
+  assert.ok(attempts.length > 0, 'rollout printed no command');
+  for (const { code, output } of await Promise.all(attempts)) assert.equal(code, 0, output);
+  await finishInstallation(deployment, login, outcome);
+  return `${summary}, commands: ${attempts.length}`;
+}
+
+async function measure<Outcome>(
+  deployment: Deployment,
+  operate: () => Promise<Outcome>,
+): Promise<Measurement<Outcome>> {
+  const lanes = deployment.setup.listLanes(deployment.servers);
+  const { outcome, durationMs, writes } = await runUnderWrites(lanes, async () => {
+    const result = await operate();
+    // A replica can still lose its data when it syncs from an empty master.
+    await completeStep(deployment, 'assertSynced');
+    return result;
+  });
+  const lost = writes.reduce((sum, lane) => sum + lane.lost, 0);
+  const acknowledged = writes.reduce((sum, lane) => sum + lane.acknowledged, 0);
+  const gaps = writes.map((lane) => `${formatSeconds(lane.longestGapMs / 1000)} (${lane.name})`);
+  const summary = `${lost} of ${acknowledged} writes lost, longest write gaps ${gaps.join(', ')}, duration ${formatSeconds(durationMs / 1000)}, load ${loadavg()[0]?.toFixed(0)}`;
+  console.log(`    ${summary}`);
+  return {
+    outcome,
+    lost,
+    longestGapMs: Math.max(...writes.map((lane) => lane.longestGapMs)),
+    summary,
+  };
+}
+
+/** Runs the guide's `inject` command that comes before or after `rollout`. */
+function runInject(
+  { shell }: Deployment,
+  { injectFlags }: Login,
+  position: 'before' | 'after',
+): Promise<string> {
+  const [[before, , after] = []] = readCommandBlocks(
+    GUIDE,
+    'Install into plain files or kustomize',
+  );
+  const command = { before, after }[position] ?? assert.fail('the guide lacks an inject command');
+  return shell.run(
+    command
+      .replace('zookeeper', NAME)
+      .replace(/(?<=--image )\S+/, [IMAGES.probe, ...injectFlags].join(' '))
+      .replace(/ &&$/, ''),
+  );
+}
+
+/** Injects the sidecar and runs `rollout`, which must lose no write whether or not it finishes. */
+async function install(
+  deployment: Deployment,
+  login: Login,
+  flags: readonly string[],
+  onLine: (line: string) => void = () => {},
+): Promise<Measurement<CommandResult>> {
+  const timeline = startTimeline({ ...deployment, pods: [] });
+  await runInject(deployment, login, 'before');
+  // Every pod must be outdated, even if an earlier method has installed the same sidecar.
+  await deployment.shell.run(`kubectl rollout restart ${TARGET}`);
+  const from = timeline.now();
+  const args = [TARGET, '--yes', '--timeout=5m', ...login.clientFlags, ...flags];
+  const measurement = await measure(deployment, () =>
+    runRollout(deployment.namespace, args, { onLine }),
+  );
+  timeline.stop();
+  assert.equal(measurement.lost, 0, measurement.summary);
+  assert.ok(
+    countMaxUnready(timeline, from, deployment.pods, 'server') <= 1,
+    'only one server may be down at a time',
+  );
+  return measurement;
+}
+
+/** Checks that every pod was replaced once, restores the update strategy, and checks the verdicts. */
+async function finishInstallation(
+  deployment: Deployment,
+  login: Login,
+  { code, output, evicted }: CommandResult,
+): Promise<void> {
+  assert.equal(code, 0, output);
+  assert.deepEqual([...evicted].sort(), deployment.pods);
+  if (deployment.setup.hasLeader) assert.match(output, /\(leader\), (\d+) of \1/);
+  await runInject(deployment, login, 'after');
+  await waitForReports(deployment, 'every sidecar is healthy', HEALTHY_WITHIN_MS, (report) =>
+    assert.equal(report.verdict, 'healthy', JSON.stringify(report.findings)),
+  );
+  await eventually({
+    what: 'diagnose calls the ensemble healthy',
+    withinMs: HEALTHY_WITHIN_MS,
+    async check() {
+      const diagnosis = await deployment.shell.attempt(
+        `quorum-probe diagnose ${TARGET} ${login.clientFlags.join(' ')}`,
+      );
+      console.log(diagnosis.output);
+      assert.equal(diagnosis.code, 0, diagnosis.output);
+      assert.match(diagnosis.output, /^HEALTHY /m);
+      return true;
+    },
+  });
+}
