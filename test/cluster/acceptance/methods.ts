@@ -18,7 +18,7 @@ import {
   supplyLogin,
   TARGET,
 } from './deployment.ts';
-import { NAME, PASSWORD } from './servers.ts';
+import { NAME } from './servers.ts';
 import { runUnderWrites } from './writer.ts';
 
 /** DNS can keep the address of a replaced pod for 30 s, and the sidecars then have to look it up again. */
@@ -72,7 +72,7 @@ export async function installWithPrintedCommands(deployment: Deployment): Promis
     const command = PRINTED_COMMAND.exec(unread)?.[1];
     if (command === undefined) return;
     unread = '';
-    attempts.push(deployment.shell.attempt(command, `${PASSWORD}\n`));
+    attempts.push(deployment.shell.attempt(command));
   });
   assert.ok(attempts.length > 0, 'rollout printed no command');
   for (const { code, output } of await Promise.all(attempts)) assert.equal(code, 0, output);

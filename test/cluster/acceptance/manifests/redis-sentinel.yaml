@@ -14,6 +14,7 @@ kind: ConfigMap
 metadata: {name: db}
 data:
   common.sh: |
+    export REDISCLI_AUTH=$REDIS_PASSWORD
     domain=db-headless.$NAMESPACE.svc.cluster.local self=$HOSTNAME.$domain
     find_master() { master=
       for i in 0 1 2; do
@@ -51,10 +52,9 @@ spec:
           env:
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: REDIS_PASSWORD, valueFrom: {secretKeyRef: {name: db, key: password}}}
-            - {name: REDISCLI_AUTH, valueFrom: {secretKeyRef: {name: db, key: password}}}
           ports: [{name: redis, containerPort: 6379}]
           lifecycle: {preStop: {exec: {command: [bash, /scripts/prestop.sh, redis]}}}
-          readinessProbe: {exec: {command: [redis-cli, -e, ping]}, initialDelaySeconds: 20, periodSeconds: 5, failureThreshold: 5}
+          readinessProbe: {exec: {command: [sh, -c, 'redis-cli -e -a "$REDIS_PASSWORD" ping']}, initialDelaySeconds: 20, periodSeconds: 5, failureThreshold: 5}
           volumeMounts: [{name: scripts, mountPath: /scripts}, {name: data, mountPath: /data}]
         - name: sentinel
           image: redis:7.0.15
@@ -69,10 +69,9 @@ spec:
           env:
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: REDIS_PASSWORD, valueFrom: {secretKeyRef: {name: db, key: password}}}
-            - {name: REDISCLI_AUTH, valueFrom: {secretKeyRef: {name: db, key: password}}}
           ports: [{name: redis-sentinel, containerPort: 26379}]
           lifecycle: {preStop: {exec: {command: [bash, /scripts/prestop.sh, sentinel]}}}
-          readinessProbe: {exec: {command: [redis-cli, -e, -p, '26379', ping]}, initialDelaySeconds: 20, periodSeconds: 5, failureThreshold: 6}
+          readinessProbe: {exec: {command: [sh, -c, 'redis-cli -e -a "$REDIS_PASSWORD" -p 26379 ping']}, initialDelaySeconds: 20, periodSeconds: 5, failureThreshold: 6}
           volumeMounts: [{name: scripts, mountPath: /scripts}, {name: data, mountPath: /data}]
       volumes: [{name: scripts, configMap: {name: db}}]
   volumeClaimTemplates:
