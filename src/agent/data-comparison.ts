@@ -20,6 +20,8 @@ export interface ComparisonHistory {
   readonly hasNewVoter?: boolean;
   /** True if the local server's status was unreadable until moments ago, so that its readings are new. */
   readonly hasStatusReturned?: boolean;
+  /** True if a peer's sidecar cannot read its server's status, or could not until moments ago. */
+  readonly isPeerStatusUnread?: boolean;
 }
 
 interface Comparison extends ComparisonHistory {
@@ -52,6 +54,7 @@ export function compareData(
     awaitDigests(comparison) ??
     confirmEquality(comparison) ??
     awaitFirstReadings(comparison) ??
+    awaitPeerStatus(comparison) ??
     explainMissingComparison(comparison)
   );
 }
@@ -89,6 +92,11 @@ function awaitFirstReadings({
   hasNewVoter,
 }: Comparison): DataAgreement | null {
   return hasStatusReturned || (!coversAllVoters && hasNewVoter) ? { kind: 'pending' } : null;
+}
+
+/** The quorum may not need that peer's vote, but the next election could make it the leader. */
+function awaitPeerStatus({ isPeerStatusUnread }: Comparison): DataAgreement | null {
+  return isPeerStatusUnread ? { kind: 'unread' } : null;
 }
 
 /** Every server must have shown all that its settings allow, because a silent one may know of a difference. */

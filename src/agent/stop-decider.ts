@@ -76,6 +76,8 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
   let divergedMs = Number.NEGATIVE_INFINITY;
   let unansweredMs = Number.NEGATIVE_INFINITY;
   let wasUnanswered = false;
+  let peerUnansweredMs = Number.NEGATIVE_INFINITY;
+  let wasPeerUnanswered = false;
   const requirements = getStopRequirements(profile);
   let clientData: DataPresence = 'unknown';
   function updateClientData(): DataPresence {
@@ -95,6 +97,10 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
     wasInQuorum ||= report.inQuorum === true;
     if (report.quorum.dataDiverged === true) divergedMs = clock();
     const responses = [...(asked().peers?.answer.answers.values() ?? [])];
+    if (wasPeerUnanswered) peerUnansweredMs = clock();
+    wasPeerUnanswered = responses.some(
+      (one) => one.kind === 'answered' && one.report.evidence === 'unanswered',
+    );
     const responding = responses.filter(({ kind }) => kind === 'answered').length;
     // The peers may have had a quorum while this sidecar could not reach them.
     if (showsQuorum(report) || responding > respondingPeers) quorumSeenMs = clock();
@@ -134,6 +140,7 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
         wasDiverged: clock() - divergedMs < MAX_READING_AGE_MS,
         hasNewVoter: hasNewVoter(),
         hasStatusReturned: !wasUnanswered && clock() - unansweredMs < COMPARISON_MS,
+        isPeerStatusUnread: wasPeerUnanswered || clock() - peerUnansweredMs < SETTLE_MS,
         openElectionPorts: electionCheck?.readResults() ?? null,
         canTestMesh: electionCheck?.canTestMesh() ?? false,
         isProxyConfigurationRecent: clock() - (asked().envoy?.atMs ?? clock()) <= SETTLE_MS,

@@ -14,6 +14,12 @@ export interface MergedChecks {
 /** These checks of a sidecar rest on the reports of the other sidecars. */
 const COUNTS: readonly string[] = ['quorum', 'other-members', 'confirmed-votes'];
 
+/** A check of the data can stay unknown although the status was read. The second check of each pair shows that it was. */
+const STATUS_CHECKS: ReadonlyMap<string, string> = new Map([
+  ['data-copy', 'server-status'],
+  ['same-data', 'confirmed-votes'],
+]);
+
 /** A check of the sidecar that blocks the stop, with what `rollout` knows itself. */
 interface Objection {
   readonly check: StopCheck<string>;
@@ -59,7 +65,7 @@ function isDataKnownBetter({ check, own }: Objection): boolean {
 
 /** This command reads the servers itself. If it cannot, a sidecar with a login should be able to. */
 function isStatusNotNeeded({ check, own, answer }: Objection): boolean {
-  const name = check.name === 'data-copy' ? 'server-status' : check.name;
+  const name = STATUS_CHECKS.get(check.name) ?? check.name;
   return check.risk === 'status-unreadable' && (!answer.hasCredentials || hasPassed(own, name));
 }
 

@@ -12,6 +12,7 @@ const SEEDS = {
   stops: {
     'a Cassandra node ignores status requests while another rack is down': 488474079,
     'the status of servers with diverged data has only just become readable': 539144908,
+    'the diverged one of five members rejects status requests': 2708898278,
     'the report of a diverged member becomes unreadable': 1822623390,
     'all reports are rejected just before all pods are deleted': 3282837631,
     'a hung voter looks like a candidate': 1944206779,

@@ -99,6 +99,12 @@ function checkSameData({ facts: { data, requirements }, name }: Stop): OptionalO
         `the members' data is still being compared${cause}`,
         risk,
       );
+    case 'unread':
+      return leaveCheckUnknown(
+        'pending',
+        "the members' data cannot be compared without the status of every working member",
+        'status-unreadable',
+      );
     case 'not-comparable':
       return leaveCheckUnknown('not-covered', `the members' data was not compared${cause}`, risk);
   }

@@ -59,6 +59,8 @@ export interface MemberEvidence {
 export type DataAgreement =
   /** `forbidden` means that the servers' own settings allow no complete comparison under writes. */
   | { readonly kind: 'equal' | 'forbidden' }
+  /** The status of a working member cannot be read. */
+  | { readonly kind: 'unread' }
   /** `cause` is a clause that says why the comparison has no result. */
   | { readonly kind: 'pending' | 'not-comparable'; readonly cause?: string }
   /** `minority` names the members that are known to differ from a majority. */
