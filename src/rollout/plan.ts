@@ -137,7 +137,8 @@ function describeBlockingPod(pod: RolloutPod): string | null {
   if (pod.isSurplus) return `${name} is being removed by a scale-down`;
   if (pod.creationError !== null) return `${name} cannot be created (${pod.creationError})`;
   if (pod.lifecycle === 'missing') return `${name} has not been created yet`;
-  if (state === 'working' && pod.confirmation === 'unanswered') return explainUnreadStatus([pod]);
+  if (state === 'working' && pod.isReady && pod.confirmation === 'unanswered')
+    return explainUnreadStatus([pod]);
   if (state === 'working' && pod.awaitsVote) return `${name} has rejoined, but has no vote yet`;
   if (state === 'working' && pod.isReady) return null;
   const descriptions = {
