@@ -1,7 +1,6 @@
 // The ways in which a user replaces the pods. Each method returns its measurements as one line.
 import assert from 'node:assert/strict';
 import { loadavg } from 'node:os';
-import { eventually } from '../../support/eventually.ts';
 import { formatSeconds } from '../harness/case.ts';
 import { waitForReports } from '../harness/ensemble.ts';
 import { IMAGES } from '../harness/images.ts';
@@ -161,17 +160,10 @@ async function finishInstallation(
   await waitForReports(deployment, 'every sidecar is healthy', HEALTHY_WITHIN_MS, (report) =>
     assert.equal(report.verdict, 'healthy', JSON.stringify(report.findings)),
   );
-  await eventually({
-    what: 'diagnose calls the ensemble healthy',
-    withinMs: HEALTHY_WITHIN_MS,
-    async check() {
-      const diagnosis = await deployment.shell.attempt(
-        `quorum-probe diagnose ${TARGET} ${login.clientFlags.join(' ')}`,
-      );
-      console.log(diagnosis.output);
-      assert.equal(diagnosis.code, 0, diagnosis.output);
-      assert.match(diagnosis.output, /^HEALTHY /m);
-      return true;
-    },
-  });
+  // The diagnosis is not repeated, because a retry would hide a verdict that flaps.
+  const diagnosis = await deployment.shell.attempt(
+    `quorum-probe diagnose ${TARGET} ${login.clientFlags.join(' ')}`,
+  );
+  assert.equal(diagnosis.code, 0, diagnosis.output);
+  assert.match(diagnosis.output, /^HEALTHY /m);
 }
