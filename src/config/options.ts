@@ -479,13 +479,13 @@ export const INJECT_OPTIONS = {
     },
   ),
   runAsUser: defineOption('run-as-user', RUN_AS_USER, {
-    help: "The sidecar's user and group ID, or none to omit both, as OpenShift requires. The default is 65532 if the pod sets a user ID outside OpenShift's range, and with --policy. Otherwise it is none.",
+    help: "The sidecar's user and group ID, or none to omit both, as OpenShift requires. The default is 65532 if the pod sets a user ID outside OpenShift's range, and with --policy for an operator's resource. Otherwise it is none.",
   }),
   helm: defineFlag('helm', {
     help: "Run as a Helm post-renderer. Warnings and errors go directly to Helm's console. The updateStrategy changes to OnDelete only if --on-delete is also set. The Helm 4 plugin sets this option.",
   }),
   policy: defineFlag('policy', {
-    help: 'Print a MutatingAdmissionPolicy that adds the sidecar to the pods that an operator creates for the custom resources in the input (Kubernetes 1.36 and newer).',
+    help: "Print a MutatingAdmissionPolicy that adds the sidecar to the new pods of a StatefulSet or of an operator's custom resource, instead of changing the manifests (Kubernetes 1.36 and newer).",
   }),
   remove: defineFlag('remove', {
     help: 'Remove the sidecar and the related settings that inject added to the manifest.',

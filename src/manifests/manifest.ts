@@ -80,6 +80,11 @@ export function isGated(set: StatefulSet): boolean {
   return listQuorumProbeContainers(set).some(({ readinessProbe }) => Boolean(readinessProbe));
 }
 
+/** Returns the label selector of the pods. In old API versions, it defaults to the template's labels. */
+export function getPodSelector({ spec }: StatefulSet): object {
+  return spec.selector ?? { matchLabels: spec.template.metadata?.labels ?? {} };
+}
+
 /** Returns the labels that the pods have after the sidecar is added. */
 export function getInjectedPodLabels({ spec }: StatefulSet): Readonly<Record<string, unknown>> {
   return { ...spec.template.metadata?.labels, [SIDECAR_POD_LABEL.key]: SIDECAR_POD_LABEL.value };

@@ -101,40 +101,40 @@ function findBlockingPolicies(
   return rules.some(allows) ? [] : isolating;
 }
 
-/** Finds the policies of `set` that block requests from or to the sidecars of `peer`. */
+/** Finds the policies of `set` that block requests from or to the sidecars of any of `peers`. */
 export function findPoliciesBlockingPeers(
   set: StatefulSet,
-  peer: StatefulSet,
+  peers: readonly StatefulSet[],
   direction: Direction,
   policies: readonly NetworkPolicy[],
   port: number,
 ): readonly NetworkPolicy[] {
-  return findBlockingPolicies(
-    set,
-    direction,
-    policies,
-    (rule) => allowsPort(rule, port) && allowsMembers(rule, peer),
+  return peers.flatMap((peer) =>
+    findBlockingPolicies(
+      set,
+      direction,
+      policies,
+      (rule) => allowsPort(rule, port) && allowsMembers(rule, peer),
+    ),
   );
 }
 
-/**
- * Warns if NetworkPolicies keep Prometheus or the other members' sidecars from reaching the
- * quorum-probe sidecar.
- */
-export function warnAboutBlockingNetworkPolicies(
+/** Warns if NetworkPolicies keep the other members' sidecars from reaching the sidecar. */
+export function warnAboutBlockedPeers(
   set: StatefulSet,
+  peers: readonly StatefulSet[],
   queriesPeers: boolean,
   policies: readonly NetworkPolicy[],
   port: number,
 ): readonly Message[] {
   const isAmbient = port === AMBIENT_TUNNEL_PORT;
   const findBlockingPeers = (direction: Direction) =>
-    findPoliciesBlockingPeers(set, set, direction, policies, port);
+    findPoliciesBlockingPeers(set, peers, direction, policies, port);
   const directions = DIRECTIONS.filter((direction) => findBlockingPeers(direction).length > 0);
   const impact = queriesPeers
     ? 'their quorum-probe sidecars cannot query each other. inject does not edit a policy that also selects other pods'
     : 'the servers cannot reach each other';
-  const peerWarnings = listMessagesAbout(formatObjectName(set), [
+  return listMessagesAbout(formatObjectName(set), [
     (queriesPeers || isAmbient) &&
       directions.length > 0 && {
         level: 'warning',
@@ -142,6 +142,14 @@ export function warnAboutBlockingNetworkPolicies(
         command: `echo ${quoteShellArgument(JSON.stringify(buildPeerPolicy(set, directions, port)))} | kubectl apply -f -`,
       },
   ]);
+}
+
+/** Warns if NetworkPolicies keep Prometheus or the kubelet from reaching the sidecar. */
+export function warnAboutBlockedMonitoring(
+  set: StatefulSet,
+  policies: readonly NetworkPolicy[],
+  port: number,
+): readonly Message[] {
   const warnUnlessAllowed = (allows: (rule: Rule) => boolean, text: string): Message[] => {
     const blocking = findBlockingPolicies(set, 'Ingress', policies, allows);
     if (blocking.length === 0) return [];
@@ -152,9 +160,8 @@ export function warnAboutBlockingNetworkPolicies(
       (rule) => allowsPort(rule, scrapePort) && !isInjectedRule(rule, policies),
       `Prometheus needs a rule for port ${scrapePort}${condition}`,
     );
-  if (!isAmbient) return [...peerWarnings, ...warnAboutScrapes(SIDECAR_HTTP_PORT)];
+  if (port !== AMBIENT_TUNNEL_PORT) return warnAboutScrapes(SIDECAR_HTTP_PORT);
   return [
-    ...peerWarnings,
     ...warnAboutScrapes(AMBIENT_TUNNEL_PORT, ' if it is in the mesh'),
     ...warnAboutScrapes(SIDECAR_HTTP_PORT, ' if it is outside the mesh'),
     ...warnUnlessAllowed(
@@ -179,7 +186,7 @@ function isInjectedRule(rule: Rule, policies: readonly NetworkPolicy[]): boolean
   );
 }
 
-function formatNames(policies: readonly NetworkPolicy[]): string {
+export function formatNames(policies: readonly NetworkPolicy[]): string {
   return [...new Set(policies.map(({ metadata }) => metadata.name))].join(', ');
 }
 

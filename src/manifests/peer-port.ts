@@ -81,6 +81,8 @@ export function planPeerPort(
   }
   return {
     changes: [{ path: EXCLUDED_PORTS_PATH, value: [...excluded, PORT].join(',') }],
-    advice: isMeshLikely && describeExclusion(set),
+    advice: isMeshLikely
+      ? describeExclusion(set)
+      : createNote(`an annotation takes port ${PORT} out of the mesh if the pods use Istio`),
   };
 }

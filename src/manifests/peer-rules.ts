@@ -10,7 +10,7 @@ import { CONTAINER_NAME } from '../kubernetes/pods.ts';
 import { applyObjectChanges } from './apply-changes.ts';
 import type { Manifests } from './declared-config.ts';
 import { type ManifestDocument, parseEditedDocument } from './documents.ts';
-import { formatObjectName, isSameNamespace, type StatefulSet } from './manifest.ts';
+import { formatObjectName, getPodSelector, isSameNamespace, type StatefulSet } from './manifest.ts';
 import { createNote, type Message } from './messages.ts';
 import {
   choosePeerPolicyPort,
@@ -22,9 +22,11 @@ import {
   parseNetworkPolicies,
   RULE_FIELDS,
   selectsPodsOf,
-  warnAboutBlockingNetworkPolicies,
+  warnAboutBlockedMonitoring,
+  warnAboutBlockedPeers,
 } from './network-policy.ts';
-import { type EditedSet, findSplitEnsemble } from './restarts.ts';
+import { listPeerSets } from './peer-sets.ts';
+import type { EditedSet } from './restarts.ts';
 import type { Json } from './sidecar.ts';
 import { revertAddedEntries } from './undo-changes.ts';
 import { readUndoRecord } from './undo-record.ts';
@@ -92,6 +94,7 @@ export function addPeerRules(
 ): { readonly drafts: readonly Draft[]; readonly messages: readonly Message[] } {
   const located = drafts.map((draft) => ({ ...draft, policies: locatePolicies(draft) }));
   const before = located.flatMap(({ policies }) => policies.map(({ policy }) => policy));
+  if (before.length === 0) return { drafts, messages: [] };
   const additions = planPeerRules(before, edited, manifests);
   const results = located.map(({ document, text, policies }) => {
     const targets = policies.flatMap(({ path, policy }) => {
@@ -114,14 +117,15 @@ export function addPeerRules(
   const notes = [...additions].map(([policy, { port }]) =>
     createNote(`${formatObjectName(policy)}: opened ${describePeerPath(port)}`),
   );
-  const warnings = edited.flatMap(({ output, queriesPeers }) =>
-    warnAboutBlockingNetworkPolicies(
-      output,
-      queriesPeers,
-      after,
-      choosePeerPolicyPort(output, manifests.objects),
-    ),
-  );
+  const warnings = edited.flatMap((one) => {
+    const { output, queriesPeers } = one;
+    const port = choosePeerPolicyPort(output, manifests.objects);
+    const peers = listPeerSets(one, edited, manifests);
+    return [
+      ...warnAboutBlockedPeers(output, peers, queriesPeers, after, port),
+      ...warnAboutBlockedMonitoring(output, after, port),
+    ];
+  });
   return { drafts: results, messages: [...notes, ...warnings] };
 }
 
@@ -134,17 +138,14 @@ function planPeerRules(
     NetworkPolicy,
     { set: StatefulSet; port: number; rules: Record<string, Json> }
   >();
-  if (policies.length === 0) return additions;
   for (const one of edited.filter(({ queriesPeers }) => queriesPeers)) {
-    const members = findSplitEnsemble(one, manifests)?.sets ?? [one.input];
+    const members = listPeerSets(one, edited, manifests);
     const port = choosePeerPolicyPort(one.input, manifests.objects);
     for (const direction of DIRECTIONS) {
-      const policy = members
-        .flatMap((peer) => findPoliciesBlockingPeers(one.input, peer, direction, policies, port))
-        .find(
-          (blocking) =>
-            readUndoRecord(blocking) === null && selectsOnly(blocking, members, manifests),
-        );
+      const policy = findPoliciesBlockingPeers(one.input, members, direction, policies, port).find(
+        (blocking) =>
+          readUndoRecord(blocking) === null && selectsOnly(blocking, members, manifests),
+      );
       if (policy === undefined) continue;
       const rules = {
         ...additions.get(policy)?.rules,
@@ -184,12 +185,12 @@ function selectsOnly(
     );
 }
 
-function buildPeerRule(members: readonly StatefulSet[], direction: Direction, port: number): Json {
-  const peers = members.map(({ spec }) => ({
-    podSelector: z
-      .json()
-      .parse(spec.selector ?? { matchLabels: spec.template.metadata?.labels ?? {} }),
-  }));
+export function buildPeerRule(
+  members: readonly StatefulSet[],
+  direction: Direction,
+  port: number,
+): Json {
+  const peers = members.map((set) => ({ podSelector: z.json().parse(getPodSelector(set)) }));
   // The API server would add the protocol, and `--remove` would then no longer recognize the rule.
   const ports = [{ port, protocol: 'TCP' }];
   return { [direction === 'Ingress' ? 'from' : 'to']: peers, ports };

@@ -1,8 +1,7 @@
-import { Document } from 'yaml';
 import * as z from 'zod';
 import { UsageError } from '../config/usage-error.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
-import { quoteShellArgument } from '../model/shell.ts';
+import { formatPolicyCommand } from '../model/policy-command.ts';
 import { formatPorts } from '../profiles/index.ts';
 import {
   type CustomResource,
@@ -10,6 +9,7 @@ import {
   type OperatorKind,
   UNSUPPORTED_OPERATOR_KINDS,
 } from '../profiles/operators.ts';
+import { formatAdmissionPolicy } from './admission-policy.ts';
 import { listSidecarPrerequisiteWarnings } from './advice.ts';
 import {
   type Advice,
@@ -24,10 +24,11 @@ import {
   buildSidecarContainer,
   buildVolumes,
   type EnvOverrides,
-  type Json,
   type JsonObject,
+  POD_SPEC_PATH,
   SIDECAR_HTTP_PORT,
   SIDECAR_POD_LABEL,
+  SIDECAR_POD_LABEL_PATH,
   SIDECAR_RESOURCES,
   SIDECAR_USER_ID,
   type SidecarPlan,
@@ -77,15 +78,49 @@ export function warnAboutUneditableCustomResources(
   objects: readonly unknown[],
 ): readonly Message[] {
   return listCustomResources(objects).flatMap((resource) =>
-    listMessagesAbout(`${resource.kind} ${resource.name}`, [explainUneditableResource(resource)]),
+    listMessagesAbout(`${resource.kind} ${resource.name}`, [
+      adviseOnTemplates(resource) ?? adviseOnOperator(resource),
+    ]),
   );
 }
 
-function explainUneditableResource(resource: CustomResource): Advice {
-  const renderCommand = RENDER_COMMANDS.get(resource.kind);
-  if (renderCommand !== undefined) {
-    return `inject cannot edit templates that are not rendered yet; run inject on the output of \`${renderCommand}\``;
-  }
+const destinationSchema = z.object({
+  spec: z.object({
+    targetNamespace: z.string().nullish(),
+    destination: z.object({ namespace: z.string().nullish() }).nullish(),
+  }),
+});
+
+function adviseOnTemplates({ kind, namespace, value }: CustomResource): Message | null {
+  const renderCommand = RENDER_COMMANDS.get(kind);
+  if (renderCommand === undefined) return null;
+  const spec = destinationSchema.safeParse(value).data?.spec;
+  // An Application's own namespace is that of Argo CD, and says nothing about the pods.
+  const target = spec?.destination
+    ? spec.destination.namespace
+    : (spec?.targetNamespace ?? namespace);
+  return {
+    level: 'warning',
+    text: `inject cannot edit templates that are not rendered yet, but it can edit the output of \`${renderCommand}\`. On Kubernetes 1.36 or newer, an admission policy adds the sidecar without a change to the ${kind}. To create the policy for the running StatefulSet, run`,
+    command: formatPolicyCommand('--ask server,peers,envoy --pod-login --image IMAGE', target),
+  };
+}
+
+/** Creates the error for a missing StatefulSet, with advice if the input only refers to templates. */
+export function createMissingSetError(problem: string, objects: readonly unknown[]): UsageError {
+  const [advice] = listCustomResources(objects).flatMap((resource) =>
+    listMessagesAbout(`${resource.kind} ${resource.name}`, [adviseOnTemplates(resource)]),
+  );
+  return new UsageError(
+    advice === undefined ? problem : `${problem}. ${advice.text}: ${advice.command}`,
+  );
+}
+
+export function hasSupportedOperatorResource(objects: readonly unknown[]): boolean {
+  return listCustomResources(objects).some((resource) => findOperator(resource) !== undefined);
+}
+
+function adviseOnOperator(resource: CustomResource): Advice {
   const operator = findOperator(resource);
   if (operator !== undefined) {
     return `the ${operator.operator} operator creates its ${operator.profile} pods, so the input has no StatefulSet to change. \`inject --policy\` prints a MutatingAdmissionPolicy that adds the sidecar to these pods (Kubernetes 1.36 and newer)`;
@@ -97,7 +132,7 @@ function explainUneditableResource(resource: CustomResource): Advice {
 }
 
 /** Generates an admission policy for each custom resource of a supported operator in the input. */
-export function generateAdmissionPolicies(
+export function generateOperatorPolicies(
   objects: readonly unknown[],
   source: string,
   options: AddSidecarOptions,
@@ -133,8 +168,9 @@ export function generateAdmissionPolicies(
   }
   if (text !== '') return { text, messages };
   const supported = OPERATORS.map(({ operator, kind }) => `${kind} (${operator})`);
-  throw new UsageError(
-    `--policy: ${source} has no resource of a supported operator: ${supported.join(', ')}`,
+  throw createMissingSetError(
+    `--policy: ${source} has no StatefulSet, and it has no resource of a supported operator: ${supported.join(', ')}`,
+    objects,
   );
 }
 
@@ -168,111 +204,28 @@ function deriveOverrides(
 }
 
 /**
- * The CPU limit of a sidecar that the admission policy adds. The limit is needed because a
+ * The CPU limit of the sidecar in an operator's pod. The limit is needed because a
  * ResourceQuota on CPU limits rejects every pod that has a container without one.
  */
 const CPU_LIMIT = '250m';
 
-/**
- * Formats the MutatingAdmissionPolicy and its binding as YAML. The API server evaluates the policy
- * itself, so no webhook is needed.
- */
-function formatPolicy(
-  { kind, name, namespace }: CustomResource,
-  operator: OperatorKind,
-  plan: SidecarPlan,
-): string {
-  const title = [CONTAINER_NAME, ...(namespace === null ? [] : [namespace]), name].join('-');
+function formatPolicy(resource: CustomResource, operator: OperatorKind, plan: SidecarPlan): string {
   const list = plan.placement === 'container' ? 'containers' : 'initContainers';
-  const policy = {
-    apiVersion: 'admissionregistration.k8s.io/v1',
-    kind: 'MutatingAdmissionPolicy',
-    metadata: { name: title },
-    spec: {
-      // If evaluating the policy fails, the API server creates the pod without the sidecar. Other
-      // admission checks, such as a ResourceQuota, can still reject a pod that has the sidecar.
-      failurePolicy: 'Ignore',
-      reinvocationPolicy: 'Never',
-      matchConstraints: {
-        objectSelector: { matchLabels: operator.labels(name) },
-        resourceRules: [
-          { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['pods'] },
-        ],
-      },
-      matchConditions: ['containers', 'initContainers'].map((where) => ({
-        name: `no-probe-in-${where.toLowerCase()}`,
-        expression: `!has(object.spec.${where}) || !object.spec.${where}.exists(one, one.name == "${CONTAINER_NAME}")`,
-      })),
-      mutations: [
-        {
-          patchType: 'JSONPatch',
-          jsonPatch: {
-            expression: [
-              `[JSONPatch{op: "add", path: "/metadata/labels/${SIDECAR_POD_LABEL.key}", value: "${SIDECAR_POD_LABEL.value}"}]`,
-              formatAppendPatches(list, [addCpuLimit(buildSidecarContainer(plan))]),
-              formatAppendPatches('volumes', buildVolumes(plan)),
-            ].join(' +\n'),
-          },
-        },
-      ],
+  const podSelector = { matchLabels: operator.labels(resource.name) };
+  return formatAdmissionPolicy({ ...resource, podSelector, conditions: [] }, [
+    { path: SIDECAR_POD_LABEL_PATH, value: SIDECAR_POD_LABEL.value },
+    {
+      path: [...POD_SPEC_PATH, list, CONTAINER_NAME],
+      value: addCpuLimit(buildSidecarContainer(plan)),
     },
-  };
-  const within = { matchLabels: { 'kubernetes.io/metadata.name': namespace } };
-  const binding = {
-    apiVersion: 'admissionregistration.k8s.io/v1',
-    kind: 'MutatingAdmissionPolicyBinding',
-    metadata: { name: title },
-    spec: {
-      policyName: title,
-      ...(namespace === null ? {} : { matchResources: { namespaceSelector: within } }),
-    },
-  };
-  const first = new Document(policy);
-  first.commentBefore = [
-    ` Adds the probe to each new pod of ${kind} ${name} (Kubernetes 1.36 and newer). To remove the policy:`,
-    ` kubectl delete mutatingadmissionpolicybinding,mutatingadmissionpolicy ${quoteShellArgument(title)}`,
-    ' Existing pods keep the probe until they are replaced.',
-  ].join('\n');
-  return [first, new Document(binding)]
-    .map((one) => `---\n${one.toString({ lineWidth: 0 })}`)
-    .join('');
+    ...buildVolumes(plan).map((value) => ({
+      path: [...POD_SPEC_PATH, 'volumes', String(value['name'])],
+      value,
+    })),
+  ]);
 }
 
 function addCpuLimit(container: JsonObject): JsonObject {
   const { requests, limits } = SIDECAR_RESOURCES;
   return { ...container, resources: { requests, limits: { cpu: CPU_LIMIT, ...limits } } };
-}
-
-/**
- * Formats the JSON patches that append values to a list in the pod's spec, creating the list if
- * necessary.
- */
-function formatAppendPatches(list: string, values: readonly Json[]): string {
-  const createList = `(has(object.spec.${list}) ? [] : [JSONPatch{op: "add", path: "/spec/${list}", value: []}])`;
-  const added = values.map(
-    (value) =>
-      `JSONPatch{op: "add", path: "/spec/${list}/-", value: ${formatCel(value, `Object.spec.${list}`, '  ')}}`,
-  );
-  return `${createList} +\n[${added.join(',\n')}]`;
-}
-
-/**
- * Formats a JSON value as a CEL literal for a MutatingAdmissionPolicy. CEL requires a type name
- * before each object. `type` is that name, which is the field's path, such as
- * `Object.spec.containers`.
- */
-function formatCel(value: Json, type: string, indent: string): string {
-  const isList = Array.isArray(value);
-  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
-  const isMap = /\.resources\.\w+$/.test(type);
-  const [open, close] = isList ? '[]' : '{}';
-  const parts = isList
-    ? value.map((one) => formatCel(one, type, `${indent}  `))
-    : Object.entries(value).map(([key, inner]) => {
-        const written = formatCel(inner, `${type}.${key}`, `${indent}  `);
-        return `${isMap ? JSON.stringify(key) : key}: ${written}`;
-      });
-  const line = parts.join(', ');
-  const inner = line.length < 80 ? line : `\n${parts.map((one) => `${indent}${one}`).join(',\n')}`;
-  return `${isList || isMap ? '' : type}${open}${inner}${close}`;
 }

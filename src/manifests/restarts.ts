@@ -60,6 +60,28 @@ export function adviseOnRestarts(edited: readonly EditedSet[], manifests: Manife
   });
 }
 
+/** Lists the steps that replace the pods after an admission policy was applied or deleted. */
+export function adviseOnPolicyRestarts(
+  edited: readonly EditedSet[],
+  manifests: Manifests,
+): Message[] {
+  const reason = 'running pods do not change when you apply or delete the policy';
+  return edited.flatMap((one) => {
+    const split = findSplitEnsemble(one, manifests);
+    const command = `${formatRolloutCommand(one.input)} --restart`;
+    return listMessagesAbout(formatObjectName(one.input), [
+      split === null
+        ? { level: 'note', text: `${reason}. To replace them, run`, command, isNextStep: true }
+        : describeStep(
+            one.input,
+            split,
+            `${reason}. Replace the pods of only one StatefulSet at a time`,
+            command,
+          ),
+    ]);
+  });
+}
+
 function adviseOnSingleSet({ output, needsQuorumCheck }: EditedSet): Advice {
   if (usesOnDeleteStrategy(output)) {
     return {
@@ -89,7 +111,7 @@ function adviseOnSingleSet({ output, needsQuorumCheck }: EditedSet): Advice {
   );
 }
 
-function listNames(list: string | undefined): string[] {
+export function listNames(list: string | undefined): string[] {
   return [...new Set(list?.match(/[^,\s]+/g))];
 }
 
@@ -189,7 +211,12 @@ function adviseOnSplitEnsemble(
  * user accepts the risk `unseen-voters`. Both commands get the ensemble's size, because a server
  * that does not state its member list would leave them with the `replicas` of one StatefulSet.
  */
-function describeStep(set: StatefulSet, split: SplitEnsemble, step: string): Message {
+function describeStep(
+  set: StatefulSet,
+  split: SplitEnsemble,
+  step: string,
+  rolloutCommand = formatRolloutCommand(set),
+): Message {
   const pods = split.sets.flatMap(listPodNames);
   const flags = [
     `--ensemble-size ${pods.length + split.outsiders}`,
@@ -197,7 +224,7 @@ function describeStep(set: StatefulSet, split: SplitEnsemble, step: string): Mes
       ? [`--observers ${quoteShellArgument(split.observers.join(','))}`]
       : []),
   ].join(' ');
-  const rollout = `${formatRolloutCommand(set)} ${flags} --accept-risk unseen-voters`;
+  const rollout = `${rolloutCommand} ${flags} --accept-risk unseen-voters`;
   const diagnose = `quorum-probe diagnose ${pods.map(quoteShellArgument).join(' ')}${formatNamespaceFlag(set)} ${flags}`;
   const reason = `${step}. rollout cannot check the voters outside this StatefulSet`;
   return {

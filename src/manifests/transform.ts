@@ -88,7 +88,9 @@ export function addSidecars(
       annotation: Object.keys(derived).length > 0 ? { said: derived } : {},
     } satisfies ObjectChanges;
     const lines = [
-      createNote(summarizeInjection(set, injection, peerPort.changes.length > 0)),
+      createNote(
+        `added ${describeSidecar(set, injection)}. Read \`quorum-probe explain inject\` before resizing`,
+      ),
       ...injection.unclear,
       ...listDroppedSettings(input, options, plan),
       peerPort.advice,
@@ -116,7 +118,7 @@ export function addSidecars(
   return { text: result, messages, edited };
 }
 
-function listDroppedSettings(
+export function listDroppedSettings(
   input: StatefulSet,
   options: AddSidecarOptions,
   plan: SidecarPlan,
@@ -135,17 +137,13 @@ function listDroppedSettings(
   return lines;
 }
 
-function summarizeInjection(
-  set: StatefulSet,
-  { plan, namesPorts }: InjectionPlan,
-  bypassesMesh: boolean,
-): string {
+export function describeSidecar(set: StatefulSet, { plan, namesPorts }: InjectionPlan): string {
   const { gate, service, replicas, overrides, healthPort } = plan;
   const containers = listAppContainers(set).map(({ name }) => name);
   const members = overrides.QUORUM_PROBE_MEMBERS?.replaceAll(',', ', ');
   const domain = service === null ? 'the Service named in /etc/hosts' : `Service ${service}`;
   return [
-    `added the quorum-probe sidecar next to ${containers.join(', ')} with profile ${plan.profile}`,
+    `the quorum-probe sidecar next to ${containers.join(', ')} with profile ${plan.profile}`,
     gate && 'Readiness follows the quorum',
     healthPort !== null && `The kubelet uses port ${healthPort} for health checks`,
     overrides.QUORUM_PROBE_PORTS !== undefined &&
@@ -155,7 +153,6 @@ function summarizeInjection(
     members === undefined
       ? `The ensemble has ${replicas} ${replicas === 1 ? 'member' : 'members'} behind ${domain}`
       : `The members are ${members}`,
-    `Read \`quorum-probe explain inject\` before resizing${bypassesMesh ? ', or now if you use Istio' : ''}`,
   ]
     .filter((sentence) => sentence !== false)
     .join('. ');

@@ -43,10 +43,14 @@ export function shouldSwitchToOnDelete(
   );
 }
 
+export function hasKnownUpdateStrategy({ spec }: StatefulSet): boolean {
+  return ['RollingUpdate', 'OnDelete'].includes(spec.updateStrategy?.type || 'RollingUpdate');
+}
+
 /** Throws a UsageError for a strategy such as Recreate (Kubernetes 1.37), which stops all pods first. */
 export function assertKnownUpdateStrategy(set: StatefulSet): void {
   const type = set.spec.updateStrategy?.type;
-  if (!type || type === 'RollingUpdate' || type === 'OnDelete') return;
+  if (hasKnownUpdateStrategy(set)) return;
   throw new UsageError(
     `${formatObjectName(set)}: updateStrategy ${type} may stop all members at once when the pod template changes. Add --on-delete, and replace the pods with ${formatRolloutCommand(set)}`,
   );

@@ -20,10 +20,13 @@ import {
 } from '../../manifests/messages.ts';
 import type { InjectSettings } from '../../manifests/options.ts';
 import {
-  generateAdmissionPolicies,
+  createMissingSetError,
+  generateOperatorPolicies,
+  hasSupportedOperatorResource,
   warnAboutUneditableCustomResources,
 } from '../../manifests/policy.ts';
 import { planRemoval } from '../../manifests/remove.ts';
+import { generateStatefulSetPolicies } from '../../manifests/stateful-set-policy.ts';
 import { planAddition } from '../../manifests/transform.ts';
 import { TooManyReplicasError } from '../../model/input-limits.ts';
 import { decodeText, detectEncoding, readInput } from '../../util/regular-file.ts';
@@ -144,11 +147,17 @@ export function injectIntoManifests(
       `${source} has ${sets.length} StatefulSets; use --statefulset=NAME to select the one that runs ${action.profile}`,
     );
   }
-  if (action.kind === 'add' && action.policy)
-    return generateAdmissionPolicies(objects, source, action);
   const services = documents.flatMap((document) => document.services.map(({ service }) => service));
   const manifests = groupManifestsByKind(sets, services, objects);
   const selected = sets.filter((set) => !isNamed || names.includes(set.metadata.name));
+  if (action.kind === 'add' && action.policy) {
+    // A custom resource describes its members better than the StatefulSets that its operator creates.
+    const namesOwnSet =
+      isNamed && selected.some(({ metadata }) => !metadata.ownerReferences?.length);
+    return sets.length === 0 || (hasSupportedOperatorResource(objects) && !namesOwnSet)
+      ? generateOperatorPolicies(objects, source, action)
+      : generateStatefulSetPolicies(planAddition(selected, action, settings, manifests), manifests);
+  }
   const change =
     action.kind === 'remove'
       ? planRemoval(selected, isNamed, action.onDelete, manifests)
@@ -208,9 +217,9 @@ function checkNamedSetsExist(
   const absent = names.find((name) => !found.includes(name));
   if (absent === undefined) return;
   const invalid = findStatefulSetsWithInvalidReplicas(objects).find(({ name }) => name === absent);
-  throw new UsageError(
-    invalid === undefined
-      ? `--statefulset: ${source} has no StatefulSet ${absent} that defines containers; available StatefulSets: ${found.join(', ') || 'none'}`
-      : `StatefulSet ${absent}: ${invalid.why}`,
+  if (invalid !== undefined) throw new UsageError(`StatefulSet ${absent}: ${invalid.why}`);
+  throw createMissingSetError(
+    `--statefulset: ${source} has no StatefulSet ${absent} that defines containers; available StatefulSets: ${found.join(', ') || 'none'}`,
+    objects,
   );
 }

@@ -1,6 +1,7 @@
 import type { Link } from '../../model/link.ts';
 import { formatNameList, truncateList } from '../../model/lists.ts';
 import { formatPodFqdn, isLocalPodService } from '../../model/names.ts';
+import { formatPolicyCommand } from '../../model/policy-command.ts';
 import { getQuorumPort } from '../../model/profile.ts';
 import { getReadinessOverride } from '../../model/readiness.ts';
 import { quoteShellArgument } from '../../model/shell.ts';
@@ -59,6 +60,9 @@ const REMOVED_NAME_GRACE_MS = 120_000;
  * The time covers two DNS refreshes, so the sidecar can learn a replaced pod's new address.
  */
 const STALE_ADDRESS_GRACE_MS = 60_000;
+
+/** An admission policy contains a fixed member list, which does not follow a resize. */
+const POLICY_UPDATE_REMEDY = `If an admission policy adds the sidecar, update it with the options of the installation: \`${formatPolicyCommand('OPTIONS')}\`. Then run \`quorum-probe rollout statefulset/NAME --restart\`.`;
 
 export function listMemberListSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
   const conditions: TrackedConditionKey[] = [];
@@ -133,8 +137,7 @@ function detectUnlistedPod(evaluation: Evaluation): FindingWithoutSeverity | nul
     evidence: formatDnsResults(members),
     cause:
       'The member list is out of date (for example after scaling up), belongs to another ensemble, or has a wrong name or address for this pod.',
-    remedy:
-      "If kubectl scale added this pod beyond --replicas, scale back and follow the resizing guide (deploy/OPERATIONS.md#resizing). Otherwise, list the whole ensemble, including this pod, in --replicas, --members or --members-file. If the list is correct, set --pod-name to this pod's name in the list, or set --pod-ip.",
+    remedy: `If kubectl scale added this pod beyond --replicas, scale back and follow the resizing guide (deploy/OPERATIONS.md#resizing). Otherwise, list the whole ensemble, including this pod, in --replicas, --members or --members-file. If the list is correct, set --pod-name to this pod's name in the list, or set --pod-ip. ${POLICY_UPDATE_REMEDY}`,
   };
 }
 
@@ -348,7 +351,6 @@ function detectVoterDifference({
     ]),
     cause:
       'The ensemble was reconfigured without updating quorum-probe, or the StatefulSet was scaled without reconfiguring the servers.',
-    remedy:
-      "If the server's list is correct, update --replicas, --members or --observers. Otherwise, change the servers' member list by one voter at a time (deploy/OPERATIONS.md#resizing).",
+    remedy: `If the server's list is correct, update --replicas, --members or --observers. Otherwise, change the servers' member list by one voter at a time (deploy/OPERATIONS.md#resizing). ${POLICY_UPDATE_REMEDY}`,
   };
 }
