@@ -1,10 +1,17 @@
-import { readClientConfig } from '../config/web-config.ts';
+import { isInlineClientConfig, readClientConfig } from '../config/web-config.ts';
 import { getErrorMessage } from '../model/errors.ts';
 import type { InlineOrFileSecret } from '../model/web-config.ts';
 import { readRegularFile } from '../util/regular-file.ts';
 import type { HttpClientConfig } from './client-connection.ts';
 import { type TextFileReader, watchFiles } from './file-watcher.ts';
-import { readSecretConfigText, readSecretText, validatePemTexts } from './secret-files.ts';
+import {
+  findCertifiedName,
+  readSecretConfigText,
+  readSecretText,
+  validatePemTexts,
+} from './secret-files.ts';
+
+const INLINE_CONFIG_NAME = 'the inline client configuration';
 
 interface LoadedClientConfig {
   readonly config: HttpClientConfig;
@@ -16,8 +23,9 @@ interface LoadedClientConfig {
  * Loads TLS settings and credentials from a file in Prometheus' HTTP client format, and reloads it
  * when it changes. Rejects if the file is unreadable or invalid.
  */
-export async function watchClientConfig(path: string, onError: (reason: string) => void) {
-  const files = await watchFiles((read) => readClientFiles(path, read), {
+export async function watchClientConfig(source: string, onError: (reason: string) => void) {
+  const path = isInlineClientConfig(source) ? INLINE_CONFIG_NAME : source;
+  const files = await watchFiles((read) => readClientFiles(source, read), {
     async reload({ current, load }) {
       const next = await load();
       validateCredentials(path, next);
@@ -67,24 +75,44 @@ function listProtections({ tls, authorization }: HttpClientConfig): string[] {
 }
 
 /** Reads a client configuration file and the certificates and password that it references. */
-export async function loadClientConfig(path: string): Promise<HttpClientConfig> {
-  return (await readClientFiles(path, readRegularFile)).config;
+export async function loadClientConfig(
+  source: string,
+  read: TextFileReader = readRegularFile,
+): Promise<HttpClientConfig> {
+  return (await readClientFiles(source, read)).config;
 }
 
-async function readClientFiles(path: string, read: TextFileReader): Promise<LoadedClientConfig> {
-  const { tls, basicAuth, token } = readClientConfig(path, await readSecretConfigText(path, read));
+async function readClientFiles(source: string, read: TextFileReader): Promise<LoadedClientConfig> {
+  if (!isInlineClientConfig(source))
+    return await resolveClientConfig(source, await readSecretConfigText(source, read), read);
+  // `inject --pod-login` cannot check that a Secret has a key. A missing file counts as empty, because a
+  // sidecar that fails to start would keep a working server unready.
+  return await resolveClientConfig(INLINE_CONFIG_NAME, source, (path, maxBytes) =>
+    read(path, maxBytes).catch(() => ''),
+  );
+}
+
+async function resolveClientConfig(
+  path: string,
+  text: string,
+  read: TextFileReader,
+): Promise<LoadedClientConfig> {
+  const { tls, basicAuth, token } = readClientConfig(path, text);
   const readSetting = async (name: string, value: InlineOrFileSecret | null = null) =>
     value === null ? undefined : await readSecretText(value, read, `${path}: ${name}`);
   const ca = await readSetting('tls_config.ca_file', tls?.ca);
   const cert = await readSetting('tls_config.cert_file', tls?.cert);
   const key = await readSetting('tls_config.key_file', tls?.key);
+  const serverCert = await readSetting('tls_config.server_cert_file', tls?.serverCert);
+  const serverName = tls?.serverName ?? (serverCert ? findCertifiedName(serverCert) : null);
+  const username = (await readSetting('basic_auth.username_file', basicAuth?.username)) ?? '';
   const secret =
     (await readSetting('basic_auth.password_file', basicAuth?.password)) ??
     (await readSetting('authorization.credentials_file', token?.credentials)) ??
     '';
   const authorization =
     token === null
-      ? basicAuth && encodeBasicAuth(basicAuth.username, secret.trimEnd())
+      ? basicAuth && encodeBasicAuth(username.trimEnd(), secret.trimEnd())
       : `${token.type} ${secret.trim()}`;
   if (authorization !== null && /[^ -~]/.test(authorization)) {
     throw new Error(
@@ -93,7 +121,7 @@ async function readClientFiles(path: string, read: TextFileReader): Promise<Load
   }
   return {
     config: {
-      tls: tls && { ca, cert, key, serverName: tls.serverName, isUnverified: tls.isUnverified },
+      tls: tls && { ca, cert, key, serverName, isUnverified: tls.isUnverified },
       authorization,
     },
     isSecretEmpty: authorization !== null && secret.trim() === '',

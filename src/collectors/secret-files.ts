@@ -67,6 +67,16 @@ export function validatePemTexts({ ca, cert, key }: PemTexts, where: string): vo
     throw new Error(`${where}: the key is invalid or does not match the certificate`);
 }
 
+/** Returns a host name or address for which a certificate is valid, or null if there is none. */
+export function findCertifiedName(text: string): string | null {
+  const certificate = parseFirstCertificate(text);
+  const name =
+    /(?:^|, )DNS:([\w*.-]+)/.exec(certificate?.subjectAltName ?? '') ??
+    /(?:^|, )IP Address:([\da-f.:]+)/i.exec(certificate?.subjectAltName ?? '') ??
+    /^CN=([\w*.-]+)$/m.exec(certificate?.subject ?? '');
+  return name?.[1]?.replace('*', 'server') ?? null;
+}
+
 /** Returns null if the text has no valid certificate or ends inside a PEM block. */
 function parseFirstCertificate(text: string): X509Certificate | null {
   if (text.split('-----BEGIN ').length !== text.split('-----END ').length) return null;

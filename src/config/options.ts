@@ -365,6 +365,9 @@ export const CLUSTER_INSPECTION_OPTIONS = {
     help: "The number of members, including observers. By default it comes from the servers' own member lists, or else from the StatefulSet's replicas.",
   }),
   mesh: POD_OPTIONS.mesh,
+  podLogin: defineFlag('pod-login', {
+    help: 'Query the servers with the user, password and CA that their pods already refer to. This needs the RBAC permission to get those Secrets, and has no effect if the servers need no login. --server-client-config takes precedence.',
+  }),
   serverClientConfig: STATUS_QUERY_OPTIONS.serverClientConfig,
 };
 
@@ -452,7 +455,7 @@ export const INJECT_OPTIONS = {
     help: 'Add quorum-probe as a native sidecar container (Kubernetes 1.29 and newer).',
   }),
   ask: defineOption('ask', STATUS_QUERY_OPTIONS.ask.type, {
-    help: `The status sources that the sidecar queries over the network: ${QUERY_SOURCES.join(', ')}. The default is envoy, plus server with --gate or --server-client-secret, and peers with --hold or --gate (unless --web-config-secret is set). envoy has no effect in a pod without an Istio proxy.`,
+    help: `The status sources that the sidecar queries over the network: ${QUERY_SOURCES.join(', ')}. The default is envoy, plus server with --gate or a login from --pod-login or --server-client-secret, and peers with --hold or --gate (unless --web-config-secret is set). envoy has no effect in a pod without an Istio proxy.`,
   }),
   listenHealth: defineOption('listen-health', createScalarOptionType(parsePort, 'PORT'), {
     help: "A separate port for the kubelet's probes and the preStop hook of --hold. It serves only health endpoints and never requires TLS or a password.",
@@ -471,6 +474,9 @@ export const INJECT_OPTIONS = {
     help: "The host names or IP addresses of all members. Set this if the members differ from the StatefulSet's pods and cannot be read from the manifest.",
   }),
   observers: ENSEMBLE_OPTIONS.observers,
+  podLogin: defineFlag('pod-login', {
+    help: "Give the sidecar the user, password and CA that the server's container already refers to. That login is usually an administrator's. The option has no effect if the server needs no login. --server-client-secret takes precedence.",
+  }),
   serverClientSecret: defineOption(
     'server-client-secret',
     createScalarOptionType(parseSecretName, 'NAME'),

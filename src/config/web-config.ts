@@ -139,6 +139,22 @@ export function readClientConfig(file: string, text: string) {
   };
 }
 
+/**
+ * Whether an option contains a client configuration as JSON instead of a path. A configuration with a
+ * password, token or private key does not qualify, because arguments and pod specs are not secret.
+ */
+export function isInlineClientConfig(value: string): boolean {
+  if (!value.startsWith('{"')) return false;
+  try {
+    const { tls, basicAuth, token } = readClientConfig('', value);
+    return [tls?.key, basicAuth?.password, token?.credentials].every(
+      (one) => one?.kind !== 'inline',
+    );
+  } catch {
+    return false;
+  }
+}
+
 function parseClientTls(source: ConfigSource, mapping: Mapping) {
   const fields = createFieldReader(mapping, { source, at: 'tls_config' }, [
     'ca',
@@ -148,6 +164,7 @@ function parseClientTls(source: ConfigSource, mapping: Mapping) {
     'key',
     'key_file',
     'server_name',
+    'server_cert_file',
     'insecure_skip_verify',
   ]);
   const [cert, key] = [fields.pem('cert'), fields.pem('key')];
@@ -163,15 +180,17 @@ function parseClientTls(source: ConfigSource, mapping: Mapping) {
     ca: fields.pem('ca'),
     /** The name that the server's certificate must have. `null` means the member's host name. */
     serverName: fields.text('server_name'),
+    /** A copy of the server's certificate, which provides the name if `serverName` is null. */
+    serverCert: fields.pem('server_cert'),
     isUnverified: fields.flag('insecure_skip_verify'),
   };
 }
 
 function parseBasicAuth(source: ConfigSource, mapping: Mapping) {
-  const known = ['username', 'password', 'password_file'];
+  const known = ['username', 'username_file', 'password', 'password_file'];
   const fields = createFieldReader(mapping, { source, at: 'basic_auth' }, known);
   return {
-    username: fields.text('username') ?? fields.fail('username', 'is missing'),
+    username: fields.pem('username') ?? fields.fail('username', 'is missing'),
     password: fields.pem('password') ?? fields.fail('password_file', 'is missing'),
   };
 }

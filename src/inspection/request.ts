@@ -16,6 +16,8 @@ export interface DetectionOverrides {
   readonly observers: readonly string[];
   readonly size: number | null;
   readonly mesh: EvaluationSettings['mesh'];
+  /** True for `--pod-login`, with which `addPodLogin` sets `serverClient`. */
+  readonly podLogin?: boolean;
   /** TLS settings and credentials for the status requests to the servers. */
   readonly serverClient?: HttpClientConfig | undefined;
 }

@@ -319,6 +319,7 @@ export const parseServices = createSelector(service);
 export const parseDisruptionBudgets = createSelector(disruptionBudget);
 export const parseEndpointSlices = createSelector(endpointSlice);
 export const parseConfigMaps = createSelector(configMap);
+export const parseSecrets = createSelector(configMap.extend({ kind: z.literal('Secret') }));
 export const parseControllerRevisions = createSelector(controllerRevision);
 export const parsePeerAuthentications = createSelector(peerAuthentication);
 export const parseNamespaces = createSelector(

@@ -8,10 +8,10 @@ import {
   readDeclaredWeights,
 } from '../profiles/from-settings.ts';
 import { OPERATORS } from '../profiles/operators.ts';
-import { listAccessRequirements } from '../profiles/status-access.ts';
 import { hasMajority, warnAboutDisruptionBudgets, warnAboutTooFewVoters } from './availability.ts';
 import { listMissingConfigMaps, listServerSettings, type Manifests } from './declared-config.ts';
 import { listHeldContainers } from './hold.ts';
+import { adviseOnLogin, hasLogin, needsStatusForVoters } from './login.ts';
 import { listAppContainers, type StatefulSet } from './manifest.ts';
 import { suggestConnectRetryEnvoyFilter } from './mesh.ts';
 import { type Advice, createNote } from './messages.ts';
@@ -157,14 +157,13 @@ function adviseOnAutoscaler(set: StatefulSet, objects: readonly unknown[]): Advi
  * Warns that the sidecar may be unable to tell voters from replicas. In some systems only the current
  * masters vote, and a manifest cannot show which pods those are.
  */
-function adviseOnNonVotingReplicas({ profile, ask, overrides }: SidecarPlan): Advice {
-  const { quorum, title } = getBuiltInProfile(profile);
-  const hasMovingVotes = quorum.kind === 'pairwise' && quorum.voters === 'moving';
-  if (!hasMovingVotes || overrides.QUORUM_PROBE_OBSERVERS !== undefined) return null;
+function adviseOnNonVotingReplicas(plan: SidecarPlan): Advice {
+  if (!needsStatusForVoters(plan) || hasLogin(plan)) return null;
+  const { title } = getBuiltInProfile(plan.profile);
   const consequence =
     'does not know the voters among more than three nodes. It then reports no margin, so the alerts on the margin cannot fire, and a node can stay ready although the cluster is down';
-  return ask.includes('server')
-    ? `only masters vote in ${title}, and replicas have no vote, so the sidecar queries the server for the current masters. If the server requires a password or TLS, add --server-client-secret. Without a login, the sidecar ${consequence}. Use --gate only if the sidecar can log in`
+  return plan.ask.includes('server')
+    ? `only masters vote in ${title}, and replicas have no vote, so the sidecar queries the server for the current masters. If the server requires a password or TLS, the sidecar needs a login from --pod-login or --server-client-secret. Without a login, the sidecar ${consequence}. Use --gate only if the sidecar can log in`
     : `only masters vote in ${title}, but the sidecar ${consequence}. Add --ask=server so that the sidecar queries the server for the current masters, or list the non-voting replicas in --observers`;
 }
 
@@ -182,22 +181,15 @@ function warnAboutTiebreaker(
   );
 }
 
-/** Warns if the sidecar cannot read the server's status, or needs the status but does not request it. */
+/** Warns if the sidecar needs the server's status but does not request it. */
 function adviseOnStatusRequests(
   set: StatefulSet,
-  { profile, ask, serverClientSecret }: SidecarPlan,
+  { profile, ask }: SidecarPlan,
   manifests: Manifests,
 ): readonly Advice[] {
   if (getBuiltInProfile(profile).status === undefined) return [];
   const settings = listServerSettings(set, profile, manifests);
-  const needs = [...listAccessRequirements(profile, settings)].map(
-    ([requirement, name]) => `${requirement} (${name} is set)`,
-  );
   return [
-    needs.length > 0 &&
-      serverClientSecret === null &&
-      (ask.includes('server') || ask.includes('srvr')) &&
-      `the sidecar needs ${needs.join(' and ')} to read the server's status. Without them, it judges the server mainly by its connections, and the server may log the rejected requests. Add --server-client-secret`,
     !ask.includes('server') &&
       readDeclaredWeights(profile, settings).size > 0 &&
       'the server configuration has groups or weights, but the sidecar will count a simple majority. Add server to --ask so that the sidecar reads them from the server',
@@ -266,19 +258,16 @@ function adviseOnServerContainer(set: StatefulSet, plan: SidecarPlan): readonly 
 }
 
 /**
- * Returns reminders about what the quorum-probe sidecar needs in order to start: the files in its
+ * Returns reminders about what the quorum-probe sidecar needs: a login, the files in its
  * Secrets, and an image in a registry.
  */
-export function listSidecarPrerequisiteWarnings({
-  webConfigSecret,
-  serverClientSecret,
-  ask,
-  image,
-}: SidecarPlan): readonly Advice[] {
+export function listSidecarPrerequisiteWarnings(plan: SidecarPlan): readonly Advice[] {
+  const { webConfigSecret, serverClientSecret, ask, image } = plan;
   const webFiles = ask.includes('peers')
     ? `${WEB_CONFIG_SECRET_KEYS.web} and ${WEB_CONFIG_SECRET_KEYS.peers}`
     : WEB_CONFIG_SECRET_KEYS.web;
   return [
+    adviseOnLogin(plan),
     webConfigSecret !== null &&
       `Secret ${webConfigSecret} must contain ${webFiles} and the files referenced there, such as certificates. Otherwise the sidecar does not start. Prometheus needs matching TLS settings and credentials to scrape port ${SIDECAR_HTTP_PORT}`,
     serverClientSecret !== null &&

@@ -7,6 +7,7 @@ import {
   parseDisruptionBudgets,
   type ServiceObject,
 } from '../kubernetes/objects.ts';
+import { deriveServerAccess, type ServerAccess } from '../kubernetes/pod-login.ts';
 import { listConfigMapNames, listDeclaredPorts, summarizeContainer } from '../kubernetes/pods.ts';
 import { readServerSettings } from '../kubernetes/server-settings.ts';
 import { POD_NAME_LABEL } from '../kubernetes/stateful-set.ts';
@@ -120,6 +121,17 @@ export function readServerConfigFromManifests(
     members: deriveMembers(set, profileName, settings.flat(), manifests),
     namesPorts: isDeclared || unclear.length > 0,
   };
+}
+
+/** Determines what a status request to the StatefulSet's servers needs, and where its pods have that. */
+export function readServerAccess(
+  set: StatefulSet,
+  profileName: string,
+  manifests: Manifests,
+): ServerAccess {
+  return deriveServerAccess(profileName, set.spec.template.spec, (container) =>
+    readSettings(set, container, manifests).flat(),
+  );
 }
 
 /** Lists all settings of the monitored server that the manifests state. */

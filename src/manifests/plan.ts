@@ -5,6 +5,7 @@ import {
   portOverrideOptionType,
   validatePortOverrides,
 } from '../config/values.ts';
+import type { ServerAccess } from '../kubernetes/pod-login.ts';
 import { CONTAINER_NAME, summarizeContainer } from '../kubernetes/pods.ts';
 import { isTestedAgainstRealServers } from '../model/profile.ts';
 import type { StatusQueryTarget } from '../model/settings.ts';
@@ -18,10 +19,12 @@ import {
   listServerSettings,
   type Manifests,
   NO_ENV_OVERRIDES,
+  readServerAccess,
   readServerConfigFromManifests,
   summarizeContainersWithConfigMaps,
 } from './declared-config.ts';
 import { listHeldContainers } from './hold.ts';
+import { assertGateHasLogin } from './login.ts';
 import {
   findServerContainer,
   formatObjectName,
@@ -208,7 +211,16 @@ export function planInjection(
     firstOrdinal: ordinals?.start ?? 0,
     overrides: { ...derived, ...manual },
   };
-  const plan = resolveSidecarSettings(title, profile, options, membership, chooseDefaultUid(set));
+  const access = readServerAccess(set, profile, manifests);
+  const plan = resolveSidecarSettings(
+    title,
+    profile,
+    options,
+    membership,
+    chooseDefaultUid(set),
+    access,
+  );
+  assertGateHasLogin(title, plan);
   if (plan.uid === null && set.spec.template.spec.securityContext?.runAsUser === 0) {
     throw new UsageError(
       `${title}: --run-as-user=none: the sidecar would inherit runAsUser: 0 from the pod and fail to start, because it sets runAsNonRoot; set --run-as-user to a non-root uid`,
@@ -251,6 +263,7 @@ export function resolveSidecarSettings(
   options: AddSidecarOptions,
   members: MembershipConfig,
   defaultUid: number | null,
+  access?: ServerAccess,
 ): SidecarPlan {
   const profile = getBuiltInProfile(profileName);
   const { ask, gate, hold, webConfigSecret, serverClientSecret, runAsUser } = options;
@@ -270,7 +283,8 @@ export function resolveSidecarSettings(
     );
   }
   const defaultSources: StatusQueryTarget[] = [];
-  if (gate || serverClientSecret !== null) defaultSources.push('server');
+  const hasPodLogin = options.podLogin && access?.kind === 'derived';
+  if (gate || hasPodLogin || serverClientSecret !== null) defaultSources.push('server');
   // With `--web-config-secret`, `--gate` does not enable queries between sidecars. These queries
   // would need the credentials in peers.yaml, and the Secret may lack that file.
   if (hold || (gate && webConfigSecret === null)) defaultSources.push('peers');
@@ -286,6 +300,7 @@ export function resolveSidecarSettings(
     uid: runAsUser === 'none' ? null : (runAsUser ?? defaultUid),
     ask: ask?.filter((source) => source !== 'srvr' || profile.ownWord === 'srvr') ?? defaultSources,
     extendsStoredAsk,
+    access,
   };
 }
 

@@ -1,3 +1,9 @@
+import {
+  formatClientConfig,
+  POD_LOGIN_FOLDER,
+  type PodLogin,
+  type ServerAccess,
+} from '../kubernetes/pod-login.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
 import type { StatusQueryTarget } from '../model/settings.ts';
 
@@ -52,6 +58,8 @@ export interface SidecarOptions {
    * server in its pod, or `null` if none are needed.
    */
   readonly serverClientSecret: string | null;
+  /** Whether the sidecar may use the login of the server's container (`--pod-login`). */
+  readonly podLogin?: boolean;
 }
 
 /**
@@ -77,6 +85,8 @@ export interface SidecarPlan extends SidecarOptions, MembershipConfig {
   readonly extendsStoredAsk: boolean;
   /** The container's user and group ID, or `null` to leave them to the pod, the image or the platform. */
   readonly uid: number | null;
+  /** What the server's status request needs. It is undefined if the pod template is not known. */
+  readonly access?: ServerAccess | undefined;
 }
 
 /** The path of a field in a StatefulSet. A list entry is addressed by its `name`. */
@@ -94,6 +104,7 @@ export const SIDECAR_USER_ID = 65_532;
 export const SERVICE_ACCOUNT_TOKEN_MASK_VOLUME_NAME = 'quorum-probe-no-token';
 const WEB_VOLUME_NAME = 'quorum-probe-web';
 const SERVER_VOLUME_NAME = 'quorum-probe-server';
+const LOGIN_VOLUME_NAME = 'quorum-probe-login';
 const WEB_FOLDER = '/etc/quorum-probe/web';
 const SERVER_FOLDER = '/etc/quorum-probe/server';
 /**
@@ -142,6 +153,7 @@ export const SIDECAR_FIELD_PATHS: readonly FieldPath[] = [
   [...POD_SPEC_PATH, 'volumes', SERVICE_ACCOUNT_TOKEN_MASK_VOLUME_NAME],
   [...POD_SPEC_PATH, 'volumes', WEB_VOLUME_NAME],
   [...POD_SPEC_PATH, 'volumes', SERVER_VOLUME_NAME],
+  [...POD_SPEC_PATH, 'volumes', LOGIN_VOLUME_NAME],
 ];
 
 /**
@@ -202,19 +214,50 @@ export const SERVICE_ACCOUNT_TOKEN_MASK_VOLUME: JsonObject = {
   downwardAPI: {},
 };
 
+/** Returns the pod's login if the sidecar both may use it and has a use for it. */
+export function getMountedLogin({
+  podLogin,
+  serverClientSecret,
+  ask,
+  access,
+}: SidecarPlan): PodLogin | null {
+  const isWanted = podLogin && serverClientSecret === null && ask.includes('server');
+  return isWanted && access?.kind === 'derived' ? access.login : null;
+}
+
+/**
+ * Projects single keys, because a Secret can also contain private keys and other passwords. The keys
+ * are optional, because a volume that cannot be mounted would keep the server from starting.
+ */
+function buildLoginVolumeSource({ files }: PodLogin): JsonObject {
+  const sources = files.map(({ kind, name, key, file }) => ({
+    [kind]: { name, optional: true, items: [{ key, path: file }] },
+  }));
+  return { projected: { sources } };
+}
+
 function listSecretMounts(plan: SidecarPlan) {
+  const login = getMountedLogin(plan);
+  const buildSource = (secretName: string | null): JsonObject | null =>
+    secretName === null ? null : { secret: { secretName } };
   return [
-    { name: WEB_VOLUME_NAME, mountPath: WEB_FOLDER, secretName: plan.webConfigSecret },
-    { name: SERVER_VOLUME_NAME, mountPath: SERVER_FOLDER, secretName: plan.serverClientSecret },
-  ].filter(({ secretName }) => secretName !== null);
+    { name: WEB_VOLUME_NAME, mountPath: WEB_FOLDER, source: buildSource(plan.webConfigSecret) },
+    {
+      name: SERVER_VOLUME_NAME,
+      mountPath: SERVER_FOLDER,
+      source: buildSource(plan.serverClientSecret),
+    },
+    {
+      name: LOGIN_VOLUME_NAME,
+      mountPath: POD_LOGIN_FOLDER,
+      source: login && buildLoginVolumeSource(login),
+    },
+  ].filter(({ source }) => source !== null);
 }
 
 /** Builds the volumes that the sidecar mounts. */
 export function buildVolumes(plan: SidecarPlan): readonly JsonObject[] {
-  const secrets = listSecretMounts(plan).map(({ name, secretName }) => ({
-    name,
-    secret: { secretName },
-  }));
+  const secrets = listSecretMounts(plan).map(({ name, source }) => ({ name, ...source }));
   return [SERVICE_ACCOUNT_TOKEN_MASK_VOLUME, ...secrets];
 }
 
@@ -316,6 +359,7 @@ export function buildSidecarContainer(plan: SidecarPlan): JsonObject {
 function buildEnv(plan: SidecarPlan): readonly JsonObject[] {
   const { overrides, firstOrdinal, ask, healthPort, webConfigSecret } = plan;
   const askVariable = plan.extendsStoredAsk ? 'QUORUM_PROBE_ALSO_ASK' : 'QUORUM_PROBE_ASK';
+  const login = getMountedLogin(plan);
   const byService = overrides.QUORUM_PROBE_MEMBERS === undefined;
   const values: Readonly<Record<string, string | false | null | undefined>> = {
     QUORUM_PROBE_PROFILE: plan.profile,
@@ -337,7 +381,9 @@ function buildEnv(plan: SidecarPlan): readonly JsonObject[] {
       ask.includes('peers') &&
       `${WEB_FOLDER}/${WEB_CONFIG_SECRET_KEYS.peers}`,
     QUORUM_PROBE_SERVER_CLIENT_CONFIG:
-      plan.serverClientSecret !== null && `${SERVER_FOLDER}/${SERVER_CREDENTIALS_SECRET_KEY}`,
+      plan.serverClientSecret === null
+        ? login && formatClientConfig(login)
+        : `${SERVER_FOLDER}/${SERVER_CREDENTIALS_SECRET_KEY}`,
     // BOOTSTRAP=false tells the sidecar that a missing DNS record means a missing pod. This holds
     // with `--gate`, because `--gate` requires a Service that also publishes unready pods.
     QUORUM_PROBE_BOOTSTRAP: plan.gate && 'false',

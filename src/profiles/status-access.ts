@@ -1,26 +1,44 @@
 import type { ServerConfigSetting } from './from-settings.ts';
 
 /** What the probe needs in order to read a server's status. */
-export type AccessRequirement = 'TLS settings' | 'credentials';
+export type AccessRequirement = 'TLS settings' | 'credentials' | 'SASL';
 
-interface AccessRule {
-  readonly needs: AccessRequirement;
+interface SettingPattern {
   readonly key: RegExp;
   readonly value: RegExp;
-  /** The rule does not apply if this setting exists, because the status is also available without `needs`. */
-  readonly unless?: { readonly key: RegExp; readonly value: RegExp };
 }
+
+/** A rule applies if a setting matches, or if the image protects the status by default. */
+type AccessRule = (SettingPattern | { readonly image: RegExp }) & {
+  readonly needs: AccessRequirement;
+  /** The rule does not apply if one of these settings exists, because the status is then available without `needs`. */
+  readonly unless?: SettingPattern | readonly SettingPattern[];
+};
 
 const ON = /^(?:true|yes|on|1)$/i;
 const OFF = /^(?:false|no|off|0)$/i;
 const SET = /\S/;
+/**
+ * Excludes a command substitution without a fixed path. Scripts copy an optional password file into
+ * a variable that way, so only the variable that names the file shows that there is a password.
+ */
+const PASSWORD = /^(?!\$\((?!\w+\))[^/]*$|`[^/]*$)\s*\S/;
 const PORT = /^[1-9]\d*$/;
 
+const OPENSEARCH_IMAGE = /(?:^|\/)opensearchproject\/opensearch(?:[:@]|$)/;
+const OPENSEARCH_SECURITY_OFF = {
+  key: /^(?:disable\.security\.plugin|plugins\.security\.disabled)$/,
+  value: ON,
+};
+const OPENSEARCH_HTTPS = /^plugins\.security\.ssl\.http\.enabled$/;
+const OPENSEARCH_DEMO_OFF = { key: /^disable\.install\.demo\.config$/, value: ON };
+
 const REDIS_RULES: readonly AccessRule[] = [
+  { needs: 'credentials', key: /(?:^|\.)requirepass$/, value: SET },
   {
     needs: 'credentials',
-    key: /(?:^|\.)requirepass$|^(?:redis|valkey)\.(?:sentinel\.)?password(?:\.file)?$/,
-    value: SET,
+    key: /^(?:redis|valkey)\.(?:sentinel\.)?password(?:\.file)?$/,
+    value: PASSWORD,
   },
   {
     needs: 'TLS settings',
@@ -46,14 +64,14 @@ const ACCESS_RULES: Readonly<Record<string, readonly AccessRule[]>> = {
     {
       needs: 'credentials',
       key: /^cassandra\.password(?:\.file)?$/,
-      value: SET,
+      value: PASSWORD,
       unless: { key: /(?:^|\.)authenticator$/, value: /AllowAll/ },
     },
     { needs: 'TLS settings', key: /(?:^|\.)client\.encryption(?:\.options\.enabled)?$/, value: ON },
   ],
   etcd: [
     { needs: 'TLS settings', key: /(?:^|\.)listen\.client\.urls$/, value: /^(?!.*http:).*https:/ },
-    { needs: 'credentials', key: /^etcd\.root\.password(?:\.file)?$/, value: SET },
+    { needs: 'credentials', key: /^etcd\.root\.password(?:\.file)?$/, value: PASSWORD },
   ],
   consul: [
     { needs: 'credentials', key: /(?:^|\.)acl\.default\.policy$/, value: /^deny$/ },
@@ -68,26 +86,40 @@ const ACCESS_RULES: Readonly<Record<string, readonly AccessRule[]>> = {
     },
   ],
   elasticsearch: [
+    { needs: 'TLS settings', key: /^elasticsearch\.enable\.rest\.tls$/, value: ON },
+    { needs: 'credentials', key: /^elasticsearch\.enable\.security$/, value: ON },
     { needs: 'TLS settings', key: /^xpack\.security\.http\.ssl\.enabled$/, value: ON },
     { needs: 'credentials', key: /^xpack\.security\.enabled$/, value: ON },
     {
       needs: 'credentials',
       key: /^elastic\.password(?:\.file)?$/,
-      value: SET,
+      value: PASSWORD,
       unless: { key: /^xpack\.security\.enabled$/, value: OFF },
     },
   ],
   opensearch: [
-    { needs: 'TLS settings', key: /^plugins\.security\.ssl\.http\.enabled$/, value: ON },
+    // The image's entrypoint installs a demo configuration with HTTPS and a login.
+    {
+      needs: 'TLS settings',
+      image: OPENSEARCH_IMAGE,
+      unless: [OPENSEARCH_SECURITY_OFF, OPENSEARCH_DEMO_OFF, { key: OPENSEARCH_HTTPS, value: OFF }],
+    },
+    { needs: 'credentials', image: OPENSEARCH_IMAGE, unless: OPENSEARCH_SECURITY_OFF },
+    { needs: 'TLS settings', key: OPENSEARCH_HTTPS, value: ON, unless: OPENSEARCH_SECURITY_OFF },
     {
       needs: 'credentials',
       key: /^opensearch\.initial\.admin\.password$/,
-      value: SET,
-      unless: { key: /^(?:disable\.security\.plugin|plugins\.security\.disabled)$/, value: ON },
+      value: PASSWORD,
+      unless: OPENSEARCH_SECURITY_OFF,
     },
   ],
   nats: [{ needs: 'TLS settings', key: /^https\.port$/, value: PORT }],
   'kafka-kraft': [
+    {
+      needs: 'SASL',
+      key: /(?:^|\.)listener\.security\.protocol\.map$/,
+      value: /(?:^|,)\s*CONTROLLER:SASL_/i,
+    },
     {
       needs: 'TLS settings',
       key: /(?:^|\.)listener\.security\.protocol\.map$/,
@@ -99,19 +131,23 @@ const ACCESS_RULES: Readonly<Record<string, readonly AccessRule[]>> = {
 };
 
 /**
- * Lists what the probe needs to read the status of a server with these settings, and the name of
- * the setting that shows each need. The values are not returned, because they may be passwords.
+ * Lists what the probe needs to read the status of a server with these settings, and the evidence
+ * for each need. The settings' values are not returned, because they may be passwords.
  */
 export function listAccessRequirements(
   profile: string,
   settings: readonly ServerConfigSetting[],
+  image: string,
 ): ReadonlyMap<AccessRequirement, string> {
-  const find = ({ key, value }: Pick<AccessRule, 'key' | 'value'>) =>
+  const find = ({ key, value }: SettingPattern) =>
     settings.find((setting) => key.test(setting.key) && value.test(setting.value));
   return new Map(
-    (ACCESS_RULES[profile] ?? []).flatMap((rule) => {
-      const found = rule.unless !== undefined && find(rule.unless) ? undefined : find(rule);
-      return found === undefined ? [] : [[rule.needs, found.name] as const];
+    (ACCESS_RULES[profile] ?? []).flatMap((rule): [AccessRequirement, string][] => {
+      if ([rule.unless ?? []].flat().some(find)) return [];
+      if ('image' in rule)
+        return rule.image.test(image) ? [[rule.needs, "the image's default"]] : [];
+      const found = find(rule);
+      return found === undefined ? [] : [[rule.needs, `${found.name} is set`]];
     }),
   );
 }

@@ -14,7 +14,7 @@ export interface AccessProblem {
 }
 
 const LOGIN_FIX =
-  "Set --server-client-config to a login and TLS settings with which rollout may read the servers' status.";
+  "Add --pod-login to use the pods' own login, or set --server-client-config to a login and TLS settings with which rollout may read the servers' status.";
 
 export function findAccessProblem(
   inspection: EnsembleInspectionResult,

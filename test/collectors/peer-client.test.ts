@@ -73,3 +73,45 @@ test('no mistake in a client configuration puts the secret in the error', async 
     isWithoutSecret,
   );
 });
+
+test('an inline configuration starts without its files, and follows them', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-login-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const [user, password] = [join(folder, 'user'), join(folder, 'password')];
+  const errors: string[] = [];
+  const client = await watchClientConfig(
+    JSON.stringify({ basic_auth: { username_file: user, password_file: password } }),
+    (reason) => errors.push(reason),
+  );
+  assert.match(errors.join(), /the password or token is empty/);
+  writeFileSync(user, 'root\n');
+  for (const text of ['first', 'the second']) {
+    writeFileSync(password, text);
+    await client.poll();
+    assert.equal(client.value().authorization, `Basic ${btoa(`root:${text}`)}`);
+  }
+});
+
+test('an inline configuration must not contain a password', async () => {
+  await assert.rejects(
+    loadClientConfig('{"basic_auth":{"username":"a","password":"b"}}'),
+    /given as text/,
+  );
+});
+
+test('server_cert_file provides the name to verify', {
+  skip: skipWithout('openssl'),
+}, async (t) => {
+  const authority = createCertificateAuthority(t);
+  for (const [names, expected] of [
+    ['IP:127.0.0.2,DNS:db.example', 'db.example'],
+    ['DNS:*.db.example', 'server.db.example'],
+    ['IP:127.0.0.2', '127.0.0.2'],
+  ] as const) {
+    const { cert } = authority.issue('db', names);
+    const { tls } = await loadClientConfig(
+      JSON.stringify({ tls_config: { ca_file: authority.ca, server_cert_file: cert } }),
+    );
+    assert.deepEqual([tls?.serverName, tls?.isUnverified], [expected, false]);
+  }
+});

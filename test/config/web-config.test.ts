@@ -113,9 +113,13 @@ basic_auth:
       cert: null,
       key: null,
       serverName: 'probe',
+      serverCert: null,
       isUnverified: false,
     },
-    basicAuth: { username: 'alice', password: { kind: 'file', path: '/etc/secret' } },
+    basicAuth: {
+      username: { kind: 'inline', text: 'alice' },
+      password: { kind: 'file', path: '/etc/secret' },
+    },
     token: null,
   });
 });

@@ -156,7 +156,7 @@ const CASES: readonly [string, Setup, events: string, output: RegExp][] = [
     'refuses at once without a login',
     { replies: NO_LOGIN },
     '',
-    /^Error: refusing.*: Set --server-client-config.*=primary-not-moved \(which can lose.*\)\.$/,
+    /^Error: refusing.*: Add --pod-login.*--server-client-config.*=primary-not-moved \(which can lose.*\)\.$/,
   ],
   [
     'does not take an unreadable status for a moved role',

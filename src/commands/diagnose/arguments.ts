@@ -34,6 +34,7 @@ const CLUSTER_OPTIONS = [
   OPTIONS.kubeconfig,
   OPTIONS.as,
   OPTIONS.asGroup,
+  OPTIONS.podLogin,
   OPTIONS.serverClientConfig,
   OPTIONS.debugImage,
   OPTIONS.save,

@@ -2,6 +2,7 @@ import { UsageError } from '../../config/usage-error.ts';
 import type { EnsembleDiagnosis, Health } from '../../inspection/analyze/schema.ts';
 import { deriveChangeHistory } from '../../inspection/collect/changes.ts';
 import { applyDetectionOverrides } from '../../inspection/collect/collect.ts';
+import { addPodLogin } from '../../inspection/collect/fetch-login.ts';
 import { loadCollectedData, saveCollectedData } from '../../inspection/collect/folder.ts';
 import type { DataCollectionDependencies } from '../../inspection/collect/read-pod.ts';
 import { diagnoseLogFile } from '../../inspection/explain-log.ts';
@@ -61,14 +62,14 @@ async function diagnoseCluster(
   const dependencies =
     io.createDependencies?.(flags) ??
     createDataCollectionDependencies(flags, (text) => io.progress?.(text));
-  const request = {
-    target,
-    debugImage,
-    overrides: settings.overrides,
-    explain: true,
-    findsChanges: true,
-  };
+  const warn = (message: string): void => io.error(`quorum-probe: warning: ${message}\n`);
   const diagnoseOnce = async (): Promise<number> => {
+    // Each diagnosis reads the login again, so that a watch follows a rotated Secret.
+    const overrides = await addPodLogin(dependencies.kubectl, target, settings.overrides, {
+      onMissing: warn,
+      onUnreadable: warn,
+    });
+    const request = { target, debugImage, overrides, explain: true, findsChanges: true };
     const { collection, diagnosis } = await inspectEnsemble(request, dependencies);
     io.progress?.('');
     if (save !== null) {

@@ -63,6 +63,7 @@ function parseAddOptions(given: RawSettings, version: string): AddSidecarOptions
     ask,
     policy,
     webConfigSecret,
+    podLogin: options.podLogin,
     serverClientSecret: options.serverClientSecret,
     onDelete: options.onDelete,
     runAsUser: options.runAsUser,

@@ -1,6 +1,7 @@
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { UsageError } from '../../config/usage-error.ts';
+import { addPodLogin } from '../../inspection/collect/fetch-login.ts';
 import { createDataCollectionDependencies } from '../../inspection/inspect.ts';
 import { createRolloutClusterClient } from '../../rollout/cluster.ts';
 import {
@@ -39,10 +40,17 @@ export async function rollout(args: readonly string[], io: RolloutIo): Promise<n
 }
 
 async function runUntilInterrupted(args: readonly string[], io: RolloutIo): Promise<number> {
-  const settings = await readRolloutArguments(args);
-  const dependencies = createDataCollectionDependencies(settings.flags, (text) =>
-    io.progress?.(text),
-  );
+  const given = await readRolloutArguments(args);
+  const dependencies = createDataCollectionDependencies(given.flags, (text) => io.progress?.(text));
+  const target = { kind: 'statefulset', name: given.name } as const;
+  const overrides = await addPodLogin(dependencies.kubectl, target, given.overrides, {
+    onMissing: (message) => printError(`warning: ${message}`, io),
+    // A missing permission must not turn off the safety checks that need the login.
+    onUnreadable(message) {
+      throw new UsageError(message);
+    },
+  });
+  const settings = { ...given, overrides };
   const { mayStop } = settings;
   const cluster = createRolloutClusterClient(settings, dependencies);
   const engine: RolloutDependencies = {

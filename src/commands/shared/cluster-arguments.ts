@@ -40,6 +40,7 @@ export async function readDetectionOverrides(options: InspectOptions): Promise<D
     observers: options.observers?.map(({ name }) => name) ?? [],
     size: options.ensembleSize,
     mesh: options.mesh ?? 'auto',
+    podLogin: options.podLogin,
     serverClient: await loadFile('--server-client-config', serverClientConfig, loadClientConfig),
   };
 }

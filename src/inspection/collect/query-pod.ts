@@ -191,7 +191,7 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
     return { srvr, server };
   // Report any other failed request as missing data rather than as a server failure, because the
   // fault may be in `kubectl port-forward`.
-  const hint = state === 'unauthorized' ? '; set --server-client-config' : '';
+  const hint = state === 'unauthorized' ? '; set --pod-login or --server-client-config' : '';
   const gap = classifyStatusGap(server.status, serverClient);
   // Any response shows that the port-forward has reached the server.
   const isUnanswered = state === 'unknown' && gap.kind !== 'failed' && gap.kind !== 'unavailable';
@@ -221,9 +221,12 @@ function classifyStatusGap(
   return client === undefined
     ? {
         kind: 'wants-credentials',
-        reason: `${cause}; if the server needs a login or TLS, set --server-client-config`,
+        reason: `${cause}; if the server needs a login or TLS, set --pod-login or --server-client-config`,
       }
-    : { kind: 'rejected', reason: `${cause}; check --server-client-config` };
+    : {
+        kind: 'rejected',
+        reason: `${cause}; check the login from --pod-login or --server-client-config`,
+      };
 }
 
 /** Includes the pod's separate data server in the status requests, if the profile has one. */

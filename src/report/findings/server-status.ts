@@ -176,7 +176,7 @@ function detectRejectedLogin({ observation, settings }: Evaluation): FindingWith
   if (status.state !== 'unauthorized' && status.deniedRequest === undefined) return null;
   const { rejectedLogin } = settings.profile.advice;
   const remedy =
-    'Provide valid read-only credentials with --server-client-config. `inject --server-client-secret` mounts them from a Secret.';
+    'Run `inject --pod-login` to use the login of the server container, or provide valid read-only credentials with --server-client-config. `inject --server-client-secret` mounts them from a Secret.';
   return {
     code: 'server-login-rejected',
     certainty: 'confirmed',
