@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { stringify } from 'yaml';
 import { eventually } from '../../support/eventually.ts';
 import type { Ensemble } from '../harness/ensemble.ts';
 import { startApi } from '../harness/kubernetes.ts';
@@ -17,14 +16,6 @@ export interface Deployment extends Ensemble {
   readonly servers: Servers;
   readonly shell: Shell;
 }
-
-/** The options that pass a login to `inject`, and to `rollout` and `diagnose`. */
-export interface Login {
-  readonly injectFlags: readonly string[];
-  readonly clientFlags: readonly string[];
-}
-
-export const NO_LOGIN: Login = { injectFlags: [], clientFlags: [] };
 
 /** Starts a setup without the sidecar, and waits until it accepts the writer's requests. */
 export async function deploy(setup: Setup, namespace: string): Promise<Deployment> {
@@ -69,27 +60,8 @@ export async function completeStep(
 
 function createCertificate(shell: Shell): Promise<string> {
   return shell.run(`
-    openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=${NAME} -addext subjectAltName=DNS:${NAME} -keyout tls.key -out ca.crt
-    kubectl create secret generic ${NAME}-certs --from-file=ca.crt --from-file=tls.key >/dev/null
+    openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=ca -keyout ca.key -out ca.crt
+    openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=${NAME} -addext subjectAltName=DNS:${NAME} -addext basicConstraints=CA:FALSE -CA ca.crt -CAkey ca.key -keyout tls.key -out tls.crt
+    kubectl create secret generic ${NAME}-certs --from-file=ca.crt,tls.crt,tls.key >/dev/null
     cat ca.crt`);
-}
-
-/** Follows the section "Credentials for the server" of the installation guide. */
-export async function supplyLogin({ setup, shell }: Deployment): Promise<Login> {
-  if (setup.username === null) return NO_LOGIN;
-  const config = {
-    basic_auth: { username: setup.username, password_file: 'password' },
-    ...(setup.usesTls && { tls_config: { ca_file: 'ca.crt', server_name: NAME } }),
-  };
-  const configFile = join(shell.folder, 'server.yaml');
-  writeFileSync(configFile, stringify(config));
-  writeFileSync(join(shell.folder, 'password'), PASSWORD);
-  const files = ['server.yaml', 'password', ...(setup.usesTls ? ['ca.crt'] : [])];
-  await shell.run(
-    `kubectl create secret generic probe-login --from-file=${files.join()} --dry-run=client -o yaml | kubectl apply -f -`,
-  );
-  return {
-    injectFlags: ['--server-client-secret=probe-login'],
-    clientFlags: [`--server-client-config=${configFile}`],
-  };
 }

@@ -9,14 +9,7 @@ import { readCommandBlocks } from '../harness/manual.ts';
 import { type CommandResult, runRollout } from '../harness/rollout-fixture.ts';
 import type { Shell } from '../harness/shell.ts';
 import { countMaxUnready, startTimeline } from '../harness/timeline.ts';
-import {
-  completeStep,
-  type Deployment,
-  type Login,
-  NO_LOGIN,
-  supplyLogin,
-  TARGET,
-} from './deployment.ts';
+import { completeStep, type Deployment, TARGET } from './deployment.ts';
 import { NAME } from './servers.ts';
 import { runUnderWrites } from './writer.ts';
 
@@ -24,6 +17,11 @@ import { runUnderWrites } from './writer.ts';
 const HEALTHY_WITHIN_MS = 60_000;
 const PRINTED_COMMAND =
   /run this command in another terminal:\s*(kubectl exec .*? sh -ec '(?:[^']|'\\'')*')$/s;
+
+/** The options that pass a login to `inject`, `rollout` and `diagnose`. */
+type Login = readonly string[];
+const POD_LOGIN: Login = ['--pod-login'];
+const NO_LOGIN: Login = [];
 
 interface Measurement<Outcome> {
   readonly outcome: Outcome;
@@ -54,19 +52,17 @@ export async function installWithoutLogin(deployment: Deployment): Promise<strin
 }
 
 export async function installWithFailover(deployment: Deployment): Promise<string> {
-  const login = await supplyLogin(deployment);
-  const { outcome, longestGapMs, summary } = await install(deployment, login, ['--failover']);
-  await finishInstallation(deployment, login, outcome);
+  const { outcome, longestGapMs, summary } = await install(deployment, POD_LOGIN, ['--failover']);
+  await finishInstallation(deployment, POD_LOGIN, outcome);
   const { maxGapMs = Number.POSITIVE_INFINITY } = deployment.setup;
   assert.ok(longestGapMs < maxGapMs, `a write gap exceeds ${maxGapMs} ms: ${summary}`);
   return summary;
 }
 
 export async function installWithPrintedCommands(deployment: Deployment): Promise<string> {
-  const login = await supplyLogin(deployment);
   const attempts: ReturnType<Shell['attempt']>[] = [];
   let unread = '';
-  const { outcome, summary } = await install(deployment, login, [], (line) => {
+  const { outcome, summary } = await install(deployment, POD_LOGIN, [], (line) => {
     unread += `\n${line}`;
     const command = PRINTED_COMMAND.exec(unread)?.[1];
     if (command === undefined) return;
@@ -75,7 +71,7 @@ export async function installWithPrintedCommands(deployment: Deployment): Promis
   });
   assert.ok(attempts.length > 0, 'rollout printed no command');
   for (const { code, output } of await Promise.all(attempts)) assert.equal(code, 0, output);
-  await finishInstallation(deployment, login, outcome);
+  await finishInstallation(deployment, POD_LOGIN, outcome);
   return `${summary}, commands: ${attempts.length}`;
 }
 
@@ -106,7 +102,7 @@ async function measure<Outcome>(
 /** Runs the guide's `inject` command that comes before or after `rollout`. */
 function runInject(
   { shell }: Deployment,
-  { injectFlags }: Login,
+  login: Login,
   position: 'before' | 'after',
 ): Promise<string> {
   const [[before, , after] = []] = readCommandBlocks(
@@ -117,7 +113,8 @@ function runInject(
   return shell.run(
     command
       .replace('zookeeper', NAME)
-      .replace(/(?<=--image )\S+/, [IMAGES.probe, ...injectFlags].join(' '))
+      .replace(' --pod-login', '')
+      .replace(/(?<=--image )\S+/, [IMAGES.probe, ...login].join(' '))
       .replace(/ &&$/, ''),
   );
 }
@@ -134,7 +131,7 @@ async function install(
   // Every pod must be outdated, even if an earlier method has installed the same sidecar.
   await deployment.shell.run(`kubectl rollout restart ${TARGET}`);
   const from = timeline.now();
-  const args = [TARGET, '--yes', '--timeout=5m', ...login.clientFlags, ...flags];
+  const args = [TARGET, '--yes', '--timeout=5m', ...login, ...flags];
   const measurement = await measure(deployment, () =>
     runRollout(deployment.namespace, args, { onLine }),
   );
@@ -162,7 +159,7 @@ async function finishInstallation(
   );
   // The diagnosis is not repeated, because a retry would hide a verdict that flaps.
   const diagnosis = await deployment.shell.attempt(
-    `quorum-probe diagnose ${TARGET} ${login.clientFlags.join(' ')}`,
+    `quorum-probe diagnose ${TARGET} ${login.join(' ')}`,
   );
   assert.equal(diagnosis.code, 0, diagnosis.output);
   assert.match(diagnosis.output, /^HEALTHY /m);

@@ -11,7 +11,7 @@ export const NAME = 'db';
 export interface Servers {
   /** The current address of each pod that has one, by the pod's name. */
   readonly addresses: ReadonlyMap<string, string>;
-  /** The self-signed certificate of a setup with TLS. */
+  /** The CA certificate of a setup with TLS. */
   readonly certificate: string | null;
   /** Returns the address of each ready pod in turn, as a Service would. */
   pickAddress(): string;

@@ -18,8 +18,6 @@ export interface Setup {
   readonly name: string;
   readonly manifest: string;
   readonly replicas: number;
-  /** The user of the login, or null if the chart sets no password. */
-  readonly username: string | null;
   readonly usesTls?: true;
   /** Whether `rollout` must evict a pod with the role `leader` last. */
   readonly hasLeader?: true;
@@ -43,7 +41,6 @@ function readManifest(system: string): string {
 }
 
 const REDIS = {
-  username: 'default',
   needsLogin: true,
   assertSynced: assertReplicasSynced,
 } as const;
@@ -75,7 +72,6 @@ export const SETUPS: readonly Setup[] = [
     name: 'zookeeper',
     manifest: readManifest('zookeeper'),
     replicas: 3,
-    username: null,
     hasLeader: true,
     listLanes: listZooKeeperLanes,
   },
@@ -83,7 +79,6 @@ export const SETUPS: readonly Setup[] = [
     name: 'etcd',
     manifest: readManifest('etcd'),
     replicas: 3,
-    username: 'root',
     hasLeader: true,
     initialize: enableAuthentication,
     listLanes: listEtcdLanes,
@@ -92,7 +87,6 @@ export const SETUPS: readonly Setup[] = [
     name: 'elasticsearch',
     manifest: readManifest('elasticsearch'),
     replicas: 3,
-    username: 'admin',
     usesTls: true,
     initialize: createIndex,
     assertSynced: assertGreen,
@@ -102,7 +96,6 @@ export const SETUPS: readonly Setup[] = [
     name: 'cassandra',
     manifest: readManifest('cassandra'),
     replicas: 3,
-    username: 'cassandra',
     initialize: createSchema,
     listLanes: listCassandraLanes,
   },

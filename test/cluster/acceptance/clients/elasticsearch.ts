@@ -18,7 +18,7 @@ function pickNode(servers: Servers) {
     port: 9200,
     servername: NAME,
     ca: servers.certificate ?? assert.fail('the setup has no certificate'),
-    auth: `admin:${PASSWORD}`,
+    auth: `elastic:${PASSWORD}`,
     headers: { 'content-type': 'application/json' },
   };
   return async (method: string, path: string, body?: object): Promise<unknown> => {

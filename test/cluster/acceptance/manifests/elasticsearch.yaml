@@ -30,9 +30,9 @@ spec:
             - -c
             - |
               mkdir -p /tmp/es/config; cd /tmp/es/config; ln -sfn /opt/elasticsearch/modules ../modules
-              for f in /certs/* /opt/elasticsearch/users*; do cat $f >${f##*/}; done
+              for f in /certs/* /opt/elasticsearch/users*; do sed 's/^admin:/elastic:/; s/:admin$/:elastic/' $f >${f##*/}; done
               { env | sed -n 's/^\([a-z]*\.[a-z_.]*\)=/\1: /p'
-                for p in http transport; do printf "xpack.security.$p.ssl.%s\n" 'key: tls.key' 'certificate: ca.crt' 'certificate_authorities: ca.crt' 'verification_mode: certificate'; done
+                printf "xpack.security.transport.ssl.%s\n" 'key: tls.key' 'certificate: tls.crt' 'certificate_authorities: ca.crt' 'verification_mode: certificate'
               } >elasticsearch.yml
               exec java -Xms384m -Xmx384m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp '/opt/elasticsearch:/opt/elasticsearch/lib/*' SecuredNode /tmp/es
           env:
@@ -44,6 +44,10 @@ spec:
             - {name: cluster.routing.allocation.disk.threshold_enabled, value: 'false'}
             - {name: xpack.security.enabled, value: 'true'}
             - {name: xpack.security.http.ssl.enabled, value: 'true'}
+            - {name: xpack.security.http.ssl.key, value: /certs/tls.key}
+            - {name: xpack.security.http.ssl.certificate, value: /certs/tls.crt}
+            - {name: xpack.security.http.ssl.certificate_authorities, value: /certs/ca.crt}
+            - {name: xpack.security.authc.reserved_realm.enabled, value: 'false'} # this image has its superuser in the file realm
             - {name: xpack.security.transport.ssl.enabled, value: 'true'}
             - {name: ELASTIC_PASSWORD, valueFrom: {secretKeyRef: {name: db, key: password}}}
           ports: [{name: http, containerPort: 9200}, {name: transport, containerPort: 9300}]
@@ -52,7 +56,7 @@ spec:
               command:
                 - bash
                 - -c
-                - 'path=_nodes/_local/http; [[ -f /tmp/ok ]] || path="_cluster/health?wait_for_status=green&timeout=1s"; curl -fsk -u "admin:$ELASTIC_PASSWORD" "https://127.0.0.1:9200/$path" && : >/tmp/ok'
+                - 'path=_nodes/_local/http; [[ -f /tmp/ok ]] || path="_cluster/health?wait_for_status=green&timeout=1s"; curl -fsk -u "elastic:$ELASTIC_PASSWORD" "https://127.0.0.1:9200/$path" && : >/tmp/ok'
             initialDelaySeconds: 10
             periodSeconds: 10
             successThreshold: 3
