@@ -17,7 +17,12 @@ import { listMembersWithoutPod } from '../kubernetes/stateful-set.ts';
 import { findRedundancyToRestore } from './data-plan.ts';
 import { formatHandoverCommand, runHandover } from './handover.ts';
 import { EMPTY_ROLLOUT_MEMORY, rememberInspection } from './memory.ts';
-import { RECORD_ANNOTATION, type RolloutRecord } from './record.ts';
+import {
+  RECORD_ANNOTATION,
+  RESTART_ANNOTATION,
+  type RolloutRecord,
+  readRestartUids,
+} from './record.ts';
 import { isRepairing } from './revision-guard.ts';
 import type { RolloutSettings } from './settings.ts';
 import { askSidecarAboutStop, type SidecarAnswer } from './sidecar-veto.ts';
@@ -42,10 +47,10 @@ export interface RolloutClusterClient {
   /** Rejects with a UsageError if the StatefulSet or its pods cannot be read. */
   readState(): Promise<RolloutState>;
   /**
-   * Sets the `restartedAt` annotation on the pod template, as `kubectl rollout restart` does, so
-   * that every pod needs to be replaced.
+   * Records that every pod needs to be replaced. With OnDelete, it sets the `restartedAt` annotation
+   * on the pod template, as `kubectl rollout restart` does. Otherwise it leaves the spec unchanged.
    */
-  markRestart(): Promise<void>;
+  markRestart(state: RolloutState): Promise<void>;
   /**
    * Evicts the pod, and resolves to `null` on success. With `ignoresBudget`, the pod is deleted
    * instead, which no PodDisruptionBudget prevents.
@@ -91,6 +96,7 @@ export function createRolloutClusterClient(
   let own: { readonly record: RolloutRecord | null; readonly isSaved: boolean } | undefined;
   let lastInspection: EnsembleInspectionResult | undefined;
   let latestHandover: Promise<HandoverFailure | null> = Promise.resolve(null);
+  let ownRestartUids: readonly string[] = [];
   let isInterrupted = false;
 
   /**
@@ -128,12 +134,21 @@ export function createRolloutClusterClient(
     );
   }
 
+  function hasRestartFinished(): boolean {
+    const { set, pods } = getInspection().located;
+    const uids = readRestartUids(set);
+    return uids.length > 0 && !pods.some(({ metadata }) => uids.includes(metadata.uid ?? ''));
+  }
+
   /** Returns false if the StatefulSet has changed since `resourceVersion`. */
   async function saveRecord(
     record: RolloutRecord | null,
     resourceVersion?: string,
   ): Promise<boolean> {
-    const annotations = { [RECORD_ANNOTATION]: record && JSON.stringify(record) };
+    const annotations = {
+      [RECORD_ANNOTATION]: record && JSON.stringify(record),
+      ...(hasRestartFinished() && { [RESTART_ANNOTATION]: null }),
+    };
     const result = await patchStatefulSet({ metadata: { resourceVersion, annotations } });
     if (result.kind === 'failed' && result.why === 'conflict') return false;
     own = { record, isSaved: result.kind === 'ok' };
@@ -181,7 +196,14 @@ export function createRolloutClusterClient(
         ),
       );
       memory = rememberInspection(memory, inspection, clock());
-      const context = { memory, acceptedRisks, budgets: await budgets, creationErrors };
+      const restartUids = [...ownRestartUids, ...readRestartUids(located.set)];
+      const context = {
+        memory,
+        acceptedRisks,
+        budgets: await budgets,
+        restartUids,
+        creationErrors,
+      };
       const state = buildRolloutState(inspection, context);
       const prefersOwn = own !== undefined && (!own.isSaved || state.record === null);
       return prefersOwn ? { ...state, record: own?.record ?? null } : state;
@@ -220,7 +242,15 @@ export function createRolloutClusterClient(
       await saveRecord(record);
     },
 
-    async markRestart() {
+    async markRestart({ isOnDelete, pods }) {
+      if (!isOnDelete) {
+        ownRestartUids = pods.flatMap(({ uid }) => uid || []);
+        // Without the permission to patch, the restart works too, but a second run cannot resume it.
+        await patchStatefulSet({
+          metadata: { annotations: { [RESTART_ANNOTATION]: ownRestartUids.join() } },
+        });
+        return;
+      }
       const annotations = { [RESTARTED_AT_ANNOTATION]: wallClock().toISOString() };
       const result = await patchStatefulSet({ spec: { template: { metadata: { annotations } } } });
       if (result.kind === 'failed') {

@@ -1,9 +1,7 @@
 /** Runs a rollout: prints the plan, asks for confirmation, and replaces one pod at a time. */
 
 import { UsageError } from '../config/usage-error.ts';
-import { FIELD_MANAGER_FLAG } from '../kubernetes/field-manager.ts';
 import { formatDuration } from '../model/duration.ts';
-import { quoteShellArgument } from '../model/shell.ts';
 import { joinReasons } from '../model/stop-checks.ts';
 import { joinWithAnd } from '../util/terminal.ts';
 import { type RolloutClusterClient, returnUsageErrorOrRethrow } from './cluster.ts';
@@ -18,9 +16,12 @@ import type { RolloutSettings } from './settings.ts';
 import { createStabilityTimer, STABLE_MS } from './stability.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 import type { Eviction, Handover } from './step.ts';
+import { describeTemplateChange, requireIdleController } from './update-strategy.ts';
 import {
   describeCompletion,
+  describeSidecarsOfNewPods,
   listPlanWarnings,
+  warnAboutMixedSidecars,
   warnAboutSlowElection,
   warnAboutUncheckedStop,
 } from './warnings.ts';
@@ -59,15 +60,13 @@ const MAX_HANDOVER_ATTEMPTS = 3;
 /** A voter's view of the replicas can be this old. */
 const HANDOVER_RETRY_MS = 10_000;
 
-const ON_DELETE_PATCH = '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}';
-
 export async function executeRollout(
   options: RolloutOptions,
   dependencies: RolloutDependencies,
 ): Promise<void> {
   const { cluster, print, confirm } = dependencies;
   const state = await readObservedState(options, dependencies);
-  requireOnDelete(state, options);
+  requireIdleController(state, options);
   const selection = selectPods(state, options);
   const step = chooseNextStep(state, selection);
   if (step.kind === 'refuse') throw createRefusal(step);
@@ -82,11 +81,8 @@ export async function executeRollout(
   if (!options.yes && !(await confirm()))
     throw new RolloutStoppedError('the rollout was cancelled; nothing was changed');
   if (options.restart && !selection.isResuming && options.only === null)
-    await cluster.markRestart();
-  // Reuse the cluster state from above only if there was no confirmation prompt and no `--restart`,
-  // because either can make that state stale.
-  const freshState = options.yes && !options.restart ? state : null;
-  await replacePods(freshState, selection, options, dependencies);
+    await cluster.markRestart(state);
+  await replacePods(state, selection, options, dependencies);
 }
 
 /**
@@ -107,17 +103,6 @@ async function readObservedState(
   throw createTimeout(timeoutMs, 'the StatefulSet controller has not observed the latest spec');
 }
 
-function requireOnDelete(
-  { isOnDelete, isManagedByFlux, namespace }: RolloutState,
-  { name }: RolloutOptions,
-): void {
-  if (isOnDelete) return;
-  const fieldManager = isManagedByFlux ? ` ${FIELD_MANAGER_FLAG}` : '';
-  throw new UsageError(
-    `statefulset/${name} needs updateStrategy OnDelete, because the controller would otherwise replace pods in its own order; use inject --on-delete, or run kubectl patch statefulset ${quoteShellArgument(name)} -n ${quoteShellArgument(namespace)}${fieldManager} --type=merge -p '${ON_DELETE_PATCH}'`,
-  );
-}
-
 async function removeRecord(
   { record }: RolloutState,
   cluster: RolloutClusterClient,
@@ -126,7 +111,7 @@ async function removeRecord(
 }
 
 async function replacePods(
-  initialState: RolloutState | null,
+  first: RolloutState,
   selection: RolloutPodSelection,
   options: RolloutOptions,
   { cluster, clock, delay, print }: RolloutDependencies,
@@ -164,7 +149,7 @@ async function replacePods(
     while (clock() < untilMs && !(await cluster.isReplaced(pod))) await delay(POLL_INTERVAL_MS);
   }
 
-  function warnOnce(warning: string | null): void {
+  function reportOnce(warning: string | null): void {
     if (warning === null || warnings.has(warning)) return;
     warnings.add(warning);
     report(warning);
@@ -199,13 +184,19 @@ async function replacePods(
     await delay(HANDOVER_RETRY_MS);
   }
 
-  for (let state = initialState ?? (await readNextState()); ; state = await readNextState()) {
+  // A confirmation prompt and `--restart` can both make the first state stale.
+  const isFresh = options.yes && !options.restart;
+  for (let state = isFresh ? first : await readNextState(); ; state = await readNextState()) {
     if (state instanceof UsageError) {
       timer.restart();
       reportWait(state.message);
       continue;
     }
-    requireOnDelete(state, options);
+    const change = describeTemplateChange(first, state);
+    if (change !== null) throw new RolloutStoppedError(change);
+    requireIdleController(state, options);
+    if (options.restart)
+      for (const line of describeSidecarsOfNewPods(first, state)) reportOnce(line);
     const record = reviseRecord(state);
     if (record !== undefined) {
       await cluster.saveRecord(record);
@@ -221,6 +212,7 @@ async function replacePods(
       }
       await removeRecord(state, cluster);
       for (const line of describeCompletion(state)) report(line);
+      if (options.restart && options.only === null) reportOnce(warnAboutMixedSidecars(state));
       return;
     }
     if (step.kind === 'refuse') throw createRefusal(step);
@@ -240,8 +232,8 @@ async function replacePods(
       await handOver(step.handover, state);
       continue;
     }
-    if (veto === null) warnOnce(warning);
-    warnOnce(warnAboutSlowElection(state, step.pod));
+    if (veto === null) reportOnce(warning);
+    reportOnce(warnAboutSlowElection(state, step.pod));
     const rejection = veto ?? (await evict(step.pod, state));
     if (rejection !== null) {
       reportWait(rejection);

@@ -30,3 +30,14 @@ export function readRolloutRecord(set: StatefulSetObject | null): RolloutRecord 
     ? (recordSchema.safeParse(tryParseJson(text)).data ?? null)
     : null;
 }
+
+/**
+ * With RollingUpdate, a restart must not touch the pod template, because the controller would then replace
+ * the pods itself. This annotation of the StatefulSet lists the UIDs of the pods to replace instead.
+ */
+export const RESTART_ANNOTATION = 'quorum-probe/restart';
+
+export function readRestartUids(set: StatefulSetObject | null): string[] {
+  const text = set?.metadata.annotations?.[RESTART_ANNOTATION];
+  return typeof text === 'string' ? text.split(',') : [];
+}

@@ -207,7 +207,7 @@ function checkImagePull(
   if (pod === undefined) return null;
   return {
     risk: 'image-pull-failed',
-    text: `${pod.name} cannot pull an image of the new revision (${pod.imageError}). Correct the image or its pull secret, or revert the template, and run rollout again.`,
+    text: `${pod.name} cannot pull an image of the new revision (${pod.imageError}). Correct the image or its pull secret in the template, or in the admission policy that adds the container, and run rollout again.`,
   };
 }
 

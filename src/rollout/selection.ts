@@ -31,15 +31,15 @@ export function selectPods(
   }
   const selected = pods.filter((pod) => isPodSelected(pod, options));
   const isResuming = restart && only === null && selected.some((pod) => pod.awaitsRestart);
-  // A resumed restart repeats the pods that failed to join, because a ConfigMap may have been
-  // corrected since they started.
+  // A resumed restart repeats the pods that failed to join, because a ConfigMap or an admission policy
+  // may have been corrected since they started.
   const restarted = selected.filter((pod) => restart && (!isResuming || hasFailedToJoin(pod)));
   const restartUids = new Set(restarted.map(({ uid }) => uid));
   return { only, departing, skip, acceptedRisks, failover, restartUids, isResuming };
 }
 
-function hasFailedToJoin({ vote, lifecycle, isOutdated }: RolloutPod): boolean {
-  return vote === 'none' && lifecycle === 'present' && !isOutdated;
+function hasFailedToJoin({ vote, imageError, lifecycle, isOutdated }: RolloutPod): boolean {
+  return (vote === 'none' || imageError !== null) && lifecycle === 'present' && !isOutdated;
 }
 
 export function isPodSelected(

@@ -19,6 +19,7 @@ import type {
   PodObject,
   StatefulSetObject,
 } from '../kubernetes/objects.ts';
+import { isQuorumProbeContainer, listLongRunningContainers } from '../kubernetes/pods.ts';
 import { type EnsemblePods, isPodOutdated } from '../kubernetes/stateful-set.ts';
 import type { RolloutRisk } from '../model/rollout-risks.ts';
 import type { StopFacts } from '../quorum/stop/stop-facts.ts';
@@ -34,7 +35,8 @@ interface PodStatus {
   /** True if the pod's ordinal is outside the StatefulSet's range, as during a scale-down. */
   readonly isSurplus: boolean;
   readonly isOutdated: boolean;
-  /** True if the pod was created before the template's restart annotation last changed. */
+  readonly hasSidecar: boolean;
+  /** True if the pod was created before the latest restart began. It is then outdated too. */
   readonly awaitsRestart: boolean;
   readonly isReady: boolean;
   /** When the API server created the pod, or 0 if that is unknown. */
@@ -73,6 +75,8 @@ export interface RolloutState {
   /** Null if the budgets cannot be read. */
   readonly budgets: readonly Budget[] | null;
   readonly isOnDelete: boolean;
+  /** True if the controller has not finished rolling out the current pod template. */
+  readonly isUpdatePending: boolean;
   readonly isManagedByFlux: boolean;
   readonly isOrdered: boolean;
   /** False until the StatefulSet's status reflects its latest spec. */
@@ -117,6 +121,8 @@ interface RolloutContext {
   readonly memory: RolloutMemory;
   readonly acceptedRisks: readonly RolloutRisk[];
   readonly budgets: BudgetSnapshot | null;
+  /** The UIDs of the pods that a restart replaces without a change of the template. */
+  readonly restartUids: readonly string[];
   /** Why the controller cannot create the missing pods, by pod name. */
   readonly creationErrors: ReadonlyMap<string, string | null>;
 }
@@ -124,7 +130,7 @@ interface RolloutContext {
 /** Builds the state from which the rollout chooses the next pod to evict. */
 export function buildRolloutState(
   inspection: EnsembleInspectionResult,
-  { memory, acceptedRisks, budgets, creationErrors }: RolloutContext,
+  { memory, acceptedRisks, budgets, restartUids, creationErrors }: RolloutContext,
 ): RolloutState {
   const { located, diagnosis, parsed, splitBrain } = inspection;
   const { set, namespace } = located;
@@ -138,7 +144,9 @@ export function buildRolloutState(
   const { facts, members } = describeRolloutMembers(inspection, memory, { acceptedRisks });
   const pods = members.map((member) => {
     const pod = located.pods.find((each) => each.metadata.name === member.name);
-    return { ...member, ...readPodStatus(member.name, pod, set, creationErrors) };
+    const podStatus = readPodStatus(member.name, pod, set, creationErrors);
+    const isMarked = pod !== undefined && restartUids.includes(podStatus.uid);
+    return { ...member, ...podStatus, ...(isMarked && { isOutdated: true, awaitsRestart: true }) };
   });
   // A server that is down may hold the clients' data too.
   const mayHoldData = facts.clientData !== 'absent' || pods.some(({ running }) => running !== true);
@@ -156,6 +164,10 @@ export function buildRolloutState(
         evictable: computeEvictionAllowance(budget, budgets.ensemble).max,
       })),
     isOnDelete: spec.updateStrategy?.type === 'OnDelete',
+    // Until the controller has recorded the end of an update, it can recreate a pod from the old template.
+    isUpdatePending:
+      located.pods.some((pod) => isPodOutdated(pod, set)) ||
+      (status?.currentRevision ?? status?.updateRevision) !== status?.updateRevision,
     isManagedByFlux: isManagedByFlux(set),
     isOrdered: spec.podManagementPolicy !== 'Parallel',
     isObserved: (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0),
@@ -219,6 +231,7 @@ function readPodStatus(
       lifecycle: 'missing',
       isSurplus: false,
       isOutdated: false,
+      hasSidecar: false,
       awaitsRestart: false,
       isReady: false,
       createdMs: 0,
@@ -235,6 +248,7 @@ function readPodStatus(
     lifecycle: deletionTimestamp ? 'terminating' : 'present',
     isSurplus: index < 0 || index >= (spec.replicas ?? 1),
     isOutdated: isPodOutdated(pod, set),
+    hasSidecar: listLongRunningContainers(pod).some(isQuorumProbeContainer),
     awaitsRestart:
       restartedAt !== undefined && annotations?.[RESTARTED_AT_ANNOTATION] !== restartedAt,
     isReady: pod.status.conditions?.find(({ type }) => type === 'Ready')?.status === 'True',

@@ -4,6 +4,7 @@ import { isWarningOrCritical } from '../inspection/analyze/ranking.ts';
 import { joinSummary } from '../inspection/analyze/summary.ts';
 import { formatDuration } from '../model/duration.ts';
 import { type CheckOutcome, joinReasons } from '../model/stop-checks.ts';
+import { joinWithAnd } from '../util/terminal.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 
 const NO_BUDGET_WARNING =
@@ -35,6 +36,22 @@ export function listPlanWarnings(
 export function warnAboutSlowElection({ causes }: RolloutState, pod: RolloutPod): string | null {
   if (!pod.isLeader || !causes.some(({ code }) => code === 'slow-elections')) return null;
   return `Warning: evicting the leader ${pod.name} can stop writes for 20 to 60 s, because the mesh proxies do not retry connections to a new leader (slow-elections). Run quorum-probe explain slow-elections for the remedy.`;
+}
+
+/** An admission policy fails open, so only a new pod itself shows whether it has got the sidecar. */
+export function describeSidecarsOfNewPods(first: RolloutState, { pods }: RolloutState): string[] {
+  return pods
+    .filter(
+      ({ uid, lifecycle }) => lifecycle === 'present' && !first.pods.some((old) => old.uid === uid),
+    )
+    .map(({ name, hasSidecar }) => `The new ${name} has ${hasSidecar ? 'the' : 'no'} sidecar`);
+}
+
+export function warnAboutMixedSidecars({ pods }: RolloutState): string | null {
+  const names = pods.filter(({ hasSidecar }) => hasSidecar).map(({ name }) => name);
+  return names.length === 0 || names.length === pods.length
+    ? null
+    : `Warning: the sidecar runs only in ${joinWithAnd(names)}. If an admission policy adds it, check that policy, and replace the pods that differ with --restart --only.`;
 }
 
 export function warnAboutUncheckedStop(unchecked: readonly CheckOutcome[]): string | null {

@@ -86,7 +86,7 @@ test('a pod is evicted only if the pods have not changed since they were checked
 
 test('every patch uses the field manager whose fields Flux keeps', async () => {
   const { cluster, state, first, patches } = await connect(loadHealthyCluster());
-  await cluster.markRestart();
+  await cluster.markRestart({ ...state, isOnDelete: true });
   await cluster.evict(first, state);
   await cluster.saveRecord(null);
   assert.deepEqual(

@@ -38,6 +38,14 @@ export interface RolloutScenario {
   readonly configMaps?: readonly object[];
   /** By default, the set has a budget with `maxUnavailable: 1`. */
   readonly budgets?: readonly object[];
+  /** If set, the strategy is RollingUpdate, and all pods have the revision `old`. */
+  readonly rollingUpdate?: {
+    readonly getUpdateRevision: (replaced: readonly string[]) => string;
+    /** The StatefulSet's annotations, which each patch changes. A patch of the spec fails the test. */
+    readonly annotations: Record<string, string | null>;
+    /** The pods that an earlier run has replaced. */
+    readonly replaced?: readonly string[];
+  };
   /** Receives each line of the output, and the error message. */
   readonly print?: (line: string) => void;
 }
@@ -60,11 +68,19 @@ export function writeProcFolder(t: TestContext, [tcp = '', tcp6 = '']: readonly 
   return folder;
 }
 
-const statefulSetSchema = z.looseObject({ spec: z.looseObject({}) });
+const statefulSetSchema = z.looseObject({ metadata: z.looseObject({}), spec: z.looseObject({}) });
+const metadataPatchSchema = z.strictObject({
+  metadata: z.object({ annotations: z.looseObject({}) }),
+});
 
 /** Builds a StatefulSet in which only the `replaced` pods have the current revision. */
 export function buildCluster(
-  { listMembers, configMaps = [], budgets = [createDisruptionBudget()] }: RolloutScenario,
+  {
+    listMembers,
+    rollingUpdate,
+    configMaps = [],
+    budgets = [createDisruptionBudget()],
+  }: RolloutScenario,
   replaced: readonly string[] = [],
 ): FakeCluster {
   const members = listMembers(replaced).map((member, at) => ({
@@ -77,12 +93,21 @@ export function buildCluster(
       statefulset: [
         {
           ...set,
-          spec: { ...set.spec, updateStrategy: { type: 'OnDelete' } },
-          status: { updateRevision: 'new' },
+          metadata: { ...set.metadata, annotations: rollingUpdate?.annotations },
+          spec: {
+            ...set.spec,
+            updateStrategy: { type: rollingUpdate ? 'RollingUpdate' : 'OnDelete' },
+          },
+          status: { updateRevision: rollingUpdate?.getUpdateRevision(replaced) ?? 'new' },
         },
       ],
       pods: members.map((member) =>
-        buildPod(member.name, member, replaced.includes(member.name) ? 'new' : 'old'),
+        buildPod(
+          member.name,
+          member,
+          replaced.includes(member.name) ? 'new' : 'old',
+          rollingUpdate && 'old',
+        ),
       ),
       services: [createService()],
       events: [],
@@ -97,10 +122,15 @@ const labeledObjectSchema = z.looseObject({
   metadata: z.looseObject({ name: z.string(), labels: z.looseObject({}).optional() }),
 });
 
-function buildPod(name: string, { address, spec }: FakeMember, revision: string): object {
+function buildPod(
+  name: string,
+  { address, spec }: FakeMember,
+  age: string,
+  revision = age,
+): object {
   const { metadata, ...rest } = labeledObjectSchema.parse(pod(name, address, spec && { spec }));
   const labels = { ...metadata.labels, 'controller-revision-hash': revision };
-  return { ...rest, metadata: { ...metadata, uid: `${revision}-${name}`, labels } };
+  return { ...rest, metadata: { ...metadata, uid: `${age}-${name}`, labels } };
 }
 
 /** Runs `rollout` on a fake clock. An evicted pod returns at once with the new revision. */
@@ -108,14 +138,20 @@ export async function runRollout(
   scenario: RolloutScenario,
   args: readonly string[] = [],
 ): Promise<RolloutResult> {
-  const evicted: string[] = [];
-  const cluster = { ...buildCluster(scenario) };
+  const { rollingUpdate } = scenario;
+  const evicted = [...(rollingUpdate?.replaced ?? [])];
+  const cluster = { ...buildCluster(scenario, evicted) };
   const dependencies = createFakeDependencies(cluster, [], []);
   let settlesMs = Number.POSITIVE_INFINITY;
   const run: Kubectl['run'] = (command, limits) => {
     if (scenario.listSettledMembers && dependencies.clock() >= settlesMs) {
       settlesMs = Number.POSITIVE_INFINITY;
       Object.assign(cluster, buildCluster({ listMembers: scenario.listSettledMembers }, evicted));
+    }
+    if (rollingUpdate && command[0] === 'patch') {
+      const { metadata } = metadataPatchSchema.parse(JSON.parse(command.at(-1) ?? ''));
+      Object.assign(rollingUpdate.annotations, metadata.annotations);
+      return Promise.resolve({ kind: 'ok', out: Buffer.alloc(0) });
     }
     if (command[0] !== 'create') return dependencies.kubectl.run(command, limits);
     evicted.push(labeledObjectSchema.parse(JSON.parse(limits.input ?? '')).metadata.name);

@@ -320,3 +320,55 @@ for (const [problem, change, fix] of [
     assert.deepEqual(evicted, []);
   });
 }
+
+test('a restart with RollingUpdate leaves the spec alone, and says which new pods have the sidecar', async (t) => {
+  const containers = [
+    { name: 'zookeeper', image: 'zookeeper:3.9' },
+    { name: 'quorum-probe', image: 'quorum-probe' },
+  ];
+  const ensemble = createEnsemble(t, (name, replaced) =>
+    replaced.includes(name) && name !== 'zookeeper-1' ? { spec: { containers } } : {},
+  );
+  const rollingUpdate = { getUpdateRevision: () => 'old', annotations: {} };
+  const lines: string[] = [];
+  assert.deepEqual(
+    await runRollout({ ...ensemble, rollingUpdate, print: (line) => lines.push(line) }, [
+      '--restart',
+    ]),
+    COMPLETE,
+  );
+  assert.match(
+    lines.join('\n'),
+    /-0 has the sidecar.*-1 has no sidecar.*-2 has the sidecar.*runs only in zookeeper-0 and zookeeper-2/s,
+  );
+  assert.deepEqual(Object.values(rollingUpdate.annotations), [null, null]);
+});
+
+test('a restart with RollingUpdate stops at a pod that does not join, and resumes later', async (t) => {
+  const rollingUpdate = { getUpdateRevision: () => 'old', annotations: {} };
+  const broken = createEnsemble(t, (name, replaced) =>
+    replaced.includes(name) ? { status: NOT_SERVING } : {},
+  );
+  const { evicted: replaced } = await runRollout({ ...broken, rollingUpdate }, ['--restart']);
+  assert.deepEqual(replaced, ['zookeeper-0']);
+  assert.deepEqual(
+    await runRollout({ ...createEnsemble(t), rollingUpdate: { ...rollingUpdate, replaced } }, [
+      '--restart',
+    ]),
+    COMPLETE,
+  );
+});
+
+test('a restart with RollingUpdate evicts nothing while the controller has an update to roll out', async (t) => {
+  const restart = (getUpdateRevision: (replaced: readonly string[]) => string) =>
+    runRollout({ ...createEnsemble(t), rollingUpdate: { getUpdateRevision, annotations: {} } }, [
+      '--restart',
+    ]);
+  await assert.rejects(
+    restart(() => 'new'),
+    /let the pending update finish/,
+  );
+  const { outcome, evicted } = await restart(({ length }) => (length === 0 ? 'old' : 'new'));
+  assert.match(outcome, /^the pod template has changed/);
+  assert.deepEqual(evicted, ['zookeeper-0']);
+});
