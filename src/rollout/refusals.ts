@@ -183,7 +183,10 @@ function checkVoterRemoval(
     const text = `the departing member ${leader.name} is the leader, and members with the new voter list cannot follow it. Apply the previous manifest, run rollout with --restart --only ${quoteShellArgument(leader.name)}, and then apply the new manifest again`;
     return { risk: null, text };
   }
-  const newVoters = pods.find(({ isOutdated, voters }) => !isOutdated && voters !== null)?.voters;
+  // An edited ConfigMap makes no pod outdated, so only the newest pod shows the new voter list.
+  const newVoters = pods
+    .toSorted((a, b) => b.createdMs - a.createdMs)
+    .find(({ isOutdated, voters }) => !isOutdated && voters !== null)?.voters;
   const removed = pending.find(
     ({ name, voters }) => voters?.includes(name) === true && newVoters?.includes(name) === false,
   );

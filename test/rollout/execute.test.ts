@@ -805,3 +805,10 @@ test('a repair waits if the failed server sees a risk in its stop', async () => 
   });
   assert.deepEqual(order, []);
 });
+
+test('a restart does not take a voter that a ConfigMap has added for a departing one', async () => {
+  const added = { ...UPDATED, createdMs: 1, voters: [...THREE.voters, 'zk-3'] };
+  const pods = [...CURRENT.map((pod) => ({ ...pod, ...THREE })), added];
+  const { code, message } = await simulate({ pods, options: { restart: true, dryRun: true } });
+  assert.equal(code, 0, message);
+});
