@@ -11,7 +11,6 @@ const QUICK = [
   'story.test.ts',
   'gate.test.ts',
   'guide.test.ts',
-  'rollout.test.ts',
   'rollout-job.test.ts',
   'acceptance.test.ts',
 ];

@@ -58,7 +58,13 @@ spec:
             timeoutSeconds: 5
 `;
 
-/** Writes the chart to `CHART`. A new value of `zookeeper.configVersion` changes ZooKeeper's pod template. */
+const FOURTH_SERVER =
+  '{{ if eq (int .Values.replicas) 4 }}server.4=zookeeper-3.zookeeper-headless:2888:3888{{ end }}\n';
+
+/**
+ * Writes the chart to `CHART`. A new value of `zookeeper.configVersion` changes ZooKeeper's pod template.
+ * `zookeeper.replicas: 4` adds a pod and a voter, and leaves the template as it is.
+ */
 export async function writeParentChart(user: GuideReader): Promise<void> {
   const manifests = await renderExample({
     components: [],
@@ -71,7 +77,7 @@ export async function writeParentChart(user: GuideReader): Promise<void> {
         value: { type: 'RollingUpdate', rollingUpdate: {} },
       },
     ],
-    zooCfg: (text) => text.replace('whitelist=srvr', 'whitelist=srvr,ruok'),
+    zooCfg: (text) => text.replace('whitelist=srvr', 'whitelist=srvr,ruok') + FOURTH_SERVER,
   });
   user.write(
     'CHART/Chart.yaml',
@@ -79,8 +85,12 @@ export async function writeParentChart(user: GuideReader): Promise<void> {
   );
   user.write('CHART/templates/statefulset.yaml', PARENT_SET);
   user.write(`${SUBCHART}/Chart.yaml`, 'apiVersion: v2\nname: zookeeper\nversion: 1.0.0\n');
+  user.write(`${SUBCHART}/values.yaml`, 'replicas: 3\n');
   for (const [index, document] of parseAllDocuments(manifests).entries()) {
     const text = document.get('kind') === 'NetworkPolicy' ? NETWORK_POLICY : document.toString();
-    user.write(`${SUBCHART}/templates/${index}.yaml`, text);
+    user.write(
+      `${SUBCHART}/templates/${index}.yaml`,
+      text.replace('replicas: 3', 'replicas: {{ .Values.replicas }}'),
+    );
   }
 }

@@ -7,6 +7,7 @@ import { deployFolder } from '../../deploy/render.ts';
 import { buildProgram } from '../../support/built-program.ts';
 import { type Program, run, startProgram, waitForExit } from '../../support/programs.ts';
 import { toolPath } from '../../support/tools.ts';
+import { findPolicyApiVersion, STABLE_POLICY_API } from './admission-api.ts';
 import { registerCleanup } from './cleanup.ts';
 import { kubectl } from './kubernetes.ts';
 
@@ -28,12 +29,14 @@ export async function openShell(namespace: string): Promise<Shell> {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'quorum-probe-shell-')));
   registerCleanup(() => rmSync(folder, { recursive: true }));
   const program = resolve(buildProgram().path);
+  const command = `'${process.execPath}' '${program}' "$@"`;
+  const useServedApi = `sed 's|${STABLE_POLICY_API}$|${await findPolicyApiVersion()}|'`;
   const scripts = {
-    'quorum-probe': `exec '${process.execPath}' '${program}' "$@"`,
+    'quorum-probe': `[[ " $* " == *' --policy '* ]] || exec ${command}\nset -o pipefail\n${command} | ${useServedApi}`,
     helm: `exec '${toolPath('helm')}' "$@"`,
   };
   for (const [name, line] of Object.entries(scripts)) {
-    writeFileSync(join(folder, name), `#!/bin/sh\n${line}\n`);
+    writeFileSync(join(folder, name), `#!/usr/bin/env bash\n${line}\n`);
     chmodSync(join(folder, name), 0o755);
   }
   const kubeconfig = join(folder, 'kubeconfig');

@@ -6,9 +6,11 @@ import { parseAllDocuments } from 'yaml';
 import { deployFolder } from '../../deploy/render.ts';
 import { eventually } from '../../support/eventually.ts';
 import { clusterCase } from '../harness/case.ts';
-import { queryProbe } from '../harness/ensemble.ts';
+import { registerCleanup } from '../harness/cleanup.ts';
+import { fetchReport, queryProbe } from '../harness/ensemble.ts';
 import { IMAGES } from '../harness/images.ts';
 import { type GuideReader, openGuide, RELEASE } from '../harness/install-guide.ts';
+import { kubectl } from '../harness/kubernetes.ts';
 import { writeParentChart } from '../harness/parent-chart.ts';
 import {
   type Fixture,
@@ -94,7 +96,87 @@ function readPreservedFields(user: GuideReader): Promise<string[]> {
   ]);
 }
 
-clusterCase('quick', "the guide's commands for a subchart work as printed", () =>
+/** Follows a section about the policy, and checks that it replaced every pod and changed no StatefulSet's spec. */
+async function followPolicySection(
+  user: GuideReader,
+  heading: string,
+  members: number,
+  outcome: string,
+): Promise<void> {
+  // The generation also reveals a change that was reverted.
+  const readGenerations = () => readField(user, 'statefulsets', '.items[*].metadata.generation');
+  const generations = await readGenerations();
+  const output = await user.follow(heading);
+  console.log(output);
+  assert.deepEqual(output.match(/(?<=Evicted )\S+/g)?.sort(), listPodNames(members));
+  for (const pod of listPodNames(members)) assert.ok(output.includes(`${pod} ${outcome}`), pod);
+  assert.equal(await readGenerations(), generations);
+}
+
+clusterCase('quick', "the guide's policy survives a Helm upgrade, a rollback and a resize", () =>
+  withLedger('policy-guide', MEMBERS + 1, async (fixture) => {
+    const { namespace, ledger } = fixture;
+    const user = await openGuide(namespace);
+    // These objects have no namespace, so they would outlive a failed test.
+    const policy = [
+      'mutatingadmissionpolicybinding,mutatingadmissionpolicy',
+      `quorum-probe-${namespace}-zookeeper`,
+      '--ignore-not-found',
+    ];
+    registerCleanup(() => kubectl(['delete', ...policy]));
+    const readNetworkPolicies = () => readField(user, 'networkpolicies', '.items[*].spec');
+    await writeParentChart(user);
+    await user.run(`helm install ${RELEASE} CHART --set zookeeper.configVersion=first`);
+    await ledger.waitForMembers(MEMBERS);
+    await ledger.reset();
+    const networkPolicies = await readNetworkPolicies();
+
+    await followPolicySection(user, 'Install with a policy', MEMBERS, 'has the sidecar');
+    await expectMonitoredEnsemble(user, fixture);
+    assert.match(await readNetworkPolicies(), /"port":4888/);
+
+    for (const [command, version] of [
+      [`helm upgrade ${RELEASE} CHART --set zookeeper.configVersion=second`, 'second'],
+      [`helm rollback ${RELEASE}`, 'first'],
+    ]) {
+      await user.run(`${command}\nkubectl rollout status statefulset/zookeeper --timeout=8m`);
+      await expectMonitoredEnsemble(user, fixture);
+      assert.equal(
+        await listPodFields(user, '.metadata.annotations.config-version'),
+        Array(MEMBERS).fill(version).join(' '),
+      );
+    }
+
+    const size = MEMBERS + 1;
+    const resized = { ...fixture, pods: listPodNames(size) };
+    await user.run(`helm upgrade ${RELEASE} CHART --reuse-values --set zookeeper.replicas=${size}`);
+    await eventually({
+      what: 'the added sidecar names the command that updates the policy',
+      withinMs: 120_000,
+      async check() {
+        const { findings } = await fetchReport(resized, `zookeeper-${MEMBERS}`);
+        assert.match(JSON.stringify(findings), /quorum-probe inject --policy/);
+        return true;
+      },
+    });
+    await user.run(
+      `kubectl get statefulsets,services,configmaps,networkpolicies -o yaml | quorum-probe inject --policy --statefulset zookeeper --ask server,peers,envoy --image ${IMAGES.probe} | kubectl apply -f -`,
+    );
+    assert.match(
+      await kubectl(['get', ...policy, '--output=jsonpath={..jsonPatch.expression}']),
+      /"QUORUM_PROBE_REPLICAS", value: "4"/,
+    );
+
+    // This restart also gives the first three servers the new voter list, which saves a rollout.
+    await followPolicySection(user, 'Remove the policy', size, 'has no sidecar');
+    await expectNoSidecar(user);
+    assert.equal(await kubectl(['get', ...policy]), '');
+    assert.equal(await readNetworkPolicies(), networkPolicies);
+    return (await ledger.verify(size)).summary;
+  }),
+);
+
+clusterCase('whole', "the guide's commands for a subchart work as printed", () =>
   withLedger('subchart', MEMBERS, async (fixture) => {
     const { namespace, ledger } = fixture;
     const user = await openGuide(namespace);

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
+import { parseAllDocuments } from 'yaml';
 import * as z from 'zod';
 import { runInject } from '../../manifests/fixtures.ts';
 import { eventually } from '../../support/eventually.ts';
+import { findPolicyApiVersion, STABLE_POLICY_API } from '../harness/admission-api.ts';
 import { clusterCase } from '../harness/case.ts';
 import { registerCleanup } from '../harness/cleanup.ts';
 import { IMAGES } from '../harness/images.ts';
@@ -11,10 +13,8 @@ import { makeNamespace } from '../harness/namespace.ts';
 
 /** A policy takes effect some time after it is created. */
 const TIMEOUT_MS = 120_000;
-const STABLE_API = 'admissionregistration.k8s.io/v1';
 
 let namespace: string;
-/** `inject` prints the stable API. The node's default release of Kubernetes has only the beta API. */
 let apiVersion: string;
 
 /** A Strimzi cluster. The tests create its pods in place of the operator. */
@@ -31,8 +31,7 @@ spec: {replicas: ${replicas}, roles: [controller, broker]}
 
 before(async () => {
   namespace = await makeNamespace('policy');
-  const stable = await kubectl(['get', '--raw', `/apis/${STABLE_API}`]);
-  apiVersion = stable.includes('"MutatingAdmissionPolicy"') ? STABLE_API : `${STABLE_API}beta1`;
+  apiVersion = await findPolicyApiVersion();
 });
 
 interface PolicyOptions {
@@ -47,7 +46,11 @@ async function applyPolicy(
   { image = IMAGES.probe, replicas = 1, args = [] }: PolicyOptions = {},
 ): Promise<void> {
   const injected = runInject(cluster(name, replicas), '--policy', `--image=${image}`, ...args);
-  const text = injected.text.replaceAll(STABLE_API, apiVersion);
+  await applyOutput(injected.text);
+}
+
+async function applyOutput(output: string): Promise<void> {
+  const text = output.replaceAll(STABLE_POLICY_API, apiVersion);
   await kubectl(['apply', '--filename=-'], text);
   registerCleanup(() => kubectl(['delete', '--ignore-not-found', '--filename=-'], text));
 }
@@ -172,13 +175,17 @@ clusterCase(
       },
     };
     await runKubectl(namespace, ['apply', '--filename=-'], JSON.stringify(quota));
-    await applyPolicy('ok');
-    await waitForPolicy('ok');
-    const own = { ...buildPod('ok').spec.containers[0], name: 'quorum-probe', ports: [] };
-    const { spec } = await create(buildPod('ok', { containers: [own] }), '--dry-run=server');
-    assert.equal(spec.containers.length, 2);
-    await create(buildPod('ok'));
-    await waitForReadiness('ok', 0, 'True');
+    try {
+      await applyPolicy('ok');
+      await waitForPolicy('ok');
+      const own = { ...buildPod('ok').spec.containers[0], name: 'quorum-probe', ports: [] };
+      const { spec } = await create(buildPod('ok', { containers: [own] }), '--dry-run=server');
+      assert.equal(spec.containers.length, 2);
+      await create(buildPod('ok'));
+      await waitForReadiness('ok', 0, 'True');
+    } finally {
+      await runKubectl(namespace, ['delete', 'resourcequota', quota.metadata.name]);
+    }
     return 'ready with the probe, under Pod Security restricted and a quota on CPU and memory';
   },
 );
@@ -234,3 +241,103 @@ clusterCase('whole', 'a policy whose image cannot be pulled leaves the pod unrea
   assert.ok(status.conditions.some((one) => one.type === 'Ready' && one.status === 'False'));
   return `${reason}: the server runs, and its pod is not ready, as the reference says`;
 });
+
+/** Builds a Service and a StatefulSet that are ready for the gate. The server is the second container. */
+function buildSet(name: string, excludedPorts: string | null): string {
+  const {
+    containers: [server],
+  } = buildPod(name).spec;
+  const metadata = { name, namespace };
+  const labels = { app: name };
+  const annotations =
+    excludedPorts === null
+      ? undefined
+      : { 'traffic.sidecar.istio.io/excludeInboundPorts': excludedPorts };
+  const env = [
+    { name: 'ETCD_ROOT_PASSWORD', valueFrom: { secretKeyRef: { name, key: 'password' } } },
+  ];
+  const containers = [
+    { ...server, name: 'exporter' },
+    { ...server, name: 'etcd', image: 'bitnami/etcd:3.5', ports: [], env },
+  ];
+  const template = {
+    metadata: { labels, annotations },
+    spec: { automountServiceAccountToken: false, containers },
+  };
+  return [
+    {
+      apiVersion: 'apps/v1',
+      kind: 'StatefulSet',
+      metadata,
+      spec: {
+        serviceName: name,
+        replicas: 3,
+        minReadySeconds: 20,
+        selector: { matchLabels: labels },
+        template,
+      },
+    },
+    {
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata,
+      spec: { clusterIP: 'None', publishNotReadyAddresses: true, selector: labels },
+    },
+  ]
+    .map((object) => JSON.stringify(object))
+    .join('\n---\n');
+}
+
+const podMetadata = z.object({ labels: z.unknown(), annotations: z.unknown().optional() });
+
+/** Returns the pod that the API server would store for the first manifest's template. */
+async function admitPod(manifests: string, owner: string) {
+  const { metadata, spec } = parseAllDocuments(manifests).map((one) => one.toJS())[0].spec.template;
+  const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: owner, uid: owner }];
+  const admitted = await create(
+    {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { ...metadata, name: 'member-0', ownerReferences },
+      spec,
+    },
+    '--dry-run=server',
+  );
+  return { metadata: podMetadata.parse(admitted['metadata']), spec: admitted.spec };
+}
+
+clusterCase(
+  'whole',
+  "a StatefulSet's policy makes the same pod as an edited template",
+  async () => {
+    const variants = [
+      ['--ask=server,peers', '--pod-login'],
+      ['--gate', '--native-sidecar', '--server-client-secret=login'],
+    ];
+    for (const [index, options] of variants.entries()) {
+      const name = `set-${index}`;
+      const args = ['--profile=etcd', ...options];
+      const original = buildSet(name, null);
+      const unchanged = await admitPod(original, name);
+      await applyOutput(runInject(original, '--policy', ...args).text);
+      await eventually({
+        what: `the policy for ${name}`,
+        withinMs: TIMEOUT_MS,
+        check: async () =>
+          JSON.stringify(await admitPod(original, name)).includes(
+            'QUORUM_PROBE_SERVER_CLIENT_CONFIG',
+          ) || null,
+      });
+      assert.deepEqual(await admitPod(original, 'another-set'), unchanged);
+      // An upgrade may change the annotation after the policy was generated.
+      for (const excludedPorts of [null, '', '2888,3888', '2888, 4888', '*']) {
+        const upgraded = buildSet(name, excludedPorts);
+        assert.deepEqual(
+          await admitPod(upgraded, name),
+          await admitPod(runInject(upgraded, ...args).text, name),
+        );
+      }
+    }
+    return "the pods are equal, also with the gate and with the pod's own Istio annotation";
+  },
+);

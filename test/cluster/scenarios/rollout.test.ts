@@ -55,7 +55,7 @@ async function restartFirstPod({ namespace }: Fixture): Promise<string> {
   return pod;
 }
 
-clusterCase('quick', 'rollout installs the probe without the gate', () =>
+clusterCase('whole', 'rollout installs the probe without the gate', () =>
   withLedger('rollout-install', 3, async (fixture) => {
     const { namespace } = fixture;
     await apply(namespace, await renderZooKeeper());
