@@ -9,6 +9,7 @@ const REPOSITORY = join(import.meta.dirname, '../..');
 const FILES = [
   'README.md',
   'deploy/README.md',
+  'deploy/RECIPES.md',
   'deploy/chart/Chart.yaml',
   'deploy/examples/nifi-embedded-zookeeper/zookeeper-probe.yaml',
   'deploy/examples/redis-with-sentinel/redis-probe.yaml',

@@ -11,15 +11,15 @@ import { getContainer, getStatefulSet, readEnv } from './manifest.ts';
 import { deployFolder, parseManifestText } from './render.ts';
 import { run } from './tools.ts';
 
-const readme = readFileSync(join(deployFolder, 'README.md'), 'utf8');
-const kustomizations = [...readme.matchAll(/```yaml\n# (kustomization\.yaml[^\n]*)\n(.*?)```/gs)];
+const recipes = readFileSync(join(deployFolder, 'RECIPES.md'), 'utf8');
+const kustomizations = [...recipes.matchAll(/```yaml\n# (kustomization\.yaml[^\n]*)\n(.*?)```/gs)];
 
-test('the README shows a component and an example in use', () => {
+test('the recipes show a component and an example in use', () => {
   assert.equal(kustomizations.length, 2);
 });
 
 for (const [, title, kustomization = ''] of kustomizations) {
-  test(`the README's ${title} adds the probe with your image`, {
+  test(`the recipe's ${title} adds the probe with your image`, {
     skip: skipWithout('kubectl'),
   }, () => {
     const folder = realpathSync(mkdtempSync(join(tmpdir(), 'quorum-probe-readme-')));
@@ -86,7 +86,7 @@ test("the guide's recipe for Argo CD and Flux renders a sidecar that monitors", 
     ];
     return run('bash', ['-eo', 'pipefail', '-c', script.join('\n')], { cwd: folder });
   };
-  const [recipe = ''] = readCodeBlocks('deploy/README.md', 'Argo CD and Flux', 'sh');
+  const [recipe = ''] = readCodeBlocks('deploy/RECIPES.md', 'Argo CD and Flux', 'sh');
   const [first, second] = [render(recipe), render(recipe.replace(' --on-delete', ''))];
   assert.match(first, /type: OnDelete/);
   assert.doesNotMatch(second, /type: OnDelete/);

@@ -1,6 +1,6 @@
 # Adds two probes to each pod. The probe on port 4888 watches NiFi, and the probe on port 4889 watches the
 # embedded ZooKeeper. Prometheus labels the ensembles `<statefulset>` and `<statefulset>/zookeeper`.
-# List this component under `components:` in your kustomization; see ../../README.md#examples.
+# List this component under `components:` in your kustomization; see ../../RECIPES.md#examples.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 components:

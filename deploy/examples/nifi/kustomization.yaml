@@ -1,7 +1,7 @@
 # The probe for a NiFi StatefulSet. NiFi's cluster connections are short-lived and it has no quorum of its
 # own, so the sockets only show whether its ports listen. If NiFi runs an embedded ZooKeeper, use
 # ../nifi-embedded-zookeeper.
-# List this component under `components:` in your kustomization; see ../../README.md#examples.
+# List this component under `components:` in your kustomization; see ../../RECIPES.md#examples.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 components:

@@ -1,6 +1,6 @@
 # The probe for a StatefulSet of Redis Sentinels (port 26379). If each pod also runs a Redis server,
 # the probe watches the Sentinel, because only Sentinels vote.
-# List this component under `components:` in your kustomization; see ../../README.md#examples.
+# List this component under `components:` in your kustomization; see ../../RECIPES.md#examples.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 components:

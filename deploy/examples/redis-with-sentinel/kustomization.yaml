@@ -1,7 +1,7 @@
 # Adds two probes to each pod. The probe on port 4888 watches the Sentinel, and the probe on port 4889
 # watches the Redis server with a custom profile. Create a ConfigMap with that profile first:
 #   kubectl create configmap quorum-probe-redis --from-file=redis-profile.yaml
-# List this component under `components:` in your kustomization; see ../../README.md#examples.
+# List this component under `components:` in your kustomization; see ../../RECIPES.md#examples.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 components:

@@ -1,5 +1,5 @@
 # The probe for a Vault or OpenBao StatefulSet with integrated storage (cluster 8201, API 8200).
-# List this component under `components:` in your kustomization; see ../../README.md#examples.
+# List this component under `components:` in your kustomization; see ../../RECIPES.md#examples.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 components:

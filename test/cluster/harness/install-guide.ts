@@ -8,6 +8,7 @@ import { readCodeBlocks } from './manual.ts';
 import { openShell } from './shell.ts';
 
 export const GUIDE = 'deploy/README.md';
+export const RECIPES = 'deploy/RECIPES.md';
 
 /** The name that replaces `RELEASE` in the guide's commands. */
 export const RELEASE = 'search';

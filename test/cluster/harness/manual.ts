@@ -42,7 +42,7 @@ export function readCurlExamples(): Example[] {
 
 /** Returns the YAML that the guide tells the reader to paste, as a patch for a StatefulSet. */
 export function readPastedStatefulSet(): string {
-  const [fields] = readCodeBlocks('deploy/README.md', 'Add the sidecar with pasted YAML', 'yaml');
+  const [fields] = readCodeBlocks('deploy/RECIPES.md', 'Add the sidecar with pasted YAML', 'yaml');
   assert.ok(fields !== undefined, 'the guide has no YAML to paste');
   return `apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {name: zookeeper}\n${fields}\n`;
 }

@@ -9,7 +9,7 @@ import { clusterCase } from '../harness/case.ts';
 import { registerCleanup } from '../harness/cleanup.ts';
 import { fetchReport, queryProbe } from '../harness/ensemble.ts';
 import { IMAGES } from '../harness/images.ts';
-import { type GuideReader, openGuide, RELEASE } from '../harness/install-guide.ts';
+import { type GuideReader, openGuide, RECIPES, RELEASE } from '../harness/install-guide.ts';
 import { kubectl } from '../harness/kubernetes.ts';
 import { writeParentChart } from '../harness/parent-chart.ts';
 import {
@@ -26,7 +26,7 @@ function listPodFields(user: GuideReader, path: string): Promise<string> {
 }
 
 async function expectGatedEnsemble(user: GuideReader): Promise<void> {
-  assert.match(await user.follow('Check the sidecar'), /3 of 3 voters in quorum/);
+  assert.match(await user.follow('Check the sidecar', RECIPES), /3 of 3 voters in quorum/);
   assert.equal(
     await listPodFields(user, '.spec.containers[*].readinessProbe.httpGet.path'),
     Array(2 * MEMBERS)
@@ -249,10 +249,10 @@ clusterCase('quick', "the guide's commands for kustomize work as printed", () =>
     await ledger.reset();
 
     assert.match(
-      await user.follow('Prepare the ensemble'),
+      await user.follow('Prepare the ensemble', RECIPES),
       /^OrderedReady\ntrue\n.*\nzookeeper +N\/A +1 /,
     );
-    await user.follow('Add the sidecar with kustomize');
+    await user.follow('Add the sidecar with kustomize', RECIPES);
     await expectGatedEnsemble(user);
     await eventually({
       what: "the status page shows the ensemble through the API server's proxy",
@@ -262,7 +262,7 @@ clusterCase('quick', "the guide's commands for kustomize work as printed", () =>
         return status === 200 && /<html.*3 of 3 voters in quorum/s.test(body) ? true : null;
       },
     });
-    await user.follow('Remove the sidecar with kustomize');
+    await user.follow('Remove the sidecar with kustomize', RECIPES);
     await expectNoSidecar(user);
     return (await ledger.verify(MEMBERS)).summary;
   }),
@@ -315,9 +315,9 @@ clusterCase('whole', "the guide's commands for the values file work as printed",
 
     const values = readFileSync(join(deployFolder, 'helm/zookeeper-gate-values.yaml'), 'utf8');
     user.write('gate-values.yaml', values.replace(/image: \S+/, `image: ${IMAGES.probe}`));
-    await user.follow('Add the sidecar with Helm');
+    await user.follow('Add the sidecar with Helm', RECIPES);
     await expectGatedEnsemble(user);
-    await user.follow('Remove the sidecar with Helm');
+    await user.follow('Remove the sidecar with Helm', RECIPES);
     await expectNoSidecar(user);
     const withoutSidecars = await listPodFields(user, '.metadata.uid');
     await user.run('kubectl rollout status statefulset/zookeeper');

@@ -1,7 +1,7 @@
 // Follows the installation guide as far as its alert. It is apart from guide.test.ts, because it must compile Prometheus.
 import assert from 'node:assert/strict';
 import { clusterCase, formatSeconds } from '../harness/case.ts';
-import { GUIDE, openGuide } from '../harness/install-guide.ts';
+import { GUIDE, openGuide, RECIPES } from '../harness/install-guide.ts';
 import { readCodeBlocks } from '../harness/manual.ts';
 import { makeNamespace } from '../harness/namespace.ts';
 import { startPrometheus } from '../harness/prometheus.ts';
@@ -23,8 +23,8 @@ clusterCase('whole', "the guide's commands lead to an alert that fires and resol
     user.write('statefulset.yaml', await renderZooKeeper());
     await user.run('kubectl apply -f statefulset.yaml');
     await ledger.waitForMembers(3);
-    await user.follow('Add the sidecar with kustomize');
-    await user.follow('Check the sidecar');
+    await user.follow('Add the sidecar with kustomize', RECIPES);
+    await user.follow('Check the sidecar', RECIPES);
 
     const [chart = '', fault = '', repair = ''] = readCodeBlocks(GUIDE, 'Get one alert', 'sh');
     // This Prometheus has no operator, so it loads the chart's ConfigMaps.
