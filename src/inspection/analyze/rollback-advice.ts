@@ -31,7 +31,7 @@ export function adviseRollback(
     'Roll back the template.',
     `kubectl rollout undo ${quoteShellArgument(`statefulset/${set.name}`)}${flag} --to-revision=${number}`,
   );
-  const steps = [adaptToOwner(undo, set.owner, context), deletion];
+  const steps = [adaptToOwner(undo, set.owner), deletion];
   const replacesVoter = members.some(({ mayVote, revision }) => mayVote && revision !== target);
   if (replacesVoter && set.pauseCommand !== null) {
     const text = `Set updateStrategy to OnDelete${set.owner ? ', also in its source,' : ''} until all pods work, because the rollback could otherwise stop a voter.`;
@@ -52,7 +52,7 @@ export function adviseConfigMapRestore(
     'Restore the content from your own copy, because Kubernetes keeps no earlier version.',
     `kubectl edit configmap ${quoteShellArgument(name)}${formatNamespaceFlag(context)}`,
   );
-  return joinSteps(adaptToOwner(edit, owner, context), adviseDeletion(context, failing));
+  return joinSteps(adaptToOwner(edit, owner), adviseDeletion(context, failing));
 }
 
 export function advisePodRestore(
@@ -68,12 +68,13 @@ export function advisePodRestore(
   );
 }
 
-function adaptToOwner(step: Advice, owner: ObjectOwner | null, context: ChangeContext): Advice {
+function adaptToOwner(step: Advice, owner: ObjectOwner | null): Advice {
   if (owner === null) return step;
   if (owner.kind === 'helm') {
-    const release = `${quoteShellArgument(owner.name)}${formatNamespaceFlag(context)}`;
+    // `helm rollback` applies a whole stored manifest, including its update strategy. By default it
+    // goes back by one revision, which still has the change after an upgrade in two steps.
     return createStep(
-      `${step.remedy} If the last Helm upgrade made the change, run helm rollback ${release} instead.`,
+      `${step.remedy} Revert the values of Helm release ${owner.name} before its next upgrade. Avoid helm rollback, because it can keep the change or start a rolling update.`,
       ...step.commands,
     );
   }

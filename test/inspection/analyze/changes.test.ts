@@ -217,11 +217,24 @@ test('the rollback goes through the owner of the StatefulSet', async () => {
     findChange(createCluster({ setMetadata: { annotations: { [key]: 'prod' } } }));
   assert.match(
     (await findWithAnnotation('meta.helm.sh/release-name'))?.remedy ?? '',
-    /helm rollback prod -n zk/,
+    /Revert the values of Helm release prod /,
   );
   const change = await findWithAnnotation('argocd.argoproj.io/tracking-id');
   assert.match(change?.remedy ?? '', /in Git/);
   assert.deepEqual(change?.commands, [DELETE]);
+});
+
+test('a Helm release is rolled back with kubectl, which keeps the pause', async () => {
+  const change = await findChange(
+    createCluster({
+      strategy: 'RollingUpdate',
+      revisions: ['zk-new', 'zk-old', 'zk-older'],
+      setMetadata: { annotations: { 'meta.helm.sh/release-name': 'prod' } },
+    }),
+  );
+  assert.match(change?.commands?.[0] ?? '', /kubectl patch .*OnDelete/);
+  assert.deepEqual(change?.commands?.slice(1), [UNDO, DELETE]);
+  assert.match(change?.remedy ?? '', /Avoid helm rollback/);
 });
 
 test('a ConfigMap is suspected only if it changed between the starts of the servers', async () => {
