@@ -27,6 +27,7 @@ import { adaptMeshAdvice, describeMeshResources } from './mesh-advice.ts';
 import { listObservations } from './observations.ts';
 import { analyzeNetworkPaths } from './paths.ts';
 import { addStrategyPatch, findPodFailureCauses } from './pod-causes.ts';
+import { adaptPolicyAdvice } from './policy-advice.ts';
 import type { DiagnosedMember, DiagnosedProblem, EnsembleDiagnosis, Health } from './schema.ts';
 import { joinSummary, type SummaryParts, summarizeDiagnosis } from './summary.ts';
 
@@ -115,9 +116,10 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
   // Determine the health without logs and Kubernetes events, because these sources can explain a
   // failure but cannot prove one.
   const health = determineHealth(evidence, members, ensemble, findRankedFailureCauses(context, []));
-  const ranked = findRankedFailureCauses(context, findPodFailureCauses(context)).map((cause) =>
-    adaptMeshAdvice(addStrategyPatch(cause, evidence.strategyPatch), meshResources, context),
-  );
+  const ranked = findRankedFailureCauses(context, findPodFailureCauses(context))
+    .map((cause) => addStrategyPatch(cause, evidence.strategyPatch))
+    .map((cause) => adaptPolicyAdvice(cause, members, evidence.namespace))
+    .map((cause) => adaptMeshAdvice(cause, meshResources, context));
   const causes = health === 'healthy' ? ranked : addChanges(ranked, context, evidence);
   const kinds = members.flatMap(({ report }) => report?.mesh.kind ?? []);
   if (meshResources?.isAmbient) kinds.push('istio-ambient');

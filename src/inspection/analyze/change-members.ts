@@ -8,6 +8,7 @@ import {
   isMissedByLeader,
 } from './evaluate-member.ts';
 import { isConfirmedCause } from './observations.ts';
+import { failsOnlyInAdmittedSidecar } from './policy-advice.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 export type ComparedMember = ChangeHistory['pods'][number] & {
@@ -87,6 +88,9 @@ function determineState(
   const hasCause = (code: string) => causes.some((cause) => cause.code === code);
   if (phase === 'Absent') return hasCause('pod-creation-failed') ? 'failing' : 'undecided';
   if (details.isTerminating) return 'undecided';
+  // A sidecar from an admission policy is no evidence for or against a change to the StatefulSet.
+  if (details.admittedSidecar?.isConfirmed && failsOnlyInAdmittedSidecar(member))
+    return 'undecided';
   if (SERVING_FAULT_CODES.some(hasCause)) return 'failing';
   const inQuorum = isInQuorum(member);
   if (inQuorum === null) return 'undecided';

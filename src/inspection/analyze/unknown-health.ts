@@ -22,7 +22,7 @@ export function explainUnknownHealth(
   const unclear = members.filter(({ report }) => report?.verdict !== 'healthy');
   return [
     `the sockets of ${unclear.length === 0 ? 'the members' : joinNames(unclear)} do not show whether the quorum works`,
-    'run diagnose again, and check --profile, --ports and --server-client-config if the result is the same',
+    'run diagnose again, and check --profile, --ports and the login (--pod-login or --server-client-config) if the result is the same',
   ];
 }
 

@@ -119,6 +119,15 @@ export const MAX_VOLUMES = 32;
 const podDetails = z.strictObject({
   containers: z.array(containerState),
   isTerminating: z.boolean(),
+  /** Present if the pod has a quorum-probe sidecar that the StatefulSet's template lacks. */
+  admittedSidecar: z
+    .strictObject({
+      statefulSet: printableTextSchema,
+      /** False if the pod is outdated, because an earlier template may have had the sidecar. */
+      isConfirmed: z.boolean(),
+      isRollingUpdatePending: z.boolean(),
+    })
+    .optional(),
   /** The finalizers of a terminating pod. */
   finalizers: printableLinesSchema.optional(),
   /** The scheduler that a pod without a node waits for. */

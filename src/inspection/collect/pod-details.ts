@@ -12,6 +12,7 @@ import { ADMIN_PORT_BY_MESH_CONTAINER, isContainerRunningSystem } from '../../pr
 import { readDeclaredVoters, readDeclaredWeights } from '../../profiles/from-settings.ts';
 import { quoteUntrustedLine } from '../../util/secrets.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
+import { findAdmittedSidecar } from './admitted-sidecar.ts';
 import type {
   CollectedPod,
   ContainerState,
@@ -102,12 +103,14 @@ export function extractPodStatusAndConfig(
     .filter(([key, value]) => pod.metadata.labels?.[key] !== value)
     .map((pair) => sanitizeLine(pair.join('=')));
   const volumes = listPersistentMounts(pod, server);
+  const admittedSidecar = findAdmittedSidecar(pod, set);
   return {
     facts: summarizePodStatus(pod),
     details: {
       ...readPodDetails(pod, profile.name, Date.parse(at)),
       ...(missingLabels.length > 0 && { missingLabels }),
       ...(volumes.length > 0 && { volumes }),
+      ...(admittedSidecar && { admittedSidecar }),
     },
     configuredMembers: isComplete ? members : null,
     revision: pod.metadata.labels?.[REVISION_LABEL] ?? null,
