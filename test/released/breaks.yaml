@@ -209,3 +209,9 @@
   do: Use `--ask server` with a login, or list the replicas in `--observers`.
   gone: []
   after: 0.4.0
+- what: "`inject --gate` refuses a Redis Cluster of more than three nodes if its manifest shows a password or TLS and the sidecar has no login."
+  wasWrong: The sidecar could not tell masters from replicas, so failed replicas could keep a working master unready.
+  why: Only the server's status shows which nodes vote.
+  do: Add `--pod-login` or `--server-client-secret`, or omit `--gate`.
+  gone: []
+  after: 0.4.0
