@@ -108,7 +108,7 @@ export const COMMAND_HELP: Readonly<Record<Command, CommandHelp>> = {
     purpose: 'Replace the pods of a StatefulSet one at a time without losing the quorum.',
     usage: 'quorum-probe rollout statefulset/NAME [options]',
     exitCodes:
-      '0 complete (even with warnings) or a dry run without a refusal; 1 timed out, refused or cancelled; 2 bad usage, missing RBAC permissions, an update strategy other than OnDelete or an internal error; 130 interrupted',
+      '0 complete (even with warnings) or a dry run without a refusal; 1 timed out, refused or cancelled; 2 bad usage, missing RBAC permissions, an unsupported update strategy or an internal error; 130 interrupted',
     note: 'The command evicts members that are already out of the quorum first, then the followers, and the leader last. Before each eviction it checks the quorum as diagnose does, so the sidecar does not have to be installed. The StatefulSet must have updateStrategy OnDelete. After an interruption, run the command again to continue.',
     examples: [
       [
