@@ -32,10 +32,7 @@ function findMissingLogin(plan: SidecarPlan): { problem: string; remedy: string 
 export function adviseOnLogin(plan: SidecarPlan): Advice {
   const { access, ask, podLogin } = plan;
   const login = getMountedLogin(plan);
-  if (login !== null)
-    return createNote(
-      `the sidecar reads ${describeLogin(login)}. Also pass --pod-login to rollout and diagnose`,
-    );
+  if (login !== null) return createNote(`the sidecar reads ${describeLogin(login)}`);
   if (access === undefined && podLogin && !hasLogin(plan))
     return '--pod-login cannot derive a login, because the input has no pod template. If the server requires a password or TLS, add --server-client-secret';
   if (access?.kind === 'unsupported' && ask.includes('server'))

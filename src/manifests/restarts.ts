@@ -15,6 +15,7 @@ import {
 import { formatObjectName, isGated, isServiceOfSet, type StatefulSet } from './manifest.ts';
 import { type Advice, type InjectResult, listMessagesAbout, type Message } from './messages.ts';
 import {
+  formatLoginFlag,
   formatNamespaceFlag,
   formatRolloutCommand,
   formatRolloutStatusCommand,
@@ -30,6 +31,8 @@ export interface EditedSet {
   readonly needsQuorumCheck: boolean;
   /** Whether the sidecars of the output query each other. */
   readonly queriesPeers: boolean;
+  /** Whether the user passed `--pod-login`, which the printed commands then repeat. */
+  readonly podLogin: boolean;
 }
 
 export interface EditedDocument extends InjectResult {
@@ -68,12 +71,12 @@ export function adviseOnPolicyRestarts(
   const reason = 'running pods do not change when you apply or delete the policy';
   return edited.flatMap((one) => {
     const split = findSplitEnsemble(one, manifests);
-    const command = `${formatRolloutCommand(one.input)} --restart`;
+    const command = `${formatRolloutCommand(one.input, one.podLogin)} --restart`;
     return listMessagesAbout(formatObjectName(one.input), [
       split === null
         ? { level: 'note', text: `${reason}. To replace them, run`, command, isNextStep: true }
         : describeStep(
-            one.input,
+            one,
             split,
             `${reason}. Replace the pods of only one StatefulSet at a time`,
             command,
@@ -82,12 +85,12 @@ export function adviseOnPolicyRestarts(
   });
 }
 
-function adviseOnSingleSet({ output, needsQuorumCheck }: EditedSet): Advice {
+function adviseOnSingleSet({ output, needsQuorumCheck, podLogin }: EditedSet): Advice {
   if (usesOnDeleteStrategy(output)) {
     return {
       level: 'note',
       text: 'OnDelete replaces no pod, so after each apply run',
-      command: formatRolloutCommand(output),
+      command: formatRolloutCommand(output, podLogin),
       isNextStep: true,
     };
   }
@@ -105,7 +108,7 @@ function adviseOnSingleSet({ output, needsQuorumCheck }: EditedSet): Advice {
     (output.spec.replicas ?? 1) > 1 && {
       level: 'warning',
       text: 'if the StatefulSet is already running, applying this replaces its pods without waiting for the quorum. To replace them safely, add --on-delete, apply the result, and run',
-      command: formatRolloutCommand(output),
+      command: formatRolloutCommand(output, podLogin),
       isNextStep: true,
     }
   );
@@ -198,9 +201,9 @@ function adviseOnSplitEnsemble(
     ...listMessagesAbout(title, [
       { level: rolling.length === 0 ? 'note' : 'warning', text, isNextStep: true },
     ]),
-    ...parts.flatMap(({ output }, index) =>
-      listMessagesAbout(formatObjectName(output), [
-        describeStep(output, split, `step ${index + 1} of ${parts.length}`),
+    ...parts.flatMap((part, index) =>
+      listMessagesAbout(formatObjectName(part.output), [
+        describeStep(part, split, `step ${index + 1} of ${parts.length}`),
       ]),
     ),
   ];
@@ -212,10 +215,10 @@ function adviseOnSplitEnsemble(
  * that does not state its member list would leave them with the `replicas` of one StatefulSet.
  */
 function describeStep(
-  set: StatefulSet,
+  { output: set, podLogin }: EditedSet,
   split: SplitEnsemble,
   step: string,
-  rolloutCommand = formatRolloutCommand(set),
+  rolloutCommand = formatRolloutCommand(set, podLogin),
 ): Message {
   const pods = split.sets.flatMap(listPodNames);
   const flags = [
@@ -225,7 +228,7 @@ function describeStep(
       : []),
   ].join(' ');
   const rollout = `${rolloutCommand} ${flags} --accept-risk unseen-voters`;
-  const diagnose = `quorum-probe diagnose ${pods.map(quoteShellArgument).join(' ')}${formatNamespaceFlag(set)} ${flags}`;
+  const diagnose = `quorum-probe diagnose ${pods.map(quoteShellArgument).join(' ')}${formatNamespaceFlag(set)}${formatLoginFlag(podLogin)} ${flags}`;
   const reason = `${step}. rollout cannot check the voters outside this StatefulSet`;
   return {
     level: 'note',

@@ -80,6 +80,7 @@ function generatePolicy(
     ensemble: plan,
     needsQuorumCheck: false,
     queriesPeers: plan.ask.includes('peers'),
+    podLogin: plan.podLogin === true,
   };
   if (plan.gate) assertGatePrerequisites(target, changes, manifests);
   const { name } = set.metadata;

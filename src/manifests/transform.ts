@@ -114,6 +114,7 @@ export function addSidecars(
     ensemble: plan,
     needsQuorumCheck: !plan.gate && hasMajority(plan.profile),
     queriesPeers: plan.ask.includes('peers'),
+    podLogin: plan.podLogin === true,
   }));
   return { text: result, messages, edited };
 }

@@ -34,12 +34,12 @@ export function shouldSwitchToOnDelete(
   isHelm: boolean,
 ): boolean {
   if (options.onDelete) return !usesOnDeleteStrategy(set);
-  assertKnownUpdateStrategy(set);
+  assertKnownUpdateStrategy(set, options.podLogin);
   if (!options.gate || !hasParallelPodManagement(set) || requiresManualPodReplacement(set))
     return false;
   if (!isHelm) return true;
   throw new UsageError(
-    `${formatObjectName(set)}: --gate: podManagementPolicy: Parallel requires updateStrategy: OnDelete, after which helm upgrade reports success without replacing any pod. Confirm that with --on-delete, and run ${formatRolloutCommand(set)} after every upgrade`,
+    `${formatObjectName(set)}: --gate: podManagementPolicy: Parallel requires updateStrategy: OnDelete, after which helm upgrade reports success without replacing any pod. Confirm that with --on-delete, and run ${formatRolloutCommand(set, options.podLogin)} after every upgrade`,
   );
 }
 
@@ -48,11 +48,11 @@ export function hasKnownUpdateStrategy({ spec }: StatefulSet): boolean {
 }
 
 /** Throws a UsageError for a strategy such as Recreate (Kubernetes 1.37), which stops all pods first. */
-export function assertKnownUpdateStrategy(set: StatefulSet): void {
+export function assertKnownUpdateStrategy(set: StatefulSet, podLogin = false): void {
   const type = set.spec.updateStrategy?.type;
   if (hasKnownUpdateStrategy(set)) return;
   throw new UsageError(
-    `${formatObjectName(set)}: updateStrategy ${type} may stop all members at once when the pod template changes. Add --on-delete, and replace the pods with ${formatRolloutCommand(set)}`,
+    `${formatObjectName(set)}: updateStrategy ${type} may stop all members at once when the pod template changes. Add --on-delete, and replace the pods with ${formatRolloutCommand(set, podLogin)}`,
   );
 }
 
@@ -79,8 +79,13 @@ function formatTarget(set: StatefulSetObject): string {
   return quoteShellArgument(`statefulset/${set.metadata.name}`) + formatNamespaceFlag(set);
 }
 
-export function formatRolloutCommand(set: StatefulSetObject): string {
-  return `quorum-probe rollout ${formatTarget(set)}`;
+/** `rollout` and `diagnose` query the servers themselves, so they need a login as the sidecar does. */
+export function formatLoginFlag(podLogin = false): string {
+  return podLogin ? ' --pod-login' : '';
+}
+
+export function formatRolloutCommand(set: StatefulSetObject, podLogin = false): string {
+  return `quorum-probe rollout ${formatTarget(set)}${formatLoginFlag(podLogin)}`;
 }
 
 export function formatRolloutStatusCommand(set: StatefulSetObject): string {

@@ -46,6 +46,15 @@ function inject(containers: readonly object[], volume: object = SECRET) {
   return { report: report.join('\n'), secrets: sources?.map((source) => source['secret']) };
 }
 
+/** Asserts that `--pod-login` changes nothing except the printed commands. */
+function assertOnlyCommandsChange(input: string, ...args: string[]): void {
+  const listTexts = (...flags: string[]) => {
+    const result = runInject(input, ...args, ...flags);
+    return [result.text, ...result.messages.map(({ text }) => text)];
+  };
+  assert.deepEqual(listTexts('--pod-login'), listTexts());
+}
+
 const DERIVED: readonly [string, server: object, files: Record<string, string>, volume?: object][] =
   [
     [
@@ -164,13 +173,13 @@ for (const [reason, servers, volume] of INCOMPLETE) {
 
 test('--pod-login changes nothing if the server has no login', () => {
   const input = readManifestCase('password-only-in-unused-branch');
-  assert.deepEqual(runInject(input, '--pod-login'), runInject(input));
+  assertOnlyCommandsChange(input);
 });
 
 test('--server-client-secret takes precedence over --pod-login', () => {
   const input = readManifestCase('redis-cluster-with-password-file');
   const args = ['--gate', '--server-client-secret=restricted'];
-  assert.deepEqual(runInject(input, ...args, '--pod-login'), runInject(input, ...args));
+  assertOnlyCommandsChange(input, ...args);
 });
 
 test('--gate is refused if only a missing login would show the voters', () => {

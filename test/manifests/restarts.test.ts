@@ -124,3 +124,16 @@ test('the printed steps replace each pod of a healthy ensemble, and stop at a br
     assert.equal(next.kind, 'evict', JSON.stringify(next));
   }
 });
+
+test('each printed rollout and diagnose command has --pod-login only if inject got it', () => {
+  for (const text of [SPLIT, readManifestCase('redis-cluster-with-password-file')]) {
+    for (const args of [[], ['--on-delete'], ['--policy']]) {
+      const commands = listSteps(text, ...args, '--pod-login').flatMap((step) =>
+        step.split(' && '),
+      );
+      assert.notEqual(commands.length, 0);
+      for (const command of commands) assert.match(command, / --pod-login\b/);
+      assert.doesNotMatch(listSteps(text, ...args).join(), /--pod-login/);
+    }
+  }
+});
