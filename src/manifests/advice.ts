@@ -9,7 +9,12 @@ import {
 } from '../profiles/from-settings.ts';
 import { OPERATORS } from '../profiles/operators.ts';
 import { hasMajority, warnAboutDisruptionBudgets, warnAboutTooFewVoters } from './availability.ts';
-import { listMissingConfigMaps, listServerSettings, type Manifests } from './declared-config.ts';
+import {
+  explainMissingQuorumOfSet,
+  listMissingConfigMaps,
+  listServerSettings,
+  type Manifests,
+} from './declared-config.ts';
 import { listHeldContainers } from './hold.ts';
 import { adviseOnLogin, hasLogin, needsStatusForVoters } from './login.ts';
 import { listAppContainers, type StatefulSet } from './manifest.ts';
@@ -37,8 +42,10 @@ export function listInjectionWarnings(
   manifests: Manifests,
 ): readonly Advice[] {
   const { objects } = manifests;
+  const noQuorum = explainMissingQuorumOfSet(set, plan.profile, manifests);
   return [
     adviseOnOwner(set),
+    noQuorum !== null && `there is no quorum to watch, because ${noQuorum.reason}`,
     ...adviseOnHeadlessService(set, plan.gate, manifests),
     plan.gate && warnAboutWaitingForPeers(set, manifests),
     warnAboutTooFewVoters(set, plan, manifests),

@@ -17,6 +17,7 @@ import { type ContainerSummary, isContainerRunningSystem } from '../profiles/det
 import {
   explainMissingQuorum,
   findNonVoterSetting,
+  type MissingQuorum,
   readDeclaredPorts,
   readDeclaredVoters,
   type ServerConfigSetting,
@@ -396,11 +397,13 @@ export function explainMissingQuorumOfSet(
   set: StatefulSet,
   profile: string,
   manifests: Manifests,
-): string | null {
+): MissingQuorum | null {
   const settings = listAppContainers(set).flatMap((server) =>
     readSettings(set, server, manifests).flat(),
   );
-  return explainMissingQuorum(profile, settings);
+  const containers = [...(set.spec.template.spec.initContainers ?? []), ...listAppContainers(set)];
+  const commands = containers.map((container) => summarizeContainer(container).text);
+  return explainMissingQuorum(profile, settings, commands);
 }
 
 /** Lists the ConfigMaps that a StatefulSet uses but the input does not contain. */

@@ -184,7 +184,7 @@ export function planInjection(
   const noQuorum = options.gate ? explainMissingQuorumOfSet(set, profile, manifests) : null;
   if (noQuorum !== null) {
     throw new UsageError(
-      `${title}: --gate: there is no quorum to watch, because ${noQuorum}; replace --gate with --ask=server to monitor the servers, and gate their storage instead`,
+      `${title}: --gate: there is no quorum to watch, because ${noQuorum.reason}; ${noQuorum.gateRemedy}`,
     );
   }
   if (options.hold) assertMeshProxyOutlivesPreStop(set, manifests.objects);

@@ -228,17 +228,22 @@ export function findNonVoterSetting(
   return /^[\w.,: -]+$/.test(value) ? `${name} is ${value}` : `${name} is set`;
 }
 
-/** Explains why servers with these settings form no quorum. Returns null if they may form one. */
+export type MissingQuorum = Pick<NonNullable<DetectionRules['noQuorum']>, 'reason' | 'gateRemedy'>;
+
+/**
+ * Explains why servers with these settings form no quorum. Returns null if they may form one, which
+ * includes the case that one of the pod's `commands` changes the setting at startup.
+ */
 export function explainMissingQuorum(
   profile: string,
   settings: readonly ServerConfigSetting[],
-): string | null {
+  commands: readonly string[],
+): MissingQuorum | null {
   const { noQuorum } = getDetectionRules(profile);
+  if (noQuorum === undefined || commands.some((text) => noQuorum.unless.test(text))) return null;
   const hasSetting = (pattern: RegExp) =>
     settings.some(({ key, value }) => pattern.test(`${key}.${value}`));
-  return noQuorum !== undefined && hasSetting(noQuorum.setting) && !hasSetting(noQuorum.unless)
-    ? noQuorum.reason
-    : null;
+  return hasSetting(noQuorum.setting) && !hasSetting(noQuorum.unless) ? noQuorum : null;
 }
 
 /** Returns true if the settings state that the leader serves no clients. */

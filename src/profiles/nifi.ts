@@ -88,4 +88,12 @@ export const nifiDetectionRules: DetectionRules = {
     cluster: { name: /cluster|protocol/, key: /cluster\.node\.protocol\.port$/ },
     'load-balance': { name: /load-?bal/, key: /load\.balance\.port$/ },
   },
+  noQuorum: {
+    setting: /^nifi\.cluster\.is\.node\.false$/i,
+    // Any other mention may be a variable or a script that turns clustering on at startup.
+    unless: /cluster[._]is[._]node(?!\W+false\b)/i,
+    reason:
+      'NiFi is not a cluster node (nifi.cluster.is.node is false), so the sidecar never reports it as ready',
+    gateRemedy: 'set nifi.cluster.is.node to true, or omit --gate',
+  },
 };

@@ -76,12 +76,14 @@ export interface DetectionRules {
   /**
    * The servers form no quorum if they have a setting that matches `setting` and none that matches
    * `unless`. Both patterns apply to `KEY.VALUE`, because the label of a block is a key in JSON but
-   * a value in HCL. `reason` explains the result as a clause.
+   * a value in HCL. `reason` explains the result as a clause, and `gateRemedy` tells the user what
+   * to do instead of using `--gate`.
    */
   readonly noQuorum?: {
     readonly setting: RegExp;
     readonly unless: RegExp;
     readonly reason: string;
+    readonly gateRemedy: string;
   };
   /** The setting with which the leader serves no clients, such as ZooKeeper's `leaderServes=no`. */
   readonly dedicatedLeader?: { readonly key: RegExp; readonly value: RegExp };

@@ -132,5 +132,7 @@ export const vaultDetectionRules: DetectionRules = {
       /^(?:ha\.)?storage\.(?:azure|cassandra|cockroachdb|consul|dynamodb|etcd|file|gcs|inmem|mysql|postgresql|s3|spanner|zookeeper)\b/,
     unless: /^(?:ha\.)?storage\.raft\b/,
     reason: 'the servers do not use integrated (Raft) storage',
+    gateRemedy:
+      'replace --gate with --ask=server to monitor the servers, and gate their storage instead',
   },
 };

@@ -668,3 +668,21 @@ test('an image with nifi in its name is no NiFi node without cluster settings', 
     .replace(/ +nifi\.cluster\..*\n/g, '');
   assert.equal(runInject(text).text, text);
 });
+
+test('--gate is refused for a standalone NiFi, unless the pod may turn clustering on', () => {
+  const text = readFileSync(join(CASES, 'standalone-nifi/input.yaml'), 'utf8');
+  const byVariable = set(
+    'flows',
+    1,
+    '- {name: a, image: nifi, env: [{name: NIFI_CLUSTER_IS_NODE, value: "false"}]}',
+  );
+  for (const input of [text, byVariable])
+    assert.throws(() => runInject(input, '--gate'), /--gate: .*not a cluster node/);
+  for (const field of [
+    'env: [{name: NIFI_CLUSTER_IS_NODE, value: "true"}]',
+    'command: [sh, -c, "prop_replace nifi.cluster.is.node true"]',
+  ]) {
+    const clustered = text.replace('image:', `${field}\n        image:`);
+    assert.match(runInject(clustered, '--gate').text, /readyz/);
+  }
+});
