@@ -100,6 +100,9 @@ export function readServerConfigFromManifests(
     profile,
     settings,
     listDeclaredPorts(server),
+    listAppContainers(set)
+      .map((one) => ({ ...summarizeContainer(one), declared: listDeclaredPorts(one) }))
+      .filter((one) => one.name !== server.name && !isContainerRunningSystem(profileName, one)),
   );
   const text = formatPorts(ports);
   const roles = profile.ports.map(({ role }) => `${role}=PORT`).join(',');

@@ -10,7 +10,7 @@ import { CONTAINER_NAME, summarizeContainer } from '../kubernetes/pods.ts';
 import { isTestedAgainstRealServers } from '../model/profile.ts';
 import type { StatusQueryTarget } from '../model/settings.ts';
 import { quoteShellArgument } from '../model/shell.ts';
-import { detectSystemFromContainers } from '../profiles/detect.ts';
+import { detectSystemFromContainers, isContainerRunningProgram } from '../profiles/detect.ts';
 import { declaresDedicatedLeader } from '../profiles/from-settings.ts';
 import { PROFILES } from '../profiles/index.ts';
 import {
@@ -149,14 +149,17 @@ export function chooseProfileForStatefulSet(
 }
 
 export function detectSystemOfSet(set: StatefulSet, manifests: Manifests) {
-  const direct = detectSystemFromContainers(listAppContainers(set).map(summarizeContainer));
+  const containers = listAppContainers(set).map(summarizeContainer);
+  const direct = detectSystemFromContainers(containers);
   const byFiles =
     direct.kind === 'unknown'
       ? detectSystemFromContainers(summarizeContainersWithConfigMaps(set, manifests))
       : direct;
+  if (byFiles.kind !== 'known') return direct;
   // A ConfigMap alone cannot identify the system, because configuration files often mention other
-  // systems. The container image must match too.
-  return byFiles.kind === 'known' && byFiles.isImageMatch ? byFiles : direct;
+  // systems. The container's image or command must match too.
+  const runsProgram = containers.some((one) => isContainerRunningProgram(byFiles.profile, one));
+  return byFiles.isImageMatch || runsProgram ? byFiles : direct;
 }
 
 export interface InjectionPlan {

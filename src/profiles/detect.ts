@@ -82,6 +82,12 @@ export function isContainerRunningSystem(profile: string, container: ContainerSu
   );
 }
 
+/** Returns true if the container runs the system's program, in whichever mode it is configured. */
+export function isContainerRunningProgram(profile: string, container: ContainerSummary): boolean {
+  const matchers = DETECTION_RULES.get(profile)?.program ?? [];
+  return matchers.some((matcher) => matchesContainer(matcher, container));
+}
+
 /** Returns true if the image's start script is known to need a Service that hides unready pods. */
 export function hasServiceLookupInImage({ image, text }: ContainerSummary): boolean {
   return [...DETECTION_RULES.values()].some(
@@ -89,7 +95,7 @@ export function hasServiceLookupInImage({ image, text }: ContainerSummary): bool
   );
 }
 
-function matchesContainer(
+export function matchesContainer(
   { image, text, ports }: ContainerMatcher,
   container: ContainerSummary,
 ): boolean {

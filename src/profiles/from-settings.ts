@@ -1,6 +1,7 @@
 import { groupBy } from '../model/collections.ts';
 import { listConfigurablePorts, type Profile } from '../model/profile.ts';
 import type { VoterWeight } from '../model/vote-weights.ts';
+import { type ContainerSummary, matchesContainer } from './detect.ts';
 import { DETECTION_RULES, type PortOverride } from './index.ts';
 import type { DetectionRules } from './system.ts';
 
@@ -24,6 +25,11 @@ function getDetectionRules(profile: string): DetectionRules {
 export interface DeclaredPort {
   readonly name: string;
   readonly port: number;
+}
+
+/** Another container in the server's pod. */
+interface NeighborContainer extends ContainerSummary {
+  readonly declared: readonly DeclaredPort[];
 }
 
 interface DetectedPorts {
@@ -51,6 +57,7 @@ export function readDeclaredPorts(
   profile: Profile,
   groups: readonly (readonly ServerConfigSetting[])[],
   declared: readonly DeclaredPort[],
+  neighbors: readonly NeighborContainer[] = [],
 ): DetectedPorts {
   const rules = getDetectionRules(profile.name);
   const settings = groups.flat();
@@ -75,10 +82,18 @@ export function readDeclaredPorts(
     assign(role, findListenerPorts(role, rules, settings));
   }
   for (const { role, name } of roles) {
-    // The prefix `tcp-` is ignored, because it only tells a service mesh which protocol the port
-    // uses.
-    const named = declared.filter((entry) => name?.test(entry.name.replace(/^tcp-/, '')));
-    assign(role, listPortNumbers(named));
+    assign(role, listNamedPorts(declared, name));
+  }
+  for (const { role, name, neighbor = [] } of roles) {
+    const offered = neighbors
+      .filter((container) => neighbor.some((matcher) => matchesContainer(matcher, container)))
+      .flatMap((container) => container.declared)
+      .filter((entry) => !AUXILIARY_PORT_NAMES.test(entry.name))
+      .filter(
+        ({ port }) =>
+          !profile.ports.some((spec) => spec.role !== role && spec.ports.includes(port)),
+      );
+    assign(role, offered.length === 1 ? listPortNumbers(offered) : listNamedPorts(offered, name));
   }
   for (const { role, offset: [of, by] = ['', 0] } of roles) {
     const [base] = typeof of === 'string' ? (found.get(of) ?? []) : parsePortSettings(settings, of);
@@ -111,6 +126,11 @@ export function readDeclaredPorts(
       return open === undefined || found.has(role) ? [] : [[role, open.name] as const];
     }),
   };
+}
+
+/** The prefix `tcp-` is ignored, because it only tells a service mesh which protocol the port uses. */
+function listNamedPorts(ports: readonly DeclaredPort[], name: RegExp | undefined): number[] {
+  return listPortNumbers(ports.filter((entry) => name?.test(entry.name.replace(/^tcp-/, ''))));
 }
 
 function listPortNumbers(ports: readonly DeclaredPort[]): number[] {

@@ -1,6 +1,11 @@
 import type { Profile } from '../model/profile.ts';
 import { REDIS_LOG_RULES } from './logs/redis.ts';
-import { DEFAULT_TROUBLESHOOTING_HINTS, type DetectionRules, definePort } from './system.ts';
+import {
+  type ContainerMatcher,
+  DEFAULT_TROUBLESHOOTING_HINTS,
+  type DetectionRules,
+  definePort,
+} from './system.ts';
 
 export const ACCEPT_WRITES_AGAIN =
   'Resolve the reported condition: free space on the volume, raise maxmemory, or repair the replicas. Redis then accepts writes again by itself. Do not restart the master, because it may have data that it could not save.';
@@ -44,6 +49,12 @@ export const redisCluster: Profile = {
     "real servers, Debian's 7.0, three masters, and with replicas; Valkey 9.1.0 from conda-forge, three masters",
 };
 
+export const REDIS_SERVER_CONTAINERS: readonly ContainerMatcher[] = [
+  { image: /^(?:redis|valkey)$/ },
+  // The name must start a command, because `redis-server` is also a common host name.
+  { text: /(?:^|[;&]|\bexec )[ \t]*(?:\/[\w./-]*\/)?(?:redis|valkey)-server(?:\s|$)/m },
+];
+
 export const redisClusterDetectionRules: DetectionRules = {
   listening: [['client', 'bus']],
   containers: [
@@ -55,6 +66,7 @@ export const redisClusterDetectionRules: DetectionRules = {
     { image: /^(?:redis|valkey)$/, ports: [6379, 16379] },
     { ports: [6379, 16379] },
   ],
+  program: REDIS_SERVER_CONTAINERS,
   ports: {
     client: {
       name: /^(?:redis|valkey|client)$/,

@@ -1,6 +1,6 @@
 import type { Profile } from '../model/profile.ts';
 import { REDIS_LOG_RULES } from './logs/redis.ts';
-import { ACCEPT_WRITES_AGAIN } from './redis-cluster.ts';
+import { ACCEPT_WRITES_AGAIN, REDIS_SERVER_CONTAINERS } from './redis-cluster.ts';
 import { DEFAULT_TROUBLESHOOTING_HINTS, type DetectionRules, definePort } from './system.ts';
 
 /**
@@ -49,6 +49,6 @@ export const redisSentinelDetectionRules: DetectionRules = {
   ],
   ports: {
     sentinel: { name: /sentinel/, key: /sentinel\.port(?:\.number)?$/ },
-    redis: { name: /^(?:redis|valkey)$/ },
+    redis: { name: /^(?:redis|valkey)$/, neighbor: REDIS_SERVER_CONTAINERS },
   },
 };

@@ -43,6 +43,11 @@ export interface DetectionRules {
   readonly listening: readonly (readonly (string | number)[])[];
   readonly containers: readonly ContainerMatcher[];
   /**
+   * Matches a container that runs the server's program, if only the configuration shows whether
+   * that program runs as this system.
+   */
+  readonly program?: readonly ContainerMatcher[];
+  /**
    * Matches the full image name or the command of a container whose built-in start script takes a DNS
    * answer for the governing Service to mean that an ensemble exists.
    */
@@ -128,6 +133,8 @@ interface PortMatcher {
   /** Matches the names that manifests commonly give to this container port. */
   readonly name: RegExp;
   readonly key?: RegExp;
+  /** Matches another container of the pod that may listen on this port instead of the server. */
+  readonly neighbor?: readonly ContainerMatcher[];
   /**
    * Derives the port from another role's port or from a setting, if it is not set explicitly. For
    * example, `['client', 10_000]` means the client port plus 10000.

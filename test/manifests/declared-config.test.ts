@@ -490,7 +490,7 @@ const STYLES: readonly (readonly [string, string, string])[] = [
   image: bitnami/redis-sentinel:7
   ports: [{name: redis-sentinel, containerPort: 26380}]`,
     ),
-    'PORTS=sentinel=26380 REPLICAS=3',
+    'PORTS=sentinel=26380,redis=6380 REPLICAS=3',
   ],
   [
     'Galera with named ports',
@@ -684,5 +684,28 @@ test('--gate is refused for a standalone NiFi, unless the pod may turn clusterin
   ]) {
     const clustered = text.replace('image:', `${field}\n        image:`);
     assert.match(runInject(clustered, '--gate').text, /readyz/);
+  }
+});
+
+test('an unknown image is a Redis Cluster only if it starts the server in cluster mode', () => {
+  const text = readFileSync(join(CASES, 'redis-cluster-in-own-image/input.yaml'), 'utf8');
+  for (const other of [
+    text.replace('enabled yes', 'enabled no'),
+    text.replace('redis-server', 'backup --host redis-server'),
+  ])
+    assert.throws(() => runInject(other, '--statefulset=shards'), /do not match any supported/);
+});
+
+test('the Redis port comes from the Redis container beside a Sentinel', () => {
+  for (const [image, ports, wanted] of [
+    ['redis', '{containerPort: 6380}', 'redis=6380'],
+    ['valkey', '{name: tcp-redis, containerPort: 6380}, {containerPort: 7000}', 'redis=6380'],
+    ['redis', '{containerPort: 6379}', undefined],
+    ['redis', '{containerPort: 6380}, {containerPort: 7000}', undefined],
+    ['redis-exporter', '{name: redis, containerPort: 9121}', undefined],
+  ]) {
+    const containers = `- {name: a, image: ${image}, ports: [${ports}]}\n- {name: b, image: redis-sentinel}`;
+    const probe = readProbeEnv(runInject(set('db', 3, containers)).text).get('db');
+    assert.deepEqual([probe?.['PROFILE'], probe?.['PORTS']], ['redis-sentinel', wanted]);
   }
 });
