@@ -37,9 +37,10 @@ function listHooked(text: string): string[] {
 
 for (const [title, fields, expected] of [
   ['declares its port', PORT, ['redis', 'sentinel']],
+  ['declares another port', 'ports: [{name: redis, containerPort: 6380}]', ['redis', 'sentinel']],
   [
     'declares a port that the sidecar does not know',
-    'ports: [{name: redis, containerPort: 6380}]',
+    'ports: [{containerPort: 6380}, {containerPort: 7000}]',
     ['redis', 'sentinel', 'metrics'],
   ],
   ['declares no port', 'args: [redis-server]', ['redis', 'sentinel', 'metrics']],
