@@ -215,3 +215,21 @@
   do: Add `--pod-login` or `--server-client-secret`, or omit `--gate`.
   gone: []
   after: 0.4.0
+- what: "`inject --gate` refuses a NiFi whose manifests set `nifi.cluster.is.node` to false."
+  wasWrong: The gate kept a working standalone NiFi unready.
+  why: The sidecar reports only a cluster node as ready. Without `--gate`, `inject` now warns.
+  do: Set `nifi.cluster.is.node` to true, or omit `--gate`.
+  gone: []
+  after: 0.4.0
+- what: "`inject` adds the sidecar to a Redis Cluster in a custom image if a ConfigMap enables cluster mode."
+  wasWrong: "`inject` skipped or refused the StatefulSet as an unsupported system."
+  why: A command that starts `redis-server` or `valkey-server` now identifies the server.
+  do: If that StatefulSet must stay unchanged, select the others with `--statefulset`.
+  gone: []
+  after: 0.4.0
+- what: "`inject` gives the sidecar the port that a Redis container beside a Sentinel declares."
+  wasWrong: The sidecar assumed port 6379, and took a pod with another port for one without Redis.
+  why: The pod template now has that port in `QUORUM_PROBE_PORTS`.
+  do: If the declared port is wrong, set `--ports redis=PORT`.
+  gone: []
+  after: 0.4.0
