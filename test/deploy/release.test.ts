@@ -97,8 +97,9 @@ test("inject accepts the kind workflow's manifests without warnings", () => {
     '--gate',
     '--image=registry.example.com/quorum-probe:test',
   );
-  const [added = '', nextStep = '', ...advice] = report;
+  const [added = '', meshNote = '', nextStep = '', ...advice] = report;
   assert.match(added, /added the quorum-probe sidecar next to zookeeper with profile zookeeper/);
+  assert.match(meshNote, /^StatefulSet zookeeper: an annotation takes port 4888 out of the mesh/);
   assert.match(nextStep, /kubectl rollout status/);
   assert.deepEqual(advice, []);
 });
