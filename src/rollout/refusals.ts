@@ -226,7 +226,12 @@ function checkUnknownPorts(
     pods.length === 1
       ? `The server in ${joinWithAnd(names)} does not listen on the expected ports, but may work on other ports.`
       : `The servers in ${joinWithAnd(names)} are connected to each other, but do not listen on the expected ports. They may be a working quorum on other ports.`;
-  return { risk: 'unknown-ports', text: `${finding} Name those ports with --ports.` };
+  return {
+    risk: 'unknown-ports',
+    text: `${finding} Name those ports with --ports.`,
+    // A server that is starting can connect to its peers before it opens its client port.
+    condition: `the expected ports of ${joinWithAnd(names)} are not open yet`,
+  };
 }
 
 function checkPeerPorts(

@@ -812,3 +812,18 @@ test('a restart does not take a voter that a ConfigMap has added for a departing
   const { code, message } = await simulate({ pods, options: { restart: true, dryRun: true } });
   assert.equal(code, 0, message);
 });
+
+test('a server that has not opened its ports yet ends a running rollout only if that lasts', async () => {
+  for (const [untilMs, expected] of [
+    [20_000, 0],
+    [90_000, 1],
+  ] as const) {
+    const unconfirmed = [{}, UNKNOWN, { ...SYNCING, usesUnknownPorts: true }];
+    const { code, message } = await simulate({
+      pods: HEALTHY,
+      replacement: expected === 0 ? {} : SYNCING,
+      disturb: (nowMs) => (nowMs > 4_000 && nowMs < untilMs ? unconfirmed : []),
+    });
+    assert.deepEqual([code, /unknown-ports/.test(message)], [expected, expected === 1]);
+  }
+});
