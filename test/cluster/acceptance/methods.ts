@@ -154,8 +154,15 @@ async function finishInstallation(
   assert.deepEqual([...evicted].sort(), deployment.pods);
   if (deployment.setup.hasLeader) assert.match(output, /\(leader\), (\d+) of \1/);
   await runInject(deployment, login, 'after');
-  await waitForReports(deployment, 'every sidecar is healthy', HEALTHY_WITHIN_MS, (report) =>
-    assert.equal(report.verdict, 'healthy', JSON.stringify(report.findings)),
+  await waitForReports(
+    deployment,
+    'every sidecar is healthy',
+    HEALTHY_WITHIN_MS,
+    ({ verdict, findings }) => {
+      const codes = findings.filter(({ severity }) => severity !== 'info').map(({ code }) => code);
+      const lacksOnlyLogin = login === NO_LOGIN && codes.join() === 'server-login-rejected';
+      assert.equal(verdict, lacksOnlyLogin ? 'degraded' : 'healthy', JSON.stringify(findings));
+    },
   );
   // The diagnosis is not repeated, because a retry would hide a verdict that flaps.
   const diagnosis = await deployment.shell.attempt(
