@@ -39,7 +39,9 @@ export function referenceTable(files: readonly string[], watched: WatchedPorts):
     if (row.state === 'listen') {
       const twin = listeners.get(key);
       const waiting = row.rxQueueBytes + (twin?.rxQueueBytes ?? 0);
-      listeners.set(key, { ...(twin ?? row), rxQueueBytes: waiting });
+      const { isIPv4Wildcard, ...first } = twin ?? row;
+      const family = isIPv4Wildcard && row.isIPv4Wildcard && { isIPv4Wildcard };
+      listeners.set(key, { ...first, ...family, rxQueueBytes: waiting });
     } else if (row.state === 'time_wait') {
       if (onPeerPort) timeWaits.push(row);
     } else if (onPeerPort || ports.some((port) => capture.has(port))) {
@@ -84,6 +86,7 @@ function readRow(line: string): Socket {
     unansweredProbes: Number(at(11)),
     owner,
     accepted,
+    ...(state === 'listen' && at(1) === '00000000' && { isIPv4Wildcard: true }),
   };
 }
 
