@@ -21,12 +21,12 @@ const MAY_IMPORT = new Map<string, readonly string[]>([
   ['report', ['model', 'links', 'quorum']],
   ['agent', ['model', 'sockets', 'links', 'collectors', 'quorum', 'report']],
   ['http', ['model', 'util', 'quorum', 'report']],
-  ['kubernetes', ['model', 'util', 'profiles', 'collectors']],
-  ['logs', ['model', 'util', 'profiles', 'kubernetes']],
-  ['listings', ['model', 'util', 'config', 'sockets', 'links', 'agent']],
-  ['manifests', ['model', 'profiles', 'config', 'report', 'kubernetes']],
+  ['cli/kubernetes', ['model', 'util', 'profiles', 'collectors']],
+  ['cli/logs', ['model', 'util', 'profiles', 'cli/kubernetes']],
+  ['cli/listings', ['model', 'util', 'config', 'sockets', 'links', 'agent']],
+  ['cli/manifests', ['model', 'profiles', 'config', 'report', 'cli/kubernetes']],
   [
-    'inspection',
+    'cli/inspection',
     [
       'model',
       'util',
@@ -38,13 +38,22 @@ const MAY_IMPORT = new Map<string, readonly string[]>([
       'quorum',
       'report',
       'agent',
-      'kubernetes',
-      'logs',
+      'cli/kubernetes',
+      'cli/logs',
     ],
   ],
   [
-    'rollout',
-    ['model', 'util', 'config', 'links', 'collectors', 'quorum', 'kubernetes', 'inspection'],
+    'cli/rollout',
+    [
+      'model',
+      'util',
+      'config',
+      'links',
+      'collectors',
+      'quorum',
+      'cli/kubernetes',
+      'cli/inspection',
+    ],
   ],
   [
     'commands',
@@ -59,10 +68,10 @@ const MAY_IMPORT = new Map<string, readonly string[]>([
       'report',
       'agent',
       'http',
-      'listings',
-      'manifests',
-      'inspection',
-      'rollout',
+      'cli/listings',
+      'cli/manifests',
+      'cli/inspection',
+      'cli/rollout',
     ],
   ],
   ['main.ts', ['commands']],
@@ -95,9 +104,6 @@ const INSPECTION_ORDER = [
   'logs-and-events.ts',
   'inspect.ts',
 ];
-
-/** The parts that only the CLI uses. */
-const CLI_PARTS = ['kubernetes', 'logs', 'listings', 'manifests', 'inspection', 'rollout'];
 
 /** What is imported from outside by the parts that only compute. */
 const PURE = new Map<string, readonly string[]>([
@@ -150,13 +156,14 @@ function importsIn(path: string, text: string): Import[] {
   });
 }
 
+/** Returns the top-level folder or file. Each folder in `cli` is a part of its own. */
 function partOf(path: string): string {
-  return path.split('/')[0] ?? '';
+  return /^(?:cli\/)?[^/]+/.exec(path)?.[0] ?? '';
 }
 
 /** Returns the folder or file directly below the part, such as `local` for `quorum/local/a.ts`. */
 function getGroup(path: string): string {
-  return path.split('/')[1] ?? '';
+  return path.slice(partOf(path).length).split('/')[1] ?? '';
 }
 
 /** Lists the imports that lead from one group of a part to another group of the same part. */
@@ -186,8 +193,8 @@ test('the import table covers every source folder and is ordered by layer', () =
 test('CONTRIBUTING documents the same import table', () => {
   const page = readFileSync(join(SOURCES, '../CONTRIBUTING.md'), 'utf8').split('\n## ')[1] ?? '';
   const named = (cell: string | undefined) =>
-    [...(cell ?? '').matchAll(/`(\w+)`/g)].map(([, name = '']) => name);
-  const rows = [...page.matchAll(/^\| (`\w+`) \| [^|]+ \| ?([^|]*)\|$/gm)];
+    [...(cell ?? '').matchAll(/`([\w/]+)`/g)].map(([, name = '']) => name);
+  const rows = [...page.matchAll(/^\| (`[\w/]+`) \| [^|]+ \| ?([^|]*)\|$/gm)];
   const drawn = rows.map(([, part, imports]) => [...named(part), ...named(imports)]);
   const isFolder = (part: string) => !part.endsWith('.ts');
   const folders = [...MAY_IMPORT].filter(([part]) => isFolder(part));
@@ -211,7 +218,7 @@ test('imports go one way', () => {
 
 for (const [part, order] of [
   ['quorum', QUORUM_ORDER],
-  ['inspection', INSPECTION_ORDER],
+  ['cli/inspection', INSPECTION_ORDER],
 ] as const) {
   test(`imports within ${part} go one way`, () => {
     const groups = sources
@@ -273,7 +280,7 @@ test('the sidecar loads neither the other commands nor their engines', () => {
   assert.ok(loaded.has('sockets/proc.ts'));
   assert.deepEqual(
     [...loaded].filter(
-      (path) => CLI_PARTS.includes(partOf(path)) || /^commands\/(?!serve\/|shared\/)/.test(path),
+      (path) => path.startsWith('cli/') || /^commands\/(?!serve\/|shared\/)/.test(path),
     ),
     [],
   );
@@ -286,7 +293,9 @@ test('child processes, threads and native libraries are each used in only one fi
         imports.some(({ from, isPackage }) => isPackage && pattern.test(from)),
       )
       .map(({ path }) => path);
-  assert.deepEqual(importing(/^(?:node:)?(?:child_process|cluster)$/), ['kubernetes/kubectl.ts']);
+  assert.deepEqual(importing(/^(?:node:)?(?:child_process|cluster)$/), [
+    'cli/kubernetes/kubectl.ts',
+  ]);
   // The one thread, which checks passwords where there are any.
   assert.deepEqual(importing(/^(?:node:)?worker_threads$/), ['http/auth/passwords.ts']);
   assert.deepEqual(importing(/^systeminformation/), ['collectors/interfaces.ts']);

@@ -21,9 +21,9 @@ test('only diagnose --save, the Helm console and the log open anything for writi
   const writes =
     /\b(?:(?:writeFile|appendFile|copyFile|mkdir|mkdtemp|rename|unlink|rm|chmod|symlink)(?:Sync)?\(|createWriteStream|O_WRONLY|O_RDWR|O_CREAT)/;
   assert.deepEqual(findFiles('src', /\.ts$/, writes), [
+    'cli/inspection/collect/folder.ts',
     'commands/inject/helm.ts',
     'commands/serve/log.ts',
-    'inspection/collect/folder.ts',
   ]);
 });
 

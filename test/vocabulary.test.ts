@@ -68,11 +68,11 @@ const ALLOWED = new Map<string, Allowed>([
   ['http/page/sections/quorum.ts', ASKED],
   ['quorum/', ASKED],
   ['report/', ASKED],
-  ['inspection/', ASKED],
-  ['manifests/', ASKED],
+  ['cli/inspection/', ASKED],
+  ['cli/manifests/', ASKED],
   ['commands/', ASKED],
-  ['listings/endpoint.ts', POSTED],
-  ['listings/host-names.ts', POSTED],
+  ['cli/listings/endpoint.ts', POSTED],
+  ['cli/listings/host-names.ts', POSTED],
 ]);
 
 function allowedIn(path: string, term: string): boolean {

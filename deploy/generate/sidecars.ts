@@ -1,8 +1,8 @@
 /** `npm run manifests`: generates the kustomize components and Helm values from the sidecar's definition. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CONTAINER_NAME } from '../../src/kubernetes/pods.ts';
-import { formatBlockYaml } from '../../src/manifests/format.ts';
+import { CONTAINER_NAME } from '../../src/cli/kubernetes/pods.ts';
+import { formatBlockYaml } from '../../src/cli/manifests/format.ts';
 import {
   buildPreStopHook,
   buildReadinessProbe,
@@ -15,7 +15,7 @@ import {
   SIDECAR_USER_ID,
   type SidecarPlan,
   STATEFULSET_READINESS_SETTINGS,
-} from '../../src/manifests/sidecar.ts';
+} from '../../src/cli/manifests/sidecar.ts';
 import { readPackageVersion } from '../../src/util/version.ts';
 
 /** The Service and replicas are placeholders, which the component's `replacements` fill in. */

@@ -136,7 +136,7 @@ async function loadSchema(name: SchemaName): Promise<unknown> {
       );
     case 'diagnosis':
       return toPublishedJsonSchema(
-        (await import('../inspection/analyze/schema.ts')).diagnosisSchema,
+        (await import('../cli/inspection/analyze/schema.ts')).diagnosisSchema,
       );
     case 'report':
       return toPublishedJsonSchema(reportSchema);

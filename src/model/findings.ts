@@ -185,7 +185,7 @@ export const FINDING_CODES = [
 
 export type FindingCode = (typeof FINDING_CODES)[number]['code'];
 
-/** The problems that only `diagnose` finds. `inspection/analyze/causes.ts` decides their order. */
+/** The problems that only `diagnose` finds. `cli/inspection/analyze/causes.ts` decides their order. */
 const CAUSE_CODES: readonly ProblemDefinition[] = [
   { code: 'split-brain', severity: 'critical', role: 'cause', traits: ['changes-files'] },
   {

@@ -57,7 +57,9 @@ async function run(argv: readonly string[], columns = '80') {
 /** Finds the string literals that the source assigns to a `code` field or a `…_CODE` constant. */
 function listCodesInSource(): readonly string[] {
   return readdirSync(join(ROOT, 'src'), { recursive: true, encoding: 'utf8' })
-    .filter((path) => /^(?:inspection|rollout|logs|report|profiles|commands)\/.*\.ts$/.test(path))
+    .filter((path) =>
+      /^(?:cli\/(?:inspection|rollout|logs)|report|profiles|commands)\/.*\.ts$/.test(path),
+    )
     .map((path) => readFileSync(join(ROOT, 'src', path), 'utf8'))
     .flatMap((text) => text.match(/(?:\bcode:|const (?:code|\w+_CODE) =)[^,;{}]+/g) ?? [])
     .flatMap((assignment) => assignment.match(/(?<=(?:[:?]|\s=)\s+')[a-z][a-z\d-]+(?=')/g) ?? []);

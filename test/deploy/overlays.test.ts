@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
-import { readProfileFile } from '../../src/config/profile-file.ts';
 import {
   buildPreStopHook,
   PRE_STOP_GRACE_PERIOD_SECONDS,
   SIDECAR_HTTP_PORT,
-} from '../../src/manifests/sidecar.ts';
+} from '../../src/cli/manifests/sidecar.ts';
+import { readProfileFile } from '../../src/config/profile-file.ts';
 import { skipWithout } from '../support/tools.ts';
 import {
   getContainer,

@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import * as z from 'zod';
 import { findOutdatedFiles } from '../../deploy/generate/version.ts';
 import { readPackageVersion } from '../../src/util/version.ts';
-import { runInject } from '../manifests/fixtures.ts';
+import { runInject } from '../cli/manifests/fixtures.ts';
 import { deployFolder } from './render.ts';
 import { readLinks } from './runbook.ts';
 import { run } from './tools.ts';

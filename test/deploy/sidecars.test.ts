@@ -10,7 +10,7 @@ import {
   buildSidecarContainer,
   SIDECAR_HTTP_PORT,
   SIDECAR_USER_ID,
-} from '../../src/manifests/sidecar.ts';
+} from '../../src/cli/manifests/sidecar.ts';
 import { readPackageVersion } from '../../src/util/version.ts';
 import { deployFolder } from './render.ts';
 

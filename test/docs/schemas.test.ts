@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as z from 'zod';
-import { diagnosisSchema } from '../../src/inspection/analyze/schema.ts';
+import { diagnosisSchema } from '../../src/cli/inspection/analyze/schema.ts';
 import { ensembleDocumentSchema } from '../../src/model/ensemble-schema.ts';
 import { buildProfileJsonSchema } from '../../src/model/profile-schema.ts';
 import { reportSchema } from '../../src/model/report-schema.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
 import { etcd } from '../../src/profiles/etcd.ts';
-import { createTempFolder } from '../inspection/fake-cluster.ts';
+import { createTempFolder } from '../cli/inspection/fake-cluster.ts';
 import { buildProgram } from '../support/built-program.ts';
 import { IMAGE_FLAGS } from '../support/image-flags.ts';
 

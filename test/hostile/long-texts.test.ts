@@ -1,4 +1,5 @@
 import { test } from 'node:test';
+import { parseSocketToolOutput } from '../../src/cli/listings/listing.ts';
 import { parseBoundedJson } from '../../src/collectors/bounded.ts';
 import { parseMembersFile } from '../../src/collectors/zookeeper/parse-members-file.ts';
 import { parseSrvr } from '../../src/collectors/zookeeper/srvr.ts';
@@ -6,7 +7,6 @@ import { parseYamlFile } from '../../src/config/config-file.ts';
 import { parsePodIdentity } from '../../src/config/ensemble.ts';
 import { SERVE_AND_SCAN_OPTIONS } from '../../src/config/options.ts';
 import { readEnvironment } from '../../src/config/sources.ts';
-import { parseSocketToolOutput } from '../../src/listings/listing.ts';
 import {
   parseInterfaceCounters,
   parseKernelTcpCounters,

@@ -1,8 +1,6 @@
 // Runs `diagnose` with each set of RBAC permissions that DIAGNOSE.md documents or has documented.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ADDRESSES } from '../commands/scan/captures.ts';
-import { createLeaderReport } from '../http/sample-report.ts';
 import {
   diagnoseAsJson,
   type FakeCluster,
@@ -10,7 +8,9 @@ import {
   pod,
   withObjects,
   withPod,
-} from '../inspection/fake-cluster.ts';
+} from '../cli/inspection/fake-cluster.ts';
+import { ADDRESSES } from '../commands/scan/captures.ts';
+import { createLeaderReport } from '../http/sample-report.ts';
 
 const BROKEN_POD = 'zookeeper-1';
 const CONTAINERS = [

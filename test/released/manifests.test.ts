@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
+import { runInject } from '../cli/manifests/fixtures.ts';
 import { invoke, type TestInputs } from '../config/invocation.ts';
-import { runInject } from '../manifests/fixtures.ts';
 
 const MONITORING_MANIFESTS = new Map([
   ['inject', runInject(readDeployFile('examples/zookeeper/statefulset.yaml')).text],

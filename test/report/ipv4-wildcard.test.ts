@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
+import { writeProcFolder } from '../cli/rollout/fake-rollout.ts';
 import { listByAddress, listCodes, scanCapture } from '../quorum/scans.ts';
-import { writeProcFolder } from '../rollout/fake-rollout.ts';
 import { fileText } from '../sockets/kernel-text.ts';
 
 /** Formats a table with a wildcard listener on port 26379. */

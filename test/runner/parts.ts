@@ -28,8 +28,8 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
     'http',
     {
       paths: [
-        'inspection/collect/query-sidecar.test.ts',
-        'inspection/collect/server-status.test.ts',
+        'cli/inspection/collect/query-sidecar.test.ts',
+        'cli/inspection/collect/server-status.test.ts',
         'collectors/cassandra/adapter.test.ts',
         'collectors/envoy/admin.test.ts',
         'collectors/kafka/adapter.test.ts',
@@ -57,7 +57,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
     'program',
     {
       paths: [
-        'inspection/collect/kubectl.test.ts',
+        'cli/inspection/collect/kubectl.test.ts',
         'commands/scan/scan-program.test.ts',
         'commands/serve/serve-asked.test.ts',
         'commands/serve/serve-memory.test.ts',
@@ -80,7 +80,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
   [
     'hostile',
     {
-      paths: ['quorum/growth.test.ts', 'hostile/', 'listings/hostile.test.ts'],
+      paths: ['quorum/growth.test.ts', 'hostile/', 'cli/listings/hostile.test.ts'],
     },
   ],
   // The simulation replaces `net.connect`, so its files cannot share a process with others.
@@ -94,10 +94,10 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'quorum/ensemble/quorum-model.test.ts',
         'quorum/ensemble/report-timing.test.ts',
         'quorum/readiness/bootstrap.test.ts',
-        'rollout/redis-cluster.test.ts',
-        'rollout/replicated-data.test.ts',
-        'rollout/scenarios.test.ts',
-        'rollout/sentinel.test.ts',
+        'cli/rollout/redis-cluster.test.ts',
+        'cli/rollout/replicated-data.test.ts',
+        'cli/rollout/scenarios.test.ts',
+        'cli/rollout/sentinel.test.ts',
       ],
     },
   ],
@@ -123,8 +123,8 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'released/behavior.test.ts',
         'released/stored.test.ts',
         'released/mixtures.test.ts',
-        'manifests/round-trip.test.ts',
-        'manifests/tools.test.ts',
+        'cli/manifests/round-trip.test.ts',
+        'cli/manifests/tools.test.ts',
       ],
     },
   ],

@@ -9,7 +9,7 @@ import {
   SIDECAR_USER_ID,
   type SidecarPlan,
   STATEFULSET_READINESS_SETTINGS,
-} from '../../../src/manifests/sidecar.ts';
+} from '../../../src/cli/manifests/sidecar.ts';
 import { readPackageVersion } from '../../../src/util/version.ts';
 
 /** The plan names no Service, because the sidecar reads that name from the pod's /etc/hosts. */

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
+import type { DetectionOverrides, DiagnoseTarget } from '../../cli/inspection/request.ts';
 import { DIAGNOSE_OPTIONS as OPTIONS } from '../../config/options.ts';
 import { parseCommandLine, parseOptions } from '../../config/sources.ts';
 import { quote, UsageError } from '../../config/usage-error.ts';
-import type { DetectionOverrides, DiagnoseTarget } from '../../inspection/request.ts';
 import {
   buildKubectlFlags,
   parseTarget,

@@ -1,16 +1,16 @@
-import { UsageError } from '../../config/usage-error.ts';
-import type { EnsembleDiagnosis, Health } from '../../inspection/analyze/schema.ts';
-import { deriveChangeHistory } from '../../inspection/collect/changes.ts';
-import { applyDetectionOverrides } from '../../inspection/collect/collect.ts';
-import { addPodLogin } from '../../inspection/collect/fetch-login.ts';
-import { loadCollectedData, saveCollectedData } from '../../inspection/collect/folder.ts';
-import type { DataCollectionDependencies } from '../../inspection/collect/read-pod.ts';
-import { diagnoseLogFile } from '../../inspection/explain-log.ts';
+import type { EnsembleDiagnosis, Health } from '../../cli/inspection/analyze/schema.ts';
+import { deriveChangeHistory } from '../../cli/inspection/collect/changes.ts';
+import { applyDetectionOverrides } from '../../cli/inspection/collect/collect.ts';
+import { addPodLogin } from '../../cli/inspection/collect/fetch-login.ts';
+import { loadCollectedData, saveCollectedData } from '../../cli/inspection/collect/folder.ts';
+import type { DataCollectionDependencies } from '../../cli/inspection/collect/read-pod.ts';
+import { diagnoseLogFile } from '../../cli/inspection/explain-log.ts';
 import {
   analyzeCollectedData,
   createDataCollectionDependencies,
   inspectEnsemble,
-} from '../../inspection/inspect.ts';
+} from '../../cli/inspection/inspect.ts';
+import { UsageError } from '../../config/usage-error.ts';
 import type { TerminalOutput } from '../../util/terminal.ts';
 import {
   type DiagnoseSettings,

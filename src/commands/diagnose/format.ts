@@ -1,11 +1,11 @@
-import { isChange } from '../../inspection/analyze/change-ranking.ts';
-import { isCauseUnknown } from '../../inspection/analyze/observations.ts';
+import { isChange } from '../../cli/inspection/analyze/change-ranking.ts';
+import { isCauseUnknown } from '../../cli/inspection/analyze/observations.ts';
 import type {
   DiagnosedMember,
   DiagnosedProblem,
   EnsembleDiagnosis,
   Health,
-} from '../../inspection/analyze/schema.ts';
+} from '../../cli/inspection/analyze/schema.ts';
 import { groupBy } from '../../model/collections.ts';
 import { SYMPTOMS_HEADING } from '../../model/finding-groups.ts';
 import { hasTrait } from '../../model/findings.ts';

@@ -1,3 +1,5 @@
+import type { AddSidecarOptions, InjectSettings } from '../../cli/manifests/options.ts';
+import { HEALTH_PORT, SIDECAR_HTTP_PORT } from '../../cli/manifests/sidecar.ts';
 import { INJECT_OPTIONS as OPTIONS, toEnvVarName } from '../../config/options.ts';
 import {
   parseCommandLine,
@@ -7,8 +9,6 @@ import {
 } from '../../config/sources.ts';
 import { quote, UsageError } from '../../config/usage-error.ts';
 import { AUTO_DETECT_PROFILE } from '../../config/values.ts';
-import type { AddSidecarOptions, InjectSettings } from '../../manifests/options.ts';
-import { HEALTH_PORT, SIDECAR_HTTP_PORT } from '../../manifests/sidecar.ts';
 
 const REMOVE_OPTIONS = ['remove', 'statefulset', 'on-delete', 'helm'];
 

@@ -1,4 +1,4 @@
-import type { Message } from '../../manifests/messages.ts';
+import type { Message } from '../../cli/manifests/messages.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
 import { wrapWithIndent } from '../../util/text-layout.ts';
 

@@ -1,6 +1,29 @@
 import { dirname, join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
 import { parse } from 'yaml';
+import { groupManifestsByKind } from '../../cli/manifests/declared-config.ts';
+import { parseManifests } from '../../cli/manifests/documents.ts';
+import { editDocuments } from '../../cli/manifests/edit.ts';
+import {
+  findStatefulSetsWithInvalidReplicas,
+  type StatefulSet,
+} from '../../cli/manifests/manifest.ts';
+import {
+  createNote,
+  type InjectResult,
+  listMessagesAbout,
+  type Message,
+} from '../../cli/manifests/messages.ts';
+import type { InjectSettings } from '../../cli/manifests/options.ts';
+import {
+  createMissingSetError,
+  generateOperatorPolicies,
+  hasSupportedOperatorResource,
+  warnAboutUneditableCustomResources,
+} from '../../cli/manifests/policy.ts';
+import { planRemoval } from '../../cli/manifests/remove.ts';
+import { generateStatefulSetPolicies } from '../../cli/manifests/stateful-set-policy.ts';
+import { planAddition } from '../../cli/manifests/transform.ts';
 import { isRecord } from '../../config/config-file.ts';
 import {
   describeFileError,
@@ -8,26 +31,6 @@ import {
   quote,
   UsageError,
 } from '../../config/usage-error.ts';
-import { groupManifestsByKind } from '../../manifests/declared-config.ts';
-import { parseManifests } from '../../manifests/documents.ts';
-import { editDocuments } from '../../manifests/edit.ts';
-import { findStatefulSetsWithInvalidReplicas, type StatefulSet } from '../../manifests/manifest.ts';
-import {
-  createNote,
-  type InjectResult,
-  listMessagesAbout,
-  type Message,
-} from '../../manifests/messages.ts';
-import type { InjectSettings } from '../../manifests/options.ts';
-import {
-  createMissingSetError,
-  generateOperatorPolicies,
-  hasSupportedOperatorResource,
-  warnAboutUneditableCustomResources,
-} from '../../manifests/policy.ts';
-import { planRemoval } from '../../manifests/remove.ts';
-import { generateStatefulSetPolicies } from '../../manifests/stateful-set-policy.ts';
-import { planAddition } from '../../manifests/transform.ts';
 import { TooManyReplicasError } from '../../model/input-limits.ts';
 import { decodeText, detectEncoding, readInput } from '../../util/regular-file.ts';
 import { sanitizeLine } from '../../util/terminal.ts';

@@ -1,7 +1,7 @@
+import type { RolloutSettings } from '../../cli/rollout/settings.ts';
 import { ROLLOUT_OPTIONS } from '../../config/options.ts';
 import { parseCommandLine, parseOptions } from '../../config/sources.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import type { RolloutSettings } from '../../rollout/settings.ts';
 import {
   buildKubectlFlags,
   parseTarget,

@@ -1,15 +1,15 @@
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
-import { UsageError } from '../../config/usage-error.ts';
-import { addPodLogin } from '../../inspection/collect/fetch-login.ts';
-import { createDataCollectionDependencies } from '../../inspection/inspect.ts';
-import { createRolloutClusterClient } from '../../rollout/cluster.ts';
+import { addPodLogin } from '../../cli/inspection/collect/fetch-login.ts';
+import { createDataCollectionDependencies } from '../../cli/inspection/inspect.ts';
+import { createRolloutClusterClient } from '../../cli/rollout/cluster.ts';
 import {
   executeRollout,
   type RolloutDependencies,
   RolloutStoppedError,
-} from '../../rollout/execute.ts';
-import { checkIfPodMayStop } from '../../rollout/may-stop.ts';
+} from '../../cli/rollout/execute.ts';
+import { checkIfPodMayStop } from '../../cli/rollout/may-stop.ts';
+import { UsageError } from '../../config/usage-error.ts';
 import type { TerminalOutput } from '../../util/terminal.ts';
 import { readRolloutArguments } from './arguments.ts';
 

@@ -1,9 +1,9 @@
 import { listObservers } from '../../agent/current-members.ts';
+import type { ScannedHost } from '../../cli/listings/observe-listing.ts';
+import { markSharedHost } from '../../cli/listings/shared-host.ts';
 import type { ProfileDetectionSettings, ScanCommandSettings } from '../../config/settings.ts';
 import { describeFileError, UsageError } from '../../config/usage-error.ts';
 import { getBuiltInProfile } from '../../config/values.ts';
-import type { ScannedHost } from '../../listings/observe-listing.ts';
-import { markSharedHost } from '../../listings/shared-host.ts';
 import { buildEnsembleStatusDocument } from '../../model/ensemble.ts';
 import type { Observation } from '../../model/observation.ts';
 import type { HostReport, Report } from '../../model/report.ts';
@@ -100,7 +100,7 @@ async function observeHosts(
     ];
   }
   const { scanSocketToolOutput: observeListing } = await import(
-    '../../listings/observe-listing.ts'
+    '../../cli/listings/observe-listing.ts'
   );
   return observeListing(command, source.path, await read(source.path), findProfileName);
 }
@@ -267,7 +267,7 @@ interface ReadListeners {
 async function readListeners({ source, ports }: ProfileDetectionSettings): Promise<ReadListeners> {
   if (source.kind === 'input') {
     const bytes = await readInput(source.path);
-    const { parseListeners } = await import('../../listings/observe-listing.ts');
+    const { parseListeners } = await import('../../cli/listings/observe-listing.ts');
     return { hosts: parseListeners(source.path, bytes), bytes };
   }
   assertSocketTableReadable(source.root);

@@ -1,11 +1,12 @@
 /** Parses the arguments that `diagnose` and `rollout` have in common. */
+
+import type { DetectionOverrides, DiagnoseTarget } from '../../cli/inspection/request.ts';
 import { loadClientConfig } from '../../collectors/peer-client.ts';
 import type { CLUSTER_INSPECTION_OPTIONS } from '../../config/options.ts';
 import { readProfileFile } from '../../config/profile-file.ts';
 import type { OptionValues } from '../../config/sources.ts';
 import { describeFileError, quote, UsageError } from '../../config/usage-error.ts';
 import { AUTO_DETECT_PROFILE } from '../../config/values.ts';
-import type { DetectionOverrides, DiagnoseTarget } from '../../inspection/request.ts';
 import { readConfigFileOrPipe } from '../../util/regular-file.ts';
 
 type InspectOptions = OptionValues<typeof CLUSTER_INSPECTION_OPTIONS>;

@@ -3,13 +3,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after } from 'node:test';
-import type { EnsembleDiagnosis } from '../../../src/inspection/analyze/schema.ts';
-import { diagnosisSchema } from '../../../src/inspection/analyze/schema.ts';
+import type { EnsembleDiagnosis } from '../../../src/cli/inspection/analyze/schema.ts';
+import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
 import {
   createProcessDependencies,
   type DiagnoseResult,
   runDiagnoseWith,
-} from '../../inspection/fake-cluster.ts';
+} from '../../cli/inspection/fake-cluster.ts';
 import { eventually } from '../../support/eventually.ts';
 import { formatSeconds } from './case.ts';
 import { kubectl, runKubectl } from './kubernetes.ts';

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before } from 'node:test';
 import { stringify } from 'yaml';
-import type { EnsembleDiagnosis } from '../../../src/inspection/analyze/schema.ts';
+import type { EnsembleDiagnosis } from '../../../src/cli/inspection/analyze/schema.ts';
 import { toolPath } from '../../support/tools.ts';
 import { clusterCase } from '../harness/case.ts';
 import { FAULTS, waitUntilHealthy } from '../harness/diagnosed-faults.ts';

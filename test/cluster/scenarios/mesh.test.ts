@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
-import { diagnosisSchema } from '../../../src/inspection/analyze/schema.ts';
+import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
 import { eventually } from '../../support/eventually.ts';
 import { clusterCase, formatSeconds } from '../harness/case.ts';
 import { diagnose } from '../harness/diagnosing.ts';

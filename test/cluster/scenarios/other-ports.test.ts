@@ -1,5 +1,5 @@
 import { before } from 'node:test';
-import { runInject } from '../../manifests/fixtures.ts';
+import { runInject } from '../../cli/manifests/fixtures.ts';
 import { eventually } from '../../support/eventually.ts';
 import { clusterCase, formatSeconds } from '../harness/case.ts';
 import { HEALTHY, START_MS, waitForFirstLine } from '../harness/diagnosing.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { before } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import * as z from 'zod';
-import { runInject } from '../../manifests/fixtures.ts';
+import { runInject } from '../../cli/manifests/fixtures.ts';
 import { eventually } from '../../support/eventually.ts';
 import { findPolicyApiVersion, STABLE_POLICY_API } from '../harness/admission-api.ts';
 import { clusterCase } from '../harness/case.ts';

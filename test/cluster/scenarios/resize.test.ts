@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EnsembleDiagnosis } from '../../../src/inspection/analyze/schema.ts';
+import type { EnsembleDiagnosis } from '../../../src/cli/inspection/analyze/schema.ts';
 import { eventually } from '../../support/eventually.ts';
 import { clusterCase } from '../harness/case.ts';
 import { fetchReport, getPod, isReady, waitUntilHealthy } from '../harness/ensemble.ts';

@@ -3,7 +3,7 @@
  * ledger before it checks the command's output, so that a failure names the harm and not a message.
  */
 import assert from 'node:assert/strict';
-import type { EnsembleDiagnosis } from '../../../src/inspection/analyze/schema.ts';
+import type { EnsembleDiagnosis } from '../../../src/cli/inspection/analyze/schema.ts';
 import { eventually } from '../../support/eventually.ts';
 import { clusterCase } from '../harness/case.ts';
 import { getPod, isReady, type Pod } from '../harness/ensemble.ts';

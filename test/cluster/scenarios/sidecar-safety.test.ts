@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
-import { runInject } from '../../manifests/fixtures.ts';
+import { runInject } from '../../cli/manifests/fixtures.ts';
 import { eventually } from '../../support/eventually.ts';
 import { clusterCase } from '../harness/case.ts';
 import {

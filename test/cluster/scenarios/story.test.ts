@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { diagnosisSchema } from '../../../src/inspection/analyze/schema.ts';
+import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
 import type { Report } from '../../../src/model/report.ts';
 import { deployFolder } from '../../deploy/render.ts';
 import { eventually } from '../../support/eventually.ts';

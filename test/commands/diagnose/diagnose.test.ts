@@ -3,7 +3,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { test } from 'node:test';
 import * as z from 'zod';
-import { diagnosisSchema } from '../../../src/inspection/analyze/schema.ts';
+import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
 import {
   createFakeDependencies,
   createService,
@@ -16,7 +16,7 @@ import {
   runDiagnoseWith,
   withObjects,
   withPod,
-} from '../../inspection/fake-cluster.ts';
+} from '../../cli/inspection/fake-cluster.ts';
 import { ADDRESSES, CAPTURES } from '../scan/captures.ts';
 
 const TARGET = 'statefulset/zookeeper';

@@ -1,9 +1,10 @@
 /** Runs the real `rollout` command against a simulated cluster. */
+
+import { type Kubectl, parseKubectlError } from '../../../src/cli/kubernetes/kubectl.ts';
+import { createRolloutClusterClient } from '../../../src/cli/rollout/cluster.ts';
+import { executeRollout, RolloutStoppedError } from '../../../src/cli/rollout/execute.ts';
 import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts';
 import { UsageError } from '../../../src/config/usage-error.ts';
-import { type Kubectl, parseKubectlError } from '../../../src/kubernetes/kubectl.ts';
-import { createRolloutClusterClient } from '../../../src/rollout/cluster.ts';
-import { executeRollout, RolloutStoppedError } from '../../../src/rollout/execute.ts';
 import {
   EPOCH_MS,
   KUBELET_TIMEOUT,

@@ -1,0 +1,305 @@
+/** The kinds of causes that `diagnose` reports, and how they relate to each other. */
+
+import { hasRole } from '../../../model/findings.ts';
+import { findClientServiceFaults } from './client-service-causes.ts';
+import { findDivergedData } from './divergence-causes.ts';
+import {
+  findHiddenMembers,
+  findNamingMistakes,
+  findResolverFaults,
+  isDnsError,
+  suspectHiddenMembers,
+} from './dns-causes.ts';
+import {
+  type AnalysisContext,
+  type CauseContext,
+  createDiagnosedProblem,
+} from './evaluate-member.ts';
+import { findDownMembers, findOrderedStartDeadlock, findReleasedPods } from './lifecycle-causes.ts';
+import {
+  findFailuresReportedBySidecars,
+  findHungMembers,
+  groupMemberProblemsByCode,
+} from './member-causes.ts';
+import { listMemberFindings, listOtherSidecarFindings } from './member-findings.ts';
+import {
+  findDifferingVoterLists,
+  findMembersWithWrongList,
+  findScaledDownVoters,
+  findSplitBrain,
+} from './membership-causes.ts';
+import { classifyMeshCauses, type MeshCauses } from './mesh-causes.ts';
+import { findNetworkFailureCauses } from './network-causes.ts';
+import { findPlacementRisks } from './placement-causes.ts';
+import { findUnreadyPods } from './pod-causes.ts';
+import { findMembersWithSwappedPorts } from './port-causes.ts';
+import { type CauseRule, collectMembers, isWarningOrCritical, rankCauses } from './ranking.ts';
+import type { DiagnosedProblem } from './schema.ts';
+import { findUnreachableSidecars } from './sidecar-causes.ts';
+import { putFailingMemberFirst, verifyCause } from './verify-causes.ts';
+import { advisesChangingFiles, findSharedVolumes } from './volume-causes.ts';
+
+/** The results that several rules select from. */
+interface CauseSources extends CauseContext {
+  readonly down: readonly DiagnosedProblem[];
+  readonly hung: readonly DiagnosedProblem[];
+  /** The findings of the running members. */
+  readonly findings: readonly DiagnosedProblem[];
+  /** The sidecars' findings that are not part of `findings`. */
+  readonly sidecarFailures: readonly DiagnosedProblem[];
+  readonly sidecarNotes: readonly DiagnosedProblem[];
+  readonly mesh: MeshCauses;
+}
+
+type CauseKind =
+  | 'split-brain'
+  | 'diverged-data'
+  | 'proven-mesh-fault'
+  | 'pod-failure'
+  | 'shared-volume'
+  | 'released-pod'
+  | 'scaled-down'
+  | 'wrong-voter-list'
+  | 'swapped-ports'
+  | 'naming-mistake'
+  | 'resolver-fault'
+  | 'hidden-from-dns'
+  | 'possibly-hidden-from-dns'
+  | 'dns-error'
+  | 'logged-symptom'
+  | 'start-deadlock'
+  | 'down'
+  | 'hung'
+  | 'network-fault'
+  | 'differing-voter-lists'
+  | 'suspected-mesh-fault'
+  | 'finding'
+  | 'mesh-symptom'
+  | 'unready-pod'
+  | 'client-service'
+  | 'suspected-object'
+  | 'symptom-finding'
+  | 'sidecar-finding'
+  | 'sidecar-symptom'
+  | 'sidecar-note'
+  | 'sidecar-report'
+  | 'object-warning'
+  | 'unreachable-sidecars'
+  | 'note';
+
+/** What the sockets and the status show about a member that fails for some reason. */
+const EFFECTS: readonly CauseKind[] = [
+  'down',
+  'hung',
+  'network-fault',
+  'differing-voter-lists',
+  'suspected-mesh-fault',
+  'finding',
+  'sidecar-finding',
+];
+
+const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
+  { kind: 'split-brain', role: 'root', find: findSplitBrain },
+  { kind: 'diverged-data', role: 'root', find: findDivergedData },
+  // A stopped member may have started the outage, but its return cannot end it in a broken mesh.
+  {
+    kind: 'proven-mesh-fault',
+    role: 'root',
+    find: ({ mesh }) => mesh.proven,
+    explainsOnItsMembers: ['sidecar-finding'],
+  },
+  {
+    kind: 'pod-failure',
+    role: 'root',
+    find: ({ podCauses }) => podCauses.filter((cause) => !cause.follows && !isDnsError(cause)),
+    explainsOnItsMembers: EFFECTS,
+  },
+  {
+    kind: 'shared-volume',
+    role: 'root',
+    find: findSharedVolumes,
+    explainsOnItsMembers: EFFECTS,
+    // The shared volume is only suspected, and clients must stop during a split brain in any case.
+    contradicts: (other) => other.code !== 'split-brain' && advisesChangingFiles(other),
+  },
+  {
+    kind: 'released-pod',
+    role: 'root',
+    find: findReleasedPods,
+    contradicts: (other) => other.code === 'service-without-member' || isDnsError(other),
+  },
+  {
+    kind: 'scaled-down',
+    role: 'root',
+    find: findScaledDownVoters,
+    explainsOnItsMembers: EFFECTS,
+    contradicts: ({ code }) => code === 'names-of-no-pod',
+  },
+  {
+    kind: 'wrong-voter-list',
+    role: 'root',
+    find: findMembersWithWrongList,
+    explainsOnItsMembers: EFFECTS,
+    ruledOutBy: ['split-brain'],
+  },
+  {
+    kind: 'swapped-ports',
+    role: 'root',
+    find: findMembersWithSwappedPorts,
+    explainsOnItsMembers: EFFECTS,
+  },
+  { kind: 'naming-mistake', role: 'root', find: findNamingMistakes, explains: ['dns-error'] },
+  {
+    kind: 'resolver-fault',
+    role: 'root',
+    find: findResolverFaults,
+    explainsOnItsMembers: EFFECTS,
+    // A restarted server would resolve nothing either.
+    contradicts: (other) => other.code === 'stale-peer-address' || isDnsError(other),
+  },
+  { kind: 'hidden-from-dns', role: 'root', find: findHiddenMembers },
+  {
+    kind: 'possibly-hidden-from-dns',
+    role: 'root',
+    find: suspectHiddenMembers,
+    ruledOutBy: [
+      'proven-mesh-fault',
+      'pod-failure',
+      'naming-mistake',
+      'resolver-fault',
+      'hidden-from-dns',
+      'dns-error',
+      'hung',
+      'network-fault',
+      'suspected-mesh-fault',
+      'finding',
+    ],
+  },
+  {
+    kind: 'dns-error',
+    role: 'root',
+    find: ({ podCauses }) => podCauses.filter((cause) => !cause.follows && isDnsError(cause)),
+    explainsOnItsMembers: EFFECTS,
+  },
+  {
+    kind: 'logged-symptom',
+    role: 'symptom',
+    find: ({ podCauses }) => podCauses.filter(({ follows }) => follows),
+    explains: ['symptom-finding'],
+  },
+  {
+    kind: 'start-deadlock',
+    role: 'root',
+    find: findOrderedStartDeadlock,
+    explainsOnItsMembers: ['down'],
+    // Each of these faults would keep the pod unready even if its readiness check needed no quorum.
+    ruledOutBy: ['pod-failure', 'naming-mistake', 'resolver-fault', 'dns-error', 'hung', 'finding'],
+  },
+  { kind: 'down', role: 'root', find: ({ down }) => down },
+  { kind: 'hung', role: 'root', find: ({ hung }) => hung },
+  {
+    kind: 'network-fault',
+    role: 'root',
+    find: (sources) =>
+      findNetworkFailureCauses(sources, collectMembers([...sources.down, ...sources.hung])),
+  },
+  {
+    kind: 'differing-voter-lists',
+    role: 'root',
+    find: findDifferingVoterLists,
+    ruledOutBy: ['split-brain', 'wrong-voter-list'],
+  },
+  { kind: 'suspected-mesh-fault', role: 'root', find: ({ mesh }) => mesh.suspected },
+  { kind: 'finding', role: 'root', find: ({ mesh }) => mesh.unrelated },
+  { kind: 'mesh-symptom', role: 'symptom', find: ({ mesh }) => mesh.consequences },
+  { kind: 'unready-pod', role: 'root', find: findUnreadyPods },
+  { kind: 'client-service', role: 'root', find: findClientServiceFaults },
+  { kind: 'suspected-object', role: 'root', find: findSuspectedObjects },
+  { kind: 'symptom-finding', role: 'symptom', find: ({ findings }) => findings.filter(isSymptom) },
+  {
+    kind: 'sidecar-finding',
+    role: 'root',
+    isFallback: true,
+    find: ({ sidecarFailures }) => sidecarFailures.filter((cause) => !isSymptom(cause)),
+  },
+  {
+    kind: 'sidecar-symptom',
+    role: 'symptom',
+    isFallback: true,
+    find: ({ sidecarFailures }) => sidecarFailures.filter(isSymptom),
+  },
+  {
+    kind: 'sidecar-report',
+    role: 'aside',
+    find: ({ members }, named) => findFailuresReportedBySidecars(members, named),
+  },
+  {
+    kind: 'object-warning',
+    role: 'aside',
+    find: ({ resources }) => resources.filter(isWarningOrCritical),
+  },
+  { kind: 'unreachable-sidecars', role: 'aside', find: findUnreachableSidecars },
+  {
+    kind: 'note',
+    role: 'aside',
+    find: (sources) =>
+      [...sources.findings, ...sources.resources, ...findPlacementRisks(sources)].filter(
+        (cause) => !isWarningOrCritical(cause),
+      ),
+  },
+  {
+    kind: 'sidecar-note',
+    role: 'aside',
+    isFallback: true,
+    find: ({ sidecarNotes }) => sidecarNotes,
+  },
+];
+
+/**
+ * Finds all problems of an ensemble, and sorts them so that root causes come before their symptoms.
+ * `podCauses` are the problems already found in container states, events and logs.
+ */
+export function findRankedFailureCauses(
+  context: AnalysisContext,
+  podCauses: readonly DiagnosedProblem[],
+): DiagnosedProblem[] {
+  const down = findDownMembers(context);
+  const stopped = collectMembers(down);
+  const findings = groupMemberProblemsByCode(
+    context,
+    listMemberFindings(context).filter(({ name }) => !stopped.has(name)),
+  );
+  const reported = listOtherSidecarFindings(context);
+  const notes = reported.filter(({ finding }) => finding.severity === 'info');
+  const failures = findings.filter((cause) => isWarningOrCritical(cause) && !isSymptom(cause));
+  const sources: CauseSources = {
+    ...context,
+    podCauses,
+    down,
+    hung: findHungMembers(context),
+    findings,
+    sidecarFailures: groupMemberProblemsByCode(
+      context,
+      reported.filter((one) => !notes.includes(one)),
+    ),
+    sidecarNotes: groupMemberProblemsByCode(context, notes),
+    mesh: classifyMeshCauses(context, failures),
+    resources: context.surroundings.map((finding) =>
+      createDiagnosedProblem({ ...finding, certainty: 'suspected', members: [] }),
+    ),
+  };
+  return putFailingMemberFirst(rankCauses(CAUSE_RULES, sources, verifyCause), context.members);
+}
+
+/** Any misconfigured Kubernetes object is a possible root cause if there is no quorum. */
+function findSuspectedObjects(sources: CauseSources): DiagnosedProblem[] {
+  if (sources.hasQuorum) return [];
+  const naming = findNamingMistakes(sources);
+  return sources.resources.filter(
+    (cause) => isWarningOrCritical(cause) && !naming.some(({ code }) => code === cause.code),
+  );
+}
+
+function isSymptom({ code }: DiagnosedProblem): boolean {
+  return hasRole(code, 'symptom');
+}

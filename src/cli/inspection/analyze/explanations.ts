@@ -1,0 +1,72 @@
+import { groupBy } from '../../../model/collections.ts';
+import { joinWithAnd } from '../../../util/terminal.ts';
+import type { LogErrorMatch } from '../../logs/scanner.ts';
+import { createDiagnosedProblem } from './evaluate-member.ts';
+import type { DiagnosedProblem } from './schema.ts';
+
+/** The reason why one member is failing, according to its pod status, events or log. */
+export interface MemberFailureExplanation
+  extends Pick<DiagnosedProblem, 'code' | 'summary' | 'cause' | 'remedy' | 'evidence'>,
+    Partial<Pick<DiagnosedProblem, 'severity' | 'certainty' | 'follows'>> {
+  /**
+   * The pod's name. The name is empty if the explanation comes from a `--log` file whose lines do
+   * not name their pod.
+   */
+  readonly member: string;
+  /**
+   * A short description for the first line of the `diagnose` output, such as "the pod cannot be
+   * scheduled".
+   */
+  readonly title: string;
+}
+
+/**
+ * Explains a known log line. A notice, such as standalone mode, is a confirmed fault only if the
+ * server is known to be one of several members.
+ */
+export function explainLoggedError(
+  member: string,
+  { signature, lines }: LogErrorMatch,
+  hasPeers: boolean,
+): MemberFailureExplanation {
+  const { code, title, cause, remedy, symptom = false, suspected, notice } = signature;
+  const mayBeIntended = notice === true && !hasPeers;
+  return {
+    member,
+    code,
+    title,
+    summary: `The log${member === '' ? '' : ` of ${member}`} shows that ${title}.`,
+    cause,
+    remedy,
+    evidence: lines,
+    severity: mayBeIntended ? 'warning' : 'critical',
+    certainty: symptom || suspected || mayBeIntended ? 'suspected' : 'confirmed',
+    follows: symptom,
+  };
+}
+
+/**
+ * Merges the explanations that have the same problem code, such as `oom-killed`, into one cause
+ * that lists all affected members.
+ */
+export function mergeFailureExplanationsByCode(
+  explanations: readonly MemberFailureExplanation[],
+): DiagnosedProblem[] {
+  return [...groupBy(explanations, ({ code }) => code).values()].flatMap((group) => {
+    if (group[0] === undefined) return [];
+    const { member: _, title, ...first } = group[0];
+    const members = group.map(({ member }) => member).filter((name) => name !== '');
+    return createDiagnosedProblem({
+      ...first,
+      members,
+      headline: addPrefix(joinWithAnd(members), title),
+      evidence: group.flatMap(({ member, evidence }) =>
+        evidence.map((line) => addPrefix(member, line)),
+      ),
+    });
+  });
+}
+
+function addPrefix(prefix: string, text: string): string {
+  return prefix === '' ? text : `${prefix}: ${text}`;
+}

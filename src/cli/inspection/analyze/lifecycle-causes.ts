@@ -1,0 +1,142 @@
+/** Finds members whose server is not running, or whose pod the StatefulSet does not create or manage. */
+import { quoteShellArgument } from '../../../model/shell.ts';
+import { computeMajorityThreshold } from '../../../quorum/members/resolve-members.ts';
+import { joinWithAnd } from '../../../util/terminal.ts';
+import { describeContainerState } from './containers.ts';
+import {
+  type AnalysisContext,
+  createDiagnosedProblem,
+  type EvaluatedMember,
+  findServerContainerState,
+  isMemberDown,
+} from './evaluate-member.ts';
+import { findReadinessFailure } from './event-causes.ts';
+import type { DiagnosedProblem } from './schema.ts';
+
+export function findDownMembers(context: AnalysisContext): DiagnosedProblem[] {
+  const { members, profile } = context;
+  const down = members.filter(isMemberDown);
+  const [first] = down;
+  if (first === undefined) return [];
+  const names = down.map(({ name }) => name);
+  return [
+    createDiagnosedProblem({
+      code: 'member-down',
+      members: names,
+      headline: `${joinWithAnd(names)} ${names.length === 1 ? 'is' : 'are'} not running`,
+      summary: `${profile.title} is not running in ${joinWithAnd(names)}.`,
+      evidence: down.map((member) => `${member.name}: ${describeDownMember(member)}`),
+      ...explainDownMember(first, context),
+    }),
+  ];
+}
+
+/** Says what is known about a member that is down for an unknown reason. A restart never helps it. */
+function explainDownMember(
+  member: EvaluatedMember,
+  context: AnalysisContext,
+): Pick<DiagnosedProblem, 'cause' | 'remedy'> {
+  const server = findServerContainerState(member);
+  if (member.phase === 'Absent') {
+    const blocker = findCreationBlocker(member, context);
+    return blocker === undefined
+      ? {
+          cause: 'The pod was deleted, and it is unknown why it has not been created again.',
+          remedy: 'If the pod does not appear, read the events in kubectl describe statefulset.',
+        }
+      : {
+          cause: `With OrderedReady, the controller creates the pod only after ${blocker.name} is Ready.`,
+          remedy: `Repair ${blocker.name} first. The controller then creates the missing pods.`,
+        };
+  }
+  if (server?.lastExit || server?.reason === 'CrashLoopBackOff') {
+    return {
+      cause: 'It is unknown why the server exits. Kubernetes already restarts it.',
+      remedy: `Read the whole log with kubectl logs ${quoteShellArgument(member.name)} --previous. If the failure began with a change to the pod template or the configuration, revert that change.`,
+    };
+  }
+  return server?.isRunning
+    ? {
+        cause:
+          'The container runs, but it is unknown why the server does not listen. It may still be starting, or its start script may be waiting.',
+        remedy: `Follow the log with kubectl logs ${quoteShellArgument(member.name)} -f. If the server uses other ports, set --ports.`,
+      }
+    : {
+        cause: "The server's container has not started, and the reason is unknown.",
+        remedy: `Read all events and conditions with kubectl describe pod ${quoteShellArgument(member.name)}.`,
+      };
+}
+
+/** Returns the unready pod for which an OrderedReady StatefulSet would wait before it creates `missing`. */
+function findCreationBlocker(
+  missing: EvaluatedMember,
+  { members, isParallel }: AnalysisContext,
+): EvaluatedMember | undefined {
+  if (isParallel) return undefined;
+  return members.slice(0, members.indexOf(missing)).find(({ ready }) => ready === false);
+}
+
+/** A pod that is unready for a shorter time may only wait for its first readiness check. */
+const DEADLOCK_GRACE_MS = 30_000;
+
+/**
+ * Reports a StatefulSet that waits for a running pod to become ready, while the pods that exist are
+ * too few for a quorum.
+ */
+export function findOrderedStartDeadlock(context: AnalysisContext): DiagnosedProblem[] {
+  const { members, profile } = context;
+  const missing = members.filter(({ phase }) => phase === 'Absent');
+  const [first] = missing;
+  const blocker = first && findCreationBlocker(first, context);
+  const isWaitingForPeers =
+    blocker?.report?.findings.some(({ code }) => code === 'no-quorum') === true &&
+    blocker.details.unreadyMs > DEADLOCK_GRACE_MS &&
+    blocker.details.containers.every(({ role, isRunning }) => isRunning || role === 'init');
+  const areTooFew = members.length - missing.length < computeMajorityThreshold(members.length);
+  if (blocker === undefined || !isWaitingForPeers || !areTooFew) return [];
+  const names = missing.map(({ name }) => name);
+  const failure = findReadinessFailure(blocker);
+  return [
+    createDiagnosedProblem({
+      code: 'ordered-start-deadlock',
+      certainty: 'suspected',
+      members: names,
+      headline: `${blocker.name} cannot become ready without a quorum, so ${joinWithAnd(names)} ${names.length === 1 ? 'is' : 'are'} never created`,
+      summary: `${profile.title} runs in ${blocker.name}, but the pod is not Ready, and the StatefulSet waits for it.`,
+      cause:
+        'The readiness check needs a quorum, but with podManagementPolicy OrderedReady, the next pod is created only after this one is Ready.',
+      remedy:
+        'Use a readiness check that passes without a quorum, such as tcpSocket, and delete the unready pod. Or set podManagementPolicy: Parallel with updateStrategy OnDelete. Because the policy is immutable, first delete the StatefulSet with --cascade=orphan.',
+      evidence: failure === null ? [] : [`${blocker.name}: ${failure}`],
+    }),
+  ];
+}
+
+/** Reports running members that the StatefulSet has released because their labels have changed. */
+export function findReleasedPods({ members }: AnalysisContext): DiagnosedProblem[] {
+  return members.flatMap(({ name, details: { missingLabels } }) => {
+    if (missingLabels === undefined) return [];
+    const labels = missingLabels.map(quoteShellArgument).join(' ');
+    return createDiagnosedProblem({
+      code: 'pod-not-selected',
+      members: [name],
+      headline: `${name} exists, but lacks the label ${joinWithAnd(missingLabels)} that its StatefulSet selects`,
+      summary: `The StatefulSet no longer manages ${name}, and cannot create another pod with that name.`,
+      cause:
+        'A label of the pod was removed or changed. Services and budgets that select the label have lost the pod too, so its DNS name may be gone.',
+      remedy: `Run kubectl label pod ${quoteShellArgument(name)} --overwrite ${labels}, and restart no member until then.`,
+      evidence: [],
+    });
+  });
+}
+
+function describeDownMember(member: EvaluatedMember): string {
+  const { phase, restarts, report, details } = member;
+  if (phase === 'Absent') return 'the pod does not exist';
+  const server = findServerContainerState(member);
+  return [
+    `the pod is ${details.isTerminating ? 'Terminating' : phase} (restarts: ${restarts})`,
+    ...(server && (!server.isRunning || server.lastExit) ? [describeContainerState(server)] : []),
+    ...(report === null ? [] : ['the server is not listening on any of its expected ports']),
+  ].join('; ');
+}

@@ -1,0 +1,173 @@
+import { groupBy } from '../../../model/collections.ts';
+import { reportsFailure, summarizeMessage } from '../../logs/notable-messages.ts';
+import type { LogErrorMatch } from '../../logs/scanner.ts';
+import { isCommandError, isLauncherError, isSeriousCommandError } from '../../logs/start-errors.ts';
+import { removeNumbers } from '../../logs/tail.ts';
+import { type EvaluatedMember, isInQuorum, isMemberDown } from './evaluate-member.ts';
+import {
+  explainLoggedError,
+  type MemberFailureExplanation,
+  mergeFailureExplanationsByCode,
+} from './explanations.ts';
+import type { DiagnosedProblem } from './schema.ts';
+
+export interface LogExplanation extends MemberFailureExplanation {
+  /** An earlier error after which the start script continued. It becomes a separate warning. */
+  readonly survivedError?: string | undefined;
+}
+
+/** Explains why a member is out of the quorum from its server's log. */
+export function explainLog(member: EvaluatedMember, ensembleSize: number): LogExplanation | null {
+  const { name, log } = member;
+  if (log === null) return null;
+  const { match, unrecognized, notable } = log;
+  const isDown = isMemberDown(member);
+  // The error that ended a server outranks an earlier symptom, unless both are the same message.
+  const isEarlierSymptom =
+    match?.signature.symptom && !match.lines.some((line) => unrecognized?.includes(line));
+  const isOutranked = match === null || match.signature.notice || (isDown && isEarlierSymptom);
+  if (unrecognized !== undefined && isOutranked) {
+    const isFailing = isInQuorum(member) === false || member.ready === false;
+    // A server that still runs may log errors because of a fault elsewhere.
+    return isFailing
+      ? { ...explainUnrecognizedError(name, unrecognized, isDown), follows: !isDown }
+      : null;
+  }
+  if (match === null) {
+    if (notable === undefined || !reportsFailure(notable)) return null;
+    const isOut = isInQuorum(member) === false && log.state !== 'joined';
+    return isOut ? { ...explainUnrecognizedError(name, notable, false), follows: true } : null;
+  }
+  const explanation = addUnrecognizedError(
+    explainMatch(name, match, ensembleSize > 1),
+    unrecognized,
+  );
+  if (isInQuorum(member) === false) return explanation;
+  // This member may be in the quorum. Report the logged error only if the log or an unready pod
+  // suggests an ongoing failure. A member whose sockets show it in the quorum gets here only if its
+  // leader misses it or its server does not answer, which suggests the same. Skip a single-member
+  // ensemble, because its server has no cluster to join.
+  const isDoubted = member.ready === false || isInQuorum(member) === true;
+  const seemsOut = log.state === 'out' || (isDoubted && !explanation.follows);
+  return seemsOut && ensembleSize > 1 ? { ...explanation, certainty: 'suspected' } : null;
+}
+
+/** Explains a known error, and records an error of the start script that preceded it. */
+export function explainMatch(
+  member: string,
+  match: LogErrorMatch,
+  hasPeers: boolean,
+): LogExplanation {
+  const { signature, lines } = match;
+  const known = explainLoggedError(member, match, hasPeers);
+  if (signature.advisory) return { ...known, severity: 'warning' };
+  return signature.symptom ? known : { ...known, survivedError: findSurvivedError(lines) };
+}
+
+/** A single line is the failure itself, even if a command printed it. */
+function findSurvivedError([first = '', ...later]: readonly string[]): string | undefined {
+  return later.length > 0 && isSeriousCommandError(first) ? first : undefined;
+}
+
+function explainSurvivedError(member: string, line: string): MemberFailureExplanation {
+  return {
+    member,
+    code: 'start-failed',
+    title: `the start script continued after an error: ${line}`,
+    summary: `The start script${member === '' ? '' : ` of ${member}`} logs an error and continues: ${line}`,
+    cause: 'A command failed without ending the script. The later failure may be unrelated to it.',
+    remedy:
+      'If working members log the same line, ignore it. Otherwise, check whether the command provides a file or a setting that the later error names.',
+    evidence: [line],
+    severity: 'warning',
+    certainty: 'suspected',
+  };
+}
+
+/** Returns null unless the first line is an error of the start script or of the Java launcher. */
+function explainFailedStart(
+  member: string,
+  lines: readonly string[],
+): MemberFailureExplanation | null {
+  const [first = ''] = lines;
+  const common = { member, code: 'start-failed', evidence: lines } as const;
+  if (isLauncherError(first)) {
+    return {
+      ...common,
+      title: `the JVM cannot start the server: ${summarizeMessage(lines)}`,
+      summary: `The JVM${member === '' ? '' : ` in ${member}`} exits before the server runs.`,
+      cause: 'The image, a mount or the java command does not provide what the quoted error names.',
+      remedy:
+        "Check the class path, the JVM options and the Java version against the error, and check that no volume hides the server's files.",
+      certainty: 'confirmed',
+    };
+  }
+  if (!isCommandError(first)) return null;
+  return {
+    ...common,
+    title: `a command of the start script fails: ${first}`,
+    summary: `The start script${member === '' ? '' : ` of ${member}`} logs an error: ${first}`,
+    cause:
+      'The script probably ended at this command, because the log shows no later start of the server.',
+    remedy:
+      "Check the quoted command in the container's script, and the program, file or variable that it needs.",
+    certainty: 'suspected',
+  };
+}
+
+/** Returns true for an explanation that quotes a log line instead of naming a known error. */
+export function isQuotedError({ code }: MemberFailureExplanation): boolean {
+  return code === 'unrecognized-error' || code === 'start-failed';
+}
+
+/** Merges explanations by code, but never attributes one member's log line to another member. */
+export function mergeExplanationsByQuote(
+  explanations: readonly LogExplanation[],
+): DiagnosedProblem[] {
+  const failures = explanations.map(({ survivedError: _, ...failure }) => failure);
+  const warnings = explanations.flatMap(({ member, survivedError }) =>
+    survivedError === undefined ? [] : explainSurvivedError(member, survivedError),
+  );
+  const groups = groupBy([...failures, ...warnings], (one) =>
+    isQuotedError(one) ? removeNumbers(one.title) : one.code,
+  );
+  return [...groups.values()].flatMap((group) => mergeFailureExplanationsByCode(group));
+}
+
+/** Reports an error that no signature explains. `lines` ends with the root exception, if any. */
+export function explainUnrecognizedError(
+  member: string,
+  lines: readonly string[],
+  isFatal: boolean,
+): LogExplanation {
+  const [first = '', ...rest] = lines;
+  const decisive = rest.length > 0 && isCommandError(first) ? rest : lines;
+  const survivedError = isFatal ? findSurvivedError(lines) : undefined;
+  const failedStart = isFatal ? explainFailedStart(member, decisive) : null;
+  if (failedStart !== null) return { ...failedStart, survivedError };
+  return {
+    member,
+    survivedError,
+    code: 'unrecognized-error',
+    title: `the log shows "${summarizeMessage(decisive)}"`,
+    summary: `The log${member === '' ? '' : ` of ${member}`} shows an error that is not recognized: ${lines.at(-1)}`,
+    cause:
+      'The quoted error may be the cause. No signature matches it, so it may also be harmless.',
+    remedy:
+      "Read the log around the quoted lines, and look up the error in the server's documentation.",
+    evidence: lines,
+    certainty: 'suspected',
+  };
+}
+
+function addUnrecognizedError(
+  explanation: LogExplanation,
+  lines: readonly string[] | undefined,
+): LogExplanation {
+  if (lines === undefined) return explanation;
+  return {
+    ...explanation,
+    summary: `${explanation.summary} It then shows a fatal error that is not recognized: ${lines.at(-1)}`,
+    evidence: [...new Set([...explanation.evidence, ...lines])],
+  };
+}

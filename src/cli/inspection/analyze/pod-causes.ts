@@ -1,0 +1,296 @@
+import { hasTrait } from '../../../model/findings.ts';
+import { quoteShellArgument } from '../../../model/shell.ts';
+import { joinWithAnd } from '../../../util/terminal.ts';
+import type { ContainerState } from '../collect/collection.ts';
+import { describeContainerState, isContainerFailing } from './containers.ts';
+import {
+  type AnalysisContext,
+  createDiagnosedProblem,
+  type EvaluatedMember,
+  findServerContainerState,
+  isFailing,
+  isInQuorum,
+  isMemberDown,
+  isMissedByLeader,
+} from './evaluate-member.ts';
+import { explainEvents, findReadinessFailure, RESTORE_NODE_ADVICE } from './event-causes.ts';
+import { type MemberFailureExplanation, mergeFailureExplanationsByCode } from './explanations.ts';
+import { explainLog, isQuotedError, mergeExplanationsByQuote } from './log-causes.ts';
+import type { DiagnosedProblem } from './schema.ts';
+
+/**
+ * Searches the container states, server logs and Kubernetes events for the reasons why members are
+ * not in the quorum.
+ */
+export function findPodFailureCauses({ members }: AnalysisContext): DiagnosedProblem[] {
+  const explanations = members.flatMap((member) => {
+    if (!isFailing(member, members)) return [];
+    // Ignore an earlier crash if the server is running and has recovered. A server has recovered if
+    // its log shows that it joined the cluster, or if its pod is ready and it is not known to be
+    // out of the quorum.
+    const seemsToWork = member.ready === true && isInQuorum(member) !== false;
+    const hasRecovered = member.log?.state === 'joined' || seemsToWork;
+    const fromContainers = !isMemberDown(member) && hasRecovered ? null : explainContainers(member);
+    const fromEvents = seemsToWork ? null : explainEvents(member);
+    // A pod on a lost node also stays Terminating, and the node is then the cause.
+    if (member.details.isTerminating)
+      return fromEvents?.code === 'node-not-ready' ? fromEvents : explainTermination(member);
+    const fromLog = explainLog(member, members.length);
+    const fromKubernetes =
+      explainCpuThrottling(member) ??
+      fromEvents ??
+      explainPendingPod(member) ??
+      explainSilentNode(member, members);
+    const isLogConclusive =
+      fromLog?.follows === false && (!isQuotedError(fromLog) || fromLog.certainty === 'confirmed');
+    return fromContainers ?? (isLogConclusive ? fromLog : (fromKubernetes ?? fromLog)) ?? [];
+  });
+  return mergeExplanationsByQuote(explanations);
+}
+
+/** A scheduler that rejects a pod says so in an event and a condition, so this pod has had no scheduler. */
+function explainPendingPod({
+  name,
+  phase,
+  node,
+  details,
+  hasDetails,
+}: EvaluatedMember): MemberFailureExplanation | null {
+  if (phase !== 'Pending' || node !== null || !hasDetails || details.events.length > 0) return null;
+  const { scheduler } = details;
+  const subject = scheduler === undefined ? 'its scheduler' : `the scheduler ${scheduler}`;
+  return {
+    member: name,
+    code: 'scheduler-missing',
+    certainty: 'suspected',
+    title: `the pod has no node, and ${subject} has not handled it`,
+    summary: `${name} is Pending, and no scheduler has placed or rejected it.`,
+    cause: 'The scheduler that spec.schedulerName names is not installed or is not running.',
+    remedy: `Start that scheduler, or remove schedulerName from the pod template to use the default one. ${REPLACE_POD_ADVICE}`,
+    evidence: scheduler === undefined ? [] : [`schedulerName: ${scheduler}`],
+  };
+}
+
+/** Kubernetes shows a lost node as Ready for about 50 s, but neither the leader nor kubectl reaches it. */
+function explainSilentNode(
+  member: EvaluatedMember,
+  members: readonly EvaluatedMember[],
+): MemberFailureExplanation | null {
+  const { name, node, isKubeletSilent, unread } = member;
+  const isNodeRead = members.some((other) => other.node === node && other.reads.length > 0);
+  if (!isKubeletSilent || isNodeRead || !isMissedByLeader(member, members)) return null;
+  return {
+    member: name,
+    code: 'node-not-ready',
+    certainty: 'suspected',
+    title: `the pod's node ${node} does not answer`,
+    summary: `Neither the leader nor kubectl gets an answer from ${name} on node ${node}.`,
+    cause: 'The node is down or cut off. Kubernetes shows such a node as Ready for about 50 s.',
+    remedy: `${RESTORE_NODE_ADVICE} Do not drain another node meanwhile.`,
+    evidence: unread === null ? [] : [unread],
+  };
+}
+
+function explainTermination(member: EvaluatedMember): MemberFailureExplanation {
+  const { name, details } = member;
+  const common = { member: name, code: 'pod-terminating', evidence: [] };
+  const pod = quoteShellArgument(name);
+  const finalizers = joinWithAnd(details.finalizers ?? []);
+  const hasExited = details.containers.every(({ isRunning }) => !isRunning);
+  if (hasExited && finalizers !== '') {
+    return {
+      ...common,
+      title: `the pod stays Terminating because of the finalizer ${finalizers}`,
+      summary: `The containers of ${name} have exited, but the pod still has the finalizer ${finalizers}.`,
+      cause: 'The StatefulSet cannot replace the pod until the finalizer has been removed.',
+      remedy: `Repair the controller that owns the finalizer. If that controller no longer exists, remove the finalizer with kubectl edit pod ${pod}.`,
+    };
+  }
+  return {
+    ...common,
+    certainty: 'suspected',
+    title: 'the pod is Terminating',
+    summary: `${name} was deleted, and the StatefulSet cannot replace it until it is gone.`,
+    cause: hasExited
+      ? 'The containers have exited. A finalizer, or a volume that cannot be unmounted, may keep the pod.'
+      : 'The server is shutting down, a preStop hook delays it, or it is blocked by a stalled disk.',
+    remedy: `If this outlasts the grace period, check the finalizers in kubectl get pod ${pod} -o yaml, and the node's kubelet and disks. Force-delete the pod only after its process is gone, because otherwise two servers can run with one identity.`,
+  };
+}
+
+/**
+ * A server counts as starved if it has reached its CPU limit in this share of the periods in which it
+ * ran. A normal start can do that too, but not for 200 periods, which are 20 s by default.
+ */
+const STARVATION = { minShare: 0.8, minThrottledPeriods: 200 };
+
+function explainCpuThrottling({
+  name,
+  details: { cpu },
+}: EvaluatedMember): MemberFailureExplanation | null {
+  if (cpu === undefined || cpu.throttledPeriods < STARVATION.minThrottledPeriods) return null;
+  const share = cpu.throttledPeriods / cpu.periods;
+  if (share < STARVATION.minShare) return null;
+  return {
+    member: name,
+    code: 'cpu-throttled',
+    certainty: 'suspected',
+    title: `the CPU limit of ${cpu.limit} starves the server`,
+    summary: `The server in ${name} has reached its CPU limit of ${cpu.limit} in ${Math.round(share * 100)} % of the periods in which it ran.`,
+    cause: 'A throttled server starts slowly and misses the timeouts of its peers.',
+    remedy: `Raise or remove resources.limits.cpu. ${REPLACE_POD_ADVICE}`,
+    evidence: [`cpu.stat: nr_periods ${cpu.periods}, nr_throttled ${cpu.throttledPeriods}`],
+  };
+}
+
+/**
+ * Explains which container failure keeps the server from running. The failing container is the
+ * server's own, or an init container or native sidecar that must start before it.
+ */
+function explainContainers(member: EvaluatedMember): MemberFailureExplanation | null {
+  const server = findServerContainerState(member);
+  const blocker =
+    server?.reason === 'PodInitializing'
+      ? member.details.containers.find(isContainerFailing)
+      : undefined;
+  if (blocker !== undefined)
+    return explainContainer(member.name, blocker) ?? describeCrash(member.name, blocker);
+  return server === undefined ? null : explainContainer(member.name, server);
+}
+
+/**
+ * Explains a failure that is visible in a container's status: a failed image pull, an OOM kill or a
+ * start error. Returns null for other failures.
+ */
+function explainContainer(
+  member: string,
+  container: ContainerState,
+): MemberFailureExplanation | null {
+  const { name, reason, message, lastExit, memoryLimit } = container;
+  const common = {
+    member,
+    summary: `In ${member}, ${describeContainerState(container)}.`,
+    evidence: [],
+  };
+  if (/Image/.test(reason)) {
+    return {
+      ...common,
+      code: 'image-pull-failed',
+      title: `the image of container ${name} cannot be pulled`,
+      cause: 'The image does not exist, or the node cannot reach or log in to its registry.',
+      remedy: `Push the image, or correct its name or the imagePullSecrets. ${REPLACE_POD_ADVICE}`,
+      evidence: message === '' ? [] : [message],
+    };
+  }
+  if (reason === 'OOMKilled' || lastExit?.reason === 'OOMKilled') {
+    return {
+      ...common,
+      code: 'oom-killed',
+      title: `container ${name} ran out of memory (OOMKilled)`,
+      cause:
+        memoryLimit === null
+          ? 'The container or its node ran out of memory.'
+          : `The container needs more than its memory limit of ${memoryLimit}.`,
+      remedy: `Raise resources.limits.memory, or lower the heap or cache size to about three quarters of the limit. ${REPLACE_POD_ADVICE}`,
+    };
+  }
+  if (/^(?:Create|Run)Container/.test(reason) || lastExit?.reason === 'StartError') {
+    return {
+      ...common,
+      code: 'container-start-failed',
+      title: `container ${name} cannot be started`,
+      cause: message || "The container runtime rejected the container's configuration.",
+      remedy: `Correct the command, security context, Secret or ConfigMap that the container's error message names. ${REPLACE_POD_ADVICE}`,
+    };
+  }
+  return null;
+}
+
+/**
+ * Advice that follows every fix to the pod template. The user must delete the pods, because the
+ * StatefulSet controller does not replace an unready pod when its template changes.
+ */
+export const REPLACE_POD_ADVICE =
+  'After a change to the template, delete the failing pods one at a time, lowest ordinal first, and wait until each has rejoined.';
+
+/** Completes the advice to delete pods if the controller could recreate them from the old template. */
+export function addStrategyPatch(
+  problem: DiagnosedProblem,
+  command: string | undefined,
+): DiagnosedProblem {
+  if (!hasTrait(problem.code, 'changes-template')) return problem;
+  return { ...problem, remedy: problem.remedy + describeStrategyPatch(command) };
+}
+
+export function describeStrategyPatch(command: string | undefined): string {
+  return command === undefined
+    ? ''
+    : ` A deleted pod can return with the old template, because the StatefulSet has no rollingUpdate.partition. To prevent that, first run ${command}`;
+}
+
+function describeCrash(member: string, container: ContainerState): MemberFailureExplanation {
+  return {
+    member,
+    code: 'init-container-failed',
+    title: `container ${container.name} keeps exiting`,
+    summary: `In ${member}, ${describeContainerState(container)}.`,
+    cause: 'The server starts only after all init containers have succeeded.',
+    remedy: `Fix the error that kubectl logs ${quoteShellArgument(member)} -c ${quoteShellArgument(container.name)} --previous shows. ${REPLACE_POD_ADVICE}`,
+    evidence: container.logTail ?? [],
+  };
+}
+
+/**
+ * How long a pod must be unready before `diagnose` reports it. The grace period allows for the
+ * initial delay of a readinessProbe.
+ */
+const UNREADY_GRACE_MS = 90_000;
+
+/** Reports pods that Services do not route to although their server is running. */
+export function findUnreadyPods({ members, profile }: AnalysisContext): DiagnosedProblem[] {
+  const unready = members.filter(
+    (member) => member.ready === false && !isMemberDown(member) && !member.details.isTerminating,
+  );
+  const hasEndpoints = members.some(({ ready }) => ready === true);
+  const severity = hasEndpoints ? 'warning' : 'critical';
+  const impact = hasEndpoints ? '' : ', so the client Service has no endpoints';
+  const sidecars = unready.flatMap((member): MemberFailureExplanation[] => {
+    const { name, details } = member;
+    const sidecar = details.containers.find(
+      (container) => container.role === 'sidecar' && isContainerFailing(container),
+    );
+    // A running quorum-probe sidecar is unready on purpose while its member is outside the quorum,
+    // so that is not a sidecar failure.
+    if (sidecar === undefined || (sidecar.isRunning && isInQuorum(member) !== true)) return [];
+    const failure = explainContainer(name, sidecar) ?? describeCrash(name, sidecar);
+    const cause =
+      'A failing sidecar makes its pod unready, so Services send no clients to the running server.';
+    return [
+      { ...failure, code: 'sidecar-failing', severity, title: failure.title + impact, cause },
+    ];
+  });
+  const names = unready
+    .filter((member) => isInQuorum(member) === true && member.details.unreadyMs > UNREADY_GRACE_MS)
+    .map(({ name }) => name)
+    .filter((name) => !sidecars.some(({ member }) => member === name));
+  if (names.length === 0) return mergeFailureExplanationsByCode(sidecars);
+  return [
+    ...mergeFailureExplanationsByCode(sidecars),
+    createDiagnosedProblem({
+      code: 'pod-not-ready',
+      severity,
+      members: names,
+      headline: `${joinWithAnd(names)}: the readiness check fails${impact}`,
+      summary: `The server in ${joinWithAnd(names)} is in the quorum, but its pod is not Ready.`,
+      cause: 'A readiness probe or a readiness gate fails for a reason other than the quorum.',
+      remedy: [
+        `Correct the check that kubectl describe pod ${quoteShellArgument(names[0] ?? 'POD')} shows as failing.`,
+        ...(profile.advice.readinessCheck === undefined ? [] : [profile.advice.readinessCheck]),
+      ].join(' '),
+      evidence: unready.flatMap((member) => {
+        const failure = names.includes(member.name) ? findReadinessFailure(member) : null;
+        return failure === null ? [] : `${member.name}: ${failure}`;
+      }),
+    }),
+  ];
+}

@@ -1,0 +1,61 @@
+/** Explains how to repair a sidecar that an admission policy added, which no template change can do. */
+
+import { quoteShellArgument } from '../../../model/shell.ts';
+import { joinWithAnd } from '../../../util/terminal.ts';
+import { CONTAINER_NAME } from '../../kubernetes/pods.ts';
+import { isContainerFailing } from './containers.ts';
+import { type EvaluatedMember, findServerContainerState, isInQuorum } from './evaluate-member.ts';
+import { REPLACE_POD_ADVICE } from './pod-causes.ts';
+import type { DiagnosedProblem } from './schema.ts';
+
+/** Returns true if the member's only known fault is a sidecar that is not in the template. */
+export function failsOnlyInAdmittedSidecar(member: EvaluatedMember): boolean {
+  const { admittedSidecar, containers } = member.details;
+  const failing = containers.filter(isContainerFailing);
+  return (
+    admittedSidecar !== undefined &&
+    failing.length === 1 &&
+    failing[0]?.name === CONTAINER_NAME &&
+    (isInQuorum(member) !== false || findServerContainerState(member)?.reason === 'PodInitializing')
+  );
+}
+
+/** Replaces the advice to change the template if the problem is in a sidecar from a policy. */
+export function adaptPolicyAdvice(
+  problem: DiagnosedProblem,
+  members: readonly EvaluatedMember[],
+  namespace: string | null,
+): DiagnosedProblem {
+  const affected = members.filter(
+    (member) =>
+      problem.members.includes(member.name) &&
+      (failsOnlyInAdmittedSidecar(member) ||
+        (problem.code === 'sidecar-failing' && hasFailingAdmittedSidecar(member))),
+  );
+  const sidecar = affected[0]?.details.admittedSidecar;
+  const templateAdviceAt = problem.remedy.indexOf(REPLACE_POD_ADVICE);
+  if (sidecar === undefined || templateAdviceAt < 0) return problem;
+  const names = affected.map(({ name }) => name);
+  const policy = `MutatingAdmissionPolicy ${CONTAINER_NAME}-${namespace ?? 'NAMESPACE'}-${sidecar.statefulSet}`;
+  const flag = namespace === null ? '' : ` -n ${quoteShellArgument(namespace)}`;
+  // One command names all pods, because a rollout refuses to leave a pod that cannot pull its image.
+  const restart = sidecar.isRollingUpdatePending
+    ? 'Then delete one failing pod at a time, because rollout does not run during a rolling update. If the pod still votes, delete it only while all other members are in the quorum.'
+    : `Then run quorum-probe rollout ${quoteShellArgument(`statefulset/${sidecar.statefulSet}`)}${flag} --restart --only ${quoteShellArgument(names.join(','))}`;
+  const isOnlyRepair =
+    affected.length === problem.members.length &&
+    affected.every(({ details }) => details.admittedSidecar?.isConfirmed);
+  return {
+    ...problem,
+    remedy: isOnlyRepair
+      ? `${problem.remedy.slice(0, templateAdviceAt)}The sidecar is not in the pod template, so correct or delete the admission policy that adds it (${policy}). ${restart}`
+      : `${problem.remedy} If an admission policy added the sidecar to ${joinWithAnd(names)}, correct or delete that policy instead (${policy}). ${restart}`,
+  };
+}
+
+function hasFailingAdmittedSidecar({ details }: EvaluatedMember): boolean {
+  const failing = details.containers.find(
+    (one) => one.role === 'sidecar' && isContainerFailing(one),
+  );
+  return details.admittedSidecar !== undefined && failing?.name === CONTAINER_NAME;
+}

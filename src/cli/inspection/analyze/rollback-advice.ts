@@ -1,0 +1,118 @@
+/** Explains how to revert a change without stopping a member that the quorum needs. */
+import { quoteShellArgument } from '../../../model/shell.ts';
+import type { ObjectOwner } from '../collect/change-history.ts';
+import type { ChangeContext, ComparedMember } from './change-members.ts';
+
+interface Advice {
+  readonly remedy: string;
+  readonly commands: readonly string[];
+}
+
+/** Advises a return from the revision of the failing members to the revision `target`. */
+export function adviseRollback(
+  context: ChangeContext,
+  failing: readonly ComparedMember[],
+  target: string,
+): Advice {
+  const { history, members, strategyPatch } = context;
+  const { set, revisions } = history;
+  const deletion = adviseDeletion(context, failing);
+  if (set === null) return joinSteps(createStep('Revert the change to the template.'), deletion);
+  if (failing.every(({ revision }) => revision !== set.updateRevision)) {
+    const text = 'The template has changed again, so check that it is now correct.';
+    return joinSteps(createStep(text, ...(strategyPatch ? [strategyPatch] : [])), deletion);
+  }
+  const flag = formatNamespaceFlag(context);
+  // Without a number, kubectl returns to the previous revision, which may be broken too.
+  const number =
+    revisions.find(({ name }) => name === target)?.number ??
+    `"$(kubectl get controllerrevision ${quoteShellArgument(target)}${flag} -o 'jsonpath={.revision}')"`;
+  const undo = createStep(
+    'Roll back the template.',
+    `kubectl rollout undo ${quoteShellArgument(`statefulset/${set.name}`)}${flag} --to-revision=${number}`,
+  );
+  const steps = [adaptToOwner(undo, set.owner), deletion];
+  const replacesVoter = members.some(({ mayVote, revision }) => mayVote && revision !== target);
+  if (replacesVoter && set.pauseCommand !== null) {
+    const text = `Set updateStrategy to OnDelete${set.owner ? ', also in its source,' : ''} until all pods work, because the rollback could otherwise stop a voter.`;
+    steps.unshift(createStep(text, set.pauseCommand));
+  } else if (strategyPatch !== undefined && set.currentRevision !== target) {
+    const text = 'Set a partition, so that a deleted pod gets the restored template.';
+    steps.unshift(createStep(text, strategyPatch));
+  }
+  return joinSteps(...steps);
+}
+
+export function adviseConfigMapRestore(
+  context: ChangeContext,
+  failing: readonly ComparedMember[],
+  { name, owner }: { readonly name: string; readonly owner: ObjectOwner | null },
+): Advice {
+  const edit = createStep(
+    'Restore the content from your own copy, because Kubernetes keeps no earlier version.',
+    `kubectl edit configmap ${quoteShellArgument(name)}${formatNamespaceFlag(context)}`,
+  );
+  return joinSteps(adaptToOwner(edit, owner), adviseDeletion(context, failing));
+}
+
+export function advisePodRestore(
+  context: ChangeContext,
+  failing: readonly ComparedMember[],
+): Advice {
+  // No command is given, because nothing would create a pod again that has no controller.
+  if (context.history.set === null)
+    return createStep('If the difference is not intended, revert it where the pod is defined.');
+  return joinSteps(
+    createStep('If an admission webhook or a LimitRange set these fields, correct it.'),
+    adviseDeletion(context, failing),
+  );
+}
+
+function adaptToOwner(step: Advice, owner: ObjectOwner | null): Advice {
+  if (owner === null) return step;
+  if (owner.kind === 'helm') {
+    // `helm rollback` applies a whole stored manifest, including its update strategy. By default it
+    // goes back by one revision, which still has the change after an upgrade in two steps.
+    return createStep(
+      `${step.remedy} Revert the values of Helm release ${owner.name} before its next upgrade. Avoid helm rollback, because it can keep the change or start a rolling update.`,
+      ...step.commands,
+    );
+  }
+  return createStep(
+    owner.kind === 'gitops'
+      ? `Revert the change in Git and let ${owner.name} apply it, because ${owner.name} would overwrite a manual rollback.`
+      : `Revert the change in ${owner.name}, because its operator would overwrite a manual rollback.`,
+  );
+}
+
+/** The controller replaces no pod with OnDelete, and a rolling update waits for an unready pod. */
+function adviseDeletion(context: ChangeContext, failing: readonly ComparedMember[]): Advice {
+  const pods = failing.filter(({ exists }) => exists);
+  if (pods.length === 0) return createStep('The controller then creates the missing pod.');
+  if (pods.some(({ mayVote }) => mayVote)) {
+    return createStep(
+      'Then delete one failing pod at a time. Because it may still vote, do so only while all other members are in the quorum.',
+    );
+  }
+  return createStep(
+    `Then delete the failing ${pods.length === 1 ? 'pod' : 'pods'}, and restart no other member.`,
+    ...pods.map(
+      ({ name }) => `kubectl delete pod ${quoteShellArgument(name)}${formatNamespaceFlag(context)}`,
+    ),
+  );
+}
+
+function formatNamespaceFlag({ namespace }: ChangeContext): string {
+  return namespace === null ? '' : ` -n ${quoteShellArgument(namespace)}`;
+}
+
+function createStep(remedy: string, ...commands: string[]): Advice {
+  return { remedy, commands };
+}
+
+function joinSteps(...steps: Advice[]): Advice {
+  return {
+    remedy: steps.map(({ remedy }) => remedy).join(' '),
+    commands: steps.flatMap(({ commands }) => commands),
+  };
+}

@@ -1,0 +1,160 @@
+import { type EnsembleStatusDocument, formatEnsembleHealthLine } from '../../../model/ensemble.ts';
+import { hasTrait } from '../../../model/findings.ts';
+import type { CollectedEnsembleData } from '../collect/collection.ts';
+import { isChange } from './change-ranking.ts';
+import { type EvaluatedMember, isMemberDown } from './evaluate-member.ts';
+import { isWarningOrCritical } from './ranking.ts';
+import type { DiagnosedProblem, Health } from './schema.ts';
+import { EXEC_FORBIDDEN, explainUnknownHealth, suggestHowToRead } from './unknown-health.ts';
+
+interface SummaryInput extends Pick<CollectedEnsembleData, 'damage' | 'size'> {
+  readonly members: readonly EvaluatedMember[];
+  /** The combined quorum state of all members. Null if no member's sockets could be evaluated. */
+  readonly ensemble: EnsembleStatusDocument | null;
+  readonly causes: readonly DiagnosedProblem[];
+  readonly health: Health;
+  /** True if no server has said which members vote, so that no number of voters may be stated. */
+  readonly areVotersAssumed: boolean;
+}
+
+/** The clauses of the first line of a diagnosis. */
+export interface SummaryParts {
+  readonly state: readonly string[];
+  /** The headlines of the main problems. */
+  readonly headlines: readonly string[];
+  /** The missing data, and the warnings about a restart. */
+  readonly caveats: readonly string[];
+}
+
+const UNREAD_VOTES =
+  'this count assumes that every server votes, because the list of voters could not be read';
+
+export function joinSummary({ state, headlines, caveats }: SummaryParts): string {
+  return [...state, ...headlines, ...caveats].join('; ');
+}
+
+/**
+ * Builds the first line of the `diagnose` output. The line gives the state of the quorum, followed
+ * by the main cause of a failure or by the data that could not be collected, and by the
+ * warnings that make a restart unsafe.
+ */
+export function summarizeDiagnosis(input: SummaryInput): SummaryParts {
+  const { damage, ensemble, health } = input;
+  const [damaged, ...more] = damage;
+  if (damaged !== undefined) {
+    const text = `${damaged}${more.length === 0 ? '' : `, and ${more.length} more ${more.length === 1 ? 'fault' : 'faults'}`}`;
+    return { state: [text], headlines: [], caveats: [] };
+  }
+  const causes = health === 'healthy' ? [] : input.causes.filter(isWarningOrCritical);
+  const headlines = selectHeadlines(causes);
+  // Omit the usual "N of M voters in quorum" during a split brain, because each side has its own
+  // quorum.
+  if (causes[0]?.code === 'split-brain')
+    return { state: [causes[0].headline], headlines: [], caveats: [] };
+  if (ensemble === null) return summarizeWithoutSockets(input.members, headlines);
+  return {
+    state: [
+      causes.length > 0 || health === 'unknown'
+        ? describeQuorum(ensemble, causes, health, input.areVotersAssumed)
+        : formatEnsembleHealthLine(ensemble, Date.parse(ensemble.at)),
+    ],
+    headlines,
+    caveats: [
+      ...(input.members.some(({ server }) => server?.areVotesUnread) ? [UNREAD_VOTES] : []),
+      ...(health === 'unknown' ? explainUnknownHealth(input.members, input.size) : []),
+      ...(ensemble.verdict === 'broken' ? [] : describeRestartRisks(input.causes, headlines)),
+    ],
+  };
+}
+
+export function isRejoinRisk(cause: DiagnosedProblem): boolean {
+  return isWarningOrCritical(cause) && hasTrait(cause.code, 'rejoin-risk');
+}
+
+/** Describes the problems that make a restart unsafe, except those that the line already names. */
+function describeRestartRisks(
+  causes: readonly DiagnosedProblem[],
+  shown: readonly string[],
+): string[] {
+  return causes
+    .filter((cause) => isWarningOrCritical(cause) && !shown.includes(cause.headline))
+    .flatMap((cause) => {
+      const { code, headline } = cause;
+      if (isRejoinRisk(cause))
+        return [`warning: a restarted member may not rejoin, because ${headline}`];
+      return hasTrait(code, 'rollout-risk') ? [`warning: ${headline}`] : [];
+    });
+}
+
+/**
+ * Selects the problems for the first line of the `diagnose` output. The line normally names only
+ * the top problem. If the top two problems are independent outages, or if the second one is a
+ * change, the line names both.
+ */
+function selectHeadlines(causes: readonly DiagnosedProblem[]): string[] {
+  const leading = causes.slice(0, 2);
+  const areOutages = leading.every(
+    ({ code, follows }) => hasTrait(code, 'stops-traffic') && !follows,
+  );
+  return leading
+    .slice(0, areOutages || leading.slice(1).some(isChange) ? 2 : 1)
+    .map(({ headline }) => headline);
+}
+
+/**
+ * Describes how many voters remain in the quorum. Servers keep counting a hung or partitioned
+ * member until a timeout expires, so this function subtracts such members.
+ */
+function describeQuorum(
+  ensemble: EnsembleStatusDocument,
+  causes: readonly DiagnosedProblem[],
+  health: Health,
+  areVotersAssumed: boolean,
+): string {
+  const { summary, size, inQuorum, verdict, leaders, members, quorum } = ensemble;
+  if (areVotersAssumed) return summary;
+  // The usual summary promises that a member may fail, which an unknown result cannot support.
+  if (health === 'unknown' && verdict === 'healthy' && size !== null && quorum.majority !== null)
+    return `${inQuorum} of ${size} voters seem to be in the quorum`;
+  if (causes[0]?.code === 'quorum-at-risk' && verdict !== 'broken') {
+    return `${inQuorum} of ${size ?? '?'} voters are in a quorum that would not survive an election`;
+  }
+  const outages = causes.filter(({ code }) => hasTrait(code, 'stops-traffic'));
+  if (outages.length === 0 || size === null || verdict === 'broken') return summary;
+  const lost = new Set(
+    outages.filter(({ code }) => hasTrait(code, 'loses-member')).flatMap((cause) => cause.members),
+  );
+  const left = size - members.filter(({ name, voter }) => voter && lost.has(name)).length;
+  if (quorum.majority !== null && left < quorum.majority) {
+    return `No quorum: ${left} of ${size} voters ${left === 1 ? 'is' : 'are'} left, and ${quorum.majority} are needed`;
+  }
+  const remaining = members.filter(({ name }) => !lost.has(name));
+  const hasFollower = remaining.some(({ report }) => report?.role === 'learner');
+  const areKnown = remaining.every(({ report }) => report !== null);
+  if (lost.size > 0 && hasFollower && areKnown && leaders.every((name) => lost.has(name))) {
+    return `${left} of ${size} voters are left and must elect a new leader`;
+  }
+  return inQuorum === size ? `all ${size} voters are still counted in the quorum` : summary;
+}
+
+function summarizeWithoutSockets(
+  members: readonly EvaluatedMember[],
+  headlines: readonly string[],
+): SummaryParts {
+  const running = members.find((member) => !isMemberDown(member));
+  if (running === undefined) return { state: ['No quorum'], headlines, caveats: [] };
+  const reason =
+    running.failure === 'forbidden'
+      ? EXEC_FORBIDDEN
+      : `${running.name}: ${running.unread ?? 'no listening socket was found'}`;
+  const inQuorum = members.filter(({ probe }) => probe?.inQuorum === true).length;
+  return {
+    state: members.some(({ probe }) => probe !== null)
+      ? [
+          `${inQuorum} of ${members.length} members are in the quorum according to their quorum-probe sidecars`,
+        ]
+      : [],
+    headlines,
+    caveats: [`no socket table could be read: ${reason}`, suggestHowToRead(running)],
+  };
+}

@@ -1,0 +1,232 @@
+/** Tests the causes that the finders have inferred against what the pods and servers show directly. */
+import { getProblemDefinition, hasRole } from '../../../model/findings.ts';
+import { listPeerPorts } from '../../../model/profile.ts';
+import { quoteShellArgument } from '../../../model/shell.ts';
+import { isWildcard, type Socket } from '../../../model/socket.ts';
+import { joinWithAnd } from '../../../util/terminal.ts';
+import {
+  type CauseContext,
+  type EvaluatedMember,
+  isLeader,
+  isMemberDown,
+} from './evaluate-member.ts';
+import { collectMembers, isWarningOrCritical } from './ranking.ts';
+import type { DiagnosedProblem } from './schema.ts';
+import { advisesChangingFiles } from './volume-causes.ts';
+
+interface Facts extends CauseContext {
+  /** The members that the cause names. */
+  readonly affected: readonly EvaluatedMember[];
+}
+
+/** Returns as much of the cause as the facts support, or null if they contradict it. */
+type Check = (cause: DiagnosedProblem, facts: Facts) => DiagnosedProblem | null;
+
+const CHECKS_BY_CODE: ReadonlyMap<string, Check> = new Map([
+  ['invalid-configuration', dropIfEveryMember(hasStarted)],
+  ['jvm-option-refused', dropIfEveryMember(hasStarted)],
+  ['cannot-listen', dropIfEveryMember(listensForPeers)],
+  ['own-address-not-local', dropIfEveryMember(listensForPeers)],
+  [
+    'standalone-mode',
+    dropIfEveryMember(({ server }) => server?.role === 'follower' || server?.role === 'leader'),
+  ],
+  ['followers-missing', dropIfEveryMember((_, { members }) => members.some(isServingLeader))],
+  ['peer-refuses-connections', checkRefusingPeer],
+  ['node-not-ready', checkLostNode],
+  ['names-of-no-pod', checkUnknownNames],
+  ['members-unresolved', checkUnresolvedNames],
+  ['leader-without-quorum', checkPresumedLeader],
+  ['member-down', checkUnexplainedStop],
+]);
+
+/** Returns the cause, a weaker form of it, or null if it must not be reported. */
+export function verifyCause(
+  cause: DiagnosedProblem,
+  context: CauseContext,
+): DiagnosedProblem | null {
+  const affected = context.members.filter(({ name }) => cause.members.includes(name));
+  const facts = { ...context, affected };
+  const check = CHECKS_BY_CODE.get(cause.code);
+  const supported = check === undefined ? cause : check(cause, facts);
+  return supported && withholdRiskyRemedy(supported, facts);
+}
+
+function dropIfEveryMember(contradicts: (member: EvaluatedMember, facts: Facts) => boolean): Check {
+  return (cause, facts) =>
+    facts.affected.length > 0 && facts.affected.every((member) => contradicts(member, facts))
+      ? null
+      : cause;
+}
+
+/** In the oldest saved folders, only the report has the server's state. */
+function getServerState({ server, report }: EvaluatedMember) {
+  return (server ?? report?.asked.server)?.state;
+}
+
+function isServing(member: EvaluatedMember): boolean {
+  return getServerState(member) === 'serving';
+}
+
+function deniesServing(member: EvaluatedMember): boolean {
+  return getServerState(member) === 'not-serving';
+}
+
+function hasStarted(member: EvaluatedMember): boolean {
+  return isServing(member) || deniesServing(member);
+}
+
+function isServingLeader(member: EvaluatedMember): boolean {
+  return isLeader(member) && isServing(member);
+}
+
+function listReachableListeners({ reads, addresses }: EvaluatedMember): Socket[] {
+  return (reads.at(-1)?.table.listeners ?? []).filter(
+    ({ local }) => isWildcard(local.address) || addresses.includes(local.address),
+  );
+}
+
+function listensForPeers(member: EvaluatedMember, { profile }: Facts): boolean {
+  const open = listReachableListeners(member).map(({ local }) => local.port);
+  return hasStarted(member) && listPeerPorts(profile).every((port) => open.includes(port));
+}
+
+/** A peer that listens on the logged address is not the one that refuses, unless its mesh proxy does. */
+function checkRefusingPeer(cause: DiagnosedProblem, { members }: Facts): DiagnosedProblem {
+  const logged = cause.evidence.flatMap((line) => [
+    ...line.matchAll(/(?:\[([\da-f:]+)\]|\b(\d+(?:\.\d+){3})):(\d+)/g),
+  ]);
+  const targets = logged.flatMap(([, ipv6, ipv4, port]) =>
+    members
+      .filter(({ addresses }) => addresses.some((address) => address === (ipv6 ?? ipv4)))
+      .map((peer) => ({ peer, port: Number(port) })),
+  );
+  const areListening = targets.every(
+    ({ peer, port }) =>
+      peer.report?.mesh.kind === 'none' &&
+      listReachableListeners(peer).some(({ local }) => local.port === port),
+  );
+  const [target] = targets;
+  if (target === undefined || !areListening) return cause;
+  const names = joinWithAnd(cause.members);
+  const failure = `a failed connection to ${target.peer.name}, although that peer listens on port ${target.port}`;
+  return {
+    ...cause,
+    certainty: 'suspected',
+    headline: `${names} logged ${failure}`,
+    summary: `The log of ${names} shows ${failure}.`,
+    cause:
+      'A setting of the connecting pod diverts the connection, a firewall rejects it, or the peer was not running yet.',
+    remedy: `Check with kubectl logs ${quoteShellArgument(cause.members[0] ?? 'POD')} --since=2m whether the error continues. If it does, compare that pod's settings with those of a working pod, and then check the firewalls.`,
+  };
+}
+
+/** A node whose kubelet has just run two commands in the pod is not down. */
+function checkLostNode(cause: DiagnosedProblem, { affected }: Facts): DiagnosedProblem {
+  if (affected.some(({ unread }) => unread !== null)) return cause;
+  return {
+    ...cause,
+    certainty: 'suspected',
+    cause: 'The kubelet still answers, so the node has recovered or has only a partial fault.',
+    remedy: "Read the node's conditions with kubectl describe node.",
+  };
+}
+
+/** Earlier releases saved this warning also for port numbers and for pods outside the target. */
+function checkUnknownNames(
+  cause: DiagnosedProblem,
+  { clientServices, members }: Facts,
+): DiagnosedProblem | null {
+  const otherPods = clientServices
+    .flatMap(({ endpoints }) => endpoints.flatMap(({ pod }) => pod ?? []))
+    .filter((pod) => !members.some(({ name }) => name === pod));
+  const isMistaken = (row: string) =>
+    /: \d+: /.test(row) || otherPods.some((pod) => row.includes(` ${pod}.`));
+  return cause.evidence.length > 0 && cause.evidence.every(isMistaken) ? null : cause;
+}
+
+/** `diagnose` does not look the names up. It infers this finding from a pod without an address. */
+function checkUnresolvedNames(
+  cause: DiagnosedProblem,
+  { members }: Facts,
+): DiagnosedProblem | null {
+  const isInferred = members.some(
+    (member) => member.addresses.length === 0 && isMemberDown(member),
+  );
+  return isInferred ? null : cause;
+}
+
+/** A listener on the leader's port does not make a member the leader while another one serves as such. */
+function checkPresumedLeader(
+  cause: DiagnosedProblem,
+  { members, affected }: Facts,
+): DiagnosedProblem {
+  const leader = members.find(isServingLeader);
+  if (leader === undefined || !affected.every(deniesServing)) return cause;
+  const names = joinWithAnd(cause.members);
+  return {
+    ...cause,
+    certainty: 'suspected',
+    headline: `the server in ${names} has not joined the leader ${leader.name}`,
+    summary: `The server in ${names} listens on the leader's port, but it does not serve, and ${leader.name} leads the quorum.`,
+    cause: 'The server has missed the last election, or it has another member list or other ports.',
+    remedy: `Run diagnose again after a minute. If the result is the same, read kubectl logs ${quoteShellArgument(cause.members[0] ?? 'POD')}, and compare the server's configuration with that of ${leader.name}.`,
+  };
+}
+
+/** With OrderedReady, the cause that keeps one pod down also explains why the later pods are missing. */
+function checkUnexplainedStop(
+  cause: DiagnosedProblem,
+  { affected, podCauses, isParallel }: Facts,
+): DiagnosedProblem {
+  const explained = collectMembers(podCauses.filter(({ follows }) => !follows));
+  const follows = affected.every(
+    ({ name, phase }, index) =>
+      explained.has(name) || (index > 0 && phase === 'Absent' && !isParallel),
+  );
+  return { ...cause, follows };
+}
+
+/** A wrong restart can end the quorum, and a wrong change to files can lose data. */
+function withholdRiskyRemedy(cause: DiagnosedProblem, facts: Facts): DiagnosedProblem {
+  const confirmation = cause.certainty === 'suspected' ? findConfirmation(cause, facts) : undefined;
+  if (confirmation === undefined) return cause;
+  return {
+    ...cause,
+    remedy: `Restart no member and change no file yet, because this cause is not confirmed. ${confirmation} If that confirms the cause, quorum-probe explain ${cause.code} shows the repair.`,
+  };
+}
+
+/** Returns the step that must precede a risky remedy, or undefined if the remedy needs none. */
+function findConfirmation(cause: DiagnosedProblem, { affected }: Facts): string | undefined {
+  const source = affected.find(({ log }) => log?.match?.signature.code === cause.code);
+  if (source === undefined) return getProblemDefinition(cause.code).confirmation;
+  // The remedy of a signature that is always suspected starts with its own confirmation.
+  if (source.log?.match?.signature.suspected || !advisesChangingFiles(cause)) return undefined;
+  return `Check with kubectl logs ${quoteShellArgument(source.name)} that the error still occurs and that the member has not rejoined.`;
+}
+
+/**
+ * Puts a member that says that it does not serve ahead of the states and symptoms of members that say
+ * that they do. An operator who restarts the first member named would otherwise stop a working voter.
+ */
+export function putFailingMemberFirst(
+  causes: readonly DiagnosedProblem[],
+  members: readonly EvaluatedMember[],
+): DiagnosedProblem[] {
+  const [first] = causes;
+  const listAffected = (cause: DiagnosedProblem) =>
+    members.filter(({ name }) => cause.members.includes(name));
+  const failure = causes.find(
+    (cause) => isWarningOrCritical(cause) && listAffected(cause).some(deniesServing),
+  );
+  if (first === undefined || failure === undefined || first.members.length === 0)
+    return [...causes];
+  const blamesServingMembers = listAffected(first).every(
+    (member) =>
+      isServing(member) &&
+      (!hasRole(first.code, 'cause') || member.log?.match?.signature.code === first.code),
+  );
+  if (!blamesServingMembers) return [...causes];
+  return [{ ...failure, follows: false }, ...causes.filter((cause) => cause !== failure)];
+}

@@ -1,0 +1,65 @@
+/** Finds members that store their data in the same folder. */
+
+import { groupBy } from '../../../model/collections.ts';
+import { hasTrait } from '../../../model/findings.ts';
+import { VOLUME_REPAIR_HINT } from '../../../model/volume-repair.ts';
+import { PROFILES } from '../../../profiles/index.ts';
+import { joinWithAnd } from '../../../util/terminal.ts';
+import { type CauseContext, createDiagnosedProblem, isFailing } from './evaluate-member.ts';
+import type { DiagnosedProblem } from './schema.ts';
+
+/** Members may share a volume on purpose, for example for backups, so its path must suggest data. */
+const DATA_PATH = /data|repositor|^\/(?:var\/lib|bitnami)\//i;
+
+/** A folder that an earlier release saved holds the remedies of these signatures without the hint. */
+const VOLUME_REPAIR_CODES: ReadonlySet<string> = new Set(
+  [...PROFILES.values()]
+    .flatMap(({ logs }) => logs?.signatures ?? [])
+    .filter(({ remedy }) => remedy.includes(VOLUME_REPAIR_HINT))
+    .map(({ code }) => code),
+);
+
+/** Returns true if the remedy moves or edits files of one member, which would then affect all of them. */
+export function advisesChangingFiles({ code, remedy }: DiagnosedProblem): boolean {
+  return (
+    hasTrait(code, 'changes-files') ||
+    remedy.includes(VOLUME_REPAIR_HINT) ||
+    VOLUME_REPAIR_CODES.has(code)
+  );
+}
+
+/** Reports a volume that several members write to, if one of them fails. */
+export function findSharedVolumes({ members, podCauses }: CauseContext): DiagnosedProblem[] {
+  const mounts = members.flatMap((member) =>
+    (member.details.volumes ?? []).map((volume) => ({ ...volume, member })),
+  );
+  const withFileFaults = podCauses.filter(advisesChangingFiles).flatMap((cause) => cause.members);
+  const shared = [...groupBy(mounts, ({ source }) => source).values()].find(
+    (group) =>
+      new Set(group.map(({ member }) => member)).size > 1 &&
+      group.some(
+        ({ member, path }) =>
+          isFailing(member, members) &&
+          (DATA_PATH.test(path) ||
+            // Without a volume of its own, the member can keep its files only on this one.
+            (withFileFaults.includes(member.name) && member.details.volumes?.length === 1)),
+      ),
+  );
+  const [first] = shared ?? [];
+  if (shared === undefined || first === undefined) return [];
+  const names = [...new Set(shared.map(({ member }) => member.name))];
+  return [
+    createDiagnosedProblem({
+      code: 'shared-volume',
+      certainty: 'suspected',
+      members: names,
+      headline: `${joinWithAnd(names)} share one volume at ${first.path}`,
+      summary: `${joinWithAnd(names)} write to ${first.source}.`,
+      cause:
+        "Servers on one data directory read the same identity and overwrite each other's files.",
+      remedy:
+        'Give each pod its own volume with volumeClaimTemplates, or revert the change that replaced those volumes. Do not edit, move or delete files on the shared volume, because that affects every member.',
+      evidence: shared.map(({ member, source, path }) => `${member.name}: ${path} is ${source}`),
+    }),
+  ];
+}

@@ -1,0 +1,45 @@
+/** The saved facts about changes to the pods. They contain no value that may be a secret. */
+import * as z from 'zod';
+import {
+  printableLinesSchema as lines,
+  printableTextSchema as text,
+} from '../../../model/evidence-schema.ts';
+import type { Immutable } from '../../../model/vocabulary.ts';
+
+export const MAX_HISTORY_ITEMS = 64;
+const list = <Item extends z.ZodRawShape>(item: Item) =>
+  z.array(z.strictObject(item)).max(MAX_HISTORY_ITEMS);
+
+/** The time between an event and the start of the diagnosis, or null if it is unknown. */
+const ageMs = z.number().nullable();
+
+/** The tool that would overwrite a change that is made with kubectl. */
+const owner = z.strictObject({ kind: z.enum(['helm', 'gitops', 'operator']), name: text });
+export type ObjectOwner = Immutable<z.infer<typeof owner>>;
+
+export const changeHistorySchema = z.strictObject({
+  set: z
+    .strictObject({
+      name: text,
+      owner: owner.nullable(),
+      updateRevision: text.nullable(),
+      currentRevision: text.nullable(),
+      /** The command that stops the controller from replacing pods. Null if it replaces none. */
+      pauseCommand: text.nullable(),
+    })
+    .nullable(),
+  pods: list({
+    name: text,
+    revision: text.nullable(),
+    ageMs,
+    serverAgeMs: ageMs,
+    /** The fields in which only this pod differs from the others. */
+    uniqueFields: lines,
+  }),
+  /** The ControllerRevisions, newest first. */
+  revisions: list({ name: text, number: z.int(), ageMs }),
+  comparisons: list({ from: text, to: text, fields: lines }),
+  /** The ConfigMaps that were written after the installation, and the pods that use them. */
+  configMaps: list({ name: text, ageMs: z.number(), owner: owner.nullable(), pods: lines }),
+});
+export type ChangeHistory = Immutable<z.infer<typeof changeHistorySchema>>;

@@ -1,0 +1,35 @@
+import { getProblemDefinition } from '../../../model/findings.ts';
+import type { Profile } from '../../../model/profile.ts';
+import type {
+  DisruptionBudgetObject,
+  EndpointSliceObject,
+  PeerAuthenticationObject,
+  ServiceObject,
+} from '../../kubernetes/objects.ts';
+import type { KubernetesResourceProblem } from './collection.ts';
+import type { EnsembleKubernetesObjects } from './locate.ts';
+
+/** The ensemble and its related objects. A field is null if the objects could not be read. */
+export interface ClusterResources extends EnsembleKubernetesObjects {
+  readonly profile: Profile;
+  /** The number of voting members, which is lower than `size` if some pods are observers. */
+  readonly voters: number | null;
+  readonly services: readonly ServiceObject[] | null;
+  readonly slices: readonly EndpointSliceObject[] | null;
+  readonly budgets: readonly DisruptionBudgetObject[] | null;
+  readonly policies: readonly PeerAuthenticationObject[] | null;
+  /** The minor version of Kubernetes. */
+  readonly minor: number | null;
+}
+
+/**
+ * Creates the description of a problem in a Kubernetes object. The severity defaults to that of its
+ * code, and `summary` defaults to `headline` written as a sentence.
+ */
+export function createResourceFinding(
+  one: Omit<KubernetesResourceProblem, 'severity' | 'summary'> & Partial<KubernetesResourceProblem>,
+): KubernetesResourceProblem {
+  const [first = '', ...rest] = one.headline;
+  const { severity } = getProblemDefinition(one.code);
+  return { severity, summary: `${first.toUpperCase()}${rest.join('')}.`, ...one };
+}

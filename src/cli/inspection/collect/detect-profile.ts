@@ -1,0 +1,195 @@
+import { withErrorContext } from '../../../config/sources.ts';
+import { UsageError } from '../../../config/usage-error.ts';
+import {
+  getBuiltInProfile,
+  portOverrideOptionType,
+  validatePortOverrides,
+} from '../../../config/values.ts';
+import type { Profile } from '../../../model/profile.ts';
+import {
+  ADMIN_PORT_BY_MESH_CONTAINER,
+  detectSystemFromContainers,
+  detectSystemFromListeningPorts,
+  isContainerRunningSystem,
+  KNOWN_SYSTEM_PORTS,
+} from '../../../profiles/detect.ts';
+import { readDeclaredPorts } from '../../../profiles/from-settings.ts';
+import { formatPorts, overridePorts, type PortOverride } from '../../../profiles/index.ts';
+import type { ContainerObject, PodObject } from '../../kubernetes/objects.ts';
+import {
+  isQuorumProbeContainer,
+  listDeclaredPorts,
+  listLongRunningContainers,
+  summarizeContainer,
+} from '../../kubernetes/pods.ts';
+import { readServerSettings } from '../../kubernetes/server-settings.ts';
+import type { DetectionOverrides } from '../request.ts';
+import type { DetectedProfile, PodProcSnapshot } from './collection.ts';
+import { type EnsembleKubernetesObjects, listPodSpecs } from './locate.ts';
+import { parseSocketTable } from './read-pod.ts';
+
+/** Detects which clustered system the pods run from their images, commands and container ports. */
+export function detectProfileFromPods({
+  configMaps,
+  set = null,
+  ...located
+}: Pick<EnsembleKubernetesObjects, 'pods' | 'configMaps'> &
+  Partial<Pick<EnsembleKubernetesObjects, 'set'>>): DetectedProfile {
+  const pods = listPodSpecs({ pods: located.pods, set });
+  const containers = pods.flatMap((pod) =>
+    listLongRunningContainers(pod)
+      .filter((one) => !isQuorumProbeContainer(one) && !ADMIN_PORT_BY_MESH_CONTAINER.has(one.name))
+      .map(summarizeContainer),
+  );
+  const found = detectSystemFromContainers(containers);
+  if (found.kind === 'known') {
+    const { profile: name, by } = found;
+    const ports = detectPorts(pods, configMaps, name);
+    const others = listPortsInPodSpecs(pods, name).filter((text) => text !== formatPorts(ports));
+    return {
+      ...createDetectedProfile(name, by, ports),
+      ...(others.length > 0 && { portsInPodSpecs: others }),
+    };
+  }
+  const reason =
+    found.kind === 'several'
+      ? `the pods may run ${found.profiles.join(' or ')}`
+      : 'the images, commands and ports of the pods do not match any supported system';
+  return { kind: 'unknown', reason };
+}
+
+function createDetectedProfile(name: string, by: string, ports: PortOverride): DetectedProfile {
+  const text = formatPorts(ports);
+  return { kind: 'known', name, by, ...(text === null ? {} : { ports: text }) };
+}
+
+/**
+ * Returns the non-default ports that the servers use, according to their configuration and their
+ * declared container ports.
+ */
+function detectPorts(
+  pods: readonly Pick<PodObject, 'spec'>[],
+  configMaps: EnsembleKubernetesObjects['configMaps'],
+  name: string,
+): PortOverride {
+  const profile = getBuiltInProfile(name);
+  const servers = pods
+    .flatMap(listLongRunningContainers)
+    // A sidecar's settings name the system too, but its ports are not the server's.
+    .filter((one) => !isQuorumProbeContainer(one))
+    .filter((one) => isContainerRunningSystem(name, summarizeContainer(one)));
+  const [own, files] = readServerSettings(servers, configMaps, configMaps);
+  return readDeclaredPorts(profile, [own, files], servers.flatMap(listDeclaredPorts)).ports;
+}
+
+const MAX_PORT_VARIANTS = 8;
+
+/** Lists the non-default ports that each pod's spec names for its server, or passes to its sidecar. */
+function listPortsInPodSpecs(pods: readonly Pick<PodObject, 'spec'>[], name: string): string[] {
+  const texts = pods.flatMap((pod) => [
+    formatPorts(detectPorts([pod], [], name)) ?? [],
+    ...listLongRunningContainers(pod)
+      .filter(isQuorumProbeContainer)
+      .flatMap(({ env }) => env?.find((one) => one.name === 'QUORUM_PROBE_PORTS')?.value ?? []),
+  ]);
+  return [...new Set(texts.flat())].filter(isValidPortList).slice(0, MAX_PORT_VARIANTS);
+}
+
+function isValidPortList(text: string): boolean {
+  try {
+    portOverrideOptionType.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Detects which clustered system the pods run from the ports on which they listen. */
+export function detectProfileFromListeners(
+  reads: readonly PodProcSnapshot[],
+  ports: PortOverride | null,
+): DetectedProfile {
+  const counted = [...KNOWN_SYSTEM_PORTS, ...[...(ports?.values() ?? [])].flat()];
+  const watched = { counted, peer: [], capture: [], markers: [] };
+  const hosts = reads.flatMap((read) =>
+    read.kind === 'read' ? [parseSocketTable(read.files, watched).listeners] : [],
+  );
+  if (hosts.length === 0) {
+    const [why] = reads.flatMap((read) => (read.kind === 'failed' ? [read.reason] : []));
+    return {
+      kind: 'unknown',
+      reason: `no pod's sockets can be read: ${why ?? 'no pod was found'}`,
+    };
+  }
+  const found = detectSystemFromListeningPorts(hosts, ports ?? undefined);
+  if (found.kind === 'known')
+    return createDetectedProfile(found.name, found.by, found.ports ?? new Map());
+  const reason =
+    found.kind === 'unclear'
+      ? `the pods may run ${found.profiles.join(' or ')} (${found.why})`
+      : 'no pod listens on a port of a supported system';
+  return { kind: 'unknown', reason };
+}
+
+/**
+ * Returns the profile, which describes the ports and quorum rules of the system that the pods run.
+ * `--profile` and `--ports` take precedence over detected values. Throws a UsageError if the system
+ * is unknown.
+ */
+export function resolveProfile(detected: DetectedProfile, overrides: DetectionOverrides): Profile {
+  if (overrides.profile === null && detected.kind === 'unknown') {
+    throw new UsageError(
+      `cannot detect which system the pods run: ${detected.reason}; set --profile`,
+    );
+  }
+  const profile =
+    overrides.profile ?? getBuiltInProfile(detected.kind === 'known' ? detected.name : '');
+  const isDetected = detected.kind === 'known' && detected.name === profile.name;
+  const own =
+    isDetected && detected.ports !== undefined
+      ? overridePorts(profile, portOverrideOptionType.parse(detected.ports))
+      : profile;
+  const { ports } = overrides;
+  if (ports === null) return own;
+  withErrorContext('--ports', () => validatePortOverrides(own, ports));
+  return overridePorts(own, ports);
+}
+
+interface MeshProxyAdminEndpoint {
+  readonly container: string;
+  readonly port: number;
+}
+
+/** Returns the mesh proxy's container and admin port, or null if the pod has no supported proxy. */
+export function findMeshProxy(pod: PodObject): MeshProxyAdminEndpoint | null {
+  const [proxy] = listLongRunningContainers(pod).flatMap(({ name }) => {
+    const port = ADMIN_PORT_BY_MESH_CONTAINER.get(name) ?? null;
+    return port === null ? [] : [{ container: name, port }];
+  });
+  return proxy ?? null;
+}
+
+/**
+ * Returns the HTTP port of the pod's quorum-probe sidecar that monitors the given system, or null
+ * if the pod has no such sidecar.
+ */
+export function findQuorumProbeSidecarPort(pod: PodObject, profile: Profile): number | null {
+  return findQuorumProbeSidecar(pod, profile)?.port ?? null;
+}
+
+export function findQuorumProbeSidecar(
+  pod: PodObject,
+  profile: Profile,
+): { readonly container: ContainerObject; readonly port: number } | null {
+  const probes = listLongRunningContainers(pod).filter(isQuorumProbeContainer);
+  const container =
+    probes.find((one) => getProbeProfileName(one) === profile.name) ??
+    probes.find((one) => getProbeProfileName(one) === null);
+  return container ? { container, port: container.ports?.[0]?.containerPort ?? PROBE_PORT } : null;
+}
+
+function getProbeProfileName({ env }: ContainerObject): string | null {
+  return (env ?? []).find(({ name }) => name === 'QUORUM_PROBE_PROFILE')?.value ?? null;
+}
+
+const PROBE_PORT = 4_888;

@@ -1,0 +1,250 @@
+import type { Profile } from '../../../model/profile.ts';
+import {
+  ADMIN_PORT_BY_MESH_CONTAINER,
+  isContainerRunningSystem,
+} from '../../../profiles/detect.ts';
+import { readDeclaredVoters, readDeclaredWeights } from '../../../profiles/from-settings.ts';
+import { quoteUntrustedLine } from '../../../util/secrets.ts';
+import { sanitizeLine } from '../../../util/terminal.ts';
+import type { PodObject } from '../../kubernetes/objects.ts';
+import {
+  isQuorumProbeContainer,
+  listConfigMapNames,
+  listLongRunningContainers,
+  summarizeContainer,
+} from '../../kubernetes/pods.ts';
+import { readServerSettings } from '../../kubernetes/server-settings.ts';
+import { REVISION_LABEL } from '../../kubernetes/stateful-set.ts';
+import { findAdmittedSidecar } from './admitted-sidecar.ts';
+import type {
+  CollectedPod,
+  ContainerState,
+  PodFailureDetails,
+  PodStatusSummary,
+} from './collection.ts';
+import type { EnsembleKubernetesObjects } from './locate.ts';
+import { listPersistentMounts } from './volumes.ts';
+
+/**
+ * `diagnose` ignores a running container's previous exit after this time. The value is twice the
+ * kubelet's maximum restart backoff of 5 minutes.
+ */
+const RECENT_EXIT_MS = 600_000;
+
+const MAX_FINALIZERS = 8;
+
+export const EMPTY_POD_DETAILS: PodFailureDetails = {
+  containers: [],
+  isTerminating: false,
+  unreadyMs: 0,
+  events: [],
+};
+
+/**
+ * Returns the container that runs the monitored server. If no container is recognized, the function
+ * returns the first one that is neither quorum-probe nor a mesh proxy.
+ */
+export function findServerContainer({ spec }: PodObject, profileName: string) {
+  const candidates = spec.containers.filter(({ name }) => !isKnownSidecar(name));
+  return (
+    candidates.find((container) =>
+      isContainerRunningSystem(profileName, summarizeContainer(container)),
+    ) ?? candidates[0]
+  );
+}
+
+function isKnownSidecar(name: string): boolean {
+  return isQuorumProbeContainer({ name }) || ADMIN_PORT_BY_MESH_CONTAINER.has(name);
+}
+
+/** Creates the entry for a member whose pod does not exist. */
+export function createMissingPodPlaceholder(name: string): CollectedPod {
+  const read = { kind: 'failed', why: 'not-running', reason: 'the pod does not exist' } as const;
+  return {
+    facts: { ...MISSING_POD_STATUS, name },
+    details: EMPTY_POD_DETAILS,
+    configuredMembers: null,
+    revision: null,
+    isSurplus: false,
+    reads: [read, read],
+    log: null,
+    server: null,
+    srvr: null,
+    envoy: null,
+    report: null,
+  };
+}
+
+/**
+ * Extracts a pod's status, container states, revision and configured member list from the Pod
+ * object and its ConfigMaps. Durations are measured up to the timestamp `at`.
+ */
+export function extractPodStatusAndConfig(
+  pod: PodObject,
+  { configMaps, surplus, set }: EnsembleKubernetesObjects,
+  profile: Profile,
+  at: string,
+) {
+  const server = findServerContainer(pod, profile.name);
+  const mounted = configMaps.filter(({ metadata }) =>
+    listConfigMapNames(pod).includes(metadata.name),
+  );
+  const settings = readServerSettings(
+    server === undefined ? [] : [server],
+    mounted,
+    mounted,
+  ).flat();
+  const { listed, isComplete } = readDeclaredVoters(profile.name, settings);
+  const weights = readDeclaredWeights(profile.name, settings);
+  const members = listed.map(({ host, otherHosts, isObserver }) => ({
+    hosts: [host, ...otherHosts],
+    voter: !isObserver,
+    self: false,
+    ...(weights.has(host) && { weight: weights.get(host) }),
+  }));
+  const missingLabels = Object.entries(set?.spec.selector?.matchLabels ?? {})
+    .filter(([key, value]) => pod.metadata.labels?.[key] !== value)
+    .map((pair) => sanitizeLine(pair.join('=')));
+  const volumes = listPersistentMounts(pod, server);
+  const admittedSidecar = findAdmittedSidecar(pod, set);
+  return {
+    facts: summarizePodStatus(pod),
+    details: {
+      ...readPodDetails(pod, profile.name, Date.parse(at)),
+      ...(missingLabels.length > 0 && { missingLabels }),
+      ...(volumes.length > 0 && { volumes }),
+      ...(admittedSidecar && { admittedSidecar }),
+    },
+    configuredMembers: isComplete ? members : null,
+    revision: pod.metadata.labels?.[REVISION_LABEL] ?? null,
+    isSurplus: surplus.includes(pod.metadata.name),
+    log: null,
+  };
+}
+
+function readPodDetails(pod: PodObject, profileName: string, nowMs: number): PodFailureDetails {
+  const { metadata, spec, status } = pod;
+  const findFailedCondition = (type: string) =>
+    status.conditions?.find((condition) => condition.type === type && condition.status === 'False');
+  const unready = findFailedCondition('Ready');
+  // The pod status also shows scheduling failures, evictions and readiness gates. Unlike the
+  // corresponding events, the status does not expire and needs no further RBAC permission.
+  const events = [
+    { reason: 'FailedScheduling', message: findFailedCondition('PodScheduled')?.message },
+    { reason: status.reason, message: status.message },
+    ...(unready?.reason === 'ReadinessGatesNotReady' ? [unready] : []),
+  ];
+  return {
+    containers: readContainerStates(pod, profileName, nowMs),
+    isTerminating: Boolean(metadata.deletionTimestamp),
+    ...(metadata.deletionTimestamp && {
+      finalizers: (metadata.finalizers ?? [])
+        .slice(0, MAX_FINALIZERS)
+        .map((one) => sanitizeLine(one)),
+    }),
+    ...(!spec.nodeName && spec.schedulerName && { scheduler: sanitizeLine(spec.schedulerName) }),
+    unreadyMs: getAgeMs(unready?.lastTransitionTime, nowMs),
+    events: events.flatMap(({ reason, message }) =>
+      reason && message
+        ? [{ reason: sanitizeLine(reason), message: quoteUntrustedLine(message) }]
+        : [],
+    ),
+  };
+}
+
+function readContainerStates(pod: PodObject, profileName: string, nowMs: number): ContainerState[] {
+  const server = findServerContainer(pod, profileName);
+  const longRunning = listLongRunningContainers(pod);
+  const statuses = [
+    ...(pod.status.initContainerStatuses ?? []),
+    ...(pod.status.containerStatuses ?? []),
+  ];
+  return statuses.map(({ name, ready, state, lastState }) => {
+    const spec = longRunning.find((container) => container.name === name);
+    const isRunning = Boolean(state?.running);
+    const exit = state?.terminated ?? lastState?.terminated;
+    const isRelevant = exit && (!isRunning || getAgeMs(exit.finishedAt, nowMs) < RECENT_EXIT_MS);
+    // With terminationMessagePolicy FallbackToLogsOnError, the message is the end of the log, so
+    // only its last line is kept.
+    const exitMessage = quoteUntrustedLine(exit?.message?.trimEnd().split('\n').at(-1) ?? '');
+    const message = exit?.reason === 'StartError' ? exit.message : state?.waiting?.message;
+    return {
+      name: sanitizeLine(name),
+      role: spec === undefined ? 'init' : spec === server ? 'server' : 'sidecar',
+      isRunning,
+      isReady: ready ?? isRunning,
+      reason: sanitizeLine((state?.waiting ?? state?.terminated)?.reason ?? ''),
+      message: quoteUntrustedLine(message ?? ''),
+      lastExit: isRelevant
+        ? {
+            reason: sanitizeLine(exit.reason ?? 'Error'),
+            code: exit.exitCode ?? 0,
+            ...(exitMessage !== '' && { message: exitMessage }),
+          }
+        : null,
+      memoryLimit: spec?.resources?.limits?.memory?.toString() ?? null,
+    };
+  });
+}
+
+/** Returns the milliseconds since a timestamp, or 0 if the timestamp is missing or invalid. */
+function getAgeMs(timestamp: string | null | undefined, nowMs: number): number {
+  return nowMs - Date.parse(timestamp ?? '') || 0;
+}
+
+/**
+ * Reconstructs the container states for data from an earlier release of `diagnose --save`, which
+ * stored only strings such as `server: CrashLoopBackOff`.
+ */
+export function convertLegacyPodStatus({ troubles }: PodStatusSummary): PodFailureDetails {
+  const containers = troubles.map((entry): ContainerState => {
+    const [name = '', reason = ''] = entry.split(': ');
+    const role = isKnownSidecar(name) ? 'sidecar' : 'server';
+    return {
+      name,
+      role,
+      isRunning: false,
+      isReady: false,
+      reason,
+      message: '',
+      lastExit: null,
+      memoryLimit: null,
+    };
+  });
+  return { ...EMPTY_POD_DETAILS, containers };
+}
+
+/** Extracts the parts of a pod's status that a diagnosis shows and saves. */
+export function summarizePodStatus({
+  metadata: { name },
+  spec,
+  status,
+}: PodObject): PodStatusSummary {
+  const addresses = (status.podIPs ?? []).map(({ ip }) => ip);
+  const statuses = status.containerStatuses ?? [];
+  const ready = (status.conditions ?? []).find(({ type }) => type === 'Ready')?.status;
+  return {
+    name,
+    addresses: addresses.length > 0 ? addresses : status.podIP ? [status.podIP] : [],
+    node: spec.nodeName ?? null,
+    hostNetwork: spec.hostNetwork === true,
+    phase: sanitizeLine(status.phase),
+    ready: ready === undefined ? null : ready === 'True',
+    troubles: statuses.flatMap(({ name: own, state }) => {
+      const reason = state?.waiting?.reason ?? state?.terminated?.reason;
+      return reason ? [sanitizeLine(`${own}: ${reason}`)] : [];
+    }),
+    restarts: statuses.reduce((sum, { restartCount }) => sum + restartCount, 0),
+  };
+}
+
+/** The status of a member whose pod does not exist. */
+const MISSING_POD_STATUS: Omit<PodStatusSummary, 'name'> = {
+  addresses: [],
+  node: null,
+  hostNetwork: false,
+  phase: 'Absent',
+  ready: null,
+  troubles: [],
+  restarts: 0,
+};

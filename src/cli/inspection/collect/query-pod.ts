@@ -1,0 +1,265 @@
+import type { HttpClientConfig } from '../../../collectors/client-connection.ts';
+import { queryMeshProxy } from '../../../collectors/envoy/query-once.ts';
+import { sampleServerStatus } from '../../../collectors/server/sample.ts';
+import { listDataServerPorts } from '../../../collectors/server/stop-requirements.ts';
+import type { EnvoyResponse } from '../../../model/evidence.ts';
+import { listStatusPorts, type Profile } from '../../../model/profile.ts';
+import { isReadable, type ServerStatus } from '../../../model/server-status.ts';
+import { isServerFaultUnconfirmed } from '../../../quorum/local/server-faults.ts';
+import { isForbiddenReason } from '../../kubernetes/kubectl.ts';
+import type { PodObject } from '../../kubernetes/objects.ts';
+import type { CollectedPod } from './collection.ts';
+import { findMeshProxy, findQuorumProbeSidecarPort } from './detect-profile.ts';
+import { collectOrReportGap, type GapReporter } from './gaps.ts';
+import { findAddressUnreachableByPortForward } from './ports-in-use.ts';
+import { applyProxyBypass } from './proxy-bypass.ts';
+import {
+  fetchSidecarReport,
+  fetchSidecarReportViaApiServer,
+  type SidecarReport,
+} from './query-sidecar.ts';
+import type { DataCollectionDependencies } from './read-pod.ts';
+
+type ServerResponses = Pick<CollectedPod, 'srvr' | 'server' | 'statusGap' | 'dataServer'>;
+
+type PodResponses = ServerResponses &
+  Pick<CollectedPod, 'envoy' | 'report' | 'sidecarFindings'> & {
+    /**
+     * One error message for each failed request to the pod's server, mesh proxy or quorum-probe
+     * sidecar.
+     */
+    readonly gaps: readonly string[];
+  };
+
+const NO_STATUS: ServerResponses = { srvr: null, server: null };
+
+export const EMPTY_POD_STATUS_RESPONSES: PodResponses = {
+  ...NO_STATUS,
+  envoy: null,
+  report: null,
+  gaps: [],
+};
+
+interface PodQuery extends DataCollectionDependencies {
+  readonly serverClient: HttpClientConfig | undefined;
+  readonly pod: PodObject;
+  readonly sockets: CollectedPod['reads'][number];
+  readonly profile: Profile;
+  readonly reportGap: GapReporter;
+}
+
+const PORT_FORWARD_TIMEOUT_MS = 12_000;
+export const SERVER_TIMEOUT_MS = 3_000;
+
+/**
+ * The total timeout for all `kubectl exec` requests to one mesh proxy. The timeout is long because
+ * each request starts a process in the pod.
+ */
+const EXEC_TIMEOUT_MS = 15_000;
+
+/**
+ * Requests the status of a pod's quorum-probe sidecar, mesh proxy and server. Each failed request
+ * adds an error message to the result's list of missing data (`gaps`).
+ */
+export async function queryPodStatusEndpoints(
+  request: Omit<PodQuery, 'reportGap'>,
+): Promise<PodResponses> {
+  const gaps: string[] = [];
+  const reportGap = (message: string) => gaps.push(`${request.pod.metadata.name}: ${message}`);
+  const query = { ...request, reportGap };
+  // The queries run in sequence to limit the number of kubectl processes.
+  const sidecar = await collectOrReportGap(reportGap, 'the quorum-probe sidecar', null, () =>
+    queryProbe(query),
+  );
+  const envoy = await collectOrReportGap(reportGap, 'the mesh proxy', null, () =>
+    queryEnvoy(query),
+  );
+  const status = await collectOrReportGap<ServerResponses>(
+    reportGap,
+    "the server's status",
+    NO_STATUS,
+    () => queryServer(query),
+  );
+  const responses = { ...status, envoy: applyProxyBypass(envoy, request.pod), gaps };
+  if (sidecar === null) return { ...responses, report: null };
+  const { findings = [], ...report } = sidecar;
+  return { ...responses, report, sidecarFindings: findings };
+}
+
+/**
+ * Runs `request` through a new `kubectl port-forward` to the pod. Port-forwards are not shared,
+ * because kubectl exits as soon as the pod refuses one connection.
+ */
+export async function withPortForward<Response>(
+  { kubectl, pod }: Pick<PodQuery, 'kubectl' | 'pod'>,
+  port: number,
+  request: (localPort: number) => Promise<Response>,
+): Promise<{ readonly response: Response } | { readonly error: string }> {
+  const forward = await kubectl.forward(pod.metadata.name, port, PORT_FORWARD_TIMEOUT_MS);
+  if (typeof forward === 'string') return { error: forward };
+  try {
+    return { response: await request(forward.port) };
+  } finally {
+    forward.close();
+  }
+}
+
+async function queryProbe(query: PodQuery): Promise<SidecarReport | null> {
+  const { kubectl, pod, profile, reportGap } = query;
+  const port = findQuorumProbeSidecarPort(pod, profile);
+  if (port === null) return null;
+  const result = await withPortForward(query, port, (localPort) =>
+    fetchSidecarReport(pod.metadata.name, localPort),
+  );
+  const report =
+    'error' in result ? await fetchSidecarReportViaApiServer(kubectl, pod, port) : result.response;
+  if (typeof report !== 'string') return report;
+  reportGap(report);
+  return null;
+}
+
+async function queryEnvoy(query: PodQuery): Promise<EnvoyResponse | null> {
+  const { pod, profile, reportGap } = query;
+  const proxy = findMeshProxy(pod);
+  if (proxy === null) return null;
+  const fromAgent = await queryIstioAgent(query, proxy.container);
+  if (fromAgent.kind === 'answered') return fromAgent;
+  const result = await withPortForward(query, proxy.port, (port) =>
+    queryMeshProxy(profile, { port }),
+  );
+  if ('error' in result) {
+    reportGap(`the mesh proxy could not be queried: ${result.error}`);
+    return null;
+  }
+  if (result.response.kind === 'failed') {
+    reportGap(`the mesh proxy did not respond on port ${proxy.port}: ${result.response.reason}`);
+  }
+  return result.response;
+}
+
+/**
+ * Queries the admin API of Istio's proxy by running `pilot-agent request` in the proxy's container.
+ * This needs only the RBAC permission for `pods/exec`, and no port-forward.
+ */
+function queryIstioAgent(
+  { kubectl, pod, profile }: PodQuery,
+  container: string,
+): Promise<EnvoyResponse> {
+  return queryMeshProxy(profile, {
+    timeoutMs: EXEC_TIMEOUT_MS,
+    async get(path, limits) {
+      const request = ['pilot-agent', 'request', 'GET', path.slice(1)];
+      const result = await kubectl.run(
+        ['exec', pod.metadata.name, '-c', container, '--', ...request],
+        limits,
+      );
+      return result.kind === 'ok'
+        ? { kind: 'body', text: removeAgentLog(result.out.toString('utf8')), elapsedMs: 0 }
+        : { kind: result.why === 'too-long' ? 'too-long' : 'invalid', reason: result.reason };
+    },
+  });
+}
+
+/**
+ * `pilot-agent` logs to standard output, so a warning can precede the response. For example, it
+ * warns in an image without CA certificates.
+ */
+function removeAgentLog(output: string): string {
+  return output.slice(Math.max(0, output.search(/^\{/m)));
+}
+
+async function queryServer(query: PodQuery): Promise<ServerResponses> {
+  const { profile, serverClient, reportGap } = query;
+  // Use the last status port if TLS is configured and the first otherwise, because each system's
+  // profile lists the plaintext port before the TLS port.
+  const port = listStatusPorts(profile).at(serverClient?.tls ? -1 : 0);
+  if (profile.status === undefined || port === undefined) return NO_STATUS;
+  const result = await withPortForward(query, port, (localPort) => pollServers(query, localPort));
+  if ('error' in result) {
+    reportGap(`the server could not be queried: ${result.error}`);
+    const statusGap: CollectedPod['statusGap'] = isForbiddenReason(result.error)
+      ? { kind: 'unavailable', reason: 'the RBAC permission to create pods/portforward is missing' }
+      : { kind: 'failed', reason: result.error };
+    return { srvr: null, server: null, statusGap };
+  }
+  const { srvr, server } = result.response;
+  const { state, reason, replication } = server.status;
+  if (isReadable(server.status) || server.status.isAwaitingPeer) return { srvr, server };
+  // A server that repeatedly accepts the request and never answers is not serving. For example, a
+  // member that belongs to another cluster has working peer connections but serves no client.
+  if (state === 'unresponsive' && !isServerFaultUnconfirmed({ ...server, atMs: 0 }))
+    return { srvr, server };
+  // Report any other failed request as missing data rather than as a server failure, because the
+  // fault may be in `kubectl port-forward`.
+  const hint = state === 'unauthorized' ? '; set --pod-login or --server-client-config' : '';
+  const gap = classifyStatusGap(server.status, serverClient);
+  // Any response shows that the port-forward has reached the server.
+  const isUnanswered = state === 'unknown' && gap.kind !== 'failed' && gap.kind !== 'unavailable';
+  const address = isUnanswered
+    ? findAddressUnreachableByPortForward(query.sockets, port)
+    : undefined;
+  const unreachable =
+    address &&
+    `the server listens only on ${address}, but kubectl port-forward connects to the pod's loopback address; make the server also listen on loopback port ${port}`;
+  reportGap(`the server returned no status on port ${port}: ${unreachable ?? reason}${hint}`);
+  return {
+    srvr,
+    server: null,
+    statusGap: unreachable ? { ...gap, reason: unreachable, isClosedOnLoopback: true } : gap,
+    ...(replication && { dataServer: replication }),
+  };
+}
+
+/** A server that expects TLS may only close the connection, which cannot be told from other rejections. */
+function classifyStatusGap(
+  { state, reason, unsupportedRemedy, isGarbled }: ServerStatus,
+  client: HttpClientConfig | undefined,
+): NonNullable<CollectedPod['statusGap']> {
+  const cause = reason ?? 'the response was not understood';
+  if (unsupportedRemedy !== undefined) return { kind: 'unavailable', reason: cause };
+  if (state === 'unresponsive' || isGarbled) return { kind: 'failed', reason: cause };
+  return client === undefined
+    ? {
+        kind: 'wants-credentials',
+        reason: `${cause}; if the server needs a login or TLS, set --pod-login or --server-client-config`,
+      }
+    : {
+        kind: 'rejected',
+        reason: `${cause}; check the login from --pod-login or --server-client-config`,
+      };
+}
+
+/** Includes the pod's separate data server in the status requests, if the profile has one. */
+async function pollServers(query: PodQuery, port: number): ReturnType<typeof pollServer> {
+  const dataPort = listDataServerPorts(query.profile).at(query.serverClient?.tls ? -1 : 0);
+  if (dataPort === undefined) return await pollServer(query, port);
+  const result = await withPortForward(query, dataPort, (local) => pollServer(query, port, local));
+  return 'error' in result ? await pollServer(query, port) : result.response;
+}
+
+/**
+ * Requests the status and member list of the server in a pod. If the server appears to have stopped
+ * committing writes, or does not respond, the function keeps polling to confirm the fault.
+ */
+async function pollServer(
+  { profile, serverClient, clock, delay }: PodQuery,
+  port: number,
+  dataPort?: number,
+) {
+  const host = '127.0.0.1';
+  const dataServer = dataPort === undefined ? undefined : { host, port: dataPort };
+  const target = { host, port, dataServer, client: serverClient, timeoutMs: SERVER_TIMEOUT_MS };
+  const { first, history } = await sampleServerStatus(profile, target, {
+    clock,
+    delay,
+    // A second response also shows whether a healthy server is committing writes.
+    needsAnother: (latest) =>
+      latest.status.state === 'unresponsive'
+        ? isServerFaultUnconfirmed(latest)
+        : latest.status.commits !== null && (latest.consecutive === 1 || latest.stalledMs > 0),
+  });
+  const { status, consecutive, stalledMs } = history;
+  const isCommitting =
+    status.commits !== null && status.commits.position !== first.status.commits?.position;
+  return { srvr: first.srvr, server: { status, consecutive, stalledMs, isCommitting } };
+}

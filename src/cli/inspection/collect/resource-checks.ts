@@ -1,0 +1,245 @@
+import type { Profile } from '../../../model/profile.ts';
+import { quoteShellArgument } from '../../../model/shell.ts';
+import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../../profiles/detect.ts';
+import { joinWithAnd } from '../../../util/terminal.ts';
+import { resolvePodCount } from '../../kubernetes/disruption-budget.ts';
+import { formatFieldManagerFlag } from '../../kubernetes/field-manager.ts';
+import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
+import { matchesSelector } from '../../kubernetes/label-selector.ts';
+import { isAmbientPod } from '../../kubernetes/mesh-redirection.ts';
+import {
+  type PodObject,
+  parseDisruptionBudgets,
+  parseEndpointSlices,
+  parsePeerAuthentications,
+  parseServices,
+} from '../../kubernetes/objects.ts';
+import { isQuorumProbeContainer, listLongRunningContainers } from '../../kubernetes/pods.ts';
+import {
+  hasParallelPodManagement,
+  isPodOutdated,
+  requiresManualPodReplacement,
+  usesOnDeleteStrategy,
+} from '../../kubernetes/stateful-set.ts';
+import { checkDisruptionBudget } from './budget-checks.ts';
+import { type ClusterResources, createResourceFinding } from './cluster-resources.ts';
+import type { ClientService, KubernetesResourceProblem } from './collection.ts';
+import { checkConfiguredNames } from './configured-names.ts';
+import { collectOrReportGap } from './gaps.ts';
+import type { EnsembleKubernetesObjects } from './locate.ts';
+import { summarizePodStatus } from './pod-details.ts';
+import {
+  checkClientService,
+  checkPublishedMembers,
+  checkPublishNotReadyAddresses,
+  checkServiceExists,
+  listClientServices,
+  listPublishedNames,
+} from './service-checks.ts';
+
+/** The checks for misconfigured Kubernetes objects, in the order in which problems are reported. */
+const CHECKS: readonly ((resources: ClusterResources) => KubernetesResourceProblem | null)[] = [
+  checkParallelPodManagement,
+  checkMaxUnavailable,
+  checkServiceExists,
+  checkPublishNotReadyAddresses,
+  checkPublishedMembers,
+  checkClientService,
+  checkStrictMtls,
+  checkConfiguredNames,
+  checkDisruptionBudget,
+  checkOutdatedPods,
+];
+
+interface ResourceCheckResults {
+  /** The problems that were found. */
+  readonly surroundings: readonly KubernetesResourceProblem[];
+  readonly clientServices: readonly ClientService[];
+  /** The DNS names of the published pods, by pod name. */
+  readonly dnsNames: ReadonlyMap<string, string>;
+  /** An error message for each kind of object that could not be read. */
+  readonly gaps: readonly string[];
+}
+
+export const NO_RESOURCE_CHECKS: ResourceCheckResults = {
+  surroundings: [],
+  clientServices: [],
+  dnsNames: new Map(),
+  gaps: [],
+};
+
+/**
+ * Checks the StatefulSet, Services, ConfigMaps and PodDisruptionBudgets for settings that endanger
+ * the quorum. `countVoters` resolves to the number of voters, if it is known.
+ */
+export async function findKubernetesMisconfigurations(
+  kubectl: Kubectl,
+  located: EnsembleKubernetesObjects,
+  profile: Profile,
+  countVoters: () => Promise<number | null>,
+): Promise<ResourceCheckResults> {
+  const gaps: string[] = [];
+  const reportGap = (message: string) => gaps.push(message);
+  const get = <T>(kind: string, read: (objects: readonly unknown[]) => T[]) =>
+    collectOrReportGap(reportGap, kind, null, async () => {
+      const { objects, failure } = await getObjects(kubectl, [kind], read);
+      if (failure === null) return objects;
+      if (failure.why !== 'no-such-kind') reportGap(`${kind} cannot be read: ${failure.reason}`);
+      return null;
+    });
+  const [services, slices, budgets, policies, minor] = await Promise.all([
+    get('services', parseServices),
+    get('endpointslices', parseEndpointSlices),
+    get('poddisruptionbudgets', parseDisruptionBudgets),
+    located.pods.some(hasMeshSidecar) ? get('peerauthentications', parsePeerAuthentications) : null,
+    collectOrReportGap(reportGap, 'the Kubernetes version', null, () =>
+      getKubernetesMinorVersion(kubectl),
+    ),
+  ]);
+  const resources = {
+    ...located,
+    profile,
+    voters: await collectOrReportGap(reportGap, 'the number of voters', null, countVoters),
+    services,
+    slices,
+    budgets,
+    policies,
+    minor,
+  };
+  const problems = await Promise.all(
+    CHECKS.map((check) =>
+      collectOrReportGap(reportGap, `the Kubernetes objects (${check.name})`, null, () =>
+        check(resources),
+      ),
+    ),
+  );
+  return {
+    surroundings: problems.filter((problem) => problem !== null),
+    clientServices: listClientServices(resources),
+    dnsNames: listPublishedNames(resources),
+    gaps,
+  };
+}
+
+/**
+ * Returns the API server's minor version, or null if it is unknown. A suffix that some providers
+ * add, as in `37+`, is ignored.
+ */
+async function getKubernetesMinorVersion(kubectl: Kubectl): Promise<number | null> {
+  const { out } = await kubectl.run(['get', '--raw', '/version'], DEFAULT_KUBECTL_LIMITS);
+  const [, minor] = /"minor":\s*"(\d+)/.exec(out.toString()) ?? [];
+  return minor === undefined ? null : Number(minor);
+}
+
+/**
+ * From Kubernetes 1.37, a rollout of a Parallel StatefulSet deletes all unavailable old pods at
+ * once.
+ */
+const FIRST_MINOR_THAT_DELETES_ALL = 37;
+
+function checkParallelPodManagement({
+  set,
+  pods,
+  minor,
+}: ClusterResources): KubernetesResourceProblem | null {
+  // Native sidecars are listed among the init containers.
+  const isGated = pods.some(({ spec: { containers, initContainers } }) =>
+    [...(initContainers ?? []), ...containers].some(
+      (one) => isQuorumProbeContainer(one) && Boolean(one.readinessProbe),
+    ),
+  );
+  if (
+    set === null ||
+    !isGated ||
+    !hasParallelPodManagement(set) ||
+    requiresManualPodReplacement(set)
+  )
+    return null;
+  const { name } = set.metadata;
+  const deletesAll = minor !== null && minor >= FIRST_MINOR_THAT_DELETES_ALL;
+  return createResourceFinding({
+    code: 'parallel-gated-set',
+    severity: deletesAll ? 'critical' : 'warning',
+    headline: `the next rollout of ${name} can cause a quorum loss`,
+    summary: `StatefulSet ${name} has podManagementPolicy: Parallel, and the readiness of its pods depends on the quorum.`,
+    evidence: [
+      `statefulset/${name}: podManagementPolicy: Parallel`,
+      `Kubernetes 1.${minor ?? '?'}`,
+    ],
+    cause: deletesAll
+      ? 'During a rolling update of a Parallel StatefulSet, this Kubernetes version deletes all unavailable old pods at once.'
+      : 'During a rolling update of a Parallel StatefulSet, the controller deletes a healthy member while another one is outside the quorum. From Kubernetes 1.37, the controller deletes all unavailable members at once.',
+    remedy: `Turn off automatic updates: kubectl patch statefulset ${quoteShellArgument(name)}${formatFieldManagerFlag(set)} -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'. Then replace the pods with quorum-probe rollout statefulset/${quoteShellArgument(name)} (see deploy/OPERATIONS.md#parallel-sets).`,
+  });
+}
+
+function checkMaxUnavailable({ set }: ClusterResources): KubernetesResourceProblem | null {
+  const maxUnavailable = set?.spec.updateStrategy?.rollingUpdate?.maxUnavailable ?? 1;
+  const count = resolvePodCount(maxUnavailable, set?.spec.replicas ?? 1, Math.floor);
+  if (set === null || count <= 1 || requiresManualPodReplacement(set)) return null;
+  const { name } = set.metadata;
+  return createResourceFinding({
+    code: 'roll-out-takes-several',
+    headline: `a rollout of ${name} may stop ${count} members at once`,
+    evidence: [
+      `statefulset/${name}: updateStrategy.rollingUpdate.maxUnavailable: ${maxUnavailable}`,
+    ],
+    cause: 'The ensemble can lose its quorum if several members are down at the same time.',
+    remedy:
+      'Set updateStrategy.rollingUpdate.maxUnavailable to 1 in the StatefulSet, or remove the field.',
+  });
+}
+
+export const KEEP_OUTDATED_PODS_ADVICE = 'Do not replace these pods until every updated pod works.';
+
+function checkOutdatedPods({ set, pods }: ClusterResources): KubernetesResourceProblem | null {
+  if (!set?.status?.updateRevision) return null;
+  const outdated = pods.filter((pod) => isPodOutdated(pod, set));
+  if (outdated.length === 0) return null;
+  const names = joinWithAnd(outdated.map(({ metadata }) => metadata.name));
+  const target = `statefulset/${set.metadata.name}`;
+  const isManual = usesOnDeleteStrategy(set);
+  const isUpdatedPodUnready = pods.some(
+    (pod) => !outdated.includes(pod) && summarizePodStatus(pod).ready === false,
+  );
+  const nextStep = isManual
+    ? `Run quorum-probe rollout ${quoteShellArgument(target)}, because the next drain would otherwise start a revision that nobody has tried.`
+    : `Follow the update with kubectl rollout status ${quoteShellArgument(target)}.`;
+  return createResourceFinding({
+    code: 'pods-outdated',
+    severity: 'info',
+    headline: `the current template of ${target} is not in effect in ${names}`,
+    evidence: [`${target}: updateRevision: ${set.status.updateRevision}`],
+    cause: isManual
+      ? 'With updateStrategy OnDelete, Kubernetes replaces no pod after a change.'
+      : 'A rolling update is in progress, waits for an unready pod, or is held by a partition.',
+    remedy: isUpdatedPodUnready ? KEEP_OUTDATED_PODS_ADVICE : nextStep,
+  });
+}
+
+function hasMeshSidecar(pod: PodObject): boolean {
+  return listLongRunningContainers(pod).some(({ name }) => ADMIN_PORT_BY_MESH_CONTAINER.has(name));
+}
+
+/** Reports pods that have no mesh sidecar although a policy requires mutual TLS. In ambient mode, ztunnel provides it. */
+function checkStrictMtls({ pods, policies }: ClusterResources): KubernetesResourceProblem | null {
+  const inside = pods.filter(hasMeshSidecar);
+  const outside = pods.filter((pod) => !hasMeshSidecar(pod) && !isAmbientPod(pod));
+  const strict = policies?.find(
+    ({ spec }) =>
+      spec?.mtls?.mode === 'STRICT' &&
+      (!spec.selector?.matchLabels ||
+        inside.some(({ metadata }) =>
+          matchesSelector(spec.selector?.matchLabels, metadata.labels),
+        )),
+  );
+  if (strict === undefined || outside.length === 0) return null;
+  const names = joinWithAnd(outside.map(({ metadata }) => metadata.name));
+  return createResourceFinding({
+    code: 'strict-mtls-without-sidecar',
+    headline: `the mesh requires mutual TLS, but there is no mesh sidecar in ${names}`,
+    evidence: [`peerauthentication/${strict.metadata.name}: mtls.mode: STRICT`],
+    cause: 'The pod was created before sidecar injection was enabled, or it opts out of injection.',
+    remedy: `Recreate ${names}, one pod at a time. A new pod gets a sidecar if its namespace has the label istio-injection=enabled or istio.io/rev.`,
+  });
+}

@@ -1,0 +1,56 @@
+import { isOutage } from '../../../model/log-schema.ts';
+import type { Profile } from '../../../model/profile.ts';
+import { PatternTimeoutError } from '../../../util/profile-pattern.ts';
+import { createLogAnalyzer, type LogAnalysis } from '../../logs/analyzer.ts';
+import { describeLogLevel } from '../../logs/detect-system.ts';
+import { readLogLines } from '../../logs/lines.ts';
+import type { PodFailureDetails } from './collection.ts';
+import { isLogMissing, LOG_LIMITS, LOG_TAIL_FLAG } from './container-log.ts';
+import type { EvidenceReader } from './pod-events.ts';
+
+/**
+ * Searches the end of the server container's log for errors. If the container exited
+ * recently, the output of `kubectl logs --previous` is searched first.
+ */
+export async function scanServerLog(
+  { kubectl, gaps }: EvidenceReader,
+  pod: string,
+  { containers }: PodFailureDetails,
+  { name, logs: rules }: Profile,
+): Promise<LogAnalysis | null> {
+  const server = containers.find(({ role }) => role === 'server');
+  if (server === undefined || (!server.isRunning && server.lastExit === null)) return null;
+  const args = ['logs', pod, '-c', server.name, LOG_TAIL_FLAG];
+  const [previous, current] = await Promise.all([
+    server.lastExit === null ? null : kubectl.run([...args, '--previous'], LOG_LIMITS),
+    kubectl.run(args, LOG_LIMITS),
+  ]);
+  if (current.kind === 'failed') {
+    gaps.add(`${pod}: the log cannot be read: ${current.reason}`);
+    // The previous log is not used alone, because the current log may show that the running server
+    // has since rejoined the cluster.
+    if (server.isRunning) return null;
+  }
+  const analyzer = createLogAnalyzer(rules);
+  try {
+    for (const result of [previous, current]) {
+      if (result?.kind !== 'ok' || isLogMissing(result.out)) continue;
+      await readLogLines([result.out], analyzer.push);
+    }
+  } catch (error) {
+    if (!(error instanceof PatternTimeoutError)) throw error;
+    gaps.add(`${pod}: the log cannot be searched: ${error.message}`);
+    return null;
+  }
+  const { state, match, unrecognized, notable, tail, hasOnlyErrors } = analyzer.getResult();
+  // The inspection sees an outage by itself, and must not present it as the cause. The tail quotes it.
+  const error = match !== null && isOutage(match.signature) ? null : match;
+  if (hasOnlyErrors && error === null) gaps.add(`${pod}: ${describeLogLevel(name)}`);
+  return {
+    state,
+    match: error,
+    ...(unrecognized && { unrecognized }),
+    ...(notable && { notable }),
+    ...(tail && { tail }),
+  };
+}

@@ -1,0 +1,228 @@
+import { describeFileError, UsageError } from '../../config/usage-error.ts';
+import type { Profile } from '../../model/profile.ts';
+import { DEFAULT_PROFILE } from '../../profiles/index.ts';
+import { ZTUNNEL_SIGNATURES } from '../../profiles/logs/common.ts';
+import { openInput } from '../../util/regular-file.ts';
+import { joinWithAnd, sanitizeLine } from '../../util/terminal.ts';
+import { describeLogLevel } from '../logs/detect-system.ts';
+import { decodeLogInput } from '../logs/input.ts';
+import { reportsFailure, summarizeMessage } from '../logs/notable-messages.ts';
+import { describeOmissions } from '../logs/omissions.ts';
+import {
+  analyzeExportedLog,
+  type ExportedLog,
+  type ServerLog,
+  type SystemChoice,
+} from '../logs/sources.ts';
+import {
+  explainMatch,
+  explainUnrecognizedError,
+  type LogExplanation,
+  mergeExplanationsByQuote,
+} from './analyze/log-causes.ts';
+import { listLogNotes } from './analyze/log-notes.ts';
+import type { DiagnosedProblem, EnsembleDiagnosis } from './analyze/schema.ts';
+
+const PROFILE_SOURCES: Readonly<Record<SystemChoice['by'], string>> = {
+  given: '--profile',
+  detected: 'detected from the log',
+  assumed: 'default',
+  foreign: 'not applied, because another program wrote the log',
+};
+
+/**
+ * Searches a server log for errors and returns their causes and remedies. The path `-` means
+ * standard input. If `profile` is null, the system is detected from the lines. The result is never
+ * `healthy`, because a log cannot prove that an ensemble works.
+ */
+export async function diagnoseLogFile(
+  path: string,
+  profile: Profile | null,
+): Promise<EnsembleDiagnosis> {
+  const log = await readLog(path, profile);
+  const result = typeof log === 'string' ? { summary: log } : explainServers(log);
+  return {
+    schemaVersion: 1,
+    at: new Date().toISOString(),
+    target: `--log ${path}`,
+    namespace: null,
+    health: 'unknown',
+    summary: '',
+    profile: {
+      name: profile?.name ?? DEFAULT_PROFILE,
+      by: PROFILE_SOURCES[profile === null ? 'assumed' : 'given'],
+    },
+    size: { members: null, by: 'the member count cannot be determined from a log' },
+    mesh: 'unknown',
+    causes: [],
+    members: [],
+    paths: [],
+    ensemble: null,
+    gaps: [],
+    ...result,
+    ...(typeof log !== 'string' && describeOmissions(log.omissions, result)),
+  };
+}
+
+/** Returns the analyzed log, or a description of the input if it is not a log. */
+async function readLog(path: string, profile: Profile | null): Promise<ExportedLog | string> {
+  try {
+    const stream = await openInput(path);
+    try {
+      const input = await decodeLogInput(stream);
+      return input.kind === 'text' ? await analyzeExportedLog(input, profile) : input.reason;
+    } finally {
+      stream.destroy();
+    }
+  } catch (error) {
+    const isGzipError = error instanceof Error && 'code' in error && /^Z_/.test(String(error.code));
+    const reason = isGzipError
+      ? `the gzip data is damaged or incomplete (${error.message}); download the file again`
+      : describeFileError(error);
+    throw new UsageError(`--log: ${sanitizeLine(reason)}`);
+  }
+}
+
+function explainServers({
+  servers,
+  ignoredContainers,
+  hasLogLines,
+}: ExportedLog): Partial<EnsembleDiagnosis> {
+  const [main] = servers;
+  if (main === undefined) {
+    return {
+      summary:
+        'the input is empty; if it came from kubectl logs --previous, omit --previous, and otherwise check the container name and the log level',
+    };
+  }
+  const known = mergeKnownErrors(servers);
+  const advisories = mergeKnownErrors(
+    servers.map((server) => ({ ...server, match: server.advisory ?? null })),
+  );
+  const unrecognized = mergeExplanationsByQuote(
+    servers.toSorted(compareFatalFirst).flatMap(explainUnrecognized),
+  );
+  // A fatal error ranks after a known cause, but before a symptom or a routine notice.
+  const isCause = (cause: DiagnosedProblem): boolean =>
+    !cause.follows && cause.severity === 'critical';
+  const causes = [
+    ...known.filter(isCause),
+    ...unrecognized.filter(isCause),
+    ...known.filter((cause) => !isCause(cause) && cause.severity === 'critical'),
+    ...advisories,
+    ...known.filter(({ severity }) => severity !== 'critical'),
+    ...unrecognized.filter((cause) => !isCause(cause)),
+  ];
+  const [first] = causes;
+  if (causes.length === 0 && !hasLogLines && main.system.by === 'assumed') {
+    return {
+      summary:
+        'the input does not look like a log, because no line has a timestamp or a log level; pass the output of kubectl logs',
+    };
+  }
+  const subject = servers.find(({ name }) => name === first?.members[0]) ?? main;
+  const { system } = subject;
+  const levelAdvice =
+    subject.hasOnlyErrors && subject.match === null && system.profile !== null
+      ? `; ${describeLogLevel(system.profile.name)}`
+      : '';
+  return {
+    health: known.some(({ severity }) => severity === 'critical') ? 'not-healthy' : 'unknown',
+    summary: `${first ? describeCause(first, subject) : describeNoCause(servers)} (${describeSystem(system)})${levelAdvice}`,
+    profile: { name: system.profile?.name ?? DEFAULT_PROFILE, by: PROFILE_SOURCES[system.by] },
+    causes: [
+      ...causes.map((cause) => ({ ...cause, follows: cause.follows && cause !== first })),
+      ...listLogNotes(servers),
+    ],
+    gaps:
+      ignoredContainers.length === 0
+        ? []
+        : [
+            `The lines of ${joinWithAnd(ignoredContainers)} were ignored, because they do not come from the server.`,
+          ],
+  };
+}
+
+/** Merges the known errors of each system separately, because the remedies for one code differ. */
+function mergeKnownErrors(servers: readonly ServerLog[]): DiagnosedProblem[] {
+  const profiles = new Set(servers.map(({ system }) => system.profile));
+  return [...profiles].flatMap((profile) =>
+    mergeExplanationsByQuote(
+      servers
+        .filter(({ system }) => system.profile === profile)
+        .flatMap((server) => explainKnownError(server, servers.length > 1)),
+    ),
+  );
+}
+
+function explainKnownError(
+  { name, match, unrecognized, system }: ServerLog,
+  hasPeers: boolean,
+): LogExplanation[] {
+  if (match === null) return [];
+  // A routine notice does not explain why a server exits.
+  if (unrecognized !== undefined && match.signature.notice) return [];
+  const explanation = explainMatch(name, match, hasPeers);
+  const appliesToAnySystem = ZTUNNEL_SIGNATURES.some(({ code }) => code === explanation.code);
+  if (system.by !== 'assumed' || appliesToAnySystem) return [explanation];
+  const remedy = `This advice applies only if ${system.profile.title} wrote the log. ${explanation.remedy}`;
+  return [{ ...explanation, certainty: 'suspected', remedy }];
+}
+
+/** Orders the servers so that a merged problem gets the severity of its worst error. */
+function compareFatalFirst(a: ServerLog, b: ServerLog): number {
+  return Number(b.isFatal === true) - Number(a.isFatal === true);
+}
+
+/** An error that the server survived is only a warning, because clients can cause such errors. */
+function explainUnrecognized(server: ServerLog): LogExplanation[] {
+  const { name, unrecognized, isFatal } = server;
+  if (unrecognized === undefined) return [];
+  const severity = isFatal ? 'critical' : 'warning';
+  return [{ ...explainUnrecognizedError(name, unrecognized, isFatal === true), severity }];
+}
+
+/** A symptom, such as an unreachable peer, does not tell whether the quorum is lost, so that is added. */
+function describeCause(first: DiagnosedProblem, server: ServerLog): string {
+  const { code, headline, follows } = first;
+  const { outage, unrecognized, notable } = server;
+  if (outage === undefined || !follows) return headline;
+  if (outage.code !== code) return `${headline}; ${outage.title}`;
+  const lines = unrecognized ?? notable;
+  return `${headline}; ${lines === undefined ? 'cause unknown' : `the log also shows "${summarizeMessage(lines)}"`}`;
+}
+
+function quoteNotableMessage(servers: readonly ServerLog[]): string | null {
+  const server =
+    servers.find(({ notable }) => reportsFailure(notable ?? [])) ??
+    servers.find(({ notable }) => notable);
+  if (server?.notable === undefined) return null;
+  const { name, notable, state } = server;
+  const reason = state === 'joined' ? ' because the member has joined the cluster' : '';
+  return `the log${name === '' ? '' : ` of ${name}`} shows "${summarizeMessage(notable)}", which may be harmless${reason}`;
+}
+
+function describeNoCause(servers: readonly ServerLog[]): string {
+  const out = servers.filter(({ state, isUp }) => state === 'out' && !isUp);
+  const quote = quoteNotableMessage(out.length > 0 ? out : servers);
+  if (out.length > 0) {
+    const names = joinWithAnd(out.map(({ name }) => name).filter(Boolean)) || 'the member';
+    return `the log shows no join after ${names} last started or left the cluster; ${quote ?? 'cause unknown'}; if the server has restarted, try kubectl logs --previous`;
+  }
+  if (quote !== null) return quote;
+  const earlier = servers.some(({ dismissed }) => dismissed !== undefined)
+    ? ', but it shows an earlier error'
+    : '';
+  if (servers.some(({ state }) => state === 'joined')) {
+    return `the log shows no known error after the member last joined the cluster${earlier}`;
+  }
+  return servers.some(({ isUp }) => isUp)
+    ? `the log shows no known error after the server last started${earlier}`
+    : 'the log shows no known error; if the server has restarted, try kubectl logs --previous';
+}
+
+function describeSystem({ by, profile }: SystemChoice): string {
+  if (profile === null) return 'no profile describes the program that wrote this log';
+  if (by === 'assumed') return `assumed ${profile.title}; set --profile for another system`;
+  return by === 'detected' ? `detected ${profile.title}` : `read as a log of ${profile.title}`;
+}

@@ -1,0 +1,128 @@
+/** Collects the evidence that explains why a member fails, after a first analysis has found that it does. */
+
+import type { Profile } from '../../model/profile.ts';
+import type { Kubectl } from '../kubernetes/kubectl.ts';
+import type { PodObject } from '../kubernetes/objects.ts';
+import { findBlockingContainer } from './analyze/containers.ts';
+import { isDnsError } from './analyze/dns-causes.ts';
+import { isPodFailureEvent } from './analyze/event-causes.ts';
+import type {
+  CollectedEnsembleData,
+  CollectedPod,
+  PodFailureDetails,
+} from './collect/collection.ts';
+import { readContainerLogTail } from './collect/container-log.ts';
+import { readCpuThrottling } from './collect/cpu-throttling.ts';
+import { collectOrReportGap } from './collect/gaps.ts';
+import type { KubeletRequests } from './collect/kubelet-requests.ts';
+import type { EnsembleKubernetesObjects } from './collect/locate.ts';
+import { EMPTY_POD_DETAILS } from './collect/pod-details.ts';
+import { type PodEvent, readPodEvents } from './collect/pod-events.ts';
+import {
+  checkClusterDns,
+  describeOwnDnsSettings,
+  lookUpInContainer,
+  type ResolverState,
+} from './collect/resolver.ts';
+import { scanServerLog } from './collect/server-log.ts';
+
+/** The limit applies separately to the events that name a cause and to the other warnings. */
+const MAX_EVENTS = 8;
+
+interface FirstDiagnosis {
+  readonly located: EnsembleKubernetesObjects;
+  readonly collection: CollectedEnsembleData;
+  readonly failingMembers: readonly string[];
+}
+
+/**
+ * Adds the events, logs, CPU throttling and DNS checks of the failing members. An unready member that
+ * works gets only its events and the log of a failing sidecar. If a log or the events cannot be read,
+ * the error is added to the list of missing data (`gaps`).
+ */
+export async function addLogsAndEvents(
+  kubectl: Kubectl,
+  kubelets: KubeletRequests,
+  { located, collection, failingMembers }: FirstDiagnosis,
+  profile: Profile,
+): Promise<CollectedEnsembleData> {
+  const gaps = new Set<string>();
+  let hasClusterDns: Promise<boolean | null> | undefined;
+
+  async function checkResolver(
+    pod: PodObject,
+    { containers }: PodFailureDetails,
+  ): Promise<ResolverState | null> {
+    const { name } = pod.metadata;
+    const server = containers.find(({ role, isRunning }) => role === 'server' && isRunning);
+    // A pod's own name is in its /etc/hosts, and a ready pod has been published for a while.
+    const dnsName = collection.pods.find(
+      ({ facts }) => facts.name !== name && facts.ready && facts.dnsName,
+    )?.facts.dnsName;
+    hasClusterDns ??= checkClusterDns(kubectl);
+    return {
+      lookup:
+        server && dnsName
+          ? await lookUpInContainer(kubelets.getClient(pod), name, server.name, dnsName)
+          : 'unknown',
+      hasClusterDns: await hasClusterDns,
+      ownSettings: describeOwnDnsSettings(pod),
+    };
+  }
+
+  async function explainPod(collected: CollectedPod): Promise<CollectedPod> {
+    const { name, ready } = collected.facts;
+    const isFailing = failingMembers.includes(name);
+    if (!isFailing && ready !== false) return collected;
+    const details = collected.details ?? EMPTY_POD_DETAILS;
+    const pod = located.pods.find(({ metadata }) => metadata.name === name);
+    const inPod = pod === undefined ? kubectl : kubelets.getClient(pod);
+    const blocker = findBlockingContainer(details.containers);
+    const attempt = <T>(source: string, unknown: T, collect: () => T | Promise<T>): Promise<T> =>
+      collectOrReportGap((message) => gaps.add(message), `${name}: ${source}`, unknown, collect);
+    const [events, log, logTail, cpu] = await Promise.all([
+      attempt('the events', [], () => readPodEvents({ kubectl, gaps }, located, name)),
+      attempt("the server's log", null, () =>
+        isFailing ? scanServerLog({ kubectl: inPod, gaps }, name, details, profile) : null,
+      ),
+      attempt("a container's log", [], () =>
+        blocker ? readContainerLogTail({ kubectl: inPod, gaps }, name, blocker) : [],
+      ),
+      attempt('the CPU throttling', null, () =>
+        isFailing ? readCpuThrottling(inPod, pod, profile.name) : null,
+      ),
+    ]);
+    const resolver =
+      pod && log?.match && isDnsError(log.match.signature)
+        ? await attempt<ResolverState | null>('the DNS resolver', null, () =>
+            checkResolver(pod, details),
+          )
+        : null;
+    return {
+      ...collected,
+      details: {
+        ...details,
+        containers: details.containers.map((one) =>
+          one === blocker && logTail.length > 0 ? { ...one, logTail } : one,
+        ),
+        events: [...details.events, ...selectEvents(events)],
+        ...(cpu && { cpu }),
+        ...(resolver && { resolver }),
+      },
+      log,
+    };
+  }
+
+  const pods = await Promise.all(collection.pods.map(explainPod));
+  return { ...collection, pods, gaps: [...new Set([...collection.gaps, ...[...gaps].sort()])] };
+}
+
+function selectEvents(events: readonly PodEvent[]): PodFailureDetails['events'] {
+  const known = events.filter(isPodFailureEvent).slice(0, MAX_EVENTS);
+  const others = events
+    .filter((event) => event.isWarning && !isPodFailureEvent(event))
+    .slice(0, MAX_EVENTS);
+  return events
+    .filter((event) => known.includes(event) || others.includes(event))
+    .map(({ reason, message }) => ({ reason, message }));
+}

@@ -1,0 +1,186 @@
+import { getHeapStatistics } from 'node:v8';
+import { getWatchedPorts, summarizeSocketScan } from '../../agent/socket-poller.ts';
+import type { ScanCommandSettings } from '../../config/settings.ts';
+import type { Observation } from '../../model/observation.ts';
+import { EMPTY_NON_SOCKET_HEALTH_INPUTS } from '../../model/observation.ts';
+import {
+  isLoopback,
+  isMeshProxySourceAddress,
+  type Socket,
+  type SocketScanCompleteness,
+  type SocketTable,
+} from '../../model/socket.ts';
+import { parseKernelTcpCounters } from '../../sockets/counters.ts';
+import type { WatchedPorts } from '../../sockets/table.ts';
+import { createSocketTableBuilder } from '../../sockets/table-builder.ts';
+import { decodeText } from '../../util/regular-file.ts';
+import { assessSocketListCompleteness } from './coverage.ts';
+import { explainUnsupportedInput } from './formats.ts';
+import { isOwnedByPortForwarder } from './host-setups.ts';
+import { groupOutputsByHost, type HostSocketList } from './hosts.ts';
+import { detectBinaryFormat } from './lines.ts';
+import { parseSocketToolOutput } from './listing.ts';
+import { buildInputCompletenessReport, type DetectProfile } from './notes.ts';
+import { computeRowLimit } from './size-limit.ts';
+
+/** The name and the sockets of one host, in the form that the quorum evaluation takes as input. */
+export interface ScannedHost {
+  /**
+   * The host's name from a shell prompt or heading in the input. If there is none, this is the
+   * host's IP address or a label such as `host 2`.
+   */
+  readonly name: string;
+  readonly observation: Observation;
+}
+
+/**
+ * Parses pasted netstat, ss, lsof or /proc/net/tcp output into the input of the quorum evaluation,
+ * with one entry per host. Throws if the text contains no socket.
+ */
+export function scanSocketToolOutput(
+  command: ScanCommandSettings,
+  path: string,
+  bytes: Uint8Array,
+  detectProfile: DetectProfile,
+): ScannedHost[] {
+  const startMs = performance.now();
+  return parseHosts(path, bytes).map((host, at) => ({
+    name: host.name ?? `host ${at + 1}`,
+    observation: observe(host, command, startMs, detectProfile),
+  }));
+}
+
+/**
+ * Parses a `scan --input` file and returns the listening sockets of each host in it. Throws if the
+ * file contains no socket.
+ */
+export function parseListeners(path: string, bytes: Uint8Array): readonly Socket[][] {
+  return parseHosts(path, bytes).map(({ sockets }) =>
+    sockets.filter(({ state }) => state === 'listen'),
+  );
+}
+
+function parseHosts(path: string, bytes: Uint8Array): readonly HostSocketList[] {
+  const where = path === '-' ? 'standard input' : path;
+  const binary = detectBinaryFormat(bytes);
+  if (binary !== null) {
+    throw new Error(
+      `${where} is ${binary}, but scan --input requires the plain text output of netstat, ss or lsof`,
+    );
+  }
+  const maxRows = computeRowLimit(bytes.length, getHeapStatistics().heap_size_limit);
+  const text = decodeText(bytes);
+  const hosts = groupOutputsByHost(parseSocketToolOutput(text, maxRows));
+  if (hosts.every(({ sockets }) => sockets.length === 0)) {
+    throw new Error(`${where} ${explainEmptyListing(hosts, text)}`);
+  }
+  return hosts;
+}
+
+function explainEmptyListing(hosts: readonly HostSocketList[], text: string): string {
+  const unread = hosts.flatMap(({ sections }) => sections.flatMap((section) => section.unread));
+  const [first] = unread;
+  if (first === undefined) return explainUnsupportedInput(text);
+  const names = unread.some(({ reason }) => reason === 'name');
+  const why = names
+    ? 'the lines contain names instead of numeric addresses and ports. Run the command with -n. To anonymize an IP address, replace it with another one, such as 10.0.0.1'
+    : first.text;
+  return `contains ${unread.length} socket lines, but none of them could be parsed: ${why}; paste the output of netstat -na, ss -tan or cat /proc/net/tcp`;
+}
+
+function observe(
+  host: HostSocketList,
+  { evaluation, podAddresses, listen }: ScanCommandSettings,
+  startMs: number,
+  detectProfile: DetectProfile,
+): Observation {
+  const watched = getWatchedPorts(evaluation.profile);
+  const votersKnown = evaluation.ensemble.kind === 'members';
+  const completeness = assessSocketListCompleteness(
+    host,
+    evaluation.profile,
+    watched.capture,
+    votersKnown,
+  );
+  const table = buildHostSocketTable(host, watched, completeness.coverage);
+  const at = new Date().toISOString();
+  return {
+    ...EMPTY_NON_SOCKET_HEALTH_INPUTS,
+    podAddresses:
+      podAddresses ??
+      (completeness.gaps.has('several-members') ? findLoopbackAddresses(host, watched) : null),
+    nowMs: startMs,
+    at,
+    table,
+    counters: parseKernelTcpCounters(null, null),
+    kernel: 'unknown',
+    scan: {
+      ...summarizeSocketScan(table),
+      at,
+      source: 'listing',
+      durationMs: performance.now() - startMs,
+      truncated: completeness.gaps.has('truncated'),
+      listing: buildInputCompletenessReport(
+        host,
+        completeness,
+        evaluation.profile,
+        listen.port,
+        detectProfile,
+      ),
+    },
+  };
+}
+
+/**
+ * Converts one host's sockets from netstat, ss or lsof output to a `SocketTable`. The same filters
+ * and size limits apply as when the sidecar reads /proc/net/tcp.
+ */
+export function buildHostSocketTable(
+  host: HostSocketList,
+  watched: WatchedPorts,
+  coverage: SocketScanCompleteness,
+): SocketTable {
+  const { duplicates, sockets, sections } = host;
+  const tableBuilder = createSocketTableBuilder({ watched, rowCap: sockets.length });
+  const numbers = new Map<string, number>();
+  for (const socket of sockets.filter((row) => !isOwnedByPortForwarder(row))) {
+    const { local, remote, state, owner, txQueueBytes: tx, rxQueueBytes: rx } = socket;
+    const uid = owner.kind === 'uid' ? owner.uid : -1;
+    const hash = numbers.get(remote.address) ?? numbers.size;
+    numbers.set(remote.address, hash);
+    tableBuilder.keep({
+      state,
+      localPort: local.port,
+      remotePort: remote.port,
+      remoteHash: () => hash,
+      isPassthrough: () => isMeshProxySourceAddress(local.address),
+      queues: () => ({ tx, rx, uid }),
+      socket: () => socket,
+    });
+  }
+  for (const { reason } of sections.flatMap(({ unread }) => unread)) tableBuilder.refuse(reason);
+  const table = tableBuilder.table();
+  return {
+    ...table,
+    rowsRead: sockets.length + duplicates,
+    duplicates,
+    // If the table builder dropped sockets because of its size limit, the table is reported as
+    // truncated, regardless of how complete the pasted text was.
+    coverage: table.coverage.kind === 'whole' ? coverage : table.coverage,
+  };
+}
+
+/**
+ * Returns the addresses on which the server listens for peers if they are all loopback addresses,
+ * or `null` otherwise. Members on a shared host can reach each other over loopback, so the caller
+ * uses these addresses in place of the pod IP.
+ */
+function findLoopbackAddresses(
+  { sockets }: HostSocketList,
+  watched: WatchedPorts,
+): string[] | null {
+  const addresses = sockets
+    .filter(({ state, local }) => state === 'listen' && watched.peer.includes(local.port))
+    .map(({ local }) => local.address);
+  return addresses.length > 0 && addresses.every(isLoopback) ? [...new Set(addresses)] : null;
+}

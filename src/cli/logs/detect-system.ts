@@ -1,0 +1,58 @@
+import {
+  CLIENT_LIBRARY_LINE,
+  LOG_DETECTION_RULES,
+  type LogDetectionRule,
+} from '../../profiles/logs/detection.ts';
+import { MAX_SEARCHED_CHARS, removeQuotePrefix } from './line-kinds.ts';
+
+/** The detector stops after this many matches, because further lines would only cost time. */
+const MAX_MATCHES = 200;
+
+export interface DetectedSystem {
+  /** The name of the profile, or null if a program without a profile wrote the log. */
+  readonly profile: string | null;
+  readonly matchingLines: number;
+}
+
+export interface SystemDetector {
+  push(line: string): void;
+  /** Returns null if no line identifies a program. */
+  getResult(): DetectedSystem | null;
+}
+
+/** Creates a detector that finds out which system wrote the log of one container. */
+export function createSystemDetector(): SystemDetector {
+  const counts = new Map<LogDetectionRule, number>();
+  let matches = 0;
+  let clientLines = 0;
+  return {
+    push(line) {
+      if (matches >= MAX_MATCHES) return;
+      const start = removeQuotePrefix(line).slice(0, MAX_SEARCHED_CHARS);
+      if (CLIENT_LIBRARY_LINE.test(start)) {
+        clientLines += 1;
+        return;
+      }
+      for (const rule of LOG_DETECTION_RULES) {
+        if (!rule.pattern.test(start)) continue;
+        counts.set(rule, (counts.get(rule) ?? 0) + 1);
+        matches += 1;
+      }
+    },
+    getResult() {
+      const superseded = [...counts.keys()].flatMap(({ supersedes = [] }) => supersedes);
+      const [best] = [...counts]
+        .filter(([{ profile }]) => profile === null || !superseded.includes(profile))
+        .sort(([, a], [, b]) => b - a);
+      if (best !== undefined) return { profile: best[0].profile, matchingLines: best[1] };
+      return clientLines === 0 ? null : { profile: null, matchingLines: clientLines };
+    },
+  };
+}
+
+/** Returns the advice for a log that contains no line below the level ERROR. */
+export function describeLogLevel(profile: string): string {
+  const setting = LOG_DETECTION_RULES.find((rule) => rule.profile === profile)?.levelSetting;
+  const example = setting === undefined ? '' : ` (${setting})`;
+  return `the server logged no INFO or WARN lines, so its log level may hide the cause; set the log level to INFO${example}`;
+}

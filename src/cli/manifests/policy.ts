@@ -1,0 +1,231 @@
+import * as z from 'zod';
+import { UsageError } from '../../config/usage-error.ts';
+import { formatPolicyCommand } from '../../model/policy-command.ts';
+import { formatPorts } from '../../profiles/index.ts';
+import {
+  type CustomResource,
+  OPERATORS,
+  type OperatorKind,
+  UNSUPPORTED_OPERATOR_KINDS,
+} from '../../profiles/operators.ts';
+import { CONTAINER_NAME } from '../kubernetes/pods.ts';
+import { formatAdmissionPolicy } from './admission-policy.ts';
+import { listSidecarPrerequisiteWarnings } from './advice.ts';
+import {
+  type Advice,
+  createNote,
+  type InjectResult,
+  listMessagesAbout,
+  type Message,
+} from './messages.ts';
+import type { AddSidecarOptions } from './options.ts';
+import { resolveSidecarSettings } from './plan.ts';
+import {
+  buildSidecarContainer,
+  buildVolumes,
+  type EnvOverrides,
+  type JsonObject,
+  POD_SPEC_PATH,
+  SIDECAR_HTTP_PORT,
+  SIDECAR_POD_LABEL,
+  SIDECAR_POD_LABEL_PATH,
+  SIDECAR_RESOURCES,
+  SIDECAR_USER_ID,
+  type SidecarPlan,
+} from './sidecar.ts';
+
+const resourceSchema = z.looseObject({
+  // Requiring a dot selects custom resources, because their API group is a domain name. It excludes
+  // `apps/v1` and `v1`.
+  apiVersion: z.string().includes('.'),
+  kind: z.string(),
+  metadata: z.looseObject({ name: z.string(), namespace: z.string().nullish() }),
+});
+
+function listCustomResources(objects: readonly unknown[]): readonly CustomResource[] {
+  return objects.flatMap((value) => {
+    const { data } = resourceSchema.safeParse(value);
+    if (data === undefined) return [];
+    const { apiVersion, kind, metadata } = data;
+    const [group = ''] = apiVersion.split('/');
+    return [{ group, kind, name: metadata.name, namespace: metadata.namespace ?? null, value }];
+  });
+}
+
+function findOperator(resource: CustomResource): OperatorKind | undefined {
+  return OPERATORS.find(
+    ({ group, kind, appliesTo }) =>
+      group === resource.group && kind === resource.kind && appliesTo?.(resource) !== false,
+  );
+}
+
+/**
+ * Maps each resource kind that only refers to templates, such as a Flux HelmRelease, to the command
+ * that renders the actual manifests.
+ */
+const RENDER_COMMANDS: ReadonlyMap<string, string> = new Map([
+  ['Template', 'oc process'],
+  ['HelmRelease', 'helm template'],
+  ['HelmChart', 'helm template'],
+  ['Application', 'argocd app manifests'],
+]);
+
+/**
+ * Returns a warning for each custom resource that `inject` cannot edit, because an operator or a
+ * templating tool creates its pods later.
+ */
+export function warnAboutUneditableCustomResources(
+  objects: readonly unknown[],
+): readonly Message[] {
+  return listCustomResources(objects).flatMap((resource) =>
+    listMessagesAbout(`${resource.kind} ${resource.name}`, [
+      adviseOnTemplates(resource) ?? adviseOnOperator(resource),
+    ]),
+  );
+}
+
+const destinationSchema = z.object({
+  spec: z.object({
+    targetNamespace: z.string().nullish(),
+    destination: z.object({ namespace: z.string().nullish() }).nullish(),
+  }),
+});
+
+function adviseOnTemplates({ kind, namespace, value }: CustomResource): Message | null {
+  const renderCommand = RENDER_COMMANDS.get(kind);
+  if (renderCommand === undefined) return null;
+  const spec = destinationSchema.safeParse(value).data?.spec;
+  // An Application's own namespace is that of Argo CD, and says nothing about the pods.
+  const target = spec?.destination
+    ? spec.destination.namespace
+    : (spec?.targetNamespace ?? namespace);
+  return {
+    level: 'warning',
+    text: `inject cannot edit templates that are not rendered yet, but it can edit the output of \`${renderCommand}\`. On Kubernetes 1.36 or newer, an admission policy adds the sidecar without a change to the ${kind}. To create the policy for the running StatefulSet, run`,
+    command: formatPolicyCommand('--ask server,peers,envoy --pod-login --image IMAGE', target),
+  };
+}
+
+/** Creates the error for a missing StatefulSet, with advice if the input only refers to templates. */
+export function createMissingSetError(problem: string, objects: readonly unknown[]): UsageError {
+  const [advice] = listCustomResources(objects).flatMap((resource) =>
+    listMessagesAbout(`${resource.kind} ${resource.name}`, [adviseOnTemplates(resource)]),
+  );
+  return new UsageError(
+    advice === undefined ? problem : `${problem}. ${advice.text}: ${advice.command}`,
+  );
+}
+
+export function hasSupportedOperatorResource(objects: readonly unknown[]): boolean {
+  return listCustomResources(objects).some((resource) => findOperator(resource) !== undefined);
+}
+
+function adviseOnOperator(resource: CustomResource): Advice {
+  const operator = findOperator(resource);
+  if (operator !== undefined) {
+    return `the ${operator.operator} operator creates its ${operator.profile} pods, so the input has no StatefulSet to change. \`inject --policy\` prints a MutatingAdmissionPolicy that adds the sidecar to these pods (Kubernetes 1.36 and newer)`;
+  }
+  return (
+    UNSUPPORTED_OPERATOR_KINDS.test(resource.kind) &&
+    'an operator creates its pods, and `inject --policy` does not support that operator. To check these pods without a sidecar, run `quorum-probe diagnose`'
+  );
+}
+
+/** Generates an admission policy for each custom resource of a supported operator in the input. */
+export function generateOperatorPolicies(
+  objects: readonly unknown[],
+  source: string,
+  options: AddSidecarOptions,
+): InjectResult {
+  const resources = listCustomResources(objects);
+  const messages: Message[] = [];
+  let text = '';
+  for (const resource of resources) {
+    const operator = findOperator(resource);
+    if (operator === undefined) continue;
+    const title = `${resource.kind} ${resource.name}`;
+    const obstacle = options.gate ? operator.findGateObstacle(resource) : null;
+    if (obstacle !== null) {
+      throw new UsageError(
+        `${title}: --gate: the readiness of these pods cannot depend on the quorum, because ${obstacle}. Omit --gate to add a sidecar that only monitors the quorum`,
+      );
+    }
+    const overrides = { ...deriveOverrides(resource, operator, resources), ...options.overrides };
+    if (overrides.QUORUM_PROBE_MEMBERS === undefined) {
+      const alternative = operator.getCommand
+        ? `, or use the output of ${operator.getCommand}`
+        : '';
+      throw new UsageError(
+        `${title}: cannot determine the voting members from the input manifests; set --members${alternative}`,
+      );
+    }
+    const members = { service: null, replicas: 1, firstOrdinal: 0, overrides };
+    // The operator creates the pod later and may set a pod-level `runAsUser`. The sidecar gets an
+    // explicit user ID so that it does not inherit that user.
+    const plan = resolveSidecarSettings(title, operator.profile, options, members, SIDECAR_USER_ID);
+    text += formatPolicy(resource, operator, plan);
+    messages.push(...listMessagesAbout(title, adviseOnPolicy(operator, plan)));
+  }
+  if (text !== '') return { text, messages };
+  const supported = OPERATORS.map(({ operator, kind }) => `${kind} (${operator})`);
+  throw createMissingSetError(
+    `--policy: ${source} has no StatefulSet, and it has no resource of a supported operator: ${supported.join(', ')}`,
+    objects,
+  );
+}
+
+function adviseOnPolicy(operator: OperatorKind, plan: SidecarPlan): readonly Advice[] {
+  return [
+    createNote(
+      `after you apply this admission policy, it adds the quorum-probe sidecar (profile ${operator.profile}) to each new pod that the ${operator.operator} operator creates for a voting member. The policy requires Kubernetes 1.36 or newer`,
+    ),
+    'a sidecar that cannot start keeps its pod unready, and a ResourceQuota may reject the larger pod. Check that the sidecar image can be pulled, apply the policy, and then delete one pod at a time. Wait until each member has rejoined the quorum before you delete the next pod',
+    plan.gate &&
+      'with --gate, a pod is not ready while its member has no quorum. The policy only changes pods, so it cannot set minReadySeconds or control the order of restarts',
+    plan.uid === SIDECAR_USER_ID &&
+      `the sidecar runs as uid ${SIDECAR_USER_ID}. On OpenShift, which rejects a fixed uid, add --run-as-user=none`,
+    operator.createsNetworkPolicy === true &&
+      `by default the ${operator.operator} operator creates a NetworkPolicy that blocks port ${SIDECAR_HTTP_PORT}, so neither Prometheus nor the other pods can reach the quorum-probe sidecar. To open the port, set networkPolicy.enabled in the quorum-probe Helm chart`,
+    ...listSidecarPrerequisiteWarnings(plan),
+  ];
+}
+
+function deriveOverrides(
+  resource: CustomResource,
+  operator: OperatorKind,
+  resources: readonly CustomResource[],
+): EnvOverrides {
+  const ports = formatPorts(operator.ports?.(resource) ?? new Map());
+  const members = operator.members(resource, resources)?.join(',');
+  return {
+    ...(ports === null ? {} : { QUORUM_PROBE_PORTS: ports }),
+    ...(members ? { QUORUM_PROBE_MEMBERS: members } : {}),
+  };
+}
+
+/**
+ * The CPU limit of the sidecar in an operator's pod. The limit is needed because a
+ * ResourceQuota on CPU limits rejects every pod that has a container without one.
+ */
+const CPU_LIMIT = '250m';
+
+function formatPolicy(resource: CustomResource, operator: OperatorKind, plan: SidecarPlan): string {
+  const list = plan.placement === 'container' ? 'containers' : 'initContainers';
+  const podSelector = { matchLabels: operator.labels(resource.name) };
+  return formatAdmissionPolicy({ ...resource, podSelector, conditions: [] }, [
+    { path: SIDECAR_POD_LABEL_PATH, value: SIDECAR_POD_LABEL.value },
+    {
+      path: [...POD_SPEC_PATH, list, CONTAINER_NAME],
+      value: addCpuLimit(buildSidecarContainer(plan)),
+    },
+    ...buildVolumes(plan).map((value) => ({
+      path: [...POD_SPEC_PATH, 'volumes', String(value['name'])],
+      value,
+    })),
+  ]);
+}
+
+function addCpuLimit(container: JsonObject): JsonObject {
+  const { requests, limits } = SIDECAR_RESOURCES;
+  return { ...container, resources: { requests, limits: { cpu: CPU_LIMIT, ...limits } } };
+}

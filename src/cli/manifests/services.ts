@@ -1,0 +1,328 @@
+/**
+ * Decides what happens to the Services through which the members find each other.
+ *
+ * With the gate, a member without a quorum is unready. DNS hides an unready pod unless its Service
+ * has `publishNotReadyAddresses: true`, so the members could then never form a quorum again.
+ */
+import { UsageError } from '../../config/usage-error.ts';
+import { formatNameList } from '../../model/lists.ts';
+import { quoteShellArgument } from '../../model/shell.ts';
+import { readDeclaredPorts, readDeclaredVoters } from '../../profiles/from-settings.ts';
+import { PROFILES } from '../../profiles/index.ts';
+import type { ServiceObject } from '../kubernetes/objects.ts';
+import { listDeclaredPorts } from '../kubernetes/pods.ts';
+import { listServerSettings, type Manifests } from './declared-config.ts';
+import {
+  findHeadlessService,
+  findServerContainer,
+  formatObjectName,
+  isGated,
+  isSameNamespace,
+  isServiceOfSet,
+  type StatefulSet,
+} from './manifest.ts';
+import { type Advice, createNote, listMessagesAbout, type Message } from './messages.ts';
+import { type EditedSet, findSplitEnsemble } from './restarts.ts';
+import { findServiceUse } from './service-uses.ts';
+import { readUndoRecord } from './undo-record.ts';
+import { formatNamespaceFlag } from './update-strategy.ts';
+
+/**
+ * The predecessor of `publishNotReadyAddresses`. EndpointSlices never supported it, and Kubernetes
+ * 1.24 removed it (kubernetes/kubernetes#108020).
+ */
+const LEGACY_ANNOTATION = 'service.alpha.kubernetes.io/tolerate-unready-endpoints';
+
+const SETTING = 'publishNotReadyAddresses: true';
+
+const RESTORATION_ORDER =
+  'Running gated pods need that setting, so apply the StatefulSet first, and apply the Service after all pods have been replaced';
+
+/** The Services that one step of `inject` edits, and the messages about that step. */
+interface ServicePlan {
+  readonly services: ReadonlySet<ServiceObject>;
+  readonly messages: readonly Message[];
+}
+
+function isHeadless({ spec }: ServiceObject): boolean {
+  return spec.clusterIP === 'None';
+}
+
+function publishesUnreadyPods({ spec }: ServiceObject): boolean {
+  return spec.publishNotReadyAddresses === true;
+}
+
+function hasLegacyAnnotation({ metadata }: ServiceObject): boolean {
+  return String(metadata.annotations?.[LEGACY_ANNOTATION]) === 'true';
+}
+
+/**
+ * Chooses the Services whose change by an earlier `inject --gate` is undone when the sidecars of
+ * `targets` are removed or replaced. With `includesUnused`, a Service is also restored if none of
+ * its StatefulSets is in the input.
+ */
+export function planServiceRestoration(
+  targets: readonly StatefulSet[],
+  includesUnused: boolean,
+  manifests: Manifests,
+): ServicePlan {
+  const services = new Set<ServiceObject>();
+  const messages = manifests.services.flatMap((service) => {
+    if (readUndoRecord(service) === null) return [];
+    const users = manifests.sets.filter((set) => isServiceOfSet(service, set));
+    const stillGated = users.filter((set) => isGated(set) && !targets.includes(set));
+    const isAffected =
+      users.some((set) => targets.includes(set)) || (includesUnused && stillGated.length === 0);
+    if (!isAffected) return [];
+    if (stillGated.length > 0) {
+      const names = formatNameList(stillGated.map(formatObjectName));
+      return listMessagesAbout(formatObjectName(service), [
+        createNote(`the Service keeps ${SETTING}, because the gate of ${names} still needs it`),
+      ]);
+    }
+    services.add(service);
+    return listMessagesAbout(formatObjectName(service), [
+      publishesUnreadyPods(service)
+        ? `inject removed ${SETTING}, which inject --gate had added. ${RESTORATION_ORDER}`
+        : createNote(
+            'publishNotReadyAddresses was edited after inject --gate, so it stays as it is',
+          ),
+    ]);
+  });
+  return { services, messages };
+}
+
+/**
+ * Chooses the Services on which `--gate` sets `publishNotReadyAddresses`, including those that were
+ * restored for this run. Throws a UsageError if a Service rules out the gate.
+ */
+export function planServicePublication(
+  gated: readonly EditedSet[],
+  restoration: ServicePlan,
+  manifests: Manifests,
+): ServicePlan {
+  const services = new Set([...restoration.services].filter(publishesUnreadyPods));
+  for (const edited of gated) {
+    const { input } = edited;
+    checkHeadlessService(input, manifests);
+    for (const service of listPeerServices(edited, manifests)) {
+      if (publishesUnreadyPods(service) || services.has(service)) continue;
+      const obstacle = findPublicationObstacle(service, manifests);
+      if (obstacle !== null) {
+        throw createRefusal(
+          input,
+          `gated members can find each other only if ${formatObjectName(service)} publishes unready pods, but ${obstacle}`,
+        );
+      }
+      services.add(service);
+    }
+  }
+  const messages = [...services].flatMap((service) =>
+    listMessagesAbout(formatObjectName(service), [
+      describePublication(service),
+      adviseOnClients(service, services, manifests),
+    ]),
+  );
+  return { services, messages };
+}
+
+function createRefusal(set: StatefulSet, reason: string): UsageError {
+  return new UsageError(`${formatObjectName(set)}: --gate: ${reason}`);
+}
+
+function checkHeadlessService(set: StatefulSet, manifests: Manifests): void {
+  const { serviceName } = set.spec;
+  if (!serviceName) return;
+  const service = findHeadlessService(set, manifests.services);
+  if (service !== undefined) {
+    if (isHeadless(service)) return;
+    throw createRefusal(
+      set,
+      `${formatObjectName(service)} is not headless, so the pods do not have the DNS names that the gate needs. Omit --gate, or set clusterIP: None, for which an existing Service must be deleted and created again`,
+    );
+  }
+  const use = findUseOfMissingService(set, serviceName, manifests);
+  if (use === null) return;
+  throw createRefusal(
+    set,
+    `gated members can find each other only if Service ${serviceName} publishes unready pods, but ${use}. Omit --gate, or add the Service to the input if it already has ${SETTING}`,
+  );
+}
+
+function findUseOfMissingService(
+  set: StatefulSet,
+  name: string,
+  manifests: Manifests,
+): string | null {
+  const members = manifests.sets.filter(
+    (one) => one.spec.serviceName === name && isSameNamespace(one, set),
+  );
+  return findServiceUse(
+    { metadata: { name, namespace: set.metadata.namespace } },
+    members,
+    manifests,
+  );
+}
+
+/**
+ * Explains why `inject` must not make a Service publish unready pods, and what the user can do.
+ * Returns `null` if the Service merely omits the setting.
+ */
+function findPublicationObstacle(service: ServiceObject, manifests: Manifests): string | null {
+  const owner = service.metadata.ownerReferences?.find(({ controller }) => controller);
+  if (owner !== undefined) {
+    return `${owner.kind} ${owner.name} owns that Service, and its operator would probably revert the change. Omit --gate, or make the operator set ${SETTING}`;
+  }
+  const remedy = `Omit --gate, or set ${SETTING} yourself once no start script or client depends on unready pods being hidden`;
+  if (service.spec.publishNotReadyAddresses === false)
+    return `that Service hides them on purpose with publishNotReadyAddresses: false. ${remedy}`;
+  // The annotation shows that the start scripts were written for a Service that publishes all pods.
+  if (hasLegacyAnnotation(service)) return null;
+  const members = manifests.sets.filter((set) => isServiceOfSet(service, set));
+  const use = findServiceUse(service, members, manifests);
+  return use === null ? null : `${use}. ${remedy}`;
+}
+
+/** Matches the settings that name a Service for peer discovery without listing members. */
+const DISCOVERY_KEY = /discovery|seed|service\.dns|cluster\.formation/;
+
+/** Lists the governing Service, and the Services of these pods that the members use for discovery. */
+function listPeerServices(edited: EditedSet, manifests: Manifests): ServiceObject[] {
+  const { input, ensemble } = edited;
+  const sets = findSplitEnsemble(edited, manifests)?.sets ?? [input];
+  const hosts =
+    ensemble === null ? [] : sets.flatMap((set) => listPeerHosts(set, ensemble.profile, manifests));
+  // The Service's name is the first label of a host name, or follows the `_port._tcp` of an SRV name.
+  const names = new Set(hosts.map((host) => host.replace(/^(?:_[\w-]+\.)*|\..*$/g, '')));
+  const peerPorts = ensemble === null ? [] : listPeerPorts(input, ensemble.profile, manifests);
+  const governing = findHeadlessService(input, manifests.services);
+  return manifests.services.filter(
+    (service) =>
+      service === governing ||
+      (service.metadata.name !== input.spec.serviceName &&
+        (names.has(service.metadata.name) || hasOnlyPorts(service, peerPorts)) &&
+        isServiceOfSet(service, input)),
+  );
+}
+
+function hasOnlyPorts({ spec }: ServiceObject, ports: readonly string[]): boolean {
+  const targets = (spec.ports ?? []).map(({ port, targetPort }) => String(targetPort ?? port));
+  return targets.length > 0 && targets.every((target) => ports.includes(target));
+}
+
+/** Lists the numbers and names of the server's ports that ordinary clients do not use. */
+function listPeerPorts(set: StatefulSet, profileName: string, manifests: Manifests): string[] {
+  const profile = PROFILES.get(profileName);
+  const server = findServerContainer(set, profileName);
+  if (profile === undefined || server === null) return [];
+  const declared = listDeclaredPorts(server);
+  const settings = listServerSettings(set, profileName, manifests);
+  const configured = readDeclaredPorts(profile, [settings], declared).ports;
+  const numbers = profile.ports
+    .filter(({ links, alsoUsedBy }) => links.kind !== 'clients' && alsoUsedBy !== 'clients')
+    .flatMap(({ role, ports }) => configured.get(role) ?? ports);
+  const names = declared.filter(({ port }) => numbers.includes(port)).map(({ name }) => name);
+  return [...numbers.map(String), ...names];
+}
+
+function listPeerHosts(set: StatefulSet, profile: string, manifests: Manifests): string[] {
+  const settings = listServerSettings(set, profile, manifests);
+  return [
+    ...readDeclaredVoters(profile, settings).listed.flatMap((one) => [one.host, ...one.otherHosts]),
+    ...settings
+      .filter(({ key }) => DISCOVERY_KEY.test(key))
+      .flatMap(({ value }) => value.match(/[\w.-]+/g) ?? []),
+  ];
+}
+
+function describePublication(service: ServiceObject): Message {
+  return createNote(
+    hasLegacyAnnotation(service)
+      ? `inject set ${SETTING}, because current Kubernetes ignores the annotation ${LEGACY_ANNOTATION}`
+      : `inject set ${SETTING}, so that unready members find each other. It cannot read start scripts inside an image, and assumed that none depends on unready pods being hidden. If one does, omit --gate`,
+  );
+}
+
+/** Says that the gate does not protect the clients of a Service that publishes unready pods. */
+function adviseOnClients(
+  service: ServiceObject,
+  published: ReadonlySet<ServiceObject>,
+  { sets, services }: Manifests,
+): Advice {
+  const users = sets.filter((set) => isServiceOfSet(service, set));
+  const alternatives = services.filter(
+    (other) =>
+      !published.has(other) &&
+      !publishesUnreadyPods(other) &&
+      users.some((set) => isServiceOfSet(other, set)),
+  );
+  const remedy =
+    alternatives.length === 0
+      ? 'Create a separate Service for them'
+      : `They should use another Service (in the input: ${formatNameList(alternatives.map(({ metadata }) => metadata.name))})`;
+  return {
+    level: alternatives.length > 0 && isHeadless(service) ? 'note' : 'warning',
+    text: `clients that connect through this Service will also reach unready pods. ${remedy}`,
+  };
+}
+
+/** Warns about faults of the governing Service that `inject` neither corrects nor refuses. */
+export function adviseOnHeadlessService(
+  set: StatefulSet,
+  gate: boolean,
+  manifests: Manifests,
+): readonly Advice[] {
+  const { serviceName } = set.spec;
+  if (!serviceName) {
+    return [
+      'the StatefulSet has no serviceName, so its pods have no DNS names. Set serviceName to a headless Service',
+    ];
+  }
+  const service = findHeadlessService(set, manifests.services);
+  const consequence = 'Otherwise the members cannot resolve an unready pod';
+  if (!service) {
+    const ifGated = gate
+      ? '. With --gate, no pod would ever become ready. If you add the Service to the input, inject checks and corrects it'
+      : '';
+    return [
+      findUseOfMissingService(set, serviceName, manifests) === null &&
+        `Service ${serviceName} is not in the input. Make sure that it is headless and has ${SETTING}. ${consequence}${ifGated}`,
+    ];
+  }
+  if (gate) return [];
+  const title = formatObjectName(service);
+  return [
+    !isHeadless(service) &&
+      `${title} is not headless, so the pods have no DNS names. Set clusterIP: None`,
+    !publishesUnreadyPods(service) &&
+      findPublicationObstacle(service, manifests) === null &&
+      `${title} should have ${SETTING}. ${consequence}`,
+  ];
+}
+
+/** Explains what `--remove` means for a governing Service whose undo record is not in the input. */
+export function warnAboutServiceOnRemoval(
+  set: StatefulSet,
+  isOriginalManifest: boolean,
+  manifests: Manifests,
+): Advice {
+  const { serviceName } = set.spec;
+  if (!serviceName) return null;
+  const service = findHeadlessService(set, manifests.services);
+  if (service !== undefined) {
+    return (
+      isOriginalManifest &&
+      !publishesUnreadyPods(service) &&
+      findPublicationObstacle(service, manifests) === null &&
+      `if you installed the sidecar with --gate, applying this manifest also removes ${SETTING} from ${formatObjectName(service)}. ${RESTORATION_ORDER}`
+    );
+  }
+  const namespace = formatNamespaceFlag(set);
+  return (
+    isGated(set) && {
+      level: 'note',
+      text: `Service ${serviceName} is not in the input, so it keeps ${SETTING} if inject --gate added that. When no gated pod is left, restore it and any discovery Service with`,
+      command: `kubectl get ${quoteShellArgument(`service/${serviceName}`)}${namespace} -o yaml | quorum-probe inject --remove | kubectl replace -f -`,
+    }
+  );
+}

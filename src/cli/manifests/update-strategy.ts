@@ -1,0 +1,121 @@
+import { UsageError } from '../../config/usage-error.ts';
+import { quoteShellArgument } from '../../model/shell.ts';
+import type { StatefulSetObject } from '../kubernetes/objects.ts';
+import {
+  formatStrategyPatchCommand,
+  hasParallelPodManagement,
+  mayRecreatePodsFromOldTemplate,
+  ROLLING_UPDATE,
+  requiresManualPodReplacement,
+  usesOnDeleteStrategy,
+} from '../kubernetes/stateful-set.ts';
+import { formatObjectName, type StatefulSet } from './manifest.ts';
+import { type Advice, createNote } from './messages.ts';
+import type { AddSidecarOptions } from './options.ts';
+import type { FieldChange } from './sidecar.ts';
+
+const STRATEGY_PATH = ['spec', 'updateStrategy'];
+
+/**
+ * The OnDelete update strategy. `rollingUpdate: null` deletes the default `rollingUpdate` field,
+ * which the API server rejects together with OnDelete. The deletion works with client-side apply
+ * and merge patches, but not with server-side apply.
+ */
+const ON_DELETE = { type: 'OnDelete', rollingUpdate: null };
+
+/**
+ * Returns true if `inject` should set `updateStrategy: OnDelete`. `--gate` needs this strategy with
+ * `podManagementPolicy: Parallel`, because a quorum loss makes all pods unready. From Kubernetes
+ * 1.37, a rolling update would then delete all outdated pods at once.
+ */
+export function shouldSwitchToOnDelete(
+  set: StatefulSet,
+  options: AddSidecarOptions,
+  isHelm: boolean,
+): boolean {
+  if (options.onDelete) return !usesOnDeleteStrategy(set);
+  assertKnownUpdateStrategy(set, options.podLogin);
+  if (!options.gate || !hasParallelPodManagement(set) || requiresManualPodReplacement(set))
+    return false;
+  if (!isHelm) return true;
+  throw new UsageError(
+    `${formatObjectName(set)}: --gate: podManagementPolicy: Parallel requires updateStrategy: OnDelete, after which helm upgrade reports success without replacing any pod. Confirm that with --on-delete, and run ${formatRolloutCommand(set, options.podLogin)} after every upgrade`,
+  );
+}
+
+export function hasKnownUpdateStrategy({ spec }: StatefulSet): boolean {
+  return ['RollingUpdate', 'OnDelete'].includes(spec.updateStrategy?.type || 'RollingUpdate');
+}
+
+/** Throws a UsageError for a strategy such as Recreate (Kubernetes 1.37), which stops all pods first. */
+export function assertKnownUpdateStrategy(set: StatefulSet, podLogin = false): void {
+  const type = set.spec.updateStrategy?.type;
+  if (hasKnownUpdateStrategy(set)) return;
+  throw new UsageError(
+    `${formatObjectName(set)}: updateStrategy ${type} may stop all members at once when the pod template changes. Add --on-delete, and replace the pods with ${formatRolloutCommand(set, podLogin)}`,
+  );
+}
+
+/** A gated update waits for a failing pod, so deleting that pod must bring the repaired template. */
+export function listChangesForGatedRollingUpdate(set: StatefulSet): readonly FieldChange[] {
+  if (!mayRecreatePodsFromOldTemplate(set)) return [];
+  return [{ path: [...STRATEGY_PATH, 'rollingUpdate', 'partition'], value: 0 }];
+}
+
+/** Lists the changes that switch a StatefulSet to `updateStrategy: OnDelete`. */
+export function listChangesForOnDeleteStrategy(): readonly FieldChange[] {
+  return Object.entries(ON_DELETE).map(([key, value]) => ({
+    path: [...STRATEGY_PATH, key],
+    value,
+  }));
+}
+
+/** Returns ` -n NAMESPACE` for a printed command, or nothing if the manifest has no namespace. */
+export function formatNamespaceFlag({ metadata: { namespace } }: StatefulSetObject): string {
+  return namespace ? ` -n ${quoteShellArgument(namespace)}` : '';
+}
+
+function formatTarget(set: StatefulSetObject): string {
+  return quoteShellArgument(`statefulset/${set.metadata.name}`) + formatNamespaceFlag(set);
+}
+
+/** `rollout` and `diagnose` query the servers themselves, so they need a login as the sidecar does. */
+export function formatLoginFlag(podLogin = false): string {
+  return podLogin ? ' --pod-login' : '';
+}
+
+export function formatRolloutCommand(set: StatefulSetObject, podLogin = false): string {
+  return `quorum-probe rollout ${formatTarget(set)}${formatLoginFlag(podLogin)}`;
+}
+
+export function formatRolloutStatusCommand(set: StatefulSetObject): string {
+  return `kubectl rollout status ${formatTarget(set)}`;
+}
+
+/**
+ * Returns the commands that the user must run if the edited StatefulSet switches to
+ * `updateStrategy: OnDelete` or back to RollingUpdate.
+ */
+export function listUpdateStrategyInstructions(
+  before: StatefulSet,
+  after: StatefulSet,
+  isHelm: boolean,
+): readonly Advice[] {
+  const switchesToOnDelete = usesOnDeleteStrategy(after) && !usesOnDeleteStrategy(before);
+  if (switchesToOnDelete && isHelm)
+    return [createNote('Helm 4 needs --server-side=false for OnDelete')];
+  return [
+    switchesToOnDelete && {
+      level: 'note',
+      text: 'if you update it with server-side apply, first run',
+      command: formatStrategyPatchCommand(after, ON_DELETE),
+      isNextStep: true,
+    },
+    usesOnDeleteStrategy(before) &&
+      !usesOnDeleteStrategy(after) && {
+        level: 'warning',
+        text: 'updateStrategy returns to RollingUpdate; add --on-delete to keep OnDelete. With server-side apply, run this command once before you apply the manifest',
+        command: formatStrategyPatchCommand(after, ROLLING_UPDATE),
+      },
+  ];
+}

@@ -1,0 +1,304 @@
+/**
+ * The Kubernetes operations of the `rollout` command, which run through kubectl: reading the
+ * members' state, setting the restart annotation, and evicting a pod.
+ */
+
+import type { HandoverFailure } from '../../collectors/server/adapter.ts';
+import { UsageError } from '../../config/usage-error.ts';
+import { collectOrReportGap } from '../inspection/collect/gaps.ts';
+import { fetchEnsembleKubernetesObjects } from '../inspection/collect/locate.ts';
+import { readPodEvents } from '../inspection/collect/pod-events.ts';
+import type { DataCollectionDependencies } from '../inspection/collect/read-pod.ts';
+import { type EnsembleInspectionResult, inspectEnsemble } from '../inspection/inspect.ts';
+import { FIELD_MANAGER_FLAG } from '../kubernetes/field-manager.ts';
+import { DEFAULT_KUBECTL_LIMITS, getObjects, type KubectlResult } from '../kubernetes/kubectl.ts';
+import { parseDisruptionBudgets, parsePods } from '../kubernetes/objects.ts';
+import { listMembersWithoutPod } from '../kubernetes/stateful-set.ts';
+import { findRedundancyToRestore } from './data-plan.ts';
+import { formatHandoverCommand, runHandover } from './handover.ts';
+import { EMPTY_ROLLOUT_MEMORY, rememberInspection } from './memory.ts';
+import {
+  RECORD_ANNOTATION,
+  RESTART_ANNOTATION,
+  type RolloutRecord,
+  readRestartUids,
+} from './record.ts';
+import { isRepairing } from './revision-guard.ts';
+import type { RolloutSettings } from './settings.ts';
+import { askSidecarAboutStop, type SidecarAnswer } from './sidecar-veto.ts';
+import {
+  type BudgetSnapshot,
+  buildRolloutState,
+  findImageError,
+  fingerprintStatefulSetAndPods,
+  RESTARTED_AT_ANNOTATION,
+  type RolloutPod,
+  type RolloutState,
+} from './state.ts';
+import type { Handover } from './step.ts';
+
+/** Why a pod was not evicted. The caller may retry later. */
+interface EvictionRejection {
+  readonly reason: string;
+  readonly isByBudget: boolean;
+}
+
+export interface RolloutClusterClient {
+  /** Rejects with a UsageError if the StatefulSet or its pods cannot be read. */
+  readState(): Promise<RolloutState>;
+  /**
+   * Records that every pod needs to be replaced. With OnDelete, it sets the `restartedAt` annotation
+   * on the pod template, as `kubectl rollout restart` does. Otherwise it leaves the spec unchanged.
+   */
+  markRestart(state: RolloutState): Promise<void>;
+  /**
+   * Evicts the pod, and resolves to `null` on success. With `ignoresBudget`, the pod is deleted
+   * instead, which no PodDisruptionBudget prevents.
+   */
+  evict(
+    pod: RolloutPod,
+    state: RolloutState,
+    ignoresBudget?: boolean,
+  ): Promise<EvictionRejection | null>;
+  /** Resolves to null once the role has moved. A rejection means that nothing was tried. */
+  handOver(
+    handover: Handover,
+    state: RolloutState,
+  ): Promise<HandoverFailure | EvictionRejection | null>;
+  /** Returns the lines of the command with which a person can carry out the handover. */
+  formatHandover(handover: Handover): string[];
+  /** Asks the pod's sidecar whether the server may stop. Resolves to null if the pod has none. */
+  askSidecar(pod: RolloutPod): Promise<SidecarAnswer | null>;
+  /** Replaces the rollout's record on the StatefulSet, or removes it. */
+  saveRecord(record: RolloutRecord | null): Promise<void>;
+  /**
+   * Returns true once a new pod with the same name is running, has failed to pull its image, or
+   * cannot be created. This is much cheaper than `readState`.
+   */
+  isReplaced(pod: RolloutPod): Promise<boolean>;
+}
+
+interface InterruptibleClient extends RolloutClusterClient {
+  /** Prevents further evictions, and waits for a running handover, which could lose writes if it ended halfway. */
+  interrupt(): Promise<unknown>;
+}
+
+export function createRolloutClusterClient(
+  settings: RolloutSettings,
+  dependencies: DataCollectionDependencies,
+): InterruptibleClient {
+  const { name, overrides, debugImage, acceptedRisks, mayStop } = settings;
+  const { kubectl, clock, wallClock } = dependencies;
+  const target = { kind: 'statefulset', name } as const;
+  let memory = EMPTY_ROLLOUT_MEMORY;
+  let budgets: Promise<BudgetSnapshot | null> | undefined;
+  /** This rollout's latest record. It is kept here too, because the permission to patch is optional. */
+  let own: { readonly record: RolloutRecord | null; readonly isSaved: boolean } | undefined;
+  let lastInspection: EnsembleInspectionResult | undefined;
+  let latestHandover: Promise<HandoverFailure | null> = Promise.resolve(null);
+  let ownRestartUids: readonly string[] = [];
+  let isInterrupted = false;
+
+  /**
+   * Returns the StatefulSet's newest event about a missing pod if it is a FailedCreate. The event only
+   * explains the wait, so a failure to read it, such as a missing permission, is not reported.
+   */
+  async function findCreationError(podName: string): Promise<string | null> {
+    const set = lastInspection?.located.set ?? null;
+    const [newest] = await collectOrReportGap(
+      () => {},
+      'the events',
+      [],
+      () => readPodEvents({ kubectl, gaps: new Set() }, { set, pods: [] }, podName),
+    );
+    return newest?.reason === 'FailedCreate' ? `${newest.reason}: ${newest.message}` : null;
+  }
+
+  function getInspection(): EnsembleInspectionResult {
+    if (lastInspection === undefined) throw new Error('the state has not been read yet');
+    return lastInspection;
+  }
+
+  function patchStatefulSet(patch: object): Promise<KubectlResult> {
+    return kubectl.run(
+      [
+        'patch',
+        'statefulset',
+        name,
+        FIELD_MANAGER_FLAG,
+        '--type=merge',
+        '-p',
+        JSON.stringify(patch),
+      ],
+      DEFAULT_KUBECTL_LIMITS,
+    );
+  }
+
+  function hasRestartFinished(): boolean {
+    const { set, pods } = getInspection().located;
+    const uids = readRestartUids(set);
+    return uids.length > 0 && !pods.some(({ metadata }) => uids.includes(metadata.uid ?? ''));
+  }
+
+  /** Returns false if the StatefulSet has changed since `resourceVersion`. */
+  async function saveRecord(
+    record: RolloutRecord | null,
+    resourceVersion?: string,
+  ): Promise<boolean> {
+    const annotations = {
+      [RECORD_ANNOTATION]: record && JSON.stringify(record),
+      ...(hasRestartFinished() && { [RESTART_ANNOTATION]: null }),
+    };
+    const result = await patchStatefulSet({ metadata: { resourceVersion, annotations } });
+    if (result.kind === 'failed' && result.why === 'conflict') return false;
+    own = { record, isSaved: result.kind === 'ok' };
+    return true;
+  }
+
+  /**
+   * Checks that nothing has changed since `state` was read, and announces the eviction to other
+   * rollouts. The quorum check takes several seconds, during which a node drain, a crash or another
+   * rollout may have stopped another member. Returns an error message on failure.
+   */
+  async function claimEviction(pod: RolloutPod, state: RolloutState): Promise<string | null> {
+    const latest = await fetchEnsembleKubernetesObjects(kubectl, target).catch(
+      returnUsageErrorOrRethrow,
+    );
+    if (latest instanceof UsageError) return latest.message;
+    const record = {
+      revision: state.revision,
+      evicting: pod.uid,
+      isRepair: isRepairing(state),
+      redundancy: findRedundancyToRestore(state),
+    };
+    const isUnchanged =
+      fingerprintStatefulSetAndPods(latest) === state.fingerprint &&
+      (await saveRecord(record, latest.set?.metadata.resourceVersion ?? undefined));
+    if (isInterrupted) return 'the rollout was interrupted';
+    return isUnchanged ? null : 'the StatefulSet or its pods changed during the quorum check';
+  }
+
+  return {
+    async readState() {
+      // Only the checks of the Services and ConfigMaps show whether a member could rejoin after a drain.
+      const request = { target, overrides, debugImage, explain: mayStop !== null };
+      const inspection = await inspectEnsemble(request, dependencies);
+      const { located } = inspection;
+      lastInspection = inspection;
+      // The budgets are read only once, because their status lags behind the pods that are replaced.
+      budgets ??= getObjects(kubectl, ['poddisruptionbudgets'], parseDisruptionBudgets).then(
+        ({ objects, failure }) => (failure === null ? { objects, ensemble: located } : null),
+      );
+      const missing = listMembersWithoutPod(located);
+      const creationErrors = new Map(
+        await Promise.all(
+          missing.map(async (each) => [each, await findCreationError(each)] as const),
+        ),
+      );
+      memory = rememberInspection(memory, inspection, clock());
+      const restartUids = [...ownRestartUids, ...readRestartUids(located.set)];
+      const context = {
+        memory,
+        acceptedRisks,
+        budgets: await budgets,
+        restartUids,
+        creationErrors,
+      };
+      const state = buildRolloutState(inspection, context);
+      const prefersOwn = own !== undefined && (!own.isSaved || state.record === null);
+      return prefersOwn ? { ...state, record: own?.record ?? null } : state;
+    },
+
+    async askSidecar({ name: podName, uid }) {
+      const pod = { name: podName, hasReported: memory.reportingPods.has(uid) };
+      return await askSidecarAboutStop(kubectl, getInspection(), pod);
+    },
+
+    async handOver(handover, state) {
+      const conflict = await claimEviction(handover.primary, state);
+      if (conflict !== null) return { reason: conflict, isByBudget: false };
+      latestHandover = runHandover(handover, getInspection(), settings, dependencies);
+      return await latestHandover;
+    },
+
+    formatHandover: (handover) => formatHandoverCommand(handover, getInspection(), settings),
+
+    interrupt() {
+      isInterrupted = true;
+      return latestHandover;
+    },
+
+    async isReplaced(pod) {
+      const { objects, failure } = await getObjects(kubectl, ['pods', pod.name], parsePods);
+      if (failure?.why === 'not-found') return (await findCreationError(pod.name)) !== null;
+      return objects.some(
+        (other) =>
+          other.metadata.uid !== pod.uid &&
+          (other.status.phase === 'Running' || findImageError(other) !== null),
+      );
+    },
+
+    async saveRecord(record) {
+      await saveRecord(record);
+    },
+
+    async markRestart({ isOnDelete, pods }) {
+      if (!isOnDelete) {
+        ownRestartUids = pods.flatMap(({ uid }) => uid || []);
+        // Without the permission to patch, the restart works too, but a second run cannot resume it.
+        await patchStatefulSet({
+          metadata: { annotations: { [RESTART_ANNOTATION]: ownRestartUids.join() } },
+        });
+        return;
+      }
+      const annotations = { [RESTARTED_AT_ANNOTATION]: wallClock().toISOString() };
+      const result = await patchStatefulSet({ spec: { template: { metadata: { annotations } } } });
+      if (result.kind === 'failed') {
+        throw new UsageError(
+          `cannot patch statefulset/${name}: ${result.reason}; --restart needs the RBAC permission to patch statefulsets`,
+        );
+      }
+    },
+
+    async evict(pod, state, ignoresBudget = false) {
+      const conflict = await claimEviction(pod, state);
+      if (conflict !== null) return { reason: conflict, isByBudget: false };
+      const { args, body, permission } = buildRemovalRequest(pod, state.namespace, ignoresBudget);
+      const input = JSON.stringify(body);
+      const result = await kubectl.run(args, { ...DEFAULT_KUBECTL_LIMITS, input });
+      if (result.kind === 'ok') return null;
+      const reason = `cannot evict ${pod.name}: ${result.reason}`;
+      if (result.why !== 'forbidden')
+        return { reason, isByBudget: result.why === 'disruption-budget' };
+      throw new UsageError(`${reason}; request the RBAC permission to ${permission}`);
+    },
+  };
+}
+
+/** Builds the request that evicts or deletes a pod, provided that it has not been replaced already. */
+function buildRemovalRequest({ name, uid }: RolloutPod, namespace: string, isDeletion: boolean) {
+  const path = `/api/v1/namespaces/${namespace}/pods/${name}`;
+  const deleteOptions = { preconditions: { uid } };
+  return isDeletion
+    ? {
+        args: ['delete', '--raw', path, '-f', '-'],
+        body: { apiVersion: 'v1', kind: 'DeleteOptions', ...deleteOptions },
+        permission: 'delete pods',
+      }
+    : {
+        args: ['create', '--raw', `${path}/eviction`, '-f', '-'],
+        body: {
+          apiVersion: 'policy/v1',
+          kind: 'Eviction',
+          metadata: { name, namespace },
+          deleteOptions,
+        },
+        permission: 'create pods/eviction',
+      };
+}
+
+/** Returns a UsageError as a value. Any other error is a bug and is rethrown. */
+export function returnUsageErrorOrRethrow(error: unknown): UsageError {
+  if (error instanceof UsageError) return error;
+  throw error;
+}

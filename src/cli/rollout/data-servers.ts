@@ -1,0 +1,85 @@
+/** Reads what an inspection shows about the servers that replicate data outside the quorum. */
+import { getStopRequirements } from '../../collectors/server/stop-requirements.ts';
+import { listClientPorts, type Profile } from '../../model/profile.ts';
+import type { Replication } from '../../model/server-status.ts';
+import { type DataPresence, detectClientData } from '../../quorum/stop/client-data.ts';
+import { isMemberDown, type ParsedMemberData } from '../inspection/analyze/evaluate-member.ts';
+import { findQuorumProbeSidecarPort } from '../inspection/collect/detect-profile.ts';
+import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
+import type { ContainerObject, PodObject } from '../kubernetes/objects.ts';
+import { isQuorumProbeContainer } from '../kubernetes/pods.ts';
+
+/** The pods share one template, so a data server in any of them means that each should have one. */
+export function detectDataInPods(
+  inspection: EnsembleInspectionResult,
+  earlier: DataPresence,
+): DataPresence {
+  const {
+    members,
+    settings: { profile },
+  } = inspection.parsed;
+  const tables = members.flatMap(({ reads }) => reads.at(-1)?.table ?? []);
+  const isUnread =
+    tables.length === 0 && members.some((member) => !isMemberDown({ ...member, report: null }));
+  const sidecarPorts = listSidecarPorts(inspection);
+  const openPorts = tables
+    .flatMap(({ listeners }) => listeners.map(({ local }) => local.port))
+    .filter((port) => !sidecarPorts.includes(port));
+  return detectClientData(profile, getStopRequirements(profile), {
+    openPorts: isUnread ? null : openPorts,
+    failovers: members.flatMap(({ server }) => server?.failover ?? []),
+    earlier,
+  });
+}
+
+export function listSidecarPorts({ located, parsed }: EnsembleInspectionResult): number[] {
+  return located.pods.flatMap(
+    (pod) => findQuorumProbeSidecarPort(pod, parsed.settings.profile) ?? [],
+  );
+}
+
+/** Returns undefined if the data server has not answered, and `mayBePrimary` is false. */
+export function readReplication(
+  { located, collection, parsed }: EnsembleInspectionResult,
+  { name, server }: ParsedMemberData,
+  mayBePrimary: boolean,
+): Replication | undefined {
+  const replication =
+    server?.replication ?? collection.pods.find(({ facts }) => facts.name === name)?.dataServer;
+  if (replication === undefined)
+    return mayBePrimary ? { role: 'unknown', problem: 'cannot be read' } : undefined;
+  if (!replication.isPersistent) return replication;
+  const pod = located.pods.find(({ metadata }) => metadata.name === name);
+  const isPersistent =
+    pod !== undefined && doesFolderOutlivePod(pod, parsed.settings.profile, replication.dataFolder);
+  return { ...replication, isPersistent };
+}
+
+/** A restricted login cannot read the server's folder, so any persistent volume of its container must then do. */
+function doesFolderOutlivePod(
+  pod: PodObject,
+  profile: Profile,
+  folder: string | undefined,
+): boolean {
+  const mounts = (findDataContainer(pod, profile)?.volumeMounts ?? [])
+    .map(({ name, mountPath }) => ({ name, path: `${mountPath}/`.replace(/\/\/$/, '/') }))
+    .filter(({ path }) => folder === undefined || `${folder}/`.startsWith(path))
+    .toSorted((a, b) => b.path.length - a.path.length);
+  return (folder === undefined ? mounts : mounts.slice(0, 1)).some(({ name }) => {
+    const volume = pod.spec.volumes?.find((one) => one.name === name);
+    return Boolean(volume?.persistentVolumeClaim ?? volume?.nfs ?? volume?.hostPath);
+  });
+}
+
+/** Returns the container that declares the clients' port, or else the first one that is not the sidecar. */
+export function findDataContainer(
+  { spec }: PodObject,
+  profile: Profile,
+): ContainerObject | undefined {
+  const clientPorts = listClientPorts(profile);
+  return (
+    spec.containers.find(({ ports }) =>
+      ports?.some(({ containerPort }) => clientPorts.includes(containerPort)),
+    ) ?? spec.containers.find((container) => !isQuorumProbeContainer(container))
+  );
+}

@@ -1,0 +1,174 @@
+/** Converts an inspection of the pods to the evidence from which the stop facts are built. */
+import { getStopRequirements } from '../../collectors/server/stop-requirements.ts';
+import { MESH_DETECTION_PORTS } from '../../links/mesh.ts';
+import type { Report } from '../../model/report.ts';
+import { isReadable } from '../../model/server-status.ts';
+import { getTestedPort } from '../../model/test-connection.ts';
+import type { MemberEvidence, StopEvidence } from '../../quorum/stop/stop-facts.ts';
+import {
+  findServerContainerState,
+  isMemberDown,
+  type ParsedMemberData,
+} from '../inspection/analyze/evaluate-member.ts';
+import type { CollectedPod } from '../inspection/collect/collection.ts';
+import { listPodsOnUnknownPorts } from '../inspection/collect/ports-in-use.ts';
+import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
+import { listSidecarPorts, readReplication } from './data-servers.ts';
+import { doesServerStateList, getPodUid, type RolloutMemory } from './memory.ts';
+
+interface Tolerances {
+  /** The members that may vote on ports that are not watched. */
+  readonly onUnknownPorts: readonly string[];
+  /** True if a person has accepted that connections stand in for a status that cannot be read. */
+  readonly trustsConnections: boolean;
+}
+
+export function collectRolloutEvidence(
+  inspection: EnsembleInspectionResult,
+  memory: RolloutMemory,
+  { onUnknownPorts, trustsConnections }: Tolerances,
+): StopEvidence {
+  const { parsed, diagnosis, steadyMembers, data } = inspection;
+  const requirements = getStopRequirements(parsed.settings.profile);
+  const { clientData } = memory;
+  const hasPrimaries = requirements.handover !== 'never' && clientData !== 'absent';
+  const doSocketsSuffice = trustsConnections || !requirements.needsStatus;
+  const members = parsed.members.map((member): [string, MemberEvidence] => {
+    const { name, probe } = member;
+    const report = diagnosis.members.find((each) => each.name === name)?.report ?? null;
+    const restarts = memory.restarts.get(getPodUid(inspection, name));
+    const isAsked = !doSocketsSuffice && isStatusConfigured(inspection, memory, name);
+    const status = readStopRisk(member, parsed.members);
+    // A voter that is its own data server has no role to read if it has shown that it has failed.
+    const mayBePrimary =
+      requirements.dataCheck === 'data-server' ||
+      readAbsence(member, report, false) !== 'confirmed';
+    const replication = hasPrimaries && readReplication(inspection, member, mayBePrimary);
+    return [
+      name,
+      {
+        vote: readVoteEvidence(member, report, isAsked),
+        isSteady: steadyMembers.includes(name) && restarts?.steadyAtMs === null,
+        absence: onUnknownPorts.includes(name)
+          ? 'disputed'
+          : readAbsence(member, report, doSocketsSuffice),
+        // A sidecar also sees faults of the cluster's DNS.
+        electionPort: probe?.atRisk || report?.quorum.atRisk ? 'failed' : 'unknown',
+        // The sidecar of the stopping pod checks the paths that the other sidecars have tested.
+        meshPaths: report?.quorum.meshPaths,
+        status: replication
+          ? { stopRisk: null, ...status, replication, failover: member.server?.failover }
+          : status,
+      },
+    ];
+  });
+  return {
+    requirements,
+    members: new Map(members),
+    data:
+      data.kind === 'pending' && memory.dataDifferences > 1
+        ? { kind: 'diverged', minority: [] }
+        : data,
+    clientData,
+    testsElectionPorts: false,
+    mesh: hasMesh(inspection)
+      ? { needsTest: getTestedPort(parsed.settings.profile) !== null, ownConfiguration: null }
+      : null,
+    isVoterListStated: memory.voterList !== null,
+    // A ConfigMap may have changed since the pods started, so it does not displace a server's list.
+    earlierVoterList: doesServerStateList(inspection) ? null : memory.voterList,
+  };
+}
+
+export function hasMesh({ diagnosis }: EnsembleInspectionResult): boolean {
+  return diagnosis.mesh !== 'none' && diagnosis.mesh !== 'unknown';
+}
+
+/** A server that does not answer may still hold data, so it matters whom the other servers regard as down. */
+function readStopRisk(
+  { server, addresses }: ParsedMemberData,
+  all: readonly ParsedMemberData[],
+): MemberEvidence['status'] {
+  if (server !== null && isReadable(server)) {
+    const { stopRisk, unreadStopRisk, isMarkedDown, isVoteSuspended, redundancy, areVotesUnread } =
+      server;
+    return { stopRisk, unreadStopRisk, isMarkedDown, isVoteSuspended, redundancy, areVotesUnread };
+  }
+  const stopRisk = all.find(
+    (other) =>
+      other.server?.livePeers && other.server.downPeers?.some((one) => !addresses.includes(one)),
+  )?.server?.stopRisk;
+  return stopRisk ? { stopRisk } : null;
+}
+
+/** Returns false if the command's permissions and options, or the server's release, allow no status request. */
+function isStatusConfigured(
+  inspection: EnsembleInspectionResult,
+  { answeringPods }: RolloutMemory,
+  name: string,
+): boolean {
+  const kind = findStatusGap(inspection, name)?.kind;
+  return kind !== 'unavailable' && (kind !== 'wants-credentials' || answeringPods.size > 0);
+}
+
+export function findStatusGap(
+  { collection }: EnsembleInspectionResult,
+  name: string,
+): CollectedPod['statusGap'] {
+  return collection.pods.find(({ facts }) => facts.name === name)?.statusGap;
+}
+
+function readVoteEvidence(
+  { server, probe }: ParsedMemberData,
+  report: Report | null,
+  isAsked: boolean,
+): MemberEvidence['vote'] {
+  if (server?.isVoteSuspended) return 'none';
+  // The sidecars of earlier releases do not say what their report rests on.
+  const bySidecar = server?.state === 'serving' ? 'server' : (probe?.evidence ?? 'sockets');
+  const vote = report === null ? probe && bySidecar : report.quorum.evidence;
+  if (!vote || vote === 'none') return 'none';
+  if (vote === 'server' && (server !== null || isAsked)) return vote;
+  return isAsked ? 'unanswered' : 'sockets';
+}
+
+function readAbsence(
+  member: ParsedMemberData,
+  report: Report | null,
+  doSocketsSuffice: boolean,
+): MemberEvidence['absence'] {
+  const { server, probe } = member;
+  // If a server says that it is in a quorum, its sockets must have been misread.
+  if (server !== null)
+    return server.state === 'serving' && server.role !== 'standalone' ? 'disputed' : 'confirmed';
+  if (isMemberDown({ ...member, report }) || (report ?? probe)?.role === 'absent')
+    return 'confirmed';
+  // Nobody can ask a server whose client port is closed, and it serves nobody.
+  if (report?.quorum.fault === 'port-closed') return 'confirmed';
+  const isRead = report === null ? probe !== null : member.unread === null;
+  return isRead && doSocketsSuffice ? 'confirmed' : 'unknown';
+}
+
+/** Lists the members that seem to have no vote, but may have one on ports that are not watched. */
+export function listFailedMembersOnUnknownPorts(inspection: EnsembleInspectionResult): string[] {
+  const { collection, parsed, diagnosis, facts } = inspection;
+  const { profile } = parsed.settings;
+  const suspects = facts.members.filter(({ name, vote }) => {
+    const member = parsed.members.find((each) => each.name === name);
+    const fault = diagnosis.members.find((each) => each.name === name)?.report?.quorum.fault;
+    // With the rule `hub`, a follower on an unknown quorum port has all its listeners open.
+    const mayBeMisread =
+      profile.quorum.kind === 'hub' || fault === 'not-running' || fault === 'port-closed';
+    return (
+      vote === 'none' &&
+      mayBeMisread &&
+      member?.server === null &&
+      findServerContainerState(member)?.isRunning !== false
+    );
+  });
+  if (suspects.length === 0) return [];
+  return listPodsOnUnknownPorts(collection.pods, profile, [
+    ...listSidecarPorts(inspection),
+    ...MESH_DETECTION_PORTS,
+  ]).filter((name) => suspects.some((member) => member.name === name));
+}

@@ -1,0 +1,306 @@
+/** Runs a rollout: prints the plan, asks for confirmation, and replaces one pod at a time. */
+
+import { UsageError } from '../../config/usage-error.ts';
+import { formatDuration } from '../../model/duration.ts';
+import { joinReasons } from '../../model/stop-checks.ts';
+import { joinWithAnd } from '../../util/terminal.ts';
+import { type RolloutClusterClient, returnUsageErrorOrRethrow } from './cluster.ts';
+import { describeMemberRoleOrState, formatElapsed, formatPlan } from './format.ts';
+import { mergeChecks } from './merge-checks.ts';
+import { chooseNextStep } from './plan.ts';
+import { explainBlockedRepair, formatRefusal, type Refusal } from './refusals.ts';
+import { reviseRecord } from './revision-guard.ts';
+import { isAccepted, offerRisks, type RiskAcceptance } from './risks.ts';
+import { isLeftOut, listPodsToReplace, type RolloutPodSelection, selectPods } from './selection.ts';
+import type { RolloutSettings } from './settings.ts';
+import { createStabilityTimer, STABLE_MS } from './stability.ts';
+import type { RolloutPod, RolloutState } from './state.ts';
+import type { Eviction, Handover } from './step.ts';
+import { describeTemplateChange, requireIdleController } from './update-strategy.ts';
+import {
+  describeCompletion,
+  describeSidecarsOfNewPods,
+  listPlanWarnings,
+  warnAboutMixedSidecars,
+  warnAboutSlowElection,
+  warnAboutUncheckedStop,
+} from './warnings.ts';
+
+export interface RolloutDependencies {
+  readonly cluster: RolloutClusterClient;
+  /** Returns the monotonic time in milliseconds. */
+  readonly clock: () => number;
+  readonly delay: (ms: number) => Promise<unknown>;
+  readonly print: (line: string) => void;
+  readonly confirm: () => Promise<boolean>;
+}
+
+export type RolloutOptions = Omit<
+  RolloutSettings,
+  'flags' | 'overrides' | 'debugImage' | 'mayStop'
+>;
+
+/** Stops a rollout that is unsafe, was declined or has timed out. The command then exits with 1. */
+export class RolloutStoppedError extends Error {}
+
+export const POLL_INTERVAL_MS = 2_000;
+/**
+ * How long the rollout waits for an evicted pod to be recreated and running. After this time, the
+ * rollout inspects all members so that it can report the reason for the delay.
+ */
+const MAX_REPLACEMENT_WAIT_MS = 60_000;
+/**
+ * How long a finished rollout waits for the sidecars to confirm that their members work. An
+ * inspection reads a sidecar's report before the mesh proxy and the server, so the report can be
+ * several seconds older than the status that shows the last member in the quorum.
+ */
+const MAX_SIDECAR_WAIT_MS = 30_000;
+/** Each attempt can pause writes, so their number is limited for each pod. */
+const MAX_HANDOVER_ATTEMPTS = 3;
+/** A voter's view of the replicas can be this old. */
+const HANDOVER_RETRY_MS = 10_000;
+
+export async function executeRollout(
+  options: RolloutOptions,
+  dependencies: RolloutDependencies,
+): Promise<void> {
+  const { cluster, print, confirm } = dependencies;
+  const state = await readObservedState(options, dependencies);
+  requireIdleController(state, options);
+  const selection = selectPods(state, options);
+  const step = chooseNextStep(state, selection);
+  if (step.kind === 'refuse') throw createRefusal(step);
+  const pending = listPodsToReplace(state, selection);
+  print(`statefulset/${options.name} in namespace ${state.namespace}: ${state.summary}`);
+  if (selection.isResuming) print('Continuing the restart that is in progress.');
+  for (const line of formatPlan(state, selection, step)) print(line);
+  for (const line of listPlanWarnings(state, pending, STABLE_MS)) print(line);
+  if (options.dryRun) print('This was a dry run. Nothing was changed.');
+  if (options.dryRun) return;
+  if (step.kind === 'done') return await removeRecord(state, cluster);
+  if (!options.yes && !(await confirm()))
+    throw new RolloutStoppedError('the rollout was cancelled; nothing was changed');
+  if (options.restart && !selection.isResuming && options.only === null)
+    await cluster.markRestart(state);
+  await replacePods(state, selection, options, dependencies);
+}
+
+/**
+ * Polls until the StatefulSet controller has observed the latest spec, and returns the state at
+ * that time. Right after an apply, the status still names the previous revision, so outdated pods
+ * would appear up to date.
+ */
+async function readObservedState(
+  { timeoutMs }: RolloutOptions,
+  { cluster, clock, delay }: RolloutDependencies,
+): Promise<RolloutState> {
+  const deadlineMs = clock() + timeoutMs;
+  do {
+    const state = await cluster.readState();
+    if (state.isObserved) return state;
+    await delay(POLL_INTERVAL_MS);
+  } while (clock() < deadlineMs);
+  throw createTimeout(timeoutMs, 'the StatefulSet controller has not observed the latest spec');
+}
+
+async function removeRecord(
+  { record }: RolloutState,
+  cluster: RolloutClusterClient,
+): Promise<void> {
+  if (record !== null) await cluster.saveRecord(null);
+}
+
+async function replacePods(
+  first: RolloutState,
+  selection: RolloutPodSelection,
+  options: RolloutOptions,
+  { cluster, clock, delay, print }: RolloutDependencies,
+): Promise<void> {
+  const startMs = clock();
+  const report = (message: string): void =>
+    print(`[${formatElapsed(clock() - startMs)}] ${message}`);
+  const timer = createStabilityTimer(clock);
+  let deadlineMs = startMs + options.timeoutMs;
+  let evicted = 0;
+  let lastReason = '';
+  const warnings = new Set<string>();
+  const handoverUids: string[] = [];
+  let sidecarDeadlineMs: number | undefined;
+
+  function reportWait(reason: string): void {
+    if (clock() >= deadlineMs) throw createTimeout(options.timeoutMs, reason);
+    reportChangedReason(reason);
+  }
+
+  function reportChangedReason(reason: string): void {
+    if (reason !== lastReason) report(`Waiting: ${reason}`);
+    lastReason = reason;
+  }
+
+  async function readNextState(): Promise<RolloutState | UsageError> {
+    await delay(POLL_INTERVAL_MS);
+    // Return an error as a value so that the rollout retries. The cluster was readable when the
+    // rollout started, so a failure now is probably a temporary API server problem.
+    return await cluster.readState().catch(returnUsageErrorOrRethrow);
+  }
+
+  async function waitForReplacement(pod: RolloutPod): Promise<void> {
+    const untilMs = Math.min(deadlineMs, clock() + MAX_REPLACEMENT_WAIT_MS);
+    while (clock() < untilMs && !(await cluster.isReplaced(pod))) await delay(POLL_INTERVAL_MS);
+  }
+
+  function reportOnce(warning: string | null): void {
+    if (warning === null || warnings.has(warning)) return;
+    warnings.add(warning);
+    report(warning);
+  }
+
+  /** Evicts the pod. Resolves to the reason if the rollout must wait instead. */
+  async function evict(pod: RolloutPod, state: RolloutState): Promise<string | null> {
+    const rejection = await cluster.evict(pod, state);
+    // By default, Kubernetes evicts no unready pod while its budget is exceeded. The budget then
+    // stays exceeded, because the broken pods cannot be replaced.
+    const blocksRepair = rejection?.isByBudget === true && pod.vote === 'none' && !pod.isReady;
+    if (!blocksRepair || !timer.isStable()) return rejection?.reason ?? null;
+    if (!isAccepted(options, 'budget-blocks-repair'))
+      throw createRefusal(explainBlockedRepair(pod));
+    return (await cluster.evict(pod, state, true))?.reason ?? null;
+  }
+
+  async function handOver(handover: Handover, state: RolloutState): Promise<void> {
+    const { name, uid } = handover.primary;
+    const giveUp = (reason: string) =>
+      new RolloutStoppedError(
+        `cannot move the primary role away from ${name}: ${reason}. The pod was not evicted`,
+      );
+    const attempt = 1 + handoverUids.filter((one) => one === uid).length;
+    if (attempt > MAX_HANDOVER_ATTEMPTS) throw giveUp('the role keeps returning');
+    const failure = await cluster.handOver(handover, state);
+    if (failure !== null && !('isTemporary' in failure)) return reportWait(failure.reason);
+    handoverUids.push(uid);
+    if (failure === null) return report(`Moved the primary role away from ${name}`);
+    if (!failure.isTemporary || attempt === MAX_HANDOVER_ATTEMPTS) throw giveUp(failure.reason);
+    reportWait(`the failover of ${name} will be repeated, because ${failure.reason}`);
+    await delay(HANDOVER_RETRY_MS);
+  }
+
+  // A confirmation prompt and `--restart` can both make the first state stale.
+  const isFresh = options.yes && !options.restart;
+  for (let state = isFresh ? first : await readNextState(); ; state = await readNextState()) {
+    if (state instanceof UsageError) {
+      timer.restart();
+      reportWait(state.message);
+      continue;
+    }
+    const change = describeTemplateChange(first, state);
+    if (change !== null) throw new RolloutStoppedError(change);
+    requireIdleController(state, options);
+    if (options.restart)
+      for (const line of describeSidecarsOfNewPods(first, state)) reportOnce(line);
+    const record = reviseRecord(state);
+    if (record !== undefined) {
+      await cluster.saveRecord(record);
+      continue;
+    }
+    const step = timer.delayUntilStable(chooseNextStep(state, selection), state);
+    if (step.kind === 'done') {
+      const objection = describeSidecarObjection(state, selection);
+      sidecarDeadlineMs ??= Math.min(deadlineMs, clock() + MAX_SIDECAR_WAIT_MS);
+      if (objection !== null && clock() < sidecarDeadlineMs) {
+        reportChangedReason(objection);
+        continue;
+      }
+      await removeRecord(state, cluster);
+      for (const line of describeCompletion(state)) report(line);
+      if (options.restart && options.only === null) reportOnce(warnAboutMixedSidecars(state));
+      return;
+    }
+    if (step.kind === 'refuse') throw createRefusal(step);
+    if (step.kind === 'wait') {
+      const isNew = step.reason !== lastReason;
+      reportWait(step.reason);
+      if (isNew && step.handover)
+        for (const line of [
+          'To move the role yourself, run this command in another terminal:',
+          ...cluster.formatHandover(step.handover),
+        ])
+          print(line);
+      continue;
+    }
+    const { veto, warning } = await consultSidecar(cluster, step, options);
+    if (veto === null && step.handover !== null) {
+      await handOver(step.handover, state);
+      continue;
+    }
+    if (veto === null) reportOnce(warning);
+    reportOnce(warnAboutSlowElection(state, step.pod));
+    const rejection = veto ?? (await evict(step.pod, state));
+    if (rejection !== null) {
+      reportWait(rejection);
+      continue;
+    }
+    const total = evicted + listPodsToReplace(state, selection).length;
+    evicted += 1;
+    deadlineMs = clock() + options.timeoutMs;
+    lastReason = '';
+    report(
+      `Evicted ${step.pod.name} (${describeMemberRoleOrState(step.pod)}), ${evicted} of ${total}`,
+    );
+    await waitForReplacement(step.pod);
+  }
+}
+
+/** Asks the pod's sidecar. `veto` is the reason to wait, and `warning` names what nobody has checked. */
+export async function consultSidecar(
+  cluster: RolloutClusterClient,
+  { pod, checks, handover }: Eviction,
+  acceptance: RiskAcceptance,
+): Promise<{ readonly veto: string | null; readonly warning: string | null }> {
+  // A sidecar may not keep a member without a vote from being repaired.
+  if (checks === null) return { veto: null, warning: null };
+  const answer = isAccepted(acceptance, 'sidecar-objects') ? null : await cluster.askSidecar(pod);
+  // A sidecar waits for its own failed server, whereas this command has asked the other servers.
+  const usable = answer && pod.serving === false ? { ...answer, hasCredentials: false } : answer;
+  const merged = mergeChecks(checks, usable, acceptance);
+  const objections = merged.objections.filter(
+    ({ name }) => handover === null || name !== 'handover',
+  );
+  // Waiting does not repair diverged data, which a sidecar can see under constant writes too.
+  const diverged = objections.find(
+    ({ kind, risk }) => kind === 'failed' && risk === 'data-diverged',
+  );
+  if (diverged !== undefined) {
+    const text = `${pod.name} cannot stop, because its sidecar reports that ${diverged.reason}. Run quorum-probe explain data-diverged for the remedy.`;
+    throw createRefusal({ risk: 'data-diverged', text });
+  }
+  const risks = objections.map(({ risk }) => risk ?? 'sidecar-objects');
+  const veto = `the sidecar of ${pod.name} objects, because ${joinReasons(objections)}; if it is wrong, ${offerRisks(...risks)}`;
+  return {
+    veto: objections.length > 0 ? veto : null,
+    warning: warnAboutUncheckedStop(merged.unchecked),
+  };
+}
+
+/** Names the working members whose sidecars still report them as broken. Returns null if there is none. */
+function describeSidecarObjection(
+  { causes, pods }: RolloutState,
+  selection: RolloutPodSelection,
+): string | null {
+  const reported = causes.find(({ code }) => code === 'reported-broken')?.members ?? [];
+  const names = pods
+    .filter((pod) => reported.includes(pod.name) && !isLeftOut(pod, selection))
+    .map(({ name }) => name);
+  return names.length === 0
+    ? null
+    : `the quorum-probe sidecar of ${joinWithAnd(names)} does not report its member in the quorum yet`;
+}
+
+function createRefusal(refusal: Refusal): RolloutStoppedError {
+  return new RolloutStoppedError(formatRefusal(refusal));
+}
+
+function createTimeout(timeoutMs: number, reason: string): RolloutStoppedError {
+  return new RolloutStoppedError(
+    `timed out after ${formatDuration(timeoutMs)}: ${reason.replace(/\.$/, '')}. Run diagnose to find the cause, and then run rollout again to continue`,
+  );
+}

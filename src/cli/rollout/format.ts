@@ -1,0 +1,68 @@
+import { blocksStop } from '../../model/stop-checks.ts';
+import { getVoterState } from '../../quorum/ensemble/member-facts.ts';
+import { assessStop } from '../../quorum/stop/assess-stop.ts';
+import { planHandover } from './data-plan.ts';
+import { isAccepted } from './risks.ts';
+import { listPodsToReplace, type RolloutPodSelection } from './selection.ts';
+import type { RolloutPod, RolloutState } from './state.ts';
+import type { RolloutStep } from './step.ts';
+
+/** Describes a member's role or state in a few words. */
+export function describeMemberRoleOrState(pod: RolloutPod): string {
+  const { isLeader, isVoter, vote } = pod;
+  const state = getVoterState(pod);
+  if (state === 'out') return vote === 'none' ? 'not in the quorum' : 'not serving';
+  if (state === 'syncing') return 'syncing';
+  if (state === 'unknown') return 'state unknown';
+  const dataRole = pod.status?.replication?.role ?? 'unknown';
+  if (dataRole !== 'unknown') return dataRole;
+  if (isLeader) return 'leader';
+  return isVoter ? 'voter' : 'non-voter';
+}
+
+export function formatPlan(
+  state: RolloutState,
+  selection: RolloutPodSelection,
+  firstStep: RolloutStep,
+): string[] {
+  const pending = listPodsToReplace(state, selection);
+  const heading =
+    pending.length === 0
+      ? 'No pod needs to be replaced.'
+      : 'These pods will be evicted one at a time, with a quorum check before each:';
+  return [
+    heading,
+    ...pending.map(
+      (pod, index) =>
+        `  ${index + 1}. ${pod.name} (${describeMemberRoleOrState(pod)})${describePlannedHandover(state, selection, pod)}`,
+    ),
+    ...(firstStep.kind === 'wait' ? [`The rollout cannot proceed yet: ${firstStep.reason}`] : []),
+    ...(firstStep.kind === 'evict' && firstStep.precondition !== null
+      ? [`The rollout first waits to see whether this condition lasts: ${firstStep.precondition}`]
+      : []),
+  ];
+}
+
+function describePlannedHandover(
+  state: RolloutState,
+  selection: RolloutPodSelection,
+  pod: RolloutPod,
+): string {
+  const handover = planHandover(state, selection, pod);
+  if (handover === null) return '';
+  const successor =
+    state.facts.requirements.dataCheck === 'data-server' ? 'a replica' : handover.partner.name;
+  if (selection.failover) return `, after a failover to ${successor}`;
+  const isRequired = assessStop(state.facts, pod.name).some(
+    (check) => check.name === 'handover' && blocksStop(check) && !isAccepted(selection, check.risk),
+  );
+  return isRequired
+    ? `, after you have moved its role to ${successor}; --failover would do that for you`
+    : '';
+}
+
+/** Formats an elapsed time as minutes and seconds, such as `1:05`. */
+export function formatElapsed(ms: number): string {
+  const seconds = Math.floor(ms / 1000);
+  return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
+}

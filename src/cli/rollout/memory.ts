@@ -1,0 +1,113 @@
+/** Keeps what earlier inspections have shown, because one inspection is only a snapshot. */
+
+import { isReadable } from '../../model/server-status.ts';
+import type { VoterList } from '../../quorum/ensemble/voter-list.ts';
+import type { DataPresence } from '../../quorum/stop/client-data.ts';
+import { SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
+import {
+  findServerContainerState,
+  type ParsedMemberData,
+} from '../inspection/analyze/evaluate-member.ts';
+import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
+import { detectDataInPods } from './data-servers.ts';
+
+/** What the inspections of one rollout have shown so far. A failed request must not undo it. */
+export interface RolloutMemory {
+  /** The UIDs of the pods whose servers have answered, which shows that the command has the credentials that it needs. */
+  readonly answeringPods: ReadonlySet<string>;
+  /** The UIDs of the pods whose sidecars have sent a report. */
+  readonly reportingPods: ReadonlySet<string>;
+  /** The latest voter list that a server has stated. */
+  readonly voterList: VoterList | null;
+  /** The number of inspections that have seen an unconfirmed difference in the members' data since it was last equal. */
+  readonly dataDifferences: number;
+  readonly clientData: DataPresence;
+  /** The members that served without a vote at the first inspection. */
+  readonly initialNonVoters: readonly string[] | null;
+  /** The restarts of each pod's server, by the pod's UID. */
+  readonly restarts: ReadonlyMap<string, RestartHistory>;
+}
+
+interface RestartHistory {
+  readonly count: number;
+  /** The time from which the server's vote may be relied on. It is null if that is the case now. */
+  readonly steadyAtMs: number | null;
+}
+
+export const EMPTY_ROLLOUT_MEMORY: RolloutMemory = {
+  answeringPods: new Set(),
+  reportingPods: new Set(),
+  voterList: null,
+  dataDifferences: 0,
+  clientData: 'unknown',
+  initialNonVoters: null,
+  restarts: new Map(),
+};
+
+export function rememberInspection(
+  memory: RolloutMemory,
+  inspection: EnsembleInspectionResult,
+  nowMs: number,
+): RolloutMemory {
+  const { parsed, facts, data } = inspection;
+  const answering = parsed.members.filter(({ server }) => isReadable(server ?? undefined));
+  const reporting = parsed.members.filter(({ probe }) => probe !== null);
+  return {
+    answeringPods: new Set([
+      ...memory.answeringPods,
+      ...answering.map(({ name }) => getPodUid(inspection, name)),
+    ]),
+    reportingPods: new Set([
+      ...memory.reportingPods,
+      ...reporting.map(({ name }) => getPodUid(inspection, name)),
+    ]),
+    voterList: doesServerStateList(inspection) ? facts.voterList : memory.voterList,
+    dataDifferences:
+      data.kind === 'equal' ? 0 : memory.dataDifferences + Number(data.kind === 'pending'),
+    clientData: detectDataInPods(inspection, memory.clientData),
+    initialNonVoters:
+      memory.initialNonVoters ??
+      facts.members.filter(({ serving, isVoter }) => serving && !isVoter).map(({ name }) => name),
+    restarts: new Map(
+      parsed.members.map((member) => {
+        const uid = getPodUid(inspection, member.name);
+        const count = countServerRestarts(inspection, member);
+        const isServing = facts.members.some(
+          ({ name, serving }) => name === member.name && serving,
+        );
+        return [uid, updateRestartHistory(memory.restarts.get(uid), count, isServing, nowMs)];
+      }),
+    ),
+  };
+}
+
+export function doesServerStateList({ parsed }: EnsembleInspectionResult): boolean {
+  return parsed.members.some(({ list }) => list?.source === 'server');
+}
+
+function countServerRestarts(
+  { located }: EnsembleInspectionResult,
+  member: ParsedMemberData,
+): number {
+  const pod = located.pods.find(({ metadata }) => metadata.name === member.name);
+  const serverName = findServerContainerState(member)?.name;
+  return pod?.status.containerStatuses?.find(({ name }) => name === serverName)?.restartCount ?? 0;
+}
+
+/** A server that has crashed and rejoined may crash again, so its vote counts only after a while. */
+function updateRestartHistory(
+  previous: RestartHistory | undefined,
+  count: number,
+  isServing: boolean,
+  nowMs: number,
+): RestartHistory {
+  if (count > 0 && !isServing) return { count, steadyAtMs: Number.POSITIVE_INFINITY };
+  if (previous === undefined) return { count, steadyAtMs: null };
+  const earlierMs = count > previous.count ? Number.POSITIVE_INFINITY : previous.steadyAtMs;
+  const isSteady = earlierMs === null || earlierMs <= nowMs;
+  return { count, steadyAtMs: isSteady ? null : Math.min(earlierMs, nowMs + SETTLE_MS) };
+}
+
+export function getPodUid({ located }: EnsembleInspectionResult, name: string): string {
+  return located.pods.find(({ metadata }) => metadata.name === name)?.metadata.uid ?? name;
+}

@@ -1,0 +1,107 @@
+/** Combines the checks that `rollout` has made itself with those of the pod's sidecar. */
+
+import { blocksStop, isAboutData, type StopCheck, toCheckResult } from '../../model/stop-checks.ts';
+import { isAccepted, type RiskAcceptance } from './risks.ts';
+import { type SidecarAnswer, WHOLE_ANSWER } from './sidecar-veto.ts';
+
+export interface MergedChecks {
+  /** The sidecar's checks for which the eviction must wait. */
+  readonly objections: readonly StopCheck<string>[];
+  /** The checks that neither side could make. */
+  readonly unchecked: readonly StopCheck<string>[];
+}
+
+/** These checks of a sidecar rest on the reports of the other sidecars. */
+const COUNTS: readonly string[] = ['quorum', 'other-members', 'confirmed-votes'];
+
+/** A check of the data can stay unknown although the status was read. The second check of each pair shows that it was. */
+const STATUS_CHECKS: ReadonlyMap<string, string> = new Map([
+  ['data-copy', 'server-status'],
+  ['same-data', 'confirmed-votes'],
+]);
+
+/** A check of the sidecar that blocks the stop, with what `rollout` knows itself. */
+interface Objection {
+  readonly check: StopCheck<string>;
+  readonly answer: SidecarAnswer;
+  readonly own: readonly StopCheck[];
+  readonly acceptance: RiskAcceptance;
+}
+
+/** The reasons for which `rollout` disregards an objection. Any one suffices. */
+const EXCEPTIONS: readonly ((objection: Objection) => boolean)[] = [
+  isRiskAccepted,
+  isCountUnreliable,
+  mayConcernAcceptedRisk,
+  isDataKnownBetter,
+  isStatusNotNeeded,
+];
+
+function isRiskAccepted({ check, acceptance }: Objection): boolean {
+  return isAccepted(acceptance, check.risk);
+}
+
+/** A sidecar misses the reports of unlike peers, and the members of a split brain count different voters. */
+function isCountUnreliable({ check, answer, acceptance }: Objection): boolean {
+  const isCount = COUNTS.includes(check.name) || isHoldWithoutChecks(check);
+  return isCount && (!answer.arePeersAlike || isAccepted(acceptance, 'split-brain'));
+}
+
+/** A sidecar of an earlier release does not say whether it objects to an accepted risk. */
+function mayConcernAcceptedRisk({ check, own, acceptance }: Objection): boolean {
+  return (
+    isHoldWithoutChecks(check) &&
+    own.some((one) => blocksStop(one) && isAccepted(acceptance, one.risk))
+  );
+}
+
+/** This command reads the data servers of all pods, whereas a sidecar reads at most its own. */
+function isDataKnownBetter({ check, own }: Objection): boolean {
+  if (!isAboutData(check)) return false;
+  if (check.kind === 'pending')
+    return own.some((one) => one.name === check.name && !blocksStop(one));
+  return check.name === 'data-copy' && hasPassed(own, check.name);
+}
+
+/** This command reads the servers itself. If it cannot, a sidecar with a login should be able to. */
+function isStatusNotNeeded({ check, own, answer }: Objection): boolean {
+  const name = STATUS_CHECKS.get(check.name) ?? check.name;
+  return check.risk === 'status-unreadable' && (!answer.hasCredentials || hasPassed(own, name));
+}
+
+function isHoldWithoutChecks({ name, kind }: StopCheck<string>): boolean {
+  return name === WHOLE_ANSWER && kind === 'failed';
+}
+
+function hasPassed(checks: readonly StopCheck<string>[], name: string): boolean {
+  return checks.some((check) => check.name === name && check.kind === 'passed');
+}
+
+/** An ignored count would otherwise read like a lost quorum. */
+function explainIgnoredHold(check: StopCheck<string>): StopCheck<string> {
+  const reason =
+    "the sidecar's objection was ignored, because its release can neither tell an accepted risk from others nor count members whose sidecars are being replaced";
+  return isHoldWithoutChecks(check) ? { ...check, reason } : check;
+}
+
+export function mergeChecks(
+  own: readonly StopCheck[],
+  answer: SidecarAnswer | null,
+  acceptance: RiskAcceptance,
+): MergedChecks {
+  const checks = answer?.checks ?? [];
+  const isExcepted = (check: StopCheck<string>): boolean =>
+    answer !== null && EXCEPTIONS.some((applies) => applies({ check, answer, own, acceptance }));
+  const theirs = checks.filter(
+    (check) => check.kind !== 'passed' && !own.some(({ name }) => name === check.name),
+  );
+  const unknown = own.filter(
+    (check) => toCheckResult(check) === 'unknown' && !hasPassed(checks, check.name),
+  );
+  return {
+    objections: checks.filter((check) => blocksStop(check) && !isExcepted(check)),
+    unchecked: [...unknown, ...theirs.map(explainIgnoredHold)].filter(
+      ({ risk }) => !isAccepted(acceptance, risk),
+    ),
+  };
+}

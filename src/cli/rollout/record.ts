@@ -1,0 +1,43 @@
+import * as z from 'zod';
+import { REDUNDANCY_LEVELS } from '../../model/server-status.ts';
+import { type StatefulSetObject, tryParseJson } from '../kubernetes/objects.ts';
+
+/** The annotation of the StatefulSet that holds the record while a rollout is unfinished. */
+export const RECORD_ANNOTATION = 'quorum-probe/rollout';
+
+const recordSchema = z.object({
+  /** The revision with which the rollout replaces pods. */
+  revision: z.string(),
+  /** The UID of the pod that the rollout is about to evict, or has evicted last. Empty before the first eviction. */
+  evicting: z.string(),
+  /** True if the ensemble has had no quorum since before the first eviction. */
+  isRepair: z.boolean(),
+  /** The best redundancy that the data had before an eviction. The next eviction waits until it is back. */
+  redundancy: z.enum(REDUNDANCY_LEVELS).optional(),
+});
+
+/**
+ * What a rollout writes down before each eviction, because the pods do not show it. The record tells
+ * a concurrent rollout to wait, and a repeated rollout whether it continues a repair. It is not a
+ * lock, because the rollout that wrote it may have been killed. The remaining pods are not recorded,
+ * because their revisions identify them.
+ */
+export type RolloutRecord = Readonly<z.infer<typeof recordSchema>>;
+
+export function readRolloutRecord(set: StatefulSetObject | null): RolloutRecord | null {
+  const text = set?.metadata.annotations?.[RECORD_ANNOTATION];
+  return typeof text === 'string'
+    ? (recordSchema.safeParse(tryParseJson(text)).data ?? null)
+    : null;
+}
+
+/**
+ * With RollingUpdate, a restart must not touch the pod template, because the controller would then replace
+ * the pods itself. This annotation of the StatefulSet lists the UIDs of the pods to replace instead.
+ */
+export const RESTART_ANNOTATION = 'quorum-probe/restart';
+
+export function readRestartUids(set: StatefulSetObject | null): string[] {
+  const text = set?.metadata.annotations?.[RESTART_ANNOTATION];
+  return typeof text === 'string' ? text.split(',') : [];
+}

@@ -1,0 +1,283 @@
+/** Finds the situations in which waiting cannot help, so that `rollout` stops at once. */
+
+import type { RolloutRisk } from '../../model/rollout-risks.ts';
+import { quoteShellArgument } from '../../model/shell.ts';
+import { joinWithAnd } from '../../util/terminal.ts';
+import type { DiagnosedProblem } from '../inspection/analyze/schema.ts';
+import { findCreationBlocker } from './revision-guard.ts';
+import { isAccepted, offerRisks } from './risks.ts';
+import { isLeftOut, type RolloutPodSelection } from './selection.ts';
+import type { RolloutPod, RolloutState } from './state.ts';
+
+export interface Refusal {
+  /** The code for `--accept-risk`. Null if the refusal cannot be overridden. */
+  readonly risk: RolloutRisk | null;
+  /** The cause and the way out, in whole sentences. */
+  readonly text: string;
+  /** The other risks that a person would have to accept too. */
+  readonly furtherRisks?: readonly RolloutRisk[];
+  /** Describes a fault that may be temporary. The rollout then refuses only if the fault lasts. */
+  readonly condition?: string;
+}
+
+/** `pending` holds the pods that still need to be replaced, in eviction order. */
+type RefusalCheck = (
+  state: RolloutState,
+  selection: RolloutPodSelection,
+  pending: readonly RolloutPod[],
+) => Refusal | null;
+
+const CHECKS: readonly RefusalCheck[] = [
+  checkStandalone,
+  checkSplitBrain,
+  checkDivergence,
+  checkVoterRemoval,
+  checkImagePull,
+  checkUnknownPorts,
+  checkPeerPorts,
+  checkSkippedPods,
+  checkBudget,
+];
+
+/** Returns the first refusal that the user has not overridden, or null if there is none. */
+export function findRefusal(...input: Parameters<RefusalCheck>): Refusal | null {
+  const [, selection] = input;
+  const refusals = CHECKS.flatMap((check) => check(...input) ?? []);
+  return refusals.find(({ risk }) => !isAccepted(selection, risk)) ?? null;
+}
+
+export function formatRefusal(
+  { risk, furtherRisks = [], text }: Refusal,
+  lead = 'refusing to replace pods',
+): string {
+  return risk === null
+    ? `${lead}: ${text}`
+    : `${lead}: ${risk}: ${text} To continue anyway, ${offerRisks(risk, ...furtherRisks)}.`;
+}
+
+/** A new server can join before it has resolved its own name and opened its election port. */
+const ELECTION_CONDITION = 'a member cannot take part in an election yet';
+
+/** Explains a stop that the assessment refused, with the cause that `diagnose` found for it. */
+export function explainUnsafeStop(
+  state: RolloutState,
+  pod: RolloutPod,
+  { risk, reason }: { readonly risk: RolloutRisk; readonly reason: string },
+): Refusal {
+  return {
+    risk,
+    text: `${pod.name} cannot stop, because ${reason}. ${describeRisk(state, risk)}`,
+    ...(risk === 'quorum-at-risk' && { condition: ELECTION_CONDITION }),
+  };
+}
+
+export function explainElectionRisk(state: RolloutState, { name }: RolloutPod): Refusal {
+  const risk = 'quorum-at-risk';
+  return {
+    risk,
+    condition: ELECTION_CONDITION,
+    text: `All pods are up to date, but ${name} cannot take part in an election. ${describeRisk(state, risk)}`,
+  };
+}
+
+function describeRisk({ causes, pods }: RolloutState, risk: RolloutRisk): string {
+  if (risk === 'too-few-voters')
+    return 'Add voters first, or choose a time at which writes may pause during each restart.';
+  const unable = pods.filter(({ canElect }) => canElect === false && risk === 'quorum-at-risk');
+  const cause =
+    causes.find(({ code }) => code === risk) ??
+    causes.find(
+      ({ severity, members }) =>
+        severity !== 'info' && unable.some(({ name }) => members.includes(name)),
+    );
+  if (cause !== undefined) return describeCause(cause);
+  return risk === 'data-diverged'
+    ? 'Two inspections have found different numbers of entries after the same transaction. Run quorum-probe explain data-diverged for the remedy.'
+    : 'Run diagnose to find the cause.';
+}
+
+export function explainUnseenVoters(pod: RolloutPod): Refusal {
+  return {
+    risk: 'unseen-voters',
+    text: `${pod.name} may stop only while all other members work, but some voters run outside this StatefulSet, and these pods do not show whether those members work. Check them with diagnose where they run.`,
+  };
+}
+
+export function listPodsWithUnreadStatus(pods: readonly RolloutPod[]): RolloutPod[] {
+  return pods.filter(({ statusGap, running }) => statusGap !== null && running !== false);
+}
+
+/** Says whose status is missing, how to grant it, and which risk a person can accept instead. */
+export function explainUnreadStatus(pods: readonly RolloutPod[]): string {
+  const gaps = new Set(
+    pods.map(({ statusGap }) => statusGap ?? 'the server gave no usable answer'),
+  );
+  return `the status of ${joinWithAnd(pods.map(({ name }) => name))} cannot be read (${[...gaps].join('; ')}); ${ACCEPT_UNREAD_STATUS}`;
+}
+
+export const ACCEPT_UNREAD_STATUS = `to continue without it, ${offerRisks('status-unreadable')}`;
+
+export function explainBlockedRepair({ name }: RolloutPod): Refusal {
+  return {
+    risk: 'budget-blocks-repair',
+    text: `${name} has no vote, but its disruption budget allows no eviction while so many pods are unready. If you accept the risk, rollout deletes such pods instead, which needs the RBAC permission to delete pods.`,
+  };
+}
+
+function describeCause({ summary, cause, remedy }: DiagnosedProblem): string {
+  return `${summary} ${cause} ${remedy}`;
+}
+
+function checkStandalone(
+  { pods, discardData }: RolloutState,
+  selection: RolloutPodSelection,
+  [next]: readonly RolloutPod[],
+): Refusal | null {
+  const pod = pods
+    .filter((each) => each.lifecycle === 'present' && !isLeftOut(each, selection))
+    .find(
+      ({ standalone, name }) => standalone === 'confirmed' || (standalone && name === next?.name),
+    );
+  if (pod === undefined) return null;
+  const { name, standalone } = pod;
+  const finding =
+    standalone === 'confirmed'
+      ? `${name} runs standalone, so it accepts writes that the other members never see.`
+      : `${name} may run standalone, because it listens for clients but not for the other members. Its log shows whether it does.`;
+  return {
+    risk: 'ran-standalone',
+    text: `${finding} If it rejoined with that data, it would silently differ from them. First take ${name} out of the client Service, because it keeps accepting writes (quorum-probe explain ran-standalone shows how). Correct its member list, and check that the other members have a quorum and the data that you want to keep. Only then, in ${name}, ${discardData}. Then run kubectl delete pod ${quoteShellArgument(name)}, restore the client Service, and run rollout again.`,
+  };
+}
+
+function checkSplitBrain({ splitBrain }: RolloutState): Refusal | null {
+  if (splitBrain === null) return null;
+  const risk = splitBrain.code === 'split-brain' ? 'split-brain' : 'split-brain-risk';
+  return { risk, text: describeCause(splitBrain) };
+}
+
+/** A restart can make the diverged member the leader, which then copies its data to the others. */
+function checkDivergence(
+  state: RolloutState,
+  _: RolloutPodSelection,
+  pending: readonly RolloutPod[],
+): Refusal | null {
+  const { data } = state.facts;
+  if (data.kind !== 'diverged') return null;
+  const isRepair = pending.length > 0 && pending.every(({ name }) => data.minority.includes(name));
+  return isRepair ? null : { risk: 'data-diverged', text: describeRisk(state, 'data-diverged') };
+}
+
+/**
+ * Refuses a rollout that removes a voting member if a replaced pod would be unable to rejoin. That
+ * happens if the removed member is the leader, or if it would be restarted with a voter list that
+ * excludes it.
+ */
+function checkVoterRemoval(
+  { pods }: RolloutState,
+  { departing, only }: RolloutPodSelection,
+  pending: readonly RolloutPod[],
+): Refusal | null {
+  const leader = pods.find(({ name, isLeader }) => name === departing && isLeader);
+  if (pending.length > 0 && leader !== undefined) {
+    const text = `the departing member ${leader.name} is the leader, and members with the new voter list cannot follow it. Apply the previous manifest, run rollout with --restart --only ${quoteShellArgument(leader.name)}, and then apply the new manifest again`;
+    return { risk: null, text };
+  }
+  // An edited ConfigMap makes no pod outdated, so only the newest pod shows the new voter list.
+  const newVoters = pods
+    .toSorted((a, b) => b.createdMs - a.createdMs)
+    .find(({ isOutdated, voters }) => !isOutdated && voters !== null)?.voters;
+  const removed = pending.find(
+    ({ name, voters }) => voters?.includes(name) === true && newVoters?.includes(name) === false,
+  );
+  if (removed === undefined || only !== null) return null;
+  const text = `${removed.name} is not a voter in the new configuration. Add --departing ${quoteShellArgument(removed.name)} to keep it running until the other members have the new voter list`;
+  return { risk: null, text };
+}
+
+function checkImagePull(
+  { pods }: RolloutState,
+  selection: RolloutPodSelection,
+  pending: readonly RolloutPod[],
+): Refusal | null {
+  const pod = pods.find(
+    (each) =>
+      each.imageError !== null &&
+      !each.isOutdated &&
+      !pending.includes(each) &&
+      !isLeftOut(each, selection),
+  );
+  if (pod === undefined) return null;
+  return {
+    risk: 'image-pull-failed',
+    text: `${pod.name} cannot pull an image of the new revision (${pod.imageError}). Correct the image or its pull secret in the template, or in the admission policy that adds the container, and run rollout again.`,
+  };
+}
+
+function checkUnknownPorts(
+  { pods }: RolloutState,
+  _: RolloutPodSelection,
+  pending: readonly RolloutPod[],
+): Refusal | null {
+  const names = pods.filter((pod) => pod.usesUnknownPorts).map(({ name }) => name);
+  if (pending.length === 0 || names.length === 0 || pods.some(({ serving }) => serving))
+    return null;
+  const finding =
+    pods.length === 1
+      ? `The server in ${joinWithAnd(names)} does not listen on the expected ports, but may work on other ports.`
+      : `The servers in ${joinWithAnd(names)} are connected to each other, but do not listen on the expected ports. They may be a working quorum on other ports.`;
+  return {
+    risk: 'unknown-ports',
+    text: `${finding} Name those ports with --ports.`,
+    // A server that is starting can connect to its peers before it opens its client port.
+    condition: `the expected ports of ${joinWithAnd(names)} are not open yet`,
+  };
+}
+
+function checkPeerPorts(
+  { causes }: RolloutState,
+  _: RolloutPodSelection,
+  [next]: readonly RolloutPod[],
+): Refusal | null {
+  const cause = causes.find(({ code }) => code === 'peer-ports-changed');
+  return cause === undefined || !next?.hasOtherPeerPorts || next.vote === 'none'
+    ? null
+    : { risk: 'peer-ports-changed', text: describeCause(cause) };
+}
+
+function checkSkippedPods(
+  state: RolloutState,
+  { skip }: RolloutPodSelection,
+  [next]: readonly RolloutPod[],
+): Refusal | null {
+  const blocker = next && findCreationBlocker(state, next);
+  if (blocker === undefined || !skip.includes(blocker.name)) return null;
+  return {
+    risk: null,
+    text: `the controller would not recreate ${next?.name}, because the StatefulSet is OrderedReady and the skipped pod ${blocker.name} is not ready. Repair ${blocker.name} first, or use --only for the pods with lower ordinals`,
+  };
+}
+
+function checkBudget(
+  { pods, budgets }: RolloutState,
+  { skip }: RolloutPodSelection,
+  [next]: readonly RolloutPod[],
+): Refusal | null {
+  const [budget, second] = budgets ?? [];
+  if (budget === undefined || !next?.isReady) return null;
+  const risk = 'budget-blocks-eviction';
+  if (second !== undefined) {
+    return {
+      risk,
+      text: `The disruption budgets ${budget.name} and ${second.name} both select these pods, and Kubernetes evicts no pod that has two. Delete one of them.`,
+    };
+  }
+  const skipped = pods.filter(({ name, isReady }) => skip.includes(name) && !isReady).length;
+  if (budget.evictable > skipped) return null;
+  const condition =
+    skipped === 0 ? 'even if all pods are ready' : 'while the skipped pods are unready';
+  return {
+    risk,
+    text: `The disruption budget ${budget.name} (${budget.limit}) allows no eviction ${condition}. Set its maxUnavailable to ${skipped + 1} for the rollout, and remove any minAvailable.`,
+  };
+}

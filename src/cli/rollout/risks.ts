@@ -1,0 +1,25 @@
+/** Interprets `--accept-risk`, and offers it in messages. */
+import type { RolloutRisk } from '../../model/rollout-risks.ts';
+import type { RolloutSettings } from './settings.ts';
+
+export type RiskAcceptance = Pick<RolloutSettings, 'acceptedRisks'>;
+
+/** What a person may lose by accepting a risk whose message does not say so itself. */
+const COSTS: Readonly<Partial<Record<RolloutRisk, string>>> = {
+  'status-unreadable': 'stop a member while another one is still syncing',
+  'data-copy-missing': 'make data unavailable or lose it',
+  'primary-not-moved': "lose all of a primary's data",
+  'sidecar-objects': 'cost the quorum, because it skips all checks of the sidecars',
+};
+
+/** Each code accepts only its own risk. A check or a refusal without a risk cannot be overridden. */
+export function isAccepted({ acceptedRisks }: RiskAcceptance, risk: RolloutRisk | null): boolean {
+  return risk !== null && acceptedRisks.includes(risk);
+}
+
+/** Returns a phrase that starts with a verb, and that belongs at the end of a message. */
+export function offerRisks(...risks: readonly RolloutRisk[]): string {
+  const distinct = [...new Set(risks)];
+  const costs = distinct.flatMap((risk) => COSTS[risk] ?? []);
+  return `add --accept-risk=${distinct.join(',')}${costs.length === 0 ? '' : ` (which can ${costs.join(', and can ')})`}`;
+}

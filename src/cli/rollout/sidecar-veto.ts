@@ -1,0 +1,151 @@
+/**
+ * Asks a pod's sidecar for its checks of a stop. Only the sidecar can test the other voters' election
+ * ports, see the voters of other StatefulSets, and watch the ensemble between two inspections.
+ */
+import * as z from 'zod';
+import { sendHttpGetWithLimits } from '../../collectors/bounded-get.ts';
+import { ROLLOUT_RISKS } from '../../model/rollout-risks.ts';
+import { CHECK_RESULTS, leaveCheckUnknown, type StopCheck } from '../../model/stop-checks.ts';
+import { sanitizeLine } from '../../util/terminal.ts';
+import { findQuorumProbeSidecar } from '../inspection/collect/detect-profile.ts';
+import { withPortForward } from '../inspection/collect/query-pod.ts';
+import { sendWithTlsFallback } from '../inspection/collect/query-sidecar.ts';
+import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
+import { isForbiddenReason, type Kubectl } from '../kubernetes/kubectl.ts';
+import type { PodObject } from '../kubernetes/objects.ts';
+import { summarizeContainer } from '../kubernetes/pods.ts';
+
+export interface SidecarAnswer {
+  /** A later release may add checks, so their names are not limited. */
+  readonly checks: readonly StopCheck<string>[];
+  /**
+   * False while a rollout adds, removes or secures the sidecars. A sidecar then misses the reports of
+   * members that work.
+   */
+  readonly arePeersAlike: boolean;
+  /** True if the sidecar has been given a login or TLS settings for its server. */
+  readonly hasCredentials: boolean;
+}
+
+/** The name of the one check that stands for an answer without a list of checks, or for no answer. */
+export const WHOLE_ANSWER = 'sidecar';
+
+/** The request has no `wait` parameter, so it announces nothing. The test of the ports takes a second. */
+const REQUEST = {
+  host: '127.0.0.1',
+  path: '/stop-allowed?format=json',
+  timeoutMs: 5_000,
+  maxBytes: 65_536,
+  acceptedStatus: 503,
+};
+
+/** Resolves to null if the pod has no sidecar. `hasReported` is true if this rollout has read its report. */
+export async function askSidecarAboutStop(
+  kubectl: Kubectl,
+  { located, parsed, steadyMembers }: EnsembleInspectionResult,
+  { name: podName, hasReported }: { readonly name: string; readonly hasReported: boolean },
+): Promise<SidecarAnswer | null> {
+  const sidecars = located.pods.map((pod) => ({
+    pod,
+    name: pod.metadata.name,
+    sidecar: findQuorumProbeSidecar(pod, parsed.settings.profile),
+    isReadable: parsed.members.some(
+      ({ name, probe }) => name === pod.metadata.name && probe !== null,
+    ),
+  }));
+  const own = sidecars.find(({ name }) => name === podName);
+  if (!own?.sidecar) return null;
+  const { container, port } = own.sidecar;
+  const status = [
+    ...(own.pod.status.containerStatuses ?? []),
+    ...(own.pod.status.initContainerStatuses ?? []),
+  ].find(({ name }) => name === container.name);
+  const isDown = status?.state?.waiting !== undefined || status?.state?.terminated !== undefined;
+  return {
+    checks: isDown
+      ? [describeMissingAnswer('its container is not running', false)]
+      : await requestChecks(kubectl, own.pod, port, hasReported),
+    arePeersAlike: sidecars
+      .filter(({ name }) => steadyMembers.includes(name))
+      .every((other) => other.sidecar?.port === port && other.isReadable === own.isReadable),
+    hasCredentials: /server[-_]client[-_]config/i.test(summarizeContainer(container).text),
+  };
+}
+
+async function requestChecks(
+  kubectl: Kubectl,
+  pod: PodObject,
+  port: number,
+  hasReported: boolean,
+): Promise<StopCheck<string>[]> {
+  const forwarded = await withPortForward({ kubectl, pod }, port, (localPort) =>
+    sendWithTlsFallback((client) =>
+      sendHttpGetWithLimits({ ...REQUEST, port: localPort, ...(client && { client }) }),
+    ),
+  );
+  if ('error' in forwarded)
+    return [describeMissingAnswer(forwarded.error, !isForbiddenReason(forwarded.error))];
+  const { response, usesTls } = forwarded.response;
+  if (response.kind === 'body') return parseSidecarChecks(response.text);
+  // A sidecar that rejects every request of this command wants a password or a certificate, or does
+  // not listen on the address that a port-forward uses.
+  const isLate = response.kind === 'timeout' || response.kind === 'not-asked';
+  const wantsLogin = response.kind === 'http-error' && [401, 403].includes(response.status);
+  return [
+    describeMissingAnswer(response.reason, isLate || (hasReported && !wantsLogin && !usesTls)),
+  ];
+}
+
+function describeMissingAnswer(reason: string, mayAnswerLater: boolean): StopCheck<string> {
+  const outcome = leaveCheckUnknown(
+    mayAnswerLater ? 'pending' : 'not-covered',
+    `the sidecar cannot be asked (${reason})`,
+  );
+  return { name: WHOLE_ANSWER, ...outcome };
+}
+
+const text = z.string().transform((value) => sanitizeLine(value));
+
+/** A value that this release does not know must not count as a pass. */
+const answerSchema = z.looseObject({
+  result: z.string(),
+  safe: z.boolean().catch(false),
+  reason: text,
+  checks: z
+    .array(
+      z.looseObject({
+        name: text,
+        result: z.enum(CHECK_RESULTS).catch('unknown'),
+        reason: text,
+        risk: z.enum(ROLLOUT_RISKS).nullable().catch(null),
+      }),
+    )
+    .catch([]),
+  notCovered: z.array(z.string()).catch([]),
+});
+
+/** The first releases answer with a line of text, and later ones with JSON that lists no checks. */
+export function parseSidecarChecks(body: string): StopCheck<string>[] {
+  const answer = answerSchema.safeParse(decodeAnswer(body)).data;
+  if (answer === undefined) return [describeMissingAnswer('its answer is not understood', true)];
+  const { result, safe, reason, checks, notCovered } = answer;
+  if (checks.length === 0) {
+    const allowed = safe ? 'passed' : 'not-covered';
+    return [
+      { name: WHOLE_ANSWER, kind: result === 'allowed' ? allowed : 'failed', reason, risk: null },
+    ];
+  }
+  return checks.map(({ result: known, ...check }) => {
+    const unknown = notCovered.includes(check.name) ? 'not-covered' : 'pending';
+    return { ...check, kind: known === 'unknown' ? unknown : known };
+  });
+}
+
+function decodeAnswer(body: string): unknown {
+  const [, result, reason] = /^(allowed|held): (.*)/.exec(body) ?? [];
+  try {
+    return result === undefined ? JSON.parse(body) : { result, reason };
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,259 @@
+/**
+ * Combines the status of a StatefulSet and its pods with each member's quorum state. The `rollout`
+ * command chooses the next pod to evict from the result.
+ */
+
+import { UsageError } from '../../config/usage-error.ts';
+import type { RolloutRisk } from '../../model/rollout-risks.ts';
+import type { StopFacts } from '../../quorum/stop/stop-facts.ts';
+import { sanitizeLine } from '../../util/terminal.ts';
+import type { DiagnosedProblem } from '../inspection/analyze/schema.ts';
+import type { SummaryParts } from '../inspection/analyze/summary.ts';
+import type { EnsembleKubernetesObjects } from '../inspection/collect/locate.ts';
+import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
+import {
+  computeEvictionAllowance,
+  findBudgetsOfPod,
+  formatBudgetLimit,
+} from '../kubernetes/disruption-budget.ts';
+import { isManagedByFlux } from '../kubernetes/field-manager.ts';
+import type {
+  DisruptionBudgetObject,
+  PodObject,
+  StatefulSetObject,
+} from '../kubernetes/objects.ts';
+import { isQuorumProbeContainer, listLongRunningContainers } from '../kubernetes/pods.ts';
+import { type EnsemblePods, isPodOutdated } from '../kubernetes/stateful-set.ts';
+import { hasMesh } from './evidence.ts';
+import { describeRolloutMembers, type RolloutMember } from './member-status.ts';
+import type { RolloutMemory } from './memory.ts';
+import { type RolloutRecord, readRolloutRecord } from './record.ts';
+
+interface PodStatus {
+  readonly uid: string;
+  readonly lifecycle: 'present' | 'terminating' | 'missing';
+  /** True if the pod's ordinal is outside the StatefulSet's range, as during a scale-down. */
+  readonly isSurplus: boolean;
+  readonly isOutdated: boolean;
+  readonly hasSidecar: boolean;
+  /** True if the pod was created before the latest restart began. It is then outdated too. */
+  readonly awaitsRestart: boolean;
+  readonly isReady: boolean;
+  /** When the API server created the pod, or 0 if that is unknown. */
+  readonly createdMs: number;
+  /** Why the kubelet has failed repeatedly to pull one of the pod's images, or null. */
+  readonly imageError: string | null;
+  /** The FailedCreate event that explains why the pod is missing, or null. */
+  readonly creationError: string | null;
+}
+
+export type RolloutPod = PodStatus & RolloutMember;
+
+/** A PodDisruptionBudget that selects the pods. */
+interface Budget {
+  readonly name: string;
+  /** The budget's setting, such as `maxUnavailable: 1`. */
+  readonly limit: string;
+  /** The most pods that it can allow to be evicted if all are ready. */
+  readonly evictable: number;
+}
+
+/** The namespace's budgets, and the ensemble's pods at the time at which the budgets were read. */
+export interface BudgetSnapshot {
+  readonly objects: readonly DisruptionBudgetObject[];
+  readonly ensemble: EnsemblePods;
+}
+
+export interface RolloutState {
+  readonly namespace: string;
+  /** The pods in ordinal order, including those that the controller has yet to create. */
+  readonly pods: readonly RolloutPod[];
+  readonly facts: StopFacts;
+  /** The revision of the current pod template. */
+  readonly revision: string;
+  readonly record: RolloutRecord | null;
+  /** Null if the budgets cannot be read. */
+  readonly budgets: readonly Budget[] | null;
+  readonly isOnDelete: boolean;
+  /** True if the controller has not finished rolling out the current pod template. */
+  readonly isUpdatePending: boolean;
+  readonly isManagedByFlux: boolean;
+  readonly isOrdered: boolean;
+  /** False until the StatefulSet's status reflects its latest spec. */
+  readonly isObserved: boolean;
+  /** True if every ready pod has been ready for `minReadySeconds`. */
+  readonly areReadyPodsAvailable: boolean;
+  /**
+   * False if the rollout relies on the TCP connections alone for any member, and so cannot distinguish
+   * one that is still syncing from a working one.
+   */
+  readonly hasServerStatus: boolean;
+  readonly hasMesh: boolean;
+  /** A split brain or the risk of one. */
+  readonly splitBrain: DiagnosedProblem | null;
+  /** The problems that `diagnose` would print. They explain refusals and warnings. */
+  readonly causes: readonly DiagnosedProblem[];
+  /** How to move a member's data aside, as a phrase that starts with a verb. */
+  readonly discardData: string;
+  /** The profile's sentences about what the rollout cannot check. Each is null if it does not apply. */
+  readonly advice: {
+    readonly withoutStatus: string | null;
+    readonly uncheckedData: string | null;
+  };
+  /** The title of the system, if `rollout` has not been tested with it under writes. */
+  readonly untestedSystem: string | null;
+  readonly summary: string;
+  readonly summaryParts: SummaryParts;
+  /**
+   * A snapshot of the StatefulSet's generation and the pods' UIDs, readiness and restart counts.
+   * The rollout compares it again just before an eviction to detect that this state is stale.
+   */
+  readonly fingerprint: string;
+}
+
+export const RESTARTED_AT_ANNOTATION = 'kubectl.kubernetes.io/restartedAt';
+
+/** The first failed pull gives `ErrImagePull`, which is not listed because a retry may succeed. */
+const LASTING_IMAGE_ERRORS = ['ImagePullBackOff', 'InvalidImageName', 'ErrImageNeverPull'];
+
+interface RolloutContext {
+  /** What this rollout has learned so far, including from the current inspection. */
+  readonly memory: RolloutMemory;
+  readonly acceptedRisks: readonly RolloutRisk[];
+  readonly budgets: BudgetSnapshot | null;
+  /** The UIDs of the pods that a restart replaces without a change of the template. */
+  readonly restartUids: readonly string[];
+  /** Why the controller cannot create the missing pods, by pod name. */
+  readonly creationErrors: ReadonlyMap<string, string | null>;
+}
+
+/** Builds the state from which the rollout chooses the next pod to evict. */
+export function buildRolloutState(
+  inspection: EnsembleInspectionResult,
+  { memory, acceptedRisks, budgets, restartUids, creationErrors }: RolloutContext,
+): RolloutState {
+  const { located, diagnosis, parsed, splitBrain } = inspection;
+  const { set, namespace } = located;
+  if (set === null || namespace === null) {
+    throw new UsageError(
+      `cannot read ${diagnosis.target}; request the RBAC permission to get statefulsets`,
+    );
+  }
+  const { spec, status, metadata } = set;
+  const { advice, title, rolloutCheckedAgainst } = parsed.settings.profile;
+  const { facts, members } = describeRolloutMembers(inspection, memory, { acceptedRisks });
+  const pods = members.map((member) => {
+    const pod = located.pods.find((each) => each.metadata.name === member.name);
+    const podStatus = readPodStatus(member.name, pod, set, creationErrors);
+    const isMarked = pod !== undefined && restartUids.includes(podStatus.uid);
+    return { ...member, ...podStatus, ...(isMarked && { isOutdated: true, awaitsRestart: true }) };
+  });
+  // A server that is down may hold the clients' data too.
+  const mayHoldData = facts.clientData !== 'absent' || pods.some(({ running }) => running !== true);
+  return {
+    namespace,
+    pods,
+    facts,
+    revision: status?.updateRevision ?? '',
+    record: readRolloutRecord(set),
+    budgets:
+      budgets &&
+      findBudgetsOfPod(budgets.objects, located.pods[0]).map((budget) => ({
+        name: budget.metadata.name,
+        limit: formatBudgetLimit(budget),
+        evictable: computeEvictionAllowance(budget, budgets.ensemble).max,
+      })),
+    isOnDelete: spec.updateStrategy?.type === 'OnDelete',
+    // Until the controller has recorded the end of an update, it can recreate a pod from the old template.
+    isUpdatePending:
+      located.pods.some((pod) => isPodOutdated(pod, set)) ||
+      (status?.currentRevision ?? status?.updateRevision) !== status?.updateRevision,
+    isManagedByFlux: isManagedByFlux(set),
+    isOrdered: spec.podManagementPolicy !== 'Parallel',
+    isObserved: (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0),
+    // The controller's `availableReplicas` shows whether `minReadySeconds` has passed. Timestamps
+    // are not compared, because this machine's clock may differ from those of the nodes.
+    areReadyPodsAvailable:
+      (spec.minReadySeconds ?? 0) === 0 ||
+      (status?.availableReplicas ?? 0) >= pods.filter(({ isReady }) => isReady).length,
+    hasServerStatus:
+      facts.requirements.needsStatus &&
+      pods.every(
+        ({ confirmation, status: own }) => confirmation !== 'not-asked' && !own?.areVotesUnread,
+      ),
+    hasMesh: hasMesh(inspection),
+    splitBrain,
+    causes: diagnosis.causes,
+    discardData: advice.discardData ?? 'move its data to a backup folder',
+    advice: {
+      withoutStatus: advice.rolloutWithoutStatus ?? null,
+      uncheckedData: mayHoldData ? (advice.rolloutWithClientData ?? null) : null,
+    },
+    untestedSystem: rolloutCheckedAgainst ? null : title,
+    summary: diagnosis.summary,
+    summaryParts: inspection.summaryParts,
+    fingerprint: fingerprintStatefulSetAndPods(located),
+  };
+}
+
+/**
+ * Returns a value that changes if the StatefulSet's spec changes, if another rollout announces an
+ * eviction, or if a pod is replaced, restarts or changes readiness.
+ */
+export function fingerprintStatefulSetAndPods({ set, pods }: EnsembleKubernetesObjects): string {
+  const states = pods.map(({ metadata, status }) => [
+    metadata.uid,
+    metadata.deletionTimestamp,
+    status.containerStatuses?.map(({ ready, restartCount }) => [ready, restartCount]),
+  ]);
+  return JSON.stringify([set?.metadata.generation, readRolloutRecord(set), states]);
+}
+
+/** Returns the reason and message of a container whose image cannot be pulled, or null. */
+export function findImageError({ status }: PodObject): string | null {
+  const waiting = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]
+    .map(({ state }) => state?.waiting)
+    .find((state) => LASTING_IMAGE_ERRORS.includes(state?.reason ?? ''));
+  return waiting
+    ? sanitizeLine([waiting.reason, waiting.message].filter(Boolean).join(': '))
+    : null;
+}
+
+function readPodStatus(
+  name: string,
+  pod: PodObject | undefined,
+  set: StatefulSetObject,
+  creationErrors: RolloutContext['creationErrors'],
+): PodStatus {
+  if (pod === undefined) {
+    return {
+      uid: '',
+      lifecycle: 'missing',
+      isSurplus: false,
+      isOutdated: false,
+      hasSidecar: false,
+      awaitsRestart: false,
+      isReady: false,
+      createdMs: 0,
+      imageError: null,
+      creationError: creationErrors.get(name) ?? null,
+    };
+  }
+  const { spec } = set;
+  const { uid, creationTimestamp, deletionTimestamp, annotations } = pod.metadata;
+  const index = Number(name.split('-').at(-1)) - (spec.ordinals?.start ?? 0);
+  const restartedAt = spec.template?.metadata?.annotations?.[RESTARTED_AT_ANNOTATION];
+  return {
+    uid: uid ?? '',
+    lifecycle: deletionTimestamp ? 'terminating' : 'present',
+    isSurplus: index < 0 || index >= (spec.replicas ?? 1),
+    isOutdated: isPodOutdated(pod, set),
+    hasSidecar: listLongRunningContainers(pod).some(isQuorumProbeContainer),
+    awaitsRestart:
+      restartedAt !== undefined && annotations?.[RESTARTED_AT_ANNOTATION] !== restartedAt,
+    isReady: pod.status.conditions?.find(({ type }) => type === 'Ready')?.status === 'True',
+    createdMs: Date.parse(creationTimestamp ?? '') || 0,
+    imageError: findImageError(pod),
+    creationError: null,
+  };
+}

@@ -1,0 +1,40 @@
+/** The steps from which a rollout chooses. */
+import type { StopCheck } from '../../model/stop-checks.ts';
+import type { Refusal } from './refusals.ts';
+import type { RolloutPod } from './state.ts';
+
+export type RolloutStep =
+  | { readonly kind: 'done' }
+  /** `handover` is present if the rollout waits for a person to carry it out. */
+  | { readonly kind: 'wait'; readonly reason: string; readonly handover?: Handover }
+  | ({ readonly kind: 'refuse' } & Refusal)
+  | Eviction;
+
+export interface Eviction {
+  readonly kind: 'evict';
+  readonly pod: RolloutPod;
+  /**
+   * Describes a possibly transient condition on which the eviction depends, such as "db-0 is
+   * not in a quorum". The rollout evicts the pod only if the condition persists. `null` means
+   * that the pod can be evicted immediately.
+   */
+  readonly precondition: string | null;
+  /** The checks of the stop. Null for the repair of a member without a vote, which needs none. */
+  readonly checks: readonly StopCheck[] | null;
+  /** If present, the rollout only moves the role, and checks everything again before the eviction. */
+  readonly handover: Handover | null;
+}
+
+/** The move of a primary data server's role. The `partner` is the replica or the voter that carries it out. */
+export interface Handover {
+  readonly primary: RolloutPod;
+  readonly partner: RolloutPod;
+}
+
+export function wait(reason: string): RolloutStep {
+  return { kind: 'wait', reason };
+}
+
+export function refuse(refusal: Refusal): RolloutStep {
+  return { kind: 'refuse', ...refusal };
+}

@@ -1,0 +1,80 @@
+/** The warnings that `rollout` prints. None of them affects which pod is evicted, or when. */
+
+import { formatDuration } from '../../model/duration.ts';
+import { type CheckOutcome, joinReasons } from '../../model/stop-checks.ts';
+import { joinWithAnd } from '../../util/terminal.ts';
+import { isWarningOrCritical } from '../inspection/analyze/ranking.ts';
+import { joinSummary } from '../inspection/analyze/summary.ts';
+import type { RolloutPod, RolloutState } from './state.ts';
+
+const NO_BUDGET_WARNING =
+  'Warning: no PodDisruptionBudget covers these pods, so a node drain can evict a second member during the rollout. Create one with maxUnavailable: 1.';
+
+/** `stableMs` is how long the members must stay connected if their status is unknown. */
+export function listPlanWarnings(
+  state: RolloutState,
+  pending: readonly RolloutPod[],
+  stableMs: number,
+): string[] {
+  if (pending.length === 0) return [];
+  const { withoutStatus, uncheckedData } = state.advice;
+  const gaps = new Set(state.pods.flatMap(({ statusGap }) => statusGap ?? []));
+  const cause = [...gaps].join('; ') || 'the profile has no status request';
+  const noStatusWarning = `Warning: the status of the servers is not available (${cause}), so the rollout cannot detect members that are still syncing data. The members must stay connected for ${formatDuration(stableMs)} before each eviction. Set minReadySeconds if they need longer to sync.`;
+  return [
+    ...(state.hasServerStatus ? [] : [[noStatusWarning, withoutStatus ?? []].flat().join(' ')]),
+    ...(uncheckedData === null ? [] : [`Warning: ${uncheckedData}`]),
+    ...(state.untestedSystem === null
+      ? []
+      : [`Warning: rollout has not been tested with ${state.untestedSystem} while clients write.`]),
+    ...(state.budgets?.length === 0 ? [NO_BUDGET_WARNING] : []),
+    ...pending.flatMap((pod) => warnAboutSlowElection(state, pod) ?? []),
+  ];
+}
+
+/** Returns a warning if the pod is the leader and the mesh would delay the next election. */
+export function warnAboutSlowElection({ causes }: RolloutState, pod: RolloutPod): string | null {
+  if (!pod.isLeader || !causes.some(({ code }) => code === 'slow-elections')) return null;
+  return `Warning: evicting the leader ${pod.name} can stop writes for 20 to 60 s, because the mesh proxies do not retry connections to a new leader (slow-elections). Run quorum-probe explain slow-elections for the remedy.`;
+}
+
+/** An admission policy fails open, so only a new pod itself shows whether it has got the sidecar. */
+export function describeSidecarsOfNewPods(first: RolloutState, { pods }: RolloutState): string[] {
+  return pods
+    .filter(
+      ({ uid, lifecycle }) => lifecycle === 'present' && !first.pods.some((old) => old.uid === uid),
+    )
+    .map(({ name, hasSidecar }) => `The new ${name} has ${hasSidecar ? 'the' : 'no'} sidecar`);
+}
+
+export function warnAboutMixedSidecars({ pods }: RolloutState): string | null {
+  const names = pods.filter(({ hasSidecar }) => hasSidecar).map(({ name }) => name);
+  return names.length === 0 || names.length === pods.length
+    ? null
+    : `Warning: the sidecar runs only in ${joinWithAnd(names)}. If an admission policy adds it, check that policy, and replace the pods that differ with --restart --only.`;
+}
+
+export function warnAboutUncheckedStop(unchecked: readonly CheckOutcome[]): string | null {
+  return unchecked.length === 0 ? null : `Not checked: ${joinReasons(unchecked)}.`;
+}
+
+/**
+ * Describes the end of a rollout. The summary of a diagnosis ends with its main problems, which
+ * would contradict "complete" in the same sentence, so they become separate warnings.
+ */
+export function describeCompletion({ summaryParts, causes }: RolloutState): string[] {
+  const headlines = causes
+    .filter(isWarningOrCritical)
+    .filter(
+      ({ code, headline }) =>
+        code === 'reported-broken' || summaryParts.headlines.includes(headline),
+    )
+    .map(({ headline }) => headline);
+  const quorum = joinSummary({ ...summaryParts, headlines: [] });
+  return [
+    `The rollout is complete: ${quorum}`,
+    ...headlines.map(
+      (headline) => `Warning: ${headline.replace(/\.$/, '')}. Run diagnose for the details.`,
+    ),
+  ];
+}

@@ -1,0 +1,196 @@
+// Build d385f92e saved most of these folders on a real Kubernetes node.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import {
+  createDiagnosedProblem,
+  evaluateMemberQuorumState,
+} from '../../../../src/cli/inspection/analyze/evaluate-member.ts';
+import { putFailingMemberFirst } from '../../../../src/cli/inspection/analyze/verify-causes.ts';
+import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
+import { loadCollectedData } from '../../../../src/cli/inspection/collect/folder.ts';
+import { analyzeCollectedData } from '../../../../src/cli/inspection/inspect.ts';
+import { describeRolloutMembers } from '../../../../src/cli/rollout/member-status.ts';
+import { EMPTY_ROLLOUT_MEMORY, rememberInspection } from '../../../../src/cli/rollout/memory.ts';
+import { zookeeper } from '../../../../src/profiles/zookeeper.ts';
+import { ADDRESSES } from '../../../commands/scan/captures.ts';
+import {
+  pod as createPod,
+  createTempFolder,
+  diagnoseAsJson,
+  loadCapturedCluster,
+} from '../fake-cluster.ts';
+
+const NO_OVERRIDES = {
+  profile: null,
+  auto: false,
+  ports: null,
+  members: null,
+  observers: [],
+  size: null,
+  mesh: 'auto',
+} as const;
+
+async function analyzeSaved(t: TestContext, name: string, edit = (pod: CollectedPod) => pod) {
+  const folder = createTempFolder(t);
+  execFileSync('tar', [
+    '-xzf',
+    join(import.meta.dirname, `../../../fixtures/saved/${name}.tar.gz`),
+    '-C',
+    folder,
+  ]);
+  const saved = await loadCollectedData(folder);
+  const collection = { ...saved, pods: saved.pods.map(edit) };
+  const located = {
+    set: null,
+    pods: [],
+    names: [],
+    surplus: [],
+    configMaps: [],
+    namespace: null,
+    size: saved.size,
+    gaps: [],
+  };
+  return { located, collection, ...analyzeCollectedData(collection, NO_OVERRIDES) };
+}
+
+for (const [name, expected, wrong] of [
+  [
+    'swapped-ports-configmap',
+    /ports of zk-0 are swapped.*zk-1 and zk-2 will change/,
+    /closed on zk-2/,
+  ],
+  ['swapped-ports', /ports of zk-2 seem to be swapped$/, /is the leader but|names-of-no-pod/],
+  [
+    'observer-same-service',
+    /seem to be in the quorum.*run diagnose again$/,
+    /server-unresponsive|names-of-no-pod/,
+  ],
+  ['observer-set-own', /zk-0, zk-1 and zk-2 are not among the inspected pods; select/, /critical/],
+  ['socks-proxy', /zk-2/, /quorumListenOnAllIPs/],
+  ['different-server-list', /list of zk-2 differs/, /restart only|members-unresolved/],
+] as const) {
+  test(`the diagnosis of ${name} claims only what the facts support`, async (t) => {
+    const { diagnosis } = await analyzeSaved(t, name);
+    assert.match(diagnosis.summary, expected);
+    assert.doesNotMatch(JSON.stringify(diagnosis.causes), wrong);
+  });
+}
+
+for (const { readMs, health, serving } of [
+  { readMs: 5_000, health: 'unknown', serving: null },
+  { readMs: 300, health: 'not-healthy', serving: false },
+]) {
+  test(`a status timeout gives the result ${health} if kubectl exec takes ${readMs} ms`, async (t) => {
+    const inspection = await analyzeSaved(t, 'observer-same-service', (pod) => {
+      const readAt = (startMs: number) => ({ ...pod.reads[0], startMs, endMs: startMs + readMs });
+      return { ...pod, reads: [readAt(0), readAt(8_000)] };
+    });
+    assert.equal(inspection.diagnosis.health, health);
+    const memory = rememberInspection(EMPTY_ROLLOUT_MEMORY, inspection, 0);
+    for (const risks of [[], ['status-unreadable']] as const) {
+      const leader = describeRolloutMembers(inspection, memory, { acceptedRisks: risks })
+        .members[2];
+      assert.deepEqual([leader?.vote, leader?.isAbsenceConfirmed], ['guessed', false]);
+      assert.equal(leader?.serving, serving);
+    }
+  });
+}
+
+test('a rollout sees which members would change their ports after a swap', async (t) => {
+  const inspection = await analyzeSaved(t, 'swapped-ports-configmap');
+  const memory = rememberInspection(EMPTY_ROLLOUT_MEMORY, inspection, 0);
+  assert.deepEqual(
+    describeRolloutMembers(inspection, memory, { acceptedRisks: [] }).members.map((one) => [
+      one.vote,
+      one.hasOtherPeerPorts,
+    ]),
+    [
+      ['none', false],
+      ['confirmed', true],
+      ['confirmed', true],
+    ],
+  );
+});
+
+function addLoggedError(pod: CollectedPod, code: string): CollectedPod {
+  const signature = zookeeper.logs?.signatures.find((one) => one.code === code);
+  assert.ok(signature);
+  return { ...pod, log: pod.log && { ...pod.log, match: { signature, lines: ['error'] } } };
+}
+
+test('a logged startup error is no cause if the server answers', async (t) => {
+  const { diagnosis } = await analyzeSaved(t, 'socks-proxy', (pod) =>
+    addLoggedError(pod, 'invalid-configuration'),
+  );
+  assert.equal(diagnosis.causes[0]?.code, 'no-quorum');
+});
+
+test('a suspected cause does not advise moving files', async (t) => {
+  const unread = { kind: 'failed', why: 'forbidden', reason: 'forbidden' } as const;
+  const { diagnosis } = await analyzeSaved(t, 'socks-proxy', (pod) => ({
+    ...addLoggedError(pod, 'corrupt-snapshot'),
+    server: null,
+    reads: [unread, unread],
+  }));
+  assert.match(diagnosis.causes[0]?.remedy ?? '', /^Restart no member.*explain corrupt-snapshot/);
+});
+
+test('a serving member comes first only with a cause of its own', async (t) => {
+  const { parsed } = await analyzeSaved(t, 'socks-proxy');
+  const members = parsed.members.map((one) => evaluateMemberQuorumState(one, parsed.settings));
+  const create = (code: string, name: string) =>
+    createDiagnosedProblem({
+      code,
+      members: [name],
+      headline: '',
+      summary: '',
+      cause: '',
+      remedy: '',
+      evidence: [],
+    });
+  const findFirst = (code: string) =>
+    putFailingMemberFirst([create(code, 'zk-0'), create('no-quorum', 'zk-2')], members)[0]?.code;
+  assert.equal(findFirst('peer-port-closed'), 'no-quorum');
+  assert.equal(findFirst('data-diverged'), 'data-diverged');
+});
+
+for (const [text, isReported] of [
+  ['s/2888:3888/3888:2888/', false],
+  ['observer-0.zookeeper-headless:2888', false],
+  ['observer-1.zookeeper-headless:2888', true],
+] as const) {
+  test(`${text} is ${isReported ? '' : 'not '}reported as the name of no pod`, async () => {
+    const cluster = loadCapturedCluster('none-basic', 'healthy', 'healthy');
+    const spec = { containers: [{ name: 'zookeeper', image: 'zookeeper:3.9', args: [text] }] };
+    const pods = ADDRESSES.slice(0, 3).map((address, at) =>
+      createPod(`zookeeper-${at}`, address, { spec }),
+    );
+    const endpointslices = [
+      {
+        kind: 'EndpointSlice',
+        metadata: { name: 'peers', labels: { 'kubernetes.io/service-name': 'zookeeper-headless' } },
+        endpoints: [{ addresses: ['10.96.9.9'], hostname: 'observer-0' }],
+      },
+    ];
+    const { codes } = await diagnoseAsJson({
+      ...cluster,
+      objects: { ...cluster.objects, pods, endpointslices },
+    });
+    assert.equal(codes.includes('names-of-no-pod'), isReported);
+  });
+}
+
+test('a rollout forgets an unconfirmed difference only once the data has been equal', async (t) => {
+  const inspection = await analyzeSaved(t, 'swapped-ports-configmap');
+  for (const [between, expected] of [
+    ['equal', 1],
+    ['not-comparable', 2],
+  ] as const) {
+    let memory = EMPTY_ROLLOUT_MEMORY;
+    for (const kind of ['pending', between, 'pending'] as const)
+      memory = rememberInspection(memory, { ...inspection, data: { kind } }, 0);
+    assert.equal(memory.dataDifferences, expected);
+  }
+});

@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { serveRedis } from '../../../collectors/server/fake-servers.ts';
+import { listens } from '../../../links/rows.ts';
+import { fileText } from '../../../sockets/kernel-text.ts';
+import { buildCluster, writeProcFolder } from '../../rollout/fake-rollout.ts';
+import { createTempFolder, runDiagnose, withObjects } from '../fake-cluster.ts';
+
+const PASSWORD = 'example-only';
+const SECRET = { kind: 'Secret', metadata: { name: 'db' }, data: { word: btoa(PASSWORD) } };
+
+async function diagnose(t: TestContext, secrets: readonly object[] | string, ...args: string[]) {
+  const commands: string[] = [];
+  const port = await serveRedis(t, (command) => {
+    commands.push(command);
+    return '-NOAUTH';
+  });
+  const env = [
+    { name: 'REDIS_PASSWORD', valueFrom: { secretKeyRef: { name: 'db', key: 'word' } } },
+  ];
+  const member = {
+    address: '10.96.6.10',
+    reads: [writeProcFolder(t, [fileText([listens('*:6379'), listens('*:16379')]), fileText([])])],
+    spec: { containers: [{ name: 'redis', image: 'redis-cluster:7', env }] },
+    forward: { 6379: { port } },
+  };
+  const cluster = withObjects(buildCluster({ listMembers: () => [member] }), { secrets });
+  return { ...(await runDiagnose(cluster, ['sts/zookeeper', ...args])), commands };
+}
+
+test('--pod-login sends the password to the server and nowhere else', async (t) => {
+  const folder = join(createTempFolder(t), 'saved');
+  const { commands, ...result } = await diagnose(t, [SECRET], '--pod-login', `--save=${folder}`);
+  assert.equal(commands[0], `AUTH ${PASSWORD}`);
+  const saved = readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'utf8'));
+  for (const secret of [PASSWORD, btoa(PASSWORD), btoa(`default:${PASSWORD}`)])
+    assert.ok(!JSON.stringify([result, saved]).includes(secret));
+});
+
+test('diagnose reads no Secret without --pod-login', async (t) => {
+  assert.doesNotMatch((await diagnose(t, [SECRET])).calls.join('\n'), /secrets/);
+});
+
+test('diagnose names a key that it cannot read, and continues without the login', async (t) => {
+  for (const [secrets, expected] of [
+    ['Error from server (Forbidden): secrets "db" is forbidden', /key word of Secret db.*RBAC/],
+    [[{ ...SECRET, data: {} }], /key word of Secret db: the key does not exist/],
+  ] as const) {
+    const { error, commands } = await diagnose(t, secrets, '--pod-login');
+    assert.match(error, expected);
+    assert.match(commands[0] ?? '', /^CLUSTER/);
+  }
+});

@@ -1,0 +1,39 @@
+import { groupOutputsByHost } from '../../../src/cli/listings/hosts.ts';
+import { parseSocketToolOutput } from '../../../src/cli/listings/listing.ts';
+import { buildHostSocketTable } from '../../../src/cli/listings/observe-listing.ts';
+import { COMPLETE_SOCKET_SCAN, type Socket } from '../../../src/model/socket.ts';
+import type { WatchedPorts } from '../../../src/sockets/table.ts';
+
+/** The combined sockets of all hosts in a listing. */
+export interface ParsedListing {
+  readonly sockets: readonly Socket[];
+  readonly duplicates: number;
+  readonly malformed: Readonly<Record<string, number>>;
+  readonly mayBeCut: boolean;
+  readonly wasSplit: boolean;
+  /** The name of each host, or `null` for an unnamed host. */
+  readonly hosts: readonly (string | null)[];
+}
+
+const NONE: WatchedPorts = { counted: [], peer: [], capture: [], markers: [] };
+
+export function read(text: string): ParsedListing {
+  const sections = parseSocketToolOutput(text);
+  const hosts = groupOutputsByHost(sections);
+  const malformed: Record<string, number> = {};
+  for (const host of hosts) {
+    for (const [reason, rows] of Object.entries(
+      buildHostSocketTable(host, NONE, COMPLETE_SOCKET_SCAN).malformed,
+    )) {
+      malformed[reason] = (malformed[reason] ?? 0) + rows;
+    }
+  }
+  return {
+    sockets: hosts.flatMap(({ sockets }) => sockets),
+    duplicates: hosts.reduce((sum, { duplicates }) => sum + duplicates, 0),
+    malformed,
+    mayBeCut: sections.some(({ truncatedPorts }) => truncatedPorts.size > 0),
+    wasSplit: hosts.some(({ wasSplit }) => wasSplit),
+    hosts: hosts.map(({ name }) => name),
+  };
+}

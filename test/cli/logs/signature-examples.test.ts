@@ -1,0 +1,136 @@
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import * as z from 'zod';
+import { explainLoggedError } from '../../../src/cli/inspection/analyze/explanations.ts';
+import { createLogScanner } from '../../../src/cli/logs/scanner.ts';
+import type { LogRules } from '../../../src/model/log-schema.ts';
+import { PROFILES } from '../../../src/profiles/index.ts';
+import {
+  createTempFolder,
+  LOG_FIXTURES,
+  readLogFixture,
+  runDiagnoseWith,
+} from '../inspection/fake-cluster.ts';
+import { EXAMPLES, SHARED_EXAMPLES } from './signature-examples.ts';
+
+function getRules(profile: string): LogRules {
+  const rules = PROFILES.get(profile)?.logs;
+  assert.ok(rules, profile);
+  return rules;
+}
+
+function findMatch(rules: LogRules, log: string) {
+  const scanner = createLogScanner(rules);
+  for (const line of log.split('\n')) scanner.push(line);
+  const { match, advisory } = scanner.getResult();
+  return match ?? advisory ?? null;
+}
+
+function takeFirstScreen(output: string): string {
+  return output.split('\n').slice(0, 12).join('\n');
+}
+
+test('the log rules of every profile have examples', () => {
+  const covered = Object.keys(EXAMPLES).map(getRules);
+  for (const { name, logs } of PROFILES.values()) {
+    assert.ok(logs === undefined || covered.includes(logs), name);
+  }
+});
+
+for (const [profile, examples] of Object.entries(EXAMPLES)) {
+  const rules = getRules(profile);
+  for (const signature of rules.signatures) {
+    const { code } = signature;
+    test(`${profile} ${code} matches its error and not a similar line, and its remedy fits the first screen`, async (t) => {
+      const example = [...examples, ...SHARED_EXAMPLES].find(([name]) => name === code);
+      assert.ok(example, 'add an entry to signature-examples.ts');
+      const [, negative, ...written] = example;
+      const positives = written.length > 0 ? written : [readLogFixture(code, profile)];
+      for (const log of positives) assert.equal(findMatch(rules, log)?.signature.code, code, log);
+      assert.notEqual(findMatch(rules, negative)?.signature.code, code);
+
+      const path = join(createTempFolder(t), 'log');
+      writeFileSync(path, positives[0] ?? '');
+      const { out } = await runDiagnoseWith(['--log', path, '--profile', profile]);
+      assert.ok(takeFirstScreen(out).replace(/\s+/g, ' ').includes(signature.remedy), out);
+    });
+  }
+}
+
+test('no signature matches any tail of the log of a healthy server', () => {
+  for (const profile of readdirSync(LOG_FIXTURES)) {
+    const rules = getRules(profile);
+    for (const file of readdirSync(join(LOG_FIXTURES, profile))) {
+      if (!file.startsWith('healthy')) continue;
+      // A user may pass any tail of the log, so the lines that show the join may be missing.
+      const lines = readLogFixture(file.replace(/\.txt$/, ''), profile).split('\n');
+      for (const start of lines.keys()) {
+        assert.equal(
+          findMatch(rules, lines.slice(start).join('\n')),
+          null,
+          `${profile}/${file}:${start}`,
+        );
+      }
+    }
+  }
+});
+
+test('a conflict that both sides log is suspected, and the remedy first finds the faulty side', () => {
+  const conflicts =
+    /^(?:cluster-id-mismatch|duplicate-myid|epoch-ahead-of-leader|removed-member-connects|peer-cluster-name-mismatch|address-already-in-ring|cookie-mismatch|cluster-membership-conflict|flow-mismatch)$/;
+  const signatures = Object.keys(EXAMPLES).flatMap((profile) => getRules(profile).signatures);
+  for (const signature of signatures.filter(({ code }) => conflicts.test(code))) {
+    const { certainty, remedy, code } = explainLoggedError('a-0', { signature, lines: [] }, true);
+    assert.equal(certainty, 'suspected', code);
+    assert.match(remedy.split(/\bmove\b/)[0] ?? '', /find the faulty side first/i, code);
+  }
+});
+
+test('standalone mode is a confirmed critical fault only for a server that has peers', () => {
+  const match = findMatch(getRules('zookeeper'), readLogFixture('standalone-mode'));
+  assert.ok(match);
+  const results = [
+    explainLoggedError('zk-0', match, true),
+    explainLoggedError('', match, false),
+    explainLoggedError('zk-0', match, false),
+  ];
+  assert.deepEqual(
+    results.map(({ severity, certainty }) => `${severity} ${certainty}`),
+    ['critical confirmed', 'warning suspected', 'warning suspected'],
+  );
+});
+
+test('a crash outranks standalone mode until the server has started successfully', () => {
+  const start = 'Reading configuration from: zoo.cfg\nrunning in standalone mode';
+  const crashLoop = `${start}\njava.net.BindException: Address already in use\n${start}`;
+  const findCode = (log: string) => findMatch(getRules('zookeeper'), log)?.signature.code;
+  assert.equal(findCode(crashLoop), 'port-in-use');
+  assert.equal(findCode(`${crashLoop}\nUsing checkIntervalMs=60000`), 'standalone-mode');
+});
+
+// These logs are modelled on public bug reports, and their expected results are model-labelled.
+const REPORTS = join(LOG_FIXTURES, '..', 'log-reports');
+const expectationSchema = z.object({
+  args: z.array(z.string()),
+  exit: z.number(),
+  first12: z.string(),
+  not: z.string(),
+});
+
+for (const name of readdirSync(REPORTS)) {
+  test(`--log explains the report ${name}`, async () => {
+    const expected = expectationSchema.parse(
+      JSON.parse(readFileSync(join(REPORTS, name, 'expect.json'), 'utf8')),
+    );
+    const { code, out } = await runDiagnoseWith([
+      '--log',
+      join(REPORTS, name, 'input.txt'),
+      ...expected.args,
+    ]);
+    assert.equal(code, expected.exit, out);
+    assert.match(takeFirstScreen(out), new RegExp(expected.first12, 'i'));
+    assert.doesNotMatch(takeFirstScreen(out), new RegExp(expected.not, 'i'));
+  });
+}

@@ -1,0 +1,136 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parse, parseAllDocuments } from 'yaml';
+import { formatMessages } from '../../../src/commands/inject/format-messages.ts';
+import { readFixture, runInject } from './fixtures.ts';
+
+const SET = readFixture('zookeeper/statefulset.yaml');
+const MONITORING = '{namespaceSelector: {matchLabels: {team: monitoring}}}';
+
+/** The spec of a NetworkPolicy, the directions in which it blocks peers, and whether it blocks scrapes. */
+const CASES: readonly (readonly [
+  spec: string,
+  directions: readonly string[],
+  blocksScrapes: boolean,
+])[] = [
+  ['podSelector: {}', ['Ingress'], true],
+  ['policyTypes: [Ingress, Egress]', ['Ingress', 'Egress'], true],
+  ['ingress: [{ports: [{port: 2181}, {port: 4888, protocol: UDP}]}]', ['Ingress'], true],
+  ['ingress: [{}], egress: [{ports: [{port: 53}]}]', ['Egress'], false],
+  [`ingress: [{from: [${MONITORING}]}]`, ['Ingress'], false],
+  [
+    'podSelector: {matchExpressions: [{key: app, operator: NotIn, values: [web]}]}',
+    ['Ingress'],
+    true,
+  ],
+  ['podSelector: {matchLabels: {app: web}}', [], false],
+  ['ingress: [{ports: [{port: 2000, endPort: 5000}]}]', [], false],
+  ['ingress: [{ports: [{port: quorum-probe}], from: [{podSelector: {}}]}]', [], false],
+];
+
+function listWarnings(text: string): string[] {
+  return runInject(text, '--gate').report.filter((line) => line.includes('NetworkPolicy'));
+}
+
+for (const [spec, directions, blocksScrapes] of CASES) {
+  test(`checks port 4888 against a NetworkPolicy with ${spec}`, () => {
+    const text = `${SET}---\napiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {name: a}\nspec: {${spec}}\n`;
+    const warnings = listWarnings(text).join('\n');
+    assert.equal(warnings.includes('Prometheus'), blocksScrapes);
+    const fix = /echo '(.*)'/.exec(warnings)?.[1] ?? '{}';
+    assert.deepEqual(JSON.parse(fix).spec?.policyTypes ?? [], directions);
+    assert.deepEqual(listWarnings(`${text}---\n${fix}`), []);
+  });
+}
+
+test("the ZooKeeper example's NetworkPolicy causes no warning", () => {
+  assert.deepEqual(listWarnings(`${SET}---\n${readFixture('zookeeper/networkpolicy.yaml')}`), []);
+});
+
+const MEMBERS = `apiVersion: v1
+kind: Service
+metadata: {name: zk}
+spec: {clusterIP: None, selector: {app: zk}}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: zk}
+spec:
+  replicas: 3
+  serviceName: zk
+  podManagementPolicy: Parallel
+  selector: {matchLabels: {app: zk}}
+  template:
+    metadata: {labels: {app: zk}}
+    spec:
+      containers: [{name: zk, image: zookeeper, readinessProbe: {exec: {command: [ruok]}}}]
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: zk
+spec:
+  podSelector: {matchLabels: {app: zk}}
+  policyTypes: [Ingress, Egress]
+`;
+const MONITOR = ['--statefulset=zk', '--ask=server,peers'];
+
+function parseObjects(text: string) {
+  return parseAllDocuments(text).map((document) => document.toJS());
+}
+
+for (const rules of [
+  '',
+  '  ingress: []\n  egress:\n',
+  '  ingress:\n  # Clients\n  - ports:\n    - port: 2181\n  egress: [{ports: [{port: 53}]}]\n',
+  '  ingress: &rules\n    - ports: [{port: 2888}]\n  egress: *rules\n',
+]) {
+  test(`opens and closes the path between the sidecars in ${JSON.stringify(rules)}`, () => {
+    const input = MEMBERS + rules;
+    const { text, report } = runInject(input, ...MONITOR);
+    const before = parseObjects(input)[2].spec;
+    const peers = [{ podSelector: before.podSelector }];
+    const ports = [{ port: 4888, protocol: 'TCP' }];
+    assert.deepEqual(parseObjects(text)[2].spec, {
+      ...before,
+      ingress: [...(before.ingress ?? []), { from: peers, ports }],
+      egress: [...(before.egress ?? []), { to: peers, ports }],
+    });
+    assert.match(report.join('\n'), /Prometheus/);
+    assert.doesNotMatch(report.join('\n'), /cannot query/);
+    assert.equal(runInject(text, ...MONITOR).text, text);
+    assert.equal(runInject(text).text, runInject(input).text);
+    assert.equal(runInject(text, '--remove').text, input);
+  });
+}
+
+test('--remove keeps a rule that the user added later, also in a List', () => {
+  const items = parseObjects(runInject(MEMBERS, ...MONITOR).text);
+  const own = { ports: [{ port: 2181 }] };
+  items[2].spec.ingress.push(own);
+  const { text } = runInject(JSON.stringify({ kind: 'List', items }), '--remove');
+  assert.deepEqual(parse(text).items[2].spec.ingress, [own]);
+});
+
+test('an ordinary chart needs fewer than ten lines of messages', () => {
+  const chart = `${MEMBERS.replace('None,', 'None, publishNotReadyAddresses: true,').replace('zookeeper,', 'zookeeper, ports: [{name: client, containerPort: 2181}],')}---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: zk}
+spec: {maxUnavailable: 1, selector: {matchLabels: {app: zk}}}
+`;
+  const { messages } = runInject(chart, ...MONITOR, '--on-delete', '--image=example.com/probe:1');
+  const output = formatMessages(messages, 100);
+  assert.ok(output.trimEnd().split('\n').length < 10, output);
+});
+
+test('monitoring changes no Service, immutable field or readiness check', () => {
+  const [service, { spec: before }] = parseObjects(MEMBERS);
+  const [output, { spec }] = parseObjects(runInject(MEMBERS, ...MONITOR, '--on-delete').text);
+  const { template, updateStrategy } = spec;
+  assert.deepEqual(output, service);
+  assert.deepEqual(spec, { ...before, template, updateStrategy });
+  assert.deepEqual(template.spec.containers[0], before.template.spec.containers[0]);
+  assert.equal(template.spec.containers[1].readinessProbe, undefined);
+  assert.deepEqual(parseObjects(runInject(MEMBERS, ...MONITOR).text)[1].spec.template, template);
+});

@@ -1,0 +1,99 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { readServerSettings } from '../../../src/cli/kubernetes/server-settings.ts';
+import { readDeclaredVoters, readDeclaredWeights } from '../../../src/profiles/from-settings.ts';
+import { runInject } from './fixtures.ts';
+
+function inject(image: string, args: readonly string[], ...options: string[]): string {
+  const set = {
+    apiVersion: 'apps/v1',
+    kind: 'StatefulSet',
+    metadata: { name: 'db' },
+    spec: {
+      replicas: 3,
+      serviceName: 'db',
+      template: { spec: { containers: [{ name: 'server', image, args }] } },
+    },
+  };
+  return JSON.stringify(runInject(JSON.stringify(set), ...options));
+}
+
+const WEIGHTED = [
+  ...[0, 1, 2].map((index) => `server.${index + 1}=db-${index}.db:2888:3888`),
+  'group.1=1:2:3',
+  'weight.3=0',
+];
+
+test('inject carries over that the leader serves no clients', () => {
+  assert.match(inject('zookeeper', ['-Dzookeeper.leaderServes=no']), /QUORUM_PROBE_LEADER_SERVES/);
+  assert.doesNotMatch(inject('zookeeper', ['leaderServes=yes']), /QUORUM_PROBE_LEADER_SERVES/);
+});
+
+test('inject warns about weights that the sidecar would not read', () => {
+  assert.match(inject('zookeeper', WEIGHTED), /groups or weights/);
+  assert.doesNotMatch(inject('zookeeper', WEIGHTED, '--gate'), /groups or weights/);
+});
+
+test('the weights are read from the configuration', () => {
+  const weights = readDeclaredWeights(
+    'zookeeper',
+    readServerSettings([{ args: WEIGHTED }], [], []).flat(),
+  );
+  assert.deepEqual(weights.get('db-0.db'), { group: 0, weight: 1, groupWeight: 2 });
+  assert.deepEqual(weights.get('db-2.db'), { group: 0, weight: 0, groupWeight: 2 });
+});
+
+for (const [profile, args, isProtected] of [
+  ['zookeeper', ['secureClientPort=2281'], true],
+  ['zookeeper', ['secureClientPort=2281', 'clientPort=2181'], false],
+  ['etcd', ['--listen-client-urls=https://0.0.0.0:2379'], true],
+  ['etcd', ['--listen-client-urls=http://0.0.0.0:2379'], false],
+  ['redis-sentinel', ['--requirepass', 'example'], true],
+  ['elasticsearch', ['xpack.security.enabled=true'], true],
+] as const) {
+  test(`inject ${isProtected ? 'asks' : 'does not ask'} for a Secret for ${args.join(' ')}`, () => {
+    const warns = (...options: string[]) =>
+      inject(profile, args, `--profile=${profile}`, ...options).includes(
+        "to read the server's status",
+      );
+    assert.equal(warns('--ask=server'), isProtected);
+    assert.equal(warns('--server-client-secret=login'), false);
+    assert.equal(warns(), false);
+  });
+}
+
+test('inject warns about a gate on an ensemble with an oracle', () => {
+  const warns = (setting: string, ...options: string[]) =>
+    inject('zookeeper', [setting], ...options).includes('the last working server');
+  assert.equal(warns('oraclePath=/data/oracle', '--gate'), true);
+  assert.equal(warns('ZOO_CFG_ORACLE_PATH=/data/oracle', '--gate'), true);
+  assert.equal(warns('oraclePath=/data/oracle'), false);
+  assert.equal(warns('#oraclePath=/data/oracle', '--gate'), false);
+  assert.equal(warns('dataDir=/data/oracle', '--gate'), false);
+});
+
+const MULTI_ADDRESS = [0, 1, 2].map(
+  (index) => `server.${index + 1}=10.78.${index}.10:2888:3888|db-${index}.db:2888:3888`,
+);
+
+test('inject counts a server with several addresses as one member', () => {
+  assert.doesNotMatch(inject('zookeeper', MULTI_ADDRESS, '--gate'), /QUORUM_PROBE_MEMBERS/);
+  const withObserver = MULTI_ADDRESS.map((line, index) => (index < 2 ? line : `${line}:observer`));
+  assert.match(inject('zookeeper', withObserver, '--gate'), /db-0\.db,db-1\.db,db-2\.db/);
+});
+
+test('inject warns about further addresses that the sidecar would not read', () => {
+  assert.match(inject('zookeeper', MULTI_ADDRESS), /several addresses/);
+  assert.doesNotMatch(inject('zookeeper', MULTI_ADDRESS, '--gate'), /several addresses/);
+});
+
+test("a server's addresses can have different ports", () => {
+  const value = 'server.1=a:2888:3888|b:2889:3889;2181 server.2=c:2888:3888:observer|d:2888:3888';
+  const settings = readServerSettings([{ env: [{ name: 'ZOO_SERVERS', value }] }], [], []).flat();
+  const [first, second, ...others] = readDeclaredVoters('zookeeper', settings).listed;
+  assert.deepEqual(
+    [first?.host, first?.otherHosts, first?.ports.get('quorum'), first?.ports.get('client')],
+    ['a', ['b'], [2888, 2889], [2181]],
+  );
+  assert.deepEqual([second?.host, second?.isObserver, others], ['c', true, []]);
+});

@@ -1,0 +1,191 @@
+/** Runs the real `rollout`, including its inspection of the pods, against the fake kubectl. */
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { TestContext } from 'node:test';
+import * as z from 'zod';
+import type { Kubectl } from '../../../src/cli/kubernetes/kubectl.ts';
+import { createRolloutClusterClient } from '../../../src/cli/rollout/cluster.ts';
+import {
+  executeRollout,
+  type RolloutDependencies,
+  RolloutStoppedError,
+} from '../../../src/cli/rollout/execute.ts';
+import { checkIfPodMayStop } from '../../../src/cli/rollout/may-stop.ts';
+import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts';
+import { CAPTURES } from '../../support/captures.ts';
+import {
+  createDisruptionBudget,
+  createFakeDependencies,
+  createService,
+  createStatefulSet,
+  createTempFolder,
+  type FakeCluster,
+  pod,
+  type RecordedPod,
+} from '../inspection/fake-cluster.ts';
+
+export interface FakeMember extends RecordedPod {
+  readonly address: string;
+  /** The pod's spec. By default, the pod has one ZooKeeper container. */
+  readonly spec?: object;
+}
+
+export interface RolloutScenario {
+  /** Returns the members in ordinal order, given the names of the pods that have been replaced. */
+  readonly listMembers: (replaced: readonly string[]) => readonly FakeMember[];
+  /** If set, it replaces `listMembers` from 15 s after each eviction. */
+  readonly listSettledMembers?: RolloutScenario['listMembers'];
+  readonly configMaps?: readonly object[];
+  /** By default, the set has a budget with `maxUnavailable: 1`. */
+  readonly budgets?: readonly object[];
+  /** If set, the strategy is RollingUpdate, and all pods have the revision `old`. */
+  readonly rollingUpdate?: {
+    readonly getUpdateRevision: (replaced: readonly string[]) => string;
+    /** The StatefulSet's annotations, which each patch changes. A patch of the spec fails the test. */
+    readonly annotations: Record<string, string | null>;
+    /** The pods that an earlier run has replaced. */
+    readonly replaced?: readonly string[];
+  };
+  /** Receives each line of the output, and the error message. */
+  readonly print?: (line: string) => void;
+}
+
+export interface RolloutResult {
+  /** `complete`, `timeout`, or the codes of the refusal. */
+  readonly outcome: string;
+  readonly evicted: readonly string[];
+}
+
+/** Writes a copy of /proc with the contents of `net/tcp` and `net/tcp6`, and returns its path. */
+export function writeProcFolder(t: TestContext, [tcp = '', tcp6 = '']: readonly string[]): string {
+  const folder = createTempFolder(t);
+  const net = join(folder, 'net');
+  mkdirSync(net);
+  writeFileSync(join(net, 'tcp'), tcp);
+  writeFileSync(join(net, 'tcp6'), tcp6);
+  for (const counters of ['snmp', 'netstat'])
+    cpSync(join(CAPTURES, 'zookeeper/none-basic/healthy/0/net', counters), join(net, counters));
+  return folder;
+}
+
+const statefulSetSchema = z.looseObject({ metadata: z.looseObject({}), spec: z.looseObject({}) });
+const metadataPatchSchema = z.strictObject({
+  metadata: z.object({ annotations: z.looseObject({}) }),
+});
+
+/** Builds a StatefulSet in which only the `replaced` pods have the current revision. */
+export function buildCluster(
+  {
+    listMembers,
+    rollingUpdate,
+    configMaps = [],
+    budgets = [createDisruptionBudget()],
+  }: RolloutScenario,
+  replaced: readonly string[] = [],
+): FakeCluster {
+  const members = listMembers(replaced).map((member, at) => ({
+    ...member,
+    name: `zookeeper-${at}`,
+  }));
+  const set = statefulSetSchema.parse(createStatefulSet(members.length));
+  return {
+    objects: {
+      statefulset: [
+        {
+          ...set,
+          metadata: { ...set.metadata, annotations: rollingUpdate?.annotations },
+          spec: {
+            ...set.spec,
+            updateStrategy: { type: rollingUpdate ? 'RollingUpdate' : 'OnDelete' },
+          },
+          status: { updateRevision: rollingUpdate?.getUpdateRevision(replaced) ?? 'new' },
+        },
+      ],
+      pods: members.map((member) =>
+        buildPod(
+          member.name,
+          member,
+          replaced.includes(member.name) ? 'new' : 'old',
+          rollingUpdate && 'old',
+        ),
+      ),
+      services: [createService()],
+      events: [],
+      poddisruptionbudgets: budgets,
+      configmaps: configMaps,
+    },
+    pods: Object.fromEntries(members.map((member) => [member.name, member])),
+  };
+}
+
+const labeledObjectSchema = z.looseObject({
+  metadata: z.looseObject({ name: z.string(), labels: z.looseObject({}).optional() }),
+});
+
+function buildPod(
+  name: string,
+  { address, spec }: FakeMember,
+  age: string,
+  revision = age,
+): object {
+  const { metadata, ...rest } = labeledObjectSchema.parse(pod(name, address, spec && { spec }));
+  const labels = { ...metadata.labels, 'controller-revision-hash': revision };
+  return { ...rest, metadata: { ...metadata, uid: `${age}-${name}`, labels } };
+}
+
+/** Runs `rollout` on a fake clock. An evicted pod returns at once with the new revision. */
+export async function runRollout(
+  scenario: RolloutScenario,
+  args: readonly string[] = [],
+): Promise<RolloutResult> {
+  const { rollingUpdate } = scenario;
+  const evicted = [...(rollingUpdate?.replaced ?? [])];
+  const cluster = { ...buildCluster(scenario, evicted) };
+  const dependencies = createFakeDependencies(cluster, [], []);
+  let settlesMs = Number.POSITIVE_INFINITY;
+  const run: Kubectl['run'] = (command, limits) => {
+    if (scenario.listSettledMembers && dependencies.clock() >= settlesMs) {
+      settlesMs = Number.POSITIVE_INFINITY;
+      Object.assign(cluster, buildCluster({ listMembers: scenario.listSettledMembers }, evicted));
+    }
+    if (rollingUpdate && command[0] === 'patch') {
+      const { metadata } = metadataPatchSchema.parse(JSON.parse(command.at(-1) ?? ''));
+      Object.assign(rollingUpdate.annotations, metadata.annotations);
+      return Promise.resolve({ kind: 'ok', out: Buffer.alloc(0) });
+    }
+    if (command[0] !== 'create') return dependencies.kubectl.run(command, limits);
+    evicted.push(labeledObjectSchema.parse(JSON.parse(limits.input ?? '')).metadata.name);
+    Object.assign(cluster, buildCluster(scenario, evicted));
+    settlesMs = dependencies.clock() + 15_000;
+    return Promise.resolve({ kind: 'ok', out: Buffer.alloc(0) });
+  };
+  const settings = await readRolloutArguments(['sts/zookeeper', '--yes', '--timeout=1m', ...args]);
+  const engine: RolloutDependencies = {
+    cluster: createRolloutClusterClient(settings, {
+      ...dependencies,
+      kubectl: { ...dependencies.kubectl, run },
+    }),
+    clock: dependencies.clock,
+    delay: dependencies.delay,
+    confirm: () => Promise.resolve(true),
+    print: (line) => scenario.print?.(line),
+  };
+  const command =
+    settings.mayStop === null
+      ? executeRollout(settings, engine)
+      : checkIfPodMayStop(settings.mayStop, settings, engine);
+  const outcome = await command.then(
+    () => 'complete',
+    (error: unknown) => {
+      scenario.print?.(String(error));
+      return classifyStop(error);
+    },
+  );
+  return { outcome, evicted };
+}
+
+function classifyStop(error: unknown): string {
+  if (!(error instanceof RolloutStoppedError)) throw error;
+  if (error.message.startsWith('timed out')) return 'timeout';
+  return /--accept-risk=([a-z,-]+)/.exec(error.message)?.[1] ?? error.message;
+}

@@ -1,0 +1,112 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createRolloutClusterClient } from '../../../src/cli/rollout/cluster.ts';
+import { RolloutStoppedError } from '../../../src/cli/rollout/execute.ts';
+import { checkIfPodMayStop } from '../../../src/cli/rollout/may-stop.ts';
+import { parseSidecarChecks } from '../../../src/cli/rollout/sidecar-veto.ts';
+import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts';
+import { UsageError } from '../../../src/config/usage-error.ts';
+import {
+  createFakeDependencies,
+  type FakeCluster,
+  loadCapturedCluster,
+  withPod,
+} from '../inspection/fake-cluster.ts';
+
+const loadHealthyCluster = () => loadCapturedCluster('none-basic', 'healthy', 'healthy');
+
+/** Returns the output if the pod may stop, and the error message otherwise. The fake kubectl can change nothing. */
+async function ask(fake: FakeCluster, ...args: string[]) {
+  const dependencies = createFakeDependencies(fake, [], []);
+  const settings = await readRolloutArguments(['sts/zookeeper', '--may-stop=zookeeper-1', ...args]);
+  const lines: string[] = [];
+  try {
+    await checkIfPodMayStop('zookeeper-1', settings, {
+      ...dependencies,
+      cluster: createRolloutClusterClient(settings, dependencies),
+      print: (line) => lines.push(line),
+      confirm: () => assert.fail('the check asks no question'),
+    });
+    return { mayStop: true, text: lines.join('\n') };
+  } catch (error) {
+    if (!(error instanceof RolloutStoppedError)) throw error;
+    return { mayStop: false, text: error.message };
+  }
+}
+
+test('a member of a healthy ensemble may stop with any update strategy', async () => {
+  const { mayStop, text } = await ask(loadHealthyCluster());
+  assert.ok(mayStop, text);
+  assert.match(text, /Not checked: .*election port/);
+});
+
+test('no member may stop while another one is partitioned', async () => {
+  assert.equal(
+    (await ask(loadCapturedCluster('none-cut-follower', 'cut-8', 'cut-late'))).mayStop,
+    false,
+  );
+});
+
+test('no member may stop if it could not rejoin', async () => {
+  const healthy = loadHealthyCluster();
+  const { mayStop, text } = await ask({
+    ...healthy,
+    objects: { ...healthy.objects, services: [] },
+  });
+  assert.equal(mayStop, false);
+  assert.match(text, /may not rejoin/);
+});
+
+test('connections stand in for a status only if that risk is accepted', async () => {
+  const blind = [0, 1, 2].reduce(
+    (cluster, ordinal) => withPod(cluster, `zookeeper-${ordinal}`, { forward: undefined }),
+    loadHealthyCluster(),
+  );
+  const { mayStop, text } = await ask(blind);
+  assert.equal(mayStop, false);
+  assert.match(text, /pods\/portforward.*--accept-risk=status-unreadable/);
+  assert.ok((await ask(blind, '--accept-risk=status-unreadable')).mayStop);
+});
+
+test("no member may stop against its sidecar's objection", async () => {
+  const dependencies = createFakeDependencies(loadHealthyCluster(), [], []);
+  const settings = await readRolloutArguments(['sts/zookeeper', '--may-stop=zookeeper-1']);
+  const answer = {
+    checks: parseSidecarChecks('held: a port is blocked'),
+    arePeersAlike: true,
+    hasCredentials: false,
+  };
+  await assert.rejects(
+    checkIfPodMayStop('zookeeper-1', settings, {
+      ...dependencies,
+      cluster: {
+        ...createRolloutClusterClient(settings, dependencies),
+        askSidecar: () => Promise.resolve(answer),
+      },
+      print: assert.fail,
+      confirm: assert.fail,
+    }),
+    /objects, because a port is blocked/,
+  );
+});
+
+test('--may-stop cannot be combined with a restart', async () => {
+  await assert.rejects(
+    readRolloutArguments(['sts/zk', '--may-stop=zk-0', '--restart']),
+    UsageError,
+  );
+});
+
+test("only a safe answer of an earlier release's sidecar counts as passed", () => {
+  for (const [body, kind] of [
+    ['{"result":"allowed","safe":true,"release":null,"reason":"ok"}', 'passed'],
+    ['{"result":"allowed","safe":false,"release":"unknown","reason":"blind"}', 'not-covered'],
+    ['{"result":"held","safe":false,"release":null,"reason":"one is out"}', 'failed'],
+    ['allowed: ok\n', 'not-covered'],
+    ['held: one is out\n', 'failed'],
+    ['<html>', 'pending'],
+  ] as const) {
+    const checks = parseSidecarChecks(body).map((check) => check.kind);
+    assert.deepEqual(checks, [kind], body);
+  }
+});

@@ -1,0 +1,234 @@
+// A master without persistence that returns before a failover makes its replica delete all keys.
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { serveRedis } from '../../collectors/server/fake-servers.ts';
+import { listens, row } from '../../links/rows.ts';
+import { fileText } from '../../sockets/kernel-text.ts';
+import { diagnoseAsJson } from '../inspection/fake-cluster.ts';
+import { buildCluster, type FakeMember, runRollout, writeProcFolder } from './fake-rollout.ts';
+
+const SLOTS = ['0-5460', '5461-10922', '10923-16383'];
+const APPEND_ONLY = { 'INFO persistence': 'loading:0\r\naof_enabled:1\r\n' };
+
+interface Setup {
+  readonly size?: 3 | 6;
+  /** The replies that differ from those of a server without persistence. */
+  readonly replies?: Readonly<Record<string, string | string[]>>;
+  readonly repliesByPod?: readonly Setup['replies'][];
+  readonly replicationInfo?: string;
+  readonly replicaFlags?: string;
+  readonly volume?: object;
+  readonly args?: readonly string[];
+}
+
+/** Returns the outcome, and the failovers and evictions in their order. Pod N holds shard N modulo 3. */
+async function rollOut(t: TestContext, setup: Setup) {
+  const {
+    size = 6,
+    volume = { persistentVolumeClaim: { claimName: 'data' } },
+    replicaFlags = 'slave',
+  } = setup;
+  const addresses = Array.from({ length: size }, (_, at) => `10.96.6.${at + 10}`);
+  const masters = [0, 1, 2];
+  const events: string[] = [];
+
+  function formatNode(at: number, self: number): string {
+    const state = masters.includes(at)
+      ? `master - 0 0 1 connected ${SLOTS[at % 3]}`
+      : `${replicaFlags} n${masters[at % 3]} 0 0 1 connected`;
+    return `n${at} ${addresses[at]}:6379@16379 ${at === self ? 'myself,' : ''}${state}`;
+  }
+
+  function answer(command: string, self: number) {
+    const role = masters.includes(self)
+      ? `role:master\r\n${size === 6 ? 'slave0:state=online,offset=14' : ''}`
+      : 'role:slave\r\nmaster_link_status:up';
+    const replies: Setup['replies'] = {
+      'CLUSTER INFO': 'cluster_state:ok\r\n',
+      'CLUSTER NODES': addresses.map((_, at) => formatNode(at, self)).join('\n'),
+      'CLUSTER FAILOVER': '+OK',
+      'INFO replication': `${role}\r\n${setup.replicationInfo ?? ''}`,
+      'INFO persistence': 'loading:0\r\naof_enabled:0\r\n',
+      'CONFIG GET save': ['save', ''],
+      'CONFIG GET dir': ['dir', '/data/redis'],
+      ...setup.replies,
+      ...setup.repliesByPod?.[self],
+    };
+    if (command === 'CLUSTER FAILOVER') {
+      events.push(`f${self}`);
+      if (setup.replies?.[command] === undefined) masters[self % 3] = self;
+    }
+    return replies[command] ?? '-ERR';
+  }
+
+  async function createPod(address: string, at: number): Promise<FakeMember> {
+    const connections = addresses
+      .filter((peer) => peer !== address)
+      .flatMap((peer) => [
+        row(`${address}:16379`, `${peer}:40000`),
+        row(`${address}:40000`, `${peer}:16379`),
+      ]);
+    const sockets = [listens('*:6379'), listens('*:16379'), ...connections];
+    return {
+      address,
+      reads: [writeProcFolder(t, [fileText(sockets), fileText([])])],
+      spec: {
+        containers: [
+          {
+            name: 'redis',
+            image: 'redis-cluster:7',
+            volumeMounts: [{ name: 'data', mountPath: '/data' }],
+          },
+        ],
+        volumes: [{ name: 'data', ...volume }],
+      },
+      forward: { 6379: { port: await serveRedis(t, (command) => answer(command, at)) } },
+    };
+  }
+
+  const members = await Promise.all(addresses.map(createPod));
+  const lines: string[] = [];
+  const listMembers = (replaced: readonly string[]) => {
+    events.push(...replaced.slice(-1).map((name) => name.slice(-1)));
+    return members;
+  };
+  await runRollout({ listMembers, print: (line) => lines.push(line) }, setup.args);
+  return { events: events.join(' '), output: lines.join('\n'), members };
+}
+
+const COMPLETE = /The rollout is complete/;
+const FAILOVER = ['--failover'];
+const WITH_FAILOVERS = '3 4 5 f3 0 f4 1 f5 2';
+const MAY_STOP = ['--may-stop=zookeeper-0'];
+const NO_LOGIN = { 'CLUSTER INFO': '-NOAUTH' };
+
+const CASES: readonly [string, Setup, events: string, output: RegExp][] = [
+  [
+    'keeps a master without persistence, and prints the failover',
+    {},
+    '3 4 5',
+    /exec -i zookeeper-3 .* CLUSTER FAILOVER'/,
+  ],
+  [
+    'plans and runs each failover',
+    { args: FAILOVER },
+    WITH_FAILOVERS,
+    /zookeeper-0 \(primary\), after a failover to zookeeper-3.*is complete/s,
+  ],
+  [
+    'fails over to replicas that would not take over by themselves',
+    { replies: APPEND_ONLY, replicaFlags: 'slave,nofailover', args: FAILOVER },
+    WITH_FAILOVERS,
+    COMPLETE,
+  ],
+  [
+    'starts no failover in a dry run',
+    { args: [...FAILOVER, '--dry-run', '--only=zookeeper-0'] },
+    '',
+    /dry run/,
+  ],
+  [
+    'stops at a denied failover',
+    { replies: { 'CLUSTER FAILOVER': '-NOPERM' }, args: FAILOVER },
+    '3 4 5 f3',
+    /NOPERM.*not evicted/,
+  ],
+  [
+    'stops after three failovers without effect',
+    { replies: { 'CLUSTER FAILOVER': '+OK' }, args: FAILOVER },
+    '3 4 5 f3 f3 f3',
+    /not been elected.*not evicted/,
+  ],
+  ['needs no failover with an append-only file', { replies: APPEND_ONLY }, '3 4 5 0 1 2', COMPLETE],
+  [
+    'replaces persistent masters without replicas, and says so',
+    { size: 3, replies: APPEND_ONLY, args: FAILOVER },
+    '0 1 2',
+    /Not checked: .*no second copy.*is complete/s,
+  ],
+  [
+    'refuses masters with neither persistence nor replicas',
+    { size: 3 },
+    '',
+    /refusing.*primary-not-moved: Add a replica/,
+  ],
+  [
+    'refuses at once without a login',
+    { replies: NO_LOGIN },
+    '',
+    /^Error: refusing.*: Add --pod-login.*--server-client-config.*=primary-not-moved \(which can lose.*\)\.$/,
+  ],
+  [
+    'does not take an unreadable status for a moved role',
+    { replies: NO_LOGIN, args: ['--accept-risk=status-unreadable'] },
+    '',
+    /refusing.*primary-not-moved/,
+  ],
+  [
+    'counts no voters without a login',
+    { replies: NO_LOGIN, args: ['--accept-risk=primary-not-moved', '--dry-run'] },
+    '',
+    /6 of 6 members are connected; the voters are unknown/,
+  ],
+  [
+    'refuses a replica without which the master rejects writes',
+    { replicationInfo: 'min_slaves_good_slaves:1' },
+    '',
+    /refusing.*min-replicas-to-write/,
+  ],
+  [
+    'lets a master with snapshots stop',
+    { replies: { 'CONFIG GET save': ['save', '60 1'] }, args: MAY_STOP },
+    '',
+    /may stop/,
+  ],
+  [
+    'keeps a master whose snapshots are unknown',
+    { replies: { 'CONFIG GET save': '-NOPERM' }, args: MAY_STOP },
+    '',
+    /may not stop.*not known to save/,
+  ],
+  [
+    'keeps a master that saves to an emptyDir',
+    { replies: APPEND_ONLY, volume: { emptyDir: {} }, args: MAY_STOP },
+    '',
+    /may not stop.*persistent volume/,
+  ],
+  [
+    'keeps a master that saves beside its volume',
+    { replies: { ...APPEND_ONLY, 'CONFIG GET dir': ['dir', '/data2'] }, args: MAY_STOP },
+    '',
+    /may not stop.*persistent volume/,
+  ],
+  [
+    'keeps a master whose replicas would not take over',
+    { replies: APPEND_ONLY, replicaFlags: 'slave,nofailover', args: MAY_STOP },
+    '',
+    /may not stop.*not to take over/,
+  ],
+  [
+    'lets no drain stop the only copy of a shard',
+    { size: 3, replies: APPEND_ONLY, args: MAY_STOP },
+    '',
+    /may not stop.*no second copy/,
+  ],
+];
+
+for (const [behavior, setup, expectedEvents, expectedOutput] of CASES) {
+  test(`rollout on Redis Cluster ${behavior}`, async (t) => {
+    const { events, output } = await rollOut(t, setup);
+    assert.equal(events, expectedEvents, output);
+    assert.match(output, expectedOutput);
+  });
+}
+
+test("diagnose names each master's own reason to reject writes", async (t) => {
+  const repliesByPod = [
+    { 'INFO persistence': 'loading:0\r\nrdb_last_bgsave_status:err', PING: '-MISCONF' },
+    { 'INFO memory': 'used_memory:2\r\nmaxmemory:1\r\nmaxmemory_policy:noeviction' },
+  ];
+  const { members } = await rollOut(t, { repliesByPod, args: ['--dry-run'] });
+  const diagnosis = await diagnoseAsJson(buildCluster({ listMembers: () => members }));
+  assert.equal(diagnosis.health, 'not-healthy');
+  assert.match(diagnosis.causes[0]?.summary ?? '', /zookeeper-0: .*MISCONF.*zookeeper-1: .*OOM/);
+});

@@ -1,0 +1,151 @@
+// These tests cover the data that servers replicate outside the quorum: shards and partitions.
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { elasticsearch } from '../../../src/profiles/elasticsearch.ts';
+import { kafkaKraft } from '../../../src/profiles/kafka-kraft.ts';
+import { listens } from '../../links/rows.ts';
+import {
+  readShardHealth,
+  THREE_VOTERS,
+  WITH_MASTER,
+  WITHOUT_MASTER,
+} from '../../profiles/shard-health.ts';
+import { fileText } from '../../sockets/kernel-text.ts';
+import { CAPTURES } from '../../support/captures.ts';
+import {
+  type FakeMember,
+  type RolloutScenario,
+  runRollout,
+  writeProcFolder,
+} from './fake-rollout.ts';
+
+const ADDRESSES = ['10.96.8.10', '10.96.6.11', '10.96.7.10'];
+const PODS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
+const YELLOW = readShardHealth('elasticsearch', 'yellow');
+const RECOVERING = readShardHealth('elasticsearch', 'initializing');
+
+/** Creates three connected nodes. The responses have the form `CODE BODY`. */
+function listNodes(health: string, getState = (_ordinal: number) => WITH_MASTER): FakeMember[] {
+  return ADDRESSES.map((address, ordinal) => ({
+    address,
+    reads: [join(CAPTURES, 'others/elasticsearch/healthy', String(ordinal))],
+    spec: { containers: [{ name: 'elasticsearch', image: 'elasticsearch:8.19.21' }] },
+    forward: {
+      9200(request) {
+        const state = request.includes('/state/metadata/') ? THREE_VOTERS : getState(ordinal);
+        const response = request.startsWith('GET /_cluster/health') ? health : state;
+        return `HTTP/1.1 ${response.slice(0, 3)} \r\nconnection: close\r\n\r\n${response.slice(4)}`;
+      },
+    },
+  }));
+}
+
+async function printPlan(members: readonly FakeMember[], args: readonly string[] = []) {
+  const lines: string[] = [];
+  const scenario: RolloutScenario = {
+    listMembers: () => members,
+    print: (line) => lines.push(line),
+  };
+  await runRollout(scenario, ['--dry-run', ...args]);
+  return lines.join('\n');
+}
+
+test('a rollout stops no further node while shards recover', async () => {
+  const listMembers = (replaced: readonly string[]) =>
+    listNodes(replaced.length === 0 ? YELLOW : RECOVERING);
+  assert.deepEqual(await runRollout({ listMembers }), { outcome: 'timeout', evicted: [PODS[0]] });
+  assert.deepEqual(await runRollout({ listMembers, listSettledMembers: () => listNodes(YELLOW) }), {
+    outcome: 'complete',
+    evicted: PODS,
+  });
+});
+
+test('a rollout stops no node if the user may not read the state of the shards', async () => {
+  assert.deepEqual(await runRollout({ listMembers: () => listNodes('403 {}') }), {
+    outcome: 'status-unreadable',
+    evicted: [],
+  });
+});
+
+test('a rollout stops no node without a status while the others report a recovery', async () => {
+  const listMembers = () =>
+    listNodes(RECOVERING, (ordinal) => (ordinal === 0 ? '401 {}' : WITH_MASTER));
+  assert.deepEqual(await runRollout({ listMembers }), {
+    outcome: 'status-unreadable',
+    evicted: [],
+  });
+});
+
+test('a rollout repairs a node that has not joined, although shards recover', async () => {
+  const listMembers = (replaced: readonly string[]) =>
+    listNodes(RECOVERING, (ordinal) =>
+      ordinal === 2 && replaced.length === 0 ? WITHOUT_MASTER : WITH_MASTER,
+    );
+  assert.deepEqual(await runRollout({ listMembers }), { outcome: 'timeout', evicted: [PODS[2]] });
+});
+
+test('a rollout warns that it cannot wait for shards only if no server returns its status', async () => {
+  const advice = elasticsearch.advice.rolloutWithoutStatus ?? assert.fail('there is no advice');
+  assert.ok((await printPlan(listNodes('401 {}', () => '401 {}'))).includes(advice));
+  assert.ok(!(await printPlan(listNodes(YELLOW))).includes(advice));
+});
+
+function describeHealth(status: string, copies = 6): string {
+  return `200 ${JSON.stringify({ ...JSON.parse(YELLOW.slice(4)), status, active_primary_shards: 3, active_shards: copies })}`;
+}
+
+test('a rollout waits while the health is worse than before, unless that risk is accepted', async () => {
+  const listMembers = ({ length }: readonly string[]) =>
+    listNodes(describeHealth(length === 0 ? 'green' : 'yellow'));
+  assert.deepEqual(await runRollout({ listMembers }), { outcome: 'timeout', evicted: [PODS[0]] });
+  assert.deepEqual(await runRollout({ listMembers }, ['--accept-risk=data-copy-missing']), {
+    outcome: 'complete',
+    evicted: PODS,
+  });
+});
+
+for (const [status, copies, expected] of [
+  ['green', 6, 'complete'],
+  ['green', 5, 'data-copy-missing'],
+  ['yellow', 5, 'data-copy-missing'],
+  ['red', 6, 'data-copy-missing'],
+] as const) {
+  test(`--may-stop ends with "${expected}" in a ${status} cluster with ${copies} copies of 3 shards`, async () => {
+    const listMembers = () => listNodes(describeHealth(status, copies));
+    assert.equal((await runRollout({ listMembers }, ['--may-stop=zookeeper-1'])).outcome, expected);
+  });
+}
+
+function listKafkaNodes(t: TestContext, ports: readonly number[]): FakeMember[] {
+  const sockets = fileText(ports.map((port) => listens(`*:${port}`)));
+  return ADDRESSES.map((address) => ({
+    address,
+    reads: [writeProcFolder(t, [sockets, fileText([])])],
+    spec: { containers: [{ name: 'kafka', image: 'apache/kafka:4.4.0' }] },
+  }));
+}
+
+for (const [nodes, ports, warns] of [
+  ['are also brokers', [9092, 9093], true],
+  ['are only controllers', [9093], false],
+  ['are not running', [], true],
+] as const) {
+  test(`a rollout ${warns ? 'warns' : 'does not warn'} about partitions if the Kafka nodes ${nodes}`, async (t) => {
+    const advice = kafkaKraft.advice.rolloutWithClientData ?? assert.fail('there is no advice');
+    const plan = await printPlan(listKafkaNodes(t, ports), ['--profile=kafka-kraft']);
+    assert.match(plan, /will be evicted/);
+    assert.equal(plan.includes(`Warning: ${advice}`), warns);
+  });
+}
+
+for (const [answer, response, expected] of [
+  ['a TLS alert', '\x15\x03\x03\x00\x02\x02\x50', { outcome: 'complete', evicted: PODS }],
+  ['garbage', '<html>\r\n\r\n', { outcome: 'timeout', evicted: [] }],
+] as const) {
+  test(`a rollout without credentials ends with "${expected.outcome}" if every server sends ${answer}`, async () => {
+    const listMembers = () =>
+      listNodes(YELLOW).map((node) => ({ ...node, forward: { 9200: () => response } }));
+    assert.deepEqual(await runRollout({ listMembers }), expected);
+  });
+}

@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createRolloutClusterClient } from '../../../src/cli/rollout/cluster.ts';
+import { listPlanWarnings } from '../../../src/cli/rollout/warnings.ts';
+import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts';
+import { readEnvoyFixture } from '../../collectors/envoy/fixture.ts';
+import { ADDRESSES } from '../../commands/scan/captures.ts';
+import { createFakeDependencies, loadCapturedCluster, pod } from '../inspection/fake-cluster.ts';
+
+const FIXTURES = Object.entries({
+  '/server_info': 'server_info',
+  '/clusters': 'cluster-statuses',
+  dynamic_listeners: 'listeners',
+  dynamic_active_clusters: 'clusters-passthrough',
+});
+
+function answerAdminRequest(request: string): string {
+  const body = readEnvoyFixture(FIXTURES.find(([path]) => request.includes(path))?.[1] ?? '');
+  return `HTTP/1.1 200 OK\r\nContent-Length: ${Buffer.byteLength(body)}\r\nConnection: close\r\n\r\n${body}`;
+}
+
+test('with default options, rollout warns about slow elections in pods that have no sidecar', async () => {
+  const { objects, pods } = loadCapturedCluster('none-basic', 'healthy', 'healthy');
+  const containers = [
+    { name: 'zookeeper', image: 'zookeeper:3.9' },
+    { name: 'istio-proxy', image: 'istio/proxyv2:1.31' },
+  ];
+  const inMesh = {
+    objects: {
+      ...objects,
+      pods: Object.keys(pods).map((name, at) =>
+        pod(name, ADDRESSES[at] ?? '', { spec: { containers } }),
+      ),
+    },
+    pods: Object.fromEntries(
+      Object.entries(pods).map(([name, one]) => [
+        name,
+        { ...one, forward: { ...one.forward, 15000: answerAdminRequest } },
+      ]),
+    ),
+  };
+  const settings = await readRolloutArguments(['sts/zookeeper']);
+  const state = await createRolloutClusterClient(
+    settings,
+    createFakeDependencies(inMesh, [], []),
+  ).readState();
+  const leader = state.pods.find(({ isLeader }) => isLeader);
+  assert.match(
+    listPlanWarnings(state, state.pods, 0).join('\n'),
+    new RegExp(`leader ${leader?.name} .*slow-elections`),
+  );
+});
