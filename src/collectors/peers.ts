@@ -1,4 +1,5 @@
 import type { MemberReport, PeerResponse, PossiblyIncompleteList } from '../model/evidence.ts';
+import { getField, getList } from '../model/json-fields.ts';
 import { LINK_STATES, MESH_KINDS } from '../model/link.ts';
 import { type SharedQuorumValues, selectSharedQuorumFields } from '../model/member-report.ts';
 import type { Address } from '../model/socket.ts';
@@ -21,7 +22,6 @@ import type { NamedVoterWeight } from '../model/vote-weights.ts';
 import { parseBoundedJson } from './bounded.ts';
 import { type HttpGetResult, sendHttpGetWithLimits } from './bounded-get.ts';
 import type { HttpClientConfig } from './client-connection.ts';
-import { getField, getList } from './json-fields.ts';
 import { extractHost } from './server/hosts.ts';
 
 /** The address of the quorum-probe sidecar in another member's pod. */

@@ -1,4 +1,5 @@
 import { MAX_REPLICAS, TooManyReplicasError } from '../model/input-limits.ts';
+import { getField, getList } from '../model/json-fields.ts';
 import type { PortOverride } from './index.ts';
 
 /** A Kubernetes custom resource. */
@@ -46,21 +47,6 @@ export interface OperatorKind {
   readonly findGateObstacle: (resource: CustomResource) => string | null;
   /** Whether the operator creates a NetworkPolicy that only opens the server's own ports. */
   readonly createsNetworkPolicy?: boolean;
-}
-
-function getField(value: unknown, ...path: readonly string[]): unknown {
-  return path.reduce<unknown>(
-    (inner, key) =>
-      typeof inner === 'object' && inner !== null && Object.hasOwn(inner, key)
-        ? Object.entries(inner).find(([name]) => name === key)?.[1]
-        : undefined,
-    value,
-  );
-}
-
-function getList(value: unknown, ...path: readonly string[]): readonly unknown[] {
-  const found = getField(value, ...path);
-  return Array.isArray(found) ? found : [];
 }
 
 function listOrdinals(count: unknown, defaultCount: number): number[] {

@@ -24,7 +24,7 @@ import { listConfigMapNames, listDeclaredPorts, summarizeContainer } from '../ku
 import { readServerSettings } from '../kubernetes/server-settings.ts';
 import { POD_NAME_LABEL } from '../kubernetes/stateful-set.ts';
 import {
-  findServerContainer,
+  findServerInTemplate,
   formatObjectName,
   isSameNamespace,
   listAppContainers,
@@ -87,7 +87,7 @@ export function readServerConfigFromManifests(
   manifests: Manifests,
 ): ServerConfigFromManifests {
   const profile = PROFILES.get(profileName);
-  const server = findServerContainer(set, profileName);
+  const server = findServerInTemplate(set, profileName);
   if (profile === undefined || server === null) {
     return {
       ports: NO_ENV_OVERRIDES,
@@ -144,7 +144,7 @@ export function listServerSettings(
   profileName: string,
   manifests: Manifests,
 ): ServerConfigSetting[] {
-  const server = findServerContainer(set, profileName);
+  const server = findServerInTemplate(set, profileName);
   return server === null ? [] : readSettings(set, server, manifests).flat();
 }
 

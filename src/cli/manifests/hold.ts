@@ -3,7 +3,7 @@ import { listOptionalDataPorts } from '../../model/profile.ts';
 import { overridePorts } from '../../profiles/index.ts';
 import type { ContainerObject } from '../kubernetes/objects.ts';
 import { listDeclaredPorts } from '../kubernetes/pods.ts';
-import { findServerContainer, listAppContainers, type StatefulSet } from './manifest.ts';
+import { findServerInTemplate, listAppContainers, type StatefulSet } from './manifest.ts';
 import { PROXY } from './mesh.ts';
 import type { SidecarPlan } from './sidecar.ts';
 
@@ -12,7 +12,7 @@ import type { SidecarPlan } from './sidecar.ts';
  * kubelet stops containers in parallel, so a data server without the hook would exit at once.
  */
 export function listHeldContainers(set: StatefulSet, plan: SidecarPlan): ContainerObject[] {
-  const server = findServerContainer(set, plan.profile);
+  const server = findServerInTemplate(set, plan.profile);
   if (!plan.hold || server === null) return [];
   const ports = plan.overrides.QUORUM_PROBE_PORTS;
   const base = getBuiltInProfile(plan.profile);

@@ -108,7 +108,7 @@ export function listQuorumProbeContainers({ spec: { template } }: StatefulSet): 
  * Finds the container that runs the clustered service named by `profile`. Returns the first
  * application container if none matches.
  */
-export function findServerContainer(set: StatefulSet, profile: string): ContainerObject | null {
+export function findServerInTemplate(set: StatefulSet, profile: string): ContainerObject | null {
   const containers = listAppContainers(set);
   const runsSystem = (one: ContainerObject) =>
     isContainerRunningSystem(profile, summarizeContainer(one));

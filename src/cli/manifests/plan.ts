@@ -26,7 +26,7 @@ import {
 import { listHeldContainers } from './hold.ts';
 import { assertGateHasLogin } from './login.ts';
 import {
-  findServerContainer,
+  findServerInTemplate,
   formatObjectName,
   listAppContainers,
   listQuorumProbeContainers,
@@ -317,7 +317,7 @@ export function listSidecarFieldChanges(
 ): readonly FieldChange[] {
   const list = plan.placement === 'container' ? 'containers' : 'initContainers';
   const port = getHealthCheckPort(plan);
-  const server = findServerContainer(set, plan.profile);
+  const server = findServerInTemplate(set, plan.profile);
   const { minReadySeconds } = STATEFULSET_READINESS_SETTINGS;
   const grace = set.spec.template.spec.terminationGracePeriodSeconds ?? 0;
   const changes: readonly (FieldChange | false)[] = [

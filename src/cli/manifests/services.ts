@@ -14,7 +14,7 @@ import { listDeclaredPorts } from '../kubernetes/pods.ts';
 import { listServerSettings, type Manifests } from './declared-config.ts';
 import {
   findHeadlessService,
-  findServerContainer,
+  findServerInTemplate,
   formatObjectName,
   isGated,
   isSameNamespace,
@@ -194,7 +194,8 @@ function listPeerServices(edited: EditedSet, manifests: Manifests): ServiceObjec
     ensemble === null ? [] : sets.flatMap((set) => listPeerHosts(set, ensemble.profile, manifests));
   // The Service's name is the first label of a host name, or follows the `_port._tcp` of an SRV name.
   const names = new Set(hosts.map((host) => host.replace(/^(?:_[\w-]+\.)*|\..*$/g, '')));
-  const peerPorts = ensemble === null ? [] : listPeerPorts(input, ensemble.profile, manifests);
+  const peerPorts =
+    ensemble === null ? [] : listPeerTargetPorts(input, ensemble.profile, manifests);
   const governing = findHeadlessService(input, manifests.services);
   return manifests.services.filter(
     (service) =>
@@ -211,9 +212,13 @@ function hasOnlyPorts({ spec }: ServiceObject, ports: readonly string[]): boolea
 }
 
 /** Lists the numbers and names of the server's ports that ordinary clients do not use. */
-function listPeerPorts(set: StatefulSet, profileName: string, manifests: Manifests): string[] {
+function listPeerTargetPorts(
+  set: StatefulSet,
+  profileName: string,
+  manifests: Manifests,
+): string[] {
   const profile = PROFILES.get(profileName);
-  const server = findServerContainer(set, profileName);
+  const server = findServerInTemplate(set, profileName);
   if (profile === undefined || server === null) return [];
   const declared = listDeclaredPorts(server);
   const settings = listServerSettings(set, profileName, manifests);

@@ -1,6 +1,6 @@
 import type { IstioResourceName, OutboundTlsConfig, PolicyDenial } from '../../model/evidence.ts';
 import { MAX_NAMED_POLICIES } from '../../model/evidence-schema.ts';
-import { getField, getList, getString } from '../json-fields.ts';
+import { getField, getList, getString } from '../../model/json-fields.ts';
 import type { EnvoyInfo } from './info.ts';
 import { type FilterChains, isHttpChain, listPeerChains } from './listeners.ts';
 import { type MemberConnection, matchAny, matchPolicy, negate } from './rbac-rules.ts';

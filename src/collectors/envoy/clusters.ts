@@ -3,8 +3,6 @@ import type {
   InboundForwardingTarget,
   OutboundTlsConfig,
 } from '../../model/evidence.ts';
-import type { Address } from '../../model/socket.ts';
-import { parseAddress } from '../../sockets/printed-address.ts';
 import {
   getField,
   getIntegerOrZero,
@@ -12,7 +10,9 @@ import {
   getNonNegativeInteger,
   getString,
   getTopLevelArray,
-} from '../json-fields.ts';
+} from '../../model/json-fields.ts';
+import type { Address } from '../../model/socket.ts';
+import { parseAddress } from '../../sockets/printed-address.ts';
 import { findOriginatingIstioResource } from './listeners.ts';
 
 /**

@@ -5,7 +5,7 @@ import {
   getNonNegativeInteger,
   getString,
   getTopLevelArray,
-} from '../json-fields.ts';
+} from '../../model/json-fields.ts';
 
 /** The addresses that mean "all interfaces". */
 export const WILDCARD_ADDRESSES = ['0.0.0.0', '::'];

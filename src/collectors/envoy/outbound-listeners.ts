@@ -1,4 +1,4 @@
-import { getList, getString } from '../json-fields.ts';
+import { getList, getString } from '../../model/json-fields.ts';
 import {
   type FilterChains,
   findOriginatingIstioResource,

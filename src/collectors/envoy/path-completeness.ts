@@ -1,5 +1,5 @@
 import type { EnvoyPortConfig } from '../../model/evidence.ts';
-import { getField, getList, getNonNegativeInteger, getString } from '../json-fields.ts';
+import { getField, getList, getNonNegativeInteger, getString } from '../../model/json-fields.ts';
 import {
   isEvaluatedRbacFilter,
   listSubjectAltNameMatchers,

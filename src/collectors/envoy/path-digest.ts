@@ -1,5 +1,5 @@
 import { hashText } from '../../model/hash.ts';
-import { getString } from '../json-fields.ts';
+import { getString } from '../../model/json-fields.ts';
 import { isEvaluatedRbacFilter } from './authorization.ts';
 import type { PathSide, PortPath } from './path.ts';
 

@@ -4,7 +4,7 @@ import {
   getList,
   getNonNegativeInteger,
   getString,
-} from '../json-fields.ts';
+} from '../../model/json-fields.ts';
 
 /** Whether a rule matches. Null if that depends on something that is unknown. */
 export type Match = boolean | null;

@@ -1,5 +1,5 @@
+import { parseCount } from '../../model/numbers.ts';
 import { createServerStatus, type Failover, type ServerStatus } from '../../model/server-status.ts';
-import { parseCount } from '../numbers.ts';
 import type { ServerStatusAdapter } from '../server/adapter.ts';
 import {
   convertUnexpectedReplyToStatus,

@@ -2,8 +2,9 @@
  * Reads whether a Redis master accepts writes and keeps them. A restricted user may not run `CONFIG GET`,
  * so that command is sent only if `INFO` leaves a question open.
  */
+
+import { parseCount } from '../../model/numbers.ts';
 import type { Replication } from '../../model/server-status.ts';
-import { parseCount } from '../numbers.ts';
 import type { RedisCommandSender } from './adapter.ts';
 import { type RedisReply, readInfoField, readMapValue } from './resp.ts';
 

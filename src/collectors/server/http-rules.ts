@@ -1,3 +1,4 @@
+import { getField } from '../../model/json-fields.ts';
 import type { HttpStatusQuery } from '../../model/profile.ts';
 import {
   createServerStatus,
@@ -12,7 +13,6 @@ import {
   compileProfilePattern,
   type ProfilePattern,
 } from '../../util/profile-pattern.ts';
-import { getField } from '../json-fields.ts';
 import { validateReportedMemberList } from './adapter.ts';
 import { extractHost } from './hosts.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { buildEnvoyAdminUrlPaths, ENVOY_ADMIN_PORT } from '../../../src/collectors/envoy/admin.ts';
-import { getField, getList, getString } from '../../../src/collectors/json-fields.ts';
+import { getField, getList, getString } from '../../../src/model/json-fields.ts';
 import type { Report } from '../../../src/model/report.ts';
 import { run } from '../../support/programs.ts';
 import { createEnsemble, type Ensemble, startTogether } from '../harness/ensemble.ts';
