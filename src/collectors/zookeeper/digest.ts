@@ -8,10 +8,21 @@
  * - A failed write advances the zxid but carries no digest, so it never raises the count.
  *
  * The checker therefore reads the count before and after a transaction of its own.
+ * `digest-comparison.ts` draws the conclusions, and this file decides which requests to send and when.
  */
 import type { DigestGap } from '../../model/vocabulary.ts';
 import type { ServerTarget } from '../server/connection.ts';
 import { type DigestSetting, queryDigestSetting, queryMismatchCount } from './digest-commands.ts';
+import {
+  type DigestComparison,
+  hasUnexplainedMismatches,
+  hasUnrefutedRise,
+  INITIAL_COMPARISON,
+  recordBaseline,
+  recordChangedCount,
+  recordMissingCount,
+  recordUnchangedCount,
+} from './digest-comparison.ts';
 import { querySrvr } from './srvr.ts';
 
 /** `mntr` computes several hundred metrics, so it is sent less often than `srvr`. */
@@ -20,12 +31,21 @@ const INTERVAL_MS = 15_000;
 const MAX_READING_AGE_MS = 2 * INTERVAL_MS;
 /** How often a check without a result is repeated with the next status query. */
 const MAX_QUICK_REPETITIONS = 3;
-/** Diverged data raises the count with every transaction, so this many rises in a row prove it. */
-const REQUIRED_RISES = 2;
+/** A test needs two transactions at most, because two rises of the count prove diverged data. */
+const MAX_TRANSACTIONS_PER_TEST = 2;
 /** `hash` gains an entry with each zxid that is a multiple of this number. */
 const HASH_INTERVAL = 128n;
 
 type DigestResult = { readonly hasDigestMismatch: boolean } | { readonly digestGap: DigestGap };
+
+/** The outcome of the latest `mntr` request. */
+type Reading =
+  | { readonly kind: 'count'; readonly atMs: number }
+  /** No request has completed yet, or the response was lost or not understood. */
+  | { readonly kind: 'missing' }
+  | { readonly kind: 'oversized' }
+  /** The server does not reveal the count. Its allow list and its release change only with a restart. */
+  | { readonly kind: 'hidden' };
 
 /** Requests a transaction, and resolves to whether the server has answered that request. */
 type Commit = () => Promise<boolean>;
@@ -47,87 +67,44 @@ interface DigestChecker {
 
 /** A checker is valid only until the server restarts or has a new leader. */
 export function createDigestChecker(clock: () => number): DigestChecker {
-  /** The latest count, and a position at which the server had reached that count. */
-  let baseline: { readonly count: number; readonly zxid: string } | null = null;
-  /** The time of the latest reading. It is null if the latest response was lost or not understood. */
-  let readAtMs: number | null = null;
-  let rises = 0;
-  /** True if a transaction has left the latest count unchanged. */
-  let isClean = false;
-  let needsTransaction = false;
-  /** False for a server that grants local sessions and denies their requests. */
-  let canCommit = true;
-  let isCountHidden = false;
-  let isOversized = false;
-  let setting: DigestSetting = 'empty';
-  let hashEntry: bigint | null = null;
-  let dueMs = Number.NEGATIVE_INFINITY;
-  let repetitions = 0;
-  let isChecking = false;
+  const setting = createSettingReader();
+  const runIfDue = createSchedule(clock);
+  let comparison = INITIAL_COMPARISON;
+  let reading: Reading = { kind: 'missing' };
 
   function getResult(): DigestResult {
-    if (rises >= REQUIRED_RISES) return { hasDigestMismatch: true };
-    if (isCountHidden || setting === 'disabled') return { digestGap: 'unavailable' };
-    // A rise that was seen before the response grew too large is a doubt that must not expire.
-    if (isOversized && rises === 0) return { digestGap: 'oversized' };
-    if (readAtMs === null || clock() - readAtMs > MAX_READING_AGE_MS)
-      return { digestGap: 'pending' };
-    if (!isClean) return { digestGap: canCommit || rises > 0 ? 'pending' : 'unavailable' };
-    return setting === 'enabled' ? { hasDigestMismatch: false } : { digestGap: 'unproven' };
+    return chooseResult(comparison, reading, setting.get(), clock());
   }
 
-  /** Sends `hash` only if its response can have changed, and can still prove something. */
-  async function readSetting(target: ServerTarget, zxid: string): Promise<void> {
-    const entry = BigInt(zxid) / HASH_INTERVAL;
-    if (setting !== 'empty' || entry === hashEntry) return;
-    const response = await queryDigestSetting(target);
-    if (response === null) return;
-    hashEntry = entry;
-    if (setting === 'empty') setting = response;
-  }
-
-  async function recordNewCount(target: ServerTarget, count: number, zxid: string): Promise<void> {
-    const hasRisen = baseline !== null && count > baseline.count;
-    if (hasRisen) rises += 1;
-    isClean = false;
-    // The position is read after the count, so that any later position proves a later transaction.
-    // A count of 0 needs no such care, because no transaction can have raised it.
-    const position = count === 0 ? zxid : await queryZxid(target);
-    baseline = position === null ? null : { count, zxid: position };
-    needsTransaction = baseline !== null && !(hasRisen && rises >= REQUIRED_RISES);
-  }
-
-  /** `isTested` is true if the server has just answered a request for a transaction. */
-  function recordSameCount(hasAdvanced: boolean, isTested: boolean): void {
-    if (isTested && !hasAdvanced) canCommit = false;
-    // The transactions of clients may all have failed, so they alone do not refute a rise.
-    if (hasAdvanced && (isTested || !canCommit || rises === 0)) {
-      isClean = true;
-      rises = 0;
-    }
-    needsTransaction = !isClean && (hasAdvanced || rises < REQUIRED_RISES);
-  }
-
-  async function read(target: ServerTarget, zxid: string, isTested = false): Promise<void> {
+  async function read(target: ServerTarget, zxid: string, isAfterOwnCommit = false): Promise<void> {
     const count = await queryMismatchCount(target);
-    needsTransaction = false;
-    isOversized = count === 'oversized';
     if (typeof count !== 'number') {
-      // The allow list and the release change only with a restart.
-      isCountHidden = count === 'unavailable' && baseline === null;
-      readAtMs = null;
+      comparison = recordMissingCount(comparison);
+      if (count === 'oversized') reading = { kind: 'oversized' };
+      else if (count === 'unavailable' && comparison.baseline === null)
+        reading = { kind: 'hidden' };
+      else reading = { kind: 'missing' };
       return;
     }
+    // A status query can ask for the result while the following requests are still running.
+    if (reading.kind === 'oversized') reading = { kind: 'missing' };
     // Only a server that compares digests can count a mismatch.
-    if (count > 0) setting = 'enabled';
-    if (count === baseline?.count) recordSameCount(zxid !== baseline.zxid, isTested);
-    else await recordNewCount(target, count, zxid);
-    if (!isTested) await readSetting(target, zxid);
-    readAtMs = clock();
+    if (count > 0) setting.markEnabled();
+    if (count === comparison.baseline?.count) {
+      comparison = recordUnchangedCount(comparison, zxid, isAfterOwnCommit);
+    } else {
+      comparison = recordChangedCount(comparison, count);
+      // The position is read after the count, so that any later position proves a later transaction.
+      // A count of 0 needs no such care, because no transaction can have raised it.
+      const position = count === 0 ? zxid : await queryZxid(target);
+      comparison = recordBaseline(comparison, count, position);
+    }
+    if (!isAfterOwnCommit) await setting.refresh(target, zxid);
+    if (reading.kind !== 'hidden') reading = { kind: 'count', atMs: clock() };
   }
 
   function isTestUseful(): boolean {
-    return needsTransaction && canCommit && setting !== 'disabled';
+    return comparison.needsTransaction && comparison.canCommit && setting.get() !== 'disabled';
   }
 
   async function readAfterTransaction(target: ServerTarget, isAnswered = true): Promise<void> {
@@ -137,7 +114,7 @@ export function createDigestChecker(clock: () => number): DigestChecker {
   }
 
   async function testData(target: ServerTarget, commit: Commit): Promise<void> {
-    for (let round = 0; round < REQUIRED_RISES && isTestUseful(); round += 1) {
+    for (let round = 0; round < MAX_TRANSACTIONS_PER_TEST && isTestUseful(); round += 1) {
       const isAnswered = await commit();
       await readAfterTransaction(target, isAnswered);
       if (!isAnswered) break;
@@ -148,24 +125,85 @@ export function createDigestChecker(clock: () => number): DigestChecker {
     getResult,
     read,
     readAfterTransaction,
-    isSuspect: () => (baseline?.count ?? 0) > 0 && !isClean && rises < REQUIRED_RISES,
+    isSuspect: () => hasUnexplainedMismatches(comparison),
     test(target, commit) {
       // The caller's own attempt may have been a local session, which says nothing about `commit`.
-      canCommit = true;
+      comparison = { ...comparison, canCommit: true };
       return testData(target, commit);
     },
     async check(target, zxid, commit) {
-      if (isChecking || clock() < dueMs || isCountHidden || setting === 'disabled') return;
-      isChecking = true;
-      const startMs = clock();
-      await read(target, zxid);
-      await testData(target, commit);
-      const result = getResult();
-      repetitions = 'digestGap' in result && result.digestGap === 'pending' ? repetitions + 1 : 0;
-      const isQuick = repetitions > 0 && repetitions <= MAX_QUICK_REPETITIONS;
-      dueMs = startMs + (isQuick ? 0 : INTERVAL_MS);
-      isChecking = false;
+      if (isComparisonUnavailable(reading, setting.get())) return;
+      await runIfDue(async () => {
+        await read(target, zxid);
+        await testData(target, commit);
+        return getResult();
+      });
     },
+  };
+}
+
+function isComparisonUnavailable(reading: Reading, setting: DigestSetting): boolean {
+  return reading.kind === 'hidden' || setting === 'disabled';
+}
+
+/** Proven divergence outranks every gap, and a match needs a recent count from a server that compares digests. */
+function chooseResult(
+  comparison: DigestComparison,
+  reading: Reading,
+  setting: DigestSetting,
+  nowMs: number,
+): DigestResult {
+  if (comparison.status === 'diverged') return { hasDigestMismatch: true };
+  if (isComparisonUnavailable(reading, setting)) return { digestGap: 'unavailable' };
+  // A rise is a doubt that must not expire, even if the count can no longer be read or tested.
+  if (hasUnrefutedRise(comparison)) return { digestGap: 'pending' };
+  if (reading.kind === 'oversized') return { digestGap: 'oversized' };
+  if (reading.kind !== 'count' || nowMs - reading.atMs > MAX_READING_AGE_MS)
+    return { digestGap: 'pending' };
+  if (comparison.status === 'untested')
+    return { digestGap: comparison.canCommit ? 'pending' : 'unavailable' };
+  return setting === 'enabled' ? { hasDigestMismatch: false } : { digestGap: 'unproven' };
+}
+
+/** Finds out whether the server compares digests at all. */
+function createSettingReader() {
+  let setting: DigestSetting = 'empty';
+  let queriedEntry: bigint | null = null;
+  return {
+    get: (): DigestSetting => setting,
+    markEnabled(): void {
+      setting = 'enabled';
+    },
+    /** Sends `hash` only if its response can have changed, and can still prove something. */
+    async refresh(target: ServerTarget, zxid: string): Promise<void> {
+      const entry = BigInt(zxid) / HASH_INTERVAL;
+      if (setting !== 'empty' || entry === queriedEntry) return;
+      const response = await queryDigestSetting(target);
+      if (response === null) return;
+      queriedEntry = entry;
+      if (setting === 'empty') setting = response;
+    },
+  };
+}
+
+/**
+ * Returns a function that runs a check if one is due and none is running. The next check is due after
+ * `INTERVAL_MS`, or at once for the first few results in a row that are pending.
+ */
+function createSchedule(clock: () => number) {
+  let dueMs = Number.NEGATIVE_INFINITY;
+  let pendingResults = 0;
+  let isRunning = false;
+  return async (check: () => Promise<DigestResult>): Promise<void> => {
+    if (isRunning || clock() < dueMs) return;
+    isRunning = true;
+    const startMs = clock();
+    const result = await check();
+    const isPending = 'digestGap' in result && result.digestGap === 'pending';
+    pendingResults = isPending ? pendingResults + 1 : 0;
+    const isQuick = isPending && pendingResults <= MAX_QUICK_REPETITIONS;
+    dueMs = startMs + (isQuick ? 0 : INTERVAL_MS);
+    isRunning = false;
   };
 }
 
