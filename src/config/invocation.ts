@@ -21,6 +21,7 @@ import {
   type ServeCommandSettings,
 } from './settings.ts';
 import {
+  adviseOnExtraArgument,
   describeOptionSource,
   type Environment,
   parseCommandLine,
@@ -90,7 +91,8 @@ async function parseInvocation(inputs: CliArgsAndEnvironment): Promise<ParsedCli
     const asksForVersion = args.includes('--version') || (args.length === 1 && args[0] === '-v');
     return asksForVersion ? { kind: 'version' } : { kind: first, args };
   }
-  const { command, given, positionals, infoFlag } = parseCommandLine(argv);
+  const commandLine = parseCommandLine(argv);
+  const { command, given, positionals, infoFlag } = commandLine;
   const [word, argument, ...more] = positionals;
   checkCommand(word);
   if (infoFlag === 'help') return { kind: 'help', command: word === command ? command : null };
@@ -101,7 +103,9 @@ async function parseInvocation(inputs: CliArgsAndEnvironment): Promise<ParsedCli
   if (extra !== undefined) {
     const remedy =
       EXTRA_ARGUMENT_REMEDIES[command] ?? 'pass options after the command, as --name=value';
-    throw new UsageError(`unexpected argument ${quote(extra)}; ${remedy}`);
+    throw new UsageError(
+      `unexpected argument ${quote(extra)}; ${adviseOnExtraArgument(commandLine, remedy)}`,
+    );
   }
   if (infoFlag === 'version' || word === 'version') return { kind: 'version' };
   switch (command) {

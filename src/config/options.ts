@@ -28,6 +28,8 @@ import {
   parseRunbookUrl,
   parseSecretName,
   percentOptionType,
+  podListOptionType,
+  podOptionType,
   portOverrideOptionType,
   profileOrAutoOptionType,
 } from './values.ts';
@@ -407,19 +409,19 @@ export const ROLLOUT_OPTIONS = {
   failover: defineFlag('failover', {
     help: "Move a primary data server's role to a replica before its pod is evicted. The login must be allowed to start a failover. The option has no effect on systems without such a role.",
   }),
-  only: defineOption('only', createListOptionType(String, String, 'POD[,POD]'), {
+  only: defineOption('only', podListOptionType, {
     help: 'Replace only the listed pods.',
   }),
-  departing: defineOption('departing', createStringOptionType('POD'), {
+  departing: defineOption('departing', podOptionType, {
     help: 'The pod of a voting member that you are removing from the ensemble. This pod keeps running while the other members restart with the new member list.',
   }),
-  skip: defineOption('skip', createListOptionType(String, String, 'POD[,POD]'), {
+  skip: defineOption('skip', podListOptionType, {
     help: 'Neither replace these pods nor wait for them, for example because their node is gone. The other members must keep the quorum without them.',
   }),
   acceptRisk: defineOption('accept-risk', createEnumListOptionType(ROLLOUT_RISKS, 'CODE[,CODE]'), {
     help: 'Continue despite the refusal with this code, for example because the new template is the remedy. All other checks still apply.',
   }),
-  mayStop: defineOption('may-stop', createStringOptionType('POD'), {
+  mayStop: defineOption('may-stop', podOptionType, {
     help: 'Change nothing, and exit with 0 only if this pod may be evicted now, for example by a node drain. It works with any update strategy.',
   }),
   dryRun: defineFlag('dry-run', { help: 'Print the plan and change nothing.' }),

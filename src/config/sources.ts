@@ -10,6 +10,7 @@ import {
   toEnvVarName,
 } from './options.ts';
 import { findClosestMatch, formatTypoSuggestion, quote, UsageError } from './usage-error.ts';
+import { isValidValue } from './values.ts';
 
 /** The sources of settings, highest precedence first. */
 const SOURCES = ['flag', 'environment', 'file'] as const;
@@ -162,6 +163,14 @@ interface CommandLine {
   readonly positionals: readonly string[];
   /** Set if `--help` or `--version` was given. */
   readonly infoFlag: 'help' | 'version' | null;
+  /** Set if a positional argument could be an entry of the list before it, as in `--ask server peers`. */
+  readonly splitList: SplitList | null;
+}
+
+interface SplitList {
+  readonly option: Option;
+  readonly value: string;
+  readonly nextEntry: string;
 }
 
 /**
@@ -196,11 +205,12 @@ export function parseCommandLine(args: readonly string[], knownCommand?: Command
     knownCommand ?? COMMANDS.find((candidate) => candidate === positionals[0]) ?? 'serve';
   const given = new Map<string, RawSetting>();
   let infoFlag: CommandLine['infoFlag'] = null;
-  for (const token of tokens) {
+  let splitList: SplitList | null = null;
+  for (const [index, token] of tokens.entries()) {
     if (token.kind !== 'option') continue;
     const { rawName } = token;
     if (rawName === '--help' || rawName === '-h')
-      return { command, given, positionals, infoFlag: 'help' };
+      return { command, given, positionals, infoFlag: 'help', splitList };
     if (rawName === '--version' || rawName === '-v') {
       infoFlag = 'version';
       continue;
@@ -212,9 +222,28 @@ export function parseCommandLine(args: readonly string[], knownCommand?: Command
     const where = `--${option.name}`;
     if (given.has(option.name))
       throw new UsageError(`${where} is specified more than once; remove the duplicate`);
-    given.set(option.name, { text: readOptionValue(option, token), source: 'flag', where });
+    const value = readOptionValue(option, token);
+    given.set(option.name, { text: value, source: 'flag', where });
+    const next = tokens[index + 1];
+    if (next?.kind === 'positional' && next.value !== command && isListEntry(option, next.value))
+      splitList ??= { option, value, nextEntry: next.value };
   }
-  return { command, given, positionals, infoFlag };
+  return { command, given, positionals, infoFlag, splitList };
+}
+
+function isListEntry({ type }: Option, text: string): boolean {
+  return type.shape !== 'scalar' && isValidValue(type.parse, text);
+}
+
+/**
+ * Returns the remedy for a surplus positional argument. If a list may have been written with spaces
+ * instead of commas, the result suggests the comma before it gives `remedy`.
+ */
+export function adviseOnExtraArgument({ splitList }: CommandLine, remedy: string): string {
+  if (splitList === null) return remedy;
+  const { option, value, nextEntry } = splitList;
+  const joined = `--${option.name} ${value.replace(/,$/, '')},${nextEntry}`;
+  return `if ${quote(nextEntry)} belongs to --${option.name}, join the entries with a comma, as in ${quote(joined)}; otherwise ${remedy}`;
 }
 
 /** Builds the error for an option that the command does not accept. */
@@ -247,6 +276,9 @@ function createUnknownOptionError(command: Command, word: string): UsageError {
 function adviseOnForeignOption(command: Command, written: string): string | null {
   if (command === 'serve' && (written === '--port' || written === '-p')) {
     return "use --listen [HOST:]PORT for the sidecar's own port, or --ports for the ports of the monitored server";
+  }
+  if (command === 'inject' && ['-f', '--filename', '--file'].includes(written)) {
+    return `inject takes the manifest file as an argument, so remove ${written} and run "quorum-probe inject FILE"`;
   }
   const hasNamespace = listCommandOptions(command).some(({ name }) => name === 'namespace');
   if (hasNamespace && (written === '-A' || written === '--all-namespaces')) {

@@ -56,21 +56,32 @@ export function createListOptionType<T>(
  * such as the name of a group, therefore stays whole.
  */
 function splitList(text: string, parseEntry: (text: string) => unknown): string[] {
-  const isValid = (entry: string): boolean => {
-    try {
-      parseEntry(entry);
-      return true;
-    } catch (error) {
-      if (error instanceof UsageError) return false;
-      throw error;
-    }
-  };
+  const isValid = (entry: string): boolean => isValidValue(parseEntry, entry);
   return text.split(',').flatMap((written) => {
     const entry = written.trim();
     const words = entry.split(/ +/);
     return words.length > 1 && !isValid(entry) && words.every(isValid) ? words : [entry];
   });
 }
+
+/** Returns false if `parse` rejects the text with a UsageError. */
+export function isValidValue(parse: (text: string) => unknown, text: string): boolean {
+  try {
+    parse(text);
+    return true;
+  } catch (error) {
+    if (error instanceof UsageError) return false;
+    throw error;
+  }
+}
+
+/** Accepts a pod's name, and kubectl's form `pod/NAME`, which `kubectl get pods -o name` prints. */
+function parsePodName(text: string): string {
+  return text.replace(/^(?:po|pods?)\/(?=.)/, '');
+}
+
+export const podOptionType = createScalarOptionType(parsePodName, 'POD');
+export const podListOptionType = createListOptionType(parsePodName, String, 'POD[,POD]');
 
 export function createStringOptionType(form: string): OptionValueType<string> {
   return createScalarOptionType((written) => written, form);

@@ -2,23 +2,26 @@ import type { AddSidecarOptions, InjectSettings } from '../../cli/manifests/opti
 import { HEALTH_PORT, SIDECAR_HTTP_PORT } from '../../cli/manifests/sidecar.ts';
 import { INJECT_OPTIONS as OPTIONS, toEnvVarName } from '../../config/options.ts';
 import {
+  adviseOnExtraArgument,
   parseCommandLine,
   parseOption,
   parseOptions,
   type RawSettings,
 } from '../../config/sources.ts';
-import { quote, UsageError } from '../../config/usage-error.ts';
+import { describeFileError, quote, UsageError } from '../../config/usage-error.ts';
 import { AUTO_DETECT_PROFILE } from '../../config/values.ts';
 
 const REMOVE_OPTIONS = ['remove', 'statefulset', 'on-delete', 'helm'];
 
 /** Parses the command-line arguments of `inject`. Throws a UsageError if an argument is invalid. */
 export function readInjectArguments(args: readonly string[], version: string): InjectSettings {
-  const { given, positionals } = parseCommandLine(args, 'inject');
+  const commandLine = parseCommandLine(args, 'inject');
+  const { given, positionals } = commandLine;
   const [file = '-', second] = positionals;
   if (second !== undefined) {
+    const remedy = 'specify exactly one manifest file, or - for standard input';
     throw new UsageError(
-      `unexpected argument ${quote(second)}; specify exactly one manifest file, or - for standard input`,
+      `unexpected argument ${quote(second)}; ${adviseOnExtraArgument(commandLine, remedy)}`,
     );
   }
   const statefulSets = parseOption(given, OPTIONS.statefulset) ?? [];
@@ -35,6 +38,19 @@ export function readInjectArguments(args: readonly string[], version: string): I
     };
   }
   return { file, statefulSets, isHelm, action: parseAddOptions(given, version) };
+}
+
+/**
+ * Explains why the manifest file cannot be read. In a pipeline, `--ask server peers` makes `peers` the
+ * only positional argument, so the mistake shows as a missing file.
+ */
+export function explainUnreadableFile(args: readonly string[], error: unknown): string {
+  const commandLine = parseCommandLine(args, 'inject');
+  const problem = describeFileError(error);
+  // A list of host names accepts most file names too, so only a list with fixed choices is suspected.
+  return commandLine.splitList?.option.type.choices === undefined
+    ? problem
+    : `${problem}; ${adviseOnExtraArgument(commandLine, 'check the path')}`;
 }
 
 function parseAddOptions(given: RawSettings, version: string): AddSidecarOptions {

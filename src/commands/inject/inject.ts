@@ -25,18 +25,13 @@ import { planRemoval } from '../../cli/manifests/remove.ts';
 import { generateStatefulSetPolicies } from '../../cli/manifests/stateful-set-policy.ts';
 import { planAddition } from '../../cli/manifests/transform.ts';
 import { isRecord } from '../../config/config-file.ts';
-import {
-  describeFileError,
-  findClosestMatch,
-  quote,
-  UsageError,
-} from '../../config/usage-error.ts';
+import { findClosestMatch, quote, UsageError } from '../../config/usage-error.ts';
 import { TooManyReplicasError } from '../../model/input-limits.ts';
 import { decodeText, detectEncoding, readInput } from '../../util/regular-file.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
 import { chooseLineWidth } from '../../util/text-layout.ts';
 import { readPackageVersion } from '../../util/version.ts';
-import { readInjectArguments } from './arguments.ts';
+import { explainUnreadableFile, readInjectArguments } from './arguments.ts';
 import { formatMessages } from './format-messages.ts';
 import { writeToHelmConsole } from './helm.ts';
 
@@ -73,7 +68,7 @@ export async function inject(args: readonly string[], io: InjectIo): Promise<num
     const source = file === '-' ? 'standard input' : file;
     const read = io.readBytes ?? readInput;
     const bytes = await read(file).catch((error: unknown) => {
-      throw new UsageError(describeFileError(error));
+      throw new UsageError(explainUnreadableFile(args, error));
     });
     const text = decode(bytes, source);
     const context = file === '-' ? [] : await readKustomization(file, io);

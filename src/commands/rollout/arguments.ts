@@ -1,6 +1,6 @@
 import type { RolloutSettings } from '../../cli/rollout/settings.ts';
 import { ROLLOUT_OPTIONS } from '../../config/options.ts';
-import { parseCommandLine, parseOptions } from '../../config/sources.ts';
+import { adviseOnExtraArgument, parseCommandLine, parseOptions } from '../../config/sources.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import {
   buildKubectlFlags,
@@ -10,7 +10,8 @@ import {
 
 /** Parses the arguments of `rollout`. Rejects with a UsageError if they are invalid. */
 export async function readRolloutArguments(args: readonly string[]): Promise<RolloutSettings> {
-  const { given, positionals } = parseCommandLine(args, 'rollout');
+  const commandLine = parseCommandLine(args, 'rollout');
+  const { given, positionals } = commandLine;
   const options = parseOptions(given, ROLLOUT_OPTIONS);
   const { restart, failover, only, departing, mayStop, dryRun, yes, timeoutMs, debugImage } =
     options;
@@ -18,8 +19,9 @@ export async function readRolloutArguments(args: readonly string[]): Promise<Rol
   const reference = positionals.join('/');
   const target = reference.split('/').length === 2 ? parseTarget([reference], null) : null;
   if (target?.kind !== 'statefulset') {
+    const remedy = 'run rollout statefulset/NAME, and add --restart to replace all its pods';
     throw new UsageError(
-      'rollout needs exactly one StatefulSet; run rollout statefulset/NAME, and add --restart to replace all its pods',
+      `rollout needs exactly one StatefulSet; ${adviseOnExtraArgument(commandLine, remedy)}`,
     );
   }
   if (dryRun && debugImage !== null) {
