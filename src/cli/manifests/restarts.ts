@@ -108,7 +108,7 @@ function adviseOnSingleSet({ output, needsQuorumCheck, podLogin }: EditedSet): A
     needsQuorumCheck &&
     (output.spec.replicas ?? 1) > 1 && {
       level: 'warning',
-      text: 'if the StatefulSet is already running, applying this replaces its pods without waiting for the quorum. To replace them safely, add --on-delete, apply the result, and run',
+      text: 'if the running pods already have this template, applying it replaces no pod. If the template has changed, Kubernetes replaces the pods without waiting for the quorum. To replace them safely, add --on-delete, apply the result, and run',
       command: formatRolloutCommand(output, podLogin),
       isNextStep: true,
     }
