@@ -85,6 +85,8 @@ export function createMeshTestPoller(dependencies: MeshTestDependencies): () => 
 
   return async () => {
     const own = report();
+    // A mesh proxy can start later than the sidecar, so the polling continues outside a mesh. The timer
+    // shares its wake-up with the socket poll (`aligned-timers.ts`).
     if (own.mesh.kind === 'none' || isElectionInProgress(own)) return MIN_TEST_INTERVAL_MS;
     const configuration = fingerprintConfiguration(asked());
     if (isDue(configuration)) await testPaths();

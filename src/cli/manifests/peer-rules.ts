@@ -157,7 +157,11 @@ function planPeerRules(
   return additions;
 }
 
-const workloadSchema = z.object({
+/**
+ * A workload that labels its pods in `spec.template`. `parseWorkloads` is too wide here, because it also
+ * returns the members' own Pods and a chart's test pods and CronJobs, which often share the members' labels.
+ */
+const labelledTemplateSchema = z.object({
   kind: z.string(),
   metadata: z.object({ name: z.string(), namespace: z.string().nullish() }),
   spec: z.object({
@@ -177,7 +181,7 @@ function selectsOnly(
   const { podSelector } = policy.spec;
   if (matchesLabelSelector(podSelector, {})) return false;
   return objects
-    .flatMap((object) => workloadSchema.safeParse(object).data ?? [])
+    .flatMap((object) => labelledTemplateSchema.safeParse(object).data ?? [])
     .filter((workload) => isSameNamespace(workload, policy))
     .filter(({ spec }) => matchesLabelSelector(podSelector, spec.template.metadata.labels))
     .every(({ kind, metadata }) =>
