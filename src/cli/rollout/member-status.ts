@@ -14,7 +14,10 @@ import { getPodUid, type RolloutMemory } from './memory.ts';
 import { isAccepted, type RiskAcceptance } from './risks.ts';
 
 export interface RolloutMember extends StopMember {
-  /** The pod names of the voting members according to this member, or `null` if they are unknown. */
+  /**
+   * The pod names of the voting members according to this member, or `null` if they are unknown. A list
+   * that was assumed from another pod does not count, because the pods may have read different ConfigMaps.
+   */
   readonly voters: readonly string[] | null;
   /**
    * The fault and the connected peers of a member that does not serve. If they change, an election may
@@ -61,6 +64,7 @@ export function describeRolloutMembers(
     const diagnosed = diagnosis.members.find((each) => each.name === name);
     if (member === undefined || diagnosed === undefined)
       throw new Error(`the inspection did not describe the member ${name}`);
+    const list = parsed.members.find((each) => each.name === name)?.list;
     const votesWithClosedPort =
       member.vote !== 'none' && diagnosed.report?.quorum.fault === 'port-closed';
     // The options have worked for such a server, so its failure may end by itself.
@@ -70,7 +74,7 @@ export function describeRolloutMembers(
     return [
       {
         ...member,
-        voters: diagnosed.voters,
+        voters: list?.source === 'assumed' ? null : diagnosed.voters,
         symptoms: member.serving ? [] : listSymptoms(diagnosed, diagnosis),
         problem: describeProblem(diagnosed, diagnosis),
         statusGap:

@@ -28,6 +28,7 @@ export interface FakeMember extends RecordedPod {
   readonly address: string;
   /** The pod's spec. By default, the pod has one ZooKeeper container. */
   readonly spec?: object;
+  readonly creationTimestamp?: string;
 }
 
 export interface RolloutScenario {
@@ -124,13 +125,21 @@ const labeledObjectSchema = z.looseObject({
 
 function buildPod(
   name: string,
-  { address, spec }: FakeMember,
+  { address, spec, creationTimestamp }: FakeMember,
   age: string,
   revision = age,
 ): object {
   const { metadata, ...rest } = labeledObjectSchema.parse(pod(name, address, spec && { spec }));
   const labels = { ...metadata.labels, 'controller-revision-hash': revision };
-  return { ...rest, metadata: { ...metadata, uid: `${age}-${name}`, labels } };
+  return {
+    ...rest,
+    metadata: {
+      ...metadata,
+      uid: `${age}-${name}`,
+      labels,
+      ...(creationTimestamp && { creationTimestamp }),
+    },
+  };
 }
 
 /** Runs `rollout` on a fake clock. An evicted pod returns at once with the new revision. */
@@ -146,7 +155,10 @@ export async function runRollout(
   const run: Kubectl['run'] = (command, limits) => {
     if (scenario.listSettledMembers && dependencies.clock() >= settlesMs) {
       settlesMs = Number.POSITIVE_INFINITY;
-      Object.assign(cluster, buildCluster({ listMembers: scenario.listSettledMembers }, evicted));
+      Object.assign(
+        cluster,
+        buildCluster({ ...scenario, listMembers: scenario.listSettledMembers }, evicted),
+      );
     }
     if (rollingUpdate && command[0] === 'patch') {
       const { metadata } = metadataPatchSchema.parse(JSON.parse(command.at(-1) ?? ''));

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { buildResponse } from '../../collectors/envoy/fake-admin.ts';
+import { startFakeZooKeeper } from '../../collectors/zookeeper/fake-zookeeper.ts';
 import { listens, row } from '../../links/rows.ts';
 import {
   buildAdminResponses,
@@ -37,6 +38,8 @@ interface ServerSetup {
   /** The response to `srvr`. By default, the server reports its role. */
   readonly status?: string;
   readonly spec?: object;
+  /** The addresses of all members. */
+  readonly addresses?: readonly string[];
 }
 
 /** Creates three connected ZooKeeper members, of which zookeeper-2 is the leader. */
@@ -55,10 +58,17 @@ function createEnsemble(
 function createMember(
   t: TestContext,
   address: string,
-  { client = 2181, quorum = 2888, election = 3888, status, spec }: ServerSetup,
+  {
+    client = 2181,
+    quorum = 2888,
+    election = 3888,
+    status,
+    spec,
+    addresses = ADDRESSES,
+  }: ServerSetup,
 ): FakeMember {
   const isLeader = address === LEADER;
-  const followers = ADDRESSES.filter((other) => other !== LEADER);
+  const followers = addresses.filter((other) => other !== LEADER);
   const quorumSockets = isLeader
     ? [
         listens(`${LEADER}:${quorum}`),
@@ -357,6 +367,39 @@ test('a restart with RollingUpdate stops at a pod that does not join, and resume
     ]),
     COMPLETE,
   );
+});
+
+test('a restart that adds a voter does not assume the old voter list for a pod that is starting', async (t) => {
+  const addresses = [...ADDRESSES, '10.96.9.10'];
+  async function startServer(voters: number, mode = 'follower') {
+    const lines = addresses.map(
+      (_, at) => `server.${at}=zookeeper-${at}.zookeeper-headless:2888:3888`,
+    );
+    const config = `${lines.slice(0, voters).join('\n')}\nversion=0`;
+    return { 2181: await startFakeZooKeeper(t, { mode, config, allowList: ['srvr'] }) };
+  }
+  const ofFollower = { old: await startServer(3), new: await startServer(4) };
+  const ofLeader = { old: await startServer(3, 'leader'), new: await startServer(4, 'leader') };
+  const listMembers = (replaced: readonly string[], starting?: string) =>
+    addresses.map((address, at) => {
+      const name = `zookeeper-${at}`;
+      const servers = address === LEADER ? ofLeader : ofFollower;
+      const isNew = at === 3 || replaced.includes(name);
+      return {
+        ...createMember(t, address, { addresses }),
+        forward: name === starting ? { 2181: NOT_SERVING } : servers[isNew ? 'new' : 'old'],
+        creationTimestamp: isNew ? '2020-01-02T00:00:00Z' : '2020-01-01T00:00:00Z',
+      };
+    });
+  const scenario: RolloutScenario = {
+    listMembers: (replaced) => listMembers(replaced, replaced.at(-1)),
+    listSettledMembers: listMembers,
+    rollingUpdate: { getUpdateRevision: () => 'old', annotations: {} },
+  };
+  assert.deepEqual(await runRollout(scenario, ['--restart']), {
+    outcome: 'complete',
+    evicted: ['zookeeper-0', 'zookeeper-1', 'zookeeper-3', 'zookeeper-2'],
+  });
 });
 
 test('a restart with RollingUpdate evicts nothing while the controller has an update to roll out', async (t) => {

@@ -7,6 +7,9 @@ const OP_CLOSE_SESSION = -11;
 const ERROR_SASL_REQUIRED = -124;
 
 const DEFAULTS = {
+  mode: 'follower',
+  /** The contents of the node /zookeeper/config. */
+  config: '',
   zxid: 0x1_0000_0001,
   received: 100,
   mismatches: 0,
@@ -46,16 +49,17 @@ export async function startFakeZooKeeper(t: TestContext, settings: ZooKeeperSett
         server.mntr ??
         `zk_version\t3.9.5\nzk_server_state\tfollower\nzk_digest_mismatches_count\t${server.formatCount(server.mismatches)}\nzk_uptime\t5\n`
       );
-    return `Zookeeper version: 3.9.5\nLatency min/avg/max: 0/0.0/0\nReceived: ${server.received}\nSent: 1\nConnections: 1\nOutstanding: 0\nZxid: 0x${server.zxid.toString(16)}\nMode: follower\nNode count: 5\n`;
+    return `Zookeeper version: 3.9.5\nLatency min/avg/max: 0/0.0/0\nReceived: ${server.received}\nSent: 1\nConnections: 1\nOutstanding: 0\nZxid: 0x${server.zxid.toString(16)}\nMode: ${server.mode}\nNode count: 5\n`;
   }
 
   function reply(socket: Socket, needsCommit: boolean, error = 0): void {
     if (needsCommit && server.isStalled) return;
     if (needsCommit) commit();
-    const message = Buffer.alloc(24);
-    message.writeInt32BE(20);
+    const message = Buffer.concat([Buffer.alloc(24), Buffer.from(server.config)]);
+    message.writeInt32BE(message.length - 4);
     message.writeBigInt64BE(BigInt(error === 0 ? server.zxid : 0), 8);
     message.writeInt32BE(error, 16);
+    message.writeInt32BE(message.length - 24, 20);
     if (error === 0) socket.write(message);
     else socket.end(message);
   }
