@@ -7,6 +7,7 @@ import { removeQuorumFromProfile } from '../model/without-quorum.ts';
 import { type ConditionTracker, isOneShotScan } from './conditions.ts';
 import {
   findPeersMissingHeartbeats,
+  type HeartbeatsByPeer,
   type PeerHeartbeatOutage,
   updateHeartbeats,
 } from './connections/heartbeat.ts';
@@ -15,7 +16,7 @@ import {
   readSocketQueueLengths,
   updateSocketQueueStates,
 } from './connections/queues.ts';
-import { findQuorumPeers } from './connections/quorum-peers.ts';
+import { findQuorumPeers, type QuorumRuleInput } from './connections/quorum-peers.ts';
 import {
   areMembersListedByServiceIp,
   replaceServiceIpsWithPodIps,
@@ -46,6 +47,12 @@ import { compareVoterLists, preferServerReportedMembers } from './members/server
 import { evaluateReadiness } from './readiness/evaluate-readiness.ts';
 import type { StateBetweenScans } from './state.ts';
 
+/** The server's sockets and the members that they are matched with. It does not say which connections work. */
+type MatchedScan = Pick<
+  QuorumEvaluationInput,
+  'settings' | 'voterSource' | 'observation' | 'sockets' | 'members'
+>;
+
 /**
  * Decides whether the local member is in a quorum and whether its pod is ready, from the pod's
  * socket table and the state of the previous scan. This function has no side effects.
@@ -56,49 +63,20 @@ export function evaluateQuorumAndReadiness(
   previous: StateBetweenScans,
   configured: EvaluationSettings,
 ): Evaluation {
-  const { podName, serverUids } = configured;
-  const reported = preferServerReportedMembers(configured.ensemble, podName, observation);
-  const ensemble = rejectClientAddresses(reported, configured, table, observation);
-  const profile =
-    observation.asked.server?.status.noQuorum === undefined
-      ? configured.profile
-      : removeQuorumFromProfile(configured.profile);
-  const settings = { ...configured, ensemble, profile };
-  const { names } = observation;
-  const folded = extractServerSockets(table, {
-    profile: settings.profile,
-    mesh: settings.mesh,
-    podAddresses: listPodAddresses(table, observation, settings),
-    wasPassthrough: previous.passthrough,
-    envoy: observation.asked.envoy?.answer,
-    memberAddresses: listMemberAddresses(ensemble, names),
-    owner: { given: serverUids, learned: previous.serverOwners, trusted: previous.trustedOwners },
-  });
-  const members = resolveMembers(ensemble, names, podName, folded.podAddresses);
-  const sockets = replaceServiceIpsWithPodIps(folded, members, settings.profile);
-  const scan = { settings, observation, sockets, members };
+  // Which connections does the server have, and with which members?
+  const scan = matchSocketsWithMembers(table, observation, previous, configured);
+
+  // Which of those connections work, and how many votes does the member need?
   const heartbeats = updateHeartbeats(previous.heartbeats, scan);
   const silences = findPeersMissingHeartbeats(heartbeats, scan);
-  const stated: QuorumEvaluationInput = {
-    ...scan,
-    voterSource: ensemble === configured.ensemble ? 'configuration' : 'server',
-    size: countVoters(ensemble),
-    majority: getMajoritySize(settings),
-    history: buildLinkHistory(scan, previous, silences),
-    hasServiceAddresses: areMembersListedByServiceIp(members, sockets),
-    hadUnmatchedVotes: previous.hadUnmatchedVotes,
-    confirmedAddresses: previous.confirmedAddresses,
-  };
-  const input = isDedicatedLeader(stated, heartbeats)
-    ? { ...stated, settings: { ...settings, leaderServes: false } }
-    : stated;
-  const connected = { ...input, quorumPeers: findQuorumPeers(input) };
-  const ruleInput = { ...connected, majority: findRequiredVotes(connected) };
-  const quorumStatus = evaluateQuorumStatus(ruleInput);
-  const peers = evaluateConfiguredPeers(ruleInput, quorumStatus);
-  const result = {
-    ...ruleInput,
-    ...evaluateEnsemble(ruleInput, quorumStatus, peers),
+  const input = buildRuleInput(scan, previous, heartbeats, silences);
+
+  // Is this member in a quorum, and what is the state of the other members?
+  const quorumStatus = evaluateQuorumStatus(input);
+  const peers = evaluateConfiguredPeers(input, quorumStatus);
+  const conclusions = {
+    ...input,
+    ...evaluateEnsemble(input, quorumStatus, peers),
     table,
     quorumStatus,
     heartbeats,
@@ -106,20 +84,94 @@ export function evaluateQuorumAndReadiness(
     counterSamples: previous.counterSamples,
     peers,
     configuredEnsemble: configured.ensemble,
-    voterListDifference: compareVoterLists(configured, ensemble),
-    addressHistory: updateAddressHistory(previous.addressHistory, members),
-    traffic: updatePeerTrafficTotals(previous.traffic, input),
+    voterListDifference: compareVoterLists(configured, scan.settings.ensemble),
+    addressHistory: updateAddressHistory(previous.addressHistory, scan.members),
+    traffic: updatePeerTrafficTotals(previous.traffic, scan),
     lastStableLinks: recordWhenPeersWereLastConnected(previous.lastStableLinks, input),
   };
+
+  // Is the pod ready?
   return {
-    ...result,
-    connectFailures: updateConnectFailures(previous.connectFailures, result),
-    ...evaluateReadiness(result, previous),
+    ...conclusions,
+    connectFailures: updateConnectFailures(previous.connectFailures, conclusions),
+    ...evaluateReadiness(conclusions, previous),
+  };
+}
+
+function matchSocketsWithMembers(
+  table: SocketTable,
+  observation: Observation,
+  previous: StateBetweenScans,
+  configured: EvaluationSettings,
+): MatchedScan {
+  const settings = applyServerStatus(configured, table, observation);
+  const { ensemble, profile, podName, serverUids } = settings;
+  const { names } = observation;
+  const serverSockets = extractServerSockets(table, {
+    profile,
+    mesh: settings.mesh,
+    podAddresses: listPodAddresses(table, observation, settings),
+    wasPassthrough: previous.passthrough,
+    envoy: observation.asked.envoy?.answer,
+    memberAddresses: listMemberAddresses(ensemble, names),
+    owner: { given: serverUids, learned: previous.serverOwners, trusted: previous.trustedOwners },
+  });
+  const members = resolveMembers(ensemble, names, podName, serverSockets.podAddresses);
+  return {
+    settings,
+    voterSource: ensemble === configured.ensemble ? 'configuration' : 'server',
+    observation,
+    sockets: replaceServiceIpsWithPodIps(serverSockets, members, profile),
+    members,
+  };
+}
+
+/** What the server says about its members, and about having no quorum at all, outranks the configuration. */
+function applyServerStatus(
+  configured: EvaluationSettings,
+  table: SocketTable,
+  observation: Observation,
+): EvaluationSettings {
+  const { ensemble, podName, profile } = configured;
+  const reported = preferServerReportedMembers(ensemble, podName, observation);
+  const usesQuorum = observation.asked.server?.status.noQuorum === undefined;
+  return {
+    ...configured,
+    ensemble: rejectClientAddresses(reported, configured, table, observation),
+    profile: usesQuorum ? profile : removeQuorumFromProfile(profile),
+  };
+}
+
+function buildRuleInput(
+  scan: MatchedScan,
+  previous: StateBetweenScans,
+  heartbeats: HeartbeatsByPeer,
+  silences: readonly PeerHeartbeatOutage[],
+): QuorumRuleInput {
+  const { settings, members, sockets } = scan;
+  const defaults: QuorumEvaluationInput = {
+    ...scan,
+    size: countVoters(settings.ensemble),
+    majority: getMajoritySize(settings),
+    history: buildLinkHistory(scan, previous, silences),
+    hasServiceAddresses: areMembersListedByServiceIp(members, sockets),
+    hadUnmatchedVotes: previous.hadUnmatchedVotes,
+    confirmedAddresses: previous.confirmedAddresses,
+  };
+  const quorumPeers = findQuorumPeers(defaults);
+  // The connections can correct two defaults: that a leader serves clients, and that every listed voter votes.
+  return {
+    ...defaults,
+    quorumPeers,
+    settings: isDedicatedLeader(defaults, heartbeats)
+      ? { ...settings, leaderServes: false }
+      : settings,
+    majority: findRequiredVotes({ ...defaults, quorumPeers }),
   };
 }
 
 function buildLinkHistory(
-  scan: Pick<QuorumEvaluationInput, 'settings' | 'observation' | 'sockets' | 'members'>,
+  scan: MatchedScan,
   previous: StateBetweenScans,
   silences: readonly PeerHeartbeatOutage[],
 ): PeerConnectionHistory {
