@@ -259,9 +259,7 @@ export async function consultSidecar(
   // A sidecar may not keep a member without a vote from being repaired.
   if (checks === null) return { veto: null, warning: null };
   const answer = isAccepted(acceptance, 'sidecar-objects') ? null : await cluster.askSidecar(pod);
-  // A sidecar waits for its own failed server, whereas this command has asked the other servers.
-  const usable = answer && pod.serving === false ? { ...answer, hasCredentials: false } : answer;
-  const merged = mergeChecks(checks, usable, acceptance);
+  const merged = mergeChecks(pod, checks, answer, acceptance);
   const objections = merged.objections.filter(
     ({ name }) => handover === null || name !== 'handover',
   );

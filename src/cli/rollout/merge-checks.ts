@@ -3,6 +3,7 @@
 import { blocksStop, isAboutData, type StopCheck, toCheckResult } from '../../model/stop-checks.ts';
 import { isAccepted, type RiskAcceptance } from './risks.ts';
 import { type SidecarAnswer, WHOLE_ANSWER } from './sidecar-veto.ts';
+import type { RolloutPod } from './state.ts';
 
 export interface MergedChecks {
   /** The sidecar's checks for which the eviction must wait. */
@@ -22,6 +23,7 @@ const STATUS_CHECKS: ReadonlyMap<string, string> = new Map([
 
 /** A check of the sidecar that blocks the stop, with what `rollout` knows itself. */
 interface Objection {
+  readonly pod: RolloutPod;
   readonly check: StopCheck<string>;
   readonly answer: SidecarAnswer;
   readonly own: readonly StopCheck[];
@@ -35,6 +37,7 @@ const EXCEPTIONS: readonly ((objection: Objection) => boolean)[] = [
   mayConcernAcceptedRisk,
   isDataKnownBetter,
   isStatusNotNeeded,
+  awaitsFailedServer,
 ];
 
 function isRiskAccepted({ check, acceptance }: Objection): boolean {
@@ -69,6 +72,11 @@ function isStatusNotNeeded({ check, own, answer }: Objection): boolean {
   return check.risk === 'status-unreadable' && (!answer.hasCredentials || hasPassed(own, name));
 }
 
+/** A sidecar waits for its own failed server, whereas this command has asked the other servers. */
+function awaitsFailedServer({ check, pod }: Objection): boolean {
+  return check.risk === 'status-unreadable' && pod.serving === false;
+}
+
 function isHoldWithoutChecks({ name, kind }: StopCheck<string>): boolean {
   return name === WHOLE_ANSWER && kind === 'failed';
 }
@@ -85,13 +93,15 @@ function explainIgnoredHold(check: StopCheck<string>): StopCheck<string> {
 }
 
 export function mergeChecks(
+  pod: RolloutPod,
   own: readonly StopCheck[],
   answer: SidecarAnswer | null,
   acceptance: RiskAcceptance,
 ): MergedChecks {
   const checks = answer?.checks ?? [];
   const isExcepted = (check: StopCheck<string>): boolean =>
-    answer !== null && EXCEPTIONS.some((applies) => applies({ check, answer, own, acceptance }));
+    answer !== null &&
+    EXCEPTIONS.some((applies) => applies({ pod, check, answer, own, acceptance }));
   const theirs = checks.filter(
     (check) => check.kind !== 'passed' && !own.some(({ name }) => name === check.name),
   );
