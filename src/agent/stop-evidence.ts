@@ -52,7 +52,7 @@ export function collectStopEvidence(
     return [
       name,
       {
-        vote: self ? readOwnVoteEvidence(own, asked) : readVoteEvidence(view, asked, name),
+        voteEvidence: self ? readOwnVoteEvidence(own, asked) : readVoteEvidence(view, asked, name),
         isSteady: self || !rejoined.includes(name),
         absence: self ? 'confirmed' : 'unknown',
         electionPort: isOpen === undefined ? 'unknown' : isOpen ? 'passed' : 'failed',
@@ -67,7 +67,7 @@ export function collectStopEvidence(
     .flatMap(({ voters }) => (voters ?? []).map(view.resolveName))
     .map((name): [string, MemberEvidence] => [
       name,
-      { ...NO_EVIDENCE, vote: 'unavailable', isSteady: !missed.includes(name) },
+      { ...NO_EVIDENCE, voteEvidence: 'unavailable', isSteady: !missed.includes(name) },
     ]);
   return {
     requirements: getStopRequirements(profile),
@@ -166,7 +166,10 @@ function findCoordinatorRisk(
     : null;
 }
 
-function readOwnVoteEvidence({ quorum }: Report, { server }: QueryResults): MemberEvidence['vote'] {
+function readOwnVoteEvidence(
+  { quorum }: Report,
+  { server }: QueryResults,
+): MemberEvidence['voteEvidence'] {
   const vote = quorum.evidence ?? 'sockets';
   // A closed client port leaves only the sockets, although the server is asked.
   const isAsked = server !== null && server.status.unsupportedRemedy === undefined;
@@ -177,7 +180,7 @@ function readVoteEvidence(
   { reports }: EnsembleView,
   { peers }: QueryResults,
   name: string,
-): MemberEvidence['vote'] {
+): MemberEvidence['voteEvidence'] {
   const report = reports.get(name);
   // The sidecars of earlier releases do not say what their report rests on.
   if (report !== undefined) return report.evidence ?? 'sockets';

@@ -47,7 +47,7 @@ export function collectRolloutEvidence(
     return [
       name,
       {
-        vote: readVoteEvidence(member, report, isAsked),
+        voteEvidence: readVoteEvidence(member, report, isAsked),
         isSteady: steadyMembers.includes(name) && restarts?.steadyAtMs === null,
         absence: onUnknownPorts.includes(name)
           ? 'disputed'
@@ -122,7 +122,7 @@ function readVoteEvidence(
   { server, probe }: ParsedMemberData,
   report: Report | null,
   isAsked: boolean,
-): MemberEvidence['vote'] {
+): MemberEvidence['voteEvidence'] {
   if (server?.isVoteSuspended) return 'none';
   // The sidecars of earlier releases do not say what their report rests on.
   const bySidecar = server?.state === 'serving' ? 'server' : (probe?.evidence ?? 'sockets');

@@ -24,6 +24,7 @@ import {
   checkQuorum,
   checkVoterList,
   formatMemberNames,
+  listWorking,
   type Stop,
 } from './vote-checks.ts';
 
@@ -124,9 +125,8 @@ function checkTurn({ facts: { rule }, ahead }: Stop): OptionalOutcome {
 /** A connection does not show whether a member is hung or still syncing, so the votes are counted again without it. */
 function checkConfirmedVotes(stop: Stop): CheckOutcome {
   const { facts, remaining } = stop;
-  const connected = remaining.filter(({ vote }) => vote === 'confirmed');
-  const unanswered = connected.filter(({ confirmation }) => confirmation === 'unanswered');
-  const unconfirmed = connected.filter(({ confirmation }) => confirmation !== 'own');
+  const onlyConnected = listWorking(stop).filter(({ confirmation }) => confirmation !== 'own');
+  const unanswered = onlyConnected.filter(({ confirmation }) => confirmation === 'unanswered');
   const passesWithout = (members: readonly StopMember[], changes: Partial<StopFacts> = {}) => {
     const counted = remaining.map(
       (one): StopMember => (members.includes(one) ? { ...one, vote: 'guessed' } : one),
@@ -136,14 +136,14 @@ function checkConfirmedVotes(stop: Stop): CheckOutcome {
   };
   const hasUnnamedVotes = facts.unnamedVotes > 0 || facts.unlistedVoters.length > 0;
   if (
-    (unconfirmed.length === 0 && !hasUnnamedVotes) ||
-    passesWithout(unconfirmed, { unnamedVotes: 0, unlistedVoters: [] })
+    (onlyConnected.length === 0 && !hasUnnamedVotes) ||
+    passesWithout(onlyConnected, { unnamedVotes: 0, unlistedVoters: [] })
   )
     return passCheck('the members that count have themselves shown that they work');
   if (unanswered.length > 0 && !passesWithout(unanswered)) {
     const reason = `the status of ${formatMemberNames(facts, unanswered)} cannot be read`;
     return leaveCheckUnknown('pending', reason, 'status-unreadable');
   }
-  const names = unconfirmed.length > 0 ? formatMemberNames(facts, unconfirmed) : 'some voters';
+  const names = onlyConnected.length > 0 ? formatMemberNames(facts, onlyConnected) : 'some voters';
   return leaveCheckUnknown('not-covered', `only connections show the state of ${names}`);
 }

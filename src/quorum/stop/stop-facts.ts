@@ -28,7 +28,7 @@ export interface MemberEvidence {
    * How the member's own recent report shows that it works. `unavailable` means that the member has
    * no way to report, for example because it has no sidecar.
    */
-  readonly vote: VoteEvidence | 'unavailable';
+  readonly voteEvidence: VoteEvidence | 'unavailable';
   /** True if repeated observations have shown the member working without an interruption. */
   readonly isSteady: boolean;
   /**
@@ -112,7 +112,7 @@ export interface StopFacts
 }
 
 export const NO_EVIDENCE: MemberEvidence = {
-  vote: 'none',
+  voteEvidence: 'none',
   isSteady: false,
   absence: 'unknown',
   electionPort: 'unknown',
@@ -135,7 +135,7 @@ export function buildStopFacts(
 
   function confirmMember(member: MemberFacts): StopMember {
     const evidence = getEvidence(member.name);
-    const { vote, absence, electionPort, meshPaths, status } = evidence;
+    const { voteEvidence, absence, electionPort, meshPaths, status } = evidence;
     const missingEvidence = member.vote === 'confirmed' ? describeMissingEvidence(evidence) : null;
     const hasNoVote = member.vote === 'none';
     return {
@@ -152,7 +152,7 @@ export function buildStopFacts(
       // A node outside a ring regards all others as down, but they already work without it.
       status: hasNoVote && reported.rule.kind === 'gossip' ? null : status,
       missingEvidence,
-      confirmation: confirmations[vote],
+      confirmation: confirmations[voteEvidence],
       isAbsenceConfirmed: hasNoVote && absence === 'confirmed',
     };
   }
@@ -168,8 +168,8 @@ export function buildStopFacts(
   };
 }
 
-function describeMissingEvidence({ vote, isSteady }: MemberEvidence): string | null {
-  if (vote === 'none') return 'it has not shown that it works';
+function describeMissingEvidence({ voteEvidence, isSteady }: MemberEvidence): string | null {
+  if (voteEvidence === 'none') return 'it has not shown that it works';
   return isSteady ? null : 'it has rejoined only moments ago or works only at times';
 }
 

@@ -101,20 +101,26 @@ test("the leader's vote count covers members whose sidecars are unavailable", ()
 
 test('a connected member counts only with evidence of its own', () => {
   const { evidence } = simulate(THREE)(1);
-  for (const changes of [{ vote: 'none' }, { vote: 'unanswered' }, { isSteady: false }] as const)
+  for (const changes of [
+    { voteEvidence: 'none' },
+    { voteEvidence: 'unanswered' },
+    { isSteady: false },
+  ] as const)
     assert.equal(decide(THREE, 1, { evidence: changeEvidence(evidence, [2], changes) }), 'held');
   assert.equal(decide(THREE, 1, { evidence: { ...evidence, members: new Map() } }), 'held');
 });
 
 test('a fault that blinds every sidecar does not lower the standard', () => {
-  const evidence = changeEvidence(simulate(THREE)(1).evidence, [0, 1, 2], { vote: 'unanswered' });
+  const evidence = changeEvidence(simulate(THREE)(1).evidence, [0, 1, 2], {
+    voteEvidence: 'unanswered',
+  });
   assert.equal(decide(THREE, 1, { evidence }), 'held');
 });
 
 test('a check that is not configured releases the stop at once, and is named', () => {
   const { evidence } = simulate(THREE)(1);
   for (const [name, changes] of [
-    ['confirmed-votes', changeEvidence(evidence, [0, 1, 2], { vote: 'sockets' })],
+    ['confirmed-votes', changeEvidence(evidence, [0, 1, 2], { voteEvidence: 'sockets' })],
     ['same-data', { data: { kind: 'not-comparable' } }],
     ['voter-list', { isVoterListStated: false }],
     [
@@ -164,7 +170,7 @@ test('a check that is configured but has no result holds the stop', () => {
 });
 
 test("a stop waits for the member's own server only if its status can show a risk", () => {
-  const unread = { vote: 'unanswered', status: null } as const;
+  const unread = { voteEvidence: 'unanswered', status: null } as const;
   const withheld = { status: { stopRisk: null, unreadStopRisk: 'denied' } };
   for (const [profile, changes, expected] of [
     [redisSentinel, {}, 'allowed'],
@@ -360,7 +366,7 @@ test('a majority remains in any interleaving of stop requests', () => {
           const stopping = [...requests]
             .filter(([index]) => index !== self)
             .map((request) => requestStop(...request));
-          const evidence = changeEvidence(healthy, [...stopped], { vote: 'none' });
+          const evidence = changeEvidence(healthy, [...stopped], { voteEvidence: 'none' });
           if (decide(FIVE, self, { reported, evidence, stopping }) === 'allowed')
             requests.set(self, 'going');
         } else if (!stopped.delete(self) && requests.size < 3) requests.set(self, 'held');
