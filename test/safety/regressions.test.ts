@@ -1,4 +1,3 @@
-// The stop histories with the seeds 3307323182 and 863719120 are the unfixed violations that deploy/MEASURED.md describes.
 // Each seed once found a fault of the product, or gives a violation if one safety rule is removed.
 // A change of the generators gives it another history.
 import assert from 'node:assert/strict';
@@ -13,6 +12,8 @@ const SEEDS = {
     'a Cassandra node ignores status requests while another rack is down': 488474079,
     'the status of servers with diverged data has only just become readable': 539144908,
     'the diverged one of five members rejects status requests': 2708898278,
+    'status requests work again during a resize while the data is diverged': 3307323182,
+    'a digest mismatch is seen without reports from the peers': 863719120,
     'the report of a diverged member becomes unreadable': 1822623390,
     'all reports are rejected just before all pods are deleted': 3282837631,
     'a hung voter looks like a candidate': 1944206779,

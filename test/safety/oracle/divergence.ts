@@ -51,8 +51,26 @@ function findDivergedPeer(world: World, member: Member): Member | undefined {
 }
 
 /** The node counts are comparable only in an idle ensemble, and the digests only if `mntr` shows the result. */
-export function isDataComparable({ hasConstantWrites, digests }: World): boolean {
-  return !hasConstantWrites || (digests.areEnabled && digests.allowedWords.includes('mntr'));
+export function isDataComparable(world: World): boolean {
+  return !world.hasConstantWrites || areDigestsReadable(world);
+}
+
+function areDigestsReadable({ digests }: World): boolean {
+  return digests.areEnabled && digests.allowedWords.includes('mntr');
+}
+
+/**
+ * Returns true if the member's sidecar can see that its data differs from the leader's, but has no
+ * peer's report that shows which of the two is wrong. The stop could then remove the only right copy.
+ */
+export function isSideOfMismatchUnknown(
+  world: World,
+  member: Member,
+  evidence: { readonly hasPeerReports: boolean; readonly hasServerStatus: boolean },
+): boolean {
+  const seesMismatch =
+    evidence.hasServerStatus && areDigestsReadable(world) && hasFault(world, 'diverged', member);
+  return seesMismatch && !evidence.hasPeerReports;
 }
 
 /**

@@ -22,6 +22,7 @@ import {
   hasHadTimeToCompare,
   isDataComparable,
   isOnlyFaultOwnDivergence,
+  isSideOfMismatchUnknown,
   judgeData,
 } from './divergence.ts';
 import { reliesOnFlappingVoter } from './flapping.ts';
@@ -217,8 +218,9 @@ function findRelease(world: World, circumstances: StopCircumstances): ReleaseKin
 export function mustApprove(
   world: World,
   member: Member,
-  { hasPeerReports, canKnowWeights }: Pick<StopCircumstances, 'hasPeerReports' | 'canKnowWeights'>,
+  evidence: Pick<StopCircumstances, 'hasPeerReports' | 'hasServerStatus' | 'canKnowWeights'>,
 ): boolean {
+  const { hasPeerReports, canKnowWeights } = evidence;
   const { members, faults } = world;
   const lists = new Set(members.map((one) => getVoterList(world, one)));
   // A check that is configured but cannot be made holds the stop.
@@ -226,6 +228,7 @@ export function mustApprove(
   if (lists.size > 1 || members.some((one) => isOutsideVoter(world, one))) return false;
   const hasOtherFaults = faults.some(({ kind }) => kind !== 'crash' && kind !== 'pod-lost');
   if (hasOtherFaults && !isOnlyFaultOwnDivergence(world, member)) return false;
+  if (isSideOfMismatchUnknown(world, member, evidence)) return false;
   const working = listWorking(world);
   if (working.length === members.length) return true;
   const isDispensable = (variant: World): boolean => {

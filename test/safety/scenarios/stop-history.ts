@@ -61,6 +61,7 @@ export async function runStopHistory(
   if (!filter.test(outcome.setup.join(', '))) return null;
   const fleet = createSidecarFleet(world, plan.sidecars, product);
   const sampling = createRandom(seed + 1);
+  const hasServerStatus = plan.sidecars.queries.server && world.system.statusPort !== null;
   const hasDryRuns = sampling.flip(DRY_RUN_SHARE);
   /** The members whose preStop hook is waiting, with the sidecar that it waits for. */
   const waiting = new Map<Member, RunningSidecar>();
@@ -109,7 +110,7 @@ export async function runStopHistory(
       withoutQuorumMs: world.nowMs - lastQuorumMs,
       // A sidecar that has just started must wait for its first reports, and is not excused.
       hasPeerReports: hasPeerReports(own) || (canHavePeerReports() && isStarting(own)),
-      hasServerStatus: plan.sidecars.queries.server && world.system.statusPort !== null,
+      hasServerStatus,
       getSidecarStartMs: (one) => fleet.running.get(one)?.startedMs ?? Number.POSITIVE_INFINITY,
       canKnowWeights: canKnowWeights(own),
     });
@@ -140,6 +141,7 @@ export async function runStopHistory(
       !(plan.sidecars.queries.peers && plan.sidecars.isProbePortBlocked) &&
       mustApprove(world, member, {
         hasPeerReports: hasPeerReports(own),
+        hasServerStatus,
         canKnowWeights: canKnowWeights(own),
       })
     );
