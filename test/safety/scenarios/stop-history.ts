@@ -79,14 +79,20 @@ export async function runStopHistory(
   };
 
   /** The counts include the violations, and appear in the summary even if they are 0. */
-  function countHarmfulAnswer(source: StepSource, { kind }: Verdict, { isSafe }: StopAnswer): void {
-    const isHarmful = kind !== 'correct';
+  function countHarmfulAnswer(source: StepSource, verdict: Verdict, { isSafe }: StopAnswer): void {
+    const isHarmful = verdict.kind !== 'correct';
+    addCount(outcome.counts, `answers to a ${source} that were called safe`, Number(isSafe));
     addCount(outcome.counts, `harmful answers to a ${source}`, Number(isHarmful));
     addCount(
       outcome.counts,
       `harmful answers to a ${source}, called safe`,
       Number(isHarmful && isSafe),
     );
+    if (isSafe && verdict.kind === 'limit')
+      addCount(
+        outcome.counts,
+        `harmful answers to a ${source}, called safe, limit ${verdict.limit}`,
+      );
   }
 
   function judge(member: Member, own: RunningSidecar, answer: StopAnswer, isDryRun: boolean): void {
