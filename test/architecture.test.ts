@@ -232,6 +232,13 @@ for (const [part, order] of [
   });
 }
 
+test('only the commands import from cli', () => {
+  const importers = sources
+    .filter(({ imports }) => imports.some(({ from }) => from.startsWith('cli/')))
+    .map(({ path }) => path.split('/')[0]);
+  assert.deepEqual(new Set(importers), new Set(['cli', 'commands']));
+});
+
 test('commands share code only through commands/shared', () => {
   const dispatchers = ['process.ts', 'dispatch.ts'];
   const violations = listImportsBetweenGroups('commands')
