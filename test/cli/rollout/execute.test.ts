@@ -761,6 +761,15 @@ test("while the sidecars differ, only the checks that need no peer's report can 
   assert.deepEqual((await run({ election: CLOSED_PORT })).order, []);
 });
 
+test('the ignored count of a sidecar from an earlier release does not read like a lost quorum', async () => {
+  const count = failCheck('1 working voter would remain, and a majority needs 2');
+  const askSidecar = () => answerWith({ sidecar: count }, { arePeersAlike: false });
+  const { code, output } = await simulate({ pods: HEALTHY, askSidecar });
+  assert.equal(code, 0);
+  assert.match(output.join('\n'), /objection was ignored, because/);
+  assert.doesNotMatch(output.join('\n'), /would remain/);
+});
+
 test('a sidecar that cannot read its server vetoes only if nobody else can, although it has a login', async () => {
   const unread = leaveCheckUnknown('pending', 'denied', 'status-unreadable');
   const blind = HEALTHY.map((pod) => ({ ...pod, confirmation: 'not-asked' }) as const);
