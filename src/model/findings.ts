@@ -72,6 +72,12 @@ export const FINDING_CODES = [
     traits: ['breaks-new-connections'],
   },
   { code: 'loopback-only-listener', severity: 'critical', role: 'cause' },
+  {
+    code: 'listener-address-mismatch',
+    severity: 'critical',
+    reducedSeverity: 'warning',
+    role: 'cause',
+  },
   { code: 'exhausted-passthrough-ports', severity: 'critical', role: 'cause' },
   { code: 'isolated', severity: 'critical', role: 'last-step' },
   {

@@ -25,6 +25,10 @@ import type { QuorumStatus } from '../quorum/local/quorum-status.ts';
 import { getFreshServerStatus } from '../quorum/local/server-faults.ts';
 import { mustListenOnPort } from '../quorum/members/resolve-members.ts';
 import { countPeersWithOpenConnections } from './findings/peer-facts.ts';
+import {
+  describeUnreachableListener,
+  findUnreachableListener,
+} from './findings/unreachable-listeners.ts';
 import { formatPortNumbersForRole } from './format.ts';
 
 /** A check's status and the reason for it. */
@@ -197,11 +201,12 @@ function checkPort(evaluation: Evaluation, spec: PortSpec): Result {
   const ports = formatPortNumbersForRole(evaluation, spec.role);
   const listener = evaluation.sockets.listeners.find((candidate) => candidate.role === spec.role);
   if (listener !== undefined) {
-    const isUnreachable =
-      listener.reach === 'loopback' && evaluation.sockets.mesh.inbound !== 'loopback';
-    return isUnreachable && isPeerPort(spec)
-      ? ['fail', `port ${listener.port} listens only on loopback`]
-      : ['pass', `port ${listener.port} listens (${listener.reach})`];
+    const unreachable = findUnreachableListener(evaluation, spec, listener);
+    if (unreachable === null) return ['pass', `port ${listener.port} listens (${listener.reach})`];
+    // `/readyz/CHECK` can be a readiness probe, and a member that serves must keep passing it.
+    const isWarning =
+      unreachable.kind !== 'loopback' && evaluation.quorumStatus.inQuorum.kind === 'in';
+    return [isWarning ? 'warn' : 'fail', describeUnreachableListener(unreachable)];
   }
   if (evaluation.sockets.provenRoles.has(spec.role)) {
     return [

@@ -232,6 +232,10 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'mesh-refuses-peers': () => istio('excluded-inbound-only', 0),
   'client-port-loopback': () => scanSockets([listens('127.0.0.1:2181'), listens('*:3888')]),
   'loopback-only-listener': () => scanSockets([listens('*:2181'), listens('127.0.0.1:3888')]),
+  'listener-address-mismatch': () =>
+    scanSockets([listens('*:2181'), listens('192.168.7.1:3888')], {
+      podAddresses: [POD, '192.168.7.1'],
+    }),
   'exhausted-passthrough-ports': () => scanSockets([...MESHED, ...passthroughClients(25_500)]),
   isolated: () => scanSockets(LEARNER, { asked: peers([silent(0, 2), silent(0, 2)]) }),
   'partial-partition': () => getLastReport([partitionPeers()], ONE_SHOT),

@@ -1,12 +1,7 @@
 import { formatDuration } from '../../model/duration.ts';
 import { formatNameList } from '../../model/lists.ts';
 import { isPeerPort, type PortSpec } from '../../model/profile.ts';
-import {
-  formatOwner,
-  includesAllListenersOnPort,
-  isLoopback,
-  isWildcard,
-} from '../../model/socket.ts';
+import { formatOwner, isLoopback, isWildcard } from '../../model/socket.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getListenerState } from '../../quorum/local/in-quorum.ts';
 import { listRequiredPorts } from '../../quorum/members/resolve-members.ts';
@@ -16,13 +11,14 @@ import {
   getCertaintyThatSocketIsAbsent,
   type ProblemDetector,
 } from './finding.ts';
+import { detectUnreachableListeners } from './unreachable-listeners.ts';
 
 /** Detects problems with the local server's listeners, socket owners and certificate. */
 export const SERVER_DETECTORS: readonly ProblemDetector[] = [
   detectAbsentServer,
   detectClosedClientPort,
   detectClosedPeerPorts,
-  (evaluation) => detectLoopbackListeners(evaluation) ?? detectIPv4OnlyListeners(evaluation),
+  detectUnreachableListeners,
   detectLoopbackClientPort,
   detectMixedOwners,
   detectForeignSockets,
@@ -121,67 +117,6 @@ function detectClosedPeerPorts(evaluation: Evaluation): FindingWithoutSeverity[]
     const risk = `This member is still in the quorum, but it may not rejoin after the next election because its ${port} is closed.`;
     return isIn ? [finding, { ...finding, code: 'quorum-at-risk', summary: risk }] : [finding];
   });
-}
-
-function detectLoopbackListeners({
-  sockets,
-  settings,
-  quorumStatus,
-}: Evaluation): FindingWithoutSeverity | null {
-  const { ports, title, advice } = settings.profile;
-  const peerPorts = ports.filter(isPeerPort);
-  const unreachable = sockets.listeners.filter(
-    ({ reach, role }) => reach === 'loopback' && peerPorts.some((spec) => spec.role === role),
-  );
-  if (quorumStatus.role === 'absent' || sockets.mesh.inbound === 'loopback') return null;
-  if (unreachable.length === 0) return null;
-  const isDefault = peerPorts.some(
-    ({ role, defaultBind }) =>
-      defaultBind === 'loopback' && unreachable.some((one) => one.role === role),
-  );
-  return {
-    code: 'loopback-only-listener',
-    // The finding is only suspected if the socket data is incomplete, because it may omit another
-    // listener that is not bound to loopback.
-    certainty: unreachable.every(({ port }) => includesAllListenersOnPort(sockets.coverage, port))
-      ? 'confirmed'
-      : 'suspected',
-    summary: `The server listens only on loopback, so other pods cannot connect to its ${formatNameList(unreachable.map(({ role, port }) => `${role} port ${port}`))}.`,
-    evidence: formatSocketEvidence(unreachable),
-    cause: isDefault
-      ? `${title} listens on loopback by default.`
-      : 'The server is bound to localhost, most often because its own host name resolves to a loopback address in the pod.',
-    remedy: `Bind the server to the pod address or to all addresses (${advice.listenEverywhere}).`,
-  };
-}
-
-/** Detects a peer port on 0.0.0.0 in an IPv6-only pod, where that wildcard covers only loopback. */
-function detectIPv4OnlyListeners({
-  sockets,
-  settings,
-  members,
-}: Evaluation): FindingWithoutSeverity | null {
-  const { podAddresses, listeners, provenRoles, mesh } = sockets;
-  const addresses = [...podAddresses, ...members.flatMap((member) => member.addresses)];
-  const isIPv6Only = podAddresses.length > 0 && addresses.every((one) => one.includes(':'));
-  if (!isIPv6Only || members.length < 2 || mesh.inbound === 'loopback') return null;
-  const unreachable = listeners.filter(
-    ({ role, rows }) =>
-      settings.profile.ports.some((spec) => spec.role === role && isPeerPort(spec)) &&
-      !provenRoles.has(role) &&
-      rows.some(({ isIPv4Wildcard }) => isIPv4Wildcard) &&
-      rows.every(({ isIPv4Wildcard, local }) => isIPv4Wildcard || isLoopback(local.address)),
-  );
-  if (unreachable.length === 0) return null;
-  return {
-    code: 'loopback-only-listener',
-    certainty: 'confirmed',
-    summary: `The server listens on 0.0.0.0, but the members have only IPv6 addresses, so other pods cannot connect to its ${formatNameList(unreachable.map(({ role, port }) => `${role} port ${port}`))}.`,
-    evidence: formatSocketEvidence(unreachable),
-    cause:
-      'The address 0.0.0.0 covers only IPv4, and the only IPv4 address of an IPv6-only pod is loopback.',
-    remedy: "Bind the server to the pod's IPv6 address or to the IPv6 wildcard address (::).",
-  };
 }
 
 /**

@@ -41,6 +41,8 @@ const HEADLINES: Readonly<Record<string, (members: string, cause: string) => str
   'mesh-loopback-delivery': (members) => `the mesh delivers peer traffic to loopback on ${members}`,
   'loopback-only-listener': (members) =>
     `the server on ${members} listens for peers only on a loopback address`,
+  'listener-address-mismatch': (members) =>
+    `the server on ${members} listens on an address that its peers do not dial`,
   'client-port-closed': (members) => `the client port is closed on ${members}`,
   'peer-port-closed': (members) => `a port that peers need is closed on ${members}`,
   'no-quorum': (members) => `${members} cannot join a quorum`,

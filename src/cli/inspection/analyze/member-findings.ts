@@ -5,6 +5,7 @@ import { hasTrait } from '../../../model/findings.ts';
 import { listPeerPorts, type Profile } from '../../../model/profile.ts';
 import { PROXY_CONFIGURATION_EVIDENCE } from '../../../report/findings/loopback-delivery.ts';
 import type { ReportedFinding } from '../collect/sidecar-findings.ts';
+import { listFindingsWithDialedAddresses } from './dialed-addresses.ts';
 import {
   type AnalysisContext,
   type EvaluatedMember,
@@ -22,9 +23,10 @@ export interface MemberFinding {
 const SIDECAR_EVIDENCE = 'the quorum-probe sidecar reports this finding';
 
 /** Lists the findings of `diagnose` itself, and the sidecars' findings about new connections. */
-export function listMemberFindings({ members, profile }: AnalysisContext): MemberFinding[] {
+export function listMemberFindings(context: AnalysisContext): MemberFinding[] {
+  const { members, profile } = context;
   const all = members.flatMap((member) => {
-    const own: readonly ReportedFinding[] = member.report?.findings ?? [];
+    const own: readonly ReportedFinding[] = listFindingsWithDialedAddresses(member, context);
     const reported = listReportedFindings(member, profile).filter(
       (finding) =>
         hasTrait(finding.code, 'breaks-new-connections') &&

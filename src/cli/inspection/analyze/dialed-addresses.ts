@@ -1,0 +1,131 @@
+/**
+ * Compares each member's listeners with the address that its peers dial. `diagnose` does not look up
+ * the members' names, so a member's own report assumes that every address of its pod is dialed.
+ */
+import { toCanonicalAddress } from '../../../config/hosts.ts';
+import { type DnsAnswers, UNKNOWN_POD } from '../../../model/names.ts';
+import { listPeerPorts } from '../../../model/profile.ts';
+import type { Finding } from '../../../model/report.ts';
+import { ONE_SHOT_SETTINGS } from '../../../model/settings.ts';
+import type { Address } from '../../../model/socket.ts';
+import {
+  type AnalysisContext,
+  type EvaluatedMember,
+  evaluateMemberQuorumState,
+  isInQuorum,
+} from './evaluate-member.ts';
+
+/** Matches `[IPv6]:port` and `IPv4:port`. */
+const LOGGED_ENDPOINT = /(?:\[([\da-f:]+)\]|\b(\d+(?:\.\d+){3})):(\d+)/g;
+
+/** Returns a member's findings, in which a mismatched listener rests on what the other members dial. */
+export function listFindingsWithDialedAddresses(
+  member: EvaluatedMember,
+  context: AnalysisContext,
+): readonly Finding[] {
+  const own = member.report?.findings ?? [];
+  const mismatch = findListenerMismatch(member, context);
+  // The assumed addresses do not justify a suspicion, because the members may use a second network.
+  const kept = own.filter(
+    (finding) => !isMismatch(finding) || (mismatch === null && finding.certainty === 'confirmed'),
+  );
+  return mismatch === null ? kept : [mismatch, ...kept];
+}
+
+function isMismatch({ code }: Finding): boolean {
+  return code === 'listener-address-mismatch';
+}
+
+function findListenerMismatch(member: EvaluatedMember, context: AnalysisContext): Finding | null {
+  const { members, profile } = context;
+  if (member.report === null) return null;
+  const resolved = members.flatMap(({ probe }) =>
+    (probe?.peers.entries ?? []).flatMap(({ addresses }) => addresses),
+  );
+  // A client that has a choice uses only one address of a name, so its attempts explain only a failure.
+  const attempted = isInQuorum(member) === true ? [] : listAttemptedAddresses(context);
+  const known = [...resolved, ...attempted];
+  if (known.length === 0) return null;
+  const names = inferDnsAnswers(members, known);
+  const reads = member.reads.map((read) => ({
+    ...read,
+    observation: { ...read.observation, names },
+  }));
+  const { report } = evaluateMemberQuorumState(
+    { ...member, reads, ensemble: listPodsAsMembers(member, members) },
+    {
+      ...ONE_SHOT_SETTINGS,
+      profile,
+      ensemble: member.ensemble,
+      podName: member.name,
+      identity: UNKNOWN_POD,
+      service: { from: 'none' },
+      mesh: member.report.mesh.kind,
+      serverUids: [],
+      leaderServes: null,
+    },
+  );
+  const finding = report?.findings.find(isMismatch);
+  if (finding === undefined) return null;
+  // The sidecars can list the default network while the servers use a second one.
+  const isAttempted = [...names.values()].some(({ addresses }) =>
+    addresses.some((address) => attempted.includes(address)),
+  );
+  return finding.certainty === 'confirmed' || isAttempted ? finding : null;
+}
+
+/**
+ * Selects the addresses of each pod that its peers dial. One Service publishes all pods, so an address
+ * family that is known for one pod applies to the others. An address on a second network must be known itself.
+ */
+function inferDnsAnswers(
+  members: readonly EvaluatedMember[],
+  known: readonly Address[],
+): DnsAnswers {
+  const published = members.flatMap(({ addresses }) =>
+    addresses.filter((one) => known.includes(one)),
+  );
+  const families = new Set(published.map((address) => address.includes(':')));
+  return new Map(
+    members.map(({ name, addresses: primary, report }) => {
+      const addresses = (report?.member.addresses ?? primary).filter((address) =>
+        primary.includes(address) ? families.has(address.includes(':')) : known.includes(address),
+      );
+      return [name, { kind: 'published', addresses, atMs: 0 }];
+    }),
+  );
+}
+
+/** The pods stand for the members if only their number is known, as when some voters run elsewhere. */
+function listPodsAsMembers(
+  { ensemble }: EvaluatedMember,
+  members: readonly EvaluatedMember[],
+): EvaluatedMember['ensemble'] {
+  if (ensemble.kind === 'members') return ensemble;
+  return {
+    kind: 'members',
+    members: members.map(({ name }) => ({ name, literal: false, observer: false })),
+  };
+}
+
+/** Lists the addresses at which the servers have dialed a peer port, according to their sockets and logs. */
+function listAttemptedAddresses({ members, profile }: AnalysisContext): Address[] {
+  const ports = listPeerPorts(profile);
+  return members.flatMap(({ addresses, reads, log }) => {
+    const connected = reads.flatMap(({ table }) => table.connections).map(({ remote }) => remote);
+    const logged = [
+      ...(log?.match?.lines ?? []),
+      ...(log?.unrecognized ?? []),
+      ...(log?.tail ?? []),
+    ]
+      .flatMap((line) => [...line.matchAll(LOGGED_ENDPOINT)])
+      .flatMap(([, ipv6, ipv4, port]) => {
+        const address = toCanonicalAddress(ipv6 ?? ipv4 ?? '');
+        return address === null ? [] : { address, port: Number(port) };
+      });
+    // A server also logs the address that it has bound.
+    return [...connected, ...logged]
+      .filter(({ address, port }) => ports.includes(port) && !addresses.includes(address))
+      .map(({ address }) => address);
+  });
+}
