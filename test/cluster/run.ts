@@ -12,7 +12,13 @@ import { fetchTools } from '../deploy/tools.ts';
 import { waitForExit } from '../support/programs.ts';
 import type { CaseResult } from './harness/case.ts';
 import { createProvider, type Extra, PROVIDERS, type Provider } from './harness/providers.ts';
-import { listExtras, SCENARIOS, STORY, selectClusterFiles } from './selection.ts';
+import {
+  groupFilesByCluster,
+  listExtras,
+  SCENARIOS,
+  STORY,
+  selectClusterFiles,
+} from './selection.ts';
 
 const { options, wanted, files: selected } = selectClusterFiles(process.argv.slice(2));
 
@@ -37,11 +43,13 @@ async function main(): Promise<number> {
   );
   const lacksIstio = unavailable.includes('istio');
   process.env['QUORUM_CLUSTER_MESH'] = lacksIstio ? 'stand-in' : 'istio';
-  const exitCode = await withCluster(
-    provider,
-    needed.filter((extra) => !unavailable.includes(extra)),
-    selected.filter((file) => !skipped.includes(file)),
-  );
+  const available = needed.filter((extra) => !unavailable.includes(extra));
+  let exitCode = 0;
+  for (const files of groupFilesByCluster(selected.filter((file) => !skipped.includes(file)))) {
+    if (interrupted) return 1;
+    const extras = available.filter((extra) => files.flatMap(listExtras).includes(extra));
+    exitCode = Math.max(exitCode, await withCluster(provider, extras, files));
+  }
   if (lacksIstio) {
     console.log(
       `\nISTIO WAS NOT TESTED, because its Go module is unavailable. ${STORY} uses a stand-in proxy without mutual TLS.`,

@@ -19,11 +19,17 @@ const QUICK = [
 export const STORY = 'story.test.ts';
 
 /** These files need the node's own scripts, the programs that it compiles, or its route to the pods. */
-const NODE_ONLY = ['acceptance.test.ts', 'nodes.test.ts', 'simulation.test.ts'];
+const NODE_ONLY = [
+  'acceptance.test.ts',
+  'dual-stack.test.ts',
+  'nodes.test.ts',
+  'simulation.test.ts',
+];
 
 /** The add-ons that each test file needs. */
 const EXTRAS: ReadonlyMap<string, readonly Extra[]> = new Map([
   ['acceptance.test.ts', ['large-images']],
+  ['dual-stack.test.ts', ['dual-stack']],
   ['install.test.ts', ['prometheus']],
   ['mesh.test.ts', ['istio']],
   ['mesh-hold.test.ts', ['istio']],
@@ -35,6 +41,14 @@ const EXTRAS: ReadonlyMap<string, readonly Extra[]> = new Map([
 
 export function listExtras(file: string): readonly Extra[] {
   return EXTRAS.get(file) ?? [];
+}
+
+/** Groups the files by the cluster that they run in, because a second address family would change the other tests. */
+export function groupFilesByCluster(files: readonly string[]): string[][] {
+  const isDualStack = (file: string): boolean => listExtras(file).includes('dual-stack');
+  return [files.filter((file) => !isDualStack(file)), files.filter(isDualStack)].filter(
+    ({ length }) => length > 0,
+  );
 }
 
 /** The kind provider installs no Istio, and loads only the sidecar's image. */

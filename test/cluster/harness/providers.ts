@@ -6,7 +6,7 @@ import { cacheFolder } from './cache.ts';
 import { IMAGES } from './images.ts';
 
 /** An add-on that only some tests need. The large images are those of Elasticsearch and Cassandra. */
-export type Extra = 'controllers' | 'istio' | 'large-images' | 'prometheus';
+export type Extra = 'controllers' | 'dual-stack' | 'istio' | 'large-images' | 'prometheus';
 
 /**
  * Creates and removes a cluster. The tests do not depend on the provider; they only use the
@@ -67,7 +67,12 @@ function createNodeProvider(): Provider {
         cacheFolder,
         ...extras,
       ]);
-      await runWithOutput(script('up'), ...archives.split('\n').filter(Boolean));
+      await runWithOutput(
+        'env',
+        `QUORUM_CLUSTER_DUAL_STACK=${extras.includes('dual-stack') ? 1 : 0}`,
+        script('up'),
+        ...archives.split('\n').filter(Boolean),
+      );
       for (const flags of [[], ['--rollout']])
         await runWithOutput(process.execPath, ...program, script('load-probe.ts'), ...flags);
       if (extras.includes('istio')) await runWithOutput(script('istio/install'));

@@ -9,11 +9,12 @@ import { buildProgram } from '../../support/built-program.ts';
 import { run } from '../../support/programs.ts';
 import { registerCleanup } from './cleanup.ts';
 import { IMAGES } from './images.ts';
-import { type Api, startApi } from './kubernetes.ts';
+import { type Api, runKubectl, startApi } from './kubernetes.ts';
 import { type Ledger, startLedger } from './ledger.ts';
 import { dropNamespace, makeNamespace } from './namespace.ts';
-import { renderExample } from './overlay.ts';
+import { type Operation, renderExample } from './overlay.ts';
 import { installPlugin } from './plugin.ts';
+import { countMaxUnready, startTimeline } from './timeline.ts';
 
 export const TARGET = 'statefulset/zookeeper';
 
@@ -28,6 +29,8 @@ interface ManifestOptions {
   /** The flags for `inject`. Without them the manifest has no probe. */
   readonly inject?: readonly string[];
   readonly initLimit?: number;
+  /** Patches of the headless Service. */
+  readonly headless?: readonly Operation[];
   /** Edits the finished `zoo.cfg`. The ConfigMap's name follows its content, so this makes a new revision. */
   readonly editConfig?: (text: string) => string;
 }
@@ -38,6 +41,7 @@ export async function renderZooKeeper({
   spec,
   inject,
   initLimit = 10,
+  headless,
   editConfig = (text) => text,
 }: ManifestOptions = {}): Promise<string> {
   const servers = listPodNames(voters).map(
@@ -45,6 +49,7 @@ export async function renderZooKeeper({
   );
   const manifest = await renderExample({
     components: [],
+    ...(headless && { headless }),
     statefulSet: Object.entries({ replicas: voters, ...spec }).map(([key, value]) => ({
       op: 'add',
       path: `/spec/${key}`,
@@ -140,4 +145,26 @@ export async function completeRollout(
   ]);
   assert.equal(code, 0, output);
   return evicted;
+}
+
+/** Asserts that an operation replaces every pod once, one at a time, and the leader last. */
+export async function assertSafeRollout(
+  { api, namespace, ledger }: Fixture,
+  operate: () => Promise<readonly string[]>,
+): Promise<string> {
+  const pods = listPodNames(3);
+  const { leader } = await ledger.waitForMembers(3);
+  const timeline = startTimeline({ api, namespace, pods: [] });
+  await runKubectl(namespace, ['wait', '--for=condition=Ready', '--timeout=120s', 'pod', ...pods]);
+  await ledger.reset();
+  const from = timeline.now();
+  const evicted = await operate();
+  const { elections, summary } = await ledger.verify(3);
+  timeline.stop();
+  assert.deepEqual([...evicted].sort(), pods);
+  assert.equal(evicted.at(-1), leader);
+  assert.equal(countMaxUnready(timeline, from, pods, 'server'), 1);
+  // The loss of a second member would end the quorum and cause another election.
+  assert.equal(elections, 1);
+  return `one member down at a time, ${summary}`;
 }

@@ -9,12 +9,25 @@ kubernetes=${QUORUM_CLUSTER_KUBERNETES:-1.34}
 programs=$cache/kubernetes-$kubernetes:$cache/kubernetes-1.34:$cache/bin
 node=qp-node
 node_ip=172.30.0.2
+# With QUORUM_CLUSTER_DUAL_STACK=1, the node, its pods and its Services also get IPv6 addresses. IPv4 stays the primary family.
+node_ipv6=fd00:30::2
+is_dual_stack() { [[ ${QUORUM_CLUSTER_DUAL_STACK:-0} == 1 ]]; }
+node_ips=$node_ip
+pod_ranges=10.244.0.0/16
+service_ranges=10.96.0.0/16
+pod_network=pods.conflist
+if is_dual_stack; then
+  node_ips+=,$node_ipv6
+  pod_ranges+=,fd00:244::/56
+  service_ranges+=,fd00:96::/112
+  pod_network=pods-dual-stack.conflist
+fi
 # The name of the node's cgroup in each cgroup v1 hierarchy.
 group=qpkube
 controllers=(cpu cpuacct cpuset memory devices freezer blkio pids systemd)
 
-# Writes a configuration file and replaces @state@ and @here@ with the real paths.
-fill() { sed -e "s#@state@#$state#g" -e "s#@here@#$here#g" "$here/$1" >"$2"; }
+# Writes a configuration file and replaces @state@, @here@ and @pod_ranges@ with their values.
+fill() { sed -e "s#@state@#$state#g" -e "s#@here@#$here#g" -e "s#@pod_ranges@#$pod_ranges#g" "$here/$1" >"$2"; }
 
 # Checks the command line as well as the PID, because the kernel may have reused the PID.
 is_up() { [[ -f $state/node.pid ]] && tr "\0" " " <"/proc/$(<"$state/node.pid")/cmdline" 2>/dev/null | grep -q /test/cluster/node/init; }

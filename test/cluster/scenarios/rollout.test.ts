@@ -5,6 +5,7 @@ import { startFaultInjector } from '../harness/fault-injector.ts';
 import { runKubectl } from '../harness/kubernetes.ts';
 import { apply } from '../harness/overlay.ts';
 import {
+  assertSafeRollout,
   completeRollout,
   type Fixture,
   listPodNames,
@@ -13,31 +14,9 @@ import {
   TARGET,
   withLedger,
 } from '../harness/rollout-fixture.ts';
-import { countMaxUnready, startTimeline } from '../harness/timeline.ts';
 
 const PODS = listPodNames(3);
 const PARALLEL = { podManagementPolicy: 'Parallel', updateStrategy: { type: 'OnDelete' } };
-
-/** Asserts that an operation replaces every pod once, one at a time, and the leader last. */
-async function assertSafeRollout(
-  { api, namespace, ledger }: Fixture,
-  operate: () => Promise<readonly string[]>,
-): Promise<string> {
-  const { leader } = await ledger.waitForMembers(3);
-  const timeline = startTimeline({ api, namespace, pods: [] });
-  await runKubectl(namespace, ['wait', '--for=condition=Ready', '--timeout=120s', 'pod', ...PODS]);
-  await ledger.reset();
-  const from = timeline.now();
-  const evicted = await operate();
-  const { elections, summary } = await ledger.verify(3);
-  timeline.stop();
-  assert.deepEqual([...evicted].sort(), PODS);
-  assert.equal(evicted.at(-1), leader);
-  assert.equal(countMaxUnready(timeline, from, PODS, 'server'), 1);
-  // The loss of a second member would end the quorum and cause another election.
-  assert.equal(elections, 1);
-  return `one member down at a time, ${summary}`;
-}
 
 async function assertRolloutWaits(namespace: string, reason: RegExp): Promise<void> {
   const { code, evicted, output } = await runRollout(namespace, [TARGET, '--yes', '--timeout=20s']);
