@@ -1,13 +1,134 @@
-/** The causes and remedies of the misconfigurations that mesh-config.ts detects. */
+/** The descriptions, causes and remedies of the misconfigurations that mesh-config.ts detects. */
 import type { EnvoyPortConfig, IstioResourceName } from '../../model/evidence.ts';
 import { formatNameList } from '../../model/lists.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { formatSentence } from '../format.ts';
 import type { CauseAndRemedy } from './finding.ts';
-import { formatPorts } from './mesh-policy.ts';
-import { adviseAddingMeshProxy, adviseExcludingPorts } from './mesh-remedies.ts';
+import { explainProxyForwardingToLoopback, getEnvoyStatus } from './loopback-delivery.ts';
+import { explainPolicyDenial, formatPorts } from './mesh-policy.ts';
+import {
+  adviseAddingMeshProxy,
+  adviseExcludingPorts,
+  adviseFasterElections,
+} from './mesh-remedies.ts';
 
-export function explainMissingRoute({ sending, delivery }: EnvoyPortConfig): CauseAndRemedy {
+/** What a finding says about one misconfiguration. */
+export interface MisconfigurationText {
+  /** Describes the fault as a clause. `ports` is a phrase such as `ports 2888 and 3888`. */
+  readonly describe: (ports: string) => string;
+  /**
+   * A sentence that tells the user how the misconfiguration will affect a cluster that still has a
+   * quorum.
+   */
+  readonly impact: string;
+  /** How the fault appears in Envoy's admin interface. */
+  readonly evidence: string;
+  readonly explain: (
+    port: EnvoyPortConfig,
+    ports: readonly number[],
+    evaluation: Evaluation,
+  ) => CauseAndRemedy;
+}
+
+/**
+ * The warning for a mesh change that modifies an Envoy listener. Envoy closes that listener's
+ * connections after the drain time, which is 45 s in Istio. In contrast, a change to an Envoy
+ * upstream cluster closes no connections. `test/fixtures/istio` has recordings of both cases.
+ */
+const LOST_AFTER_DRAIN =
+  'The proxies close the existing connections within a minute of the mesh configuration change, and the quorum is then lost';
+const LOST_AT_RECONNECT = 'The quorum will be lost at the next election or restart';
+
+export const HTTP_EVIDENCE =
+  'the inbound filter chains have an http_connection_manager instead of a tcp_proxy';
+
+export const LOOPBACK_DELIVERY: MisconfigurationText = {
+  describe: (ports) =>
+    `the mesh proxy delivers new connections to ${ports} to 127.0.0.1, where nothing listens`,
+  impact: LOST_AFTER_DRAIN,
+  evidence: 'the inbound Envoy clusters have the static endpoint 127.0.0.1',
+  explain: (_, __, evaluation) => explainProxyForwardingToLoopback(evaluation),
+};
+
+export const POLICY_DENIAL: MisconfigurationText = {
+  describe: (ports) => `an AuthorizationPolicy makes the mesh proxy deny connections to ${ports}`,
+  impact: LOST_AFTER_DRAIN,
+  evidence: "the inbound RBAC filter denies connections with the members' identity",
+  explain: (_, ports, evaluation) => explainPolicyDenial(ports, evaluation),
+};
+
+export const HTTP_PORT: MisconfigurationText = {
+  describe: (ports) =>
+    `the mesh treats traffic on ${ports} as HTTP and responds to the members with an error`,
+  impact: LOST_AFTER_DRAIN,
+  evidence: HTTP_EVIDENCE,
+  explain: (_, ports) => explainHttpPorts(ports),
+};
+
+export const MISSING_ROUTE: MisconfigurationText = {
+  describe: (ports) => `the mesh proxy has no route to the other members on ${ports}`,
+  impact: LOST_AFTER_DRAIN,
+  evidence: "Envoy has no outbound listener or cluster for the members' Service",
+  explain: explainMissingRoute,
+};
+
+export const CUSTOM_TLS: MisconfigurationText = {
+  describe: (ports) => `the members' proxies send TLS without the mesh's certificate on ${ports}`,
+  impact: LOST_AT_RECONNECT,
+  evidence: "the outbound cluster uses TLS, but not the mesh's client certificate",
+  explain: ({ sending, mtls }) => {
+    const name = nameDestinationRule(sending.rule);
+    const mode = mtls === 'strict' || mtls === 'permissive' ? 'ISTIO_MUTUAL' : 'DISABLE';
+    return {
+      cause: `The TLS mode is ${sending.customTlsMode} in ${name}, and that mode is meant for servers outside the mesh.`,
+      remedy: `Set tls.mode: ${mode} for these ports in ${name}, or delete its tls settings.`,
+    };
+  },
+};
+
+export const PLAIN_TEXT: MisconfigurationText = {
+  describe: (ports) =>
+    `the members send each other plain text on ${ports}, and their proxies accept only mutual TLS`,
+  impact: LOST_AT_RECONNECT,
+  evidence: 'the inbound filter chains require mutual TLS, but outbound traffic is plain text',
+  explain: explainPlainText,
+};
+
+export const UNEXPECTED_TLS: MisconfigurationText = {
+  describe: (ports) =>
+    `the members' proxies send mutual TLS on ${ports}, where the others expect plain text`,
+  impact: LOST_AT_RECONNECT,
+  evidence: 'the outbound cluster uses mutual TLS, but no inbound listener terminates it',
+  explain: explainUnexpectedTls,
+};
+
+export const PORT_IN_NO_SERVICE: MisconfigurationText = {
+  describe: (ports) =>
+    `no Service lists the peer ${ports}, so the other members send plain text, but this pod's proxy accepts only mutual TLS`,
+  impact: LOST_AT_RECONNECT,
+  evidence:
+    'Envoy has no inbound cluster for this traffic, and its default filter chain requires mutual TLS (STRICT)',
+  explain: (_, ports) => ({
+    cause:
+      "The headless Service does not list these ports, or lists them under other numbers than the server's, so that the other members' proxies have no listener for them.",
+    remedy: `Add ports ${ports.join(', ')} to the headless Service, with targetPort equal to port. Or ${adviseExcludingPorts(ports)}.`,
+  }),
+};
+
+export const MISSING_CONNECT_RETRY: MisconfigurationText = {
+  describe: (ports) =>
+    `the mesh proxy accepts connections to ${ports} before the new leader listens, and then closes them`,
+  impact: 'A leader election can take 20 to 60 s instead of 1 s',
+  evidence:
+    'the inbound tcp_proxy filter has no backoff_options, so Envoy does not wait and retry refused connections',
+  explain: (_, ports, evaluation) => ({
+    cause:
+      'When the proxy closes the connection, the follower assumes that the leader has failed and starts another election, while the leader keeps waiting for it.',
+    remedy: adviseFasterElections(ports, getEnvoyStatus(evaluation)?.istioVersion ?? null),
+  }),
+};
+
+function explainMissingRoute({ sending, delivery }: EnvoyPortConfig): CauseAndRemedy {
   const effect =
     sending.defaultRoute === 'REGISTRY_ONLY'
       ? 'The proxy closes such connections, because the outbound traffic policy is REGISTRY_ONLY.'
@@ -35,7 +156,7 @@ export function explainHttpPorts(ports: readonly number[]): CauseAndRemedy {
 }
 
 /** Explains why the proxies send mutual TLS to members that expect plain text. */
-export function explainUnexpectedTls(
+function explainUnexpectedTls(
   { mtls, sending }: EnvoyPortConfig,
   ports: readonly number[],
 ): CauseAndRemedy {
@@ -62,7 +183,7 @@ export function explainUnexpectedTls(
   };
 }
 
-export function nameDestinationRule(rule: IstioResourceName | null): string {
+function nameDestinationRule(rule: IstioResourceName | null): string {
   return rule === null
     ? "the DestinationRule of the members' Service"
     : `DestinationRule ${rule.name} in namespace ${rule.namespace}`;
@@ -72,7 +193,7 @@ const MISSING_SIDECAR_EFFECT =
   'Istio then disables mutual TLS for the whole headless Service, and STRICT mode rejects plain text.';
 
 /** Explains why members send plain text to proxies that require mutual TLS. */
-export function explainPlainText(
+function explainPlainText(
   { sending }: EnvoyPortConfig,
   ports: readonly number[],
   { observation }: Evaluation,

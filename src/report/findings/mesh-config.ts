@@ -1,31 +1,36 @@
+import { memoizeByObject } from '../../model/collections.ts';
 import type { EnvoyPortConfig } from '../../model/evidence.ts';
 import type { FindingCode } from '../../model/findings.ts';
 import { listPeerPorts } from '../../model/profile.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
+import type { FindingWithoutSeverity } from './finding.ts';
 import {
   buildLoopbackOutageFinding,
-  explainProxyForwardingToLoopback,
   getEnvoyStatus,
   isForwardedToClosedPort,
   isOpenedOnlyByLeader,
   PROXY_CONFIGURATION_EVIDENCE,
 } from './loopback-delivery.ts';
 import {
+  CUSTOM_TLS,
   explainHttpPorts,
-  explainMissingRoute,
-  explainPlainText,
-  explainUnexpectedTls,
-  nameDestinationRule,
+  HTTP_EVIDENCE,
+  HTTP_PORT,
+  LOOPBACK_DELIVERY,
+  MISSING_CONNECT_RETRY,
+  MISSING_ROUTE,
+  type MisconfigurationText,
+  PLAIN_TEXT,
+  POLICY_DENIAL,
+  PORT_IN_NO_SERVICE,
+  UNEXPECTED_TLS,
 } from './mesh-config-causes.ts';
 import {
-  explainPolicyDenial,
   formatPorts,
   isDenialCertain,
   isExcludedMeshWide,
   isInLastingOutage,
 } from './mesh-policy.ts';
-import { adviseExcludingPorts, adviseFasterElections } from './mesh-remedies.ts';
 
 /**
  * A mesh setting that breaks new peer connections and is visible in the local proxy's
@@ -45,69 +50,30 @@ interface Misconfiguration {
     evaluation: Evaluation,
     ports: readonly number[],
   ) => FindingWithoutSeverity;
-  /** Describes the fault as a clause. `ports` is a phrase such as `ports 2888 and 3888`. */
-  readonly describe: (ports: string) => string;
-  /**
-   * A sentence that tells the user how the misconfiguration will affect a cluster that still has a
-   * quorum.
-   */
-  readonly impact: string;
-  /** How the fault appears in Envoy's admin interface. */
-  readonly evidence: string;
-  readonly explain: (
-    port: EnvoyPortConfig,
-    ports: readonly number[],
-    evaluation: Evaluation,
-  ) => CauseAndRemedy;
+  readonly text: MisconfigurationText;
 }
-
-/**
- * The warning for a mesh change that modifies an Envoy listener. Envoy closes that listener's
- * connections after the drain time, which is 45 s in Istio. In contrast, a change to an Envoy
- * upstream cluster closes no connections. `test/fixtures/istio` has recordings of both cases.
- */
-const LOST_AFTER_DRAIN =
-  'The proxies close the existing connections within a minute of the mesh configuration change, and the quorum is then lost';
-const LOST_AT_RECONNECT = 'The quorum will be lost at the next election or restart';
-
-const HTTP_EVIDENCE =
-  'the inbound filter chains have an http_connection_manager instead of a tcp_proxy';
 
 const MISCONFIGURATIONS: readonly Misconfiguration[] = [
   {
     applies: isForwardedToClosedPort,
     codes: ['quorum-at-risk', 'mesh-loopback-delivery'],
     buildOutageFinding: buildLoopbackOutageFinding,
-    describe: (ports) =>
-      `the mesh proxy delivers new connections to ${ports} to 127.0.0.1, where nothing listens`,
-    impact: LOST_AFTER_DRAIN,
-    evidence: 'the inbound Envoy clusters have the static endpoint 127.0.0.1',
-    explain: (_, __, evaluation) => explainProxyForwardingToLoopback(evaluation),
+    text: LOOPBACK_DELIVERY,
   },
   {
     applies: (_, number, evaluation) => isDenialCertain(number, evaluation),
     codes: ['quorum-at-risk', 'mesh-refuses-peers'],
-    describe: (ports) => `an AuthorizationPolicy makes the mesh proxy deny connections to ${ports}`,
-    impact: LOST_AFTER_DRAIN,
-    evidence: "the inbound RBAC filter denies connections with the members' identity",
-    explain: (_, ports, evaluation) => explainPolicyDenial(ports, evaluation),
+    text: POLICY_DENIAL,
   },
   {
     applies: ({ protocol }, _, evaluation) => protocol === 'http' && !doMembersUseHttp(evaluation),
     codes: ['quorum-at-risk', 'mesh-refuses-peers'],
-    describe: (ports) =>
-      `the mesh treats traffic on ${ports} as HTTP and responds to the members with an error`,
-    impact: LOST_AFTER_DRAIN,
-    evidence: HTTP_EVIDENCE,
-    explain: (_, ports) => explainHttpPorts(ports),
+    text: HTTP_PORT,
   },
   {
     applies: lacksRoute,
     codes: ['quorum-at-risk', 'mesh-refuses-peers'],
-    describe: (ports) => `the mesh proxy has no route to the other members on ${ports}`,
-    impact: LOST_AFTER_DRAIN,
-    evidence: "Envoy has no outbound listener or cluster for the members' Service",
-    explain: explainMissingRoute,
+    text: MISSING_ROUTE,
   },
   {
     // The ingress rule of a Sidecar resource can terminate TLS with the user's own certificate.
@@ -118,17 +84,7 @@ const MISCONFIGURATIONS: readonly Misconfiguration[] = [
     // A STRICT proxy accepts the user's client certificate if the mesh's authority has signed it.
     isSuspected: ({ sending, mtls }) => sending.customTlsMode === 'MUTUAL' && mtls === 'strict',
     codes: ['quorum-at-risk', 'mesh-refuses-peers'],
-    describe: (ports) => `the members' proxies send TLS without the mesh's certificate on ${ports}`,
-    impact: LOST_AT_RECONNECT,
-    evidence: "the outbound cluster uses TLS, but not the mesh's client certificate",
-    explain: ({ sending, mtls }) => {
-      const name = nameDestinationRule(sending.rule);
-      const mode = mtls === 'strict' || mtls === 'permissive' ? 'ISTIO_MUTUAL' : 'DISABLE';
-      return {
-        cause: `The TLS mode is ${sending.customTlsMode} in ${name}, and that mode is meant for servers outside the mesh.`,
-        remedy: `Set tls.mode: ${mode} for these ports in ${name}, or delete its tls settings.`,
-      };
-    },
+    text: CUSTOM_TLS,
   },
   {
     applies: ({ sending, mtls }) =>
@@ -136,11 +92,7 @@ const MISCONFIGURATIONS: readonly Misconfiguration[] = [
       sending.defaultRoute === undefined &&
       mtls === 'strict',
     codes: ['quorum-at-risk', 'mesh-refuses-peers'],
-    describe: (ports) =>
-      `the members send each other plain text on ${ports}, and their proxies accept only mutual TLS`,
-    impact: LOST_AT_RECONNECT,
-    evidence: 'the inbound filter chains require mutual TLS, but outbound traffic is plain text',
-    explain: explainPlainText,
+    text: PLAIN_TEXT,
   },
   {
     applies: ({ sending, mtls, sidecar }) =>
@@ -148,27 +100,14 @@ const MISCONFIGURATIONS: readonly Misconfiguration[] = [
       sending.customTlsMode === undefined &&
       (mtls === 'not-captured' || (mtls === 'disable' && sidecar === null)),
     codes: ['quorum-at-risk', 'mesh-refuses-peers'],
-    describe: (ports) =>
-      `the members' proxies send mutual TLS on ${ports}, where the others expect plain text`,
-    impact: LOST_AT_RECONNECT,
-    evidence: 'the outbound cluster uses mutual TLS, but no inbound listener terminates it',
-    explain: explainUnexpectedTls,
+    text: UNEXPECTED_TLS,
   },
   {
     // If no Service lists a port, the other members' proxies have no listener for it and forward
     // its traffic as plain text.
     applies: isInNoService,
     codes: ['quorum-at-risk', 'port-in-no-service'],
-    describe: (ports) =>
-      `no Service lists the peer ${ports}, so the other members send plain text, but this pod's proxy accepts only mutual TLS`,
-    impact: LOST_AT_RECONNECT,
-    evidence:
-      'Envoy has no inbound cluster for this traffic, and its default filter chain requires mutual TLS (STRICT)',
-    explain: (_, ports) => ({
-      cause:
-        "The headless Service does not list these ports, or lists them under other numbers than the server's, so that the other members' proxies have no listener for them.",
-      remedy: `Add ports ${ports.join(', ')} to the headless Service, with targetPort equal to port. Or ${adviseExcludingPorts(ports)}.`,
-    }),
+    text: PORT_IN_NO_SERVICE,
   },
   {
     // Without a mesh, a follower that connects before its new leader listens is refused and retries
@@ -176,16 +115,7 @@ const MISCONFIGURATIONS: readonly Misconfiguration[] = [
     // another election.
     applies: lacksConnectRetry,
     codes: ['slow-elections', 'slow-elections'],
-    describe: (ports) =>
-      `the mesh proxy accepts connections to ${ports} before the new leader listens, and then closes them`,
-    impact: 'A leader election can take 20 to 60 s instead of 1 s',
-    evidence:
-      'the inbound tcp_proxy filter has no backoff_options, so Envoy does not wait and retry refused connections',
-    explain: (_, ports, evaluation) => ({
-      cause:
-        'When the proxy closes the connection, the follower assumes that the leader has failed and starts another election, while the leader keeps waiting for it.',
-      remedy: adviseFasterElections(ports, getEnvoyStatus(evaluation)?.istioVersion ?? null),
-    }),
+    text: MISSING_CONNECT_RETRY,
   },
 ];
 
@@ -193,13 +123,20 @@ const MISCONFIGURATIONS: readonly Misconfiguration[] = [
  * Detects Envoy settings that break connections between members. Each is reported as a risk until
  * the member has lost the quorum, and then as the cause of the outage.
  */
-export function detectMeshMisconfigurations(evaluation: Evaluation): FindingWithoutSeverity[] {
-  const admin = getEnvoyStatus(evaluation);
+export function detectMeshMisconfigurations(
+  evaluation: Evaluation,
+): readonly FindingWithoutSeverity[] {
+  return getEnvoyStatus(evaluation) === null ? [] : applyRulesOnce(evaluation);
+}
+
+/** Several detectors and the report ask for the result in the same scan. */
+const applyRulesOnce = memoizeByObject(applyRules);
+
+function applyRules(evaluation: Evaluation): FindingWithoutSeverity[] {
   const { inQuorum } = evaluation.quorumStatus;
-  if (admin === null) return [];
   const isOut = inQuorum.kind === 'out';
   const peerPorts = listPeerPorts(evaluation.settings.profile).flatMap((number) => {
-    const port = admin.ports.get(number);
+    const port = getEnvoyStatus(evaluation)?.ports.get(number);
     return port === undefined ? [] : [{ number, port }];
   });
   const intercepted = peerPorts.filter(({ number }) => !isExcludedMeshWide(number, evaluation));
@@ -214,7 +151,7 @@ export function detectMeshMisconfigurations(evaluation: Evaluation): FindingWith
     const numbers = affected.map(({ number }) => number);
     if (isOut && rule.buildOutageFinding) return [rule.buildOutageFinding(evaluation, numbers)];
     const ports = formatPorts(numbers);
-    const description = rule.describe(ports);
+    const description = rule.text.describe(ports);
     return [
       {
         code,
@@ -222,9 +159,9 @@ export function detectMeshMisconfigurations(evaluation: Evaluation): FindingWith
           code === 'port-in-no-service' || affected.every(({ port }) => rule.isSuspected?.(port))
             ? 'suspected'
             : 'confirmed',
-        summary: formatSummary(code, description, rule.impact, inQuorum.kind === 'in'),
-        evidence: [`${PROXY_CONFIGURATION_EVIDENCE}, ${ports}: ${rule.evidence}`],
-        ...rule.explain(first.port, numbers, evaluation),
+        summary: formatSummary(code, description, rule.text.impact, inQuorum.kind === 'in'),
+        evidence: [`${PROXY_CONFIGURATION_EVIDENCE}, ${ports}: ${rule.text.evidence}`],
+        ...rule.text.explain(first.port, numbers, evaluation),
       },
     ];
   });
