@@ -53,6 +53,8 @@ export function findUnreachableListener(
     return null;
   if (isIPv4WildcardInIPv6OnlyPod(evaluation, listener))
     return { kind: 'ipv4-wildcard', listener, dialed: sockets.podAddresses, isConfirmed: true };
+  // Loopback counts as the pod's address if several members share a host.
+  if (listBoundAddresses(listener).length === 0) return null;
 
   const dialed = listDialedAddresses(evaluation);
   const isReachable = sockets.listeners.some(
