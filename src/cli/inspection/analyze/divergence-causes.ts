@@ -29,6 +29,13 @@ interface Comparison {
   readonly certainty: DiagnosedProblem['certainty'];
 }
 
+interface Mismatch {
+  readonly name: string;
+  readonly evidence: string;
+  /** True if the server still reports the mismatch, and false if it has only logged it. */
+  readonly isLasting: boolean;
+}
+
 function listServing(members: readonly EvaluatedMember[]): EvaluatedMember[] {
   return members.filter(
     ({ server }) => server?.state === 'serving' && server.role !== 'standalone',
@@ -36,11 +43,10 @@ function listServing(members: readonly EvaluatedMember[]): EvaluatedMember[] {
 }
 
 /** States what the inspection shows about the data, for the decision to evict a member. */
-export function compareMemberData(context: AnalysisContext): DataAgreement {
-  const { members } = context;
+export function compareMemberData({ members }: AnalysisContext): DataAgreement {
   const serving = listServing(members);
-  if (findDivergedData(context).length > 0) {
-    const compared = compareReadings(serving, members.length);
+  const compared = compareReadings(serving, members.length);
+  if (compared !== null || listMismatches(serving).length > 0) {
     const minority = compared?.certainty === 'confirmed' ? compared.divergence.minority : [];
     return { kind: 'diverged', minority };
   }
@@ -55,15 +61,20 @@ export function compareMemberData(context: AnalysisContext): DataAgreement {
   return { kind: areEqual ? 'equal' : 'not-comparable' };
 }
 
-export function findDivergedData({ members, profile }: AnalysisContext): DiagnosedProblem[] {
-  const serving = listServing(members);
-  const mismatches = serving.flatMap(({ name, server, divergenceLine }) => {
+/** Lists the members that report that their data differs from the leader's. */
+function listMismatches(serving: readonly EvaluatedMember[]): Mismatch[] {
+  return serving.flatMap(({ name, server, divergenceLine }) => {
     if (server?.hasDigestMismatch)
       return { name, evidence: describeDigestMismatch(name), isLasting: true };
     return divergenceLine === null
       ? []
       : { name, evidence: `${name}: ${divergenceLine}`, isLasting: false };
   });
+}
+
+export function findDivergedData({ members, profile }: AnalysisContext): DiagnosedProblem[] {
+  const serving = listServing(members);
+  const mismatches = listMismatches(serving);
   const compared = compareReadings(serving, members.length);
   if (compared === null && mismatches.length === 0) return [];
   // A member reports a mismatch with its leader, which does not show which of the two is wrong.
