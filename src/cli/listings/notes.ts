@@ -2,7 +2,7 @@ import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../links/mesh.ts';
 import { findMostFrequent } from '../../model/collections.ts';
 import { isPeerPort, type Profile } from '../../model/profile.ts';
 import type { SocketListingSummary } from '../../model/report.ts';
-import type { Socket, SocketScanCompleteness } from '../../model/socket.ts';
+import type { SocketScanCompleteness } from '../../model/socket.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import type { IncompleteOutputReason } from './contradictions.ts';
 import type { SocketListCompleteness } from './coverage.ts';
@@ -14,19 +14,17 @@ import { hasSocketRows } from './section.ts';
 
 const FIRST_UNPRIVILEGED_PORT = 1024;
 
-/** Returns the name of the profile that a host's listening sockets identify, or null if none does. */
-export type DetectProfile = (listeners: readonly Socket[]) => string | null;
-
 /**
  * Builds the part of a scan report that describes the pasted input: how many sockets were parsed,
- * what the input leaves out, and which command would print the rest.
+ * what the input leaves out, and which command would print the rest. `otherProfiles` names the systems
+ * that the host may run instead of the monitored one.
  */
 export function buildInputCompletenessReport(
   host: HostSocketList,
   { coverage, gaps, filtered }: SocketListCompleteness,
   profile: Profile,
   probePort: number,
-  detectProfile: DetectProfile,
+  otherProfiles: readonly string[],
 ): SocketListingSummary {
   const unread = host.sections.flatMap((section) => section.unread);
   const tools = [...new Set(host.sections.flatMap((section) => [...section.tools]))];
@@ -34,25 +32,23 @@ export function buildInputCompletenessReport(
   const usesNoProfilePort = !host.sockets.some(
     ({ local, remote }) => ports.includes(local.port) || ports.includes(remote.port),
   );
-  const isMissing = gaps.size > 0 || (usesNoProfilePort && coverage.kind !== 'whole');
+  const isMissing =
+    gaps.size > 0 || (usesNoProfilePort && otherProfiles.length === 0 && coverage.kind !== 'whole');
   const run = isMissing ? suggestCommand(tools, gaps) : null;
   const isAssumed = coverage.kind === 'listing' && coverage.basis === 'assumed' && gaps.size === 0;
-  const detected = usesNoProfilePort
-    ? detectProfile(host.sockets.filter(({ state }) => state === 'listen'))
-    : null;
-  const otherProfile = detected === profile.name ? null : detected;
   const notes = [
     host.earlier > 0 &&
       'The input lists the sockets of this host more than once. Only the last output is evaluated.',
+    otherProfiles.length > 0 &&
+      `No parsed row belongs to a server of ${profile.name} (ports ${formatList(ports)}), but the listening ports are those of ${otherProfiles.join(' or ')}. To evaluate that system, add ${otherProfiles.map((name) => `--profile ${name}`).join(' or ')}.`,
     ...describeIncompleteOutput(host, gaps, profile, filtered),
-    otherProfile !== null &&
-      `No parsed row is on a port of ${profile.name} (${formatList(ports)}), but the listening ports are those of ${otherProfile}. To evaluate that system, add --profile ${otherProfile} or --profile auto.`,
     // A row that could not be parsed may be on one of the ports.
     usesNoProfilePort &&
-      otherProfile === null &&
+      otherProfiles.length === 0 &&
       unread.length === 0 &&
       describeUnmatchedPorts(host, profile, probePort),
     isAssumed &&
+      otherProfiles.length === 0 &&
       `The input does not show which command produced it, so quorum-probe assumes that it includes every socket on ports ${formatList(ports)}.`,
     run !== null &&
       `For a complete result, run \`${run}\` on the server's host and pass all of its output to scan --input. For a pod, run \`kubectl exec POD -- cat /proc/net/tcp /proc/net/tcp6 | quorum-probe scan --input -\`.`,

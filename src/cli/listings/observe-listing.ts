@@ -3,6 +3,7 @@ import { getWatchedPorts, summarizeSocketScan } from '../../agent/socket-poller.
 import type { ScanCommandSettings } from '../../config/settings.ts';
 import type { Observation } from '../../model/observation.ts';
 import { EMPTY_NON_SOCKET_HEALTH_INPUTS } from '../../model/observation.ts';
+import type { Profile } from '../../model/profile.ts';
 import {
   isLoopback,
   isMeshProxySourceAddress,
@@ -20,8 +21,25 @@ import { isOwnedByPortForwarder } from './host-setups.ts';
 import { groupOutputsByHost, type HostSocketList } from './hosts.ts';
 import { detectBinaryFormat } from './lines.ts';
 import { parseSocketToolOutput } from './listing.ts';
-import { buildInputCompletenessReport, type DetectProfile } from './notes.ts';
+import { buildInputCompletenessReport } from './notes.ts';
+import { groupServerPortsByPurpose } from './port-groups.ts';
 import { computeRowLimit } from './size-limit.ts';
+
+/** How to tell that a listing shows another system than the monitored one. */
+export interface SystemRecognition {
+  /** Returns the names of the profiles that fit a host's listening sockets. */
+  readonly detectProfiles: (listeners: readonly Socket[]) => readonly string[];
+  /** True if the monitored system is the default, which the user may never have chosen. */
+  readonly isDefaultProfile: boolean;
+}
+
+/** The coverage of a listing that proves nothing about the monitored system. */
+const NO_COVERAGE: SocketScanCompleteness = {
+  kind: 'listing',
+  listeners: new Set(),
+  connections: new Set(),
+  basis: 'assumed',
+};
 
 /** The name and the sockets of one host, in the form that the quorum evaluation takes as input. */
 export interface ScannedHost {
@@ -41,12 +59,12 @@ export function scanSocketToolOutput(
   command: ScanCommandSettings,
   path: string,
   bytes: Uint8Array,
-  detectProfile: DetectProfile,
+  recognition: SystemRecognition,
 ): ScannedHost[] {
   const startMs = performance.now();
   return parseHosts(path, bytes).map((host, at) => ({
     name: host.name ?? `host ${at + 1}`,
-    observation: observe(host, command, startMs, detectProfile),
+    observation: observe(host, command, startMs, recognition),
   }));
 }
 
@@ -92,16 +110,20 @@ function observe(
   host: HostSocketList,
   { evaluation, podAddresses, listen }: ScanCommandSettings,
   startMs: number,
-  detectProfile: DetectProfile,
+  { detectProfiles, isDefaultProfile }: SystemRecognition,
 ): Observation {
   const watched = getWatchedPorts(evaluation.profile);
   const votersKnown = evaluation.ensemble.kind === 'members';
-  const completeness = assessSocketListCompleteness(
+  const listed = assessSocketListCompleteness(
     host,
     evaluation.profile,
     watched.capture,
     votersKnown,
   );
+  const otherProfiles = findOtherProfiles(host, evaluation.profile, detectProfiles);
+  // The missing sockets do not show that a server is down if the host is not known to run it.
+  const completeness =
+    otherProfiles.length > 0 && isDefaultProfile ? { ...listed, coverage: NO_COVERAGE } : listed;
   const table = buildHostSocketTable(host, watched, completeness.coverage);
   const at = new Date().toISOString();
   return {
@@ -125,10 +147,26 @@ function observe(
         completeness,
         evaluation.profile,
         listen.port,
-        detectProfile,
+        otherProfiles,
       ),
     },
   };
+}
+
+/**
+ * Returns the systems that a host may run instead of the monitored one. A connection to a client port
+ * does not count as a sign of the monitored system, because the other one may be its client.
+ */
+function findOtherProfiles(
+  { sockets }: HostSocketList,
+  profile: Profile,
+  detectProfiles: SystemRecognition['detectProfiles'],
+): readonly string[] {
+  const { all, links } = groupServerPortsByPurpose(profile);
+  if (sockets.some(({ local, remote }) => all.includes(local.port) || links.has(remote.port)))
+    return [];
+  const detected = detectProfiles(sockets.filter(({ state }) => state === 'listen'));
+  return detected.includes(profile.name) ? [] : detected;
 }
 
 /**

@@ -14,7 +14,7 @@ import {
   MAX_LISTENING_SOCKETS_FOR_DETECTION,
   type SystemDetectionFromPorts,
 } from '../../profiles/detect.ts';
-import { overridePorts } from '../../profiles/index.ts';
+import { DEFAULT_PROFILE, overridePorts } from '../../profiles/index.ts';
 import { buildEnsembleView } from '../../quorum/ensemble/view.ts';
 import { STATE_BEFORE_FIRST_SCAN } from '../../quorum/state.ts';
 import { assessMemberHealth } from '../../report/assess.ts';
@@ -102,14 +102,24 @@ async function observeHosts(
   const { scanSocketToolOutput: observeListing } = await import(
     '../../cli/listings/observe-listing.ts'
   );
-  return observeListing(command, source.path, await read(source.path), findProfileName);
+  return observeListing(command, source.path, await read(source.path), {
+    detectProfiles: findProfileNames,
+    isDefaultProfile: evaluation.profile.name === DEFAULT_PROFILE,
+  });
 }
 
-function findProfileName(listeners: readonly Listener[]): string | null {
+function findProfileNames(listeners: readonly Listener[]): readonly string[] {
   const found = detectSystemFromListeningPorts([
     listeners.slice(0, MAX_LISTENING_SOCKETS_FOR_DETECTION),
   ]);
-  return found.kind === 'known' ? found.name : null;
+  if (found.kind !== 'unclear') return found.kind === 'known' ? [found.name] : [];
+  // One port is no sign of a system, because a sidecar of a stopped server may listen on it too.
+  const open = new Set(listeners.map(({ local }) => local.port));
+  return found.profiles.filter(
+    (name) =>
+      getBuiltInProfile(name).ports.filter(({ ports }) => ports.some((port) => open.has(port)))
+        .length > 1,
+  );
 }
 
 /** Formats the report of each host in the requested output format. */
