@@ -26,6 +26,7 @@ import type { DiagnosedProblem, EnsembleDiagnosis } from './analyze/schema.ts';
 const PROFILE_SOURCES: Readonly<Record<SystemChoice['by'], string>> = {
   given: '--profile',
   detected: 'detected from the log',
+  guessed: 'guessed from a known message',
   assumed: 'default',
   foreign: 'not applied, because another program wrote the log',
 };
@@ -164,7 +165,8 @@ function explainKnownError(
   if (unrecognized !== undefined && match.signature.notice) return [];
   const explanation = explainMatch(name, match, hasPeers);
   const appliesToAnySystem = ZTUNNEL_SIGNATURES.some(({ code }) => code === explanation.code);
-  if (system.by !== 'assumed' || appliesToAnySystem) return [explanation];
+  const isUncertain = system.by === 'assumed' || system.by === 'guessed';
+  if (!isUncertain || appliesToAnySystem) return [explanation];
   const remedy = `This advice applies only if ${system.profile.title} wrote the log. ${explanation.remedy}`;
   return [{ ...explanation, certainty: 'suspected', remedy }];
 }
@@ -223,6 +225,7 @@ function describeNoCause(servers: readonly ServerLog[]): string {
 
 function describeSystem({ by, profile }: SystemChoice): string {
   if (profile === null) return 'no profile describes the program that wrote this log';
-  if (by === 'assumed') return `assumed ${profile.title}; set --profile for another system`;
+  if (by === 'assumed' || by === 'guessed')
+    return `${by} ${profile.title}; set --profile for another system`;
   return by === 'detected' ? `detected ${profile.title}` : `read as a log of ${profile.title}`;
 }

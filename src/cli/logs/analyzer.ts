@@ -17,7 +17,13 @@ import {
   type LogEvent,
   type LogScanResult,
 } from './scanner.ts';
-import { isCommandError, isLauncherError, isSeriousCommandError } from './start-errors.ts';
+import {
+  isCommandError,
+  isLauncherError,
+  isRejectedSetting,
+  isSeriousCommandError,
+  isSetupScriptLine,
+} from './start-errors.ts';
 import { createLogTail, MAX_QUOTE_LENGTH, type NumberedLine, removeNumbers } from './tail.ts';
 
 const WARNING_LEVEL = /^(?:w|wrn|warn|warning|#)$/i;
@@ -28,11 +34,11 @@ const FATAL_TEXT =
 const FATAL_WITHOUT_LEVEL =
   /^(?:Exception in thread "main"|Exception \(.{1,200}\) encountered during startup|\W{0,4}(?:(?:a )?fatal|boot failed))/i;
 const STACK_FRAME = /^\s+(?:at |\.\.\. \d)/;
-/** A line of a Bitnami image's start script, which ignores the server's log level. */
-const START_SCRIPT_LINE = /^[\w-]{0,40} ?\d\d:\d\d:\d\d\.\d\d /;
 /** A line that the JVM prints itself, whatever the server's log level is. */
 const JVM_LINE = /^(?:Error[: ]|WARNING: |Exception in thread "main")/;
 const MAX_DISMISSED_ERRORS = 3;
+/** The number of lines in which a script may explain why it has rejected a setting. */
+const MAX_EXPLANATION_LINES = 5;
 
 export interface LogAnalysis extends LogScanResult {
   /**
@@ -149,8 +155,26 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
       commandError = line.text;
   }
 
+  /** Returns true if the line rejects a setting before the server runs, or explains that rejection. */
+  function trackRejectedSetting(line: NumberedLine, level: string | undefined): boolean {
+    if (hasServerLines || isUp || isSetupScriptLine(line.text)) return false;
+    const isExplanation =
+      scriptError !== null &&
+      isRejectedSetting(scriptError.text) &&
+      line.lineNumber - scriptError.lineNumber <= MAX_EXPLANATION_LINES &&
+      (level === undefined || level === findLevel(scriptError.text)) &&
+      !isCommandError(line.text) &&
+      !JVM_LINE.test(line.text) &&
+      !FATAL_WITHOUT_LEVEL.test(line.text);
+    if (isExplanation) return true;
+    if (!isRejectedSetting(line.text)) return false;
+    scriptError = { ...line, isFatal: true, rootException: null };
+    return true;
+  }
+
   function trackMessage(line: NumberedLine, level: string | undefined, isNoise: boolean): void {
     const { text } = line;
+    if (trackRejectedSetting(line, level)) return;
     const hasErrorLevel = ERROR_LEVEL.test(level ?? '');
     // Some servers mark both warnings and fatal errors with `#`.
     const isFatal =
@@ -163,7 +187,7 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
       trackPlainLine(line);
       return;
     }
-    const isFromScript = START_SCRIPT_LINE.test(text);
+    const isFromScript = isSetupScriptLine(text);
     const isFromServer = !isFromScript && !JVM_LINE.test(text);
     // Without a pattern for the join, a normal start would never dismiss the script's error.
     if (!hasServerLines && (isFatal || rules.joined !== undefined)) errorBeforeStart = commandError;

@@ -1,9 +1,12 @@
+import type { Profile } from '../../model/profile.ts';
+import { PROFILES } from '../../profiles/index.ts';
 import {
   CLIENT_LIBRARY_LINE,
   LOG_DETECTION_RULES,
   type LogDetectionRule,
 } from '../../profiles/logs/detection.ts';
 import { MAX_SEARCHED_CHARS, removeQuotePrefix } from './line-kinds.ts';
+import { createLogScanner } from './scanner.ts';
 
 /** The detector stops after this many matches, because further lines would only cost time. */
 const MAX_MATCHES = 200;
@@ -48,6 +51,29 @@ export function createSystemDetector(): SystemDetector {
       return clientLines === 0 ? null : { profile: null, matchingLines: clientLines };
     },
   };
+}
+
+/**
+ * Returns the profile whose signatures explain lines that identify no system, such as a message that
+ * was pasted without its timestamp and logger. A cause outranks a symptom, and then the longer
+ * match wins. `fallback` wins a tie, because systems share signatures such as that of a full disk.
+ */
+export function guessProfile(lines: readonly string[], fallback: Profile): Profile {
+  const matches = [...new Set([fallback, ...PROFILES.values()])].flatMap((profile) => {
+    if (profile.logs === undefined) return [];
+    const scanner = createLogScanner(profile.logs);
+    for (const line of lines) scanner.push(removeQuotePrefix(line));
+    const { match, advisory } = scanner.getResult();
+    const found = match ?? advisory;
+    if (found === undefined) return [];
+    const { pattern, symptom = false } = found.signature;
+    const length = new RegExp(pattern).exec(found.lines.at(-1) ?? '')?.[0].length ?? 0;
+    return { profile, symptom, length };
+  });
+  const [best] = matches.sort(
+    (a, b) => Number(a.symptom) - Number(b.symptom) || b.length - a.length,
+  );
+  return best?.profile ?? fallback;
 }
 
 /** Returns the advice for a log that contains no line below the level ERROR. */

@@ -7,9 +7,10 @@ import { sanitizeLine } from '../../util/terminal.ts';
 import { createLogAnalyzer, isLogLine, type LogAnalysis, type LogAnalyzer } from './analyzer.ts';
 import { createChronologicalBuffer } from './chronological.ts';
 import { copyText } from './copy-text.ts';
-import { createSystemDetector, type SystemDetector } from './detect-system.ts';
+import { createSystemDetector, guessProfile, type SystemDetector } from './detect-system.ts';
 import type { LogEntry } from './entry.ts';
 import { createEntrySplitter } from './export-formats.ts';
+import { copyLineStart } from './line-kinds.ts';
 import { splitLines } from './lines.ts';
 import type { OmissionKind, Omissions } from './omissions.ts';
 import { createPodNamer } from './pod-names.ts';
@@ -17,10 +18,12 @@ import { findTimestampMs } from './timestamps.ts';
 
 const MAX_PODS = 256;
 const MAX_CONTAINERS = 1_024;
+/** The number of lines that are tested against the signatures of every system. An excerpt is short. */
+const MAX_EXCERPT_LINES = 200;
 
 /** The system whose signatures apply to a log, and how it was chosen. */
 export type SystemChoice =
-  | { readonly by: 'given' | 'detected' | 'assumed'; readonly profile: Profile }
+  | { readonly by: 'given' | 'detected' | 'guessed' | 'assumed'; readonly profile: Profile }
   | { readonly by: 'foreign'; readonly profile: null };
 
 export interface ServerLog extends LogAnalysis {
@@ -64,6 +67,9 @@ export async function analyzeExportedLog(
   let serverId: string | undefined;
   let hasLogLines = false;
   const namer = createPodNamer();
+  const excerpt: string[] = [];
+  let fallback: SystemChoice | undefined;
+  const getFallback = (): SystemChoice => (fallback ??= chooseFallback(excerpt));
 
   function getSource(pod: string, container: string): Source {
     const key = `${pod}\n${container}`;
@@ -90,6 +96,7 @@ export async function analyzeExportedLog(
     namer.preview(entry);
     for (const line of splitLines(text)) {
       detector.push(line);
+      if (excerpt.length < MAX_EXCERPT_LINES) excerpt.push(copyLineStart(line));
       hasLogLines ||= timeMs !== null || findTimestampMs(line) !== null || isLogLine(line);
       const id = pod === '' && serverIds.size < 2 ? SERVER_ID.pattern.exec(line)?.[1] : undefined;
       if (id !== undefined) serverIds.add(id);
@@ -112,7 +119,7 @@ export async function analyzeExportedLog(
       if (source.analysis === undefined) {
         // A source that starts after the preview is identified by its first line.
         source.detector.push(line);
-        const system = chooseSystem(origin, [...sources.values()], given);
+        const system = chooseSystem(origin, [...sources.values()], given) ?? getFallback();
         source.analysis = { system, analyzer: createLogAnalyzer(system.profile?.logs) };
       }
       source.analysis.analyzer.push(line, original);
@@ -137,13 +144,26 @@ export async function analyzeExportedLog(
   return { ...selectServers([...sources.values()], given), hasLogLines, omissions };
 }
 
-function chooseSystem(source: Source, all: readonly Source[], given: Profile | null): SystemChoice {
+/** Returns null if no line of any source identifies a system. */
+function chooseSystem(
+  source: Source,
+  all: readonly Source[],
+  given: Profile | null,
+): SystemChoice | null {
   if (given !== null) return { by: 'given', profile: given };
   const detected = source.detector.getResult();
-  const name = detected === null ? (findMainProfile(all) ?? DEFAULT_PROFILE) : detected.profile;
+  const name = detected === null ? findMainProfile(all) : detected.profile;
+  if (name === undefined) return null;
   const profile = PROFILES.get(name ?? '');
   if (profile === undefined) return { by: 'foreign', profile: null };
   return { by: detected === null ? 'assumed' : 'detected', profile };
+}
+
+function chooseFallback(excerpt: readonly string[]): SystemChoice {
+  const assumed = PROFILES.get(DEFAULT_PROFILE);
+  if (assumed === undefined) return { by: 'foreign', profile: null };
+  const profile = guessProfile(excerpt, assumed);
+  return { by: profile === assumed ? 'assumed' : 'guessed', profile };
 }
 
 /** Returns the name of the profile that was detected with the most lines. */
@@ -191,7 +211,7 @@ function selectServers(
     });
   });
   const rank = ({ system }: ServerLog): number =>
-    ['given', 'detected', 'foreign', 'assumed'].indexOf(system.by);
+    ['given', 'detected', 'foreign', 'guessed', 'assumed'].indexOf(system.by);
   return {
     servers: servers.sort((a, b) => rank(a) - rank(b)),
     ignoredContainers: [...ignored].filter(Boolean),

@@ -16,6 +16,40 @@ const KILLED_PROCESS = /Killed|Segmentation fault/;
 const LAUNCHER_ERROR =
   /^Error(?: occurred during initialization|: (?:Could not find or load main class|Unable to (?:access jarfile|initialize main class)|Invalid or corrupt jarfile|LinkageError|A JNI error|Main method not found))/;
 
+/** A line of a Bitnami image's start script, which ignores the server's log level. */
+const BITNAMI_SCRIPT_LINE = /^[\w-]{0,40} ?\d\d:\d\d:\d\d\.\d\d /;
+
+/** A line of the entrypoint script of the official database images, such as MariaDB's. */
+const ENTRYPOINT_LINE = /^.{0,60}\[Entrypoint\]: /;
+
+/** The name of an environment variable, such as `CLUSTER_ID`. */
+const VARIABLE = /\b[A-Z][A-Z\d]{1,30}(?:_[A-Z\d]{1,30}){1,12}\b/;
+
+/** The words with which a script rejects a value, or asks for one. */
+const REJECTION =
+  /\b(?:must|should|needs? to|requires?d?|invalid|not (?:a )?(?:valid|set|defined|specified|supported|allowed)|unsupported|missing|empty|allowed values|mutually exclusive|is set but|syntax)\b|\bensure\b.{0,200} FAILED/i;
+
+/** The servers' own lines start with a date, a time, a level in brackets or a JSON object. */
+const SERVER_LINE_START = /^\W{0,2}\d|^[[{\s]/;
+
+export function isSetupScriptLine(line: string): boolean {
+  return BITNAMI_SCRIPT_LINE.test(line) || ENTRYPOINT_LINE.test(line);
+}
+
+/**
+ * Returns whether an image's setup script rejects a setting in this line. A script without a log format
+ * of its own is recognized by the environment variable that it names.
+ */
+export function isRejectedSetting(line: string): boolean {
+  if (!REJECTION.test(line)) return false;
+  const level = findLevel(line);
+  const isError = /^error$/i.test(level ?? '');
+  if (isSetupScriptLine(line)) return isError;
+  const isPlain =
+    level === undefined ? !/^\W{0,4}warn/i.test(line) : isError && /^error: /i.test(line);
+  return isPlain && VARIABLE.test(line) && !SERVER_LINE_START.test(line) && !EXCEPTION.test(line);
+}
+
 export function isCommandError(line: string): boolean {
   return COMMAND_ERROR.test(line) && findLevel(line) === undefined && !EXCEPTION.test(line);
 }

@@ -110,6 +110,49 @@ test('a crash outranks standalone mode until the server has started successfully
   assert.equal(findCode(`${crashLoop}\nUsing checkIntervalMs=60000`), 'standalone-mode');
 });
 
+for (const [profile, examples] of Object.entries(EXAMPLES)) {
+  test(`the known messages of ${profile} are explained without --profile`, async (t) => {
+    const path = join(createTempFolder(t), 'log');
+    for (const [code, , message] of examples) {
+      if (message === undefined) continue;
+      writeFileSync(path, message);
+      const { out } = await runDiagnoseWith(['--log', path]);
+      assert.match(out, new RegExp(`^${code} \\(`, 'm'), message);
+    }
+  });
+}
+
+// These lines are modelled on the scripts of common images.
+for (const [log, isRejected] of [
+  ['kafka 07:41:12.20 ERROR ==> The allowed values for KAFKA_ENABLE_KRAFT are: yes no', true],
+  [
+    'KAFKA_LISTENERS is required.\nCommand [/usr/local/bin/dub ensure KAFKA_LISTENERS] FAILED !',
+    true,
+  ],
+  [
+    'error: RABBITMQ_NODE_PORT is set but deprecated\nPlease use a configuration file instead',
+    true,
+  ],
+  ['2026-01-05 07:41:12+00:00 [ERROR] [Entrypoint]: The password option is not specified', true],
+  [
+    'ERROR: Both ELASTIC_PASSWORD_FILE and ELASTIC_PASSWORD are set. These are mutually exclusive.',
+    true,
+  ],
+  ['etcd 07:41:12.20 ERROR ==> The other members did not answer', false],
+  ['zookeeper 07:41:12.20 WARN  ==> ALLOW_ANONYMOUS_LOGIN should not be set in production', false],
+  [
+    'CLUSTER_ID not set. Using a default\n[2026-01-05 07:41:12,200] INFO Starting the server',
+    false,
+  ],
+] as const) {
+  test(`a rejected setting is ${isRejected ? '' : 'not '}reported for ${JSON.stringify(log)}`, async (t) => {
+    const path = join(createTempFolder(t), 'log');
+    writeFileSync(path, log);
+    const { first } = await runDiagnoseWith(['--log', path]);
+    assert.equal(first.includes('rejects a setting'), isRejected, first);
+  });
+}
+
 // These logs are modelled on public bug reports, and their expected results are model-labelled.
 const REPORTS = join(LOG_FIXTURES, '..', 'log-reports');
 const expectationSchema = z.object({

@@ -1,7 +1,13 @@
 import { groupBy } from '../../../model/collections.ts';
 import { reportsFailure, summarizeMessage } from '../../logs/notable-messages.ts';
 import type { LogErrorMatch } from '../../logs/scanner.ts';
-import { isCommandError, isLauncherError, isSeriousCommandError } from '../../logs/start-errors.ts';
+import {
+  isCommandError,
+  isLauncherError,
+  isRejectedSetting,
+  isSeriousCommandError,
+  isSetupScriptLine,
+} from '../../logs/start-errors.ts';
 import { removeNumbers } from '../../logs/tail.ts';
 import { type EvaluatedMember, isInQuorum, isMemberDown } from './evaluate-member.ts';
 import {
@@ -100,6 +106,29 @@ function explainFailedStart(
       remedy:
         "Check the class path, the JVM options and the Java version against the error, and check that no volume hides the server's files.",
       certainty: 'confirmed',
+    };
+  }
+  const script = `The image's setup script${member === '' ? '' : ` in ${member}`}`;
+  if (isRejectedSetting(first)) {
+    return {
+      ...common,
+      title: `the image's setup script rejects a setting: ${first}`,
+      summary: `${script} rejects a setting, and the log shows no later start of the server.`,
+      cause: 'An environment variable is missing, or has a value that the script does not accept.',
+      remedy:
+        "Correct the setting that the quoted line describes, in the container's environment or in the chart's values. The image's documentation lists the accepted values.",
+      certainty: 'suspected',
+    };
+  }
+  if (isSetupScriptLine(first)) {
+    return {
+      ...common,
+      title: `the image's setup script fails: ${first}`,
+      summary: `${script} logs an error, and the log shows no later start of the server.`,
+      cause: 'The script does not accept a setting, or one of its steps has failed.',
+      remedy:
+        "Check the setting, file or host that the quoted line names against the container's environment and the image's documentation.",
+      certainty: 'suspected',
     };
   }
   if (!isCommandError(first)) return null;
