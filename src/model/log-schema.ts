@@ -52,6 +52,9 @@ export const logSignatureSchema = z.strictObject(
     ),
     cause: text.describe('Why the server logs this line.'),
     remedy: text.describe('How to fix the problem.'),
+    changesData: flag.describe(
+      "Set this to true if the remedy writes, moves or deletes a member's data. `diagnose` then advises checking a recent change first, and withholds the remedy if the cause is not confirmed or if the members share a volume.",
+    ),
     onlyWhileOut: flag.describe(
       'Ignore the line while the member is in the cluster, because healthy members also log it.',
     ),

@@ -39,6 +39,7 @@ export const CASSANDRA_LOG_RULES: LogRules = {
       title: 'a commit log segment is corrupt',
       cause: 'A commit log segment was damaged, for example by a crash or a full disk.',
       remedy: `First check that the other members have a quorum: nodetool status must show them as UN. Only then move the segment that the log names to a backup folder, restart the pod, and run nodetool repair. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
     },
     // StorageService.checkForEndpointCollision throws this error.
     {

@@ -118,6 +118,7 @@ export const DATA_DIR_NOT_WRITABLE: Omit<LogSignature, 'pattern'> = {
   title: 'the data directory is not writable',
   cause: "The volume is read-only, or the server's user has no permission to write to it.",
   remedy: `Set the pod's securityContext.fsGroup to the server's group, or correct the owner of the directory. Check that the volume is mounted at the data directory and is not readOnly. ${VOLUME_REPAIR_HINT}`,
+  changesData: true,
 };
 
 /** Matches the warnings that ZooKeeper logs during every normal start, election or sync. */

@@ -54,6 +54,7 @@ export const ELASTICSEARCH_LOG_RULES: LogRules = {
       cause:
         'One node bootstrapped its own cluster, or the master nodes lost their data. Both sides log this error.',
       remedy: `Find the faulty side first: compare cluster_uuid in GET / and _cat/indices on every node. If the nodes with your indices have a quorum, move the data directory of the node that differs to a backup folder, remove cluster.initial_master_nodes, and restart it. If the master nodes lost their data, restore their volumes instead. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
       onlyWhileOut: true,
       suspected: true,
     },

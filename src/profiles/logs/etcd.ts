@@ -56,6 +56,7 @@ export const ETCD_LOG_RULES: LogRules = {
       title: 'the member was removed from the cluster',
       cause: 'The data directory belongs to an etcd member ID that the cluster has removed.',
       remedy: `First check that the other members have a quorum, and that etcdctl member list on them lacks this member's ID. Only then move this member's data directory to a backup folder, register it with etcdctl member add, and start it with --initial-cluster-state=existing. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
     },
     {
       code: 'member-data-lost',
@@ -63,6 +64,7 @@ export const ETCD_LOG_RULES: LogRules = {
       title: 'the member lost its data',
       cause: 'The cluster knows this member, but its data directory is empty or outdated.',
       remedy: REPLACE_MEMBER,
+      changesData: true,
     },
     {
       code: 'corrupt-data',
@@ -73,6 +75,7 @@ export const ETCD_LOG_RULES: LogRules = {
       title: 'the data directory is corrupt',
       cause: 'The write-ahead log or the database file is damaged.',
       remedy: REPLACE_MEMBER,
+      changesData: true,
     },
     // The sender (rafthttp/stream.go) and the receiver (rafthttp/http.go) both log the mismatch.
     {
@@ -82,6 +85,7 @@ export const ETCD_LOG_RULES: LogRules = {
       cause:
         'One of the two was bootstrapped separately, or an etcd of another cluster dials this address. Both sides log this error, so this member may be healthy.',
       remedy: `Find the faulty side first: compare the cluster ID in each member's log or in etcdctl endpoint status -w json. Leave the members with the majority's ID alone. If they have a quorum and your data, move only the differing member's data directory to a backup folder and add it again. If the peer is not one of your members, correct its peer URLs. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
       onlyWhileOut: true,
       suspected: true,
     },
@@ -95,6 +99,7 @@ export const ETCD_LOG_RULES: LogRules = {
       cause: 'etcd raised the NOSPACE alarm and rejects writes.',
       remedy:
         'First check that the members have a quorum: etcdctl endpoint status must show a leader. Then save a snapshot, compact, defragment one member at a time, and run etcdctl alarm disarm.',
+      changesData: true,
       persistent: true,
     },
     // ValidateClusterAndAssignIDs (membership/cluster.go) returns this error.

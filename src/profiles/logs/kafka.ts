@@ -77,6 +77,7 @@ export const KAFKA_LOG_RULES: LogRules = {
       cause:
         'The log directories have no meta.properties. The volume is new, or it is not mounted at log.dirs.',
       remedy: `Check first that the right volume is mounted at log.dirs and metadata.log.dir. Only for a new node, run kafka-storage.sh format with the cluster's ID. A controller that lost its data must wait until the other controllers have a quorum. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
     },
     {
       code: 'node-id-mismatch',

@@ -82,6 +82,7 @@ export const NIFI_LOG_RULES: LogRules = {
       title: "the node's users and policies differ from the cluster's",
       cause: "A node takes the cluster's users, groups and policies only while it starts.",
       remedy: `Check that the connected nodes have the users and policies that you want, and that authorizers.xml is the same on all nodes. Then back up this node's users.xml and authorizations.xml, and restart the pod. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
     },
     {
       code: 'connector-mode-mismatch',

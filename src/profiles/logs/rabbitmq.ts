@@ -23,6 +23,7 @@ export const RABBITMQ_LOG_RULES: LogRules = {
       cause:
         "The file must be readable by the server's user and by nobody else. fsGroup adds group permissions when the volume is mounted.",
       remedy: `Set the owner of .erlang.cookie to the server's user and its mode to 600 in an init container. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
     },
     // rabbit_prelaunch_errors logs this error.
     {
@@ -65,6 +66,7 @@ export const RABBITMQ_LOG_RULES: LogRules = {
       cause: 'One of the nodes was reset, was removed from the cluster, or lost its volume.',
       remedy:
         'Find the faulty side first: compare rabbitmqctl cluster_status and the queues on the running nodes. Back up both volumes before you reset a node, because the node that logs this error may have the only copy.',
+      changesData: true,
       suspected: true,
     },
     // rabbit_feature_flags returns this error.

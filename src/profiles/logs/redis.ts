@@ -64,6 +64,7 @@ export const REDIS_LOG_RULES: LogRules = {
       title: 'the server has no permission to read its data file',
       cause: 'The file is intact, but it belongs to another user.',
       remedy: `Set the pod's securityContext.fsGroup to the server's group, or correct the owner of the file. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
     },
     // rdbLoadRio (rdb.c) logs this error for a local file and for the data of a master.
     {
@@ -86,6 +87,7 @@ export const REDIS_LOG_RULES: LogRules = {
       cause:
         'Redis and Valkey 8 cannot read the RDB format of Valkey 9, although the data is intact. A file with a damaged header gives the same error.',
       remedy: `Keep the files unchanged, and check the header of the RDB file with head -c 9. If it starts with VALKEY, or if the data comes from a Valkey 9 master, run Valkey 9 or later. Otherwise, back up the file and restore an intact copy. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
       suspected: true,
     },
     // replication.c logs the `after` line before it loads the data of the master, so no local file
@@ -110,6 +112,7 @@ export const REDIS_LOG_RULES: LogRules = {
       cause:
         'The RDB part of the append-only files is truncated or damaged. The server does not load dump.rdb.',
       remedy: `${CHECK_FAILOVER} Only then move all append-only files (appendonlydir) to a backup folder and restart the pod. If no other member has the data, restore a backup. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
     },
     {
       code: 'corrupt-append-only-file',
@@ -117,6 +120,7 @@ export const REDIS_LOG_RULES: LogRules = {
       title: 'the append-only file is corrupt',
       cause: 'The append-only file was damaged, for example by a crash or a full disk.',
       remedy: `${CHECK_FAILOVER} Only then move the append-only files to a backup folder and restart the pod. If no other member has the data, run redis-check-aof --fix on a copy. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
     },
     {
       code: 'corrupt-snapshot',
@@ -124,6 +128,7 @@ export const REDIS_LOG_RULES: LogRules = {
       title: 'the RDB snapshot is corrupt',
       cause: 'The snapshot file is truncated or damaged.',
       remedy: `${CHECK_FAILOVER} Only then move dump.rdb to a backup folder and restart the pod. If no other member has the data, restore a backup. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
     },
     {
       code: 'corrupt-cluster-config',
@@ -131,6 +136,7 @@ export const REDIS_LOG_RULES: LogRules = {
       title: 'nodes.conf is corrupt',
       cause: 'The file that stores the node ID and the cluster membership is damaged.',
       remedy: `${CHECK_FAILOVER} Only then move nodes.conf and the data files to a backup folder, restart the pod, and add it with CLUSTER MEET and CLUSTER REPLICATE. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
     },
     {
       code: 'replication-auth-failed',

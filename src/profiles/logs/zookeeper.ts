@@ -64,6 +64,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       cause:
         'No server.N line has the number in the myid file. Either myid is wrong, or the server list is outdated.',
       remedy: `Set myid to the N of this pod's server.N line. If that line is missing, add it to zoo.cfg, or to the zoo.cfg.dynamic file on the volume. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
     },
     {
       code: 'myid-invalid',
@@ -71,6 +72,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'the myid file is missing or invalid',
       cause: 'The myid file in dataDir must contain only the number of this server.',
       remedy: `Write the N of this pod's server.N line to myid, and check the script or variable that creates the file. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
     },
     {
       code: 'invalid-configuration',
@@ -102,6 +104,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       cause:
         'dataLogDir was added or changed, or the two settings were swapped. The data is intact.',
       remedy: `Revert the dataDir and dataLogDir settings. To keep the new ones instead, check that the other members have a quorum, back up both directories, and move log.* to dataLogDir/version-2 and the other files of version-2 to dataDir/version-2, one member at a time. Keep every log.* file, because it holds recent writes. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
     },
     {
       code: 'epoch-mismatch',
@@ -112,6 +115,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       cause:
         'currentEpoch or acceptedEpoch is outdated or damaged, usually after a crash during a sync.',
       remedy: RESYNC,
+      changesData: true,
     },
     {
       code: 'epoch-ahead-of-leader',
@@ -120,6 +124,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       cause:
         'The volume comes from another ensemble, or the other members lost their data. In that case this member has the only copy.',
       remedy: `Find the faulty side first: check with zkCli.sh whether the leader has your recent data. If it does not, back up this member's volume and change nothing on it. If it does and the other members have a quorum, move version-2 in this member's dataDir and dataLogDir to a backup folder, keep myid, and restart the pod. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
       suspected: true,
     },
     {
@@ -128,6 +133,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'the snapshot is missing or truncated',
       cause: 'The data directory has transaction logs but no complete snapshot.',
       remedy: `${RESYNC_STEPS} After an upgrade from 3.4, set snapshot.trust.empty=true instead. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
     },
     {
       code: 'corrupt-snapshot',
@@ -135,6 +141,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'the snapshot is corrupt',
       cause: 'No snapshot in the data directory can be read.',
       remedy: RESYNC,
+      changesData: true,
     },
     {
       code: 'corrupt-transaction-log',
@@ -146,6 +153,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       cause:
         'A transaction log on the volume is damaged, for example by a full disk or a storage fault.',
       remedy: RESYNC,
+      changesData: true,
     },
     {
       code: 'record-too-large',
@@ -154,6 +162,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       cause:
         'The data contains a record larger than jute.maxbuffer, or a corrupt file has a wrong record length.',
       remedy: `Set -Djute.maxbuffer above the logged length on all members. The record may come from the leader, so this member's files are at fault only if it still logs "Unable to load database on disk". In that case check that the other members have a quorum, then move version-2 in its dataDir and dataLogDir to a backup folder and restart the pod. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
     },
     {
       code: 'database-unreadable',
@@ -161,6 +170,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'the database on disk cannot be loaded',
       cause: 'A file in the data directory is damaged, or the server cannot read it.',
       remedy: `Continue only if the exception shows a damaged file. ${RESYNC}`,
+      changesData: true,
     },
     // ZooKeeperServerMain logs the EOFException of FileHeader.deserialize without a file name.
     {
@@ -170,6 +180,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'a transaction log is empty or truncated',
       cause: 'A full disk or a crash can leave a transaction log without a header.',
       remedy: `Back up dataDir and dataLogDir, and look for a log.* file of zero bytes in version-2. If the server has peers, check that they have a quorum. Then move only that empty file to a backup folder and restart the pod. If no file is empty, restore a backup. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
       suspected: true,
     },
     {
@@ -189,6 +200,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       cause:
         "myid is wrong or a duplicate of another member's, or the server.N line names a Service IP.",
       remedy: `Set myid to the N of this pod's own server.N line. If that line names a ClusterIP Service on purpose, set quorumListenOnAllIPs=true. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
     },
     {
       code: 'port-in-use',
@@ -214,6 +226,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       cause:
         'A peer connected with the ID of this server. myid is a duplicate, or two server.N lines lead to one pod.',
       remedy: `The member with the right ID also logs this error, so find the faulty side first: compare myid in each pod with the N of its own server.N line. Correct and restart only the pod that differs. Use quorumListenOnAllIPs=true instead of 0.0.0.0 in the server list. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
       suspected: true,
     },
     {

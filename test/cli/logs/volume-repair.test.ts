@@ -1,21 +1,32 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createDiagnosedProblem } from '../../../src/cli/inspection/analyze/evaluate-member.ts';
-import { advisesChangingFiles } from '../../../src/cli/inspection/analyze/volume-causes.ts';
+import { advisesChangingData } from '../../../src/cli/inspection/analyze/volume-causes.ts';
+import type { LogSignature } from '../../../src/model/log-schema.ts';
 import { VOLUME_REPAIR_HINT } from '../../../src/model/volume-repair.ts';
+import { PROFILES } from '../../../src/profiles/index.ts';
 
-function changesFiles(code: string, remedy: string): boolean {
-  const texts = { headline: '', summary: '', cause: '', remedy };
-  return advisesChangingFiles(
-    createDiagnosedProblem({ code, members: [], evidence: [], ...texts }),
-  );
+function changesData(fields: Pick<LogSignature, 'remedy' | 'changesData'>): boolean {
+  const signature = { code: 'custom', pattern: 'x', title: 'x', cause: 'x', ...fields };
+  // A saved folder can hold an earlier remedy than the profile does.
+  const texts = { headline: '', summary: '', cause: '', remedy: 'An earlier remedy.' };
+  const problem = createDiagnosedProblem({ code: 'custom', members: [], evidence: [], ...texts });
+  return advisesChangingData(problem, { logs: { signatures: [signature] } });
 }
 
-test('the hint, and not the wording, marks a remedy that changes files', () => {
-  assert.equal(changesFiles('custom', `Rename the lock file. ${VOLUME_REPAIR_HINT}`), true);
-  assert.equal(changesFiles('custom', 'A pod with a local volume cannot move.'), false);
+test('a field of the signature, and not the wording, marks a remedy that changes data', () => {
+  assert.equal(changesData({ remedy: 'Run the tool.', changesData: true }), true);
+  assert.equal(changesData({ remedy: 'A pod with a local volume cannot move.' }), false);
 });
 
-test('a remedy that an earlier release saved without the hint is recognized by its code', () => {
-  assert.equal(changesFiles('duplicate-myid', 'Compare myid in each pod.'), true);
+test('a profile that an earlier release printed is recognized by the hint', () => {
+  assert.equal(changesData({ remedy: `Rename the lock file. ${VOLUME_REPAIR_HINT}` }), true);
+});
+
+test('every built-in remedy that repairs a volume has the field', () => {
+  for (const { name, logs } of PROFILES.values()) {
+    for (const { code, remedy, changesData } of logs?.signatures ?? []) {
+      if (remedy.includes(VOLUME_REPAIR_HINT)) assert.equal(changesData, true, `${name} ${code}`);
+    }
+  }
 });

@@ -37,7 +37,7 @@ import { type CauseRule, collectMembers, isWarningOrCritical, rankCauses } from 
 import type { DiagnosedProblem } from './schema.ts';
 import { findUnreachableSidecars } from './sidecar-causes.ts';
 import { putFailingMemberFirst, verifyCause } from './verify-causes.ts';
-import { advisesChangingFiles, findSharedVolumes } from './volume-causes.ts';
+import { advisesChangingData, findSharedVolumes } from './volume-causes.ts';
 
 /** The results that several rules select from. */
 interface CauseSources extends CauseContext {
@@ -120,7 +120,8 @@ const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
     find: findSharedVolumes,
     explainsOnItsMembers: EFFECTS,
     // The shared volume is only suspected, and clients must stop during a split brain in any case.
-    contradicts: (other) => other.code !== 'split-brain' && advisesChangingFiles(other),
+    contradicts: (other, { profile }) =>
+      other.code !== 'split-brain' && advisesChangingData(other, profile),
   },
   {
     kind: 'released-pod',

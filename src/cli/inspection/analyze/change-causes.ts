@@ -5,24 +5,39 @@ import { createDiagnosedProblem } from './evaluate-member.ts';
 import { adviseConfigMapRestore, advisePodRestore, adviseRollback } from './rollback-advice.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
-export function findChanges(context: ChangeContext): DiagnosedProblem[] {
+/** How a change relates in time to the failure of its members. */
+type Timing =
+  /** The members have failed since they received the change. */
+  | 'coincides'
+  /** The members have just received the change, and may still join. */
+  | 'too-early'
+  /** The members worked for a long time as they are now. */
+  | 'distant';
+
+export interface Change {
+  readonly problem: DiagnosedProblem;
+  readonly timing: Timing;
+}
+
+export function findChanges(context: ChangeContext): Change[] {
   const revisions = new Set(context.members.flatMap(({ revision }) => revision ?? []));
   // The pods that an operator creates without a StatefulSet have no revision.
   const shareTemplate =
     revisions.size === 1 || (revisions.size === 0 && context.history.set === null);
   return [
     ...[...revisions].flatMap((revision) => findRevisionChange(context, revision)),
+    ...findMissedRevision(context),
     ...findConfigMapChanges(context),
     ...(shareTemplate ? findDifferingPod(context) : []),
   ];
 }
 
-function findRevisionChange(context: ChangeContext, revision: string): DiagnosedProblem[] {
+function findRevisionChange(context: ChangeContext, revision: string): Change[] {
   const { history, members } = context;
   const changed = members.filter((one) => one.revision === revision);
   const others = members.filter((one) => one.revision !== revision && one.exists);
   const { ageMs = null } = history.revisions.find(({ name }) => name === revision) ?? {};
-  const failing = selectAffected(changed, others, ageMs).filter(({ hasWorked }) => !hasWorked);
+  const { failing, timing } = selectAffected(changed, others, ageMs, ({ hasWorked }) => hasWorked);
   const reference = others.find(isWorking) ?? others[0];
   const target =
     reference?.revision ?? history.revisions.find(({ name }) => name !== revision)?.name;
@@ -42,26 +57,55 @@ function findRevisionChange(context: ChangeContext, revision: string): Diagnosed
     hasNewImage && reference === undefined
       ? 'If the new image has run, first check that the system supports a downgrade. '
       : '';
-  return [
-    createDiagnosedProblem({
-      code: 'revision-changed',
-      certainty: 'suspected',
-      members: listNames(failing),
-      headline: `${formatSubject(failing, 'fail')} on a new revision${summarizeFields(fields ?? [])}`,
-      summary: `${formatSubject(failing, 'fail')} on the new revision ${revision}. ${comparison}`,
-      cause: others.some(mayWork)
-        ? 'The pod template changed, and no working pod has the change.'
-        : 'The change is suspected only because the failure began soon after it.',
-      evidence: fields ?? ['The fields are unknown, because the revisions were not read.'],
-      ...advice,
-      remedy: caution + advice.remedy,
-    }),
-  ];
+  const subject = formatSubject(failing, timing === 'too-early' ? 'start' : 'fail');
+  const problem = createDiagnosedProblem({
+    code: 'revision-changed',
+    certainty: 'suspected',
+    members: listNames(failing),
+    headline: `${subject} on a new revision${summarizeFields(fields ?? [])}`,
+    summary: `${subject} on the new revision ${revision}. ${comparison}`,
+    cause: others.some(mayWork)
+      ? 'The pod template changed, and no working pod has the change.'
+      : 'The change is suspected only because the failure began soon after it.',
+    evidence: fields ?? ['The fields are unknown, because the revisions were not read.'],
+    ...advice,
+    remedy: caution + advice.remedy,
+  });
+  return [{ problem, timing }];
+}
+
+/** A rollout can leave the last old pods behind, for example if it changes the peers' port or key. */
+function findMissedRevision({ history, members }: ChangeContext): Change[] {
+  const revision = history.set?.updateRevision;
+  const working = members.filter(isWorking);
+  const failing = members.filter(isFailingOrBlamed);
+  const previous = failing[0]?.revision;
+  if (!revision || !previous || previous === revision || working.length === 0) return [];
+  const isSeparated =
+    working.every((one) => one.revision === revision) &&
+    failing.every((one) => one.revision === previous);
+  const { fields } =
+    history.comparisons.find(({ from, to }) => from === previous && to === revision) ?? {};
+  // A pod whose revision is the newer one is stuck after a rollback, which is a change of its own.
+  const isStuck = isNewer({ history, members }, previous, working);
+  if (!isSeparated || isStuck || fields === undefined || fields.length === 0) return [];
+  const problem = createDiagnosedProblem({
+    code: 'revision-changed',
+    certainty: 'suspected',
+    members: listNames(failing),
+    headline: `${formatSubject(failing, 'lack')} the revision of the working pods${summarizeFields(fields)}`,
+    summary: `${formatSubject(failing, 'fail')} on the old revision ${previous}. ${formatSubject(working, 'work')} on ${revision}.`,
+    cause: 'The pod template changed, and only the working pods have the change.',
+    remedy:
+      'Check whether all members must agree on a changed field. If so, replace the failing pods, and restart no other member.',
+    evidence: fields,
+  });
+  return [{ problem, timing: 'distant' }];
 }
 
 /** After a rollback, a stuck pod keeps a revision that is neither the current nor the updated one. */
 function isNewer(
-  { history: { set }, members }: ChangeContext,
+  { history: { set }, members }: Pick<ChangeContext, 'history' | 'members'>,
   revision: string,
   others: readonly ComparedMember[],
 ): boolean {
@@ -77,70 +121,100 @@ function isNewer(
   );
 }
 
-function findConfigMapChanges(context: ChangeContext): DiagnosedProblem[] {
+function findConfigMapChanges(context: ChangeContext): Change[] {
   return context.history.configMaps.flatMap((map) => {
     const users = context.members.filter(
       ({ name, serverAgeMs }) => map.pods.includes(name) && serverAgeMs !== null,
     );
     const changed = users.filter(({ serverAgeMs }) => (serverAgeMs ?? 0) <= map.ageMs);
     const others = users.filter((one) => !changed.includes(one));
-    const failing = selectAffected(changed, others, map.ageMs).filter(
+    const { failing, timing } = selectAffected(
+      // A restart gives the new content also to a server whose pod was already failing.
+      changed.filter((one) => isWorking(one) || !wasUnreadyBefore(one, map.ageMs)),
+      others,
+      map.ageMs,
       ({ unreadyMs, serverAgeMs }) =>
-        // The failure must have begun after the change, and soon after the server read it.
-        unreadyMs === null ||
-        (unreadyMs <= map.ageMs && (serverAgeMs ?? 0) - unreadyMs <= RELATED_WITHIN_MS),
+        unreadyMs !== null && (serverAgeMs ?? 0) - unreadyMs > RELATED_WITHIN_MS,
     );
     if (failing.length === 0) return [];
     const headline = `ConfigMap ${map.name} changed before ${joinWithAnd(listNames(failing))} started`;
-    return createDiagnosedProblem({
+    const problem = createDiagnosedProblem({
       code: 'configmap-changed',
       certainty: 'suspected',
       members: listNames(failing),
       headline,
       summary: `${headline}${others.length === 0 ? '' : `, and after ${joinWithAnd(listNames(others))} started`}.`,
-      cause:
-        'The new content of the ConfigMap is the likely cause, because no working server has started with it.',
+      cause: `The new content of the ConfigMap ${timing === 'coincides' ? 'is the likely' : 'may be the'} cause, because no working server has started with it.`,
       evidence: [`configmap/${map.name}: last written ${formatAge(map.ageMs)} ago`],
       ...adviseConfigMapRestore(context, failing, map),
     });
+    return { problem, timing };
   });
 }
 
-function findDifferingPod(context: ChangeContext): DiagnosedProblem[] {
+function findDifferingPod(context: ChangeContext): Change[] {
   const [member, ...more] = context.members.filter((one) => !isWorking(one));
-  if (member?.state !== 'failing' || more.length > 0 || member.uniqueFields.length === 0) return [];
-  return [
-    createDiagnosedProblem({
-      code: 'pod-spec-differs',
-      certainty: 'suspected',
-      members: [member.name],
-      headline: `${member.name} differs from the working pods${summarizeFields(member.uniqueFields)}`,
-      summary: `${member.name} fails, and its spec differs in fields on which all working pods agree.`,
-      cause: 'A person, an operator or an admission controller has changed this pod.',
-      evidence: member.uniqueFields,
-      ...advisePodRestore(context, [member]),
-    }),
-  ];
+  if (member === undefined || member.state === 'undecided') return [];
+  if (more.length > 0 || member.uniqueFields.length === 0) return [];
+  const problem = createDiagnosedProblem({
+    code: 'pod-spec-differs',
+    certainty: 'suspected',
+    members: [member.name],
+    headline: `${member.name} differs from the working pods${summarizeFields(member.uniqueFields)}`,
+    summary: `${member.name} ${isFailingOrBlamed(member) ? 'fails' : 'has not joined yet'}, and its spec differs in fields on which all working pods agree.`,
+    cause: 'A person, an operator or an admission controller has changed this pod.',
+    evidence: member.uniqueFields,
+    ...advisePodRestore(context, [member]),
+  });
+  return [{ problem, timing: isFailingOrBlamed(member) ? 'coincides' : 'too-early' }];
 }
 
 /**
- * Returns the failing members that a change may explain. A member that works with the change, or
- * that fails without it, is evidence against it. If no member works, only the timing can link the
- * change to the failure, and a running member may fail merely because it has no quorum.
+ * Returns the members that a change may explain. A member that works with the change, or that fails
+ * without it, is evidence against it. If no member works, only the timing can link the change to the
+ * failure, and a running member may fail merely because it has no quorum.
  */
 function selectAffected(
   changed: readonly ComparedMember[],
   others: readonly ComparedMember[],
   changeAgeMs: number | null,
-): ComparedMember[] {
-  if (changed.some(isWorking)) return [];
-  const failing = changed.filter(isFailing);
-  if (others.some(mayWork)) return others.some(isFailing) ? [] : failing;
-  if (others.some(({ isDown }) => isDown)) return [];
-  return failing.filter(({ unreadyMs, ageMs }) => {
+  hasWorkedWithChange: (member: ComparedMember) => boolean,
+): { readonly failing: readonly ComparedMember[]; readonly timing: Timing } {
+  const none = { failing: [], timing: 'distant' } as const;
+  if (changed.some(isWorking)) return none;
+  const failing = changed.filter(isFailingOrBlamed);
+  const recent = failing.filter((one) => !hasWorkedWithChange(one));
+  if (others.some(mayWork)) {
+    if (others.some(isFailing)) return none;
+    if (recent.length > 0) return { failing: recent, timing: 'coincides' };
+    if (failing.length > 0) return { failing, timing: 'distant' };
+    return { failing: changed.filter(({ state }) => state === 'joining'), timing: 'too-early' };
+  }
+  if (failsWithoutChange(changed, others, changeAgeMs)) return none;
+  const soonAfter = recent.filter(({ unreadyMs, ageMs }) => {
     const sinceMs = changeAgeMs ?? ageMs;
     return sinceMs !== null && sinceMs - (unreadyMs ?? 0) <= RELATED_WITHIN_MS;
   });
+  return { failing: soonAfter, timing: 'coincides' };
+}
+
+/** Returns true if the members without the change show that the outage has another cause. */
+function failsWithoutChange(
+  changed: readonly ComparedMember[],
+  others: readonly ComparedMember[],
+  changeAgeMs: number | null,
+): boolean {
+  if (others.some(({ isDown }) => isDown)) return true;
+  // A majority needs no changed member for its quorum. This also holds if the pods stay ready during
+  // the outage, so that nothing dates its beginning.
+  const voters = [...changed, ...others].filter(({ isVoter }) => isVoter);
+  const failing = voters.filter((one) => others.includes(one) && isFailing(one));
+  if (failing.length > voters.length / 2) return true;
+  return others.length > 0 && others.every((one) => wasUnreadyBefore(one, changeAgeMs));
+}
+
+function wasUnreadyBefore({ unreadyMs }: ComparedMember, changeAgeMs: number | null): boolean {
+  return unreadyMs !== null && changeAgeMs !== null && unreadyMs > changeAgeMs;
 }
 
 function summarizeFields([first, ...more]: readonly string[]): string {
@@ -169,6 +243,10 @@ function isWorking({ state }: ComparedMember): boolean {
 /** A ready pod that could not be read is still a better reference than the timing alone. */
 function mayWork(member: ComparedMember): boolean {
   return isWorking(member) || (member.mayVote && member.unreadyMs === null);
+}
+
+function isFailingOrBlamed(member: ComparedMember): boolean {
+  return isFailing(member) || member.state === 'blamed';
 }
 
 function isFailing({ state }: ComparedMember): boolean {

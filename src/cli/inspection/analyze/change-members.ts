@@ -1,7 +1,9 @@
 /** Decides which members count as failing and as working if a change is suspected. */
+import { hasRole } from '../../../model/findings.ts';
 import type { ChangeHistory } from '../collect/change-history.ts';
 import { isContainerFailing } from './containers.ts';
 import {
+  type AnalysisContext,
   type EvaluatedMember,
   isInQuorum,
   isMemberDown,
@@ -9,17 +11,24 @@ import {
 } from './evaluate-member.ts';
 import { isConfirmedCause } from './observations.ts';
 import { failsOnlyInAdmittedSidecar } from './policy-advice.ts';
+import { isWarningOrCritical } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 export type ComparedMember = ChangeHistory['pods'][number] & {
-  /** A member is `undecided` if it is starting or stopping, or if it could not be read. */
-  readonly state: 'working' | 'failing' | 'undecided';
+  /**
+   * A member is `blamed` if the diagnosis reports a fault in it, although it is still starting or could
+   * not be read. It is `joining` if the diagnosis says only that it is not in the quorum yet. It is
+   * `undecided` if it is stopping, or if nothing shows whether it works.
+   */
+  readonly state: 'working' | 'failing' | 'blamed' | 'joining' | 'undecided';
+  /** True for a member of the voter list, and for every member if that list is unknown. */
+  readonly isVoter: boolean;
   readonly exists: boolean;
   readonly isDown: boolean;
   readonly mayVote: boolean;
   /** How long the pod has been unready. Null if it is ready or does not exist. */
   readonly unreadyMs: number | null;
-  /** True if the pod ran for a long time before it failed, which clears its spec. */
+  /** True if the pod ran for a long time before it failed, which makes its spec an unlikely cause. */
   readonly hasWorked: boolean;
 };
 
@@ -48,7 +57,7 @@ const CRASH_LOOP_RESTARTS = 3;
 const SERVING_FAULT_CODES = ['pod-not-ready', 'sidecar-failing'];
 
 export function classifyMembers(
-  members: readonly EvaluatedMember[],
+  { members, voterList }: AnalysisContext,
   { pods, set }: ChangeHistory,
   causes: readonly DiagnosedProblem[],
 ): ComparedMember[] {
@@ -66,6 +75,7 @@ export function classifyMembers(
       uniqueFields: pod?.uniqueFields ?? [],
       revision: (exists ? pod?.revision : set?.updateRevision) ?? null,
       state: determineState(member, members, own, pod?.serverAgeMs ?? details.unreadyMs),
+      isVoter: voterList?.voters.includes(name) ?? true,
       exists,
       isDown: isMemberDown(member),
       mayVote: isInQuorum(member) !== false || member.server?.state === 'serving',
@@ -93,14 +103,23 @@ function determineState(
     return 'undecided';
   if (SERVING_FAULT_CODES.some(hasCause)) return 'failing';
   const inQuorum = isInQuorum(member);
-  if (inQuorum === null) return 'undecided';
+  const isBlamed = causes.some(namesFault);
+  if (inQuorum === null) return isBlamed && member.ready === false ? 'blamed' : 'undecided';
   if (inQuorum && !isMissedByLeader(member, members)) return 'working';
   const hasCrashed = details.containers.some(
     (one) => isContainerFailing(one) || (one.role === 'server' && one.lastExit !== null),
   );
   if (hasCrashed || (isMemberDown(member) && causes.some(isConfirmedCause))) return 'failing';
-  if (hasCause('member-syncing') || member.server?.state === 'serving') return 'undecided';
-  return serverAgeMs > chooseStartGraceMs(member) ? 'failing' : 'undecided';
+  const hasContact = hasCause('member-syncing') || member.server?.state === 'serving';
+  if (!hasContact && serverAgeMs > chooseStartGraceMs(member)) return 'failing';
+  // A pod that is old enough to be blamed for a fault is old enough to be compared.
+  if (isBlamed) return 'blamed';
+  return causes.some(isWarningOrCritical) ? 'joining' : 'undecided';
+}
+
+/** Returns true if the problem is reported as a cause, and says more than that a member is out. */
+function namesFault(cause: DiagnosedProblem): boolean {
+  return isWarningOrCritical(cause) && !cause.follows && hasRole(cause.code, 'cause');
 }
 
 function chooseStartGraceMs(member: EvaluatedMember): number {

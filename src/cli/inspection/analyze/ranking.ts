@@ -16,15 +16,15 @@ export interface CauseRule<Kind extends string, Sources> {
   /** The kinds of causes that this cause turns into symptoms, also if they concern other members. */
   readonly explains?: readonly Kind[];
   /** Returns true for a cause whose remedy would be wrong or harmful while this cause is present. */
-  readonly contradicts?: (other: DiagnosedProblem) => boolean;
+  readonly contradicts?: (other: DiagnosedProblem, sources: Sources) => boolean;
   /** This cause is omitted if a cause of these kinds is found. */
   readonly ruledOutBy?: readonly Kind[];
   /** If true, a cause is omitted if another rule finds the same code. A note replaces only a note. */
   readonly isFallback?: boolean;
 }
 
-interface Candidate<Kind extends string> {
-  readonly rule: Omit<CauseRule<Kind, never>, 'find'>;
+interface Candidate<Kind extends string, Sources = never> {
+  readonly rule: Omit<CauseRule<Kind, Sources>, 'find'>;
   readonly cause: DiagnosedProblem;
 }
 
@@ -39,7 +39,7 @@ export function rankCauses<Kind extends string, Sources>(
     return verified === null ? [] : [{ rule, cause: verified }];
   });
   const possible = found.filter((one) => !found.some((other) => isRuledOutBy(one, other)));
-  const candidates = possible.map((one) => withdrawContradictedRemedy(one, possible));
+  const candidates = possible.map((one) => withdrawContradictedRemedy(one, possible, sources));
   const relevant = candidates.filter(({ rule }) => rule.role !== 'aside');
   const roots = relevant.filter(
     (one) => one.rule.role === 'root' && !one.cause.follows && !isExplained(one, candidates),
@@ -68,8 +68,8 @@ function isRuledOutBy<Kind extends string>(
 function findCandidates<Kind extends string, Sources>(
   rules: readonly CauseRule<Kind, Sources>[],
   sources: Sources,
-): Candidate<Kind>[] {
-  const found: Candidate<Kind>[] = [];
+): Candidate<Kind, Sources>[] {
+  const found: Candidate<Kind, Sources>[] = [];
   for (const rule of rules) {
     const named = collectMembers(found.filter((one) => one.rule.role !== 'aside').map(getCause));
     found.push(...rule.find(sources, named).map((cause) => ({ rule, cause })));
@@ -78,12 +78,15 @@ function findCandidates<Kind extends string, Sources>(
 }
 
 /** A contradicted cause becomes a symptom, and its remedy refers to the cause that contradicts it. */
-function withdrawContradictedRemedy<Kind extends string>(
-  candidate: Candidate<Kind>,
-  candidates: readonly Candidate<Kind>[],
+function withdrawContradictedRemedy<Kind extends string, Sources>(
+  candidate: Candidate<Kind, Sources>,
+  candidates: readonly Candidate<Kind, Sources>[],
+  sources: Sources,
 ): Candidate<Kind> {
   const { rule, cause } = candidate;
-  const other = candidates.find((one) => one.rule !== rule && one.rule.contradicts?.(cause));
+  const other = candidates.find(
+    (one) => one.rule !== rule && one.rule.contradicts?.(cause, sources),
+  );
   if (other === undefined) return candidate;
   const remedy = `Resolve ${other.cause.code} first. The usual remedy does not apply while that cause is present.`;
   const role = rule.role === 'aside' ? 'aside' : 'symptom';

@@ -3,6 +3,7 @@ import { hasTrait } from '../../../model/findings.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
 import { isChange } from './change-ranking.ts';
 import { type EvaluatedMember, isMemberDown } from './evaluate-member.ts';
+import { isConfirmedCause } from './observations.ts';
 import { isWarningOrCritical } from './ranking.ts';
 import type { DiagnosedProblem, Health } from './schema.ts';
 import { EXEC_FORBIDDEN, explainUnknownHealth, suggestHowToRead } from './unknown-health.ts';
@@ -49,8 +50,10 @@ export function summarizeDiagnosis(input: SummaryInput): SummaryParts {
   const headlines = selectHeadlines(causes);
   // Omit the usual "N of M voters in quorum" during a split brain, because each side has its own
   // quorum.
-  if (causes[0]?.code === 'split-brain')
-    return { state: [causes[0].headline], headlines: [], caveats: [] };
+  if (causes[0]?.code === 'split-brain') {
+    const changes = causes.filter(isChange).map(({ headline }) => headline);
+    return { state: [causes[0].headline], headlines: changes, caveats: [] };
+  }
   if (ensemble === null) return summarizeWithoutSockets(input.members, headlines);
   return {
     state: [
@@ -88,16 +91,21 @@ function describeRestartRisks(
 
 /**
  * Selects the problems for the first line of the `diagnose` output. The line normally names only
- * the top problem. If the top two problems are independent outages, or if the second one is a
- * change, the line names both.
+ * the top problem. If the top two problems are independent outages, the line names both. It also names
+ * every change, and a confirmed cause that a change has displaced.
  */
 function selectHeadlines(causes: readonly DiagnosedProblem[]): string[] {
   const leading = causes.slice(0, 2);
   const areOutages = leading.every(
     ({ code, follows }) => hasTrait(code, 'stops-traffic') && !follows,
   );
-  return leading
-    .slice(0, areOutages || leading.slice(1).some(isChange) ? 2 : 1)
+  const named = leading.slice(0, areOutages ? 2 : 1);
+  const fault = causes.find((cause) => !isChange(cause));
+  return causes
+    .filter(
+      (cause) =>
+        named.includes(cause) || isChange(cause) || (cause === fault && isConfirmedCause(cause)),
+    )
     .map(({ headline }) => headline);
 }
 

@@ -12,7 +12,7 @@ import {
 } from './evaluate-member.ts';
 import { collectMembers, isWarningOrCritical } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
-import { advisesChangingFiles } from './volume-causes.ts';
+import { advisesChangingData } from './volume-causes.ts';
 
 interface Facts extends CauseContext {
   /** The members that the cause names. */
@@ -198,11 +198,15 @@ function withholdRiskyRemedy(cause: DiagnosedProblem, facts: Facts): DiagnosedPr
 }
 
 /** Returns the step that must precede a risky remedy, or undefined if the remedy needs none. */
-function findConfirmation(cause: DiagnosedProblem, { affected }: Facts): string | undefined {
+function findConfirmation(
+  cause: DiagnosedProblem,
+  { affected, profile }: Facts,
+): string | undefined {
   const source = affected.find(({ log }) => log?.match?.signature.code === cause.code);
   if (source === undefined) return getProblemDefinition(cause.code).confirmation;
   // The remedy of a signature that is always suspected starts with its own confirmation.
-  if (source.log?.match?.signature.suspected || !advisesChangingFiles(cause)) return undefined;
+  if (source.log?.match?.signature.suspected || !advisesChangingData(cause, profile))
+    return undefined;
   return `Check with kubectl logs ${quoteShellArgument(source.name)} that the error still occurs and that the member has not rejoined.`;
 }
 

@@ -2,8 +2,8 @@
 
 import { groupBy } from '../../../model/collections.ts';
 import { hasTrait } from '../../../model/findings.ts';
+import type { Profile } from '../../../model/profile.ts';
 import { VOLUME_REPAIR_HINT } from '../../../model/volume-repair.ts';
-import { PROFILES } from '../../../profiles/index.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import { type CauseContext, createDiagnosedProblem, isFailing } from './evaluate-member.ts';
 import type { DiagnosedProblem } from './schema.ts';
@@ -11,29 +11,34 @@ import type { DiagnosedProblem } from './schema.ts';
 /** Members may share a volume on purpose, for example for backups, so its path must suggest data. */
 const DATA_PATH = /data|repositor|^\/(?:var\/lib|bitnami)\//i;
 
-/** A folder that an earlier release saved holds the remedies of these signatures without the hint. */
-const VOLUME_REPAIR_CODES: ReadonlySet<string> = new Set(
-  [...PROFILES.values()]
-    .flatMap(({ logs }) => logs?.signatures ?? [])
-    .filter(({ remedy }) => remedy.includes(VOLUME_REPAIR_HINT))
-    .map(({ code }) => code),
-);
-
-/** Returns true if the remedy moves or edits files of one member, which would then affect all of them. */
-export function advisesChangingFiles({ code, remedy }: DiagnosedProblem): boolean {
+/**
+ * Returns true if the remedy writes or moves a member's data. The signature comes from the profile,
+ * because the copy in a folder that an earlier release saved lacks the field.
+ */
+export function advisesChangingData(
+  { code }: DiagnosedProblem,
+  { logs }: Pick<Profile, 'logs'>,
+): boolean {
+  const signatures = logs?.signatures.filter((signature) => signature.code === code) ?? [];
   return (
     hasTrait(code, 'changes-files') ||
-    remedy.includes(VOLUME_REPAIR_HINT) ||
-    VOLUME_REPAIR_CODES.has(code)
+    // A profile that an earlier release printed has only the hint.
+    signatures.some(({ changesData, remedy }) => changesData ?? remedy.includes(VOLUME_REPAIR_HINT))
   );
 }
 
 /** Reports a volume that several members write to, if one of them fails. */
-export function findSharedVolumes({ members, podCauses }: CauseContext): DiagnosedProblem[] {
+export function findSharedVolumes({
+  members,
+  podCauses,
+  profile,
+}: CauseContext): DiagnosedProblem[] {
   const mounts = members.flatMap((member) =>
     (member.details.volumes ?? []).map((volume) => ({ ...volume, member })),
   );
-  const withFileFaults = podCauses.filter(advisesChangingFiles).flatMap((cause) => cause.members);
+  const withFileFaults = podCauses
+    .filter((cause) => advisesChangingData(cause, profile))
+    .flatMap((cause) => cause.members);
   const shared = [...groupBy(mounts, ({ source }) => source).values()].find(
     (group) =>
       new Set(group.map(({ member }) => member)).size > 1 &&

@@ -165,10 +165,25 @@ for (const [situation, options] of Object.entries({
   'another pod works with it': { revisions: ['zk-new', 'zk-new', 'zk-old'] },
   'the failing pod lacks it': { revisions: ['zk-old', 'zk-new', 'zk-new'] },
   'no field differs': { change: {} },
-  'its fields cannot cause the fault': { reason: 'ErrImagePull' },
 })) {
   test(`a revision is not blamed if ${situation}`, async () => {
     assert.equal(await findChange(createCluster(options)), undefined);
+  });
+}
+
+for (const [situation, options, headline] of [
+  ['its fields rarely cause the fault', { reason: 'ErrImagePull' }, 'fails on a new revision'],
+  ['the new pod is only starting', { reason: 'ContainerCreating' }, 'starts on a new revision'],
+  [
+    'only the working pods have it',
+    { revisions: ['zk-old', 'zk-new', 'zk-new'] },
+    'lacks the revision of the working pods',
+  ],
+] satisfies [string, Partial<typeof DEFAULTS>, string][]) {
+  test(`a revision ranks second, but the first line names it, if ${situation}`, async () => {
+    const { summary, causes } = await diagnoseAsJson(createCluster(options));
+    assert.ok(summary.includes(`zookeeper-0 ${headline} (changed: env[JVMFLAGS])`), summary);
+    assert.deepEqual([causes[1]?.code, causes[1]?.severity], ['revision-changed', 'warning']);
   });
 }
 

@@ -1,0 +1,118 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { isChange } from '../../../../src/cli/inspection/analyze/change-ranking.ts';
+import type { ChangeHistory } from '../../../../src/cli/inspection/collect/change-history.ts';
+import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
+import { loadCollectedData } from '../../../../src/cli/inspection/collect/folder.ts';
+import { analyzeCollectedData } from '../../../../src/cli/inspection/inspect.ts';
+import { PROFILES } from '../../../../src/profiles/index.ts';
+import { createTempFolder } from '../fake-cluster.ts';
+
+const NO_OVERRIDES = {
+  profile: null,
+  auto: false,
+  ports: null,
+  members: null,
+  observers: [],
+  size: null,
+  mesh: 'auto',
+} as const;
+
+async function diagnoseSaved(
+  t: TestContext,
+  name: string,
+  editPod = (pod: CollectedPod) => pod,
+  editHistory = (history: ChangeHistory) => history,
+) {
+  const folder = createTempFolder(t);
+  const archive = join(import.meta.dirname, `../../../fixtures/saved/${name}.tar.gz`);
+  execFileSync('tar', ['-xzf', archive, '-C', folder]);
+  const saved = await loadCollectedData(folder);
+  assert.ok(saved.changes);
+  const edited = { ...saved, pods: saved.pods.map(editPod), changes: editHistory(saved.changes) };
+  return analyzeCollectedData(edited, NO_OVERRIDES).diagnosis;
+}
+
+/** Replaces the logged error of zk-2, which is the failing pod. */
+function logError(code: string) {
+  const signature = PROFILES.get('zookeeper')?.logs?.signatures.find((one) => one.code === code);
+  assert.ok(signature);
+  return (pod: CollectedPod): CollectedPod =>
+    pod.facts.name === 'zk-2'
+      ? { ...pod, log: { state: 'out', match: { signature, lines: ['an error'] } } }
+      : pod;
+}
+
+function editConfigMapOnly(history: ChangeHistory): ChangeHistory {
+  return {
+    ...history,
+    set: null,
+    pods: history.pods.map((pod) => ({ ...pod, revision: null, uniqueFields: [] })),
+    configMaps: [{ name: 'config', ageMs: 40_000, owner: null, pods: ['zk-0', 'zk-1', 'zk-2'] }],
+  };
+}
+
+test('a pod that is old enough to be blamed is compared with the others', async (t) => {
+  const { summary, causes } = await diagnoseSaved(t, 'host-aliases');
+  assert.equal(causes[0]?.code, 'revision-changed');
+  assert.match(summary, /zk-2 fails on a new revision \(changed: hostAliases/);
+});
+
+test('a new ConfigMap is checked before a file is repaired', async (t) => {
+  const edit = logError('myid-not-in-server-list');
+  const { summary, causes } = await diagnoseSaved(t, 'host-aliases', edit, editConfigMapOnly);
+  const [change, repair] = causes;
+  assert.deepEqual([change?.code, repair?.code], ['configmap-changed', 'myid-not-in-server-list']);
+  assert.match(repair?.remedy ?? '', /^Rule out configmap-changed before/);
+  assert.ok(summary.endsWith(`${change?.headline}; ${repair?.headline}`), summary);
+});
+
+test('a change that rarely causes the fault is still checked before the repair', async (t) => {
+  const { summary, causes } = await diagnoseSaved(t, 'host-aliases', logError('corrupt-snapshot'));
+  assert.equal(causes[0]?.code, 'corrupt-snapshot');
+  assert.match(causes[0]?.remedy ?? '', /^Rule out revision-changed before/);
+  assert.match(summary, /changed: hostAliases/);
+});
+
+test('a pod that worked for hours with a change has it named, but not blamed', async (t) => {
+  const { summary, causes } = await diagnoseSaved(
+    t,
+    'host-aliases',
+    logError('corrupt-snapshot'),
+    (history) => ({ ...history, pods: history.pods.map((pod) => ({ ...pod, ageMs: 36_000_000 })) }),
+  );
+  assert.doesNotMatch(causes[0]?.remedy ?? '', /Rule out/);
+  assert.match(summary, /changed: hostAliases/);
+});
+
+test('a revision is not blamed if a majority fails without it', async (t) => {
+  const { causes } = await diagnoseSaved(t, 'revision-after-outage');
+  assert.deepEqual(causes.filter(isChange), []);
+});
+
+test('a revision of the majority is blamed only if it preceded the outage', async (t) => {
+  const isBlamed = async (unreadyMs: number) => {
+    const { causes } = await diagnoseSaved(
+      t,
+      'revision-after-outage',
+      (pod) =>
+        pod.facts.name === 'zk-2' && pod.details
+          ? {
+              ...pod,
+              facts: { ...pod.facts, ready: false },
+              details: { ...pod.details, unreadyMs },
+            }
+          : pod,
+      (history) => ({
+        ...history,
+        pods: history.pods.map((pod) =>
+          pod.name === 'zk-1' ? { ...pod, revision: history.set?.updateRevision ?? null } : pod,
+        ),
+      }),
+    );
+    return causes.some(isChange);
+  };
+  assert.deepEqual([await isBlamed(100_000), await isBlamed(400_000)], [true, false]);
+});
