@@ -109,7 +109,7 @@ test('--log reports the failed command at the end of a log', async (t) => {
     ['start-failed', "cp: cannot stat '/a': No such file or directory"],
     ['start-failed', '/start.sh: line 4: MY_ID: unbound variable'],
     ['start-failed', 'exec /start.sh: exec format error'],
-    ['unrecognized-error', 'zookeeper 14:20:31.19 ERROR ==> The ZOO_SERVERS variable is empty'],
+    ['start-failed', 'zookeeper 14:20:31.19 ERROR ==> The ZOO_SERVERS variable is empty'],
   ] as const) {
     const { summary, causes, found } = await diagnose(t, [failed]);
     assert.doesNotMatch(summary, /log level/);
