@@ -131,11 +131,13 @@ function checkPeers(evaluation: Evaluation, findings: readonly Finding[]): Resul
   return [connected === 0 ? 'unknown' : 'pass', reason];
 }
 
-function checkQueues({ observation }: Evaluation, findings: readonly Finding[]): Result {
+function checkQueues({ observation, history }: Evaluation, findings: readonly Finding[]): Result {
   const waiting = findings.find(
     ({ code }) => code === 'accept-queue-backlog' || code === 'unread-bytes',
   );
   if (waiting !== undefined) return ['warn', waiting.summary];
+  if (history.queues.size > 0)
+    return ['pass', 'the backlog is recent or draining, so no queue counts as stuck'];
   if (observation.kernel !== 'gvisor') return ['pass', 'no backlog'];
   return [
     'unknown',
