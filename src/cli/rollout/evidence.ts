@@ -34,7 +34,7 @@ export function collectRolloutEvidence(
   const hasPrimaries = requirements.handover !== 'never' && clientData !== 'absent';
   const doSocketsSuffice = trustsConnections || !requirements.needsStatus;
   const members = parsed.members.map((member): [string, MemberEvidence] => {
-    const { name, probe } = member;
+    const { name } = member;
     const report = diagnosis.members.find((each) => each.name === name)?.report ?? null;
     const restarts = memory.restarts.get(getPodUid(inspection, name));
     const isAsked = !doSocketsSuffice && isStatusConfigured(inspection, memory, name);
@@ -52,8 +52,7 @@ export function collectRolloutEvidence(
         absence: onUnknownPorts.includes(name)
           ? 'disputed'
           : readAbsence(member, report, doSocketsSuffice),
-        // A sidecar also sees faults of the cluster's DNS.
-        electionPort: probe?.atRisk || report?.quorum.atRisk ? 'failed' : 'unknown',
+        electionPort: isUnreachableInElection(inspection, member, report) ? 'failed' : 'unknown',
         // The sidecar of the stopping pod checks the paths that the other sidecars have tested.
         meshPaths: report?.quorum.meshPaths,
         status: replication
@@ -82,6 +81,19 @@ export function collectRolloutEvidence(
 
 export function hasMesh({ diagnosis }: EnsembleInspectionResult): boolean {
   return diagnosis.mesh !== 'none' && diagnosis.mesh !== 'unknown';
+}
+
+/** A sidecar also sees faults of the cluster's DNS, and the diagnosis knows which address the peers dial. */
+function isUnreachableInElection(
+  { diagnosis }: EnsembleInspectionResult,
+  { name, probe }: ParsedMemberData,
+  report: Report | null,
+): boolean {
+  const listensElsewhere = diagnosis.causes.some(
+    ({ code, certainty, members }) =>
+      code === 'listener-address-mismatch' && certainty === 'confirmed' && members.includes(name),
+  );
+  return probe?.atRisk === true || report?.quorum.atRisk === true || listensElsewhere;
 }
 
 /** A server that does not answer may still hold data, so it matters whom the other servers regard as down. */

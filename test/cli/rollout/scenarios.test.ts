@@ -106,6 +106,34 @@ test('a healthy ZooKeeper ensemble is replaced with the leader last', async (t) 
   assert.deepEqual(await runRollout(createEnsemble(t)), COMPLETE);
 });
 
+test('no stop relies on a member whose election port listens on an address that the peers do not dial', async (t) => {
+  const [, address = ''] = ADDRESSES;
+  const sockets = [
+    listens('*:2181'),
+    listens('10.97.0.5:3888'),
+    row(`${address}:40000`, `${LEADER}:2888`),
+    row(`${address}:40001`, `${LEADER}:3888`),
+  ];
+  const reads = [writeProcFolder(t, [fileText(sockets), fileText([])])];
+  const healthy = createEnsemble(t);
+  const scenario: RolloutScenario = {
+    listMembers: (replaced) =>
+      healthy
+        .listMembers(replaced)
+        .map((member, at) =>
+          at === 1 && !replaced.includes('zookeeper-1') ? { ...member, reads } : member,
+        ),
+  };
+  assert.deepEqual(await runRollout(scenario, ['--only', 'zookeeper-0']), {
+    outcome: 'quorum-at-risk',
+    evicted: [],
+  });
+  assert.deepEqual(await runRollout(scenario), {
+    outcome: 'complete',
+    evicted: ['zookeeper-1', 'zookeeper-0', 'zookeeper-2'],
+  });
+});
+
 test('no pod is evicted after a ConfigMap has changed the peer ports', async (t) => {
   const servers = [0, 1, 2].map(
     (at) => `server.${at}=zookeeper-${at}.zookeeper-headless:2889:3889`,
