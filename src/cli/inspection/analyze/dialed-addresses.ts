@@ -39,9 +39,10 @@ function isMismatch({ code }: Finding): boolean {
 function findListenerMismatch(member: EvaluatedMember, context: AnalysisContext): Finding | null {
   const { members, profile } = context;
   if (member.report === null) return null;
-  const resolved = members.flatMap(({ probe }) =>
-    (probe?.peers.entries ?? []).flatMap(({ addresses }) => addresses),
-  );
+  const resolved = members.flatMap(({ probe, publishedAddresses = [] }) => [
+    ...publishedAddresses,
+    ...(probe?.peers.entries ?? []).flatMap(({ addresses }) => addresses),
+  ]);
   // A client that has a choice uses only one address of a name, so its attempts explain only a failure.
   const attempted = isInQuorum(member) === true ? [] : listAttemptedAddresses(context);
   const known = [...resolved, ...attempted];

@@ -186,9 +186,16 @@ export async function collectEnsembleData(
       const { facts } = collected;
       const zone = nodes.find(({ name }) => name === facts.node)?.zone;
       const dnsName = resources.dnsNames.get(facts.name);
+      const published = facts.addresses.filter((one) => resources.publishedAddresses.includes(one));
+      const isPartlyPublished = published.length > 0 && published.length < facts.addresses.length;
       return {
         ...collected,
-        facts: { ...facts, ...(zone && { zone }), ...(dnsName && { dnsName }) },
+        facts: {
+          ...facts,
+          ...(zone && { zone }),
+          ...(dnsName && { dnsName }),
+          ...(isPartlyPublished && { publishedAddresses: published }),
+        },
       };
     }),
     isParallel: located.set !== null && hasParallelPodManagement(located.set),

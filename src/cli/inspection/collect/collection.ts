@@ -80,6 +80,8 @@ const facts = z.strictObject({
   zone: printableTextSchema.optional(),
   /** The name under which the headless Service publishes the pod. It is missing if that is not known. */
   dnsName: printableTextSchema.optional(),
+  /** The pod's addresses that the headless Service publishes, if it leaves out the others. */
+  publishedAddresses: z.array(addressSchema).max(8).optional(),
   hostNetwork: z.boolean(),
   /** The pod phase, or `Absent` if the pod does not exist. */
   phase: printableTextSchema,

@@ -34,6 +34,7 @@ import {
   checkPublishNotReadyAddresses,
   checkServiceExists,
   listClientServices,
+  listPublishedAddresses,
   listPublishedNames,
 } from './service-checks.ts';
 
@@ -57,6 +58,7 @@ interface ResourceCheckResults {
   readonly clientServices: readonly ClientService[];
   /** The DNS names of the published pods, by pod name. */
   readonly dnsNames: ReadonlyMap<string, string>;
+  readonly publishedAddresses: readonly string[];
   /** An error message for each kind of object that could not be read. */
   readonly gaps: readonly string[];
 }
@@ -65,6 +67,7 @@ export const NO_RESOURCE_CHECKS: ResourceCheckResults = {
   surroundings: [],
   clientServices: [],
   dnsNames: new Map(),
+  publishedAddresses: [],
   gaps: [],
 };
 
@@ -117,6 +120,7 @@ export async function findKubernetesMisconfigurations(
     surroundings: problems.filter((problem) => problem !== null),
     clientServices: listClientServices(resources),
     dnsNames: listPublishedNames(resources),
+    publishedAddresses: listPublishedAddresses(resources),
     gaps,
   };
 }

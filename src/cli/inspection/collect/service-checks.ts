@@ -87,6 +87,12 @@ export function listPublishedNames({
   return new Map(hostnames.map((name) => [name, `${name}.${service}.${namespace}.svc`]));
 }
 
+/** Returns the addresses of the headless Service's endpoints. */
+export function listPublishedAddresses({ set, slices }: ClusterResources): string[] {
+  const service = set?.spec.serviceName;
+  return service && slices !== null ? listEndpointAddresses(slices, service) : [];
+}
+
 /** Reports running members whose address is not an endpoint of the headless Service. */
 export function checkPublishedMembers({
   set,

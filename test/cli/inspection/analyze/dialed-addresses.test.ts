@@ -47,6 +47,15 @@ for (const [source, missing] of [
   });
 }
 
+test("the headless Service's endpoints show which address the peers dial", async (t) => {
+  const folder = unpackWithout(t, 'report', 'log');
+  const file = join(folder, 'collection.json');
+  const collection = JSON.parse(readFileSync(file, 'utf8'));
+  for (const { facts } of collection.pods) facts.publishedAddresses = facts.addresses.slice(1);
+  writeFileSync(file, JSON.stringify(collection));
+  assert.equal((await listCauses(folder))[0]?.code, CODE);
+});
+
 test('no listener is blamed without evidence of the dialed address', async (t) => {
   const causes = await listCauses(unpackWithout(t, 'report', 'log'));
   assert.ok(!causes.some(({ code }) => code === CODE));
