@@ -77,6 +77,8 @@ export interface ServeCommandSettings extends Settings {
 
 export interface ScanCommandSettings extends Settings, OptionValues<typeof OUTPUT_OPTIONS> {
   readonly source: ScanInputSource;
+  /** True if the user has chosen no profile. */
+  readonly isDefaultProfile: boolean;
 }
 
 /**
@@ -138,7 +140,10 @@ export function resolveScanCommandSettings(
   const source = resolveScanSource(settings);
   const live = source.kind === 'proc' && source.live;
   const shared = resolveSharedSettings(settings, host, profile, live);
-  const command = { ...shared, ...resolveOutput(settings, live), source };
+  const isDefaultProfile = ![ENSEMBLE_OPTIONS.profile, ENSEMBLE_OPTIONS.profileFile].some(
+    ({ name }) => settings.has(name),
+  );
+  const command = { ...shared, ...resolveOutput(settings, live), source, isDefaultProfile };
   if (live) return { ...command, evaluation: { ...shared.evaluation, ...ONE_SHOT_SETTINGS } };
   // Saved socket data comes from another host, so the scan must not use this host's name or send
   // network queries.

@@ -25,13 +25,8 @@ import { buildInputCompletenessReport } from './notes.ts';
 import { groupServerPortsByPurpose } from './port-groups.ts';
 import { computeRowLimit } from './size-limit.ts';
 
-/** How to tell that a listing shows another system than the monitored one. */
-export interface SystemRecognition {
-  /** Returns the names of the profiles that fit a host's listening sockets. */
-  readonly detectProfiles: (listeners: readonly Socket[]) => readonly string[];
-  /** True if the monitored system is the default, which the user may never have chosen. */
-  readonly isDefaultProfile: boolean;
-}
+/** Returns the names of the profiles that fit a host's listening sockets. */
+type DetectProfiles = (listeners: readonly Socket[]) => readonly string[];
 
 /** The coverage of a listing that proves nothing about the monitored system. */
 const NO_COVERAGE: SocketScanCompleteness = {
@@ -59,12 +54,12 @@ export function scanSocketToolOutput(
   command: ScanCommandSettings,
   path: string,
   bytes: Uint8Array,
-  recognition: SystemRecognition,
+  detectProfiles: DetectProfiles,
 ): ScannedHost[] {
   const startMs = performance.now();
   return parseHosts(path, bytes).map((host, at) => ({
     name: host.name ?? `host ${at + 1}`,
-    observation: observe(host, command, startMs, recognition),
+    observation: observe(host, command, startMs, detectProfiles),
   }));
 }
 
@@ -108,9 +103,9 @@ function explainEmptyListing(hosts: readonly HostSocketList[], text: string): st
 
 function observe(
   host: HostSocketList,
-  { evaluation, podAddresses, listen }: ScanCommandSettings,
+  { evaluation, podAddresses, listen, isDefaultProfile }: ScanCommandSettings,
   startMs: number,
-  { detectProfiles, isDefaultProfile }: SystemRecognition,
+  detectProfiles: DetectProfiles,
 ): Observation {
   const watched = getWatchedPorts(evaluation.profile);
   const votersKnown = evaluation.ensemble.kind === 'members';
@@ -160,7 +155,7 @@ function observe(
 function findOtherProfiles(
   { sockets }: HostSocketList,
   profile: Profile,
-  detectProfiles: SystemRecognition['detectProfiles'],
+  detectProfiles: DetectProfiles,
 ): readonly string[] {
   const { all, links } = groupServerPortsByPurpose(profile);
   if (sockets.some(({ local, remote }) => all.includes(local.port) || links.has(remote.port)))

@@ -14,7 +14,7 @@ import {
   MAX_LISTENING_SOCKETS_FOR_DETECTION,
   type SystemDetectionFromPorts,
 } from '../../profiles/detect.ts';
-import { DEFAULT_PROFILE, overridePorts } from '../../profiles/index.ts';
+import { overridePorts } from '../../profiles/index.ts';
 import { buildEnsembleView } from '../../quorum/ensemble/view.ts';
 import { STATE_BEFORE_FIRST_SCAN } from '../../quorum/state.ts';
 import { assessMemberHealth } from '../../report/assess.ts';
@@ -102,10 +102,7 @@ async function observeHosts(
   const { scanSocketToolOutput: observeListing } = await import(
     '../../cli/listings/observe-listing.ts'
   );
-  return observeListing(command, source.path, await read(source.path), {
-    detectProfiles: findProfileNames,
-    isDefaultProfile: evaluation.profile.name === DEFAULT_PROFILE,
-  });
+  return observeListing(command, source.path, await read(source.path), findProfileNames);
 }
 
 function findProfileNames(listeners: readonly Listener[]): readonly string[] {
