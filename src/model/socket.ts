@@ -314,3 +314,14 @@ export function detectKernel(version: string): KernelKind {
 export function countMalformedRows(malformed: SocketTable['malformed']): number {
   return Object.values(malformed).reduce((sum, rows) => sum + rows, 0);
 }
+
+export function isIPv6(address: Address): boolean {
+  return address.includes(':');
+}
+
+/** The socket table does not show IPV6_V6ONLY, so a listener on `::` counts for both families. */
+export function acceptsConnectionsAt({ local, isIPv4Wildcard }: Socket, address: Address): boolean {
+  return isWildcard(local.address)
+    ? !(isIPv4Wildcard && isIPv6(address))
+    : local.address === address;
+}

@@ -4,9 +4,10 @@ import { formatNameList } from '../../model/lists.ts';
 import { isPeerPort, type PortSpec } from '../../model/profile.ts';
 import {
   type Address,
+  acceptsConnectionsAt,
   includesAllListenersOnPort,
+  isIPv6,
   isLoopback,
-  isWildcard,
 } from '../../model/socket.ts';
 import { isOneShotScan } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
@@ -94,15 +95,8 @@ function shareAddressFamily(some: readonly Address[], others: readonly Address[]
   return some.some((one) => others.some((other) => isIPv6(one) === isIPv6(other)));
 }
 
-function isIPv6(address: Address): boolean {
-  return address.includes(':');
-}
-
-/** The socket table does not show IPV6_V6ONLY, so a listener on `::` counts for both families. */
 function acceptsAt({ rows }: Listener, address: Address): boolean {
-  return rows.some(({ local, isIPv4Wildcard }) =>
-    isWildcard(local.address) ? !(isIPv4Wildcard && isIPv6(address)) : local.address === address,
-  );
+  return rows.some((row) => acceptsConnectionsAt(row, address));
 }
 
 function isIPv4WildcardInIPv6OnlyPod(

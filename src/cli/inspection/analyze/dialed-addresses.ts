@@ -2,21 +2,18 @@
  * Compares each member's listeners with the address that its peers dial. `diagnose` does not look up
  * the members' names, so a member's own report assumes that every address of its pod is dialed.
  */
-import { toCanonicalAddress } from '../../../config/hosts.ts';
 import { type DnsAnswers, UNKNOWN_POD } from '../../../model/names.ts';
 import { listPeerPorts } from '../../../model/profile.ts';
 import type { Finding } from '../../../model/report.ts';
 import { ONE_SHOT_SETTINGS } from '../../../model/settings.ts';
-import type { Address } from '../../../model/socket.ts';
+import { type Address, isIPv6 } from '../../../model/socket.ts';
 import {
   type AnalysisContext,
   type EvaluatedMember,
   evaluateMemberQuorumState,
   isInQuorum,
 } from './evaluate-member.ts';
-
-/** Matches `[IPv6]:port` and `IPv4:port`. */
-const LOGGED_ENDPOINT = /(?:\[([\da-f:]+)\]|\b(\d+(?:\.\d+){3})):(\d+)/g;
+import { listLoggedEndpoints } from './logged-endpoints.ts';
 
 /** Returns a member's findings, in which a mismatched listener rests on what the other members dial. */
 export function listFindingsWithDialedAddresses(
@@ -86,11 +83,11 @@ function inferDnsAnswers(
   const published = members.flatMap(({ addresses }) =>
     addresses.filter((one) => known.includes(one)),
   );
-  const families = new Set(published.map((address) => address.includes(':')));
+  const families = new Set(published.map(isIPv6));
   return new Map(
     members.map(({ name, addresses: primary, report }) => {
       const addresses = (report?.member.addresses ?? primary).filter((address) =>
-        primary.includes(address) ? families.has(address.includes(':')) : known.includes(address),
+        primary.includes(address) ? families.has(isIPv6(address)) : known.includes(address),
       );
       return [name, { kind: 'published', addresses, atMs: 0 }];
     }),
@@ -114,16 +111,11 @@ function listAttemptedAddresses({ members, profile }: AnalysisContext): Address[
   const ports = listPeerPorts(profile);
   return members.flatMap(({ addresses, reads, log }) => {
     const connected = reads.flatMap(({ table }) => table.connections).map(({ remote }) => remote);
-    const logged = [
+    const logged = listLoggedEndpoints([
       ...(log?.match?.lines ?? []),
       ...(log?.unrecognized ?? []),
       ...(log?.tail ?? []),
-    ]
-      .flatMap((line) => [...line.matchAll(LOGGED_ENDPOINT)])
-      .flatMap(([, ipv6, ipv4, port]) => {
-        const address = toCanonicalAddress(ipv6 ?? ipv4 ?? '');
-        return address === null ? [] : { address, port: Number(port) };
-      });
+    ]);
     // A server also logs the address that it has bound.
     return [...connected, ...logged]
       .filter(({ address, port }) => ports.includes(port) && !addresses.includes(address))

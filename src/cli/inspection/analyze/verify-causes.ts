@@ -2,7 +2,7 @@
 import { getProblemDefinition, hasRole } from '../../../model/findings.ts';
 import { listPeerPorts } from '../../../model/profile.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
-import { isWildcard, type Socket } from '../../../model/socket.ts';
+import { type Address, acceptsConnectionsAt, type Socket } from '../../../model/socket.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import {
   type CauseContext,
@@ -10,6 +10,7 @@ import {
   isLeader,
   isMemberDown,
 } from './evaluate-member.ts';
+import { listLoggedEndpoints } from './logged-endpoints.ts';
 import { collectMembers, isWarningOrCritical } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
 import { advisesChangingData } from './volume-causes.ts';
@@ -80,31 +81,28 @@ function isServingLeader(member: EvaluatedMember): boolean {
   return isLeader(member) && isServing(member);
 }
 
-function listReachableListeners({ reads, addresses }: EvaluatedMember): Socket[] {
-  return (reads.at(-1)?.table.listeners ?? []).filter(
-    ({ local }) => isWildcard(local.address) || addresses.includes(local.address),
+function listListenersAt({ reads }: EvaluatedMember, addresses: readonly Address[]): Socket[] {
+  return (reads.at(-1)?.table.listeners ?? []).filter((row) =>
+    addresses.some((address) => acceptsConnectionsAt(row, address)),
   );
 }
 
 function listensForPeers(member: EvaluatedMember, { profile }: Facts): boolean {
-  const open = listReachableListeners(member).map(({ local }) => local.port);
+  const open = listListenersAt(member, member.addresses).map(({ local }) => local.port);
   return hasStarted(member) && listPeerPorts(profile).every((port) => open.includes(port));
 }
 
 /** A peer that listens on the logged address is not the one that refuses, unless its mesh proxy does. */
 function checkRefusingPeer(cause: DiagnosedProblem, { members }: Facts): DiagnosedProblem {
-  const logged = cause.evidence.flatMap((line) => [
-    ...line.matchAll(/(?:\[([\da-f:]+)\]|\b(\d+(?:\.\d+){3})):(\d+)/g),
-  ]);
-  const targets = logged.flatMap(([, ipv6, ipv4, port]) =>
+  const targets = listLoggedEndpoints(cause.evidence).flatMap(({ address, port }) =>
     members
-      .filter(({ addresses }) => addresses.some((address) => address === (ipv6 ?? ipv4)))
-      .map((peer) => ({ peer, port: Number(port) })),
+      .filter(({ addresses }) => addresses.includes(address))
+      .map((peer) => ({ peer, address, port })),
   );
   const areListening = targets.every(
-    ({ peer, port }) =>
+    ({ peer, address, port }) =>
       peer.report?.mesh.kind === 'none' &&
-      listReachableListeners(peer).some(({ local }) => local.port === port),
+      listListenersAt(peer, [address]).some(({ local }) => local.port === port),
   );
   const [target] = targets;
   if (target === undefined || !areListening) return cause;

@@ -60,3 +60,10 @@ test('no listener is blamed without evidence of the dialed address', async (t) =
   const causes = await listCauses(unpackWithout(t, 'report', 'log'));
   assert.ok(!causes.some(({ code }) => code === CODE));
 });
+
+test('a peer that listens on its other address is not said to listen on the refused one', async (t) => {
+  const refusal = (await listCauses(unpackWithout(t))).find(
+    ({ code }) => code === 'peer-refuses-connections',
+  );
+  assert.doesNotMatch(refusal?.summary ?? 'missing', /missing|although that peer listens/);
+});
