@@ -1,5 +1,5 @@
 /** A JavaScript regular expression in the syntax of RE2. */
-export interface Re2Translation {
+interface Re2Translation {
   readonly source: string;
   /**
    * False if the expression has lookaround or a backreference, which RE2 lacks. The translation

@@ -27,7 +27,7 @@ interface StoredBatch {
   readonly lines: Buffer | null;
 }
 
-export interface EntryConsumer {
+interface EntryConsumer {
   /** Receives the buffered entries in the order of the input, before `consume` is first called. */
   preview(entry: LogEntry): void;
   /** Receives all entries, oldest first. */

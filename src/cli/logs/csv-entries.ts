@@ -27,7 +27,7 @@ const EMPTY_ROW = /^[\s,;|:+"-]*$/;
 const MAX_ROW_LENGTH = 16 * MAX_LINE_LENGTH;
 const SEVERE_LEVEL = /^(?:err|error|severe|fatal|critical|panic)$/i;
 
-export interface CsvHeader {
+interface CsvHeader {
   /** The number of lines before the header, without blank lines. */
   readonly lineIndex: number;
   readonly separator: string;

@@ -11,7 +11,7 @@ import { createLogScanner } from './scanner.ts';
 /** The detector stops after this many matches, because further lines would only cost time. */
 const MAX_MATCHES = 200;
 
-export interface DetectedSystem {
+interface DetectedSystem {
   /** The name of the profile, or null if a program without a profile wrote the log. */
   readonly profile: string | null;
   readonly matchingLines: number;

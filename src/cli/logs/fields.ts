@@ -167,7 +167,7 @@ export function removeLogExtension(path: string): string {
   );
 }
 
-export interface FieldSource {
+interface FieldSource {
   readonly pod: string;
   readonly namespace: string;
   readonly container: string;

@@ -32,7 +32,7 @@ const KUBECTL_NOTICE =
 const SOCKET_ROW =
   /^\s{0,9}(?:(?:tcp\s+)?(?:LISTEN|ESTAB|TIME-WAIT|SYN-SENT|CLOSE-WAIT)\s+\d+\s+\d+\s|tcp[46]{0,2}\s+\d+\s+\d+\s|TCP\s+\S+:\d+\s|\d+: [0-9A-F]{8,32}:[0-9A-F]{4} )/;
 
-export type LogInput =
+type LogInput =
   | { readonly kind: 'text'; readonly start: string; readonly texts: AsyncIterable<string> }
   | { readonly kind: 'not-a-log'; readonly reason: string };
 

@@ -26,7 +26,7 @@ const REST_OF_LINE = /[^\r\n]*/y;
 const STRING_CONTENT = /[^"\\]+|\\./sy;
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
 
-export interface JsonConsumer {
+interface JsonConsumer {
   /**
    * Receives each top-level value. A long value arrives in several parts, each of which has the open
    * arrays and objects with their new content. The consumer may empty the arrays that it has read.

@@ -4,7 +4,7 @@ import { parseLine } from './entry.ts';
 import { MAX_LINE_LENGTH, type ReportOmission } from './omissions.ts';
 import { pairWithOriginal } from './original.ts';
 
-export type ByteChunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+type ByteChunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
 /** Splits a stream of text into records, such as lines. */
 export interface TextSplitter {

@@ -16,7 +16,7 @@ interface Candidate<Message> {
   readonly weight: number;
 }
 
-export interface NotableMessages<Message> {
+interface NotableMessages<Message> {
   add(message: Message, isError: boolean): void;
   remove(message: Message): void;
   clear(): void;

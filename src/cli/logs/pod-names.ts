@@ -1,7 +1,7 @@
 import { copyText } from './copy-text.ts';
 import { type LogEntry, removeOrdinals } from './entry.ts';
 
-export interface PodNamer {
+interface PodNamer {
   /** Receives the entries at the start of the log, before `getName` is first called. */
   preview(entry: LogEntry): void;
   /** Returns the name that separates an entry's pod from the others. It is empty if there is none. */

@@ -39,7 +39,7 @@ export interface LogScanResult {
 /** A change in the server's life cycle, named after the pattern in the rules that shows it. */
 export type LogEvent = 'started' | 'running' | 'joined' | 'reachedLeader' | 'left';
 
-export interface LogScanner {
+interface LogScanner {
   /**
    * Returns the event that the line shows, if any. Custom patterns also match `original`, which is
    * the line with the text that the reader removed.

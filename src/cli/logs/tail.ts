@@ -21,7 +21,7 @@ export interface NumberedLine {
   readonly text: string;
 }
 
-export interface LogTail {
+interface LogTail {
   /** The caller omits debug lines and health checks, and limits the length of the text. */
   push(line: NumberedLine): void;
   /** Stops preferring the last exception, because the server has recovered from it. */

@@ -5,7 +5,7 @@ import { isAccepted, type RiskAcceptance } from './risks.ts';
 import { type SidecarAnswer, WHOLE_ANSWER } from './sidecar-veto.ts';
 import type { RolloutPod } from './state.ts';
 
-export interface MergedChecks {
+interface MergedChecks {
   /** The sidecar's checks for which the eviction must wait. */
   readonly objections: readonly StopCheck<string>[];
   /** The checks that neither side could make. */

@@ -10,7 +10,7 @@ import {
 } from './listeners.ts';
 
 /** The part of Envoy's outbound listeners that handles connections to the members on one port. */
-export interface OutboundRoute {
+interface OutboundRoute {
   /** True if no listener matches, so that Istio's `virtualOutbound` listener keeps the connection. */
   readonly isDefault: boolean;
   readonly listeners: readonly unknown[];

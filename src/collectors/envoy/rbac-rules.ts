@@ -10,7 +10,7 @@ import {
 export type Match = boolean | null;
 
 /** The parts of a workload's SPIFFE identity. A part is null if it is unknown. */
-export interface WorkloadIdentity {
+interface WorkloadIdentity {
   readonly trustDomain: string | null;
   readonly namespace: string | null;
   readonly serviceAccount: string | null;

@@ -16,7 +16,7 @@ export interface Divergence {
 }
 
 /** The result of each server's comparison of its digest with the leader's. */
-export interface DigestResults {
+interface DigestResults {
   readonly differing: readonly string[];
   /** The leader, and the members that a transaction has shown no mismatch. */
   readonly agreeing: readonly string[];

@@ -19,7 +19,7 @@ import { getEnvoyStatus } from './loopback-delivery.ts';
 
 const IPV4_WILDCARD = '0.0.0.0';
 
-export interface UnreachableListener {
+interface UnreachableListener {
   /**
    * Why the listener accepts no connection from a peer:
    * - `loopback`: it is bound only to loopback.

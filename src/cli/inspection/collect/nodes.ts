@@ -4,7 +4,7 @@ import { type PodObject, parseNodes } from '../../kubernetes/objects.ts';
 
 const ZONE_LABEL = 'topology.kubernetes.io/zone';
 
-export interface NodeSummary {
+interface NodeSummary {
   readonly name: string;
   readonly zone: string | null;
   /**
