@@ -233,3 +233,35 @@
   do: If the declared port is wrong, set `--ports redis=PORT`.
   gone: []
   after: 0.4.0
+- what: A member whose peer port listens on an address that its peers do not dial is no longer healthy.
+  wasWrong: The check `ROLE-port` passed although no peer could connect, so a member that served might not rejoin after the next election.
+  why: >-
+    The check now fails, or warns while the member serves, and the finding `listener-address-mismatch` names the addresses. Readiness does not change.
+    `rollout` replaces such a member first, and does not rely on it for an election.
+  do: Bind the server to all addresses, as the finding says.
+  gone: []
+  after: 0.4.0
+- what: "`diagnose` reports an error of an image's setup script as `start-failed` instead of `unrecognized-error`."
+  wasWrong: The remedy pointed to the documentation of a server that had never run.
+  why: The cause now says that the script has rejected a setting.
+  do: If a script looks for `unrecognized-error`, let it look for `start-failed` too.
+  gone: []
+  after: 0.4.0
+- what: "`diagnose --log` exits with 1 instead of 2 for a known error of any system that was pasted without its timestamp and level."
+  wasWrong: It tested only ZooKeeper's signatures, and then said that the input was not a log.
+  why: The message now selects the system.
+  do: Add `--profile` to test only one system's signatures.
+  gone: []
+  after: 0.4.0
+- what: Without `--profile`, `scan --input` exits with 2 instead of 1 for a listing that shows only another system.
+  wasWrong: It reported that ZooKeeper was down on a host that was not known to run it.
+  why: The result is now unknown, and a note names the profile to use.
+  do: Add `--profile zookeeper` if the host should run ZooKeeper beside the other system.
+  gone: []
+  after: 0.4.0
+- what: Earlier releases may be unable to open a folder that this release's `diagnose --save` has written.
+  changesResult: false
+  why: They reject its new fields. This release opens the folders of all earlier ones.
+  do: Upgrade the CLI of everyone who reads saved folders.
+  gone: []
+  after: 0.4.0
