@@ -93,7 +93,7 @@ async function measure(groups: readonly Group[], durationMs: number): Promise<st
   const results = groups.map(({ label, pids }) => ({
     label,
     rates: pids.map((pid) => (readCpuMs(pid) - (startMs.get(pid) ?? 0)) / (durationMs / 1_000)),
-    memoryMiB: Math.max(...pids.map((pid) => statusMiB(pid, 'RssAnon'))),
+    memoriesMiB: pids.map((pid) => statusMiB(pid, 'RssAnon')),
   }));
   const bareRate = median(results[0]?.rates ?? []);
   return markdown(
@@ -102,13 +102,14 @@ async function measure(groups: readonly Group[], durationMs: number): Promise<st
       'CPU ms/s, median pod',
       'busiest pod',
       'median / bare server',
-      'anonymous MiB, largest pod',
+      'anonymous MiB, median pod',
+      'largest pod',
     ],
-    results.map(({ label, rates, memoryMiB }) => [
+    results.map(({ label, rates, memoriesMiB }) => [
       label,
-      ...[median(rates), Math.max(...rates), median(rates) / bareRate, memoryMiB].map(
-        formatMeasurement,
-      ),
+      ...[median(rates), Math.max(...rates), median(rates) / bareRate].map(formatMeasurement),
+      median(memoriesMiB).toFixed(1),
+      Math.max(...memoriesMiB).toFixed(1),
     ]),
   );
 }
