@@ -31,6 +31,8 @@ export const nifi: Profile = {
       'the ZooKeeper in nifi.zookeeper.connect.string or the Kubernetes leases, through which the nodes find the coordinator',
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     withoutQuorum: 'No NiFi node has its web and cluster ports open.',
+    rolloutWithoutStatus:
+      'NiFi nodes have no permanent connections, so a node that has opened its ports counts as joined even if it is not. Replace one pod with --only first, and check it on the Cluster page of NiFi.',
     rolloutWithClientData:
       'No other node has a copy of the FlowFiles in the queues of a node. Keep the repositories on persistent volumes, or offload each node before it is replaced.',
   },
