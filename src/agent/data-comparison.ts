@@ -11,7 +11,7 @@ import {
   findDivergence,
 } from '../quorum/ensemble/divergence.ts';
 import type { EnsembleFacts } from '../quorum/ensemble/quorum-model.ts';
-import type { DataAgreement } from '../quorum/stop/stop-facts.ts';
+import { awaitDigestChecksOf, type DataAgreement } from '../quorum/stop/stop-facts.ts';
 
 export interface ComparisonHistory {
   /** True if this sidecar has recently found that the members' data differs. */
@@ -75,9 +75,7 @@ function findDifference(comparison: Comparison): DataAgreement | null {
 /** Equal numbers of entries say less than a digest, so they do not end the wait for one. */
 function awaitDigests(comparison: Comparison): DataAgreement | null {
   const names = formatMembersWithGap(comparison, 'pending');
-  return names === null
-    ? null
-    : { kind: 'pending', cause: `the digest check of ${names} has given no usable result` };
+  return names === null ? null : awaitDigestChecksOf(names);
 }
 
 function confirmEquality(comparison: Comparison): DataAgreement | null {

@@ -265,3 +265,9 @@
   do: Upgrade the CLI of everyone who reads saved folders.
   gone: []
   after: 0.4.0
+- what: "`rollout` waits if ZooKeeper allows `mntr`, but the digest check gives no usable result while clients write."
+  wasWrong: It treated the failed comparison like a forbidden one, and could evict a member although the data had diverged.
+  why: The hold already waits in that case.
+  do: Find out why `mntr` or a new session fails on the named members, or add `--accept-risk data-diverged`.
+  gone: []
+  after: 0.4.0

@@ -56,6 +56,7 @@ const SEEDS = {
     'all Redis masters stop although the StatefulSet remains': 2753460427,
   },
   rollouts: {
+    'the digests of diverged data are unreadable under constant writes': 1013445903,
     'the last Redis replica is still syncing': 3086891946,
     'a lost shard makes all Redis nodes refuse clients': 3878054440,
     'a lost pod is recreated before the first eviction of a repair': 3392824172,

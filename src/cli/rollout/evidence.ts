@@ -1,10 +1,16 @@
 /** Converts an inspection of the pods to the evidence from which the stop facts are built. */
 import { getStopRequirements } from '../../collectors/server/stop-requirements.ts';
 import { MESH_DETECTION_PORTS } from '../../links/mesh.ts';
+import { formatNameList } from '../../model/lists.ts';
 import type { Report } from '../../model/report.ts';
 import { isReadable } from '../../model/server-status.ts';
 import { getTestedPort } from '../../model/test-connection.ts';
-import type { MemberEvidence, StopEvidence } from '../../quorum/stop/stop-facts.ts';
+import {
+  awaitDigestChecksOf,
+  type DataAgreement,
+  type MemberEvidence,
+  type StopEvidence,
+} from '../../quorum/stop/stop-facts.ts';
 import {
   findServerContainerState,
   isMemberDown,
@@ -28,7 +34,7 @@ export function collectRolloutEvidence(
   memory: RolloutMemory,
   { onUnknownPorts, trustsConnections }: Tolerances,
 ): StopEvidence {
-  const { parsed, diagnosis, steadyMembers, data } = inspection;
+  const { parsed, diagnosis, steadyMembers } = inspection;
   const requirements = getStopRequirements(parsed.settings.profile);
   const { clientData } = memory;
   const hasPrimaries = requirements.handover !== 'never' && clientData !== 'absent';
@@ -64,10 +70,7 @@ export function collectRolloutEvidence(
   return {
     requirements,
     members: new Map(members),
-    data:
-      data.kind === 'pending' && memory.dataDifferences > 1
-        ? { kind: 'diverged', minority: [] }
-        : data,
+    data: readDataAgreement(inspection, memory),
     clientData,
     testsElectionPorts: false,
     mesh: hasMesh(inspection)
@@ -77,6 +80,17 @@ export function collectRolloutEvidence(
     // A ConfigMap may have changed since the pods started, so it does not displace a server's list.
     earlierVoterList: doesServerStateList(inspection) ? null : memory.voterList,
   };
+}
+
+function readDataAgreement(
+  { data, parsed }: EnsembleInspectionResult,
+  { dataDifferences }: RolloutMemory,
+): DataAgreement {
+  if (data.kind === 'pending' && dataDifferences > 1) return { kind: 'diverged', minority: [] };
+  const unchecked = parsed.members.filter(({ server }) => server?.digestGap === 'pending');
+  return data.kind === 'not-comparable' && unchecked.length > 0
+    ? awaitDigestChecksOf(formatNameList(unchecked.map(({ name }) => name)))
+    : data;
 }
 
 export function hasMesh({ diagnosis }: EnsembleInspectionResult): boolean {

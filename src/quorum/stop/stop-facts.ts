@@ -66,6 +66,11 @@ export type DataAgreement =
   /** `minority` names the members that are known to differ from a majority. */
   | { readonly kind: 'diverged'; readonly minority: readonly string[] };
 
+/** A digest check that the servers allow, but that has no result, holds a stop. `names` is a formatted list. */
+export function awaitDigestChecksOf(names: string): DataAgreement {
+  return { kind: 'pending', cause: `the digest check of ${names} has given no usable result` };
+}
+
 export interface StopEvidence {
   readonly requirements: StopRequirements;
   /** A member without an entry is not confirmed in any way. */

@@ -366,6 +366,14 @@ async function forward(
   return await startFakeServer(responses[port]);
 }
 
+/** With a fixed response, the server denies the commands of the digest check, as ZooKeeper does by default. */
+function respond(response: string | ((request: string) => string), request: string): string {
+  if (typeof response !== 'string') return response(request);
+  return /^(?:mntr|hash)\s*$/.test(request)
+    ? `${request.trim()} is not executed because it is not in the whitelist.\n`
+    : response;
+}
+
 function startFakeServer(response: PortResponse | undefined): Promise<PortForward> {
   // The test runs its own server for a protocol that keeps the connection open.
   if (typeof response === 'object' && response !== null)
@@ -375,10 +383,7 @@ function startFakeServer(response: PortResponse | undefined): Promise<PortForwar
       socket.on('error', () => {});
       socket.once('data', (request) => {
         if (response === undefined) socket.destroy();
-        else if (response !== null)
-          socket.end(
-            typeof response === 'string' ? response : response(request.toString('latin1')),
-          );
+        else if (response !== null) socket.end(respond(response, request.toString('latin1')));
       });
     });
     server.listen(0, '127.0.0.1', () => {
