@@ -4,7 +4,7 @@
  * build.
  */
 import { execFileSync } from 'node:child_process';
-import { rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build, type Plugin } from 'esbuild';
@@ -37,6 +37,23 @@ const omitBodyParser: Plugin = {
   },
 };
 
+/**
+ * Express indexes about 2,500 media types at its start, which takes more than 1 MiB. The sidecar sends
+ * only text and JSON, and the other entries do not affect the headers of those.
+ */
+const omitBinaryMediaTypes: Plugin = {
+  name: 'omit-binary-media-types',
+  setup(bundler) {
+    bundler.onLoad({ filter: /mime-db[\\/]db\.json$/ }, ({ path }) => {
+      const types: Record<string, { charset?: string }> = JSON.parse(readFileSync(path, 'utf8'));
+      const textTypes = Object.entries(types).filter(
+        ([name, { charset }]) => name.startsWith('text/') || charset !== undefined,
+      );
+      return { contents: JSON.stringify(Object.fromEntries(textTypes)), loader: 'json' };
+    });
+  },
+};
+
 rmSync(dist, { recursive: true, force: true });
 const { metafile } = await build({
   absWorkingDir: root,
@@ -55,7 +72,7 @@ const { metafile } = await build({
   platform: 'node',
   target: 'node20.9',
   external: EXTERNAL_PACKAGES,
-  plugins: [omitBodyParser],
+  plugins: [omitBodyParser, omitBinaryMediaTypes],
   banner: { js: DEFINE_REQUIRE },
   // Removing whitespace and comments saves about 1 MiB of memory. Names are kept and lines stay
   // short, so that stack traces are readable without source maps.

@@ -62,6 +62,18 @@ test('the sidecar finds the password worker, the assets of the page and the runb
   }
 });
 
+test('the sidecar names the media type of its responses without the full table of types', async (t) => {
+  const { port } = await startSidecar(t, []);
+  for (const [path, type] of [
+    ['/', 'text/html'],
+    ['/api/v1/report', 'application/json'],
+    ['/livez', 'text/plain'],
+  ]) {
+    const { headers } = await fetch(`http://127.0.0.1:${port}${path}`);
+    assert.equal(headers.get('content-type'), `${type}; charset=utf-8`, path);
+  }
+});
+
 test('every file that a command loads on demand finds its imports', () => {
   const chunks = readdirSync(join(app, 'dist/chunks')).filter((name) =>
     /-[A-Z\d]{8}\.js$/.test(name),
