@@ -1,5 +1,5 @@
 import type { Link } from '../../model/link.ts';
-import { type Address, isLoopback } from '../../model/socket.ts';
+import { type Address, isIPv6, isLoopback } from '../../model/socket.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import { findMemberByAddress } from '../members/resolve-members.ts';
 
@@ -21,9 +21,7 @@ export function isOnUnlistedNetwork(
   const { address } = row.local;
   const isListed = (one: Address): boolean => findMemberByAddress(members, one) !== undefined;
   if (isLoopback(address) || isListed(address) || isListed(peer)) return false;
-  return sockets.podAddresses.some(
-    (own) => isListed(own) && own.includes(':') === address.includes(':'),
-  );
+  return sockets.podAddresses.some((own) => isListed(own) && isIPv6(own) === isIPv6(address));
 }
 
 /** Lists the peers that are connected on the port `role` over a network that the member list does not cover. */

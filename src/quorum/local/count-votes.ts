@@ -4,7 +4,7 @@ import {
   requiresConnectionInEachDirection,
 } from '../../model/profile.ts';
 import type { Ensemble } from '../../model/settings.ts';
-import type { Address, Socket } from '../../model/socket.ts';
+import { type Address, isIPv6, type Socket } from '../../model/socket.ts';
 import { listPeersOnUnlistedNetwork } from '../connections/other-networks.ts';
 import {
   getSocketsFirstSeenMs,
@@ -329,13 +329,12 @@ function areAddressesTranslated(
   const others = missing.length - (members.some(({ self }) => self) ? 0 : 1);
   if (hadUnmatchedVotes || unknownAddresses.length === others) return true;
   const own = new Set(sockets.podAddresses);
-  const isIpv6 = (address: Address): boolean => address.includes(':');
-  const families = new Set(unknownAddresses.map(isIpv6));
+  const families = new Set(unknownAddresses.map(isIPv6));
   const wrong = missing.filter(
     ({ addresses }) =>
       addresses.length > 0 &&
       (addresses.every((address) => own.has(address)) ||
-        addresses.every((address) => !families.has(isIpv6(address)))),
+        addresses.every((address) => !families.has(isIPv6(address)))),
   );
   return needed > 0 && wrong.length >= needed;
 }
