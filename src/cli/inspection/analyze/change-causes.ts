@@ -205,8 +205,8 @@ function failsWithoutChange(
   changeAgeMs: number | null,
 ): boolean {
   if (others.some(({ isDown }) => isDown)) return true;
-  // A majority needs no changed member for its quorum. This also holds if the pods stay ready during
-  // the outage, so that nothing dates its beginning.
+  // If a majority of the voters lacks the change, those voters could form a quorum by themselves, so the
+  // change does not explain their failure. This test also works if no pod's readiness dates the outage.
   const voters = [...changed, ...others].filter(({ isVoter }) => isVoter);
   const failing = voters.filter((one) => others.includes(one) && isFailing(one));
   if (failing.length > voters.length / 2) return true;
