@@ -494,6 +494,12 @@ export const reportSchema = z
         .describe(
           'What is known about new connections through the service mesh. Absent if the proxy was not asked and no connection was tested.',
         ),
+      writesBlocked: z
+        .literal(true)
+        .optional()
+        .describe(
+          "Present if the server's status shows that the writes of the ensemble or of a shard fail although a quorum exists.",
+        ),
       votersAssumed: z
         .literal(true)
         .optional()

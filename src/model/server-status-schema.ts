@@ -22,6 +22,7 @@ export const serverStatusSchema = z.strictObject({
   state: z.enum(SERVER_STATES),
   reason: printableTextSchema.nullable(),
   warning: printableTextSchema.nullable(),
+  blocksWrites: z.boolean().optional(),
   stopRisk: printableTextSchema.nullable(),
   unreadStopRisk: printableTextSchema.optional(),
   isPermissionMissing: z.boolean().optional(),

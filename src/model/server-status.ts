@@ -115,6 +115,8 @@ export interface ServerStatus {
    * its database is full.
    */
   readonly warning: string | null;
+  /** True if `warning` concerns the writes of the ensemble or of a shard, which no other member would accept instead. */
+  readonly blocksWrites?: boolean | undefined;
   /** Explains why stopping this server would cause an outage even if a majority of the voters remained. */
   readonly stopRisk: string | null;
   /** Present if the server answered, but withheld what would show a `stopRisk`. The clause says what is missing. */

@@ -114,6 +114,12 @@ const rule = z.strictObject(
       .describe(
         'A message that explains why the server rejects some requests although it is serving, such as a full database.',
       ),
+    blocksWrites: z
+      .boolean('must be true or false')
+      .optional()
+      .describe(
+        "True if this rule's warning means that writes fail through every member, which raises a critical alert.",
+      ),
     stopRisk: text.optional().describe('Explains why the server must not be stopped now.'),
     noQuorum: text
       .optional()

@@ -88,8 +88,13 @@ export const etcd: Profile = {
       {
         when: { 'status.json.errors': '.*NOSPACE.*' },
         warning: NOSPACE_WARNING,
+        blocksWrites: true,
       },
-      { when: { 'alarms.json.reason': 'ALARM NOSPACE' }, warning: NOSPACE_WARNING },
+      {
+        when: { 'alarms.json.reason': 'ALARM NOSPACE' },
+        warning: NOSPACE_WARNING,
+        blocksWrites: true,
+      },
       { when: { 'status.json.isLearner': 'true' }, role: 'observer' },
     ],
     clusterId: 'status.json.header.cluster_id',

@@ -33,6 +33,7 @@ import {
 } from '../quorum/connections/peer-connections.ts';
 import { describeLocalVote } from '../quorum/ensemble/evaluate-ensemble.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
+import { areWritesBlocked } from '../quorum/local/blocked-writes.ts';
 import { evaluateCoordinatorHeartbeats } from '../quorum/local/coordinator-heartbeats.ts';
 import { toInQuorumFlag } from '../quorum/local/in-quorum.ts';
 import type { QuorumStatus } from '../quorum/local/quorum-status.ts';
@@ -84,10 +85,9 @@ function decideVerdict(
   findings: Report['findings'],
 ): Verdict {
   if (getReadinessOverride(readiness) !== null) return 'degraded';
-  if (readiness.kind === 'unknown') return 'unknown';
+  if (readiness.kind === 'unknown' || quorumStatus.inQuorum.kind === 'unknown') return 'unknown';
   if (quorumStatus.inQuorum.kind === 'out') return 'broken';
   const hasProblem =
-    quorumStatus.inQuorum.kind === 'unknown' ||
     checks.some((check) => check.status === 'warn' || check.status === 'fail') ||
     findings.some((finding) => finding.severity !== 'info');
   return hasProblem ? 'degraded' : 'healthy';
@@ -105,6 +105,9 @@ function reportQuorum(evaluation: Evaluation, findings: readonly Finding[]): Rep
     votes,
     margin,
     ...(fault && { fault }),
+    ...(areWritesBlocked(evaluation.observation, evaluation.quorumStatus) && {
+      writesBlocked: true,
+    }),
     ...(findings.some(({ code }) => code === 'quorum-at-risk') && { atRisk: true }),
     ...((dataDiverged || isDataCompared(evaluation)) && { dataDiverged }),
     ...(meshPaths && { meshPaths }),

@@ -271,3 +271,9 @@
   do: Find out why `mntr` or a new session fails on the named members, or add `--accept-risk data-diverged`.
   gone: []
   after: 0.4.0
+- what: Without the server's status, a Redis Cluster node that has lost half of the nodes fails `/healthz` again, as in 0.4.0.
+  wasWrong: A cluster that was down passed `/healthz` and raised no alert.
+  why: The sockets do not show whether the lost nodes were masters, so the verdict is `unknown`. The pod stays ready.
+  do: Use `--ask server`, which `deploy/examples/redis-cluster` now sets.
+  gone: []
+  after: 0.5.0

@@ -74,10 +74,14 @@ async function queryCluster(
   const status = deriveStatus(info, replies.nodes, replies.replication);
   const failure = failures.find((one) => one.status.state === 'unauthorized') ?? failures[0];
   if (failure !== undefined) return { ...status, ...describeFailure(failure) };
+  const shard = await queryShard(send, replies, readsDataFolder);
+  const rejection = await findWriteRejection(send, replies.replication, persistence);
   return {
     ...status,
-    ...(await queryShard(send, replies, readsDataFolder)),
-    warning: (await findWriteRejection(send, replies.replication, persistence)) ?? status.warning,
+    ...shard,
+    warning: rejection?.warning ?? status.warning,
+    // A master without hash slots receives no writes.
+    ...(rejection?.blocksWrites && shard.replication?.role === 'primary' && { blocksWrites: true }),
   };
 }
 
@@ -154,6 +158,7 @@ function deriveStatus(
     return createServerStatus('serving', {
       members,
       warning: slotProblem,
+      ...(slotProblem !== null && { blocksWrites: true }),
       stopRisk,
     });
   }

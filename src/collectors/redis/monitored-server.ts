@@ -23,9 +23,9 @@ export async function queryMonitoredServer(
   const replication = typeof info === 'string' ? parseReplication(info) : null;
   if (typeof info !== 'string' || replication === null)
     return convertUnexpectedReplyToStatus('INFO', info);
-  const warning = await findWriteRejection(send, info, persistence);
+  const rejection = await findWriteRejection(send, info, persistence);
   if (replication.role === 'primary' || replication.problem !== null || replicas === null)
-    return createServerStatus('serving', { replication, warning });
+    return createServerStatus('serving', { replication, ...rejection });
   const { working, candidates } = replicas;
   const isLastCandidate =
     working > 1 && candidates === 1 && readInfoField(info, 'slave_priority') !== '0';

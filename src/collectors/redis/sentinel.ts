@@ -69,7 +69,12 @@ export function createSentinelAdapter(): ServerStatusAdapter {
       );
       const replication = { ...(data.replication ?? describeUnreadReplication(data)), ...group };
       return {
-        status: { ...status, warning: data.warning ?? status.warning, replication },
+        status: {
+          ...status,
+          warning: data.warning ?? status.warning,
+          ...(data.blocksWrites && { blocksWrites: true }),
+          replication,
+        },
         srvr: null,
       };
     },

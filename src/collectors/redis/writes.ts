@@ -4,7 +4,7 @@
  */
 
 import { parseCount } from '../../model/numbers.ts';
-import type { Replication } from '../../model/server-status.ts';
+import type { Replication, ServerStatus } from '../../model/server-status.ts';
 import type { RedisCommandSender } from './adapter.ts';
 import { type RedisReply, readInfoField, readMapValue } from './resp.ts';
 
@@ -16,26 +16,34 @@ async function querySetting(send: RedisCommandSender, name: string): Promise<str
   return readMapValue(reply, name);
 }
 
+type WriteRejection = Pick<ServerStatus, 'warning' | 'blocksWrites'>;
+
 /** Explains why a master rejects writes, by the conditions of `processCommand`. Resolves to null if none applies. */
 export async function findWriteRejection(
   send: RedisCommandSender,
   replication: string,
   persistence: RedisReply | undefined,
-): Promise<string | null> {
+): Promise<WriteRejection | null> {
   if (readInfoField(replication, 'role') !== 'master') return null;
   if (hasSaveFailed(persistence)) {
     // PING gets the same error as a write, unless `stop-writes-on-bgsave-error` is off.
     const [pong] = await send([['PING']]);
     if (pong !== 'PONG')
-      return 'the master cannot save its data, which makes Redis reject writes with MISCONF';
+      return {
+        warning: 'the master cannot save its data, which makes Redis reject writes with MISCONF',
+        blocksWrites: true,
+      };
   }
-  const [memory] = await send([['INFO', 'memory']]);
-  if (isMemoryFull(memory))
-    return 'the master has reached maxmemory and may evict no key, so it rejects writes with OOM';
+  const fullMemory = await findFullMemory(send);
+  if (fullMemory?.blocksWrites) return fullMemory;
   const goodReplicas = countGoodReplicas(replication);
   return goodReplicas !== null && goodReplicas < ((await queryRequiredReplicas(send)) ?? 1)
-    ? 'the master has fewer replicas than min-replicas-to-write, so it rejects writes with NOREPLICAS'
-    : null;
+    ? {
+        warning:
+          'the master has fewer replicas than min-replicas-to-write, so it rejects writes with NOREPLICAS',
+        blocksWrites: true,
+      }
+    : fullMemory;
 }
 
 function hasSaveFailed(persistence: RedisReply | undefined): boolean {
@@ -44,15 +52,32 @@ function hasSaveFailed(persistence: RedisReply | undefined): boolean {
   );
 }
 
-function isMemoryFull(memory: RedisReply | undefined): boolean {
+async function findFullMemory(send: RedisCommandSender): Promise<WriteRejection | null> {
+  const [memory] = await send([['INFO', 'memory']]);
   const readBytes = (name: string): number => parseCount(readInfoField(memory, name)) ?? 0;
   const limitBytes = readBytes('maxmemory');
-  return (
-    limitBytes > 0 &&
-    readInfoField(memory, 'maxmemory_policy') === 'noeviction' &&
-    readBytes('used_memory') - readBytes('mem_not_counted_for_evict') >=
-      FULL_MEMORY_RATIO * limitBytes
-  );
+  const usedBytes = readBytes('used_memory') - readBytes('mem_not_counted_for_evict');
+  if (limitBytes === 0 || usedBytes < FULL_MEMORY_RATIO * limitBytes) return null;
+  if (await mayEvictKeys(send, readInfoField(memory, 'maxmemory_policy') ?? '')) return null;
+  return {
+    warning: 'the master has reached maxmemory and may evict no key, so it rejects writes with OOM',
+    blocksWrites: usedBytes >= limitBytes || (await mayHaveRejectedWrites(send)),
+  };
+}
+
+/** A `volatile-*` policy evicts only keys with an expiry. A cache that can evict is full by design. */
+async function mayEvictKeys(send: RedisCommandSender, policy: string): Promise<boolean> {
+  if (policy === 'noeviction') return false;
+  const [keyspace] = await send([['INFO', 'keyspace']]);
+  if (typeof keyspace !== 'string' || !keyspace.includes('# Keyspace')) return true;
+  return (policy.startsWith('volatile-') ? /\bexpires=[1-9]/ : /\bkeys=[1-9]/).test(keyspace);
+}
+
+/** The last percent of a large server can last for days. Redis counts its errors since 6.2. */
+async function mayHaveRejectedWrites(send: RedisCommandSender): Promise<boolean> {
+  const [errors] = await send([['INFO', 'errorstats']]);
+  if (typeof errors !== 'string' || !errors.includes('# Errorstats')) return true;
+  return errors.includes('errorstat_OOM:');
 }
 
 /** Returns null unless `min-replicas-to-write` is in effect. */

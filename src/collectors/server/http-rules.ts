@@ -74,6 +74,7 @@ export function deriveStatusFromHttpResponses(
   const activeVoters = readActiveVoters(query, responses);
   return createServerStatus(state, {
     warning: rules.find((rule) => rule.warning !== undefined)?.warning ?? null,
+    ...(rules.some((rule) => rule.blocksWrites) && { blocksWrites: true }),
     stopRisk: rules.find((rule) => rule.stopRisk !== undefined)?.stopRisk ?? null,
     ...describeUnreadStopRisk(query, responses, budget),
     ...(redundancy !== undefined && { redundancy }),

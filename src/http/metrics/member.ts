@@ -66,6 +66,11 @@ export const memberMetrics: readonly MetricDefinition[] = [
     ({ report }) => report.inQuorum,
   ),
   defineGauge(
+    'quorum_probe_writes_blocked',
+    'Whether the server shows that the writes of the ensemble or of a shard fail despite a quorum, as with a full database. Always 0 without --ask server.',
+    ({ report }) => report.quorum.writesBlocked === true,
+  ),
+  defineGauge(
     'quorum_probe_bootstrap',
     'Whether the member is reported ready without a stable quorum, so that the pods of its peers can start.',
     ({ report }) => report.bootstrap,

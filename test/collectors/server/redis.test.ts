@@ -252,6 +252,27 @@ for (const [state, replies, code] of [
   ['is full', { 'INFO memory': `${FULL}noeviction\r\n` }, 'OOM'],
   ['evicts keys', { 'INFO memory': `${FULL}allkeys-lru\r\n` }, undefined],
   [
+    'has no key with an expiry',
+    {
+      'INFO memory': `${FULL}volatile-lru\r\n`,
+      'INFO keyspace': '# Keyspace\r\ndb0:keys=9,expires=0,avg_ttl=0\r\n',
+    },
+    'OOM',
+  ],
+  [
+    'evicts keys with an expiry',
+    {
+      'INFO memory': `${FULL}volatile-lru\r\n`,
+      'INFO keyspace': '# Keyspace\r\ndb0:keys=9,expires=0\r\ndb1:keys=9,expires=4\r\n',
+    },
+    undefined,
+  ],
+  [
+    'has evicted every key',
+    { 'INFO memory': `${FULL}allkeys-lru\r\n`, 'INFO keyspace': '# Keyspace\r\n' },
+    'OOM',
+  ],
+  [
     'lacks replicas',
     { 'INFO replication': 'role:master\r\nmin_slaves_good_slaves:0\r\n' },
     'NOREPLICAS',
@@ -260,6 +281,20 @@ for (const [state, replies, code] of [
   test(`a master that ${state} serves with the warning ${code ?? 'none'}`, async (t) => {
     const status = await queryMaster(t, replies);
     assert.deepEqual([status.state, status.warning?.split(' ').at(-1)], ['serving', code]);
+    assert.equal(status.blocksWrites === true, code !== undefined);
     assert.notEqual(status.replication?.isPersistent, true);
   });
 }
+
+test('a master just below maxmemory blocks writes only if it has rejected one', async (t) => {
+  for (const [errors, expected] of [
+    ['', undefined],
+    ['errorstat_OOM:count=3\r\n', true],
+  ]) {
+    const status = await queryMaster(t, {
+      'INFO memory': 'used_memory:995\r\nmaxmemory:1000\r\nmaxmemory_policy:noeviction\r\n',
+      'INFO errorstats': `# Errorstats\r\n${errors}`,
+    });
+    assert.equal(status.blocksWrites, expected);
+  }
+});

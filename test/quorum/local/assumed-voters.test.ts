@@ -32,14 +32,14 @@ test('a node that does not know the voters states no tolerance', () => {
   assert.match(ensemble.summary, /^6 of 6 members are connected; the voters are unknown/);
 });
 
-test('a ready node stays ready if the lost members may all be replicas', () => {
+test('a ready node stays ready, but not healthy, if the lost members may all be replicas', () => {
   assert.ok(
     watchNode(5, 2, 5)
       .slice(19)
       .every(({ ready }) => ready),
   );
   const { inQuorum, verdict, ensemble } = watchNode(5, 2).at(-1) ?? assert.fail();
-  assert.deepEqual([inQuorum, verdict, ensemble.verdict], [null, 'degraded', 'unknown']);
+  assert.deepEqual([inQuorum, verdict, ensemble.verdict], [null, 'unknown', 'unknown']);
 });
 
 test('a node is unready if too few nodes remain for three shards, or has never reached most members', () => {

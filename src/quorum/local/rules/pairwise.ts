@@ -10,10 +10,11 @@ import { areVotersAssumed, MIN_SHARDS } from '../assumed-voters.ts';
 import { countVotesAndCheckQuorum, recheckQuorumWithVoteCount } from '../count-votes.ts';
 import {
   createUnknownMembership,
+  IN_QUORUM,
   OUT_OF_QUORUM,
   type RoleAndQuorumMembership,
 } from '../in-quorum.ts';
-import { listReportedLeaderAddresses } from '../server-faults.ts';
+import { getFreshServerStatus, listReportedLeaderAddresses } from '../server-faults.ts';
 
 /**
  * Decides whether the local member is in a quorum in a system where every voter connects to every
@@ -42,7 +43,11 @@ export function evaluateAllToAllQuorum(
       role: 'member',
       basis: 'member',
       ...result,
-      inQuorum: createUnknownMembership('assumed-voters'),
+      // A server may report its state although it withholds its list of voters.
+      inQuorum:
+        getFreshServerStatus(input.observation)?.status.state === 'serving'
+          ? IN_QUORUM
+          : createUnknownMembership('assumed-voters'),
     };
   const leader = result.inQuorum.kind === 'in' ? findStalledLeaderConnection(input) : undefined;
   return leader === undefined
