@@ -121,6 +121,20 @@ test('a member that serves stays ready, and gets a warning', () => {
   assert.equal(getCheckStatus(report, 'election-port'), 'warn');
 });
 
+test('a follower without election connections gets the warning only if its leader has a listed address', () => {
+  const scanFollower = (leader: string): Report =>
+    scanOnce(
+      [...bindElectionPort(POD), row(`[${POD_IPV6}]:40000`, `[${leader}]:2888`)],
+      OVER_IPV6,
+      DUAL_STACK,
+    );
+  const report = scanFollower('fd00::2');
+  assert.deepEqual([report.ready, report.verdict], [true, 'degraded']);
+  assert.equal(getFinding(report, CODE).certainty, 'confirmed');
+  assert.equal(getCheckStatus(report, 'election-port'), 'warn');
+  assertNotNamed(scanFollower('fd00:7::2'));
+});
+
 test('clients of a shared port do not hide that the peers cannot connect', () => {
   const rows = [listens(`${POD}:26379`), row(`${POD}:26379`, '10.96.9.9:40000')];
   const table = buildTable(rows, 4096, redisSentinel);

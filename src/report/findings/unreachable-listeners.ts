@@ -84,7 +84,10 @@ function weighMemberList(
   if (isUsedOnAnotherNetwork(evaluation, spec, listener)) return 'not-dialed';
   if (hasDialedListedPeer(evaluation, spec)) return 'dialed';
   const isInQuorum = quorumStatus.inQuorum.kind === 'in';
-  if (isInQuorum && sockets.links.some(isLinkEstablished)) return 'not-dialed';
+  const hasUnlistedPeer = sockets.links.some(
+    (link) => isLinkEstablished(link) && !isListed(evaluation, link),
+  );
+  if (isInQuorum && hasUnlistedPeer) return 'not-dialed';
   // A system without a majority rule serves even if no member has reached another one.
   if (!shareAddressFamily(listBoundAddresses(listener), dialed)) return 'dialed';
   const hasWorked = isInQuorum || (!isOneShotScan(history) && history.everLinked);
