@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { detectKernel } from '../../src/model/socket.ts';
-import { scanOnce } from './scans.ts';
+import { listCodes, scanOnce } from './scans.ts';
 import { LEARNER } from './zookeeper-rows.ts';
 
 test('gVisor is detected by its name or its fixed build date', () => {
@@ -23,4 +23,9 @@ test('the queues check is unknown if the kernel reports no queues', () => {
   assert.deepEqual([report.role, report.ready], ['learner', true]);
   const onLinux = scanOnce(LEARNER).checks.find(({ name }) => name === 'queues');
   assert.equal(onLinux?.status, 'pass');
+});
+
+test('keepalive is not reported as off if the kernel reports no timers', () => {
+  assert.ok(listCodes(scanOnce(LEARNER)).includes('keepalive-off'));
+  assert.ok(!listCodes(scanOnce(LEARNER, {}, { kernel: 'gvisor' })).includes('keepalive-off'));
 });

@@ -338,6 +338,8 @@ function detectIdleElectionLinks(evaluation: Evaluation): FindingWithoutSeverity
 function detectKeepaliveOff(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { ports, title, advice } = evaluation.settings.profile;
   if (evaluation.sockets.mesh.kind !== 'none' || advice.keepalive === null) return null;
+  // gVisor prints 0 for every timer, also if keepalive is on (pkg/sentry/fsimpl/proc/task_net.go).
+  if (evaluation.observation.kernel === 'gvisor') return null;
   const roles = ports
     .filter((spec) => spec.mayBeIdleCut && isPeerPort(spec))
     .map(({ role }) => role);
