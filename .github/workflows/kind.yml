@@ -18,6 +18,9 @@ jobs:
         with:
           persist-credentials: false
       - uses: helm/kind-action@ef37e7f390d99f746eb8b610417061a60e82a6cc # v1.14.0
+        with:
+          version: v0.32.0
+          kubectl_version: v1.36.1
       - name: Build the image and load it into the cluster
         run: |
           docker build -t registry.example.com/quorum-probe:test .
@@ -102,5 +105,10 @@ jobs:
           node-version: 24
           package-manager-cache: false
       - run: npm ci
-      # The runner has kind, docker and kubectl.
+      # These versions belong to the node image in test/cluster/kind/up.
+      - uses: helm/kind-action@ef37e7f390d99f746eb8b610417061a60e82a6cc # v1.14.0
+        with:
+          version: v0.32.0
+          kubectl_version: v1.36.1
+          install_only: true
       - run: npm run test:cluster -- --quick --provider=kind

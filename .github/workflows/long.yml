@@ -51,6 +51,12 @@ jobs:
           node-version: 24
           package-manager-cache: false
       - run: npm ci
+      # These versions belong to the node image in test/cluster/kind/up.
+      - uses: helm/kind-action@ef37e7f390d99f746eb8b610417061a60e82a6cc # v1.14.0
+        with:
+          version: v0.32.0
+          kubectl_version: v1.36.1
+          install_only: true
       - run: npm run test:cluster -- --provider=kind --shard=${{ matrix.shard }}
   # These files need the test node, and so cgroup v1, which GitHub's runners lack. Register a runner on the host that
   # test/cluster/README.md describes. Without one, the job fails after a day in the queue.
