@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict';
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, exec, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { STATES } from '../http/page/states.ts';
 import { buildProgram } from '../support/built-program.ts';
 import { SKIP_WITHOUT_UNSHARE, UNSHARE_ARGS } from '../support/isolated-network.ts';
 import { buildTestProgramArguments } from '../support/programs.ts';
+import { skipWithout } from '../support/tools.ts';
 import { pickRandomPorts } from './network.ts';
 
 function resolvePath(relative: string): string {
@@ -91,6 +93,30 @@ test('the healthy ensemble answers that a stop is safe', async () => {
   );
   assert.equal(code, 0, output);
   assert.match(answer, /"safe": ?true/);
+});
+
+test('the printed curl commands show the sockets and the readiness', {
+  skip: skipWithout('curl'),
+}, async () => {
+  let answers: readonly string[] = [];
+  async function runCommands({ stdin }: ChildProcess, printed: string): Promise<void> {
+    const env = { ...process.env, no_proxy: '*' };
+    const commands = printed.match(/^ +curl .*/gm) ?? [];
+    answers = await Promise.all(
+      commands.map((command) =>
+        promisify(exec)(command, { env }).then(({ stdout }) => stdout, String),
+      ),
+    );
+    stdin?.write('q');
+  }
+  const { code, output } = await runDemo(
+    ['--scenario=healthy', `--program=${buildProgram().path}`],
+    { actions: [[/READY/, runCommands]] },
+  );
+  assert.equal(code, 0, output);
+  const [sockets = '', readiness = ''] = answers;
+  assert.match(sockets, /^quorum_probe_sockets.*"quorum",state="established"} 1$/m);
+  assert.equal(readiness.trim(), 'ok');
 });
 
 test('the demo fails if the probe stays ready without a leader', async () => {

@@ -33,6 +33,10 @@ export function printIntroduction({ members }: StandIn): void {
 export function printInstructions(url: string, memberName: string): void {
   printLines([
     `Open ${applyStyle(url, FORMAT, 'bold')} to see the status page of ${memberName}.`,
+    'To read its socket counts and its readiness, run these commands in a second terminal:',
+    `  curl -s ${url}metrics | grep -E '^quorum_probe_sockets.*(listen|established)'`,
+    `  curl -s ${url}readyz`,
+    '',
     `Keys: ${SCENARIOS.map(({ name }, i) => `[${i + 1}] ${name}`).join('  ')}  [a] play all  [q] quit`,
   ]);
 }
