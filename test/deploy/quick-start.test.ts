@@ -60,13 +60,47 @@ test("the guide's pasted YAML turns a plain StatefulSet into a valid gated one",
   }
 });
 
-test("promtool accepts the main README's alerting rule", { skip: skipWithout('promtool') }, (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-readme-'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  const file = join(folder, 'rules.yaml');
-  writeFileSync(file, readCodeBlocks('README.md', 'Alert on it', 'yaml').join('\n'));
-  assert.match(run(toolPath('promtool'), ['check', 'rules', file]), /SUCCESS: 1 rules found/);
-});
+const TARGET = { job: 'quorum-probe', pod: 'zookeeper-0' };
+const MEMBER_ALERT = {
+  exp_labels: TARGET,
+  exp_annotations: { summary: 'No sidecar confirms that zookeeper-0 is in a working quorum.' },
+};
+const ABSENCE_ALERT = {
+  exp_labels: { job: TARGET.job },
+  exp_annotations: { summary: 'No sidecar confirms that any member is in a working quorum.' },
+};
+
+for (const [behavior, inQuorum, up, alerts] of [
+  ['is silent for a healthy member', '1 1 1 1', '1 1 1 1', []],
+  ['is silent during an election', '1 1 0 0', '1 1 1 1', []],
+  ['fires without a quorum', '1 0 0 0', '1 1 1 1', [MEMBER_ALERT]],
+  ['fires if the state is unknown', '1 NaN NaN NaN', '1 1 1 1', [MEMBER_ALERT]],
+  ['fires if a sidecar does not respond', '1 stale', '1 0 0 0', [MEMBER_ALERT]],
+  ['keeps firing if the sidecar fails in an outage', '0 0 0 stale', '1 1 1 0', [MEMBER_ALERT]],
+  ['fires if all sidecars vanish', '1 stale', '1 stale', [ABSENCE_ALERT]],
+] as const) {
+  test(`the main README's alerting rule ${behavior}`, { skip: skipWithout('promtool') }, (t) => {
+    const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-readme-'));
+    t.after(() => rmSync(folder, { recursive: true }));
+    const labels = `{job="${TARGET.job}",pod="${TARGET.pod}"}`;
+    const scenario = {
+      interval: '30s',
+      input_series: [
+        { series: `quorum_probe_in_quorum${labels}`, values: inQuorum },
+        { series: `up${labels}`, values: up },
+      ],
+      alert_rule_test: [
+        { eval_time: '90s', alertname: 'ZooKeeperMemberOutOfQuorum', exp_alerts: alerts },
+      ],
+    };
+    const suite = { rule_files: ['rules.yaml'], evaluation_interval: '30s', tests: [scenario] };
+    const rules = readCodeBlocks('README.md', 'Alert on it', 'yaml').join('\n');
+    writeFileSync(join(folder, 'rules.yaml'), rules);
+    writeFileSync(join(folder, 'test.yaml'), JSON.stringify(suite));
+    const output = run(toolPath('promtool'), ['test', 'rules', 'test.yaml'], { cwd: folder });
+    assert.match(output, /SUCCESS/);
+  });
+}
 
 test("the guide's recipe for Argo CD and Flux renders a sidecar that monitors", {
   skip: skipWithout('helm'),

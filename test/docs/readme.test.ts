@@ -5,11 +5,12 @@ import * as z from 'zod';
 import { readPage } from '../../deploy/generate/docs/blocks.ts';
 import type { Report } from '../../src/model/report.ts';
 import {
-  readCodeBlocks,
-  readCommandBlocks,
   readCurlExamples,
-  readPastedStatefulSet,
+  readInstallCommands,
+  readPortForwardCommand,
+  readRemovalCommands,
 } from '../cluster/harness/manual.ts';
+import { readAnchors } from '../deploy/runbook.ts';
 import { createFakeView } from '../http/sample-report.ts';
 import { serve } from '../http/test-server.ts';
 import { capturedReports } from '../report/captured-ensemble.ts';
@@ -61,7 +62,7 @@ test("the README's curl commands print what it shows", async (t) => {
 });
 
 test("the metric in the README's alert is 0 only without a quorum", async (t) => {
-  const [, metric] = /^ +expr: (\w+) == 0$/m.exec(readPage('README.md')) ?? [];
+  const [, metric] = /^ +expr: (\w+) != 1 /m.exec(readPage('README.md')) ?? [];
   for (const [moment, value] of [
     ['healthy', 1],
     ['two-down-12', 0],
@@ -71,20 +72,40 @@ test("the metric in the README's alert is 0 only without a quorum", async (t) =>
   }
 });
 
-test('the story on a real cluster finds the commands that install and uninstall the sidecar', () => {
-  const blocks = readCommandBlocks('README.md', 'Install the sidecar');
-  for (const marker of ['--image', '--remove']) {
-    const lines = blocks.find((block) => block.some((line) => line.includes(marker))) ?? [];
+test('the cluster tests find the commands that install, reach and remove the sidecar', () => {
+  for (const [lines, expected] of [
+    [readInstallCommands(), /inject statefulset\.yaml .*--image /],
+    [readRemovalCommands(), /inject --remove /],
+  ] as const) {
     const commands = lines.map((line) => /quorum-probe (\w+)/.exec(line)?.[1]);
-    assert.deepEqual(commands, ['inject', 'rollout'], marker);
+    assert.deepEqual(commands, ['inject', 'rollout']);
+    assert.match(lines.join('\n'), expected);
   }
+  assert.equal(readPortForwardCommand(), 'kubectl port-forward zookeeper-0 4888');
 });
 
-test("the README's container with the readiness probe is an excerpt of the guide's YAML", () => {
-  const listLines = (yaml: string): string[] =>
-    yaml.split('\n').map((line) => line.replace(/ #.*/, '').trim());
-  const [container = ''] = readCodeBlocks('README.md', 'Use it as a readiness probe', 'yaml');
-  assert.match(container, /^ {2}readinessProbe: /m);
-  const complete = listLines(readPastedStatefulSet());
-  for (const line of listLines(container)) assert.ok(complete.includes(line), line);
+test('the sidecar serves every metric that the README names', async (t) => {
+  const { get } = await serve(t, createFakeView(await loadFirstPod('healthy')));
+  const { body } = await get('/metrics');
+  const names = readPage('README.md').match(/\bquorum_probe_\w+/g);
+  assert.ok(names !== null);
+  for (const name of names) assert.ok(body.includes(`# TYPE ${name} `), name);
+});
+
+test("the README's released anchors resolve", () => {
+  const anchors = readAnchors('../README.md');
+  const released = [
+    'what-it-reads',
+    'install-the-sidecar',
+    'use-it-as-a-readiness-probe',
+    'read-the-metrics-and-the-health',
+    'alert-on-it',
+    'remove-the-sidecar',
+    'what-it-detects',
+    'diagnose-a-cluster',
+    'accuracy-and-cost',
+    'main-limits',
+    'documentation',
+  ];
+  for (const anchor of released) assert.ok(anchors.includes(anchor), anchor);
 });

@@ -40,6 +40,27 @@ export function readCurlExamples(): Example[] {
     });
 }
 
+/** Returns the README's command that forwards the sidecar's port. */
+export function readPortForwardCommand(): string {
+  const [command] = readCommandBlocks('README.md', 'Use it as a readiness probe').flat();
+  assert.ok(command !== undefined, 'the README has no port-forward command');
+  return command;
+}
+
+/** Returns the README's commands that add the sidecar to a running StatefulSet. */
+export function readInstallCommands(): string[] {
+  return readCommandBlocks('README.md', 'Add the sidecar to a running StatefulSet').flat();
+}
+
+/** Returns the guide's commands that remove the sidecar, without the later step that restores the update strategy. */
+export function readRemovalCommands(): string[] {
+  const [commands = []] = readCommandBlocks(
+    'deploy/README.md',
+    'Remove from plain files or kustomize',
+  );
+  return commands;
+}
+
 /** Returns the YAML that the guide tells the reader to paste, as a patch for a StatefulSet. */
 export function readPastedStatefulSet(): string {
   const [fields] = readCodeBlocks('deploy/RECIPES.md', 'Add the sidecar with pasted YAML', 'yaml');

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import * as z from 'zod';
 import { eventually } from '../../support/eventually.ts';
-import { readCommandBlocks, readCurlExamples } from './manual.ts';
+import { readCurlExamples, readPortForwardCommand } from './manual.ts';
 import { openShell } from './shell.ts';
 
 /** The counts can be five seconds old, and can include the sidecar's own status request. */
@@ -17,7 +17,7 @@ function normalizeOutput(output: string): unknown {
 /** Runs the README's port-forward and `curl` commands for a follower, and compares their output. */
 export async function expectReadmeOutput(namespace: string, follower: string): Promise<void> {
   const shell = await openShell(namespace);
-  const [[line = ''] = []] = readCommandBlocks('README.md', 'Read the metrics and the health');
+  const line = readPortForwardCommand();
   // With `:4888`, kubectl chooses a free local port.
   const forward = shell.start(`exec ${line.replace('zookeeper-0 4888', `${follower} :4888`)}`);
   try {

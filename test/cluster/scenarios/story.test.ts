@@ -1,4 +1,4 @@
-// The outage with which the project began, from the README's install to its uninstall, under a ledger of writes.
+// The outage with which the project began, from the README's install to the guide's uninstall, under a ledger of writes.
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ import { startFaultInjector } from '../harness/fault-injector.ts';
 import { IMAGES } from '../harness/images.ts';
 import { startApi } from '../harness/kubernetes.ts';
 import { type Ledger, startLedger } from '../harness/ledger.ts';
-import { readCommandBlocks } from '../harness/manual.ts';
+import { readCommandBlocks, readInstallCommands, readRemovalCommands } from '../harness/manual.ts';
 import { MESH } from '../harness/mesh.ts';
 import { makeNamespace } from '../harness/namespace.ts';
 import { apply, renderExample } from '../harness/overlay.ts';
@@ -106,13 +106,8 @@ async function expectHealthy(story: Story): Promise<void> {
   });
 }
 
-/** Runs the README's lines that call quorum-probe, and answers the confirmation of `rollout`. */
-async function runReadmeBlock({ shell }: Story, marker: string): Promise<void> {
-  const block = readCommandBlocks('README.md', 'Install the sidecar').find((lines) =>
-    lines.some((line) => line.includes(marker)),
-  );
-  const lines = (block ?? []).filter((line) => /(?:^|\| )quorum-probe /.test(line));
-  assert.ok(lines.length > 0, `the README has no command with "${marker}"`);
+/** Runs commands from the manual, confirms the plan of `rollout`, and checks that it replaced every pod. */
+async function runPrintedCommands({ shell }: Story, lines: readonly string[]): Promise<void> {
   let printed = '';
   for (const line of lines) {
     // The README tells the reader to use their own image.
@@ -138,7 +133,7 @@ async function shortenElections({ shell }: Story): Promise<void> {
 }
 
 async function install(story: Story): Promise<void> {
-  await runReadmeBlock(story, '--image');
+  await runPrintedCommands(story, readInstallCommands());
   await waitForReports(
     story,
     'every sidecar is ready and reaches its peers',
@@ -234,7 +229,7 @@ async function deliverToLoopback(story: Story): Promise<void> {
 }
 
 async function uninstall(story: Story): Promise<void> {
-  await runReadmeBlock(story, '--remove');
+  await runPrintedCommands(story, readRemovalCommands());
   for (const name of PODS) {
     const containers = listContainerStatuses(await getPod(story.namespace, name));
     assert.deepEqual(containers.map((one) => one.name).sort(), [
