@@ -27,6 +27,15 @@ inhibit_rules:
       - ensemble
       - statefulset
   - source_matchers:
+      - alertname="QuorumWritesFailing"
+    target_matchers:
+      - alertname=~"QuorumLost|QuorumNoLeader|QuorumMarginZero|QuorumMembersMissing|QuorumAtRisk|QuorumPartialPartition|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady|QuorumProbeDown|QuorumProbeRemoved"
+    equal:
+      - cluster
+      - namespace
+      - ensemble
+      - statefulset
+  - source_matchers:
       - alertname="QuorumNoLeader"
     target_matchers:
       - alertname=~"QuorumMarginZero|QuorumMembersMissing|QuorumAtRisk|QuorumPartialPartition|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady"

@@ -123,6 +123,8 @@ tests:
         values: '0x20 1x60'
     alert_rule_test:
       - eval_time: 20m
+        alertname: QuorumWritesFailing
+      - eval_time: 20m
         alertname: QuorumSplitBrainRisk
       - eval_time: 20m
         alertname: QuorumCommitsStalled
@@ -245,6 +247,8 @@ tests:
       - series: 'quorum_probe_quorum_margin{namespace="data",ensemble="zk",pod="zk-0"}'
         values: 'NaN+0x29 _x5 NaN+0x44'
     alert_rule_test:
+      - eval_time: 20m
+        alertname: QuorumWritesFailing
       - eval_time: 3m30s
         alertname: QuorumLost
       - eval_time: 4m15s
@@ -735,7 +739,7 @@ tests:
               summary: data/zk has no leader.
       - eval_time: 4m
         alertname: QuorumMemberOut
-      - eval_time: 9m
+      - eval_time: 9m15s
         alertname: QuorumLost
       - eval_time: 9m
         alertname: QuorumNoLeader
@@ -870,13 +874,13 @@ tests:
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
               summary: data/zookeeper has no quorum.
 
-  - name: A partitioned leader has not stepped down.
+  - name: Two leaders are each in a quorum.
     interval: 15s
     input_series:
       - series: 'up{namespace="data",ensemble="zk",pod="zk-0",job="quorum-probe"}'
         values: '1x80'
       - series: 'quorum_probe_in_quorum{namespace="data",ensemble="zk",pod="zk-0"}'
-        values: '0x80'
+        values: '1x8 0x72'
       - series: 'quorum_probe_member_role{namespace="data",ensemble="zk",pod="zk-0",role="leader"}'
         values: '1x8 0x72'
       - series: 'quorum_probe_member_role{namespace="data",ensemble="zk",pod="zk-0",role="learner"}'
@@ -1513,7 +1517,7 @@ tests:
               description: "None of the 3 desired pods of data/zk is ready, and Prometheus reaches none of its sidecars. Check whether the pods can be created, scheduled and started."
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
               summary: data/zk has no quorum.
-      - eval_time: 80m
+      - eval_time: 81m30s
         alertname: QuorumLost
 
   - name: A healthy ensemble of two StatefulSets disappears, and pages once neither has a ready pod.
@@ -2464,3 +2468,40 @@ tests:
               summary: The probe in a pod of job quorum-probe drops log lines.
               description: The probe in a pod of job quorum-probe dropped 5 log lines in 15 minutes because nothing reads its standard output or the disk is full.
               runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobelogdropped
+
+  - name: A full database pages although the ensemble has a quorum.
+    interval: 1m
+    input_series:
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="etcd",pod="etcd-0"}'
+        values: '1x8'
+      - series: 'quorum_probe_writes_blocked{namespace="data",ensemble="etcd",pod="etcd-0"}'
+        values: '0 1x3 0x3'
+      - series: 'quorum_probe_finding{namespace="data",ensemble="etcd",pod="etcd-0",code="server-rejects-work",severity="warning"}'
+        values: '0 1x3 0x3'
+    alert_rule_test:
+      - eval_time: 1m45s
+        alertname: QuorumWritesFailing
+      - eval_time: 2m
+        alertname: QuorumWritesFailing
+        exp_alerts:
+          - exp_labels:
+              namespace: data
+              ensemble: etcd
+              severity: critical
+            exp_annotations:
+              description: "data/etcd has been unable to commit writes, either continuously or repeatedly. Members that reported blocked writes: etcd-0. Recent findings: etcd-0 server-rejects-work."
+              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumwritesfailing
+              summary: Writes to data/etcd are failing.
+      - eval_time: 6m
+        alertname: QuorumWritesFailing
+        exp_alerts:
+          - exp_labels:
+              namespace: data
+              ensemble: etcd
+              severity: critical
+            exp_annotations:
+              description: "data/etcd has been unable to commit writes, either continuously or repeatedly. Members that reported blocked writes: etcd-0. Recent findings: etcd-0 server-rejects-work."
+              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumwritesfailing
+              summary: Writes to data/etcd are failing.
+      - eval_time: 6m30s
+        alertname: QuorumWritesFailing

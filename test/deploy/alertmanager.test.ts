@@ -45,6 +45,20 @@ const SCENARIOS = {
     sent: 'QuorumMarginZero',
   },
   'two-killed': { fires: ['QuorumLost', 'QuorumNoLeader'], sent: 'QuorumLost' },
+  'database-full': {
+    fires: ['QuorumWritesFailing', 'QuorumServerRejectsWork zk-0'],
+    sent: 'QuorumWritesFailing',
+  },
+  'pauses-grow-longer': {
+    fires: [
+      'QuorumWritesFailing',
+      'QuorumLost',
+      'QuorumNoLeader',
+      'QuorumCommitsStalled zk-0',
+      'QuorumLeaderFlapping',
+    ],
+    sent: 'QuorumWritesFailing',
+  },
   'cut-off': {
     fires: [
       'QuorumStalledLink zk-2',

@@ -251,7 +251,13 @@ test('alerts, recording rules and dashboards show the same with the keep-list as
     await t.test(`${query.at} shows the same: ${query.expr}`, async () => {
       let shown = 0;
       for (const ensemble of Object.keys(ENSEMBLES)) {
-        const variables = { namespace: 'data', ensemble, __rate_interval: '5s' };
+        const variables = {
+          namespace: 'data',
+          ensemble,
+          __rate_interval: '5s',
+          __range: '1h',
+          __range_s: '3600',
+        };
         const [whole = [], kept = []] = await Promise.all(
           SCRAPES.map((cluster) => {
             const expression = expandVariables(query, { ...variables, cluster });

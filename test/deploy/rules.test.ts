@@ -151,6 +151,7 @@ test('only ensemble-wide failures and risks have critical severity', () => {
     alerts.filter(({ labels }) => labels.severity === 'critical').map(({ alert }) => alert),
     [
       'QuorumLost',
+      'QuorumWritesFailing',
       'QuorumNoLeader',
       'QuorumTwoLeaders',
       'QuorumSplitBrainRisk',

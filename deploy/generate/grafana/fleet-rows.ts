@@ -1,3 +1,4 @@
+import { buildAvailabilityQuery } from './availability.ts';
 import { buildChart, buildStat, buildTable, type Column } from './panels.ts';
 import type { Panels } from './rows.ts';
 import type { QueryScope } from './scope.ts';
@@ -35,7 +36,7 @@ function buildStats({ selectRecorded, records, selectTarget, settings }: QuerySc
     buildCount(
       'Without a quorum',
       'Ensembles in which no scraped member is in a quorum, or whose pods are all down.',
-      `count(${selectRecorded(inQuorumMax)} == 0 or ${selectRecorded(records.lostReplicas)}) or ${zero}`,
+      `count(${selectRecorded(records.hasQuorum)} == 0) or ${zero}`,
     ),
     buildCount(
       'Without a leader',
@@ -60,7 +61,8 @@ function buildStats({ selectRecorded, records, selectTarget, settings }: QuerySc
   ];
 }
 
-function buildTables({ selectRecorded, records, settings }: QueryScope): Panels {
+function buildTables(scope: QueryScope): Panels {
+  const { selectRecorded, records, settings } = scope;
   const { by, runbookUrl } = settings;
   const each = (metric: string): { expr: string; legend: string } => ({
     expr: `max by (${by.join(', ')}) (${metric})`,
@@ -72,7 +74,8 @@ function buildTables({ selectRecorded, records, settings }: QueryScope): Panels 
     buildTable(
       {
         title: 'Each ensemble',
-        description: 'The current state of each ensemble. Click a name to open its dashboard.',
+        description:
+          'The current state of each ensemble, and the share of the selected period in which it is known to have accepted writes. Click a name to open its dashboard.',
         columns: 14,
         queries: [
           each(
@@ -82,6 +85,7 @@ function buildTables({ selectRecorded, records, settings }: QueryScope): Panels 
           each(selectRecorded(records.marginMax)),
           each(selectRecorded(records.readySum)),
           each(selectRecorded(records.up)),
+          each(buildAvailabilityQuery(scope)),
         ],
       },
       [
@@ -91,6 +95,7 @@ function buildTables({ selectRecorded, records, settings }: QueryScope): Panels 
         { field: 'Value #C', heading: 'Margin' },
         { field: 'Value #D', heading: 'Ready' },
         { field: 'Value #E', heading: 'Probes' },
+        { field: 'Value #F', heading: 'Availability', unit: 'percentunit' },
       ],
     ),
     buildTable(

@@ -125,6 +125,7 @@ export interface Column {
    */
   readonly field: string;
   readonly heading: string;
+  readonly unit?: string;
   /**
    * The cell's link. Grafana replaces `${__data.fields.Heading}` with that cell of the same row.
    */
@@ -154,11 +155,12 @@ export function buildTable(spec: PanelSpec, columns: readonly Column[]): TableBu
       ),
     panel,
   );
-  return columns.reduce((all, { heading, link, states }) => {
+  return columns.reduce((all, { heading, link, states, unit }) => {
     const properties = [
       ...(link === undefined
         ? []
         : [{ id: 'links', value: [{ ...link, targetBlank: !link.url.startsWith('/') }] }]),
+      ...(unit === undefined ? [] : [{ id: 'unit', value: unit }]),
       ...(states === undefined ? [] : [{ id: 'mappings', value: buildMappings(states) }]),
     ];
     return properties.length === 0 ? all : all.overrideByName(heading, properties);

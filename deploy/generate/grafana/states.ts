@@ -31,3 +31,9 @@ export const LINKED: readonly State[] = [
   { value: 0, text: 'no link', color: 'red' },
   { value: 1, text: 'linked', color: 'green' },
 ];
+
+/** Whether an ensemble can commit writes. */
+export const WRITABLE: readonly State[] = [
+  { value: 0, text: 'failing', color: 'red' },
+  { value: 1, text: 'available', color: 'green' },
+];

@@ -1,12 +1,18 @@
 import { buildSidecarUpQuery } from '../prometheus/sidecar-up.ts';
+import { buildAvailabilityQuery } from './availability.ts';
 import { buildStat, buildTable, buildTimeline } from './panels.ts';
 import type { Panels } from './rows.ts';
 import type { QueryScope } from './scope.ts';
-import { READY, ROLES } from './states.ts';
+import { READY, ROLES, WRITABLE } from './states.ts';
 
 /** Builds the row that summarizes an ensemble: vote counts, roles, readiness and findings. */
 export function buildSummaryRow(scope: QueryScope): Panels {
-  return [...buildStats(scope), ...buildTimelines(scope), ...buildTables(scope)];
+  return [
+    ...buildStats(scope),
+    ...buildAvailabilityPanels(scope),
+    ...buildTimelines(scope),
+    ...buildTables(scope),
+  ];
 }
 
 function buildStats({ selectRecorded, records }: QueryScope): Panels {
@@ -67,6 +73,34 @@ function buildStats({ selectRecorded, records }: QueryScope): Panels {
       },
       { from: 1 },
     ),
+  ];
+}
+
+function buildAvailabilityPanels(scope: QueryScope): Panels {
+  const rows = 4;
+  return [
+    buildStat(
+      {
+        title: 'Availability',
+        description:
+          'The share of the selected period in which the ensemble could commit writes. Time without evidence does not count as available.',
+        columns: 4,
+        unit: 'percentunit',
+        queries: [{ expr: buildAvailabilityQuery(scope), legend: '' }],
+      },
+      { from: 0.999 },
+    )
+      .decimals(2)
+      .height(rows),
+    buildTimeline(
+      {
+        title: 'Writes',
+        description: 'Whether the ensemble could commit writes. A gap is time without evidence.',
+        columns: 20,
+        queries: [{ expr: scope.selectRecorded(scope.records.writable), legend: 'writes' }],
+      },
+      WRITABLE,
+    ).height(rows),
   ];
 }
 

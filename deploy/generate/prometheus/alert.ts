@@ -5,6 +5,7 @@ import type { AnnotationTemplates } from './templates.ts';
 /** The names of all alerts. */
 export type AlertName =
   | 'QuorumLost'
+  | 'QuorumWritesFailing'
   | 'QuorumNoLeader'
   | 'QuorumTwoLeaders'
   | 'QuorumSplitBrainRisk'
@@ -36,6 +37,9 @@ export type AlertName =
   | 'QuorumProbeScanErrors'
   | 'QuorumProbeLogDropped'
   | 'QuorumProbeUnlabelled';
+
+/** The alerts that page for an outage. Each inhibits the alerts about its symptoms. */
+export const OUTAGE_ALERTS: readonly AlertName[] = ['QuorumLost', 'QuorumWritesFailing'];
 
 /**
  * An alerting rule. Only alerts about an ensemble that fails, or is about to fail, are `critical`
@@ -69,4 +73,9 @@ export function maxBy(
   expr: string,
 ): string {
   return `max by (${[...getGroupingLabels(settings), ...extraLabels].join(', ')}) (${expr})`;
+}
+
+/** Builds a query that is 1 for each ensemble for which one of the alerts fires. */
+export function selectFiring(settings: RuleSettings, ...names: readonly AlertName[]): string {
+  return maxBy(settings, [], `ALERTS{alertname=~"${names.join('|')}",alertstate="firing"}`);
 }

@@ -1,14 +1,15 @@
-import { type Alert, type AlertContext, maxBy } from './alert.ts';
+import { type Alert, type AlertContext, maxBy, OUTAGE_ALERTS } from './alert.ts';
+import { listCriticalFindings, listPodsOutOfQuorum, listUnlinkedPeers } from './member-lists.ts';
+import { buildOutageAlerts } from './outage-alerts.ts';
 import { buildOutdatedPodsAlert } from './outdated-alert.ts';
 import { buildPartitionAlert } from './partition-alert.ts';
 import { getGroupingLabels } from './settings.ts';
-import { buildImpactTemplate } from './systems.ts';
 import { LISTED_POD } from './templates.ts';
 
 /** Alerts about an ensemble as a whole. */
 export function buildEnsembleAlerts(context: AlertContext): readonly Alert[] {
   return [
-    buildLostAlert(context),
+    ...buildOutageAlerts(context),
     ...buildLeaderAlerts(context),
     buildSplitBrainAlert(context),
     ...buildMarginAlerts(context),
@@ -38,7 +39,7 @@ function buildAtRiskAlert({ settings, templates }: AlertContext): Alert {
     severity: 'warning',
     summary: `${templates.ensemble} works now but is about to lose its quorum.`,
     description: `The members of ${templates.ensemble} are connected but cannot open new connections to each other. The quorum can be lost at the next election or restart, or within a minute if the mesh drains the connections. Reported by:${found}. Their reports give the cause and the remedy.`,
-    inhibitedByEnsemble: ['QuorumLost', 'QuorumNoLeader'],
+    inhibitedByEnsemble: [...OUTAGE_ALERTS, 'QuorumNoLeader'],
   };
 }
 
@@ -49,41 +50,6 @@ function buildDivergenceAlert({ settings, templates }: AlertContext): Alert {
     severity: 'critical',
     summary: `The members of ${templates.ensemble} hold different data.`,
     description: `Members of ${templates.ensemble} held different numbers of entries after the same transaction, so the result of a read depends on the member. Restart no member. Run diagnose, which names the member in the minority.`,
-  };
-}
-
-function listPodsOutOfQuorum({ templates }: AlertContext): string {
-  return templates.listInEnsemble({
-    metric: 'quorum_probe_in_quorum',
-    where: ' == 0',
-    sortBy: 'pod',
-    shown: LISTED_POD,
-    none: 'none seen',
-  });
-}
-
-/** Ensemble alerts inhibit the member alerts, so their descriptions list the members' findings. */
-function listCriticalFindings({ templates }: AlertContext): string {
-  return templates.listInEnsemble({
-    metric: 'quorum_probe_finding',
-    matchers: 'severity="critical"',
-    where: ' == 1',
-    sortBy: 'pod',
-    shown: `${LISTED_POD} {{ .Labels.code }}`,
-    none: 'none',
-  });
-}
-
-function buildLostAlert(context: AlertContext): Alert {
-  const { settings, templates, records } = context;
-  return {
-    name: 'QuorumLost',
-    // Both sides have the same labels, so the alert keeps firing when the last pod disappears.
-    expr: `${records.inQuorumMax.record} == 0 or ${records.lostReplicas.record}`,
-    for: '1m',
-    severity: 'critical',
-    summary: `${templates.ensemble} has no quorum.`,
-    description: `{{ if gt $value 0.0 }}None of the {{ $value }} desired pods of ${templates.ensemble} is ready, and Prometheus reaches none of its sidecars. Check whether the pods can be created, scheduled and started.{{ else }}None of the scraped members of ${templates.ensemble} is in a quorum:${listPodsOutOfQuorum(context)}. ${buildImpactTemplate(settings)} Critical findings:${listCriticalFindings(context)}.{{ end }}`,
   };
 }
 
@@ -112,11 +78,12 @@ function buildLeaderAlerts({ settings, templates, records }: AlertContext): read
       severity: 'critical',
       summary: `${templates.ensemble} has no leader.`,
       description: `All members of ${templates.ensemble} were scraped and none is the leader. Members in a leader election:${listPodsWithRole('looking')}.`,
-      inhibitedByEnsemble: ['QuorumLost'],
+      inhibitedByEnsemble: OUTAGE_ALERTS,
     },
     {
       name: 'QuorumTwoLeaders',
-      expr: `sum by (${labels}) (${roles.record}{role="leader"}) > 1`,
+      // A hung former leader keeps its sockets and thus its role, but it is out of the quorum.
+      expr: `${records.activeLeaders.record} > 1`,
       // A partitioned leader keeps its role until its own timeout expires.
       for: '1m',
       severity: 'critical',
@@ -130,13 +97,6 @@ function buildLeaderAlerts({ settings, templates, records }: AlertContext): read
 function buildMarginAlerts(context: AlertContext): readonly Alert[] {
   const { templates, records } = context;
   const { marginMax, votersMax, majorityMax } = records;
-  const unlinked = templates.listInEnsemble({
-    metric: 'quorum_probe_peer_linked',
-    where: ' == 0',
-    sortBy: 'pod',
-    shown: `${LISTED_POD} to {{ .Labels.peer }}`,
-    none: 'none seen',
-  });
   return [
     {
       name: 'QuorumMarginZero',
@@ -147,7 +107,7 @@ function buildMarginAlerts(context: AlertContext): readonly Alert[] {
       severity: 'critical',
       summary: `${templates.ensemble} loses its quorum with one more failure.`,
       description: `${templates.ensemble} has had only a bare majority of its voters for 15 minutes. Out of quorum:${listPodsOutOfQuorum(context)}; critical findings:${listCriticalFindings(context)}. Do not restart any other member until they are back.`,
-      inhibitedByEnsemble: ['QuorumLost', 'QuorumNoLeader', 'QuorumTwoLeaders'],
+      inhibitedByEnsemble: [...OUTAGE_ALERTS, 'QuorumNoLeader', 'QuorumTwoLeaders'],
     },
     {
       name: 'QuorumMembersMissing',
@@ -155,8 +115,13 @@ function buildMarginAlerts(context: AlertContext): readonly Alert[] {
       for: '5m',
       severity: 'warning',
       summary: `Members of ${templates.ensemble} are missing from its quorum.`,
-      description: `${templates.ensemble} can lose {{ $value }} more voters. Without a working link:${unlinked}; out of quorum:${listPodsOutOfQuorum(context)}.`,
-      inhibitedByEnsemble: ['QuorumLost', 'QuorumNoLeader', 'QuorumTwoLeaders', 'QuorumMarginZero'],
+      description: `${templates.ensemble} can lose {{ $value }} more voters. Without a working link:${listUnlinkedPeers(context)}; out of quorum:${listPodsOutOfQuorum(context)}.`,
+      inhibitedByEnsemble: [
+        ...OUTAGE_ALERTS,
+        'QuorumNoLeader',
+        'QuorumTwoLeaders',
+        'QuorumMarginZero',
+      ],
     },
   ];
 }
@@ -170,6 +135,7 @@ function buildFlappingAlert({ settings, templates }: AlertContext): Alert {
     severity: 'warning',
     summary: `${templates.ensemble} keeps changing leaders.`,
     description: `Leadership in ${templates.ensemble} was taken or lost {{ $value }} times in 15 minutes. Each change stops writes for the duration of an election.`,
+    inhibitedByEnsemble: OUTAGE_ALERTS,
   };
 }
 

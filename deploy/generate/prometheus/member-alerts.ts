@@ -1,5 +1,5 @@
 import { FINDING_CODES, type FindingCode } from '../../../src/model/findings.ts';
-import { type Alert, type AlertContext, type AlertName, maxBy } from './alert.ts';
+import { type Alert, type AlertContext, type AlertName, maxBy, OUTAGE_ALERTS } from './alert.ts';
 import { buildCertificateAlert } from './certificate-alert.ts';
 import type { RuleSettings } from './settings.ts';
 import { getGroupingLabels } from './settings.ts';
@@ -22,7 +22,7 @@ export const OTHER_CRITICAL_FINDINGS: readonly FindingCode[] = FINDING_CODES.fil
 ).map(({ code }) => code);
 
 const ENSEMBLE_PAGES: readonly AlertName[] = [
-  'QuorumLost',
+  ...OUTAGE_ALERTS,
   'QuorumNoLeader',
   'QuorumTwoLeaders',
   'QuorumMarginZero',
@@ -167,7 +167,7 @@ function buildServerAlerts({ settings, templates }: AlertContext): readonly Aler
       name: 'QuorumCommitsStalled',
       expr: selectFindings(settings, 'commits-stalled'),
       for: '30s',
-      // If commits stall on every member, QuorumLost sends the page.
+      // If commits stall on the leader or on every member, an outage alert sends the page.
       severity: 'warning',
       summary: `Writes through ${templates.pod} do not commit.`,
       description: `Requests are waiting in ${templates.pod}, but nothing commits. Check for a stalled disk or a hung thread on this member and on the leader.`,

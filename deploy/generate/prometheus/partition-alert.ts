@@ -1,4 +1,4 @@
-import { type Alert, type AlertContext, maxBy } from './alert.ts';
+import { type Alert, type AlertContext, maxBy, OUTAGE_ALERTS } from './alert.ts';
 import { LISTED_POD } from './templates.ts';
 
 const FINDING = 'quorum_probe_finding';
@@ -22,6 +22,11 @@ export function buildPartitionAlert({ settings, templates }: AlertContext): Aler
     severity: 'warning',
     summary: `${templates.ensemble} has a partial network partition.`,
     description: `Some members of ${templates.ensemble} have been unable to reach each other for a minute, while other members reach all of them. Reported by:${found}. Their reports list the affected pairs.`,
-    inhibitedByEnsemble: ['QuorumLost', 'QuorumNoLeader', 'QuorumTwoLeaders', 'QuorumMarginZero'],
+    inhibitedByEnsemble: [
+      ...OUTAGE_ALERTS,
+      'QuorumNoLeader',
+      'QuorumTwoLeaders',
+      'QuorumMarginZero',
+    ],
   };
 }

@@ -1,4 +1,4 @@
-import { type Alert, type AlertContext, maxBy } from './alert.ts';
+import { type Alert, type AlertContext, maxBy, OUTAGE_ALERTS } from './alert.ts';
 import { getGroupingLabels } from './settings.ts';
 import { buildSidecarUpQuery } from './sidecar-up.ts';
 
@@ -20,7 +20,7 @@ function buildScrapeAlerts({ settings, templates }: AlertContext): readonly Aler
       severity: 'warning',
       summary: `The probe in ${templates.pod} cannot be scraped.`,
       description: `Prometheus has not reached the probe in ${templates.pod} for 5 minutes. The state of this member is unknown.`,
-      inhibitedByEnsemble: ['QuorumLost', 'QuorumMarginZero', 'QuorumMembersMissing'],
+      inhibitedByEnsemble: [...OUTAGE_ALERTS, 'QuorumMarginZero', 'QuorumMembersMissing'],
     },
     {
       name: 'QuorumProbeAbsent',
@@ -37,7 +37,7 @@ function buildScrapeAlerts({ settings, templates }: AlertContext): readonly Aler
       severity: 'warning',
       summary: `${templates.ensemble} has lost all its sidecars.`,
       description: `Prometheus had targets for ${templates.ensemble} within the last day, but has had none for 15 minutes, so the state of its members is unknown. Either all its pods are gone, which is a total outage, or the sidecar or the ensemble was removed.`,
-      inhibitedByEnsemble: ['QuorumLost'],
+      inhibitedByEnsemble: OUTAGE_ALERTS,
     },
     {
       name: 'QuorumProbeUnlabelled',

@@ -1,3 +1,4 @@
+import { type AvailabilityRecords, buildAvailabilityRecords } from './availability-records.ts';
 import {
   getGroupingLabels,
   LEGACY_ENSEMBLE_LABEL,
@@ -13,7 +14,7 @@ export interface RecordingRule {
 }
 
 /** The recording rules. Their names follow the `level:metric:operations` convention. */
-export interface RecordingRules {
+export interface RecordingRules extends AvailabilityRecords {
   readonly inQuorumMax: RecordingRule;
   readonly inQuorumSum: RecordingRule;
   readonly roles: RecordingRule;
@@ -37,7 +38,7 @@ export function buildRecordingRules(settings: RuleSettings): RecordingRules {
     record: `${level}:${metric}:${operation}`,
     expr: `${operation} by (${by.join(', ')}) (${expr})`,
   });
-  return {
+  const aggregates = {
     inQuorumMax: aggregate('max', 'quorum_probe_in_quorum'),
     // `== bool 1` keeps a member in an unknown state (NaN) from turning the sum into NaN.
     inQuorumSum: {
@@ -64,6 +65,7 @@ export function buildRecordingRules(settings: RuleSettings): RecordingRules {
     },
     ...buildOutageRecords(settings),
   };
+  return { ...aggregates, ...buildAvailabilityRecords(settings, aggregates) };
 }
 
 /**
@@ -86,8 +88,11 @@ function buildOutageRecords(
   const owners = `${level}_owner:quorum_probe_in_quorum:count`;
   const lostReplicas = `${level}:lost_replicas:sum`;
   const remembered = `last_over_time(${owners}[${OWNER_RETENTION}])`;
-  const sumOverOwners = (metric: string): string =>
-    `sum by (${ensemble}) ((${remembered} > bool 0) * on (${owner}) group_left () max by (${owner}) (label_replace(${metric}, "owner_name", "$1", "statefulset", "(.+)")))`;
+  // A scrape job without `honor_labels` moves the StatefulSet's namespace to `exported_namespace`.
+  const selectByOwner = (metric: string): string =>
+    `max by (${owner}) (label_replace(label_replace(${metric}, "namespace", "$1", "exported_namespace", "(.+)"), "owner_name", "$1", "statefulset", "(.+)"))`;
+  const sumOverOwners = (...alternatives: readonly string[]): string =>
+    `sum by (${ensemble}) ((${remembered} > bool 0) * on (${owner}) group_left () (${alternatives.map(selectByOwner).join(' or ')}))`;
   return {
     // The pods' names identify the StatefulSets, because an ensemble can have another name and can
     // span several StatefulSets.
@@ -101,7 +106,8 @@ function buildOutageRecords(
     lostReplicas: {
       record: lostReplicas,
       expr: [
-        `${sumOverOwners('kube_statefulset_replicas')} > 0`,
+        // Azure's managed Prometheus keeps only the status metrics by default.
+        `${sumOverOwners('kube_statefulset_replicas', 'kube_statefulset_status_replicas')} > 0`,
         `and ${sumOverOwners('kube_statefulset_status_replicas_ready')} == 0`,
         `unless on (${ensemble}) quorum_probe_in_quorum`,
       ].join('\n'),

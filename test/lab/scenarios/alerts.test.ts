@@ -19,7 +19,13 @@ const TIMEOUT_MS = 20_000;
 const MAX_ELECTIONS = 5;
 
 /** The values that Grafana substitutes for its variables. A rate needs four scrapes. */
-const VARIABLES = { cluster: '', ...ENSEMBLE_LABELS, __rate_interval: '4s' };
+const VARIABLES = {
+  cluster: '',
+  ...ENSEMBLE_LABELS,
+  __rate_interval: '4s',
+  __range: '1h',
+  __range_s: '3600',
+};
 
 const skip = await checkRequirements(NEEDS.prometheus);
 
