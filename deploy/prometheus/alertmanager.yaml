@@ -20,7 +20,7 @@ inhibit_rules:
   - source_matchers:
       - alertname="QuorumLost"
     target_matchers:
-      - alertname=~"QuorumNoLeader|QuorumTwoLeaders|QuorumMarginZero|QuorumMembersMissing|QuorumAtRisk|QuorumPartialPartition|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady|QuorumProbeDown|QuorumProbeRemoved"
+      - alertname=~"QuorumNoLeader|QuorumTwoLeaders|QuorumMarginZero|QuorumMembersMissing|QuorumAtRisk|QuorumPartialPartition|QuorumLeaderFlapping|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady|QuorumProbeDown|QuorumProbeRemoved"
     equal:
       - cluster
       - namespace
@@ -29,7 +29,7 @@ inhibit_rules:
   - source_matchers:
       - alertname="QuorumWritesFailing"
     target_matchers:
-      - alertname=~"QuorumLost|QuorumNoLeader|QuorumMarginZero|QuorumMembersMissing|QuorumAtRisk|QuorumPartialPartition|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady|QuorumProbeDown|QuorumProbeRemoved"
+      - alertname=~"QuorumLost|QuorumNoLeader|QuorumMarginZero|QuorumMembersMissing|QuorumAtRisk|QuorumPartialPartition|QuorumLeaderFlapping|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady|QuorumProbeDown|QuorumProbeRemoved"
     equal:
       - cluster
       - namespace

@@ -277,3 +277,9 @@
   do: Use `--ask server`, which `deploy/examples/redis-cluster` now sets.
   gone: []
   after: 0.5.0
+- what: The new alert QuorumWritesFailing pages, QuorumLost resolves only after a stable recovery, and QuorumTwoLeaders ignores a leader that is out of the quorum.
+  wasWrong: Several outages raised only warnings, QuorumLost could resolve during an outage, and a hung former leader paged as a split brain.
+  why: One outage is now one page.
+  do: Copy `inhibit_rules` from `deploy/prometheus/alertmanager.yaml` again. If you copied a keep list, add `quorum_probe_writes_blocked` to it.
+  gone: []
+  after: 0.5.0

@@ -1,5 +1,6 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { RECOVERY_WINDOW } from '../../../deploy/generate/prometheus/outage-alerts.ts';
 import { buildRuleFile, type RuleFile } from '../../../deploy/generate/prometheus/rules.ts';
 import { DEFAULT_SETTINGS } from '../../../deploy/generate/prometheus/settings.ts';
 import { run } from '../../support/programs.ts';
@@ -27,7 +28,7 @@ export function startPrometheus({ namespace, nodeAddress, pods }: Fabric): Promi
   const enter = ['netns', 'exec', namespace];
   return start(
     {
-      rules: shortenForDurations(buildRuleFile(DEFAULT_SETTINGS)),
+      rules: shortenDurations(buildRuleFile(DEFAULT_SETTINGS)),
       global: { scrape_interval: '1s', scrape_timeout: '1s', evaluation_interval: '1s' },
       scrape_configs: [
         {
@@ -50,14 +51,17 @@ export function startPrometheus({ namespace, nodeAddress, pods }: Fabric): Promi
   );
 }
 
-/** The same rules with every `for` shortened; their expressions stay as they are. */
-function shortenForDurations({ groups }: RuleFile): RuleFile {
+/** Shortens every `for`, and the time for which an outage alert outlasts the recovery. */
+function shortenDurations({ groups }: RuleFile): RuleFile {
+  const shorten = (duration: string): string => `${parseSeconds(duration) / SPEEDUP}s`;
   return {
     groups: groups.map(({ name, rules }) => ({
       name,
-      rules: rules.map((rule) =>
-        'for' in rule ? { ...rule, for: `${parseSeconds(rule.for) / SPEEDUP}s` } : rule,
-      ),
+      rules: rules.map((rule) => ({
+        ...rule,
+        expr: rule.expr.replaceAll(`[${RECOVERY_WINDOW}]`, `[${shorten(RECOVERY_WINDOW)}]`),
+        ...('for' in rule && { for: shorten(rule.for) }),
+      })),
     })),
   };
 }
