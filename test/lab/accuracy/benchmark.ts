@@ -25,7 +25,7 @@ export interface AccuracyOptions {
   readonly concurrency: number;
   /** The built checkout whose probe is measured. */
   readonly checkout: string;
-  /** A directory in which to keep timelines, reports and logs. */
+  /** A directory in which to keep timelines, reports, logs and recorded metrics. */
   readonly keep: string | null;
 }
 

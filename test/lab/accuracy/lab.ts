@@ -5,6 +5,7 @@ import { WRITE_TIMEOUT_MS } from '../harness/client.ts';
 import { createFabric, type Fabric } from '../harness/fabric.ts';
 import { createMembers, type Member } from '../harness/members.ts';
 import { removePacketFilters } from '../harness/network.ts';
+import type { Recording } from './alerts/recording.ts';
 import { type Phase, type ScenarioResult, type StopResult, scorePhase } from './results.ts';
 import { queryProbe, type Sampler, startSampler } from './sampler.ts';
 import { MAX_WRONG_SECONDS, type Sample } from './score.ts';
@@ -65,7 +66,7 @@ export class RecordingLab implements Lab {
     const { spec } = this.#ensemble;
     if (member.server.pid === null) await member.server.start();
     await member.agent.start();
-    const sampler = startSampler(member, spec.createClient(member), spec.sampleIntervalMs);
+    const sampler = startSampler(member, spec);
     this.#samplers.push(sampler);
     const hasReports = () => PROBES.every((probe) => sampler.reports[probe].length > 0);
     assert.ok(
@@ -118,6 +119,22 @@ export class RecordingLab implements Lab {
   async score(): Promise<Pick<ScenarioResult, 'phases' | 'stops'>> {
     const stops = await Promise.all(this.#stops);
     return { phases: this.#phases.map((phase) => scorePhase(phase, this.#samplers)), stops };
+  }
+
+  /** Returns the scrapes and writes from the start of the first phase to the end of the last. */
+  buildRecording(): Recording {
+    const [first, last] = [this.#phases[0], this.#phases.at(-1)];
+    assert.ok(this.#ensemble && first && last, 'call lab.observe first');
+    return {
+      profile: this.#ensemble.spec.profile,
+      startMs: first.startMs,
+      endMs: last.endMs,
+      members: this.#samplers.map(({ member, writes, scrapes }) => ({
+        pod: member.pod.name,
+        writes,
+        scrapes,
+      })),
+    };
   }
 
   /** Returns whether the member was stopped. The outcome is checked in the background. */

@@ -16,7 +16,7 @@ export const ACCURACY_HELP = `Options of the accuracy part:
   --faults N        the number of faults in each random scenario (25)
   --at-once N       the number of ensembles that run side by side (2)
   --checkout DIR    the built checkout whose probe is measured (this one)
-  --keep DIR        keep timelines, reports and logs in this directory`;
+  --keep DIR        keep timelines, reports, logs and recorded metrics in this directory`;
 
 type Flags = { readonly [name in keyof typeof ACCURACY_FLAGS]?: string | undefined };
 

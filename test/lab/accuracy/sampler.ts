@@ -5,10 +5,11 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Report } from '../../../src/model/report.ts';
 import { AGENT_PORT } from '../harness/agent.ts';
-import { CHECK_TIMEOUT_MS, type MemberClient, WRITE_TIMEOUT_MS } from '../harness/client.ts';
+import { CHECK_TIMEOUT_MS, createHttpClient, WRITE_TIMEOUT_MS } from '../harness/client.ts';
 import type { Member } from '../harness/members.ts';
+import type { MemberScrapes, Scrape } from './alerts/recording.ts';
 import type { MemberHistory, Sample } from './score.ts';
-import { PROBES, type ProbeName } from './types.ts';
+import { type EnsembleSpec, PROBES, type ProbeName } from './types.ts';
 
 export const PROBE_PORTS = { gated: AGENT_PORT, passive: AGENT_PORT + 1 } as const;
 
@@ -17,11 +18,15 @@ const SLOW_WRITE_MS = 2000;
 const CHECK_INTERVAL_MS = 2000;
 /** Reports are expensive, and detection times are only summarized for the gated probe. */
 const REPORT_INTERVALS_MS = { gated: 1000, passive: 4000 };
+const SCRAPE_INTERVAL_MS = 5000;
+/** This is Prometheus' default `scrape_timeout`. */
+const SCRAPE_TIMEOUT_MS = 10_000;
 
-/** Records one member's writes, checks and reports until the process exits. */
+/** Records one member's writes, checks, reports and metrics until the process exits. */
 export interface Sampler extends MemberHistory {
   readonly member: Member;
   readonly reports: Readonly<Record<ProbeName, readonly Sample<Report>[]>>;
+  readonly scrapes: MemberScrapes;
   /** Suspends the writer. The result of the first write afterwards also stands for the pause. */
   pauseWrites(durationMs: number): Promise<void>;
 }
@@ -50,7 +55,9 @@ export function queryProbe(
   });
 }
 
-export function startSampler(member: Member, client: MemberClient, intervalMs = 500): Sampler {
+export function startSampler(member: Member, spec: EnsembleSpec): Sampler {
+  const { sampleIntervalMs: intervalMs = 500, metricsPort } = spec;
+  const client = spec.createClient(member);
   const checks: Record<string, Sample[]> = {};
   for (const probe of PROBES) {
     checks[probe] = sample(intervalMs, () =>
@@ -77,6 +84,7 @@ export function startSampler(member: Member, client: MemberClient, intervalMs = 
     writes,
     checks,
     reports: { passive: sampleReports(member, 'passive'), gated: sampleReports(member, 'gated') },
+    scrapes: sampleMetrics(member, metricsPort),
     async pauseWrites(durationMs) {
       pause = sleep(durationMs);
       await pause;
@@ -95,6 +103,28 @@ function sampleReports(member: Member, probe: ProbeName): Sample<Report>[] {
     appendFileSync(join(member.directory, `${probe}-reports.jsonl`), `${JSON.stringify(report)}\n`);
     return report;
   });
+}
+
+/**
+ * A PodMonitor discovers the sidecars, so their targets disappear with their pods. The servers are
+ * static targets, because their projects' rules rely on `up == 0` for a lost member.
+ */
+function sampleMetrics(member: Member, serverPort: number | undefined): MemberScrapes {
+  return {
+    sidecar: sample<Scrape>(SCRAPE_INTERVAL_MS, async () =>
+      member.agent.pid === null ? { state: 'absent' } : scrape(member, PROBE_PORTS.gated),
+    ),
+    server:
+      serverPort === undefined ? [] : sample(SCRAPE_INTERVAL_MS, () => scrape(member, serverPort)),
+  };
+}
+
+async function scrape(member: Member, port: number): Promise<Scrape> {
+  const request = createHttpClient(port);
+  const response = await request(member, '/metrics', { timeoutMs: SCRAPE_TIMEOUT_MS }).catch(
+    () => null,
+  );
+  return response?.ok ? { state: 'up', body: response.text } : { state: 'down' };
 }
 
 /** Returns a list that grows with every measurement. A sample has the time at which it started. */

@@ -29,7 +29,7 @@ export const MAX_WRONG_SECONDS = 15;
 const STEP_MS = 100;
 
 /** Returns the value at each step of the interval, or null before the first sample. */
-function resample(
+export function resample(
   samples: readonly Sample[],
   { startMs, endMs }: Interval,
   stepMs = STEP_MS,

@@ -1,3 +1,4 @@
+import { ALERTS } from './alerts/scenarios.ts';
 import { CASSANDRA } from './others/cassandra.ts';
 import { CONSUL } from './others/consul.ts';
 import { ELASTICSEARCH } from './others/elasticsearch.ts';
@@ -20,4 +21,5 @@ export const SYSTEMS: readonly AccuracySystem[] = [
   ELASTICSEARCH,
   RABBITMQ,
   CASSANDRA,
+  ALERTS,
 ];

@@ -34,6 +34,8 @@ export interface EnsembleSpec extends System {
   readonly startsBroken?: boolean;
   /** The interval between writes and between `/readyz` requests; 500 ms by default. */
   readonly sampleIntervalMs?: number;
+  /** The port of the server's own `/metrics`, which is recorded beside the sidecar's. */
+  readonly metricsPort?: number;
   createClient(place: Place): MemberClient;
   /** Extra probe arguments. `--members` or `--members-file` replaces the default member list. */
   buildProbeArguments?(place: Place, probe: ProbeName): readonly string[];

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { RECORDING_FILE, saveRecording } from './alerts/recording.ts';
 import type { Job } from './benchmark.ts';
 import { RecordingLab } from './lab.ts';
 import type { ScenarioResult } from './results.ts';
@@ -26,6 +27,7 @@ writeFileSync(
   join(output, 'timeline.txt'),
   result.phases.map(({ timeline }) => `${timeline}\n`).join(''),
 );
+if (error === null) saveRecording(join(output, RECORDING_FILE), lab.buildRecording());
 for (const { directory, pod } of lab.members) {
   for (const file of readdirSync(directory).filter((name) => /\.(?:log|jsonl)$/.test(name))) {
     cpSync(join(directory, file), join(output, pod.name, file));

@@ -47,7 +47,7 @@ export const ETCD: AccuracySystem = {
   },
 };
 
-async function start(
+export async function start(
   lab: Lab,
   size = INITIAL_SIZE,
   observers: readonly number[] = [],
@@ -58,6 +58,7 @@ async function start(
     size,
     observers,
     initialSize: INITIAL_SIZE,
+    metricsPort: 2379,
     sampleIntervalMs: 1_000,
     start: (member) =>
       startEtcd(member, {
@@ -91,7 +92,7 @@ async function addMembers(cluster: EtcdCluster, isLearner: boolean): Promise<voi
   }
 }
 
-async function fillDatabase(cluster: Cluster): Promise<void> {
+export async function fillDatabase(cluster: Cluster): Promise<void> {
   const megabyte = Buffer.alloc(1_000_000).toString('base64');
   await waitUntil('the database is full', async () =>
     (await put(getMember(cluster, 0), megabyte)).text.includes('space exceeded'),

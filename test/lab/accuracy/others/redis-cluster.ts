@@ -5,7 +5,7 @@ import { NEEDS } from '../../harness/requirements.ts';
 import { waitUntil } from '../../harness/system.ts';
 import { createClient, form, isMaster, send } from '../../systems/redis/cluster-client.ts';
 import { defineRedisCluster } from '../../systems/redis/redis.ts';
-import type { AccuracySystem, Lab } from '../types.ts';
+import type { AccuracySystem, EnsembleSpec, Lab } from '../types.ts';
 import { type Cluster, defineScenario, isolateLeader, observe, observeHealthy } from './faults.ts';
 
 export const REDIS_CLUSTER: AccuracySystem = {
@@ -27,19 +27,19 @@ export const REDIS_CLUSTER: AccuracySystem = {
       killMembers('two promoted replicas killed', 3, 4),
     ),
     'all-voters': defineScenario(
-      (lab) => start(lab, []),
+      (lab) => start(lab, { observers: [] }),
       killMembers('no --observers, all replicas killed', 3, 4, 5),
     ),
   },
 };
 
-async function start(lab: Lab, observers = [3, 4, 5]): Promise<Cluster> {
+export async function start(lab: Lab, overrides: Partial<EnsembleSpec> = {}): Promise<Cluster> {
   const members = await lab.start({
     ...defineRedisCluster(1),
-    observers,
     form,
     createClient,
     sampleIntervalMs: 1_000,
+    ...overrides,
   });
   return { lab, members, seconds: 45, isLeader: isMaster };
 }

@@ -33,7 +33,7 @@ export const REDIS_SENTINEL: AccuracySystem = {
   },
 };
 
-async function start(lab: Lab, size = SIZE): Promise<Cluster> {
+export async function start(lab: Lab, size = SIZE): Promise<Cluster> {
   const members = await lab.start({
     ...redisSentinel,
     size,

@@ -13,3 +13,12 @@ export async function selectReleases(): Promise<readonly Release[]> {
 export async function fetchNewestRelease(): Promise<Release> {
   return { version: VERSION, classPath: await fetchPinnedJars('zookeeper/newest', VERSION) };
 }
+
+/** Returns Debian's release together with ZooKeeper's own Prometheus metrics provider. */
+export async function fetchReleaseWithMetrics(): Promise<Release> {
+  const provider = await fetchPinnedJars('zookeeper/metrics', '3.8.0');
+  return {
+    ...DEBIAN,
+    classPath: [...DEBIAN.classPath, '/usr/share/java/servlet-api.jar', ...provider],
+  };
+}
