@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { RECOVERY_WINDOW } from '../../deploy/generate/prometheus/outage-alerts.ts';
 import {
   buildRecordingRules,
   type RecordingRule,
@@ -44,6 +45,7 @@ const ENSEMBLES: Readonly<Record<string, readonly Shown[]>> = {
     follows,
     { ...seeks, findings: ['client-port-closed', 'peer-missing'] },
   ],
+  stalled: [{ ...leads, inQuorum: false, findings: ['commits-stalled'] }, follows, follows],
   'two-leaders': [leads, leads, follows],
   troubled: [
     {
@@ -148,7 +150,7 @@ function scrapeConfigs(port: number): unknown[] {
   }));
 }
 
-/** Returns the rules without `for` clauses, so that alerts fire immediately. */
+/** Returns the rules without their delays, so that alerts fire and resolve immediately. */
 function buildImmediateRules(): RuleFile {
   return {
     groups: buildRuleFile(DEFAULT_SETTINGS).groups.map(({ name, rules }) => ({
@@ -156,7 +158,11 @@ function buildImmediateRules(): RuleFile {
       rules: rules.map((rule) => {
         if (!('alert' in rule)) return rule;
         const { for: _, ...rest } = rule;
-        return rest;
+        // A subquery followed by a threshold is the time for which writes must have failed.
+        const expr = rest.expr
+          .replaceAll(/(?<=:\d+s\]\)) >= \d+/g, ' > 0')
+          .replaceAll(`[${RECOVERY_WINDOW}]`, '[1s]');
+        return { ...rest, expr };
       }),
     })),
   };
@@ -165,7 +171,7 @@ function buildImmediateRules(): RuleFile {
 /** Sorts a query result and removes the label that distinguishes the two scrape jobs. */
 function comparable(answer: readonly Series[], expression: string): string[] {
   // The jobs scrape at different moments, so their rates differ slightly.
-  const isRate = /rate|increase|changes|offset/.test(expression);
+  const isRate = /rate|increase|changes|offset|sum_over_time/.test(expression);
   return answer
     .map(({ labels: { cluster: _, ...labels }, value }) => {
       const shown = isRate ? 'a rate' : value;
