@@ -283,3 +283,9 @@
   do: Copy `inhibit_rules` from `deploy/prometheus/alertmanager.yaml` again. If you copied a keep list, add `quorum_probe_writes_blocked` to it.
   gone: []
   after: 0.5.0
+- what: A follower without election connections is `degraded` if its election port listens only in an address family that its peers do not dial.
+  wasWrong: It was called healthy although no peer could connect to that port.
+  why: It now gets the warning `listener-address-mismatch`, and stays ready.
+  do: Bind the server to all addresses.
+  gone: []
+  after: 0.5.0
