@@ -264,7 +264,8 @@ export function updateHeartbeats(
       // Ignore connections that the local server has not accepted yet. Peers keep reconnecting to a
       // hung server, and their data would be mistaken for heartbeats.
       const held = rows.filter(({ accepted }) => accepted);
-      const known = held.flatMap(({ vitals }) => vitals?.lastHeardMs ?? []);
+      const last = before.get(peer) ?? before.get(ANY_PEER);
+      const known = held.flatMap((row) => measureReceiveAgeMs(row, last, nowMs) ?? []);
       return known.length === 0 ? [] : [[peer, Math.min(...known)]];
     },
   );
@@ -278,6 +279,20 @@ export function updateHeartbeats(
       return [peer, beat.isAssumed ? observeInterval(last, state, heartbeat) : state];
     }),
   );
+}
+
+/**
+ * The kernel of a frozen peer still accepts connections, and `tcpi_last_data_recv` of a socket that has
+ * received nothing is the socket's age. Such a socket must not count as a new heartbeat.
+ */
+function measureReceiveAgeMs(
+  { vitals }: Socket,
+  last: HeartbeatState | undefined,
+  nowMs: number,
+): number | null {
+  const ageMs = vitals?.lastHeardMs ?? null;
+  if (ageMs === null || last === undefined || vitals?.receivedBytes !== 0) return ageMs;
+  return Math.max(ageMs, nowMs - last.lastReceivedAtMs);
 }
 
 export function findPeersMissingHeartbeats(

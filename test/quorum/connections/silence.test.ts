@@ -317,6 +317,13 @@ test('connections in the accept queue of a hung server do not count as heartbeat
   assert.equal(findFirstMatchMs(scans, [20_250, 60_000], isOut, hung), 21_750);
 });
 
+test('new connections that the kernel of a frozen peer accepts do not count as heartbeats', () => {
+  const rows = [listens('*:9093'), row(`${POD}:41000`, `${PEER}:9093`)];
+  const scans = ready({ profile: kafkaKraft }, { rows });
+  const redialing: Watch = { rows, heard: (nowMs) => nowMs, changes: { receivedBytes: 0 } };
+  assert.equal(findFirstMatchMs(scans, [20_250, 60_000], isOut, redialing), 21_750);
+});
+
 const MASTER: LastHeard = (nowMs, address) => (address === PEER ? everySecond(nowMs, address) : 0);
 const WITHOUT_MASTER = SEARCH.filter(({ remote }) => remote.address !== PEER);
 const isTroubled = (report: Report): boolean => isFound(report) || isOut(report);
