@@ -10,6 +10,7 @@ import type {
 } from '../model/settings.ts';
 import { ONE_SHOT_SETTINGS } from '../model/settings.ts';
 import type { Socket } from '../model/socket.ts';
+import { isLoopback } from '../model/socket.ts';
 import { overridePorts, type PortOverride } from '../profiles/index.ts';
 import { parsePodIdentity, resolveEnsemble } from './ensemble.ts';
 import {
@@ -244,6 +245,7 @@ function resolveSharedSettings(
       ensemble,
       podName,
       identity,
+      mayShareHost: pod.podAddresses?.some(isLoopback) ?? true,
       service,
       mesh: pod.mesh,
       serverUids: pod.serverUids ?? [],

@@ -117,6 +117,8 @@ export interface EvaluationSettings {
   readonly podName: string;
   /** The pod's DNS identity, from the hosts file that the kubelet writes. */
   readonly identity: PodIdentity;
+  /** True if the sockets may be those of a host with several members, because `--pod-ip` is absent or a loopback address. */
+  readonly mayShareHost?: boolean;
   readonly service: ServiceName;
   /**
    * Whether the leader serves clients. If null, the value comes from the server configuration in

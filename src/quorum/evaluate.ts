@@ -34,6 +34,7 @@ import { updateConnectFailures } from './local/connect-failures.ts';
 import { isDedicatedLeader } from './local/dedicated-leader.ts';
 import { findFaultyPeers } from './local/faulty-peers.ts';
 import { evaluateConfiguredPeers, evaluateQuorumStatus } from './local/quorum-status.ts';
+import { markSharedHost } from './local/shared-host.ts';
 import { rejectClientAddresses } from './members/client-addresses.ts';
 import { listPodAddresses } from './members/pod-addresses.ts';
 import {
@@ -58,6 +59,18 @@ type MatchedScan = Pick<
  * socket table and the state of the previous scan. This function has no side effects.
  */
 export function evaluateQuorumAndReadiness(
+  table: SocketTable,
+  observation: Observation,
+  previous: StateBetweenScans,
+  configured: EvaluationSettings,
+): Evaluation {
+  const evaluation = evaluateScan(table, observation, previous, configured);
+  const shared =
+    evaluation.quorumStatus.inQuorum.kind === 'in' ? null : markSharedHost(evaluation, table);
+  return shared === null ? evaluation : evaluateScan(shared.table, shared, previous, configured);
+}
+
+function evaluateScan(
   table: SocketTable,
   observation: Observation,
   previous: StateBetweenScans,

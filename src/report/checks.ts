@@ -181,6 +181,8 @@ function checkScan({ table, observation, settings }: Evaluation): Result {
       'the pod has more sockets than --scan-row-cap allows, so some peer connections may have been skipped',
     ];
   }
+  if (coverage.kind === 'listing' && coverage.isSharedHost)
+    return ['warn', explainUnknownQuorumStatus('shared-host')];
   if (observation.scan.truncated) {
     return ['warn', 'netstat may have truncated long addresses; use netstat -W'];
   }

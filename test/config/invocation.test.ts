@@ -40,6 +40,7 @@ test('runs serve with the defaults if there are no arguments', async () => {
       serverUids: [],
       podAddresses: null,
       membersFile: null,
+      mayShareHost: true,
       givenPorts: [],
       scan: {
         hintIntervalMs: 1000,

@@ -1,6 +1,5 @@
 import { listObservers } from '../../agent/current-members.ts';
 import type { ScannedHost } from '../../cli/listings/observe-listing.ts';
-import { markSharedHost } from '../../cli/listings/shared-host.ts';
 import type { ProfileDetectionSettings, ScanCommandSettings } from '../../config/settings.ts';
 import { describeFileError, UsageError } from '../../config/usage-error.ts';
 import { getBuiltInProfile } from '../../config/values.ts';
@@ -54,7 +53,7 @@ export async function scan(
   for (const reason of command.ignored) io.error(`quorum-probe: ${reason}\n`);
   const reports = hosts.map(({ name, observation }) => ({
     name,
-    report: buildHostReport(command, observation),
+    report: assessMemberHealth(observation, STATE_BEFORE_FIRST_SCAN, command.evaluation).report,
   }));
   const [first] = reports;
   const [own] = hosts;
@@ -72,18 +71,6 @@ export async function scan(
   print(formatReports(command.output, reports, form));
   const codes = reports.map(({ report }) => getMemberExitCode(report));
   return codes.includes(1) ? 1 : Math.max(...codes);
-}
-
-function buildHostReport(
-  { evaluation, podAddresses }: ScanCommandSettings,
-  observation: Observation,
-): Report {
-  const assess = (observed: Observation) =>
-    assessMemberHealth(observed, STATE_BEFORE_FIRST_SCAN, evaluation).report;
-  const report = assess(observation);
-  // `--pod-ip` states which of the host's sockets belong to this member.
-  const shared = podAddresses ? null : markSharedHost(observation, evaluation.profile, report);
-  return shared === null ? report : assess(shared);
 }
 
 async function observeHosts(

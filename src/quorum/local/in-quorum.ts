@@ -16,7 +16,7 @@ const UNKNOWN_REASONS = {
   'ensemble-size': 'the ensemble size is unknown: set --members or --ensemble-size',
   'not-listed': 'the ss or netstat output omits sockets that this check needs',
   'shared-host':
-    'this host connects to its own peer ports, so several members may run on it, and the socket table does not show which connection belongs to which member',
+    'this host connects to its own peer ports, so several members may run on it, and the socket table does not show which connection belongs to which member: give each server its own network namespace',
   waiting:
     'data is queued on the connections to other members, but the input has no TCP timers to show whether they are stalled: provide the output of `ss -tano`',
   truncated: 'the socket table exceeds --scan-row-cap, so relevant sockets may be missing',
