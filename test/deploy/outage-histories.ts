@@ -65,6 +65,10 @@ export const HISTORIES: Readonly<Record<string, History>> = {
     300,
     { ...STALLED, ...setLeaders(1, 0, 0) },
   ]),
+  'blocked writes of a member that is out of the quorum': expectPage('QuorumWritesFailing', 60, [
+    120,
+    { ...BLOCKED, ...STALLED },
+  ]),
   'short pauses': expectPage('QuorumWritesFailing', 270, ...repeat(9, [35, HEALTHY], [30, LOST])),
   'long pauses': expectPage('QuorumLost', 90, ...repeat(4, [30, HEALTHY], [90, LOST])),
   'survivors that cannot confirm the quorum': expectPage('QuorumLost', 60, [3900, UNCONFIRMED]),
@@ -107,7 +111,10 @@ export const HISTORIES: Readonly<Record<string, History>> = {
   'a hung former leader': expectSilence([30, LOST], [300, { ...STALLED, ...setLeaders(1, 1, 0) }]),
   'a stalled follower': expectSilence([300, { ...STALLED, ...setLeaders(0, 1, 0) }]),
   'a refusal that concerns one member': expectSilence([300, { ...REJECTING, ...setBlocked(0) }]),
-  'an isolated former primary': expectSilence([300, { ...BLOCKED, ...setInQuorum(0, 1, 1) }]),
+  'an isolated former primary with an older sidecar': expectSilence([
+    300,
+    { ...REJECTING, ...setInQuorum(0, 1, 1) },
+  ]),
   'a slow election': expectSilence([55, LOST]),
   'a rollout with three elections': expectSilence(
     ...repeat(3, [30, LOST], [60, setInQuorum(0, 1, 1)]),

@@ -14,6 +14,7 @@ export interface AvailabilityRecords {
 }
 
 const LEADERS = 'quorum_probe_member_role{role="leader"} == 1';
+const WRITES_BLOCKED = 'quorum_probe_writes_blocked';
 const OUT_OF_QUORUM = 'quorum_probe_in_quorum == 0';
 
 /** Builds the availability rules in the order in which Prometheus must evaluate them. */
@@ -61,17 +62,23 @@ function selectLostPeers(settings: RuleSettings, hasQuorum: string): string {
 }
 
 /**
- * Sidecars before 0.6.0 have no gauge for blocked writes, so their finding stands in for it. A member
- * that is out of the quorum does not count, because the others may have replaced it as the primary.
+ * Sidecars before 0.6.0 have no gauge for blocked writes, so their finding stands in for it. It does not
+ * count for a member that is out of the quorum, because the others may have chosen another primary.
  */
 function selectBlockedWrites(settings: RuleSettings): string {
-  const gauge = 'quorum_probe_writes_blocked';
   const finding = 'max without (code, severity) (quorum_probe_finding{code="server-rejects-work"})';
-  return maxBy(settings, [], `(${gauge} or ${finding}) == 1 unless ${OUT_OF_QUORUM}`);
+  return maxBy(settings, [], `(${WRITES_BLOCKED} or (${finding} unless ${OUT_OF_QUORUM})) == 1`);
 }
 
-/** A follower without clients stays in the quorum if its leader stalls, because no request waits in it. */
+/**
+ * A follower without clients stays in the quorum if its leader stalls, because no request waits in it.
+ * Only sidecars before 0.6.0 need this query, because later ones report the stall as blocked writes.
+ */
 function selectStalledLeader(settings: RuleSettings): string {
   const stalled = 'quorum_probe_finding{code="commits-stalled"} == 1';
-  return maxBy(settings, [], `${LEADERS} and ignoring (role, code, severity) ${stalled}`);
+  return maxBy(
+    settings,
+    [],
+    `${LEADERS} and ignoring (role, code, severity) ${stalled} unless ignoring (role) ${WRITES_BLOCKED}`,
+  );
 }

@@ -60,7 +60,7 @@ function buildLostAlert(context: AlertContext): Alert {
     description: [
       `{{ if gt $value 0.0 }}None of the {{ $value }} desired pods of ${ensemble} is ready, and Prometheus reaches none of its sidecars. Check whether the pods can be created, scheduled and started.`,
       `{{ else if eq $value ${unconfirmed.toFixed(1)} }}${ensemble} has lost members, and none of the remaining members can confirm a quorum. Without a working link:${listUnlinkedPeers(context)}.`,
-      `{{ else if eq $value ${unrecovered.toFixed(1)} }}${ensemble} lost its quorum, and Prometheus has not seen a lasting recovery yet. Recent findings:${listRecentFindings(context)}.`,
+      `{{ else if eq $value ${unrecovered.toFixed(1)} }}${ensemble} lost its quorum. The alert lasts until Prometheus has seen a quorum for ${RECOVERY_WINDOW}. Recent findings:${listRecentFindings(context)}.`,
       `{{ else }}None of the scraped members of ${ensemble} is in a quorum:${listPodsOutOfQuorum(context)}. ${buildImpactTemplate(settings)} Critical findings:${listCriticalFindings(context)}.{{ end }}`,
     ].join(''),
     inhibitedByEnsemble: ['QuorumWritesFailing'],
