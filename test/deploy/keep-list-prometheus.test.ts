@@ -45,7 +45,7 @@ const ENSEMBLES: Readonly<Record<string, readonly Shown[]>> = {
     follows,
     { ...seeks, findings: ['client-port-closed', 'peer-missing'] },
   ],
-  stalled: [{ ...leads, inQuorum: false, findings: ['commits-stalled'] }, follows, follows],
+  full: [{ ...leads, writesBlocked: true, findings: ['server-rejects-work'] }, follows, follows],
   'two-leaders': [leads, leads, follows],
   troubled: [
     {

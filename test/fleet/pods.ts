@@ -24,6 +24,7 @@ export interface PodState {
   readonly verdict?: Report['verdict'];
   readonly ready?: boolean;
   readonly bootstrap?: boolean;
+  readonly writesBlocked?: boolean;
   readonly margin?: number;
   readonly stalled?: number;
   readonly findings?: readonly FindingCode[];
@@ -94,6 +95,7 @@ function buildReport(state: PodState, { nowSeconds }: IncreasingMetricValues): R
     quorum: {
       size: 3,
       majority: 2,
+      ...(state.writesBlocked && { writesBlocked: true }),
       votes: isLeader ? 3 : null,
       margin: isLeader ? (margin ?? 1) : null,
     },

@@ -112,6 +112,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'deploy/chart.test.ts',
         'deploy/keep-list-prometheus.test.ts',
         'deploy/keep-list.test.ts',
+        'deploy/outages.test.ts',
         'deploy/overlays.test.ts',
         'deploy/promtool-settings.test.ts',
         'deploy/promtool.test.ts',
