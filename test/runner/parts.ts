@@ -106,6 +106,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
     'deploy',
     {
       paths: [
+        'bench/alert-recordings.test.ts',
         'bench/fleet.test.ts',
         'deploy/alertmanager.test.ts',
         'deploy/lift-gate.test.ts',
