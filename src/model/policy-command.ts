@@ -1,7 +1,20 @@
 import { quoteShellArgument } from './shell.ts';
 
 /** Formats the command that creates or updates the admission policy of a running StatefulSet. */
-export function formatPolicyCommand(options: string, namespace: string | null = null): string {
+export function formatPolicyCommand(
+  options: string,
+  namespace: string | null = null,
+  statefulSet = 'NAME',
+): string {
   const namespaceFlag = namespace ? ` -n ${quoteShellArgument(namespace)}` : '';
-  return `kubectl get statefulsets,services,configmaps,networkpolicies${namespaceFlag} -o yaml | quorum-probe inject --policy --statefulset NAME ${options} | kubectl apply -f -`;
+  return `kubectl get statefulsets,services,configmaps,networkpolicies,poddisruptionbudgets${namespaceFlag} -o yaml | quorum-probe inject --policy --statefulset ${quoteShellArgument(statefulSet)} ${options} | kubectl apply -f -`;
+}
+
+/** Returns the name of both the policy and its binding. */
+export function formatPolicyName(namespace: string | null, owner: string): string {
+  return ['quorum-probe', ...(namespace === null ? [] : [namespace]), owner].join('-');
+}
+
+export function formatPolicyRemoval(policyName: string): string {
+  return `kubectl delete mutatingadmissionpolicybinding,mutatingadmissionpolicy ${quoteShellArgument(policyName)}`;
 }
