@@ -262,6 +262,7 @@ const CAUSE_CODES: readonly ProblemDefinition[] = [
   { code: 'pod-terminating', severity: 'critical', role: 'cause' },
   { code: 'node-not-ready', severity: 'critical', role: 'cause' },
   { code: 'sidecar-failing', severity: 'critical', role: 'cause', traits: ['changes-template'] },
+  { code: 'policy-outdated', severity: 'critical', role: 'cause' },
   { code: 'pod-not-ready', severity: 'critical', role: 'cause' },
   { code: 'reported-broken', severity: 'critical', role: 'cause' },
   { code: 'service-missing', severity: 'warning', role: 'cause', traits: ['rejoin-risk'] },

@@ -5,6 +5,7 @@ import {
   type EnsembleAnalysis,
   type ParsedEnsembleData,
 } from './analyze/analyze.ts';
+import { fetchSidecarPolicy } from './collect/admitted-sidecar.ts';
 import { deriveChangeHistory, fetchChangeHistory } from './collect/changes.ts';
 import {
   applyDetectionOverrides,
@@ -76,8 +77,10 @@ async function collectAndAnalyze(
   const profile = resolveProfile(collection.profile, overrides);
   const gaps: string[] = [];
   const reportGap = (message: string) => gaps.push(message);
-  const [withLogs, meshResources, changes] = await Promise.all([
+  const [withLogs, sidecarPolicy, meshResources, changes] = await Promise.all([
     addLogsAndEvents(dependencies.kubectl, kubelets, inspection, profile),
+    collection.pods.some(({ facts }) => facts.phase === 'Absent') &&
+      fetchSidecarPolicy(dependencies.kubectl, located),
     collectOrReportGap(reportGap, 'the mesh resources', null, () =>
       fetchMeshResources(dependencies.kubectl, located, diagnosis.mesh, reportGap),
     ),
@@ -94,6 +97,7 @@ async function collectAndAnalyze(
   const explained = {
     ...withLogs,
     ...(meshResources && { meshResources }),
+    ...(sidecarPolicy && { sidecarPolicy }),
     ...(changes && { changes }),
     gaps: [...withLogs.gaps, ...gaps],
   };

@@ -31,6 +31,7 @@ import { listObservations } from './observations.ts';
 import { analyzeNetworkPaths } from './paths.ts';
 import { addStrategyPatch, findPodFailureCauses } from './pod-causes.ts';
 import { adaptPolicyAdvice } from './policy-advice.ts';
+import { blamePolicyForRejection } from './policy-causes.ts';
 import type { DiagnosedMember, DiagnosedProblem, EnsembleDiagnosis, Health } from './schema.ts';
 import { joinSummary, type SummaryParts, summarizeDiagnosis } from './summary.ts';
 
@@ -49,6 +50,7 @@ export interface ParsedEnsembleData
     | 'strategyPatch'
     | 'surroundings'
     | 'meshResources'
+    | 'sidecarPolicy'
     | 'changes'
     | 'clientServices'
     | 'gaps'
@@ -105,6 +107,7 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
   const context = {
     members,
     paths,
+    namespace,
     isParallel,
     strategyPatch: evidence.strategyPatch,
     surroundings: [
@@ -122,6 +125,7 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
   const ranked = findRankedFailureCauses(context, findPodFailureCauses(context))
     .map((cause) => addStrategyPatch(cause, evidence.strategyPatch))
     .map((cause) => adaptPolicyAdvice(cause, members, evidence.namespace))
+    .map((cause) => blamePolicyForRejection(cause, members, evidence))
     .map((cause) => adaptMeshAdvice(cause, meshResources, context));
   const causes = health === 'healthy' ? ranked : addChanges(ranked, context, evidence);
   const kinds = members.flatMap(({ report }) => report?.mesh.kind ?? []);

@@ -32,6 +32,7 @@ import { classifyMeshCauses, type MeshCauses } from './mesh-causes.ts';
 import { findNetworkFailureCauses } from './network-causes.ts';
 import { findPlacementRisks } from './placement-causes.ts';
 import { findUnreadyPods } from './pod-causes.ts';
+import { findOutdatedPolicy } from './policy-causes.ts';
 import { findMembersWithSwappedPorts } from './port-causes.ts';
 import { type CauseRule, collectMembers, isWarningOrCritical, rankCauses } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
@@ -55,6 +56,8 @@ type CauseKind =
   | 'split-brain'
   | 'diverged-data'
   | 'proven-mesh-fault'
+  | 'outdated-policy'
+  | 'policy-note'
   | 'pod-failure'
   | 'shared-volume'
   | 'released-pod'
@@ -107,6 +110,15 @@ const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
     role: 'root',
     find: ({ mesh }) => mesh.proven,
     explainsOnItsMembers: ['sidecar-finding'],
+  },
+  // The server works here, so whatever it has logged does not explain why its pod is unready.
+  {
+    kind: 'outdated-policy',
+    role: 'root',
+    find: (sources) =>
+      findOutdatedPolicy(sources).filter(({ severity }) => severity === 'critical'),
+    explainsOnItsMembers: [...EFFECTS, 'pod-failure', 'unready-pod'],
+    explains: ['client-service'],
   },
   {
     kind: 'pod-failure',
@@ -229,6 +241,7 @@ const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
     isFallback: true,
     find: ({ sidecarFailures }) => sidecarFailures.filter(isSymptom),
   },
+  { kind: 'policy-note', role: 'aside', find: findOutdatedPolicy },
   {
     kind: 'sidecar-report',
     role: 'aside',

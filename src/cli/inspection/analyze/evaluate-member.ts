@@ -222,6 +222,7 @@ export interface AnalysisContext {
   readonly members: readonly EvaluatedMember[];
   readonly paths: readonly NetworkPath[];
   readonly surroundings: readonly KubernetesResourceProblem[];
+  readonly namespace?: string | null;
   readonly isParallel: boolean;
   /** The command that the StatefulSet needs so that a deleted pod gets the newest template. */
   readonly strategyPatch?: string | undefined;

@@ -1,5 +1,6 @@
 /** Explains how to repair a sidecar that an admission policy added, which no template change can do. */
 
+import { formatPolicyName } from '../../../model/policy-command.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import { CONTAINER_NAME } from '../../kubernetes/pods.ts';
@@ -36,12 +37,11 @@ export function adaptPolicyAdvice(
   const templateAdviceAt = problem.remedy.indexOf(REPLACE_POD_ADVICE);
   if (sidecar === undefined || templateAdviceAt < 0) return problem;
   const names = affected.map(({ name }) => name);
-  const policy = `MutatingAdmissionPolicy ${CONTAINER_NAME}-${namespace ?? 'NAMESPACE'}-${sidecar.statefulSet}`;
-  const flag = namespace === null ? '' : ` -n ${quoteShellArgument(namespace)}`;
+  const policy = `MutatingAdmissionPolicy ${formatPolicyName(namespace ?? 'NAMESPACE', sidecar.statefulSet)}`;
   // One command names all pods, because a rollout refuses to leave a pod that cannot pull its image.
   const restart = sidecar.isRollingUpdatePending
     ? 'Then delete one failing pod at a time, because rollout does not run during a rolling update. If the pod still votes, delete it only while all other members are in the quorum.'
-    : `Then run quorum-probe rollout ${quoteShellArgument(`statefulset/${sidecar.statefulSet}`)}${flag} --restart --only ${quoteShellArgument(names.join(','))}`;
+    : `Then run ${formatRestartCommand(sidecar.statefulSet, namespace)} --only ${quoteShellArgument(names.join(','))}`;
   const isOnlyRepair =
     affected.length === problem.members.length &&
     affected.every(({ details }) => details.admittedSidecar?.isConfirmed);
@@ -51,6 +51,11 @@ export function adaptPolicyAdvice(
       ? `${problem.remedy.slice(0, templateAdviceAt)}The sidecar is not in the pod template, so correct or delete the admission policy that adds it (${policy}). ${restart}`
       : `${problem.remedy} If an admission policy added the sidecar to ${joinWithAnd(names)}, correct or delete that policy instead (${policy}). ${restart}`,
   };
+}
+
+export function formatRestartCommand(statefulSet: string, namespace: string | null): string {
+  const flag = namespace === null ? '' : ` -n ${quoteShellArgument(namespace)}`;
+  return `quorum-probe rollout ${quoteShellArgument(`statefulset/${statefulSet}`)}${flag} --restart`;
 }
 
 function hasFailingAdmittedSidecar({ details }: EvaluatedMember): boolean {

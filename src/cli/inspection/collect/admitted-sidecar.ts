@@ -1,7 +1,13 @@
-import type { PodObject, StatefulSetObject } from '../../kubernetes/objects.ts';
+import { parseCount } from '../../../model/numbers.ts';
+import { formatPolicyName } from '../../../model/policy-command.ts';
+import { sanitizeLine } from '../../../util/terminal.ts';
+import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
+import type { ContainerObject, PodObject, StatefulSetObject } from '../../kubernetes/objects.ts';
+import { POD_LOGIN_FOLDER } from '../../kubernetes/pod-login.ts';
 import { CONTAINER_NAME, listLongRunningContainers } from '../../kubernetes/pods.ts';
 import { REVISION_LABEL, requiresManualPodReplacement } from '../../kubernetes/stateful-set.ts';
-import type { PodFailureDetails } from './collection.ts';
+import type { CollectedEnsembleData, PodFailureDetails } from './collection.ts';
+import type { EnsembleKubernetesObjects } from './locate.ts';
 
 /** Finds a sidecar that a pod has although the template of its StatefulSet lacks it. */
 export function findAdmittedSidecar(
@@ -9,16 +15,62 @@ export function findAdmittedSidecar(
   set: StatefulSetObject | null,
 ): PodFailureDetails['admittedSidecar'] {
   const spec = set?.spec.template?.spec;
-  if (!set || !spec || hasSidecar({ spec }) || !hasSidecar(pod)) return undefined;
+  const sidecar = findSidecar(pod);
+  if (!set || !spec || findSidecar({ spec }) || !sidecar) return undefined;
+  const expected = parseCount(
+    sidecar.env?.find(({ name }) => name === 'QUORUM_PROBE_REPLICAS')?.value ?? '',
+  );
+  const replicas = set.spec.replicas ?? 1;
+  const unusedSecrets = listUnusedSecrets(pod, sidecar);
   const { currentRevision, updateRevision } = set.status ?? {};
   return {
     statefulSet: set.metadata.name,
     isConfirmed: pod.metadata.labels?.[REVISION_LABEL] === updateRevision,
     isRollingUpdatePending:
       !requiresManualPodReplacement(set) && currentRevision !== updateRevision,
+    ...(expected !== null &&
+      expected !== replicas && { sizes: { sidecar: expected, statefulSet: replicas } }),
+    ...(unusedSecrets.length > 0 && { unusedSecrets }),
   };
 }
 
-function hasSidecar(pod: Pick<PodObject, 'spec'>): boolean {
-  return listLongRunningContainers(pod).some(({ name }) => name === CONTAINER_NAME);
+function findSidecar(pod: Pick<PodObject, 'spec'>): ContainerObject | undefined {
+  return listLongRunningContainers(pod).find(({ name }) => name === CONTAINER_NAME);
+}
+
+function listUnusedSecrets({ spec }: PodObject, sidecar: ContainerObject): string[] {
+  const mount = sidecar.volumeMounts?.find(({ mountPath }) => mountPath === POD_LOGIN_FOLDER);
+  const login = spec.volumes?.find(({ name }) => name === mount?.name);
+  if (login === undefined) return [];
+  const used = listSecretNames([
+    spec.containers,
+    spec.initContainers,
+    spec.volumes?.filter((one) => one !== login),
+  ]);
+  return [...new Set(listSecretNames(login))]
+    .filter((name) => !used.includes(name))
+    .map((name) => sanitizeLine(name));
+}
+
+/** Lists the Secrets that the variables and volumes in a part of a pod's spec refer to. */
+function listSecretNames(value: unknown, parentKey = ''): string[] {
+  if (typeof value !== 'object' || value === null) return [];
+  return Object.entries(value).flatMap(([key, child]: [string, unknown]) => {
+    const isName = key === 'secretName' || (key === 'name' && parentKey.startsWith('secret'));
+    return isName && typeof child === 'string' ? [child] : listSecretNames(child, key);
+  });
+}
+
+/** Looks up the policy that `inject --policy` prints for the StatefulSet. Returns undefined if it cannot apply. */
+export async function fetchSidecarPolicy(
+  kubectl: Kubectl,
+  { set, namespace }: EnsembleKubernetesObjects,
+): Promise<CollectedEnsembleData['sidecarPolicy']> {
+  const spec = set?.spec.template?.spec;
+  if (!set || !spec || findSidecar({ spec })) return undefined;
+  const statefulSet = set.metadata.name;
+  const binding = ['mutatingadmissionpolicybindings', formatPolicyName(namespace, statefulSet)];
+  const { objects, failure } = await getObjects(kubectl, binding, (all) => [...all]);
+  if (failure?.why === 'not-found') return undefined;
+  return { statefulSet, isFound: objects.length > 0 };
 }

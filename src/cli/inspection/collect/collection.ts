@@ -128,6 +128,10 @@ const podDetails = z.strictObject({
       /** False if the pod is outdated, because an earlier template may have had the sidecar. */
       isConfirmed: z.boolean(),
       isRollingUpdatePending: z.boolean(),
+      /** Present if the sidecar expects another number of members than the StatefulSet has replicas. */
+      sizes: z.strictObject({ sidecar: countSchema, statefulSet: countSchema }).optional(),
+      /** The Secrets of the sidecar's login that no other container of the pod refers to. */
+      unusedSecrets: printableLinesSchema.optional(),
     })
     .optional(),
   /** The finalizers of a terminating pod. */
@@ -378,6 +382,14 @@ export const savedEnsembleDataSchema = z.strictObject({
   meshResources: meshResources.optional(),
   /** The changes are collected only if the ensemble is not known to be healthy. */
   changes: changeHistorySchema.optional(),
+  /** The admission policy that may add the sidecar. It is looked up only if a pod is missing. */
+  sidecarPolicy: z
+    .strictObject({
+      statefulSet: printableTextSchema,
+      /** False if the policy's binding could not be read. */
+      isFound: z.boolean(),
+    })
+    .optional(),
   clientServices: z.array(clientService).max(MAX_CLIENT_SERVICES).default([]),
   /**
    * One message for each piece of data that could not be collected, such as a log that RBAC forbids
