@@ -311,7 +311,11 @@ export function findPeersMissingHeartbeats(
       nowMs,
       awakeSinceMs,
     });
-    if (!hasHeartbeatStopped(state, silentMs, thresholds)) return [];
+    const isIgnoring =
+      state.lateReadings >= 2 &&
+      silentMs >= thresholds.timeoutMs &&
+      hasUnansweredRequest(peer, input);
+    if (!isIgnoring && !hasHeartbeatStopped(state, silentMs, thresholds)) return [];
     const coversAllPeers = peer === ANY_PEER;
     const peers = coversAllPeers
       ? [...groupPortSocketsByPeer(input.sockets, beat.role).keys()]
@@ -322,6 +326,17 @@ export function findPeersMissingHeartbeats(
     const hasTimedOut = corroboration !== null || silentMs >= thresholds.timeoutMs;
     return [{ peers, silentMs, thresholds, corroboration, hasTimedOut }];
   });
+}
+
+/**
+ * An HTTP request needs a response, so an unanswered one makes a silence count although no regular
+ * heartbeats have been seen. That covers a peer that froze just after it or this sidecar had started.
+ */
+function hasUnansweredRequest(peer: Address, { settings, sockets }: HeartbeatInput): boolean {
+  const port = getQuorumPort(settings.profile);
+  if (!port?.usesHttp) return false;
+  const rows = groupPortSocketsByPeer(sockets, port.role).get(peer) ?? [];
+  return rows.some(({ vitals }) => vitals?.receivedBytes === 0 && (vitals.sentBytes ?? 0) > 0);
 }
 
 function findCorroboration(

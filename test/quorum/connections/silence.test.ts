@@ -11,6 +11,7 @@ import {
 import type { EvaluationSettings } from '../../../src/model/settings.ts';
 import type { Socket, TcpInfo } from '../../../src/model/socket.ts';
 import { elasticsearch } from '../../../src/profiles/elasticsearch.ts';
+import { etcd } from '../../../src/profiles/etcd.ts';
 import { kafkaKraft } from '../../../src/profiles/kafka-kraft.ts';
 import {
   buildTable,
@@ -322,6 +323,21 @@ test('new connections that the kernel of a frozen peer accepts do not count as h
   const scans = ready({ profile: kafkaKraft }, { rows });
   const redialing: Watch = { rows, heard: (nowMs) => nowMs, changes: { receivedBytes: 0 } };
   assert.equal(findFirstMatchMs(scans, [20_250, 60_000], isOut, redialing), 21_750);
+});
+
+test('a sidecar that starts beside frozen peers does not become ready', () => {
+  const links = [PEER, OTHER].flatMap((peer) => [
+    row(`${POD}:41000`, `${peer}:2380`),
+    row(`${POD}:2380`, `${peer}:42000`),
+  ]);
+  const rows = [listens('*:2379'), listens('*:2380'), ...links];
+  const findReadyMs = (receivedBytes: number) =>
+    findFirstMatchMs(startScans({ profile: etcd }), [0, 30_000], ({ ready }) => ready, {
+      rows,
+      changes: { receivedBytes },
+    });
+  assert.equal(findReadyMs(0), null);
+  assert.notEqual(findReadyMs(1_000), null);
 });
 
 const MASTER: LastHeard = (nowMs, address) => (address === PEER ? everySecond(nowMs, address) : 0);
