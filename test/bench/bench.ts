@@ -23,11 +23,13 @@ import { imageMajor, measuredMajors, type NodeRelease, nodeRelease } from './nod
 import { benchPage } from './page.ts';
 import { benchSaturatedNode } from './saturated.ts';
 import { benchScan } from './scan.ts';
+import { benchCpuLimits } from './throttled.ts';
 import { measureTicks, tickTable } from './tick.ts';
 
 const PARTS = [
   'installed',
   'saturated',
+  'throttled',
   'scan',
   'tick',
   'judge',
@@ -51,6 +53,7 @@ const FULL = {
   // The measurement includes the renewal of the peer connections, which happens every five minutes.
   installed: { warmUpMs: 240_000, durationMs: 120_000 },
   saturated: { warmUpMs: 30_000, runs: 5, durationMs: 80_000 },
+  throttledMs: 120_000,
   idleMs: 60_000,
   pageMs: 30_000,
   memory: { scrapes: 6_000, readersSeconds: 60 },
@@ -65,6 +68,7 @@ const QUICK: typeof FULL = {
   judge: { rounds: 3, every: 5 },
   installed: { warmUpMs: 25_000, durationMs: 30_000 },
   saturated: { warmUpMs: 20_000, runs: 1, durationMs: 40_000 },
+  throttledMs: 20_000,
   idleMs: 15_000,
   pageMs: 5_000,
   memory: { scrapes: 600, readersSeconds: 10 },
@@ -80,7 +84,7 @@ const QUICK: typeof FULL = {
  */
 const WARM_UP_MS = 15_000;
 
-const HELP = `npm run bench -- [--only installed,saturated,scan,tick,judge,idle,page,memory,fleet,accuracy] [--against MAIN] [--quick]
+const HELP = `npm run bench -- [--only installed,saturated,throttled,scan,tick,judge,idle,page,memory,fleet,accuracy] [--against MAIN] [--quick]
   --only LIST     run only these parts; by default all but accuracy, which takes over an hour
   --against MAIN  another build's dist/main.js, which the parts installed, saturated and memory also measure
   --members LIST  the ensemble sizes for the part installed (default: 3,9,30)
@@ -127,7 +131,7 @@ function findUnmetRequirement(parts: ReadonlySet<string>): string | null {
   return (
     checkNamespaceSupport() ??
     (parts.has('memory') ? checkMemoryCgroupSupport() : null) ??
-    (parts.has('saturated') ? checkCpuCgroupSupport() : null)
+    (parts.has('saturated') || parts.has('throttled') ? checkCpuCgroupSupport() : null)
   );
 }
 
@@ -174,6 +178,11 @@ async function bench(parts: ReadonlySet<string>, plan: typeof FULL): Promise<voi
     const { name, path: node } = await nodeRelease(imageMajor());
     const table = await benchSaturatedNode({ ...plan.saturated, node, builds });
     printLine(`### On a saturated node: ${name}\n\n${table}`);
+  }
+  if (parts.has('throttled')) {
+    const { name, path: node } = await nodeRelease(imageMajor());
+    const table = await benchCpuLimits(node, BUILT_PROGRAM, plan.throttledMs);
+    printLine(`### Under a CPU limit: ${name}\n\n${table}`);
   }
   if (parts.has('judge')) {
     const { rounds, every } = plan.judge;

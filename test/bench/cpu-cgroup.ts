@@ -6,12 +6,16 @@ import { removeCgroup } from './cgroup.ts';
 export interface CpuCgroup {
   /** Moves a running process into the cgroup, with all its threads. */
   add(pid: number): void;
+  /** Returns a command that runs `command` in the cgroup from its start. */
+  wrap(command: readonly string[]): [string, ...string[]];
   /** Waits until the cgroup is empty and removes it. */
   close(): Promise<void>;
 }
 
 const V1_ROOT = '/sys/fs/cgroup/cpu';
 const V2_ROOT = '/sys/fs/cgroup';
+/** The default period of both the kernel and the kubelet. */
+const PERIOD_MICROSECONDS = 100_000;
 let made = 0;
 
 function hasV1(): boolean {
@@ -26,7 +30,7 @@ export function checkCpuCgroupSupport(): string | null {
 }
 
 /** The conversions are the kubelet's `MilliCPUToShares` and `getCPUWeight`. This requires root. */
-export function openCpuCgroup(requestMillicores: number): CpuCgroup {
+export function openCpuCgroup(requestMillicores: number, limitMillicores?: number): CpuCgroup {
   const shares = Math.max(2, Math.floor((requestMillicores * 1_024) / 1_000));
   const [root, file, value] = hasV1()
     ? [V1_ROOT, 'cpu.shares', shares]
@@ -35,7 +39,12 @@ export function openCpuCgroup(requestMillicores: number): CpuCgroup {
   const folder = join(root, `quorum-probe-${process.pid}-cpu-${made}`);
   mkdirSync(folder);
   writeFileSync(join(folder, file), String(value));
+  if (limitMillicores !== undefined) {
+    const quota = (limitMillicores * PERIOD_MICROSECONDS) / 1_000;
+    writeFileSync(join(folder, hasV1() ? 'cpu.cfs_quota_us' : 'cpu.max'), String(quota));
+  }
   return {
+    wrap: (command) => ['sh', '-c', 'echo $$ > "$0/cgroup.procs" && exec "$@"', folder, ...command],
     add: (pid) => writeFileSync(join(folder, 'cgroup.procs'), String(pid)),
     close: () => removeCgroup(folder),
   };

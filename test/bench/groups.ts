@@ -106,7 +106,7 @@ export function startClients({ namespace, pods }: Fabric, intervalMs: number): v
   startIn(namespace, buildTestProgramCommand('bench/clients.ts', `${intervalMs}`, ...addresses));
 }
 
-export function removeGroup({ fabric }: Group): void {
+export function removeGroup({ fabric }: Pick<Group, 'fabric'>): void {
   // The clients stop first, so that they do not report the servers' shutdown as errors.
   deleteNamespace(fabric.namespace);
   fabric.remove();
@@ -120,7 +120,10 @@ export function listUrls({ pods }: Fabric, path: string): string[] {
   return pods.map(({ address }) => `http://${address}:${PORT}${path}`);
 }
 
-export async function assertServing({ fabric, checkPath }: Group): Promise<void> {
+export async function assertServing({
+  fabric,
+  checkPath,
+}: Pick<Group, 'fabric' | 'checkPath'>): Promise<void> {
   const curl = ['curl', '-fsS', '--fail-early', '--noproxy', '*', '-m', '10'];
   await run('ip', ['netns', 'exec', fabric.namespace, ...curl, ...listUrls(fabric, checkPath)]);
 }
