@@ -145,3 +145,10 @@ export function parseEnvoyAdminAddress(text: string): HostPort {
   }
   return { host: address, port };
 }
+
+export function parseNamespaceName(text: string): string {
+  if (/^[a-z\d](?:[a-z\d-]{0,61}[a-z\d])?$/.test(text)) return text;
+  throw new UsageError(
+    `${quote(text)} is not the name of a namespace; use at most 63 lowercase letters, digits and hyphens`,
+  );
+}

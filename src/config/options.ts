@@ -7,6 +7,7 @@ import {
   parseEnvoyAdminAddress,
   parseHost,
   parseListenAddress,
+  parseNamespaceName,
   parsePodAddress,
   parseServiceName,
 } from './hosts.ts';
@@ -69,6 +70,8 @@ interface OptionDetails {
   readonly default?: string;
   /** The single-letter alias. */
   readonly short?: string;
+  /** Whether the flag may occur several times. `listRepeatedValues` returns its values. */
+  readonly isRepeatable?: boolean;
 }
 
 function defineOption<T, More extends OptionDetails>(
@@ -489,11 +492,22 @@ export const INJECT_OPTIONS = {
   runAsUser: defineOption('run-as-user', RUN_AS_USER, {
     help: "The sidecar's user and group ID, or none to omit both, as OpenShift requires. The default is 65532 if the pod sets a user ID outside OpenShift's range, and with --policy for an operator's resource. Otherwise it is none.",
   }),
+  sidecarResources: defineOption('sidecar-resources', createStringOptionType('LIST'), {
+    help: "The sidecar's requests and limits, such as requests.cpu=100m,limits.cpu=500m. The value none omits one. By default a Guaranteed pod stays Guaranteed, and the sidecar has a CPU limit if all other containers have one.",
+  }),
+  set: defineOption('set', createStringOptionType('NAME=VALUE'), {
+    isRepeatable: true,
+    help: "Set an option of serve in the sidecar, such as server-uid=1001. Repeat --set for each option. If the value is a file, the sidecar mounts the server's volume with that file.",
+  }),
   helm: defineFlag('helm', {
     help: "Run as a Helm post-renderer. Warnings and errors go directly to Helm's console. The updateStrategy changes to OnDelete only if --on-delete is also set. The Helm 4 plugin sets this option.",
   }),
   policy: defineFlag('policy', {
     help: "Print a MutatingAdmissionPolicy that adds the sidecar to the new pods of a StatefulSet or of an operator's custom resource, instead of changing the manifests (Kubernetes 1.36 and newer).",
+  }),
+  namespace: defineOption('namespace', createScalarOptionType(parseNamespaceName, 'NAME'), {
+    short: 'n',
+    help: 'With --policy, the namespace of a manifest that has none. A policy without a namespace applies in every namespace.',
   }),
   remove: defineFlag('remove', {
     help: 'Remove the sidecar and the related settings that inject added to the manifest.',
@@ -593,6 +607,6 @@ export function listCommandOptions(command: Command): readonly Option[] {
 export const ENV_VAR_PREFIX = 'QUORUM_PROBE_';
 
 /** The environment variable that sets an option. */
-export function toEnvVarName({ name }: Option): string {
+export function toEnvVarName({ name }: Pick<Option, 'name'>): string {
   return ENV_VAR_PREFIX + name.toUpperCase().replaceAll('-', '_');
 }

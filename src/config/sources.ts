@@ -1,5 +1,6 @@
 import { parseArgs } from 'node:util';
 import { joinWithAnd } from '../util/terminal.ts';
+import { applyDefaultSources } from './default-sources.ts';
 import {
   COMMANDS,
   type Command,
@@ -52,6 +53,14 @@ export function parseOptions(settings: RawSettings, part: Readonly<Record<string
   return Object.fromEntries(
     Object.entries(part).map(([key, option]) => [key, parseOption(settings, option)]),
   );
+}
+
+/** No argument of a process can contain this character. */
+const REPEAT_SEPARATOR = '\0';
+
+/** Returns the unparsed value of each occurrence of a repeatable flag. */
+export function listRepeatedValues(settings: RawSettings, { name }: Option): readonly string[] {
+  return settings.get(name)?.text.split(REPEAT_SEPARATOR) ?? [];
 }
 
 /** Runs `check` and prefixes the message of any UsageError with `where`. */
@@ -123,7 +132,7 @@ export function readEnvironment(environment: Environment): RawSettings {
   // make all variables look similar.
   const stripPrefix = (variable: string) => variable.slice(ENV_VAR_PREFIX.length);
   const settings = new Map<string, RawSetting>();
-  for (const [variable, text] of Object.entries(environment)) {
+  for (const [variable, text] of Object.entries(applyDefaultSources(environment))) {
     if (!variable.startsWith(ENV_VAR_PREFIX) || text === undefined || text.trim() === '') continue;
     const option = optionByVariable.get(variable);
     if (option !== undefined) {
@@ -220,10 +229,12 @@ export function parseCommandLine(args: readonly string[], knownCommand?: Command
     );
     if (option === undefined) throw createUnknownOptionError(command, args[token.index] ?? rawName);
     const where = `--${option.name}`;
-    if (given.has(option.name))
+    const earlier = given.get(option.name);
+    if (earlier !== undefined && !option.isRepeatable)
       throw new UsageError(`${where} is specified more than once; remove the duplicate`);
     const value = readOptionValue(option, token);
-    given.set(option.name, { text: value, source: 'flag', where });
+    const text = earlier === undefined ? value : earlier.text + REPEAT_SEPARATOR + value;
+    given.set(option.name, { text, source: 'flag', where });
     const next = tokens[index + 1];
     if (next?.kind === 'positional' && next.value !== command && isListEntry(option, next.value))
       splitList ??= { option, value, nextEntry: next.value };

@@ -1,7 +1,6 @@
 # Adds the gate's readinessProbe to the server's container too, so that a restarted server is
 # unready at once. Without it, the pod stays ready for a few seconds after such a restart. List this
-# component after `observe` and before `gate`, which moves the probe's container to the front, or
-# together with `native-sidecar-gate`.
+# component together with `gate` or `native-sidecar-gate`.
 #
 # The server must be the first container, and its own readinessProbe is replaced. `quorum-probe
 # inject --gate` keeps an existing readinessProbe instead.

@@ -8,3 +8,9 @@ patches:
   - path: profile.yaml
     target:
       kind: StatefulSet
+  # The merge patch has moved the sidecar to the front, where Vault's injector would take its empty
+  # volume for the service account token.
+  - patch: |-
+      - {op: move, from: /spec/template/spec/containers/0, path: /spec/template/spec/containers/-}
+    target:
+      kind: StatefulSet

@@ -11,5 +11,5 @@ spec:
             - name: QUORUM_PROBE_PROFILE
               value: redis-cluster
             # Only the server knows which nodes are masters, and whether every hash slot is served.
-            - name: QUORUM_PROBE_ALSO_ASK
+            - name: SIDECAR_DEFAULT_ASK
               value: server,envoy

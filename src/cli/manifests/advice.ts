@@ -15,6 +15,7 @@ import {
   listServerSettings,
   type Manifests,
 } from './declared-config.ts';
+import { adviseOnResources } from './fit.ts';
 import { listHeldContainers } from './hold.ts';
 import { adviseOnLogin, hasLogin, needsStatusForVoters } from './login.ts';
 import { listAppContainers, type StatefulSet } from './manifest.ts';
@@ -28,6 +29,7 @@ import {
   type SidecarPlan,
   WEB_CONFIG_SECRET_KEYS,
 } from './sidecar.ts';
+import { adviseOnSettings } from './sidecar-settings.ts';
 import { warnAboutWaitingForPeers } from './start-scripts.ts';
 import { listUpdateStrategyInstructions } from './update-strategy.ts';
 
@@ -59,6 +61,7 @@ export function listInjectionWarnings(
     ...adviseOnStatusRequests(set, plan, manifests),
     ...adviseOnPorts(set, plan),
     ...adviseOnUids(set, plan),
+    adviseOnResources(set, plan),
     ...adviseOnServerContainer(set, plan),
     suggestConnectRetryEnvoyFilter(set, plan, objects),
     ...listSidecarPrerequisiteWarnings(plan),
@@ -275,6 +278,7 @@ export function listSidecarPrerequisiteWarnings(plan: SidecarPlan): readonly Adv
     : WEB_CONFIG_SECRET_KEYS.web;
   return [
     adviseOnLogin(plan),
+    ...adviseOnSettings(plan),
     webConfigSecret !== null &&
       `Secret ${webConfigSecret} must contain ${webFiles} and the files referenced there, such as certificates. Otherwise the sidecar does not start. Prometheus needs matching TLS settings and credentials to scrape port ${SIDECAR_HTTP_PORT}`,
     serverClientSecret !== null &&

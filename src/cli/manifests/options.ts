@@ -38,6 +38,8 @@ export interface AddSidecarOptions extends SidecarOptions {
   readonly overrides: EnvOverrides;
   /** Whether to print an admission policy instead of changing StatefulSets. */
   readonly policy: boolean;
+  /** The namespace of a policy's target if its manifest has none (`--namespace`). */
+  readonly namespace: string | null;
   readonly onDelete: boolean;
   /** The value of `--run-as-user`, or `null` for the default. */
   readonly runAsUser: number | 'none' | null;

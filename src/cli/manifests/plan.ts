@@ -11,6 +11,7 @@ import { quoteShellArgument } from '../../model/shell.ts';
 import { detectSystemFromContainers, isContainerRunningProgram } from '../../profiles/detect.ts';
 import { declaresDedicatedLeader } from '../../profiles/from-settings.ts';
 import { PROFILES } from '../../profiles/index.ts';
+import type { ContainerObject } from '../kubernetes/objects.ts';
 import type { ServerAccess } from '../kubernetes/pod-login.ts';
 import { CONTAINER_NAME, summarizeContainer } from '../kubernetes/pods.ts';
 import {
@@ -23,7 +24,9 @@ import {
   readServerConfigFromManifests,
   summarizeContainersWithConfigMaps,
 } from './declared-config.ts';
+import { chooseFittedFields } from './fit.ts';
 import { listHeldContainers } from './hold.ts';
+import { FIRST_RELEASES, isOlderThan } from './image-release.ts';
 import { assertGateHasLogin } from './login.ts';
 import {
   findServerInTemplate,
@@ -52,6 +55,7 @@ import {
   type SidecarPlan,
   STATEFULSET_READINESS_SETTINGS,
 } from './sidecar.ts';
+import { assertSidecarCanStart, listFileMounts } from './sidecar-settings.ts';
 import { readUndoRecord } from './undo-record.ts';
 
 /** The settings of a quorum-probe sidecar that an earlier run of `inject` added. */
@@ -198,7 +202,10 @@ export function planInjection(
   };
   const found = readServerConfigFromManifests(set, profile, manifests);
   const ports = manual.QUORUM_PROBE_PORTS === undefined ? found.ports : NO_ENV_OVERRIDES;
-  const members = manual.QUORUM_PROBE_MEMBERS === undefined ? found.members : NO_ENV_OVERRIDES;
+  const hasManualMembers =
+    manual.QUORUM_PROBE_MEMBERS !== undefined ||
+    ['members-file', 'ensemble-size', 'service'].some((name) => options.settings?.has(name));
+  const members = hasManualMembers ? NO_ENV_OVERRIDES : found.members;
   const hasDedicatedLeader =
     manual.QUORUM_PROBE_LEADER_SERVES === undefined &&
     declaresDedicatedLeader(profile, listServerSettings(set, profile, manifests));
@@ -222,6 +229,7 @@ export function planInjection(
     membership,
     chooseDefaultUid(set),
     access,
+    findServerInTemplate(set, profile),
   );
   assertGateHasLogin(title, plan);
   if (plan.uid === null && set.spec.template.spec.securityContext?.runAsUser === 0) {
@@ -237,7 +245,7 @@ export function planInjection(
     derived,
     unclear,
     namesPorts: found.namesPorts || manual.QUORUM_PROBE_PORTS !== undefined,
-    plan,
+    plan: { ...plan, fitted: chooseFittedFields(set, plan, options.policy) },
   };
 }
 
@@ -267,6 +275,7 @@ export function resolveSidecarSettings(
   members: MembershipConfig,
   defaultUid: number | null,
   access?: ServerAccess,
+  server: ContainerObject | null = null,
 ): SidecarPlan {
   const profile = getBuiltInProfile(profileName);
   const { ask, gate, hold, webConfigSecret, serverClientSecret, runAsUser } = options;
@@ -287,16 +296,18 @@ export function resolveSidecarSettings(
   }
   const defaultSources: StatusQueryTarget[] = [];
   const hasPodLogin = options.podLogin && access?.kind === 'derived';
-  if (gate || hasPodLogin || serverClientSecret !== null) defaultSources.push('server');
+  const hasOwnLogin = serverClientSecret !== null || options.settings?.has('server-client-config');
+  if (gate || hasPodLogin || hasOwnLogin) defaultSources.push('server');
   // With `--web-config-secret`, `--gate` does not enable queries between sidecars. These queries
   // would need the credentials in peers.yaml, and the Secret may lack that file.
-  if (hold || (gate && webConfigSecret === null)) defaultSources.push('peers');
+  const hasWebConfig = webConfigSecret !== null || options.settings?.has('web-config');
+  if (hold || (gate && !hasWebConfig)) defaultSources.push('peers');
   // If no option selects a source, the user may have stored a list elsewhere.
   const extendsStoredAsk = ask === null && defaultSources.length === 0;
   // Only the mesh proxy reveals a misconfiguration that will break the next leader election. The
   // manifests often do not show the mesh, and the sidecar sends no request if there is no proxy.
-  defaultSources.push('envoy');
-  return {
+  if (!isOlderThan(options.release, FIRST_RELEASES.defaultEnvoy)) defaultSources.push('envoy');
+  const plan = {
     ...options,
     ...members,
     profile: profileName,
@@ -305,6 +316,10 @@ export function resolveSidecarSettings(
     extendsStoredAsk,
     access,
   };
+  return withErrorContext(title, () => {
+    assertSidecarCanStart(plan);
+    return { ...plan, fileMounts: listFileMounts(plan, server) };
+  });
 }
 
 /**

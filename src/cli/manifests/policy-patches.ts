@@ -1,5 +1,7 @@
 /** Converts changes of a pod template to a CEL expression that makes the same changes to a pod. */
+import type { FitRules } from './fit.ts';
 import { EXCLUDED_PORTS_ANNOTATION } from './peer-port.ts';
+import type { PodDependent } from './pod-traits.ts';
 import { type FieldChange, type Json, SIDECAR_HTTP_PORT } from './sidecar.ts';
 
 export function isPodTemplateChange({ path }: FieldChange): boolean {
@@ -10,12 +12,12 @@ export function isPodTemplateChange({ path }: FieldChange): boolean {
  * Formats the expression that returns the JSON patches. The expression examines each new pod,
  * because the template may have changed since the policy was generated.
  */
-export function formatPodPatches(changes: readonly FieldChange[]): string {
+export function formatPodPatches(changes: readonly FieldChange[], rules: FitRules): string {
   // Every condition sees the unpatched pod, so a second patch that creates a list would empty it.
-  return [...new Set(changes.flatMap(formatChange))].join(' +\n');
+  return [...new Set(changes.flatMap((change) => formatChange(change, rules)))].join(' +\n');
 }
 
-function formatChange({ path, value }: FieldChange): readonly string[] {
+function formatChange({ path, value }: FieldChange, rules: FitRules): readonly string[] {
   const [section, field, key, ...rest] = path.slice(2);
   if (key === undefined || rest.length > 1)
     throw new Error(`an admission policy cannot set ${path.join('.')}`);
@@ -28,7 +30,7 @@ function formatChange({ path, value }: FieldChange): readonly string[] {
     const text = key === EXCLUDED_PORTS_ANNOTATION ? formatExcludedPorts() : JSON.stringify(value);
     return [createParent('{}'), formatPatch(JSON.stringify(`${pointer}/${escapedKey}`), text)];
   }
-  const literal = formatCel(value, ['Object', parent, ...rest].join('.'), '  ');
+  const literal = formatCel(value, ['Object', parent, ...rest].join('.'), '  ', rules);
   const [entryField] = rest;
   if (entryField === undefined) return [createParent('[]'), formatPatch(`"${pointer}/-"`, literal)];
   const name = JSON.stringify(key);
@@ -58,9 +60,14 @@ function formatExcludedPorts(): string {
 /**
  * Formats a JSON value as a CEL literal for a MutatingAdmissionPolicy. CEL requires a type name
  * before each object. `type` is that name, which is the field's path, such as
- * `Object.spec.containers`.
+ * `Object.spec.containers`. `rules` replaces the value's own fields of the same names.
  */
-function formatCel(value: Json, type: string, indent: string): string {
+function formatCel(
+  value: Json,
+  type: string,
+  indent: string,
+  rules: Readonly<Record<string, PodDependent<Json>>> = {},
+): string {
   const isList = Array.isArray(value);
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);
   const isMap = /\.resources\.\w+$/.test(type);
@@ -68,10 +75,25 @@ function formatCel(value: Json, type: string, indent: string): string {
   const parts = isList
     ? value.map((one) => formatCel(one, type, `${indent}  `))
     : Object.entries(value).map(([key, inner]) => {
-        const written = formatCel(inner, `${type}.${key}`, `${indent}  `);
+        const choice = rules[key] ?? { cases: [], otherwise: inner };
+        const written = formatChoice(choice, `${type}.${key}`, `${indent}  `);
         return `${isMap ? JSON.stringify(key) : key}: ${written}`;
       });
   const line = parts.join(', ');
   const inner = line.length < 80 ? line : `\n${parts.map((one) => `${indent}${one}`).join(',\n')}`;
   return `${isList || isMap ? '' : type}${open}${inner}${close}`;
+}
+
+/** The policy defines a variable for each trait of the pod. */
+function formatChoice(
+  { cases, otherwise }: PodDependent<Json>,
+  type: string,
+  indent: string,
+): string {
+  return [
+    ...cases.map(
+      ([trait, value]) => `variables.${trait} ? ${formatCel(value, type, `${indent}  `)}`,
+    ),
+    formatCel(otherwise, type, indent),
+  ].join(` :\n${indent}`);
 }

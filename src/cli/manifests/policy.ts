@@ -9,8 +9,13 @@ import {
   UNSUPPORTED_OPERATOR_KINDS,
 } from '../../profiles/operators.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
-import { formatAdmissionPolicy } from './admission-policy.ts';
+import {
+  assertDistinctPolicyNames,
+  formatAdmissionPolicy,
+  resolveNamespace,
+} from './admission-policy.ts';
 import { listSidecarPrerequisiteWarnings } from './advice.ts';
+import { buildFitRules } from './fit.ts';
 import {
   type Advice,
   createNote,
@@ -24,12 +29,10 @@ import {
   buildSidecarContainer,
   buildVolumes,
   type EnvOverrides,
-  type JsonObject,
   POD_SPEC_PATH,
   SIDECAR_HTTP_PORT,
   SIDECAR_POD_LABEL,
   SIDECAR_POD_LABEL_PATH,
-  SIDECAR_RESOURCES,
   SIDECAR_USER_ID,
   type SidecarPlan,
 } from './sidecar.ts';
@@ -137,7 +140,13 @@ export function generateOperatorPolicies(
   source: string,
   options: AddSidecarOptions,
 ): InjectResult {
-  const resources = listCustomResources(objects);
+  const resources = listCustomResources(objects).map((resource) => ({
+    ...resource,
+    namespace: resolveNamespace({ kind: resource.kind, metadata: resource }, options.namespace),
+  }));
+  assertDistinctPolicyNames(
+    resources.filter(findOperator).map((one) => ({ kind: one.kind, metadata: one })),
+  );
   const messages: Message[] = [];
   let text = '';
   for (const resource of resources) {
@@ -203,29 +212,22 @@ function deriveOverrides(
   };
 }
 
-/**
- * The CPU limit of the sidecar in an operator's pod. The limit is needed because a
- * ResourceQuota on CPU limits rejects every pod that has a container without one.
- */
-const CPU_LIMIT = '250m';
-
 function formatPolicy(resource: CustomResource, operator: OperatorKind, plan: SidecarPlan): string {
   const list = plan.placement === 'container' ? 'containers' : 'initContainers';
   const podSelector = { matchLabels: operator.labels(resource.name) };
-  return formatAdmissionPolicy({ ...resource, podSelector, conditions: [] }, [
-    { path: SIDECAR_POD_LABEL_PATH, value: SIDECAR_POD_LABEL.value },
-    {
-      path: [...POD_SPEC_PATH, list, CONTAINER_NAME],
-      value: addCpuLimit(buildSidecarContainer(plan)),
-    },
-    ...buildVolumes(plan).map((value) => ({
-      path: [...POD_SPEC_PATH, 'volumes', String(value['name'])],
-      value,
-    })),
-  ]);
-}
-
-function addCpuLimit(container: JsonObject): JsonObject {
-  const { requests, limits } = SIDECAR_RESOURCES;
-  return { ...container, resources: { requests, limits: { cpu: CPU_LIMIT, ...limits } } };
+  return formatAdmissionPolicy(
+    { ...resource, podSelector, conditions: [] },
+    [
+      { path: SIDECAR_POD_LABEL_PATH, value: SIDECAR_POD_LABEL.value },
+      {
+        path: [...POD_SPEC_PATH, list, CONTAINER_NAME],
+        value: buildSidecarContainer(plan),
+      },
+      ...buildVolumes(plan).map((value) => ({
+        path: [...POD_SPEC_PATH, 'volumes', String(value['name'])],
+        value,
+      })),
+    ],
+    buildFitRules(plan, null),
+  );
 }

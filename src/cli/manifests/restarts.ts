@@ -4,6 +4,7 @@ import { formatNameList } from '../../model/lists.ts';
 import { stripDomain } from '../../model/member-names.ts';
 import { quoteShellArgument } from '../../model/shell.ts';
 import { readDeclaredVoters } from '../../profiles/from-settings.ts';
+import { formatFailoverFlag } from '../kubernetes/failover-flag.ts';
 import { requiresManualPodReplacement, usesOnDeleteStrategy } from '../kubernetes/stateful-set.ts';
 import type { Ensemble } from './availability.ts';
 import {
@@ -72,7 +73,7 @@ export function adviseOnPolicyRestarts(
   const reason = 'running pods do not change when you apply or delete the policy';
   return edited.flatMap((one) => {
     const split = findSplitEnsemble(one, manifests);
-    const command = `${formatRolloutCommand(one.input, one.podLogin)} --restart`;
+    const command = `${formatRollout(one)} --restart`;
     return listMessagesAbout(formatObjectName(one.input), [
       split === null
         ? { level: 'note', text: `${reason}. To replace them, run`, command, isNextStep: true }
@@ -86,12 +87,18 @@ export function adviseOnPolicyRestarts(
   });
 }
 
-function adviseOnSingleSet({ output, needsQuorumCheck, podLogin }: EditedSet): Advice {
+function formatRollout({ output, podLogin, ensemble }: EditedSet): string {
+  const failover = ensemble === null ? '' : formatFailoverFlag(ensemble.profile);
+  return formatRolloutCommand(output, podLogin) + failover;
+}
+
+function adviseOnSingleSet(edited: EditedSet): Advice {
+  const { output, needsQuorumCheck } = edited;
   if (usesOnDeleteStrategy(output)) {
     return {
       level: 'note',
       text: 'OnDelete replaces no pod, so after each apply run',
-      command: formatRolloutCommand(output, podLogin),
+      command: formatRollout(edited),
       isNextStep: true,
     };
   }
@@ -109,7 +116,7 @@ function adviseOnSingleSet({ output, needsQuorumCheck, podLogin }: EditedSet): A
     (output.spec.replicas ?? 1) > 1 && {
       level: 'warning',
       text: 'if the running pods already have this template, applying it replaces no pod. If the template has changed, Kubernetes replaces the pods without waiting for the quorum. To replace them safely, add --on-delete, apply the result, and run',
-      command: formatRolloutCommand(output, podLogin),
+      command: formatRollout(edited),
       isNextStep: true,
     }
   );
@@ -216,11 +223,12 @@ function adviseOnSplitEnsemble(
  * that does not state its member list would leave them with the `replicas` of one StatefulSet.
  */
 function describeStep(
-  { output: set, podLogin }: EditedSet,
+  edited: EditedSet,
   split: SplitEnsemble,
   step: string,
-  rolloutCommand = formatRolloutCommand(set, podLogin),
+  rolloutCommand = formatRollout(edited),
 ): Message {
+  const { output: set, podLogin } = edited;
   const pods = split.sets.flatMap(listPodNames);
   const flags = [
     `--ensemble-size ${pods.length + split.outsiders}`,

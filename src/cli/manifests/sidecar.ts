@@ -1,3 +1,5 @@
+import { buildDefaultSourceVariables } from '../../config/default-sources.ts';
+import { toEnvVarName } from '../../config/options.ts';
 import type { StatusQueryTarget } from '../../model/settings.ts';
 import {
   formatClientConfig,
@@ -6,6 +8,8 @@ import {
   type ServerAccess,
 } from '../kubernetes/pod-login.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
+import { FIRST_RELEASES, isOlderThan } from './image-release.ts';
+import { type Resources, SIDECAR_RESOURCES } from './resources.ts';
 
 export type Json =
   | string
@@ -37,6 +41,12 @@ export type EnvOverrides = Readonly<
  */
 export interface SidecarOptions {
   readonly image: string;
+  /** The release in the image's tag. If it is undefined, the container must work with every release. */
+  readonly release?: string | undefined;
+  /** The values of `--sidecar-resources`. */
+  readonly resourceOverrides?: Resources | undefined;
+  /** The values of `--set`, by the name of the option of `serve`. */
+  readonly settings?: ReadonlyMap<string, string>;
   readonly gate: boolean;
   /**
    * Whether a preStop hook delays stopping the server until the other members can keep the quorum.
@@ -87,7 +97,14 @@ export interface SidecarPlan extends SidecarOptions, MembershipConfig {
   readonly uid: number | null;
   /** What the server's status request needs. It is undefined if the pod template is not known. */
   readonly access?: ServerAccess | undefined;
+  readonly fitted?: FittedFields;
+  /** The server's mounts with the files that `settings` names. */
+  readonly fileMounts?: readonly FileMount[];
 }
+
+/** The fields of the container that depend on the rest of the pod. */
+export type FittedFields = { readonly resources: Resources; readonly securityContext: JsonObject };
+export type FileMount = JsonObject & { readonly name: string; readonly mountPath: string };
 
 /** The path of a field in a StatefulSet. A list entry is addressed by its `name`. */
 export type FieldPath = readonly string[];
@@ -155,16 +172,6 @@ export const SIDECAR_FIELD_PATHS: readonly FieldPath[] = [
   [...POD_SPEC_PATH, 'volumes', SERVER_VOLUME_NAME],
   [...POD_SPEC_PATH, 'volumes', LOGIN_VOLUME_NAME],
 ];
-
-/**
- * The sidecar's resource requests and limits. There is no CPU limit, because a throttled sidecar
- * would respond late to health checks. The CPU request exceeds the average use, because on a saturated
- * node it decides how long a garbage collection or a scrape delays the next readiness probe.
- */
-export const SIDECAR_RESOURCES = {
-  requests: { cpu: '50m', memory: '64Mi' },
-  limits: { memory: '128Mi' },
-};
 
 /**
  * The StatefulSet `spec` fields that `inject --gate` sets when it makes pod readiness depend on the
@@ -236,7 +243,7 @@ function buildLoginVolumeSource({ files }: PodLogin): JsonObject {
   return { projected: { sources } };
 }
 
-function listSecretMounts(plan: SidecarPlan) {
+export function listSecretMounts(plan: SidecarPlan) {
   const login = getMountedLogin(plan);
   const buildSource = (secretName: string | null): JsonObject | null =>
     secretName === null ? null : { secret: { secretName } };
@@ -337,14 +344,8 @@ export function buildSidecarContainer(plan: SidecarPlan): JsonObject {
       ? { lifecycle: { preStop: buildPreStopHook(getHealthCheckPort(plan)) } }
       : {}),
     resources: SIDECAR_RESOURCES,
-    securityContext: {
-      runAsNonRoot: true,
-      ...(plan.uid === null ? {} : { runAsUser: plan.uid, runAsGroup: plan.uid }),
-      allowPrivilegeEscalation: false,
-      readOnlyRootFilesystem: true,
-      capabilities: { drop: ['ALL'] },
-      seccompProfile: { type: 'RuntimeDefault' },
-    },
+    securityContext: buildSecurityContext(plan),
+    ...plan.fitted,
     volumeMounts: [
       {
         name: SERVICE_ACCOUNT_TOKEN_MASK_VOLUME_NAME,
@@ -352,13 +353,46 @@ export function buildSidecarContainer(plan: SidecarPlan): JsonObject {
         readOnly: true,
       },
       ...listSecretMounts(plan).map(({ name, mountPath }) => ({ name, mountPath, readOnly: true })),
+      ...(plan.fileMounts ?? []),
     ],
   };
 }
 
-function buildEnv(plan: SidecarPlan): readonly JsonObject[] {
+export function buildSecurityContext({ uid }: SidecarPlan): JsonObject {
+  return {
+    runAsNonRoot: true,
+    ...(uid === null ? {} : { runAsUser: uid, runAsGroup: uid }),
+    allowPrivilegeEscalation: false,
+    readOnlyRootFilesystem: true,
+    capabilities: { drop: ['ALL'] },
+    seccompProfile: { type: 'RuntimeDefault' },
+  };
+}
+
+function buildAskVariables({
+  ask,
+  extendsStoredAsk,
+  release,
+}: SidecarPlan): Readonly<Record<string, string>> {
+  if (ask.length === 0) return {};
+  const sources = ask.join(',');
+  if (!extendsStoredAsk || isOlderThan(release, FIRST_RELEASES.alsoAsk))
+    return { QUORUM_PROBE_ASK: sources };
+  return release === undefined
+    ? buildDefaultSourceVariables(sources)
+    : { QUORUM_PROBE_ALSO_ASK: sources };
+}
+
+/** The generated options that an option from `--set` replaces, because `serve` rejects them together. */
+const REPLACED_OPTIONS: Readonly<Record<string, readonly string[]>> = {
+  'profile-file': ['profile'],
+  'members-file': ['service', 'replicas', 'first-ordinal'],
+  'ensemble-size': ['service', 'replicas', 'first-ordinal'],
+};
+
+/** Builds the sidecar's variables that have the same value in every pod. */
+export function buildVariables(plan: SidecarPlan): Readonly<Record<string, string>> {
   const { overrides, firstOrdinal, ask, healthPort, webConfigSecret } = plan;
-  const askVariable = plan.extendsStoredAsk ? 'QUORUM_PROBE_ALSO_ASK' : 'QUORUM_PROBE_ASK';
   const login = getMountedLogin(plan);
   const byService = overrides.QUORUM_PROBE_MEMBERS === undefined;
   const values: Readonly<Record<string, string | false | null | undefined>> = {
@@ -370,7 +404,7 @@ function buildEnv(plan: SidecarPlan): readonly JsonObject[] {
     QUORUM_PROBE_OBSERVERS: overrides.QUORUM_PROBE_OBSERVERS,
     QUORUM_PROBE_LEADER_SERVES: overrides.QUORUM_PROBE_LEADER_SERVES,
     QUORUM_PROBE_FIRST_ORDINAL: byService && firstOrdinal !== 0 && String(firstOrdinal),
-    [askVariable]: ask.length > 0 && ask.join(','),
+    ...buildAskVariables(plan),
     QUORUM_PROBE_LISTEN_HEALTH: healthPort !== null && String(healthPort),
     QUORUM_PROBE_WEB_CONFIG:
       webConfigSecret !== null && `${WEB_FOLDER}/${WEB_CONFIG_SECRET_KEYS.web}`,
@@ -388,13 +422,31 @@ function buildEnv(plan: SidecarPlan): readonly JsonObject[] {
     // with `--gate`, because `--gate` requires a Service that also publishes unready pods.
     QUORUM_PROBE_BOOTSTRAP: plan.gate && 'false',
   };
-  return [
-    buildFieldRef('POD_NAMESPACE', 'metadata.namespace'),
-    buildFieldRef('QUORUM_PROBE_POD_NAME', 'metadata.name'),
-    buildFieldRef('QUORUM_PROBE_POD_IP', 'status.podIPs'),
-    ...Object.entries(values).flatMap(([name, value]) =>
-      typeof value === 'string' ? [{ name, value }] : [],
+  const settings = [...(plan.settings ?? [])];
+  const replaced = settings
+    .flatMap(([name]) => REPLACED_OPTIONS[name] ?? [])
+    .map((name) => toEnvVarName({ name }));
+  return Object.fromEntries([
+    ...Object.entries(values).filter(
+      ([name, value]) => typeof value === 'string' && !replaced.includes(name),
     ),
+    ...settings.map(([name, value]) => [toEnvVarName({ name }), value]),
+  ]);
+}
+
+const POD_FIELD_VARIABLES = {
+  POD_NAMESPACE: 'metadata.namespace',
+  QUORUM_PROBE_POD_NAME: 'metadata.name',
+  QUORUM_PROBE_POD_IP: 'status.podIPs',
+};
+
+function buildEnv(plan: SidecarPlan): readonly JsonObject[] {
+  const variables = buildVariables(plan);
+  return [
+    ...Object.entries(POD_FIELD_VARIABLES)
+      .filter(([name]) => !(name in variables))
+      .map(([name, fieldPath]) => buildFieldRef(name, fieldPath)),
+    ...Object.entries(variables).map(([name, value]) => ({ name, value })),
   ];
 }
 

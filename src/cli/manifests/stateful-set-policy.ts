@@ -4,9 +4,14 @@ import {
   hasParallelPodManagement,
   requiresManualPodReplacement,
 } from '../kubernetes/stateful-set.ts';
-import { formatAdmissionPolicy, type MatchCondition } from './admission-policy.ts';
+import {
+  assertDistinctPolicyNames,
+  formatAdmissionPolicy,
+  type MatchCondition,
+} from './admission-policy.ts';
 import { listInjectionWarnings } from './advice.ts';
 import type { Manifests } from './declared-config.ts';
+import { buildFitRules } from './fit.ts';
 import {
   findHeadlessService,
   formatObjectName,
@@ -50,6 +55,7 @@ export function generateStatefulSetPolicies(
   if (policies.length === 0)
     throw new UsageError(`--policy: ${skipped.map(({ text }) => text).join('. ')}`);
   const targets = policies.map(({ target }) => target);
+  assertDistinctPolicyNames(targets.map(({ input }) => input));
   const results = policies.flatMap((policy) => [
     policy,
     generatePeerNetworkPolicy(policy.target, targets, manifests),
@@ -94,13 +100,14 @@ function generatePolicy(
       conditions: [buildOwnerCondition(set)],
     },
     changes.filter(isPodTemplateChange),
+    buildFitRules(plan, set.spec.template.spec),
   );
   const messages = listMessagesAbout(formatObjectName(set), [
     createNote(
       `the admission policy (Kubernetes 1.36 or newer) gives each new pod ${describeSidecar(set, injection)}. Generate and apply the policy again whenever the members, the ports or the login change`,
     ),
     namespace === null &&
-      'the manifest has no namespace, so the policy applies to a StatefulSet with this name and these labels in every namespace. Set metadata.namespace, or use the output of `kubectl get`',
+      'the manifest has no namespace, so the policy applies to a StatefulSet with this name and these labels in every namespace. Add --namespace, or use the output of `kubectl get`',
     ...injection.unclear,
     ...listDroppedSettings(set, options, plan),
     peerPort.advice,

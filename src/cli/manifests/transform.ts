@@ -142,6 +142,7 @@ export function describeSidecar(set: StatefulSet, { plan, namesPorts }: Injectio
   const { gate, service, replicas, overrides, healthPort } = plan;
   const containers = listAppContainers(set).map(({ name }) => name);
   const members = overrides.QUORUM_PROBE_MEMBERS?.replaceAll(',', ', ');
+  const settings = [...(plan.settings?.keys() ?? [])];
   const domain = service === null ? 'the Service named in /etc/hosts' : `Service ${service}`;
   return [
     `the quorum-probe sidecar next to ${containers.join(', ')} with profile ${plan.profile}`,
@@ -154,6 +155,7 @@ export function describeSidecar(set: StatefulSet, { plan, namesPorts }: Injectio
     members === undefined
       ? `The ensemble has ${replicas} ${replicas === 1 ? 'member' : 'members'} behind ${domain}`
       : `The members are ${members}`,
+    settings.length > 0 && `The values of --set take precedence (${settings.join(', ')})`,
   ]
     .filter((sentence) => sentence !== false)
     .join('. ');

@@ -1,4 +1,6 @@
+import { readImageRelease } from '../../cli/manifests/image-release.ts';
 import type { AddSidecarOptions, InjectSettings } from '../../cli/manifests/options.ts';
+import { parseResourceOverrides } from '../../cli/manifests/resources.ts';
 import { HEALTH_PORT, SIDECAR_HTTP_PORT } from '../../cli/manifests/sidecar.ts';
 import { INJECT_OPTIONS as OPTIONS, toEnvVarName } from '../../config/options.ts';
 import {
@@ -7,9 +9,13 @@ import {
   parseOption,
   parseOptions,
   type RawSettings,
+  withErrorContext,
 } from '../../config/sources.ts';
 import { describeFileError, quote, UsageError } from '../../config/usage-error.ts';
 import { AUTO_DETECT_PROFILE } from '../../config/values.ts';
+import { formatPolicyName, formatPolicyRemoval } from '../../model/policy-command.ts';
+import { quoteShellArgument } from '../../model/shell.ts';
+import { readSetOptions } from './set-option.ts';
 
 const REMOVE_OPTIONS = ['remove', 'statefulset', 'on-delete', 'helm'];
 
@@ -27,6 +33,10 @@ export function readInjectArguments(args: readonly string[], version: string): I
   const statefulSets = parseOption(given, OPTIONS.statefulset) ?? [];
   const isHelm = parseOption(given, OPTIONS.helm);
   if (parseOption(given, OPTIONS.remove)) {
+    if (parseOption(given, OPTIONS.policy))
+      throw new UsageError(
+        explainPolicyRemoval(parseOption(given, OPTIONS.namespace), statefulSets),
+      );
     const other = [...given.keys()].find((name) => !REMOVE_OPTIONS.includes(name));
     if (other !== undefined)
       throw new UsageError(`--${other} has no effect with --remove; omit --${other}`);
@@ -53,7 +63,17 @@ export function explainUnreadableFile(args: readonly string[], error: unknown): 
     : `${problem}; ${adviseOnExtraArgument(commandLine, 'check the path')}`;
 }
 
-function parseAddOptions(given: RawSettings, version: string): AddSidecarOptions {
+function explainPolicyRemoval(givenNamespace: string | null, names: readonly string[]): string {
+  const namespace = givenNamespace ?? 'NAMESPACE';
+  const steps = (names.length > 0 ? names : ['NAME']).flatMap((name) => [
+    formatPolicyRemoval(formatPolicyName(namespace, name)),
+    `quorum-probe rollout ${quoteShellArgument(`statefulset/${name}`)} -n ${namespace} --restart`,
+  ]);
+  return `--remove only edits manifests, and cannot delete a policy from the cluster; run ${steps.map((step) => `\`${step}\``).join(' and then ')}. If inject also printed a NetworkPolicy, see "Remove the policy" in deploy/README.md`;
+}
+
+function parseAddOptions(written: RawSettings, version: string): AddSidecarOptions {
+  const { flags: given, settings } = readSetOptions(written);
   const conflict = ['hold', 'on-delete'].find((name) => given.has('policy') && given.has(name));
   if (conflict !== undefined) {
     throw new UsageError(
@@ -72,8 +92,22 @@ function parseAddOptions(given: RawSettings, version: string): AddSidecarOptions
       '--server-client-secret has no effect unless --ask includes server; add server to --ask, or omit --server-client-secret',
     );
   }
+  const { namespace, sidecarResources } = options;
+  if (namespace !== null && !policy) {
+    throw new UsageError(
+      '--namespace has no effect without --policy; omit it, and pass the namespace to kubectl when you apply the manifests',
+    );
+  }
+  const image = options.image ?? `quorum-probe:${version}`;
+  const hasWebConfig = webConfigSecret !== null || settings.has('web-config');
   return {
     kind: 'add',
+    namespace,
+    settings,
+    resourceOverrides:
+      sidecarResources === null
+        ? undefined
+        : withErrorContext('--sidecar-resources', () => parseResourceOverrides(sidecarResources)),
     gate,
     hold,
     ask,
@@ -85,9 +119,10 @@ function parseAddOptions(given: RawSettings, version: string): AddSidecarOptions
     runAsUser: options.runAsUser,
     profile: profile === null || profile === AUTO_DETECT_PROFILE ? null : profile.name,
     auto: profile === AUTO_DETECT_PROFILE,
-    image: options.image ?? `quorum-probe:${version}`,
+    image,
+    release: readImageRelease(image, version),
     placement: options.nativeSidecar ? 'native-sidecar' : 'container',
-    healthPort: listenHealth ?? (webConfigSecret === null ? null : HEALTH_PORT),
+    healthPort: listenHealth ?? (hasWebConfig ? HEALTH_PORT : null),
     // These flags become environment variables of the sidecar container, so their original text is
     // kept instead of the parsed values.
     overrides: Object.fromEntries(

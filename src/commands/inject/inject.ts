@@ -1,6 +1,7 @@
 import { dirname, join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
 import { parse } from 'yaml';
+import { resolveNamespace } from '../../cli/manifests/admission-policy.ts';
 import { groupManifestsByKind } from '../../cli/manifests/declared-config.ts';
 import { parseManifests } from '../../cli/manifests/documents.ts';
 import { editDocuments } from '../../cli/manifests/edit.ts';
@@ -135,7 +136,9 @@ export function injectIntoManifests(
   const { statefulSets: names, action } = settings;
   const mark = text.startsWith(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK : '';
   const documents = parseManifests(text.slice(mark.length), source, heapBytes);
-  const sets = documents.flatMap((document) => document.sets.map(({ set }) => set));
+  const sets = documents.flatMap((document) =>
+    document.sets.map(({ set }) => applyNamespaceFlag(set, settings)),
+  );
   const inputObjects = documents.flatMap((document) => document.objects);
   const objects = [...inputObjects, ...context];
   checkNamedSetsExist(names, sets, objects, source);
@@ -173,6 +176,19 @@ export function injectIntoManifests(
     text: mark + result.text,
     messages:
       messages.length > 0 ? messages : [explainUnchangedInput(inputObjects, source, settings)],
+  };
+}
+
+/** Only `--policy` accepts the flag, so the copy is never written back to the manifests. */
+function applyNamespaceFlag(
+  set: StatefulSet,
+  { action, statefulSets }: InjectSettings,
+): StatefulSet {
+  const isSelected = statefulSets.length === 0 || statefulSets.includes(set.metadata.name);
+  if (action.kind === 'remove' || action.namespace === null || !isSelected) return set;
+  return {
+    ...set,
+    metadata: { ...set.metadata, namespace: resolveNamespace(set, action.namespace) },
   };
 }
 

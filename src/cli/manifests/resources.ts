@@ -1,0 +1,95 @@
+/** The sidecar's requests and limits, and the option `--sidecar-resources`, which changes them. */
+import { quote, UsageError } from '../../config/usage-error.ts';
+import { createListOptionType } from '../../config/values.ts';
+import { parseQuantity } from '../kubernetes/quantity.ts';
+
+type Quantities = Readonly<Record<string, string>>;
+export type Resources = { readonly requests?: Quantities; readonly limits?: Quantities };
+
+/**
+ * The default has no CPU limit, because a throttled sidecar responds later to health checks. The CPU
+ * request exceeds the average use, because on a saturated node it decides how long a garbage collection
+ * or a scrape delays the next readiness probe.
+ */
+export const SIDECAR_RESOURCES = {
+  requests: { cpu: '50m', memory: '64Mi' },
+  limits: { memory: '128Mi' },
+};
+
+/** The limits in a pod that needs a CPU limit. See "Under a CPU limit" in deploy/MEASURED.md. */
+export const SIDECAR_LIMITS = { cpu: '200m', ...SIDECAR_RESOURCES.limits };
+
+/**
+ * With less memory, the kernel keeps rereading the Node.js binary. With less CPU, the sidecar is not
+ * known to pass its probes.
+ */
+const MIN_LIMITS: Quantities = { cpu: '50m', memory: '96Mi' };
+const RESOURCE_NAMES = ['cpu', 'memory', 'ephemeral-storage'];
+const OMITTED = 'none';
+
+/** Returns NaN for a missing or invalid quantity, so that every comparison with it is false. */
+export function readAmount(quantity: string | undefined): number {
+  return parseQuantity(quantity ?? '') ?? Number.NaN;
+}
+
+function parseEntry(text: string) {
+  const [, side, name = '', value = ''] = /^(requests|limits)\.([^=]+)=(.*)$/.exec(text) ?? [];
+  if (!RESOURCE_NAMES.includes(name)) {
+    throw new UsageError(
+      `${quote(text)} is not a request or a limit; write requests.NAME=QUANTITY or limits.NAME=QUANTITY, where NAME is one of ${RESOURCE_NAMES.join(', ')}`,
+    );
+  }
+  if (value !== OMITTED && !(readAmount(value) >= 0))
+    throw new UsageError(
+      `${quote(text)} has no valid quantity; use a value such as 100m, 128Mi or ${OMITTED}`,
+    );
+  if (side === 'limits' && readAmount(value) < readAmount(MIN_LIMITS[name])) {
+    throw new UsageError(
+      `${quote(text)} is too low, and a failing sidecar keeps its pod unready; set at least ${MIN_LIMITS[name]}`,
+    );
+  }
+  return { side, name, value };
+}
+
+export function parseResourceOverrides(text: string): Resources {
+  const entries = createListOptionType(parseEntry, ({ side, name }) => `${side}.${name}`).parse(
+    text,
+  );
+  const collect = (wanted: keyof Resources): Quantities =>
+    Object.fromEntries(
+      entries.filter(({ side }) => side === wanted).map(({ name, value }) => [name, value]),
+    );
+  const [requests, limits] = [collect('requests'), collect('limits')];
+  const excess = RESOURCE_NAMES.find(
+    (name) => readAmount(requests[name]) > readAmount(limits[name]),
+  );
+  if (excess !== undefined)
+    throw new UsageError(
+      `requests.${excess} exceeds limits.${excess}; lower the request or raise the limit`,
+    );
+  return { requests, limits };
+}
+
+/**
+ * Applies the user's values. If the user sets only a request or only a limit, the other value follows it
+ * if the two were equal, or if the request would otherwise exceed the limit.
+ */
+export function overrideResources(defaults: Resources, given: Resources = {}): Resources {
+  const requests = { ...defaults.requests, ...given.requests };
+  const limits = { ...defaults.limits, ...given.limits };
+  for (const [name, request] of Object.entries(requests)) {
+    const limit = limits[name];
+    if (limit === undefined || [request, limit].includes(OMITTED)) continue;
+    const wereEqual = defaults.requests?.[name] === defaults.limits?.[name];
+    if (!wereEqual && readAmount(request) <= readAmount(limit)) continue;
+    const isTooLowForLimit = readAmount(request) < readAmount(MIN_LIMITS[name]);
+    if (given.requests?.[name] === undefined) requests[name] = limit;
+    else if (given.limits?.[name] === undefined && !isTooLowForLimit) limits[name] = request;
+  }
+  return Object.fromEntries(
+    Object.entries({ requests, limits }).flatMap(([side, quantities]) => {
+      const kept = Object.entries(quantities).filter(([, value]) => value !== OMITTED);
+      return kept.length === 0 ? [] : [[side, Object.fromEntries(kept)]];
+    }),
+  );
+}

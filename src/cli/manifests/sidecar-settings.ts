@@ -1,0 +1,126 @@
+/** Checks that the sidecar can start with its settings, and mounts the files that `--set` names. */
+import { posix } from 'node:path';
+import { listCommandOptions } from '../../config/options.ts';
+import { resolveServeCommandSettings } from '../../config/settings.ts';
+import { type RawSetting, readEnvironment } from '../../config/sources.ts';
+import { quote, UsageError } from '../../config/usage-error.ts';
+import { getBuiltInProfile } from '../../config/values.ts';
+import type { ContainerObject } from '../kubernetes/objects.ts';
+import { FIRST_RELEASES, isOlderThan } from './image-release.ts';
+import { type Advice, createNote } from './messages.ts';
+import {
+  buildVariables,
+  type FileMount,
+  getMountedLogin,
+  listSecretMounts,
+  SIDECAR_HTTP_PORT,
+  type SidecarPlan,
+} from './sidecar.ts';
+
+/** Stands in for the pod, whose name and namespace are not known until it runs. */
+const EXAMPLE_HOST = {
+  hostname: 'pod-0',
+  hostsFile: () =>
+    '# Kubernetes-managed hosts file.\n192.0.2.1 pod-0.service.namespace.svc.cluster.local pod-0',
+};
+
+/** Lists the options in use that not every release has. */
+function listReleaseRequirements(plan: SidecarPlan) {
+  return [
+    getMountedLogin(plan) !== null && {
+      option: '--pod-login',
+      since: FIRST_RELEASES.inlineClientConfig,
+      alternative: '--server-client-secret',
+    },
+    plan.settings?.has('also-ask') === true && {
+      option: '--set also-ask',
+      since: FIRST_RELEASES.alsoAsk,
+      alternative: '--ask',
+    },
+  ].filter((requirement) => requirement !== false);
+}
+
+/** Throws a UsageError if the sidecar would exit at its start, which would keep its pod unready. */
+export function assertSidecarCanStart(plan: SidecarPlan): void {
+  const unmet = listReleaseRequirements(plan).find(({ since }) => isOlderThan(plan.release, since));
+  if (unmet !== undefined) {
+    throw new UsageError(
+      `${unmet.option} needs a sidecar of ${unmet.since} or newer, but the image is ${plan.image}; upgrade the image, or use ${unmet.alternative}`,
+    );
+  }
+  if (!plan.settings?.size) return;
+  const settings = [...readEnvironment(buildVariables(plan))].map(
+    ([name, { text, source, where }]): [string, RawSetting] => [
+      name,
+      {
+        source,
+        text: text
+          .replaceAll('$(POD_NAMESPACE)', 'namespace')
+          .replaceAll('$(QUORUM_PROBE_POD_NAME)', EXAMPLE_HOST.hostname),
+        where: plan.settings?.has(name) ? `--set ${name}` : where,
+      },
+    ],
+  );
+  const { listen } = resolveServeCommandSettings(
+    new Map(settings),
+    EXAMPLE_HOST,
+    getBuiltInProfile(plan.profile),
+  );
+  if (listen.port !== SIDECAR_HTTP_PORT) {
+    throw new UsageError(
+      `--set listen: the generated probes, annotations and NetworkPolicies use port ${SIDECAR_HTTP_PORT}; keep that port`,
+    );
+  }
+  if (plan.healthPort === null && ![null, '0.0.0.0', '::'].includes(listen.host))
+    throw new UsageError(
+      '--set listen: the kubelet cannot probe that address in every pod; add --listen-health',
+    );
+}
+
+function isWithin(path: string, folder: string): boolean {
+  return posix.join(path, '/').startsWith(posix.join(folder, '/'));
+}
+
+/** The sidecar has its own file system, so it needs the mounts through which the server sees those files. */
+export function listFileMounts(
+  plan: SidecarPlan,
+  server: ContainerObject | null,
+): readonly FileMount[] {
+  const mounts = new Map<string, FileMount>();
+  for (const option of listCommandOptions('serve')) {
+    const path = plan.settings?.get(option.name);
+    const isPath = option.type.form === 'FILE' || option.type.form === 'DIR';
+    if (!isPath || path === undefined || path === option.default) continue;
+    if (!posix.isAbsolute(path))
+      throw new UsageError(`--set ${option.name}: the value must be an absolute path in the pod`);
+    if (listSecretMounts(plan).some(({ mountPath }) => isWithin(path, mountPath))) continue;
+    const [innermost] = (server?.volumeMounts ?? [])
+      .filter(({ mountPath }) => mountPath && isWithin(path, mountPath))
+      .sort((one, other) => (other.mountPath?.length ?? 0) - (one.mountPath?.length ?? 0));
+    // A `subPathExpr` refers to variables that only the server's container has.
+    if (!innermost?.name || !innermost.mountPath || innermost.subPathExpr) {
+      throw new UsageError(
+        `--set ${option.name}: the sidecar could not read ${quote(path)}, because the input shows no volume that it can share at that path; mount the file into the server's container from a volume, without subPathExpr`,
+      );
+    }
+    const { name, mountPath, subPath } = innermost;
+    mounts.set(mountPath, { name, mountPath, ...(subPath ? { subPath } : {}), readOnly: true });
+  }
+  return [...mounts.values()];
+}
+
+export function adviseOnSettings(plan: SidecarPlan): readonly Advice[] {
+  return [
+    ...listReleaseRequirements(plan).map(
+      ({ option, since }) =>
+        plan.release === undefined &&
+        createNote(
+          `the image's tag names no known release, and ${option} needs a sidecar of ${since} or newer`,
+        ),
+    ),
+    ...(plan.fileMounts ?? []).map(
+      ({ name, mountPath }) =>
+        `the sidecar mounts the server's volume ${name} read-only at ${mountPath}, including any other files in it. Check that the sidecar's user can read the file that --set names, and run inject again if the volume is renamed`,
+    ),
+  ];
+}
