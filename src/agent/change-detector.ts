@@ -105,12 +105,19 @@ function fingerprintSocket(socket: Socket): string {
  * can be compared with `===` to detect a change between two polls. A failed request is a new object
  * each time, so it always counts as a change.
  */
-function listQueryStates({ server, srvr, peers, meshTest }: QueryResults): unknown[] {
+function listQueryStates({
+  server,
+  srvr,
+  peers,
+  meshTest,
+  leaderPortTest,
+}: QueryResults): unknown[] {
   const isSteady = server?.status.state === 'serving' && server.stalledMs === 0;
   const responses = [...(peers?.answer.answers.values() ?? [])];
   return [
     isSteady ? JSON.stringify({ ...server.status, commits: null }) : (server ?? srvr),
     meshTest,
+    leaderPortTest,
     ...responses.map((response) =>
       response.kind === 'answered' ? (response.revision ?? response) : response,
     ),

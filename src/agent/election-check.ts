@@ -18,6 +18,12 @@ export const MIN_TEST_INTERVAL_MS = 3_000;
  */
 const HOLD = { baseMs: 500, roundTrips: 4, maxMs: 1_500 };
 
+export function chooseHoldMs({ peers }: QueryResults, name: string): number {
+  const response = peers?.answer.answers.get(name);
+  const rttMs = response?.kind === 'answered' ? response.rttMs : 0;
+  return Math.min(HOLD.maxMs, HOLD.baseMs + HOLD.roundTrips * rttMs);
+}
+
 export interface ElectionCheckDependencies {
   /** A monotonic clock in milliseconds. */
   readonly clock: () => number;
@@ -53,13 +59,6 @@ export function createElectionPortCheck({
   let result: { readonly atMs: number; readonly open: ReadonlyMap<string, boolean> } | null = null;
   let doServersClose = false;
 
-  function chooseHoldMs(name: string): number {
-    if (report().mesh.kind === 'none') return 0;
-    const response = asked().peers?.answer.answers.get(name);
-    const rttMs = response?.kind === 'answered' ? response.rttMs : 0;
-    return Math.min(HOLD.maxMs, HOLD.baseMs + HOLD.roundTrips * rttMs);
-  }
-
   /** A connection to the pod's own address bypasses the proxy, so it shows how a server reacts. */
   async function doesOwnServerClose(): Promise<boolean> {
     const { addresses } = report().member;
@@ -74,7 +73,11 @@ export function createElectionPortCheck({
     const tests = await Promise.all(
       voters.map(async ({ name, addresses }) => ({
         name,
-        states: await Promise.all(addresses.map((one) => probePort(one, chooseHoldMs(name)))),
+        states: await Promise.all(
+          addresses.map((one) =>
+            probePort(one, report().mesh.kind === 'none' ? 0 : chooseHoldMs(asked(), name)),
+          ),
+        ),
       })),
     );
     const hasClosed = tests.some(({ states }) => states.includes('closed'));

@@ -8,6 +8,11 @@ import {
   type EnvoyQueries,
 } from './envoy-poller.ts';
 import { expireQueryResults } from './expire-results.ts';
+import {
+  createLeaderPortTest,
+  type LeaderPortTest,
+  type LeaderPortTestDependencies,
+} from './leader-port-test.ts';
 import { createMeshTestPoller, type MeshTestDependencies } from './mesh-test-poller.ts';
 import {
   choosePeerPollIntervalMs,
@@ -55,6 +60,7 @@ export interface StatusPollers {
   refreshEnvoy(): Promise<void>;
   /** Starts testing the paths to the other members, which happens only in a service mesh. */
   startMeshTests(electionCheck: ElectionPortCheck, report: MeshTestDependencies['report']): void;
+  startLeaderPortTest(dependencies: Omit<LeaderPortTestDependencies, 'onChange'>): LeaderPortTest;
   /**
    * Starts all enabled pollers. `probePort` is the HTTP port of the other members' sidecars.
    * `onChange` is called if a response should be evaluated without waiting for the next socket poll.
@@ -127,6 +133,17 @@ export function createStatusPollers(dependencies: StatusPollerDependencies): Sta
           onResult: (meshTest) => update({ meshTest }),
         }),
       );
+    },
+    startLeaderPortTest(others) {
+      const test = createLeaderPortTest({
+        ...others,
+        onChange(leaderPortTest) {
+          update({ leaderPortTest });
+          notify?.();
+        },
+      });
+      void repeat(test.poll);
+      return test;
     },
     start(probePort, onChange) {
       notify = onChange;

@@ -40,6 +40,8 @@ export interface StopDeciderDependencies {
   readonly hasMembersFile: boolean;
   /** Null if the system has no separate election port, or if `--ask peers` is not set. */
   readonly electionCheck: ElectionPortCheck | null;
+  /** Has the leader's port tested, if the pod is in ambient mode. */
+  readonly refreshLeaderPort?: () => Promise<void> | undefined;
   /** Reads the mesh proxy's configuration again, if the sidecar asks the proxy at all. */
   readonly refreshEnvoy: () => Promise<void>;
   /** Lists the pod's listening ports, except the sidecar's own. Returns null if the last scan failed. */
@@ -169,7 +171,11 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
     return needsTest && (electionCheck !== null || asked().envoy !== null)
       ? {
           ...decision,
-          portTest: Promise.all([electionCheck?.refresh(), dependencies.refreshEnvoy()]),
+          portTest: Promise.all([
+            electionCheck?.refresh(),
+            dependencies.refreshEnvoy(),
+            dependencies.refreshLeaderPort?.(),
+          ]),
         }
       : decision;
   };

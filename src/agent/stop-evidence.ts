@@ -84,11 +84,19 @@ export function collectStopEvidence(
 
 function collectMeshEvidence(
   { own, profile }: CurrentState,
-  { envoy }: QueryResults,
+  { envoy, leaderPortTest }: QueryResults,
   { openElectionPorts, canTestMesh = false, isProxyConfigurationRecent }: OwnObservations,
 ): StopEvidence['mesh'] {
   if (own.mesh.kind === 'none') return null;
   const needsTest = getTestedPort(profile) !== null && (canTestMesh || openElectionPorts === null);
+  if (own.mesh.kind === 'istio-ambient') {
+    const awaitsFollowers = own.role === 'leader' && openElectionPorts !== null;
+    return {
+      needsTest,
+      ownConfiguration: null,
+      ambient: { leaderPort: leaderPortTest?.leaderPort, awaitsFollowers },
+    };
+  }
   const reported = own.quorum.meshPaths?.configuration;
   if (reported === 'failed') {
     const reason = "the configuration of this pod's mesh proxy breaks new connections";

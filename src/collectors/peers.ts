@@ -247,7 +247,6 @@ function readVoter(value: unknown): { name: string; isAvailable: boolean } | nul
   return name === null ? null : { name, isAvailable };
 }
 
-/** Returns null unless every entry is valid, because a partial list would give a wrong majority. */
 function readMeshPaths(
   value: unknown,
   schema: MemberReport['schema'],
@@ -257,11 +256,20 @@ function readMeshPaths(
     readText(name, MAX_NAME_LENGTH),
   );
   const holdsStops = getField(value, 'holdsStops') === true;
+  const leaderPort = readEnum(getField(value, 'leaderPort'), CHECK_RESULTS);
+  const requestsTest = getField(value, 'requestsTest') === true;
   return configuration !== null && isWhole
-    ? { configuration, failedPeers: entries, ...(holdsStops && { holdsStops }) }
+    ? {
+        configuration,
+        failedPeers: entries,
+        ...(holdsStops && { holdsStops }),
+        ...(leaderPort && { leaderPort }),
+        ...(requestsTest && { requestsTest }),
+      }
     : null;
 }
 
+/** Returns null unless every entry is valid, because a partial list would give a wrong majority. */
 function readServerMembers(
   value: unknown,
   schema: MemberReport['schema'],

@@ -1,5 +1,6 @@
 import { groupBy } from '../model/collections.ts';
 import type { Link, PeerConnectionsToProxy } from '../model/link.ts';
+import { AMBIENT_TUNNEL_PORT } from '../model/mesh-advice.ts';
 import {
   type Address,
   type Endpoint,
@@ -19,6 +20,7 @@ import {
   groupByRemoteAddress,
   pickWorseLinkState,
 } from './stall.ts';
+import { chooseTunnel } from './tunnels.ts';
 
 /**
  * The sockets that may be connections with other members, and a function that tells whether each
@@ -97,6 +99,11 @@ export function findInboundPeerConnections(
     return dialler === 'proxy' || (dialler === 'unsure' && mesh.kind === 'linkerd');
   };
   const proxyRows = groupByRemoteAddress(onPort.filter(isPeerToProxySocket));
+  const tunnels = groupByRemoteAddress(
+    mesh.kind === 'istio-ambient'
+      ? rows.filter(({ local }) => local.port === AMBIENT_TUNNEL_PORT)
+      : [],
+  );
   return onPort
     .filter((row) => !isPeerToProxySocket(row) && classifyRow(row) !== 'proxy')
     .map((row) => {
@@ -107,7 +114,8 @@ export function findInboundPeerConnections(
         proxyRow !== null ||
         isMeshProxySourceAddress(row.remote.address) ||
         dialled.has(formatFourTuple(row));
-      return createLink(target, row, proxyRow, {
+      const tunnel = isProxied ? chooseTunnel(row, tunnels.get(row.remote.address)) : undefined;
+      return createLink(target, row, proxyRow ?? tunnel ?? null, {
         direction: 'inbound',
         peer: hidesPeer(row) ? null : row.remote.address,
         path: mesh.kind !== 'none' && isProxied ? 'through-proxy' : 'direct',
@@ -190,7 +198,12 @@ export function findOutboundPeerConnections(classified: ClassifiedSockets, targe
       return outbound(row, null, 'direct');
     const peer = row.remote.address;
     const proxyRow =
-      proxyRows.get(peer)?.pop() ?? elsewhere.pop() ?? tunnels.get(peer)?.at(-1) ?? null;
+      proxyRows.get(peer)?.pop() ??
+      elsewhere.pop() ??
+      (mesh.kind === 'istio-ambient'
+        ? chooseTunnel(row, tunnels.get(peer))
+        : tunnels.get(peer)?.at(-1)) ??
+      null;
     if (proxyRow !== null) return outbound(row, proxyRow, 'through-proxy');
     if (!isCaptured) return outbound(row, null, 'direct');
     const tunnel = pickTunnel(row, unclaimedTunnels, classified.memberAddresses);

@@ -17,8 +17,9 @@ import {
   type Socket,
   type SocketScanCompleteness,
   type SocketTable,
+  usesPort,
 } from '../model/socket.ts';
-import { getTestedPort, TEST_PAYLOAD } from '../model/test-connection.ts';
+import { listTestedPorts, TEST_PAYLOAD } from '../model/test-connection.ts';
 import {
   findInboundPeerConnections,
   findOutboundPeerConnections,
@@ -32,6 +33,7 @@ import {
   type ServerUserHints,
 } from './owners.ts';
 import { getLinkState } from './stall.ts';
+import { listTunnelProxySockets } from './tunnels.ts';
 
 export interface ServerSocketOptions extends MeshHints {
   readonly profile: Profile;
@@ -67,14 +69,14 @@ export function extractServerSockets(
   const watched = table.listeners.filter(({ local }) => watchedPorts.has(local.port));
   const foreign = [...watched, ...table.connections].filter(isForeign);
   const openedByOtherProcesses = new Set(foreign.map(formatReversedFourTuple));
-  const testedPort = getTestedPort(profile);
+  const testedPorts = listTestedPorts(profile, mesh.kind);
   // Ignore a closing socket that no process holds (inode 0), because the server has already closed
   // it.
   const rows = table.connections.filter(
     (row) =>
       (row.accepted || getLinkState(row) !== 'closing') &&
       !isForeign(row) &&
-      !isTestConnection(row, testedPort) &&
+      !isTestConnection(row, testedPorts) &&
       !openedByOtherProcesses.has(formatFourTuple(row)),
   );
   const classified = { ...context, rows, classifyRow: createSocketProcessClassifier(context) };
@@ -100,12 +102,13 @@ export function extractServerSockets(
     links: links.filter(({ peer }) => peer === null || !isOwn(peer)),
     coverage: table.coverage,
     capturedPeers: mesh.kind === 'none' ? [] : findPeersConnectedToProxy(classified),
+    tunnelProxySockets: mesh.kind === 'istio-ambient' ? listTunnelProxySockets(table) : [],
     owner,
     // Report the sockets of other processes, except for connections from within the pod to the
     // server's status port and to the tested port. Those are expected, because this sidecar opens them too.
     foreign: foreign.filter(
       ({ remote }) =>
-        remote.port !== testedPort &&
+        !testedPorts.includes(remote.port) &&
         !(isOwn(remote.address) && listStatusPorts(profile).includes(remote.port)),
     ),
     clientLinks: clients,
@@ -116,9 +119,9 @@ export function extractServerSockets(
  * Recognizes either end of a sidecar's test connection by its size, because a member's handshake is
  * longer. The kernel counts a received FIN as one byte.
  */
-function isTestConnection(row: Socket, testedPort: number | null): boolean {
-  const { local, remote, state, vitals } = row;
-  if (!vitals || (local.port !== testedPort && remote.port !== testedPort)) return false;
+function isTestConnection(row: Socket, testedPorts: readonly number[]): boolean {
+  const { state, vitals } = row;
+  if (!vitals || !usesPort(row, testedPorts)) return false;
   const bytes = (vitals.sentBytes ?? 0) + (vitals.receivedBytes ?? 0);
   return bytes === TEST_PAYLOAD.length + (state === 'close_wait' ? 1 : 0);
 }

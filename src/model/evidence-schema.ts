@@ -271,6 +271,8 @@ export const memberReportSchema = z.strictObject({
       configuration: z.enum(CHECK_RESULTS),
       failedPeers: z.array(printableTextSchema),
       holdsStops: z.boolean().optional(),
+      leaderPort: z.enum(CHECK_RESULTS).optional(),
+      requestsTest: z.boolean().optional(),
     })
     .optional(),
   /** Present if the peer counts every member as a voter, because its server has not said which ones vote. */

@@ -6,6 +6,7 @@ import type {
 } from './evidence-schema.ts';
 import type { ServerMember, TrackedServerStatus } from './server-status.ts';
 import type { Address } from './socket.ts';
+import type { CheckResult } from './stop-checks.ts';
 import type { Immutable } from './vocabulary.ts';
 
 // The fields of the following types are documented with their schemas in evidence-schema.ts.
@@ -158,6 +159,17 @@ export interface QueryResults {
   readonly leaderMembers?: readonly ServerMember[];
   /** The result of the test connections through a service mesh, if any could be made. */
   readonly meshTest?: MeshTestResult | null;
+  readonly leaderPortTest?: LeaderPortTestState;
+}
+
+/** The member's part in the test of the leader's port, which only ambient mode needs. */
+export interface LeaderPortTestState {
+  /** Present on a follower that can make the test. It is `unknown` without a recent test. */
+  readonly leaderPort?: CheckResult;
+  /** True if the test has failed repeatedly. */
+  readonly isConfirmed?: boolean;
+  /** True on a leader whose stop is being considered, because it cannot test its own port. */
+  readonly requestsTest?: boolean;
 }
 
 export interface MeshTestResult {

@@ -57,6 +57,7 @@ interface ProblemDefinition {
  */
 export const FINDING_CODES = [
   { code: 'stale-scan', severity: 'critical', role: 'cause' },
+  { code: 'ztunnel-down', severity: 'critical', role: 'cause' },
   { code: 'client-port-closed', severity: 'critical', role: 'state' },
   { code: 'peer-port-closed', severity: 'critical', reducedSeverity: 'info', role: 'state' },
   {

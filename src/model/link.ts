@@ -151,6 +151,8 @@ export interface ServerSockets {
   readonly coverage: SocketScanCompleteness;
   /** The peers that are connected to the mesh proxy's inbound port, such as 15006 in Istio. */
   readonly capturedPeers: readonly PeerConnectionsToProxy[];
+  /** In ambient mode, the listeners and tunnels of the node's ztunnel. */
+  readonly tunnelProxySockets: readonly Socket[];
   readonly owner: ServerSocketOwner;
   /**
    * Sockets on the monitored ports that belong to other processes. They do not affect the member's

@@ -483,6 +483,15 @@ export const reportSchema = z
           failedPeers: z
             .array(z.string())
             .describe('The running voters to which test connections fail repeatedly.'),
+          leaderPort: oneOf(CHECK_RESULTS)
+            .optional()
+            .describe(
+              "On a follower in ambient mode, the result of a test connection to the leader's replication port. It is `unknown` unless a stop is being considered or the test fails.",
+            ),
+          requestsTest: z
+            .boolean()
+            .optional()
+            .describe('True if this leader asks its followers for that test.'),
           holdsStops: z
             .boolean()
             .optional()

@@ -1,5 +1,6 @@
 /** The connection with which a sidecar tests another member's election port. */
-import { getElectionPort, type Profile } from './profile.ts';
+import type { MeshKind } from './link.ts';
+import { getElectionPort, listPeerPorts, type Profile } from './profile.ts';
 
 /**
  * The bytes that a test connection sends. They are the start of a TLS record of 20,480 bytes.
@@ -13,4 +14,11 @@ export const TEST_PAYLOAD = Uint8Array.of(0x16, 0x03, 0x03, 0x50, 0x00, 0x01, 0x
 /** Returns the port that the sidecars test, or null if the system has no separate port for elections. */
 export function getTestedPort(profile: Profile): number | null {
   return profile.quorum.kind === 'hub' ? (getElectionPort(profile)?.ports[0] ?? null) : null;
+}
+
+/** In ambient mode, the followers also test the leader's port before a stop. */
+export function listTestedPorts(profile: Profile, mesh: MeshKind): readonly number[] {
+  const port = getTestedPort(profile);
+  if (port === null) return [];
+  return mesh === 'istio-ambient' ? listPeerPorts(profile) : [port];
 }

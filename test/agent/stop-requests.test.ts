@@ -502,3 +502,26 @@ for (const [title, { states, proxy = describeProxy(), own, peer }, expected] of 
     );
   });
 }
+
+for (const [leaderPort, answer, outcome] of [
+  ['failed', 'held', 'failed'],
+  ['unknown', 'held', 'pending'],
+  ['passed', 'allowed', 'not-covered'],
+  [undefined, 'allowed', 'not-covered'],
+] as const) {
+  test(`in ambient mode, the leader's stop is ${answer} if its followers' test is ${leaderPort ?? 'unsupported'}`, async () => {
+    const member = createMember(
+      { mesh: { kind: 'istio-ambient', inbound: 'original-source' } },
+      async () => 'open',
+    );
+    const meshPaths = {
+      configuration: 'unknown',
+      failedPeers: [],
+      ...(leaderPort && { leaderPort }),
+    } as const;
+    const follower = { ...LEARNER, quorum: { ...LEARNER.quorum, meshPaths } };
+    member.completePeerPoll({ 'zk-0': follower, 'zk-2': follower });
+    const { kind, checks } = await member.requests.decide();
+    assert.deepEqual([kind, checks.find(({ name }) => name === 'mesh')?.kind], [answer, outcome]);
+  });
+}

@@ -70,14 +70,7 @@ export function scanOnce(
   ).report;
 }
 
-/** Returns the report for a captured folder, as `scan --proc` would. */
-export async function scanCapture(
-  root: string,
-  podAddress: string,
-  changes: Partial<EvaluationSettings> = {},
-  overrides: ObservationOverrides = {},
-): Promise<Report> {
-  const { profile } = { ...ONE_SHOT, ...changes };
+export async function readCapturedTable(root: string, profile: Profile): Promise<SocketTable> {
   const { table } = await readProcSocketTables(
     root,
     ['tcp', 'tcp6'],
@@ -93,6 +86,18 @@ export async function scanCapture(
       meter: createCpuMeter(),
     },
   );
+  return table;
+}
+
+/** Returns the report for a captured folder, as `scan --proc` would. */
+export async function scanCapture(
+  root: string,
+  podAddress: string,
+  changes: Partial<EvaluationSettings> = {},
+  overrides: ObservationOverrides = {},
+): Promise<Report> {
+  const { profile } = { ...ONE_SHOT, ...changes };
+  const table = await readCapturedTable(root, profile);
   return scanOnce(table, changes, {
     podAddresses: [podAddress],
     counters: readKernelTcpCounters(root),

@@ -237,6 +237,13 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
       podAddresses: [POD, '192.168.7.1'],
     }),
   'exhausted-passthrough-ports': () => scanSockets([...MESHED, ...passthroughClients(25_500)]),
+  'ztunnel-down': () =>
+    scanSockets([
+      listens('*:2181'),
+      listens('*:3888'),
+      listens('*:15001'),
+      { ...listens('*:15008'), rxQueueBytes: 3 },
+    ]),
   isolated: () => scanSockets(LEARNER, { asked: peers([silent(0, 2), silent(0, 2)]) }),
   'partial-partition': () => getLastReport([partitionPeers()], ONE_SHOT),
   'handshake-fails': () => scanFailingHandshakes(),

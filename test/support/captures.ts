@@ -15,7 +15,7 @@ export const CAPTURES = process.env['QUORUM_TEST_CAPTURES'] ?? unpackCaptures();
 function unpackCaptures(): string {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-captures-'));
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
-  for (const system of ['zookeeper', 'others']) {
+  for (const system of ['zookeeper', 'others', 'ambient']) {
     const texts = readdirSync(join(FIXTURES, system), { recursive: true, encoding: 'utf8' });
     for (const text of texts.filter((path) => path.endsWith('.txt'))) {
       const moment = join(folder, system, text.replace(/\.txt$/, ''));

@@ -52,7 +52,7 @@ interface CollectorDependencies {
  */
 export interface Collectors
   extends PodEnvironmentProvider,
-    Pick<StatusPollers, 'refreshEnvoy' | 'startMeshTests'> {
+    Pick<StatusPollers, 'refreshEnvoy' | 'startMeshTests' | 'startLeaderPortTest'> {
   getQueryResults(): QueryResults;
   listOtherMembers(): QueryableMember[];
   /** Returns the names of the observers, which are the members that do not vote. */
@@ -217,6 +217,7 @@ export async function createCollectors(
       repeat(readInterfacesAndLoad, NODE_LOAD_INTERVAL_MS);
     },
     startPolling: pollers.start,
+    startLeaderPortTest: pollers.startLeaderPortTest,
     startMeshTests: pollers.startMeshTests,
     refreshEnvoy: pollers.refreshEnvoy,
     stop() {

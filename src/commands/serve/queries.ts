@@ -69,8 +69,12 @@ export function createElectionPortClient(
   if (port === null || !ask.includes('peers')) return null;
   return createElectionPortCheck({
     ...dependencies,
-    probePort: (address, holdMs) => probePort(address, port, { awaitsServer: true, holdMs }),
+    probePort: createPortTester(port),
   });
+}
+
+export function createPortTester(port: number): ElectionCheckDependencies['probePort'] {
+  return (address, holdMs) => probePort(address, port, { awaitsServer: true, holdMs });
 }
 
 /** The client's modules are loaded by its first request, because many pods have no proxy. */

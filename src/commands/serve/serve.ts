@@ -1,3 +1,5 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import type { LeaderPortTest } from '../../agent/leader-port-test.ts';
 import { createAgent } from '../../agent/loop.ts';
 import { trackOutboundConnections } from '../../agent/outbound-connections.ts';
 import { createPreStopCoordinator } from '../../agent/stop-requests.ts';
@@ -12,6 +14,7 @@ import {
 import type { ScanError } from '../../model/agent-view.ts';
 import { alignDelayMs } from '../../model/aligned-timers.ts';
 import { getErrorMessage } from '../../model/errors.ts';
+import { getQuorumPort } from '../../model/profile.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
 import { assertSocketTableReadable, detectLinuxOrGvisor } from '../../sockets/proc.ts';
 import { openSocketSource } from '../../sockets/source.ts';
@@ -26,7 +29,7 @@ import {
   logStateTransitions,
   type SidecarLogger,
 } from './log.ts';
-import { createElectionPortClient } from './queries.ts';
+import { createElectionPortClient, createPortTester } from './queries.ts';
 import { loadListenerSecurity } from './web-access.ts';
 
 /** On shutdown, `/readyz` returns 503 for this long before the listener closes. */
@@ -140,6 +143,7 @@ async function start(
     asked: getQueryResults,
     listOtherMembers,
   });
+  let leaderPortTest: LeaderPortTest | undefined;
   const stops = createPreStopCoordinator({
     asked: getQueryResults,
     queries: { server: isServerStatusQueryEnabled(command), peers: command.ask.includes('peers') },
@@ -150,6 +154,7 @@ async function start(
         ?.filter((port) => port !== listeners?.port && port !== listeners?.healthPort) ?? null,
     electionCheck,
     refreshEnvoy,
+    refreshLeaderPort: () => leaderPortTest?.refresh(),
     clock,
     report: agent.report,
     onReport: agent.onReport,
@@ -187,7 +192,20 @@ async function start(
   podContext.start();
   await agent.start();
   podContext.startPolling(opened.port, agent.pollNow);
-  if (electionCheck !== null) podContext.startMeshTests(electionCheck, agent.report);
+  const [quorumPort] = getQuorumPort(evaluation.profile)?.ports ?? [];
+  if (electionCheck !== null && quorumPort !== undefined) {
+    podContext.startMeshTests(electionCheck, agent.report);
+    leaderPortTest = podContext.startLeaderPortTest({
+      clock,
+      delay,
+      listOtherMembers,
+      report: agent.report,
+      asked: getQueryResults,
+      canTestMesh: electionCheck.canTestMesh,
+      port: quorumPort,
+      probePort: createPortTester(quorumPort),
+    });
+  }
 
   return {
     async stop(signal) {

@@ -45,10 +45,13 @@ export const groupSocketsByPeer = memoizeByObject(
 
 /**
  * Groups the sockets that lead to other pods by remote address, for the ports with the given role,
- * such as `election`.
+ * such as `election`. In ambient mode, only the server's own socket shows the traffic of one port,
+ * because a tunnel also carries its own pings and every other port.
  */
 export function groupPortSocketsByPeer(sockets: ServerSockets, role: string): SocketsByPeer {
-  return groupSocketsByPeerAddress(sockets, getConnectionsByPortName(sockets, role));
+  const pickSocket =
+    sockets.mesh.kind === 'istio-ambient' ? ({ rows }: Link) => rows[0] : getPeerFacingSocket;
+  return groupSocketsByPeerAddress(sockets, getConnectionsByPortName(sockets, role), pickSocket);
 }
 
 /**
@@ -67,6 +70,7 @@ export function getPeerFacingSocket({ path, rows }: Link): Socket | undefined {
 function groupSocketsByPeerAddress(
   { capturedPeers }: ServerSockets,
   links: readonly Link[],
+  pickSocket: (link: Link) => Socket | undefined = getPeerFacingSocket,
 ): SocketsByPeer {
   // Use a set to avoid duplicates, because a mesh proxy can carry several connections to a peer
   // over one tunnel socket.
@@ -77,7 +81,7 @@ function groupSocketsByPeerAddress(
     else known.add(row);
   };
   for (const link of links) {
-    const row = getPeerFacingSocket(link);
+    const row = pickSocket(link);
     if (link.peer !== null && row !== undefined) add(link.peer, row);
   }
   if (links.some(({ peer }) => peer === null)) {

@@ -2,10 +2,12 @@ import { memoizeByObject } from '../../model/collections.ts';
 import type { Link, ServerSockets } from '../../model/link.ts';
 import type { Profile } from '../../model/profile.ts';
 import { getQuorumPort } from '../../model/profile.ts';
+import { formatFourTuple, type Socket } from '../../model/socket.ts';
 import { isOneShotScan } from '../conditions.ts';
 import type { QueueState, SocketQueueStates } from '../input.ts';
 
 export const getReceiveQueueKey = memoizeByObject((link: Link): string => `unread ${link.key}`);
+export const getProxyQueueKey = (row: Socket): string => `proxy ${formatFourTuple(row)}`;
 export const getAcceptQueueKey = (port: number): string => `backlog ${port}`;
 
 /** A queue counts as stuck only if it has not shrunk in this many consecutive scans. */
@@ -28,7 +30,7 @@ export const MIN_BACKLOG_BYTES = 64;
  * wait to be accepted on each port. Empty queues are omitted.
  */
 export function readSocketQueueLengths(
-  { links, listeners }: ServerSockets,
+  { links, listeners, tunnelProxySockets }: ServerSockets,
   persistMs: number,
 ): Map<string, number> {
   const minBytes = persistMs === 0 ? MIN_BACKLOG_BYTES : 1;
@@ -38,6 +40,10 @@ export function readSocketQueueLengths(
   }
   for (const { port, acceptQueue } of listeners) {
     if (acceptQueue > 0) levels.set(getAcceptQueueKey(port), acceptQueue);
+  }
+  for (const row of tunnelProxySockets) {
+    if (row.rxQueueBytes >= (row.state === 'listen' ? 1 : minBytes))
+      levels.set(getProxyQueueKey(row), row.rxQueueBytes);
   }
   return levels;
 }

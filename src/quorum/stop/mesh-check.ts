@@ -4,6 +4,7 @@
  */
 import type { EnvoyPortConfig, EnvoyResponse } from '../../model/evidence.ts';
 import { formatNameList } from '../../model/lists.ts';
+import { AMBIENT_TUNNEL_PORT } from '../../model/mesh-advice.ts';
 import { listPeerPorts, type Profile } from '../../model/profile.ts';
 import {
   blocksStop,
@@ -26,6 +27,7 @@ export function checkMesh(stop: Stop): OptionalOutcome {
   const { needsTest, ownConfiguration } = facts.mesh;
   const others = listWorking(stop).filter(({ isVoter }) => isVoter);
   const outcomes = [
+    checkAmbientPaths(stop, others),
     needsTest ? checkOwnTests(stop, others) : null,
     ownConfiguration,
     ...others.map((member) => checkPathsFrom(member, stop, others)),
@@ -37,6 +39,36 @@ export function checkMesh(stop: Stop): OptionalOutcome {
 function pickWorst(outcomes: readonly (CheckOutcome | null)[]): CheckOutcome | undefined {
   const open = outcomes.filter((one) => one !== null).filter(({ kind }) => kind !== 'passed');
   return open.find(({ kind }) => kind === 'failed') ?? open.find(blocksStop) ?? open[0];
+}
+
+/**
+ * Ambient mode never passes. A test travels through a tunnel that is already open, and a port that a policy
+ * denies looks like the closed replication port of a follower.
+ */
+function checkAmbientPaths({ facts }: Stop, others: readonly StopMember[]): CheckOutcome | null {
+  if (!facts.mesh?.ambient) return null;
+  const { leaderPort, awaitsFollowers } = facts.mesh.ambient;
+  const theirs = others.map(({ meshPaths }) => meshPaths?.leaderPort);
+  if ([leaderPort, ...theirs].includes('failed'))
+    return failCheck(
+      "new connections through the mesh to the leader's replication port fail, so check the AuthorizationPolicies",
+      risk,
+    );
+  const needed = awaitsFollowers ? theirs : [leaderPort];
+  if (needed.includes('unknown'))
+    return leaveCheckUnknown(
+      'pending',
+      "the leader's replication port is still being tested",
+      risk,
+    );
+  const untested = needed.includes('passed')
+    ? 'the replication port of a future leader'
+    : "the members' ports";
+  return leaveCheckUnknown(
+    'not-covered',
+    `in ambient mode, no test shows whether a new tunnel can reach port ${AMBIENT_TUNNEL_PORT}, or whether the policies allow ${untested}`,
+    risk,
+  );
 }
 
 function checkOwnTests({ facts }: Stop, others: readonly StopMember[]): CheckOutcome | null {
@@ -102,7 +134,7 @@ export function checkProxyConfiguration(
 
 /**
  * A test of one port also holds for a port that is configured alike. The quorum port has no test of its
- * own, because only the leader listens on it, and would take the test for a follower.
+ * own, because only the leader listens on it, and logs an error for each test.
  */
 function checkUntestedPort(
   number: number,

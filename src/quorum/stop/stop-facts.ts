@@ -86,6 +86,13 @@ export interface StopEvidence {
     readonly needsTest: boolean;
     /** The check of the caller's own proxy, which is more recent than the other members' reports. */
     readonly ownConfiguration: CheckOutcome | null;
+    /** Present in Istio's ambient mode. */
+    readonly ambient?: {
+      /** This member's own test of the leader's replication port, if it can make one. */
+      readonly leaderPort?: CheckResult | undefined;
+      /** True if this member is the leader, and has asked its followers for that test. */
+      readonly awaitsFollowers: boolean;
+    };
   } | null;
   /** True if the voter list comes from a server or from its own configuration, and so includes any weights. */
   readonly isVoterListStated: boolean;

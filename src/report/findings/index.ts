@@ -15,7 +15,11 @@ import { CONNECT_FAILURE_DETECTORS } from './join.ts';
 import { CONNECTION_PROBLEM_DETECTORS, listMissingPeerSymptoms } from './links.ts';
 import { listMemberListSymptoms, MEMBER_DETECTORS } from './member-names.ts';
 import { listMeshFaultSymptoms, MESH_DETECTORS } from './mesh.ts';
-import { detectFailedMeshPaths, detectUnverifiedMeshPath } from './mesh-paths.ts';
+import {
+  detectFailedLeaderPath,
+  detectFailedMeshPaths,
+  detectUnverifiedMeshPath,
+} from './mesh-paths.ts';
 import { listMtuBlackHoleSymptoms, NETWORK_DETECTORS } from './network.ts';
 import { appendNodePressureNote } from './node-pressure.ts';
 import { detectUnreachablePeerSidecars, listPeerSidecarSymptoms } from './peer-sidecars.ts';
@@ -27,6 +31,7 @@ import {
   listRoleMismatchSymptoms,
   SERVER_STATUS_DETECTORS,
 } from './server-status.ts';
+import { detectFailedZtunnel, listZtunnelSymptoms } from './ztunnel.ts';
 
 const DETECTORS: readonly ProblemDetector[] = [
   ...QUORUM_DETECTORS,
@@ -38,6 +43,8 @@ const DETECTORS: readonly ProblemDetector[] = [
   ...CONNECTION_PROBLEM_DETECTORS,
   ...NETWORK_DETECTORS,
   ...MEMBER_DETECTORS,
+  detectFailedZtunnel,
+  detectFailedLeaderPath,
   detectFailedMeshPaths,
   detectUnverifiedMeshPath,
   ...MESH_DETECTORS,
@@ -61,6 +68,7 @@ export function listSymptomsToTrack(evaluation: Evaluation): TrackedConditionKey
     listMtuBlackHoleSymptoms,
     listMemberListSymptoms,
     listMeshFaultSymptoms,
+    listZtunnelSymptoms,
     listPeerSidecarSymptoms,
   ].flatMap((list) => list(evaluation));
 }

@@ -4,7 +4,7 @@ import { formatNameList, truncateList } from '../../model/lists.ts';
 import { isPeerPort, requiresConnectionInEachDirection } from '../../model/profile.ts';
 import type { KernelTcpCounters } from '../../model/report.ts';
 import type { Address, Socket } from '../../model/socket.ts';
-import { getTestedPort } from '../../model/test-connection.ts';
+import { listTestedPorts } from '../../model/test-connection.ts';
 import {
   hasConditionLasted,
   isOneShotScan,
@@ -276,17 +276,19 @@ function detectConnectionChurn({
   const shortLivedPorts = settings.profile.ports.flatMap(({ links, ports }) =>
     links.kind === 'short-lived' ? ports : [],
   );
-  // While a quorum works, the closed connections on the election port may be the sidecars' tests.
+  // While a quorum works, the closed connections on these ports may be the sidecars' tests.
   const mayBeTested = observation.asked.peers !== null || sockets.mesh.kind !== 'none';
-  const testedPort =
-    mayBeTested && quorumStatus.inQuorum.kind === 'in' ? getTestedPort(settings.profile) : null;
-  const ignoredPorts = [...shortLivedPorts, testedPort];
+  const testedPorts =
+    mayBeTested && quorumStatus.inQuorum.kind === 'in'
+      ? listTestedPorts(settings.profile, sockets.mesh.kind)
+      : [];
+  const ignoredPorts = [...shortLivedPorts, ...testedPorts];
   const closed = table.timeWaits.filter(
     ({ local, remote }) =>
       !ignoredPorts.includes(local.port) && !ignoredPorts.includes(remote.port),
   ).length;
   // A test that fails in a mesh ends with resets in both pods, and has a finding of its own.
-  const countsResets = testedPort === null || !observation.asked.meshTest;
+  const countsResets = testedPorts.length === 0 || !observation.asked.meshTest;
   if ((!countsResets || failed < MIN_CHURN_CONNECTIONS) && closed < MIN_CHURN_CONNECTIONS)
     return null;
   return {

@@ -11,8 +11,18 @@ import { getEnvoyStatus, PROXY_CONFIGURATION_EVIDENCE } from './loopback-deliver
 import { detectMeshMisconfigurations } from './mesh-config.ts';
 
 export function describeMeshPaths(evaluation: Evaluation): Report['quorum']['meshPaths'] {
+  const { envoy, meshTest, leaderPortTest } = evaluation.observation.asked;
+  const { leaderPort, requestsTest } = leaderPortTest ?? {};
+  if (!envoy && !meshTest && !leaderPort && !requestsTest) return undefined;
+  return {
+    ...describeConfiguration(evaluation),
+    ...(leaderPort && { leaderPort }),
+    ...(requestsTest && { requestsTest }),
+  };
+}
+
+function describeConfiguration(evaluation: Evaluation): NonNullable<Report['quorum']['meshPaths']> {
   const { envoy, meshTest = null } = evaluation.observation.asked;
-  if (envoy === null && meshTest === null) return undefined;
   const failedPeers = [...(meshTest?.failedPeers ?? [])];
   if (hasKnownFault(evaluation)) return { configuration: 'failed', failedPeers };
   // The peers would otherwise call a stop safe while this member repeats a failed test.
@@ -59,6 +69,26 @@ export function detectFailedMeshPaths(evaluation: Evaluation): FindingWithoutSev
     ...details,
     code: reachesMajority ? 'mesh-path-failed' : 'quorum-at-risk',
     summary: `The quorum works, but ${fault}. The quorum can be lost at the next election or restart.`,
+  };
+}
+
+export function detectFailedLeaderPath({
+  observation,
+  quorumStatus,
+}: Evaluation): FindingWithoutSeverity | null {
+  const { leaderPortTest, meshTest } = observation.asked;
+  const port = quorumStatus.role === 'learner' ? quorumStatus.leader?.port : undefined;
+  if (port === undefined || !leaderPortTest?.isConfirmed || meshTest?.failedPeers.length)
+    return null;
+  return {
+    code: 'mesh-path-failed',
+    certainty: 'confirmed',
+    summary: `The quorum works, but new connections through the mesh to port ${port} of the leader fail. The quorum can be lost at the next election or restart.`,
+    evidence: [
+      `repeated test connections to port ${port} of the leader were closed or got no response`,
+    ],
+    cause: `An AuthorizationPolicy probably denies port ${port} or fails to allow it. A new policy can leave the open connections alone.`,
+    remedy: `Allow port ${port} between all members (kubectl get authorizationpolicy -A). Restart no member until this finding has cleared.`,
   };
 }
 
