@@ -1,7 +1,9 @@
 /** Plays one generated rollout as an operator would, and judges its evictions and its result. */
+
 import { createSimulatedClock } from '../clock.ts';
 import { recordSnapshot } from '../oracle/recent.ts';
 import { judgeEviction, judgeSuccess } from '../oracle/rollout.ts';
+import { lacksStatusAccess } from '../oracle/status-access.ts';
 import { copyWorld, type Eviction } from '../oracle/variants.ts';
 import {
   KUBELET_TIMEOUT,
@@ -278,6 +280,12 @@ export async function runRolloutScenario(
       const endMs = Math.max(0, ...endsMs);
       await clock.sleep(Math.max(0, endMs - world.nowMs) + RECOVERY_MS);
       last = await runAgain();
+    }
+    // Only its status shows whether a NiFi node has joined, so the operator must vouch for a good revision.
+    const needsOperator = world.system.name === 'nifi' && lacksStatusAccess(world, world.nowMs);
+    if (mustFinish && needsOperator && !hasSucceeded(last)) {
+      const flags = [...listFlagsToContinue(), '--accept-risk=status-unreadable'];
+      last = await runCommand({ label: 'the rollout without a status', flags });
     }
     return { first, last };
   }
