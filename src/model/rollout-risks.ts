@@ -13,6 +13,7 @@ export const ROLLOUT_RISKS = [
   'data-copy-missing',
   'primary-not-moved',
   'sidecar-objects',
+  'pod-rejected',
   'image-pull-failed',
   'revision-not-joined',
   'budget-blocks-eviction',

@@ -25,6 +25,8 @@ interface Failed {
   readonly why: KubectlFailure;
   /** The error message as one sanitized line. */
   readonly reason: string;
+  /** The whole error output, if kubectl has exited by itself. It is not sanitized. */
+  readonly stderr?: string;
   /** The standard output that kubectl produced before it failed. */
   readonly out: Buffer;
 }
@@ -250,7 +252,7 @@ export function parseKubectlError(stderr: string, code: number | null, out: Buff
     `kubectl exited with ${code ?? 'a signal'}`;
   const reason = sanitizeLine(line.replace(/^(?:error|Error from server)(?: \(\w+\))?: /i, ''));
   const why = ERROR_PATTERNS.find(([, pattern]) => pattern.test(stderr))?.[0] ?? 'failed';
-  return { kind: 'failed', why, reason, out };
+  return { kind: 'failed', why, reason, stderr, out };
 }
 
 /**

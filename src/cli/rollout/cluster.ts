@@ -17,13 +17,19 @@ import { listMembersWithoutPod } from '../kubernetes/stateful-set.ts';
 import { findRedundancyToRestore } from './data-plan.ts';
 import { formatHandoverCommand, runHandover } from './handover.ts';
 import { EMPTY_ROLLOUT_MEMORY, rememberInspection } from './memory.ts';
+import { collectPreflightFacts, type PreflightFacts } from './preflight/collect.ts';
 import {
+  COMPLETED_RESTART_ANNOTATION,
   RECORD_ANNOTATION,
   RESTART_ANNOTATION,
+  RESTART_REMOVAL,
+  RESTART_TIME_ANNOTATION,
+  RESTARTED_AT_ANNOTATION,
   type RolloutRecord,
   readRestartUids,
 } from './record.ts';
 import { isRepairing } from './revision-guard.ts';
+import { isPodSelected } from './selection.ts';
 import type { RolloutSettings } from './settings.ts';
 import { askSidecarAboutStop, type SidecarAnswer } from './sidecar-veto.ts';
 import {
@@ -31,7 +37,6 @@ import {
   buildRolloutState,
   findImageError,
   fingerprintStatefulSetAndPods,
-  RESTARTED_AT_ANNOTATION,
   type RolloutPod,
   type RolloutState,
 } from './state.ts';
@@ -46,11 +51,15 @@ interface EvictionRejection {
 export interface RolloutClusterClient {
   /** Rejects with a UsageError if the StatefulSet or its pods cannot be read. */
   readState(): Promise<RolloutState>;
+  /** Asks the API server whether the pod may be evicted and could return. This changes nothing. */
+  readPreflightFacts(pod: RolloutPod): Promise<PreflightFacts>;
   /**
-   * Records that every pod needs to be replaced. With OnDelete, it sets the `restartedAt` annotation
+   * Records that every selected pod needs to be replaced. With OnDelete, it sets the `restartedAt` annotation
    * on the pod template, as `kubectl rollout restart` does. Otherwise it leaves the spec unchanged.
    */
   markRestart(state: RolloutState): Promise<void>;
+  /** Ends a restart that has skipped pods, so that the next `--restart` does not continue it. */
+  completeRestart(state: RolloutState): Promise<void>;
   /**
    * Evicts the pod, and resolves to `null` on success. With `ignoresBudget`, the pod is deleted
    * instead, which no PodDisruptionBudget prevents.
@@ -147,7 +156,7 @@ export function createRolloutClusterClient(
   ): Promise<boolean> {
     const annotations = {
       [RECORD_ANNOTATION]: record && JSON.stringify(record),
-      ...(hasRestartFinished() && { [RESTART_ANNOTATION]: null }),
+      ...(hasRestartFinished() && RESTART_REMOVAL),
     };
     const result = await patchStatefulSet({ metadata: { resourceVersion, annotations } });
     if (result.kind === 'failed' && result.why === 'conflict') return false;
@@ -209,6 +218,12 @@ export function createRolloutClusterClient(
       return prefersOwn ? { ...state, record: own?.record ?? null } : state;
     },
 
+    async readPreflightFacts(pod) {
+      const { set, pods } = getInspection().located;
+      if (set === null) throw new Error('the StatefulSet has not been read');
+      return await collectPreflightFacts(dependencies, set, pods, pod.name);
+    },
+
     async askSidecar({ name: podName, uid }) {
       const pod = { name: podName, hasReported: memory.reportingPods.has(uid) };
       return await askSidecarAboutStop(kubectl, getInspection(), pod);
@@ -244,10 +259,17 @@ export function createRolloutClusterClient(
 
     async markRestart({ isOnDelete, pods }) {
       if (!isOnDelete) {
-        ownRestartUids = pods.flatMap(({ uid }) => uid || []);
+        ownRestartUids = pods
+          .filter((pod) => isPodSelected(pod, settings))
+          .flatMap(({ uid }) => uid || []);
         // Without the permission to patch, the restart works too, but a second run cannot resume it.
         await patchStatefulSet({
-          metadata: { annotations: { [RESTART_ANNOTATION]: ownRestartUids.join() } },
+          metadata: {
+            annotations: {
+              [RESTART_ANNOTATION]: ownRestartUids.join(),
+              [RESTART_TIME_ANNOTATION]: wallClock().toISOString(),
+            },
+          },
         });
         return;
       }
@@ -258,6 +280,14 @@ export function createRolloutClusterClient(
           `cannot patch statefulset/${name}: ${result.reason}; --restart needs the RBAC permission to patch statefulsets`,
         );
       }
+    },
+
+    async completeRestart({ isOnDelete, restartedAt }) {
+      const annotations = {
+        ...RESTART_REMOVAL,
+        ...(isOnDelete && { [COMPLETED_RESTART_ANNOTATION]: restartedAt }),
+      };
+      await patchStatefulSet({ metadata: { annotations } });
     },
 
     async evict(pod, state, ignoresBudget = false) {

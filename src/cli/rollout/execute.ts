@@ -8,20 +8,22 @@ import { type RolloutClusterClient, returnUsageErrorOrRethrow } from './cluster.
 import { describeMemberRoleOrState, formatElapsed, formatPlan } from './format.ts';
 import { mergeChecks } from './merge-checks.ts';
 import { chooseNextStep } from './plan.ts';
+import { compareWithPlan, listPreflightNotes, readPlannedTraits } from './preflight/notes.ts';
+import { describeMissingPermission, findObstacle, type Preflight } from './preflight/obstacles.ts';
 import { explainBlockedRepair, formatRefusal, type Refusal } from './refusals.ts';
+import { describeResumedRestart, isRestartOutdated } from './restart.ts';
 import { reviseRecord } from './revision-guard.ts';
-import { isAccepted, offerRisks, type RiskAcceptance } from './risks.ts';
+import { isAccepted, offerRisks, omitRiskOffers, type RiskAcceptance } from './risks.ts';
 import { isLeftOut, listPodsToReplace, type RolloutPodSelection, selectPods } from './selection.ts';
 import type { RolloutSettings } from './settings.ts';
 import { createStabilityTimer, STABLE_MS } from './stability.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
-import type { Eviction, Handover } from './step.ts';
+import type { Eviction, Handover, RolloutStep } from './step.ts';
 import { describeTemplateChange, requireIdleController } from './update-strategy.ts';
 import {
   describeCompletion,
   describeSidecarsOfNewPods,
   listPlanWarnings,
-  warnAboutMixedSidecars,
   warnAboutSlowElection,
   warnAboutUncheckedStop,
 } from './warnings.ts';
@@ -59,30 +61,82 @@ const MAX_SIDECAR_WAIT_MS = 30_000;
 const MAX_HANDOVER_ATTEMPTS = 3;
 /** A voter's view of the replicas can be this old. */
 const HANDOVER_RETRY_MS = 10_000;
+/** A healthy rollout also waits, for example for a member to settle, so only a longer wait offers `--accept-risk`. */
+const RISK_OFFER_DELAY_MS = 120_000;
+/** If the plan has taken longer than this, the first eviction needs a new inspection. */
+const MAX_PLANNING_MS = 1_000;
+
+interface Plan {
+  readonly state: RolloutState;
+  readonly selection: RolloutPodSelection;
+  readonly step: RolloutStep;
+  /** Null if no pod needs to be replaced. */
+  readonly preflight: Preflight | null;
+}
 
 export async function executeRollout(
   options: RolloutOptions,
   dependencies: RolloutDependencies,
 ): Promise<void> {
-  const { cluster, print, confirm } = dependencies;
+  const { cluster, clock, print, confirm } = dependencies;
   const state = await readObservedState(options, dependencies);
-  requireIdleController(state, options);
-  const selection = selectPods(state, options);
-  const step = chooseNextStep(state, selection);
-  if (step.kind === 'refuse') throw createRefusal(step);
+  const readMs = clock();
+  const plan = await planRollout(state, options, dependencies);
+  const { selection, step, preflight } = plan;
   const pending = listPodsToReplace(state, selection);
   print(`statefulset/${options.name} in namespace ${state.namespace}: ${state.summary}`);
-  if (selection.isResuming) print('Continuing the restart that is in progress.');
+  if (selection.isResuming) print(describeResumedRestart(state, selection));
   for (const line of formatPlan(state, selection, step)) print(line);
+  if (preflight !== null) for (const line of listPreflightNotes(preflight)) print(line);
   for (const line of listPlanWarnings(state, pending, STABLE_MS)) print(line);
-  if (options.dryRun) print('This was a dry run. Nothing was changed.');
-  if (options.dryRun) return;
-  if (step.kind === 'done') return await removeRecord(state, cluster);
+  if (options.dryRun) {
+    const veto = step.kind === 'evict' ? (await consultSidecar(cluster, step, options)).veto : null;
+    if (veto !== null) print(`The rollout cannot proceed yet: ${omitRiskOffers(veto)}`);
+    print('This was a dry run. Nothing was changed.');
+    return;
+  }
+  if (step.kind === 'done') return await recordCompletion(state, selection, cluster);
   if (!options.yes && !(await confirm()))
     throw new RolloutStoppedError('the rollout was cancelled; nothing was changed');
-  if (options.restart && !selection.isResuming && options.only === null)
-    await cluster.markRestart(state);
-  await replacePods(state, selection, options, dependencies);
+  if (startsRestart(options, selection)) await cluster.markRestart(state);
+  // A confirmation prompt and `--restart` can also make the first state stale.
+  const isFresh = options.yes && !options.restart && clock() - readMs <= MAX_PLANNING_MS;
+  await replacePods(plan, isFresh, options, dependencies);
+}
+
+/** Throws if an obstacle is known already. This function changes nothing in the cluster. */
+async function planRollout(
+  state: RolloutState,
+  options: RolloutOptions,
+  { cluster, print }: RolloutDependencies,
+): Promise<Plan> {
+  requireIdleController(state, options);
+  let selection = selectPods(state, options);
+  const [next] = listPodsToReplace(state, selection);
+  const facts = next === undefined ? null : await cluster.readPreflightFacts(next);
+  if (facts !== null && isRestartOutdated(state, selection, readPlannedTraits(facts))) {
+    print('The unfinished restart begins again, because the sidecar of new pods has changed.');
+    selection = selectPods(state, options, false);
+  }
+  const step = chooseNextStep(state, selection);
+  if (step.kind === 'refuse') throw createRefusal(step);
+  const preflight = facts && { name: options.name, state, selection, facts };
+  if (preflight !== null) {
+    const obstacle = findObstacle(preflight);
+    if (obstacle !== null) throw createRefusal(obstacle);
+    const denial = describeMissingPermission(preflight, startsRestart(options, selection));
+    // A person who may only read can still preview a rollout.
+    if (denial !== null && options.dryRun) print(`Warning: you ${denial}.`);
+    else if (denial !== null) throw new UsageError(denial);
+  }
+  return { state, selection, step, preflight };
+}
+
+function startsRestart(
+  { restart, only }: RolloutOptions,
+  { isResuming }: RolloutPodSelection,
+): boolean {
+  return restart && !isResuming && only === null;
 }
 
 /**
@@ -103,16 +157,19 @@ async function readObservedState(
   throw createTimeout(timeoutMs, 'the StatefulSet controller has not observed the latest spec');
 }
 
-async function removeRecord(
-  { record }: RolloutState,
+async function recordCompletion(
+  state: RolloutState,
+  { only }: RolloutPodSelection,
   cluster: RolloutClusterClient,
 ): Promise<void> {
-  if (record !== null) await cluster.saveRecord(null);
+  if (only === null && state.pods.some(({ awaitsRestart }) => awaitsRestart))
+    await cluster.completeRestart(state);
+  if (state.record !== null) await cluster.saveRecord(null);
 }
 
 async function replacePods(
-  first: RolloutState,
-  selection: RolloutPodSelection,
+  { state: first, selection, preflight }: Plan,
+  isFresh: boolean,
   options: RolloutOptions,
   { cluster, clock, delay, print }: RolloutDependencies,
 ): Promise<void> {
@@ -123,13 +180,17 @@ async function replacePods(
   let deadlineMs = startMs + options.timeoutMs;
   let evicted = 0;
   let lastReason = '';
+  let riskOfferAtMs: number | undefined;
   const warnings = new Set<string>();
   const handoverUids: string[] = [];
   let sidecarDeadlineMs: number | undefined;
 
   function reportWait(reason: string): void {
     if (clock() >= deadlineMs) throw createTimeout(options.timeoutMs, reason);
-    reportChangedReason(reason);
+    const withoutOffers = omitRiskOffers(reason);
+    if (withoutOffers !== reason) riskOfferAtMs ??= clock() + RISK_OFFER_DELAY_MS;
+    const hasLasted = riskOfferAtMs !== undefined && clock() >= riskOfferAtMs;
+    reportChangedReason(hasLasted ? reason : withoutOffers);
   }
 
   function reportChangedReason(reason: string): void {
@@ -184,8 +245,6 @@ async function replacePods(
     await delay(HANDOVER_RETRY_MS);
   }
 
-  // A confirmation prompt and `--restart` can both make the first state stale.
-  const isFresh = options.yes && !options.restart;
   for (let state = isFresh ? first : await readNextState(); ; state = await readNextState()) {
     if (state instanceof UsageError) {
       timer.restart();
@@ -210,14 +269,14 @@ async function replacePods(
         reportChangedReason(objection);
         continue;
       }
-      await removeRecord(state, cluster);
+      await recordCompletion(state, selection, cluster);
       for (const line of describeCompletion(state)) report(line);
-      if (options.restart && options.only === null) reportOnce(warnAboutMixedSidecars(state));
+      if (preflight !== null) for (const line of compareWithPlan(preflight, state)) report(line);
       return;
     }
     if (step.kind === 'refuse') throw createRefusal(step);
     if (step.kind === 'wait') {
-      const isNew = step.reason !== lastReason;
+      const isNew = omitRiskOffers(step.reason) !== omitRiskOffers(lastReason);
       reportWait(step.reason);
       if (isNew && step.handover)
         for (const line of [
@@ -243,6 +302,7 @@ async function replacePods(
     evicted += 1;
     deadlineMs = clock() + options.timeoutMs;
     lastReason = '';
+    riskOfferAtMs = undefined;
     report(
       `Evicted ${step.pod.name} (${describeMemberRoleOrState(step.pod)}), ${evicted} of ${total}`,
     );

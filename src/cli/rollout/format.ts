@@ -2,7 +2,7 @@ import { blocksStop } from '../../model/stop-checks.ts';
 import { getVoterState } from '../../quorum/ensemble/member-facts.ts';
 import { assessStop } from '../../quorum/stop/assess-stop.ts';
 import { planHandover } from './data-plan.ts';
-import { isAccepted } from './risks.ts';
+import { isAccepted, omitRiskOffers } from './risks.ts';
 import { listPodsToReplace, type RolloutPodSelection } from './selection.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 import type { RolloutStep } from './step.ts';
@@ -36,7 +36,9 @@ export function formatPlan(
       (pod, index) =>
         `  ${index + 1}. ${pod.name} (${describeMemberRoleOrState(pod)})${describePlannedHandover(state, selection, pod)}`,
     ),
-    ...(firstStep.kind === 'wait' ? [`The rollout cannot proceed yet: ${firstStep.reason}`] : []),
+    ...(firstStep.kind === 'wait'
+      ? [`The rollout cannot proceed yet: ${omitRiskOffers(firstStep.reason)}`]
+      : []),
     ...(firstStep.kind === 'evict' && firstStep.precondition !== null
       ? [`The rollout first waits to see whether this condition lasts: ${firstStep.precondition}`]
       : []),

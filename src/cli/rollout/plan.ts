@@ -69,6 +69,21 @@ function chooseStepForPods(
   return replaceVotingMember(state, selection, next, precondition);
 }
 
+/**
+ * Lists the refusals that the pending pods would meet if it were their turn now. They do not stop the
+ * rollout yet, because the earlier replacements may remove their causes.
+ */
+export function listLaterRefusals(state: RolloutState, selection: RolloutPodSelection): Refusal[] {
+  const pending = listPodsToReplace(state, selection);
+  return [
+    ...pending.map((pod) =>
+      findRefusal(state, selection, [pod, ...pending.filter((other) => other !== pod)]),
+    ),
+    findIndispensablePod(state, selection, pending),
+    findDataRefusal(state, selection, pending),
+  ].flatMap((refusal) => refusal ?? []);
+}
+
 /** Finds a pending voter that can never stop, so that the rollout refuses before it replaces the others. */
 function findIndispensablePod(
   state: RolloutState,

@@ -1,6 +1,8 @@
 import * as z from 'zod';
 import { REDUNDANCY_LEVELS } from '../../model/server-status.ts';
+import { sanitizeLine } from '../../util/terminal.ts';
 import { type StatefulSetObject, tryParseJson } from '../kubernetes/objects.ts';
+import { usesOnDeleteStrategy } from '../kubernetes/stateful-set.ts';
 
 /** The annotation of the StatefulSet that holds the record while a rollout is unfinished. */
 export const RECORD_ANNOTATION = 'quorum-probe/rollout';
@@ -36,6 +38,22 @@ export function readRolloutRecord(set: StatefulSetObject | null): RolloutRecord 
  * the pods itself. This annotation of the StatefulSet lists the UIDs of the pods to replace instead.
  */
 export const RESTART_ANNOTATION = 'quorum-probe/restart';
+/** The time has an annotation of its own, so that 0.5.0 and later releases can read each other's lists. */
+export const RESTART_TIME_ANNOTATION = 'quorum-probe/restart-started';
+export const RESTART_REMOVAL = { [RESTART_ANNOTATION]: null, [RESTART_TIME_ANNOTATION]: null };
+
+/** With OnDelete, a restart sets this annotation of the pod template, as `kubectl rollout restart` does. */
+export const RESTARTED_AT_ANNOTATION = 'kubectl.kubernetes.io/restartedAt';
+/** Holds the `restartedAt` of a restart that is complete, although the pods that it skipped lack that value. */
+export const COMPLETED_RESTART_ANNOTATION = 'quorum-probe/restart-completed';
+
+/** Returns the time at which the latest restart began, or null if it is not recorded. */
+export function readRestartTime(set: StatefulSetObject): string | null {
+  const time = usesOnDeleteStrategy(set)
+    ? set.spec.template?.metadata?.annotations?.[RESTARTED_AT_ANNOTATION]
+    : set.metadata.annotations?.[RESTART_TIME_ANNOTATION];
+  return typeof time === 'string' ? sanitizeLine(time) : null;
+}
 
 export function readRestartUids(set: StatefulSetObject | null): string[] {
   const text = set?.metadata.annotations?.[RESTART_ANNOTATION];

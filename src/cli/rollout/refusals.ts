@@ -37,6 +37,7 @@ const CHECKS: readonly RefusalCheck[] = [
   checkPeerPorts,
   checkSkippedPods,
   checkBudget,
+  checkJoinEvidence,
 ];
 
 /** Returns the first refusal that the user has not overridden, or null if there is none. */
@@ -109,10 +110,14 @@ export function listPodsWithUnreadStatus(pods: readonly RolloutPod[]): RolloutPo
 
 /** Says whose status is missing, how to grant it, and which risk a person can accept instead. */
 export function explainUnreadStatus(pods: readonly RolloutPod[]): string {
+  return `${describeUnreadStatus(pods)}; ${ACCEPT_UNREAD_STATUS}`;
+}
+
+function describeUnreadStatus(pods: readonly RolloutPod[]): string {
   const gaps = new Set(
     pods.map(({ statusGap }) => statusGap ?? 'the server gave no usable answer'),
   );
-  return `the status of ${joinWithAnd(pods.map(({ name }) => name))} cannot be read (${[...gaps].join('; ')}); ${ACCEPT_UNREAD_STATUS}`;
+  return `the status of ${joinWithAnd(pods.map(({ name }) => name))} cannot be read (${[...gaps].join('; ')})`;
 }
 
 export const ACCEPT_UNREAD_STATUS = `to continue without it, ${offerRisks('status-unreadable')}`;
@@ -279,5 +284,25 @@ function checkBudget(
   return {
     risk,
     text: `The disruption budget ${budget.name} (${budget.limit}) allows no eviction ${condition}. Set its maxUnavailable to ${skipped + 1} for the rollout, and remove any minAvailable.`,
+  };
+}
+
+/** Without permanent connections, only its status shows whether a server with open ports has joined. */
+function checkJoinEvidence(
+  { pods, facts, record, revision }: RolloutState,
+  selection: RolloutPodSelection,
+  pending: readonly RolloutPod[],
+): Refusal | null {
+  if (facts.rule.kind !== 'none' || !facts.requirements.needsStatus) return null;
+  if (pending.length === 0 && record?.revision !== revision) return null;
+  const serving = pods.filter((pod) => pod.serving && !isLeftOut(pod, selection));
+  const unread = serving.filter(({ confirmation }) => confirmation === 'not-asked');
+  if (unread.length === 0) return null;
+  const finding = describeUnreadStatus(unread);
+  return {
+    risk: 'status-unreadable',
+    text: `A revision that cannot join would go unnoticed, because these servers have no permanent connections, and ${finding}. Make the status readable. If the servers have none, accept the risk for one pod with --only, and check that it has joined before you replace the others.`,
+    // If other servers answer, this one may still be starting.
+    ...(unread.length < serving.length && { condition: finding }),
   };
 }

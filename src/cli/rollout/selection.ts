@@ -18,6 +18,7 @@ export function selectPods(
     RolloutSettings,
     'name' | 'restart' | 'only' | 'departing' | 'skip' | 'acceptedRisks' | 'failover'
   >,
+  mayResume = true,
 ): RolloutPodSelection {
   const { name, restart, only, departing, skip, acceptedRisks, failover } = options;
   const names = pods.map((pod) => pod.name);
@@ -30,7 +31,8 @@ export function selectPods(
     );
   }
   const selected = pods.filter((pod) => isPodSelected(pod, options));
-  const isResuming = restart && only === null && selected.some((pod) => pod.awaitsRestart);
+  const isResuming =
+    mayResume && restart && only === null && selected.some((pod) => pod.awaitsRestart);
   // A resumed restart repeats the pods that failed to join, because a ConfigMap or an admission policy
   // may have been corrected since they started.
   const restarted = selected.filter((pod) => restart && (!isResuming || hasFailedToJoin(pod)));

@@ -22,20 +22,25 @@ import type {
   PodObject,
   StatefulSetObject,
 } from '../kubernetes/objects.ts';
-import { isQuorumProbeContainer, listLongRunningContainers } from '../kubernetes/pods.ts';
 import { type EnsemblePods, isPodOutdated } from '../kubernetes/stateful-set.ts';
 import { hasMesh } from './evidence.ts';
 import { describeRolloutMembers, type RolloutMember } from './member-status.ts';
 import type { RolloutMemory } from './memory.ts';
-import { type RolloutRecord, readRolloutRecord } from './record.ts';
+import { type PodTraits, readPodTraits } from './pod-traits.ts';
+import {
+  COMPLETED_RESTART_ANNOTATION,
+  RESTARTED_AT_ANNOTATION,
+  type RolloutRecord,
+  readRestartTime,
+  readRolloutRecord,
+} from './record.ts';
 
-interface PodStatus {
+interface PodStatus extends PodTraits {
   readonly uid: string;
   readonly lifecycle: 'present' | 'terminating' | 'missing';
   /** True if the pod's ordinal is outside the StatefulSet's range, as during a scale-down. */
   readonly isSurplus: boolean;
   readonly isOutdated: boolean;
-  readonly hasSidecar: boolean;
   /** True if the pod was created before the latest restart began. It is then outdated too. */
   readonly awaitsRestart: boolean;
   readonly isReady: boolean;
@@ -72,6 +77,8 @@ export interface RolloutState {
   /** The revision of the current pod template. */
   readonly revision: string;
   readonly record: RolloutRecord | null;
+  /** When the latest restart began, or null if that is unknown. */
+  readonly restartedAt: string | null;
   /** Null if the budgets cannot be read. */
   readonly budgets: readonly Budget[] | null;
   readonly isOnDelete: boolean;
@@ -110,8 +117,6 @@ export interface RolloutState {
    */
   readonly fingerprint: string;
 }
-
-export const RESTARTED_AT_ANNOTATION = 'kubectl.kubernetes.io/restartedAt';
 
 /** The first failed pull gives `ErrImagePull`, which is not listed because a retry may succeed. */
 const LASTING_IMAGE_ERRORS = ['ImagePullBackOff', 'InvalidImageName', 'ErrImageNeverPull'];
@@ -156,6 +161,7 @@ export function buildRolloutState(
     facts,
     revision: status?.updateRevision ?? '',
     record: readRolloutRecord(set),
+    restartedAt: readRestartTime(set),
     budgets:
       budgets &&
       findBudgetsOfPod(budgets.objects, located.pods[0]).map((budget) => ({
@@ -231,7 +237,8 @@ function readPodStatus(
       lifecycle: 'missing',
       isSurplus: false,
       isOutdated: false,
-      hasSidecar: false,
+      sidecar: null,
+      qosClass: null,
       awaitsRestart: false,
       isReady: false,
       createdMs: 0,
@@ -248,9 +255,11 @@ function readPodStatus(
     lifecycle: deletionTimestamp ? 'terminating' : 'present',
     isSurplus: index < 0 || index >= (spec.replicas ?? 1),
     isOutdated: isPodOutdated(pod, set),
-    hasSidecar: listLongRunningContainers(pod).some(isQuorumProbeContainer),
+    ...readPodTraits(pod),
     awaitsRestart:
-      restartedAt !== undefined && annotations?.[RESTARTED_AT_ANNOTATION] !== restartedAt,
+      restartedAt !== undefined &&
+      set.metadata.annotations?.[COMPLETED_RESTART_ANNOTATION] !== restartedAt &&
+      annotations?.[RESTARTED_AT_ANNOTATION] !== restartedAt,
     isReady: pod.status.conditions?.find(({ type }) => type === 'Ready')?.status === 'True',
     createdMs: Date.parse(creationTimestamp ?? '') || 0,
     imageError: findImageError(pod),

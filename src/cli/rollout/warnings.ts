@@ -2,7 +2,6 @@
 
 import { formatDuration } from '../../model/duration.ts';
 import { type CheckOutcome, joinReasons } from '../../model/stop-checks.ts';
-import { joinWithAnd } from '../../util/terminal.ts';
 import { isWarningOrCritical } from '../inspection/analyze/ranking.ts';
 import { joinSummary } from '../inspection/analyze/summary.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
@@ -44,14 +43,7 @@ export function describeSidecarsOfNewPods(first: RolloutState, { pods }: Rollout
     .filter(
       ({ uid, lifecycle }) => lifecycle === 'present' && !first.pods.some((old) => old.uid === uid),
     )
-    .map(({ name, hasSidecar }) => `The new ${name} has ${hasSidecar ? 'the' : 'no'} sidecar`);
-}
-
-export function warnAboutMixedSidecars({ pods }: RolloutState): string | null {
-  const names = pods.filter(({ hasSidecar }) => hasSidecar).map(({ name }) => name);
-  return names.length === 0 || names.length === pods.length
-    ? null
-    : `Warning: the sidecar runs only in ${joinWithAnd(names)}. If an admission policy adds it, check that policy, and replace the pods that differ with --restart --only.`;
+    .map(({ name, sidecar }) => `The new ${name} has ${sidecar === null ? 'no' : 'the'} sidecar`);
 }
 
 export function warnAboutUncheckedStop(unchecked: readonly CheckOutcome[]): string | null {

@@ -53,7 +53,8 @@ function createPod(fields: PodFields, ordinal: number): RolloutPod {
     lifecycle: 'present',
     isSurplus: false,
     isOutdated: true,
-    hasSidecar: false,
+    sidecar: null,
+    qosClass: null,
     awaitsRestart: false,
     isReady: true,
     createdMs: 0,
@@ -139,6 +140,7 @@ async function simulate(scenario: Scenario) {
         ...scenario.facts,
       },
       revision: 'new',
+      restartedAt: null,
       budgets: null,
       hasMesh: false,
       causes: [],
@@ -189,6 +191,18 @@ async function simulate(scenario: Scenario) {
       formatHandover: () => assert.fail('the system has no primary'),
       askSidecar: (pod) => Promise.resolve(scenario.askSidecar?.(nowMs, pod) ?? null),
       isReplaced: () => Promise.resolve(true),
+      readPreflightFacts: () =>
+        Promise.resolve({
+          template: null,
+          pods: [],
+          admission: { kind: 'unchecked', reason: 'there is no API server' },
+          quotas: [],
+          policy: null,
+          terminatingClaims: [],
+          isEvictionDenied: false,
+          isPatchDenied: false,
+        }),
+      completeRestart: () => Promise.resolve(),
       markRestart() {
         restarts += 1;
         return Promise.resolve();
@@ -796,7 +810,9 @@ test('a sidecar that this command can never ask causes one warning and no delay'
   });
   assert.deepEqual([code, elapsedMs], [0, (await simulate({ pods: HEALTHY })).elapsedMs]);
   assert.deepEqual(
-    output.filter((line) => line.includes('Not checked')).map((line) => /it is locked/.test(line)),
+    output
+      .filter((line) => line.includes('] Not checked'))
+      .map((line) => /it is locked/.test(line)),
     [true],
   );
 });
@@ -835,4 +851,56 @@ test('a server that has not opened its ports yet ends a running rollout only if 
     });
     assert.deepEqual([code, /unknown-ports/.test(message)], [expected, expected === 1]);
   }
+});
+
+test('only a wait that lasts offers --accept-risk', async () => {
+  const held = answerWith({ quorum: failCheck('zk-2 has just rejoined') });
+  for (const [untilMs, isOffered] of [
+    [20_000, false],
+    [200_000, true],
+  ] as const) {
+    const { code, output } = await simulate({
+      pods: HEALTHY,
+      options: { timeoutMs: 600_000 },
+      askSidecar: (nowMs) => (nowMs < untilMs ? held : CONSENT),
+    });
+    assert.match(output.join('\n'), /Waiting: .*zk-2 has just rejoined$/m);
+    assert.deepEqual([code, output.join().includes('--accept-risk')], [0, isOffered]);
+  }
+});
+
+test("a dry run reports a sidecar's objection, and an obstacle of a later pod", async () => {
+  const options = { dryRun: true };
+  const held = await simulate({
+    pods: HEALTHY,
+    options,
+    askSidecar: () => answerWith({ election: CLOSED_PORT }),
+  });
+  assert.match(held.output.join('\n'), /cannot proceed yet: .*election port of zk-2/);
+  const later = await simulate({
+    pods: [CRASHED, LEADER, {}],
+    options,
+    set: { budgets: [ZERO_BUDGET] },
+  });
+  assert.match(later.output.join('\n'), /later pod.*allows no eviction/);
+});
+
+test('open ports do not prove a revision of servers without permanent connections', async () => {
+  const facts = { rule: { kind: 'none' } } as const;
+  const unread = { confirmation: 'not-asked' } as const;
+  const blind = { facts, pods: [unread, unread, unread], replacement: unread };
+  for (const [scenario, order] of [
+    [blind, []],
+    [{ ...blind, pods: [CRASHED] }, [0]],
+    [{ ...blind, pods: [{}, {}, {}] }, [0]],
+  ] as const) {
+    const result = await simulate(scenario);
+    assert.deepEqual([result.code, result.order], [1, order]);
+    assert.match(result.message, /^refusing to replace pods: status-unreadable/);
+  }
+  assert.equal(
+    (await simulate({ ...blind, options: { acceptedRisks: ['status-unreadable'] } })).code,
+    0,
+  );
+  assert.equal((await simulate({ facts, pods: [{}, {}, {}] })).code, 0);
 });

@@ -3,7 +3,11 @@ import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import * as z from 'zod';
-import type { Kubectl } from '../../../src/cli/kubernetes/kubectl.ts';
+import {
+  type Kubectl,
+  type KubectlResult,
+  parseKubectlError,
+} from '../../../src/cli/kubernetes/kubectl.ts';
 import { createRolloutClusterClient } from '../../../src/cli/rollout/cluster.ts';
 import {
   executeRollout,
@@ -28,6 +32,7 @@ export interface FakeMember extends RecordedPod {
   readonly address: string;
   /** The pod's spec. By default, the pod has one ZooKeeper container. */
   readonly spec?: object;
+  readonly qosClass?: string;
   readonly creationTimestamp?: string;
 }
 
@@ -47,6 +52,15 @@ export interface RolloutScenario {
     /** The pods that an earlier run has replaced. */
     readonly replaced?: readonly string[];
   };
+  /** Further objects by their kind, and further fields of the StatefulSet's spec. */
+  readonly objects?: FakeCluster['objects'];
+  readonly setSpec?: object;
+  /** The annotations of a StatefulSet with OnDelete, which each patch changes. */
+  readonly annotations?: Record<string, string | null>;
+  /** Answers the dry run of a pod, which the command requests only if `setSpec` has a template. */
+  readonly answerDryRun?: () => KubectlResult;
+  /** The verb for which `kubectl auth can-i` answers no. */
+  readonly deniedVerb?: string;
   /** Receives each line of the output, and the error message. */
   readonly print?: (line: string) => void;
 }
@@ -79,6 +93,9 @@ export function buildCluster(
   {
     listMembers,
     rollingUpdate,
+    annotations = rollingUpdate?.annotations,
+    objects,
+    setSpec,
     configMaps = [],
     budgets = [createDisruptionBudget()],
   }: RolloutScenario,
@@ -94,9 +111,10 @@ export function buildCluster(
       statefulset: [
         {
           ...set,
-          metadata: { ...set.metadata, annotations: rollingUpdate?.annotations },
+          metadata: { ...set.metadata, annotations },
           spec: {
             ...set.spec,
+            ...setSpec,
             updateStrategy: { type: rollingUpdate ? 'RollingUpdate' : 'OnDelete' },
           },
           status: { updateRevision: rollingUpdate?.getUpdateRevision(replaced) ?? 'new' },
@@ -114,18 +132,20 @@ export function buildCluster(
       events: [],
       poddisruptionbudgets: budgets,
       configmaps: configMaps,
+      ...objects,
     },
     pods: Object.fromEntries(members.map((member) => [member.name, member])),
   };
 }
 
 const labeledObjectSchema = z.looseObject({
+  status: z.looseObject({}).optional(),
   metadata: z.looseObject({ name: z.string(), labels: z.looseObject({}).optional() }),
 });
 
 function buildPod(
   name: string,
-  { address, spec, creationTimestamp }: FakeMember,
+  { address, spec, qosClass, creationTimestamp }: FakeMember,
   age: string,
   revision = age,
 ): object {
@@ -133,6 +153,7 @@ function buildPod(
   const labels = { ...metadata.labels, 'controller-revision-hash': revision };
   return {
     ...rest,
+    status: { ...rest.status, qosClass },
     metadata: {
       ...metadata,
       uid: `${age}-${name}`,
@@ -147,7 +168,7 @@ export async function runRollout(
   scenario: RolloutScenario,
   args: readonly string[] = [],
 ): Promise<RolloutResult> {
-  const { rollingUpdate } = scenario;
+  const { rollingUpdate, annotations = rollingUpdate?.annotations } = scenario;
   const evicted = [...(rollingUpdate?.replaced ?? [])];
   const cluster = { ...buildCluster(scenario, evicted) };
   const dependencies = createFakeDependencies(cluster, [], []);
@@ -160,11 +181,15 @@ export async function runRollout(
         buildCluster({ ...scenario, listMembers: scenario.listSettledMembers }, evicted),
       );
     }
-    if (rollingUpdate && command[0] === 'patch') {
+    if (annotations && command[0] === 'patch') {
       const { metadata } = metadataPatchSchema.parse(JSON.parse(command.at(-1) ?? ''));
-      Object.assign(rollingUpdate.annotations, metadata.annotations);
+      Object.assign(annotations, metadata.annotations);
       return Promise.resolve({ kind: 'ok', out: Buffer.alloc(0) });
     }
+    if (command[0] === 'auth' && command[2] === scenario.deniedVerb)
+      return Promise.resolve(parseKubectlError('', 1, Buffer.from('no\n')));
+    if (scenario.answerDryRun && command.includes('--dry-run=server'))
+      return Promise.resolve(scenario.answerDryRun());
     if (command[0] !== 'create') return dependencies.kubectl.run(command, limits);
     evicted.push(labeledObjectSchema.parse(JSON.parse(limits.input ?? '')).metadata.name);
     Object.assign(cluster, buildCluster(scenario, evicted));

@@ -377,9 +377,9 @@ test('a restart with RollingUpdate leaves the spec alone, and says which new pod
   );
   assert.match(
     lines.join('\n'),
-    /-0 has the sidecar.*-1 has no sidecar.*-2 has the sidecar.*runs only in zookeeper-0 and zookeeper-2/s,
+    /-0 has the sidecar.*-1 has no sidecar.*-2 has the sidecar.*but zookeeper-1 has no sidecar/s,
   );
-  assert.deepEqual(Object.values(rollingUpdate.annotations), [null, null]);
+  assert.deepEqual(Object.values(rollingUpdate.annotations), [null, null, null]);
 });
 
 test('a restart with RollingUpdate stops at a pod that does not join, and resumes later', async (t) => {

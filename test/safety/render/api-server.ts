@@ -160,6 +160,10 @@ export function createApiServer(world: World, policy: ClusterPolicy): ApiServer 
       if (verb === 'exec') return execute(world, args);
       if (verb === 'patch') return patch(args);
       if (verb === 'logs') return succeed('');
+      if (verb === 'auth')
+        return succeed(args[1] === 'patch' && !policy.mayPatch ? 'no\n' : 'yes\n');
+      if (verb === 'create' && args.includes('--dry-run=server'))
+        return fail('Forbidden', 'pods is forbidden: User "sre" cannot create resource "pods"');
       if (verb === 'create' && args[1]?.startsWith(`/api/v1/namespaces/${NAMESPACE}/pods/`))
         return evict(input, onEviction);
       throw new Error(`the simulated cluster does not support kubectl ${verb} ${args.join(' ')}`);

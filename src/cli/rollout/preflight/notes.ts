@@ -1,0 +1,109 @@
+/** Says what the new pods will be like, and at the end whether they are. */
+import { joinWithAnd } from '../../../util/terminal.ts';
+import { listLaterRefusals } from '../plan.ts';
+import {
+  describeDifference,
+  describeTraits,
+  type PodTraits,
+  readPodTraits,
+} from '../pod-traits.ts';
+import { isPodSelected, listPodsToReplace } from '../selection.ts';
+import type { RolloutState } from '../state.ts';
+import { listClaimNames, type PreflightFacts } from './collect.ts';
+import type { Preflight } from './obstacles.ts';
+
+/** Returns null if the dry run has returned no pod. */
+export function readPlannedTraits({ admission }: PreflightFacts): PodTraits | null {
+  return admission.kind === 'admitted' ? readPodTraits(admission.pod) : null;
+}
+
+export function listPreflightNotes(preflight: Preflight): string[] {
+  const later = listLaterRefusals(preflight.state, preflight.selection);
+  return [
+    ...describeAdmission(preflight),
+    ...warnAboutClaims(preflight),
+    ...new Set(
+      later.map(
+        ({ text }) => `Warning: the rollout will stop at a later pod if this lasts: ${text}`,
+      ),
+    ),
+  ];
+}
+
+function describeAdmission({ state, selection, facts }: Preflight): string[] {
+  const { admission, quotas } = facts;
+  if (admission.kind === 'rejected')
+    return [`Warning: the API server rejects a dry run of a new pod (${admission.reason}).`];
+  if (admission.kind === 'unchecked')
+    return [
+      `Not checked: the API server may reject the new pods, because a dry run was not possible (${admission.reason}).`,
+    ];
+  if (admission.kind === 'over-quota')
+    return [
+      `Not checked: the dry run returned no pod, because the ResourceQuota ${admission.quota.name} has no room for one while the old pods count. The plan therefore cannot show the sidecar or the QoS class, and containers that admission adds may exceed another quota.`,
+    ];
+  const planned = readPodTraits(admission.pod);
+  const demoted = listPodsToReplace(state, selection)
+    .filter(({ qosClass }) => qosClass === 'Guaranteed' && planned.qosClass !== qosClass)
+    .map(({ name }) => name);
+  return [
+    `The API server accepts a dry run of a new pod, which gets ${describeTraits(planned)}.`,
+    ...(demoted.length === 0
+      ? []
+      : [
+          `Warning: ${joinWithAnd(demoted)} will lose the QoS class Guaranteed. To keep it, give every container equal requests and limits. For the sidecar, use inject --sidecar-resources.`,
+        ]),
+    ...warnAboutIneffectivePolicy(facts, planned),
+    ...(quotas === null
+      ? [
+          'Not checked: the new pods together may exceed a quota, because resourcequotas cannot be listed.',
+        ]
+      : []),
+  ];
+}
+
+function warnAboutIneffectivePolicy({ policy }: PreflightFacts, { sidecar }: PodTraits): string[] {
+  if (!policy?.isConfirmed || sidecar !== null) return [];
+  return [
+    `Warning: the admission policy ${policy.name} exists, but adds no sidecar to the new pods. Check that its selectors match the pods, and that the policyName of its binding is ${policy.name}, because kustomize's namePrefix and nameSuffix do not update that field.`,
+  ];
+}
+
+/** People delete claims on purpose to move to new volumes, so such a claim is no obstacle. */
+function warnAboutClaims({
+  state,
+  selection,
+  facts: { pods, terminatingClaims },
+}: Preflight): string[] {
+  if (terminatingClaims === null)
+    return [
+      'Not checked: a volume may be marked for deletion, because persistentvolumeclaims cannot be listed.',
+    ];
+  return listPodsToReplace(state, selection).flatMap(({ name }) =>
+    pods
+      .filter(({ metadata }) => metadata.name === name)
+      .flatMap(listClaimNames)
+      .filter((claim) => terminatingClaims.includes(claim))
+      .map(
+        (claim) =>
+          `Warning: the PersistentVolumeClaim ${claim} is being deleted, so ${name} loses that volume and its data when it is evicted.`,
+      ),
+  );
+}
+
+/** Compares the running pods with the dry run's pod, or with the newest pod if the dry run returned none. */
+export function compareWithPlan({ selection, facts }: Preflight, { pods }: RolloutState): string[] {
+  const selected = pods.filter((pod) => isPodSelected(pod, selection));
+  const newest = selected.toSorted((a, b) => a.createdMs - b.createdMs).at(-1);
+  if (newest === undefined) return [];
+  const planned = readPlannedTraits(facts);
+  const expected = planned ?? newest;
+  const differences = selected.flatMap((pod) => {
+    const difference = describeDifference(pod, expected);
+    return difference === null ? [] : `${pod.name} has ${difference}`;
+  });
+  if (differences.length === 0) return warnAboutIneffectivePolicy(facts, expected);
+  return [
+    `Warning: ${planned === null ? newest.name : 'the pod in the plan'} has ${describeTraits(expected)}, but ${differences.join(', and ')}. If an admission policy adds the sidecar, check that policy, and replace the pods that differ with --restart --only.`,
+  ];
+}

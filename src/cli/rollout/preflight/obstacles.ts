@@ -1,0 +1,75 @@
+/**
+ * Finds the obstacles that are known before the first eviction. These checks run once, also in a dry
+ * run. The checks in `refusals.ts` run before every step instead.
+ */
+import { formatPolicyCommand, formatPolicyRemoval } from '../../../model/policy-command.ts';
+import type { Refusal } from '../refusals.ts';
+import { isAccepted } from '../risks.ts';
+import { isLeftOut, listPodsToReplace, type RolloutPodSelection } from '../selection.ts';
+import type { RolloutState } from '../state.ts';
+import type { PreflightFacts } from './collect.ts';
+import { listQuotaShortfalls } from './quota.ts';
+
+export interface Preflight {
+  /** The name of the StatefulSet. */
+  readonly name: string;
+  readonly state: RolloutState;
+  readonly selection: RolloutPodSelection;
+  readonly facts: PreflightFacts;
+}
+
+const CHECKS: readonly ((preflight: Preflight) => Refusal | null)[] = [checkAdmission, checkQuotas];
+
+/** Returns the first obstacle whose risk the user has not accepted. */
+export function findObstacle(preflight: Preflight): Refusal | null {
+  const obstacles = CHECKS.flatMap((check) => check(preflight) ?? []);
+  return obstacles.find(({ risk }) => !isAccepted(preflight.selection, risk)) ?? null;
+}
+
+/** A missing permission is a usage error instead of a refusal, as it is if the request itself is denied. */
+export function describeMissingPermission(
+  { name, state, facts }: Preflight,
+  startsRestart: boolean,
+): string | null {
+  if (startsRestart && state.isOnDelete && facts.isPatchDenied)
+    return `cannot patch statefulset/${name}; --restart needs the RBAC permission to patch statefulsets`;
+  return facts.isEvictionDenied
+    ? `cannot evict the pods of statefulset/${name}; request the RBAC permission to create pods/eviction`
+    : null;
+}
+
+function checkAdmission(preflight: Preflight): Refusal | null {
+  const { admission } = preflight.facts;
+  if (admission.kind !== 'rejected') return null;
+  return {
+    risk: 'pod-rejected',
+    text: `An evicted pod could not return, because the API server rejects a dry run of its replacement (${admission.reason}). Correct the pod template or the rule that rejects the pod, and run rollout again.${describePolicyRemedy(preflight)}`,
+  };
+}
+
+function checkQuotas(preflight: Preflight): Refusal | null {
+  const { state, selection, facts } = preflight;
+  const { admission, template, quotas, pods } = facts;
+  const next = admission.kind === 'admitted' ? admission.pod.spec : template;
+  if (next === null || admission.kind === 'unchecked') return null;
+  const returning = state.pods.filter(
+    (pod) => pod.lifecycle !== 'present' && !pod.isSurplus && !isLeftOut(pod, selection),
+  );
+  const oldPods = [...returning, ...listPodsToReplace(state, selection)].map(
+    ({ name }) => pods.find(({ metadata }) => metadata.name === name) ?? null,
+  );
+  const exceeded = admission.kind === 'over-quota' ? admission : null;
+  const shortfalls = listQuotaShortfalls(quotas ?? [], { next, exceeded, oldPods });
+  if (shortfalls.length === 0) return null;
+  return {
+    risk: 'pod-rejected',
+    text: `An evicted pod could not return, because ${shortfalls.join(', and ')}. Raise the quota or lower the resources of the pods, and run rollout again.${describePolicyRemedy(preflight)}`,
+  };
+}
+
+function describePolicyRemedy({ name, state, facts: { policy } }: Preflight): string {
+  if (policy === null) return '';
+  const options = 'OPTIONS --sidecar-resources requests.cpu=REQUEST,limits.cpu=LIMIT';
+  const update = formatPolicyCommand(options, state.namespace, name);
+  return ` The admission policy ${policy.name}${policy.isConfirmed ? '' : ', if it exists,'} adds the sidecar to that pod. If the sidecar's resources are the cause, update the policy with your earlier OPTIONS and with values that fit: \`${update}\`. To let pods start without the sidecar, run \`${formatPolicyRemoval(policy.name)}\`.`;
+}
