@@ -109,7 +109,7 @@ export const COMMAND_HELP: Readonly<Record<Command, CommandHelp>> = {
     usage: 'quorum-probe rollout statefulset/NAME [options]',
     exitCodes:
       '0 complete (even with warnings) or a dry run without a refusal; 1 timed out, refused or cancelled; 2 bad usage, missing RBAC permissions, an unsupported update strategy or an internal error; 130 interrupted',
-    note: 'The command evicts members that are already out of the quorum first, then the followers, and the leader last. Before each eviction it checks the quorum as diagnose does, so the sidecar does not have to be installed. The StatefulSet must have updateStrategy OnDelete. After an interruption, run the command again to continue.',
+    note: 'The command evicts members that are already out of the quorum first, then the followers, and the leader last. Before each eviction it checks the quorum as diagnose does, so the sidecar does not have to be installed. The StatefulSet must have updateStrategy OnDelete, except that --restart also accepts RollingUpdate while no update is pending. After an interruption, run the command again to continue.',
     examples: [
       [
         'Replace the outdated pods after an apply.',
