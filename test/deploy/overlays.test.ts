@@ -8,6 +8,7 @@ import {
   SIDECAR_HTTP_PORT,
 } from '../../src/cli/manifests/sidecar.ts';
 import { readProfileFile } from '../../src/config/profile-file.ts';
+import { resolveSources } from '../released/kubelet-env.ts';
 import { skipWithout } from '../support/tools.ts';
 import {
   getContainer,
@@ -33,6 +34,11 @@ for (const { title, tool, render } of OVERLAYS) {
     const probes = probesOf(set);
     assert.ok(probes.length > 0);
     for (const probe of probes) assert.equal(hasToken(probe, set.spec.template.spec), false);
+  });
+
+  test(`${title} keeps the server in front of the sidecar`, { skip: skipWithout(tool) }, () => {
+    const [first] = getStatefulSet(render()).spec.template.spec.containers;
+    assert.equal(first?.name.startsWith('quorum-probe'), false);
   });
 
   test(`${title} derives the members from the StatefulSet`, {
@@ -224,4 +230,43 @@ test('every folder of deploy/examples and deploy/components is rendered here', (
     'zookeeper-istio',
   ];
   assert.deepEqual(new Set(readdirSync(join(deployFolder, 'examples'))), new Set(examples));
+});
+
+function buildEnvPatch(entry: object): object {
+  const spec = { template: { spec: { containers: [{ name: 'quorum-probe', env: [entry] }] } } };
+  const patch = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'any' }, spec };
+  return { patches: [{ target: { kind: 'StatefulSet' }, patch: JSON.stringify(patch) }] };
+}
+
+function buildEnvReplacement(name: string, value: string): object {
+  const fieldPaths = [`spec.template.spec.containers.[name=quorum-probe].env.[name=${name}].value`];
+  const source = { kind: 'ConfigMap', name: 'sources', fieldPath: 'data.ask' };
+  return {
+    configMapGenerator: [{ name: 'sources', literals: [`ask=${value}`] }],
+    replacements: [{ source, targets: [{ select: { kind: 'StatefulSet' }, fieldPaths }] }],
+  };
+}
+
+function renderSources(component: string, overlayFields: object = {}): Promise<string> {
+  const set = getStatefulSet(renderComponents('plain', [component], overlayFields));
+  return resolveSources(readEnv(getContainer(set, 'quorum-probe')));
+}
+
+for (const [release, name, expected] of [
+  ['0.4.0', 'QUORUM_PROBE_ASK', 'server,envoy'],
+  ['0.5.0', 'QUORUM_PROBE_ALSO_ASK', 'server'],
+] as const) {
+  test(`an overlay for ${release} can still set, empty and delete ${name}`, {
+    skip: skipWithout('kubectl'),
+  }, async () => {
+    const render = (fields: object) => renderSources('components/observe', fields);
+    assert.equal(await render(buildEnvReplacement(name, 'server')), expected);
+    assert.equal(await render(buildEnvPatch({ name, value: 'server' })), expected);
+    assert.equal(await render(buildEnvPatch({ name, value: '' })), '');
+    assert.equal(await render(buildEnvPatch({ name, $patch: 'delete' })), '');
+  });
+}
+
+test('the redis-cluster example queries the server', { skip: skipWithout('kubectl') }, async () => {
+  assert.equal(await renderSources('examples/redis-cluster'), 'server,envoy');
 });

@@ -39,17 +39,23 @@ export function renderFolder(folder: string): Manifest[] {
 export function renderComponents(
   statefulSet: 'plain' | 'full',
   components: readonly string[],
+  overlayFields: object = {},
 ): Manifest[] {
-  return renderCached([statefulSet, ...components].join(' '), () =>
-    kustomize(statefulSet, components),
+  return renderCached(JSON.stringify([statefulSet, components, overlayFields]), () =>
+    kustomize(statefulSet, components, overlayFields),
   );
 }
 
-function kustomize(statefulSet: string, components: readonly string[]): string {
+function kustomize(
+  statefulSet: string,
+  components: readonly string[],
+  overlayFields: object,
+): string {
   const overlay = realpathSync(mkdtempSync(join(tmpdir(), 'quorum-probe-overlay-')));
   try {
     cpSync(join(fixtures, 'statefulset', `${statefulSet}.yaml`), join(overlay, 'statefulset.yaml'));
     const kustomization = {
+      ...overlayFields,
       resources: ['statefulset.yaml'],
       components: components.map((component) => relative(overlay, join(deployFolder, component))),
     };

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { runInject } from '../cli/manifests/fixtures.ts';
-import { invoke, type TestInputs } from '../config/invocation.ts';
+import { resolveSources } from './kubelet-env.ts';
 
 const MONITORING_MANIFESTS = new Map([
   ['inject', runInject(readDeployFile('examples/zookeeper/statefulset.yaml')).text],
@@ -21,24 +21,15 @@ function readDeployFile(path: string): string {
   return readFileSync(`deploy/${path}`, 'utf8');
 }
 
-async function resolveSources(
-  environment: TestInputs['environment'] = {},
-  file = '',
-): Promise<string> {
-  const command = await invoke({ argv: ['--config=config.yaml'], environment, file });
-  assert.ok(command.kind === 'serve', JSON.stringify(command));
-  return command.settings.ask.join(',');
-}
-
 for (const [name, text] of MONITORING_MANIFESTS) {
   test(`${name} adds envoy to a stored ask list`, async () => {
-    const variables = text.matchAll(/name: (QUORUM_PROBE_\w*ASK)\n +value: (.*)/g);
+    const variables = text.matchAll(/name: (\w+_ASK)\n +value: "?([^"\n]*)/g);
     const env = Object.fromEntries([...variables].map(([, key = '', value]) => [key, value]));
     const all = 'server,peers,envoy';
     assert.equal(await resolveSources(env), 'envoy');
     assert.equal(await resolveSources(env, 'ask: [server, peers]'), all);
     // The container's env overrides envFrom, and an overlay overrides the container's env.
-    assert.equal(await resolveSources({ QUORUM_PROBE_ASK: 'server,peers', ...env }), all);
+    assert.equal(await resolveSources(env, '', { QUORUM_PROBE_ASK: 'server,peers' }), all);
     assert.equal(await resolveSources({ ...env, QUORUM_PROBE_ASK: all }), all);
   });
 }

@@ -77,6 +77,9 @@ export function assertSidecarCanStart(plan: SidecarPlan): void {
     );
 }
 
+/** The sidecar needs these folders of its image for its program and for its own mounts. */
+const IMAGE_FOLDERS = ['/app/dist', '/nodejs/bin', '/usr/lib', '/etc/quorum-probe/login'];
+
 function isWithin(path: string, folder: string): boolean {
   return posix.join(path, '/').startsWith(posix.join(folder, '/'));
 }
@@ -104,6 +107,11 @@ export function listFileMounts(
       );
     }
     const { name, mountPath, subPath } = innermost;
+    if (IMAGE_FOLDERS.some((folder) => isWithin(folder, mountPath))) {
+      throw new UsageError(
+        `--set ${option.name}: a volume at ${quote(mountPath)} would hide the sidecar's own files; mount the volume at a second path in the server's container, and use that path`,
+      );
+    }
     mounts.set(mountPath, { name, mountPath, ...(subPath ? { subPath } : {}), readOnly: true });
   }
   return [...mounts.values()];

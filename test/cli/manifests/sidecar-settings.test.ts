@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runInject } from './fixtures.ts';
+import { formatSet, injectSidecar } from './small-set.ts';
+
+const MOUNT = { name: 'config', mountPath: '/conf/zoo.cfg', subPath: 'zoo.cfg' };
+const SET = formatSet({ volumeMounts: [{ name: 'scratch', mountPath: '/conf' }, MOUNT] });
+
+test('--set adds and replaces variables in a template and in a policy', () => {
+  const args = [
+    '--set',
+    'server-uid=1,2',
+    '--set=service=peers.$(POD_NAMESPACE)',
+    '--set=pod-ip=192.0.2.7',
+  ];
+  const { env, sidecar } = injectSidecar(SET, ...args);
+  assert.equal(env['QUORUM_PROBE_SERVER_UID'], '1,2');
+  assert.equal(env['QUORUM_PROBE_SERVICE'], 'peers.$(POD_NAMESPACE)');
+  assert.equal(sidecar.env?.length, Object.keys(env).length);
+  assert.match(runInject(SET, '--policy', ...args).text, /_SERVER_UID", value: "1,2"/);
+});
+
+test('--set has the whole effect of an option that inject has too', () => {
+  for (const option of ['ask=peers', 'listen-health=4890', 'ports=client=2281'])
+    assert.equal(runInject(SET, `--set=${option}`).text, runInject(SET, `--${option}`).text);
+});
+
+test("--set members-file replaces the derived members and shares the server's mount", () => {
+  const { env, sidecar, text } = injectSidecar(SET, '--set=members-file=/conf/zoo.cfg');
+  assert.equal(env['QUORUM_PROBE_REPLICAS'], undefined);
+  assert.deepEqual(sidecar.volumeMounts?.slice(1), [{ ...MOUNT, readOnly: true }]);
+  assert.equal(runInject(text, '--remove').text, SET);
+});
+
+for (const [args, error] of [
+  ['--set=server-uids=1', /did you mean "?server-uid/],
+  ['--set=json=true', /not an option of serve/],
+  ['--set=settle', /needs a value/],
+  ['--set=server-uid=root', /--set server-uid: /],
+  ['--set=scan-min-interval=20s', /exceeds --scan-max-interval/],
+  ['--set=settle=1s --set=settle=2s', /more than once/],
+  ['--set=ask=peers --ask=server', /more than once/],
+  ['--set=ensemble-size=3 --members=a,b,c', /mutually exclusive/],
+  ['--set=config=/config/probe.yaml', /no volume/],
+  ['--set=config=probe.yaml', /absolute path/],
+  ['--set=listen=9000', /keep that port/],
+  ['--set=listen=127.0.0.1:4888', /add --listen-health/],
+] as const) {
+  test(`inject refuses ${args}`, () => {
+    assert.throws(() => runInject(SET, ...args.split(' ')), error);
+  });
+}
+
+test("inject refuses a mount that would hide the sidecar's program", () => {
+  const set = formatSet({ volumeMounts: [{ name: 'config', mountPath: '/app' }] });
+  assert.throws(() => runInject(set, '--set=members-file=/app/zoo.cfg'), /would hide/);
+});
