@@ -295,3 +295,31 @@
   do: Follow the refusal. For NiFi 1, add `--accept-risk status-unreadable`, also in the Job.
   gone: []
   after: 0.5.0
+- what: "`inject` fits the sidecar's resources and seccomp profile to the pod."
+  wasWrong: The sidecar made a Guaranteed pod Burstable, and a quota on CPU limits or OpenShift's `anyuid` rejected the replaced pod.
+  why: A template keeps both fields if its image's tag names an earlier release.
+  do: >-
+    Allow for requests of 200m and 128Mi in a Guaranteed pod. If you pin an earlier image only by its digest or by a tag of your
+    own, put the release into the tag, or the changed template starts a rolling update.
+  gone: []
+  after: 0.5.0
+- what: The components and values files that only monitor pass `envoy` in `SIDECAR_DEFAULT_ASK`, which earlier images ignore.
+  wasWrong: Their `QUORUM_PROBE_ALSO_ASK=envoy` stopped every image before 0.5.0, and overlays that edit `QUORUM_PROBE_ASK` failed or had no effect.
+  why: Both variables are now blank entries that an overlay can set or delete. The pod template changes.
+  do: >-
+    If you use the new files with an earlier image, patch your sources into `QUORUM_PROBE_ASK`, because that image gets neither
+    the default nor that variable's value from `envFrom`.
+  gone:
+    - /manifests/components/observe/QUORUM_PROBE_ALSO_ASK
+    - /manifests/components/native-sidecar/QUORUM_PROBE_ALSO_ASK
+    - /manifests/examples/nifi-embedded-zookeeper/QUORUM_PROBE_ALSO_ASK
+    - /manifests/examples/redis-with-sentinel/QUORUM_PROBE_ALSO_ASK
+    - /manifests/helm/zookeeper-values.yaml/QUORUM_PROBE_ALSO_ASK
+    - /manifests/helm/extra-containers-values.yaml/QUORUM_PROBE_ALSO_ASK
+  after: 0.5.0
+- what: The `gate` component and the examples keep the server as the first container.
+  wasWrong: They moved the sidecar to the front, where Vault's injector took its empty volume for the service account token.
+  why: The new order changes the pod template.
+  do: If a JSON patch of yours addresses a container by its index, correct the index.
+  gone: []
+  after: 0.5.0
