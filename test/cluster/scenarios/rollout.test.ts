@@ -101,6 +101,7 @@ clusterCase('whole', 'rollout shows the event if a replaced pod cannot be create
         '--restart',
         '--yes',
         '--timeout=20s',
+        '--accept-risk=pod-rejected',
       ]);
       assert.equal(evicted.length, 1);
       assert.match(output, new RegExp(`Waiting: .*${event.source}`));

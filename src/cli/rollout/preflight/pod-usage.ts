@@ -1,18 +1,11 @@
 /** Computes what a pod counts against a ResourceQuota, as Kubernetes' `PodUsageFunc` does. */
 import * as z from 'zod';
 import type { PodObject } from '../../kubernetes/objects.ts';
+import { parseQuantity } from '../../kubernetes/quantity.ts';
 
-const DECIMAL_SUFFIXES = ['n', 'u', 'm', '', 'k', 'M', 'G', 'T', 'P', 'E'];
-const BINARY_SUFFIXES = ['', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei'];
-
-/** Returns thousandths of the unit, so that sums of CPU amounts are exact. Returns NaN for invalid text. */
+/** Returns thousandths of the unit, so that sums of CPU amounts are exact. The API server has validated the text. */
 function parseMilliUnits(quantity: string): number {
-  const [, digits, suffix = ''] =
-    /^([\d.]+(?:[eE][+-]?\d+)?)([KMGTPE]i|[numkMGTPE])?$/.exec(quantity) ?? [];
-  const factor = suffix.endsWith('i')
-    ? 1024 ** BINARY_SUFFIXES.indexOf(suffix)
-    : 1000 ** (DECIMAL_SUFFIXES.indexOf(suffix) - DECIMAL_SUFFIXES.indexOf(''));
-  return Math.round(Number(digits) * factor * 1000);
+  return Math.round((parseQuantity(quantity) ?? 0) * 1000);
 }
 
 export function formatMilliUnits(resource: string, milliUnits: number): string {
