@@ -13,10 +13,10 @@ test('--set adds and replaces variables in a template and in a policy', () => {
     '--set=service=peers.$(POD_NAMESPACE)',
     '--set=pod-ip=192.0.2.7',
   ];
-  const { env, sidecar } = injectSidecar(SET, ...args);
+  const { env, text } = injectSidecar(SET, ...args);
   assert.equal(env['QUORUM_PROBE_SERVER_UID'], '1,2');
   assert.equal(env['QUORUM_PROBE_SERVICE'], 'peers.$(POD_NAMESPACE)');
-  assert.equal(sidecar.env?.length, Object.keys(env).length);
+  assert.doesNotMatch(text, /status.podIPs/);
   assert.match(runInject(SET, '--policy', ...args).text, /_SERVER_UID", value: "1,2"/);
 });
 
