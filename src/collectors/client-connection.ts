@@ -18,6 +18,14 @@ export interface HttpClientConfig {
   } | null;
   /** The value of the Authorization header, if any. */
   readonly authorization: string | null;
+  /** The values that a status request tries if the server rejects `authorization`. */
+  readonly otherAuthorizations?: readonly string[];
+}
+
+export function listAuthorizations(client: HttpClientConfig | undefined): string[] {
+  return client?.authorization == null
+    ? []
+    : [client.authorization, ...(client.otherAuthorizations ?? [])];
 }
 
 /** Returns the user name and password of `basic_auth`, or null if they are not configured. */

@@ -119,10 +119,14 @@ async function resolveClientConfig(
       `${path}: the authorization type and credentials must be a single line of printable ASCII characters`,
     );
   }
+  // A server that gets its password from a variable keeps a final newline, but one that reads a file drops it.
+  const untrimmed = basicAuth && encodeBasicAuth(username.trimEnd(), secret);
   return {
     config: {
       tls: tls && { ca, cert, key, serverName, isUnverified: tls.isUnverified },
       authorization,
+      ...(untrimmed !== null &&
+        untrimmed !== authorization && { otherAuthorizations: [untrimmed] }),
     },
     isSecretEmpty: authorization !== null && secret.trim() === '',
   };

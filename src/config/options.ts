@@ -11,6 +11,7 @@ import {
   parsePodAddress,
   parseServiceName,
 } from './hosts.ts';
+import { loginKeysOptionType } from './login-key.ts';
 import {
   booleanOptionType,
   createBooleanOptionType,
@@ -373,6 +374,9 @@ export const CLUSTER_INSPECTION_OPTIONS = {
   podLogin: defineFlag('pod-login', {
     help: 'Query the servers with the user, password and CA that their pods already refer to. This needs the RBAC permission to get those Secrets, and has no effect if the servers need no login. --server-client-config takes precedence.',
   }),
+  loginKey: defineOption('login-key', loginKeysOptionType, {
+    help: 'Name the parts of the login that --pod-login cannot find, each as PART=SECRET/KEY. The parts are username, password, ca.crt and server.crt. This option implies --pod-login.',
+  }),
   serverClientConfig: STATUS_QUERY_OPTIONS.serverClientConfig,
 };
 
@@ -482,6 +486,7 @@ export const INJECT_OPTIONS = {
   podLogin: defineFlag('pod-login', {
     help: "Give the sidecar the user, password and CA that the server's container already refers to. That login is usually an administrator's. The option has no effect if the server needs no login. --server-client-secret takes precedence.",
   }),
+  loginKey: CLUSTER_INSPECTION_OPTIONS.loginKey,
   serverClientSecret: defineOption(
     'server-client-secret',
     createScalarOptionType(parseSecretName, 'NAME'),

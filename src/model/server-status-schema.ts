@@ -70,6 +70,7 @@ export const serverStatusSchema = z.strictObject({
   ringPeers: z.array(printableTextSchema).max(MAX_SERVER_MEMBERS).optional(),
   departedPeers: z.array(printableTextSchema).max(MAX_SERVER_MEMBERS).optional(),
   isMarkedDown: z.boolean().optional(),
+  isLoginRejected: z.boolean().optional(),
   isGarbled: z.boolean().optional(),
   isAwaitingPeer: z.boolean().optional(),
   hasDigestMismatch: z.boolean().optional(),

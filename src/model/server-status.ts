@@ -171,6 +171,8 @@ export interface ServerStatus {
   readonly hasDigestMismatch?: boolean | undefined;
   /** Why `hasDigestMismatch` is absent, in a system whose servers can compare digests. */
   readonly digestGap?: DigestGap | undefined;
+  /** True if the server denied a request that had a login or TLS settings. */
+  readonly isLoginRejected?: boolean | undefined;
   /** The path of a request for details that the server denied, although it reported its state. */
   readonly deniedRequest?: string | undefined;
   /**

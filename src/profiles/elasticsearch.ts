@@ -77,7 +77,7 @@ export const elasticsearch: Profile = {
     rejectedLogin:
       'Define the user in the file realm (the files users and users_roles), and its role in roles.yml. A node that has not joined its cluster cannot read the security index, so it rejects a user that was created through the API, and its pod can be ready although it does not serve.',
     rolloutWithoutStatus:
-      'The rollout cannot wait for shards to recover either, so it can stop the node that has the only usable copy of a shard. If security is enabled, add --pod-login, or set --server-client-config with a user who may monitor the cluster.',
+      'The rollout cannot wait for shards to recover either, so it can stop the node that has the only usable copy of a shard. If security is enabled, the rollout needs the login of a user who may monitor the cluster.',
     rolloutWithClientData:
       'The rollout does not require every shard to have a replica. A shard without one is unavailable while its node restarts, and is lost unless the node keeps its volume.',
   },
@@ -209,6 +209,7 @@ export const elasticsearchDetectionRules: DetectionRules = {
       key: /(?:^|\.)transport\.(?:tcp\.)?port(?:\.number)?$/,
     },
   },
+  ownerKind: /^Elasticsearch$/,
   seeds: {
     key: /cluster\.initial\.(?:master|cluster\.manager)\.nodes$|cluster\.master\.hosts$|discovery\.seed\.hosts$|unicast\.hosts$/,
     entry: HOST_PATTERN,
@@ -218,6 +219,6 @@ export const elasticsearchDetectionRules: DetectionRules = {
       key: /(?:^|\.)node\.roles$|search\.node\.type$/,
       value: /^(?!.*(?:master|cluster_manager|voting_only))/s,
     },
-    { key: /(?:^|\.)node\.master$/, value: /^false$/i },
+    { key: /(?:^|[./])node\.master$/, value: /^false$/i },
   ],
 };

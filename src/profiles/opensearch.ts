@@ -34,5 +34,6 @@ export const opensearchDetectionRules: DetectionRules = {
     ['http', 'transport'],
     ['http', 'transport', 9600],
   ],
+  ownerKind: /^OpenSearchCluster$/,
   containers: [{ image: /^opensearch$/ }],
 };

@@ -10,6 +10,9 @@ import {
 export const ACCEPT_WRITES_AGAIN =
   'Resolve the reported condition: free space on the volume, raise maxmemory, or repair the replicas. Redis then accepts writes again by itself. Do not restart the master, because it may have data that it could not save.';
 
+export const ACCEPT_NEW_PASSWORD =
+  "To rotate a password, first run `ACL SETUSER default '>NEW'` with redis-cli on every running server and sentinel, and then `CONFIG SET masterauth NEW` on every Redis server. The servers then accept both passwords during the rollout.";
+
 /**
  * A Redis Cluster node dials every other node on the bus port, which is the client port plus 10000.
  * It pings one random node each second, and any node that has been silent for half of
@@ -37,6 +40,7 @@ export const redisCluster: Profile = {
       "Run redis-cli CLUSTER MEET ADDRESS PORT on this server with the node's new address.",
     givesUp: 'after cluster-node-timeout (15 s by default)',
     withoutQuorum: 'Redis Cluster answers CLUSTERDOWN to every query.',
+    rejectedLogin: ACCEPT_NEW_PASSWORD,
     acceptWorkAgain: ACCEPT_WRITES_AGAIN,
   },
   ownWord: null,
@@ -63,9 +67,11 @@ export const redisClusterDetectionRules: DetectionRules = {
     {
       text: /cluster-enabled[\s=]+["']?yes|^(?:REDIS|VALKEY)_CLUSTER_(?:CREATOR|REPLICAS|ANNOUNCE_HOSTNAME)=/m,
     },
+    { image: /^(?:redis|valkey)$/, text: /^(?:SERVER|SETUP)_MODE=cluster$/m },
     { image: /^(?:redis|valkey)$/, ports: [6379, 16379] },
     { ports: [6379, 16379] },
   ],
+  ownerKind: /^(?:Redis|Valkey)Cluster$/,
   program: REDIS_SERVER_CONTAINERS,
   ports: {
     client: {

@@ -1,6 +1,10 @@
 import type { Profile } from '../model/profile.ts';
 import { REDIS_LOG_RULES } from './logs/redis.ts';
-import { ACCEPT_WRITES_AGAIN, REDIS_SERVER_CONTAINERS } from './redis-cluster.ts';
+import {
+  ACCEPT_NEW_PASSWORD,
+  ACCEPT_WRITES_AGAIN,
+  REDIS_SERVER_CONTAINERS,
+} from './redis-cluster.ts';
 import { DEFAULT_TROUBLESHOOTING_HINTS, type DetectionRules, definePort } from './system.ts';
 
 /**
@@ -30,6 +34,7 @@ export const redisSentinel: Profile = {
     staleAddress:
       'Run SENTINEL RESET MASTER-NAME on one sentinel at a time to remove old addresses. Set resolve-hostnames and announce-hostnames to yes to use DNS names instead.',
     withoutQuorum: 'No sentinel can start a failover; the Redis servers keep running.',
+    rejectedLogin: `${ACCEPT_NEW_PASSWORD} Each sentinel also needs \`SENTINEL SET MASTER-NAME auth-pass NEW\`. If Sentinel and Redis have different passwords, create one ACL user on both, and use that login.`,
     acceptWorkAgain: ACCEPT_WRITES_AGAIN,
   },
   ownWord: null,
@@ -40,6 +45,12 @@ export const redisSentinel: Profile = {
   checkedAgainst: "real servers, Debian's 7.0; Valkey 9.1.0 from conda-forge",
 };
 
+/**
+ * The pause of a handover blocks the sentinels' pings. If they time out before the promotion, a second failover can
+ * promote another replica, whose writes are then lost. This time covers the replica's catch-up and a usual promotion.
+ */
+export const MIN_DOWN_AFTER_MS = 5_000;
+
 export const redisSentinelDetectionRules: DetectionRules = {
   listening: [['sentinel']],
   containers: [
@@ -47,6 +58,11 @@ export const redisSentinelDetectionRules: DetectionRules = {
     { text: /\b(?:redis|valkey)-sentinel\b|(?:^|\s)--sentinel\b|\bsentinel\.conf\b/m },
     { ports: [26379] },
   ],
+  failoverTimeout: {
+    name: 'down-after-milliseconds',
+    text: /down[-_]after[-_]milliseconds(?:=|\s+\S+\s+)["']?(\d+)/i,
+    minMs: MIN_DOWN_AFTER_MS,
+  },
   ports: {
     sentinel: { name: /sentinel/, key: /sentinel\.port(?:\.number)?$/ },
     redis: { name: /^(?:redis|valkey)$/, neighbor: REDIS_SERVER_CONTAINERS },

@@ -1,3 +1,4 @@
+import type { ContainerSummary } from './detect.ts';
 import type { ServerConfigSetting } from './from-settings.ts';
 
 /** What the probe needs in order to read a server's status. */
@@ -13,6 +14,8 @@ type AccessRule = (SettingPattern | { readonly image: RegExp }) & {
   readonly needs: AccessRequirement;
   /** The rule does not apply if one of these settings exists, because the status is then available without `needs`. */
   readonly unless?: SettingPattern | readonly SettingPattern[];
+  /** The rule does not apply if the container also declares this plaintext port. */
+  readonly unlessPort?: number;
 };
 
 const ON = /^(?:true|yes|on|1)$/i;
@@ -49,6 +52,11 @@ const REDIS_RULES: readonly AccessRule[] = [
   { needs: 'TLS settings', key: /^(?:redis|valkey)\.(?:sentinel\.)?tls\.enabled$/, value: ON },
 ];
 
+const BITNAMI_SEARCH_RULES: readonly AccessRule[] = [
+  { needs: 'TLS settings', key: /^(?:elastic|open)search\.enable\.rest\.tls$/, value: ON },
+  { needs: 'credentials', key: /^(?:elastic|open)search\.enable\.security$/, value: ON },
+];
+
 /** The settings with which each system protects its status request, keyed by profile name. */
 const ACCESS_RULES: Readonly<Record<string, readonly AccessRule[]>> = {
   zookeeper: [
@@ -56,6 +64,7 @@ const ACCESS_RULES: Readonly<Record<string, readonly AccessRule[]>> = {
       needs: 'TLS settings',
       key: /(?:^|\.)secure\.?client\.?port$/,
       value: PORT,
+      unlessPort: 2181,
       unless: { key: /^(?:zookeeper\.|zoo\.cfg\.)?client\.?port$/, value: PORT },
     },
   ],
@@ -86,8 +95,18 @@ const ACCESS_RULES: Readonly<Record<string, readonly AccessRule[]>> = {
     },
   ],
   elasticsearch: [
-    { needs: 'TLS settings', key: /^elasticsearch\.enable\.rest\.tls$/, value: ON },
-    { needs: 'credentials', key: /^elasticsearch\.enable\.security$/, value: ON },
+    ...BITNAMI_SEARCH_RULES,
+    // Elastic's operator keeps the configuration in a Secret, and always enables security.
+    {
+      needs: 'TLS settings',
+      key: /^readiness\.probe\.protocol$|\.elastic\.co\/http\.scheme$/,
+      value: /^https$/,
+    },
+    {
+      needs: 'credentials',
+      key: /^probe\.password\.path$|\.elastic\.co\/cluster\.name$/,
+      value: SET,
+    },
     { needs: 'TLS settings', key: /^xpack\.security\.http\.ssl\.enabled$/, value: ON },
     { needs: 'credentials', key: /^xpack\.security\.enabled$/, value: ON },
     {
@@ -98,6 +117,7 @@ const ACCESS_RULES: Readonly<Record<string, readonly AccessRule[]>> = {
     },
   ],
   opensearch: [
+    ...BITNAMI_SEARCH_RULES,
     // The image's entrypoint installs a demo configuration with HTTPS and a login.
     {
       needs: 'TLS settings',
@@ -137,7 +157,7 @@ const ACCESS_RULES: Readonly<Record<string, readonly AccessRule[]>> = {
 export function listAccessRequirements(
   profile: string,
   settings: readonly ServerConfigSetting[],
-  image: string,
+  { image, ports }: Pick<ContainerSummary, 'image' | 'ports'>,
 ): ReadonlyMap<AccessRequirement, string> {
   const find = ({ key, value }: SettingPattern) =>
     settings.find((setting) => key.test(setting.key) && value.test(setting.value));
@@ -147,6 +167,8 @@ export function listAccessRequirements(
       if ('image' in rule)
         return rule.image.test(image) ? [[rule.needs, "the image's default"]] : [];
       const found = find(rule);
+      if (ports.some((port) => port === rule.unlessPort && String(port) !== found?.value))
+        return [];
       return found === undefined ? [] : [[rule.needs, `${found.name} is set`]];
     }),
   );

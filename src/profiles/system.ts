@@ -52,6 +52,14 @@ export interface DetectionRules {
    * answer for the governing Service to mean that an ensemble exists.
    */
   readonly serviceLookup?: { readonly image: RegExp; readonly text: RegExp };
+  /** Matches the kind of an operator's resource whose StatefulSets form one ensemble of this system. */
+  readonly ownerKind?: RegExp;
+  /** The timeout that `rollout --failover` needs. `text` captures its value from a setting or a script. */
+  readonly failoverTimeout?: {
+    readonly name: string;
+    readonly text: RegExp;
+    readonly minMs: number;
+  };
   readonly distributions?: readonly VendorPortLayout[];
   /**
    * The patterns that find each of the server's ports in a manifest, keyed by purpose, such as

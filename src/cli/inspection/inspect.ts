@@ -21,6 +21,7 @@ import {
   type EnsembleKubernetesObjects,
   fetchEnsembleKubernetesObjects,
 } from './collect/locate.ts';
+import type { GivenLogin } from './collect/login-advice.ts';
 import { fetchMeshResources } from './collect/mesh-resources.ts';
 import type { DataCollectionDependencies } from './collect/read-pod.ts';
 import { parseCollectedData } from './decode.ts';
@@ -29,6 +30,7 @@ import { type DetectionOverrides, formatTarget } from './request.ts';
 
 /** The current state of an ensemble: its Kubernetes objects, the collected data and their analysis. */
 export interface EnsembleInspectionResult extends EnsembleAnalysis {
+  readonly login?: GivenLogin;
   readonly located: EnsembleKubernetesObjects;
   readonly collection: CollectedEnsembleData;
   readonly parsed: ParsedEnsembleData;
@@ -70,7 +72,12 @@ async function collectAndAnalyze(
     await collectEnsembleData(located, request, kubelets, dependencies),
     overrides,
   );
-  const inspection = { located, collection, ...analyzeCollectedData(collection, overrides) };
+  const inspection = {
+    located,
+    login: overrides,
+    collection,
+    ...analyzeCollectedData(collection, overrides),
+  };
   const { diagnosis } = inspection;
   if (!request.explain || diagnosis.health === 'healthy') return inspection;
   dependencies.onProgress('reading logs and events');
@@ -101,7 +108,7 @@ async function collectAndAnalyze(
     ...(changes && { changes }),
     gaps: [...withLogs.gaps, ...gaps],
   };
-  return { located, collection: explained, ...analyzeCollectedData(explained, overrides) };
+  return { ...inspection, collection: explained, ...analyzeCollectedData(explained, overrides) };
 }
 
 export function analyzeCollectedData(

@@ -1,7 +1,9 @@
 import type { HttpClientConfig } from '../../collectors/client-connection.ts';
+import type { LoginKey } from '../../model/login-key.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
 import type { PortOverride } from '../../profiles/index.ts';
+import type { ServerAccess } from '../kubernetes/pod-login.ts';
 
 /** Options that replace the values that `diagnose` would otherwise detect. */
 export interface DetectionOverrides {
@@ -18,6 +20,9 @@ export interface DetectionOverrides {
   readonly mesh: EvaluationSettings['mesh'];
   /** True for `--pod-login`, with which `addPodLogin` sets `serverClient`. */
   readonly podLogin?: boolean;
+  readonly loginKeys?: readonly LoginKey[];
+  /** What `addPodLogin` found. */
+  readonly podAccess?: ServerAccess;
   /** TLS settings and credentials for the status requests to the servers. */
   readonly serverClient?: HttpClientConfig | undefined;
 }

@@ -10,6 +10,9 @@ export interface KeyReference {
   readonly key: string;
 }
 
+/** Returns the keys of a Secret or ConfigMap, or undefined if that object is not available. */
+export type KeyLister = (object: Omit<KeyReference, 'key'>) => readonly string[] | undefined;
+
 /** The name is passed to kubectl, so it must not look like a flag. */
 const name = z.string().regex(/^[a-z0-9][a-z0-9.-]*$/);
 const KEY = /^[\w.-]+$/;
@@ -30,22 +33,47 @@ export function formatKeyReference({ kind, name, key }: KeyReference): string {
 }
 
 /** Returns the Secret key behind a variable that the container uses, unless several are possible. */
-export function traceVariable(container: ContainerObject, variable: string): KeyReference | null {
+export function traceVariable(
+  container: ContainerObject,
+  variable: string,
+  listKeys: KeyLister,
+): KeyReference | null {
   const declared = container.env?.findLast((one) => one.name === variable);
   if (declared !== undefined) {
     const reference = valueFromSchema.safeParse(declared.valueFrom).data?.secretKeyRef;
     return reference === undefined ? null : { kind: 'secret', ...reference };
   }
   return getOnlyReference(
-    (container.envFrom ?? [])
-      .flatMap((source) => envFromSchema.safeParse(source).data ?? [])
+    listImportedSecrets(container)
       .filter(({ prefix }) => variable.startsWith(prefix))
       .map(({ prefix, secretRef }) => ({
         kind: 'secret',
         name: secretRef.name,
         key: variable.slice(prefix.length),
       })),
+    listKeys,
   );
+}
+
+/** Lists the Secrets whose keys all become variables of the container. */
+export function listImportedSecrets({ envFrom }: ContainerObject): z.infer<typeof envFromSchema>[] {
+  return (envFrom ?? []).flatMap((source) => envFromSchema.safeParse(source).data ?? []);
+}
+
+/** Lists the Secrets that a container mounts or takes variables from. */
+export function listSecretNames(
+  { volumes }: PodObject['spec'],
+  container: ContainerObject,
+): string[] {
+  const mounted = (volumes ?? [])
+    .filter((volume) => container.volumeMounts?.some((mount) => mount.name === volume.name))
+    .flatMap(listVolumeSources)
+    .filter(({ kind }) => kind === 'secret');
+  const imported = listImportedSecrets(container).map(({ secretRef }) => secretRef);
+  const variables = (container.env ?? []).flatMap(
+    ({ valueFrom }) => valueFromSchema.safeParse(valueFrom).data?.secretKeyRef ?? [],
+  );
+  return [...imported, ...mounted, ...variables].map((secret) => secret.name);
 }
 
 /** Returns the key that is mounted at an absolute path, unless several are possible. */
@@ -53,6 +81,7 @@ export function traceFile(
   { volumes }: PodObject['spec'],
   container: ContainerObject,
   path: string,
+  listKeys: KeyLister,
 ): KeyReference | null {
   // The deepest mount hides the others.
   const [mount] = (container.volumeMounts ?? [])
@@ -68,7 +97,7 @@ export function traceFile(
   const unlisted = sources
     .filter(({ items }) => !items?.length && file !== '.')
     .map(({ kind, name }) => ({ kind, name, key: file }));
-  return getOnlyReference(listed.length > 0 ? listed : unlisted);
+  return getOnlyReference(listed.length > 0 ? listed : unlisted, listKeys);
 }
 
 function listVolumeSources(volume: unknown) {
@@ -84,6 +113,13 @@ function listVolumeSources(volume: unknown) {
   );
 }
 
-function getOnlyReference([first, second]: readonly KeyReference[]): KeyReference | null {
+function getOnlyReference(
+  candidates: readonly KeyReference[],
+  listKeys: KeyLister,
+): KeyReference | null {
+  const confirmed = candidates.filter((one) => listKeys(one)?.includes(one.key));
+  // An object without keys may be a placeholder that a controller fills.
+  const possible = candidates.filter((one) => !listKeys(one)?.length);
+  const [first, second] = confirmed.length > 0 ? confirmed : possible;
   return first !== undefined && second === undefined && KEY.test(first.key) ? first : null;
 }

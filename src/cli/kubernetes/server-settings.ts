@@ -73,3 +73,10 @@ function hasNestedSettings(value: string): boolean {
   const hasJavaProperty = /(?:^|\s)-D/.test(value);
   return isJson || startsWithAssignment || hasJavaProperty || value.includes('\n');
 }
+
+/** Reads a pod's prefixed labels, in which an operator repeats settings that it keeps in a Secret. */
+export function readLabelSettings(labels: unknown): ServerConfigSetting[] {
+  return Object.entries(labels ?? {})
+    .filter(([name]) => name.includes('/'))
+    .map(([name, value]) => createSetting(name, String(value)));
+}

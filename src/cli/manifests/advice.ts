@@ -21,6 +21,7 @@ import { adviseOnLogin, hasLogin, needsStatusForVoters } from './login.ts';
 import { listAppContainers, type StatefulSet } from './manifest.ts';
 import { suggestConnectRetryEnvoyFilter } from './mesh.ts';
 import { type Advice, createNote } from './messages.ts';
+import { listServerObstacles } from './server-obstacles.ts';
 import { adviseOnHeadlessService } from './services.ts';
 import {
   getHealthCheckPort,
@@ -59,6 +60,7 @@ export function listInjectionWarnings(
     adviseOnAutoscaler(set, objects),
     adviseOnNonVotingReplicas(plan),
     ...adviseOnStatusRequests(set, plan, manifests),
+    ...listServerObstacles(set, plan, manifests),
     ...adviseOnPorts(set, plan),
     ...adviseOnUids(set, plan),
     adviseOnResources(set, plan),
@@ -173,7 +175,7 @@ function adviseOnNonVotingReplicas(plan: SidecarPlan): Advice {
   const consequence =
     'does not know the voters among more than three nodes. It then reports no margin, so the alerts on the margin cannot fire, and a node can stay ready although the cluster is down';
   return plan.ask.includes('server')
-    ? `only masters vote in ${title}, and replicas have no vote, so the sidecar queries the server for the current masters. If the server requires a password or TLS, the sidecar needs a login from --pod-login or --server-client-secret. Without a login, the sidecar ${consequence}. Use --gate only if the sidecar can log in`
+    ? `only masters vote in ${title}, and replicas have no vote, so the sidecar queries the server for the current masters. If the server requires a password or TLS, the sidecar needs a login from ${plan.podLogin ? '--login-key' : '--pod-login'} or --server-client-secret. Without a login, the sidecar ${consequence}. Use --gate only if the sidecar can log in`
     : `only masters vote in ${title}, but the sidecar ${consequence}. Add --ask=server so that the sidecar queries the server for the current masters, or list the non-voting replicas in --observers`;
 }
 

@@ -1,4 +1,5 @@
 import { MAX_REPLICAS, TooManyReplicasError } from '../../model/input-limits.ts';
+import type { LoginKey } from '../../model/login-key.ts';
 import { stripDomain } from '../../model/member-names.ts';
 import { type ContainerSummary, isContainerRunningSystem } from '../../profiles/detect.ts';
 import {
@@ -11,12 +12,14 @@ import {
 } from '../../profiles/from-settings.ts';
 import { formatPorts, PROFILES } from '../../profiles/index.ts';
 import { matchesSelector } from '../kubernetes/label-selector.ts';
+import type { LoginSources } from '../kubernetes/login-sources.ts';
 import {
   type ConfigMapObject,
   type ContainerObject,
   type DisruptionBudgetObject,
   parseConfigMaps,
   parseDisruptionBudgets,
+  parseSecrets,
   type ServiceObject,
 } from '../kubernetes/objects.ts';
 import { deriveServerAccess, type ServerAccess } from '../kubernetes/pod-login.ts';
@@ -30,6 +33,7 @@ import {
   listAppContainers,
   type StatefulSet,
 } from './manifest.ts';
+import { findEnsembleOwner, findNonVoterLabel, haveSameOwner } from './owners.ts';
 import type { EnvOverrides } from './sidecar.ts';
 
 /**
@@ -132,10 +136,23 @@ export function readServerAccess(
   set: StatefulSet,
   profileName: string,
   manifests: Manifests,
+  named?: readonly LoginKey[],
 ): ServerAccess {
-  return deriveServerAccess(profileName, set.spec.template.spec, (container) =>
-    readSettings(set, container, manifests).flat(),
-  );
+  const { spec, metadata } = set.spec.template;
+  const secrets = parseSecrets(manifests.objects).filter((one) => isSameNamespace(one, set));
+  const sources: LoginSources = {
+    spec,
+    labels: metadata?.labels,
+    configMaps: manifests.configMaps.filter((one) => isSameNamespace(one, set)),
+    readSettings: (container) => readSettings(set, container, manifests).flat(),
+    listSecretKeys(name) {
+      const secret = secrets.find((one) => one.metadata.name === name);
+      return (
+        secret && [secret.data, secret['stringData']].flatMap((data) => Object.keys(data ?? {}))
+      );
+    },
+  };
+  return deriveServerAccess(profileName, sources, named);
 }
 
 /** Lists all settings of the monitored server that the manifests state. */
@@ -257,12 +274,13 @@ function deriveMembers(
   // front of all members.
   const isListed = listed.length > 1 && named.length > 0;
   const votingPods = listVotingPods(set, profile, manifests);
-  // StatefulSets that run the same system and share a headless Service form one ensemble.
-  const podsSharingService = votingPods.filter(
-    (pod) => pod.set.spec.serviceName === (set.spec.serviceName || ''),
+  // StatefulSets that run the same system and share a headless Service or an owner form one ensemble.
+  const siblingPods = votingPods.filter(
+    (pod) =>
+      pod.set.spec.serviceName === (set.spec.serviceName || '') || haveSameOwner(set, pod.set),
   );
-  const isShared = podsSharingService.length > own.length;
-  const voters = isListed ? named : isShared ? podsSharingService : votingPods;
+  const isShared = siblingPods.length > own.length;
+  const voters = isListed ? named : isShared ? siblingPods : votingPods;
   const isAmong = (name: string, all: readonly { readonly name: string }[]) =>
     all.some((one) => stripDomain(one.name) === stripDomain(name));
   if (isVoting && isListed && !voters.some(({ name }) => isAmong(name, own))) {
@@ -332,6 +350,9 @@ export function listVotingPods(set: StatefulSet, profile: string, manifests: Man
     .filter(
       (one) =>
         isSameNamespace(one, set) &&
+        (haveSameOwner(set, one) ||
+          findEnsembleOwner(set) === null ||
+          findEnsembleOwner(one) === null) &&
         listAppContainers(one).some((server) =>
           isContainerRunningSystem(profile, summarizeContainer(server)),
         ) &&
@@ -389,7 +410,10 @@ export function findNonVotingRoleSetting(
   const found = listAppContainers(set).flatMap((server) => {
     const [own, files] = readSettings(set, server, manifests);
     return profiles.map(
-      (name) => findNonVoterSetting(name, own) ?? findNonVoterSetting(name, files),
+      (name) =>
+        findNonVoterSetting(name, own) ??
+        findNonVoterSetting(name, files) ??
+        findNonVoterLabel(set, name),
     );
   });
   return found.find((one) => one !== null) ?? null;

@@ -1,9 +1,15 @@
 /** Decides whether the sidecar can log in to its server, and explains what it lacks. */
+
 import { UsageError } from '../../config/usage-error.ts';
 import { getBuiltInProfile } from '../../config/values.ts';
-import { describeLogin } from '../kubernetes/pod-login.ts';
+import { LOGIN_SETTINGS } from '../../profiles/login-settings.ts';
+import { describeAccess, describeLogin } from '../kubernetes/pod-login.ts';
 import { type Advice, createNote } from './messages.ts';
 import { getMountedLogin, type SidecarPlan } from './sidecar.ts';
+
+export type LoginOptions = Pick<SidecarPlan, 'podLogin' | 'loginKeys'>;
+
+const FALLBACK = '--server-client-secret';
 
 export function hasLogin(plan: SidecarPlan): boolean {
   return plan.serverClientSecret !== null || getMountedLogin(plan) !== null;
@@ -20,12 +26,18 @@ function findMissingLogin(plan: SidecarPlan): { problem: string; remedy: string 
   const { access } = plan;
   if (hasLogin(plan) || (access?.kind !== 'derived' && access?.kind !== 'incomplete')) return null;
   const source = plan.ask.includes('server') ? '' : ', and add server to --ask';
+  const problem = `the sidecar needs ${access.needs} to read the server's status`;
+  if (access.kind === 'derived' && plan.podLogin)
+    return {
+      problem,
+      remedy: `${describeAccess(access, FALLBACK)}. Add server to --ask, so that the sidecar uses that login`,
+    };
   return {
-    problem: `the sidecar needs ${access.needs} to read the server's status`,
+    problem,
     remedy:
       access.kind === 'derived'
         ? `Set --pod-login to use the pod's own login, or --server-client-secret for a restricted one${source}`
-        : `--pod-login cannot derive the login, because ${access.reason}. Add --server-client-secret${source}`,
+        : `${describeAccess(access, FALLBACK)}${source && '. Also add server to --ask'}`,
   };
 }
 
@@ -37,6 +49,11 @@ export function adviseOnLogin(plan: SidecarPlan): Advice {
     return '--pod-login cannot derive a login, because the input has no pod template. If the server requires a password or TLS, add --server-client-secret';
   if (access?.kind === 'unsupported' && ask.includes('server'))
     return `${access.reason}. The sidecar judges the server by its connections, and the server may log the rejected requests. Remove server from --ask`;
+  if (podLogin && !hasLogin(plan) && access !== undefined && !('needs' in access)) {
+    const text = describeAccess(access, FALLBACK);
+    const mayNeedPassword = access.kind === 'unknown' && LOGIN_SETTINGS[plan.profile] !== undefined;
+    return mayNeedPassword ? text : createNote(text);
+  }
   const missing = findMissingLogin(plan);
   return (
     missing !== null &&

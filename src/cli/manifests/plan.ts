@@ -37,6 +37,7 @@ import {
 } from './manifest.ts';
 import { assertMeshProxyOutlivesPreStop } from './mesh.ts';
 import type { AddSidecarOptions } from './options.ts';
+import { findEnsembleOwner } from './owners.ts';
 import {
   buildPreStopHook,
   buildReadinessProbe,
@@ -155,6 +156,14 @@ export function chooseProfileForStatefulSet(
 export function detectSystemOfSet(set: StatefulSet, manifests: Manifests) {
   const containers = listAppContainers(set).map(summarizeContainer);
   const direct = detectSystemFromContainers(containers);
+  const owner = findEnsembleOwner(set);
+  // An operator can also own other programs, such as a proxy or a dashboard.
+  if (
+    direct.kind === 'unknown' &&
+    owner !== null &&
+    containers.some((one) => isContainerRunningProgram(owner.profile, one))
+  )
+    return { kind: 'known', profile: owner.profile, by: owner.title, isImageMatch: false } as const;
   const byFiles =
     direct.kind === 'unknown'
       ? detectSystemFromContainers(summarizeContainersWithConfigMaps(set, manifests))
@@ -221,7 +230,7 @@ export function planInjection(
     firstOrdinal: ordinals?.start ?? 0,
     overrides: { ...derived, ...manual },
   };
-  const access = readServerAccess(set, profile, manifests);
+  const access = readServerAccess(set, profile, manifests, options.loginKeys);
   const plan = resolveSidecarSettings(
     title,
     profile,

@@ -97,7 +97,7 @@ export function removeSidecars(
     ensemble: findEnsemble(previous.set, manifests),
     needsQuorumCheck: true,
     queriesPeers: false,
-    podLogin: false,
+    login: {},
   }));
   for (const { output } of edited) assertKnownUpdateStrategy(output);
   const messages = edited.flatMap(({ input, output, ensemble }) =>

@@ -14,6 +14,7 @@ import {
   type Manifests,
   resolvePods,
 } from './declared-config.ts';
+import type { LoginOptions } from './login.ts';
 import { formatObjectName, isGated, isServiceOfSet, type StatefulSet } from './manifest.ts';
 import { type Advice, type InjectResult, listMessagesAbout, type Message } from './messages.ts';
 import {
@@ -33,8 +34,8 @@ export interface EditedSet {
   readonly needsQuorumCheck: boolean;
   /** Whether the sidecars of the output query each other. */
   readonly queriesPeers: boolean;
-  /** Whether the user passed `--pod-login`, which the printed commands then repeat. */
-  readonly podLogin: boolean;
+  /** The options for the login, which the printed commands repeat. */
+  readonly login: LoginOptions;
 }
 
 export interface EditedDocument extends InjectResult {
@@ -87,9 +88,9 @@ export function adviseOnPolicyRestarts(
   });
 }
 
-function formatRollout({ output, podLogin, ensemble }: EditedSet): string {
+function formatRollout({ output, login, ensemble }: EditedSet): string {
   const failover = ensemble === null ? '' : formatFailoverFlag(ensemble.profile);
-  return formatRolloutCommand(output, podLogin) + failover;
+  return formatRolloutCommand(output, login) + failover;
 }
 
 function adviseOnSingleSet(edited: EditedSet): Advice {
@@ -228,7 +229,7 @@ function describeStep(
   step: string,
   rolloutCommand = formatRollout(edited),
 ): Message {
-  const { output: set, podLogin } = edited;
+  const { output: set, login } = edited;
   const pods = split.sets.flatMap(listPodNames);
   const flags = [
     `--ensemble-size ${pods.length + split.outsiders}`,
@@ -237,7 +238,7 @@ function describeStep(
       : []),
   ].join(' ');
   const rollout = `${rolloutCommand} ${flags} --accept-risk unseen-voters`;
-  const diagnose = `quorum-probe diagnose ${pods.map(quoteShellArgument).join(' ')}${formatNamespaceFlag(set)}${formatLoginFlag(podLogin)} ${flags}`;
+  const diagnose = `quorum-probe diagnose ${pods.map(quoteShellArgument).join(' ')}${formatNamespaceFlag(set)}${formatLoginFlag(login)} ${flags}`;
   const reason = `${step}. rollout cannot check the voters outside this StatefulSet`;
   return {
     level: 'note',

@@ -212,7 +212,7 @@ function hasOnlyPorts({ spec }: ServiceObject, ports: readonly string[]): boolea
 }
 
 /** Lists the numbers and names of the server's ports that ordinary clients do not use. */
-function listPeerTargetPorts(
+export function listPeerTargetPorts(
   set: StatefulSet,
   profileName: string,
   manifests: Manifests,

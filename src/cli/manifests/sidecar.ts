@@ -1,8 +1,10 @@
 import { buildDefaultSourceVariables } from '../../config/default-sources.ts';
 import { toEnvVarName } from '../../config/options.ts';
+import type { LoginKey } from '../../model/login-key.ts';
 import type { StatusQueryTarget } from '../../model/settings.ts';
 import {
   formatClientConfig,
+  formatLoginFileName,
   POD_LOGIN_FOLDER,
   type PodLogin,
   type ServerAccess,
@@ -70,6 +72,7 @@ export interface SidecarOptions {
   readonly serverClientSecret: string | null;
   /** Whether the sidecar may use the login of the server's container (`--pod-login`). */
   readonly podLogin?: boolean;
+  readonly loginKeys?: readonly LoginKey[];
 }
 
 /**
@@ -237,8 +240,12 @@ export function getMountedLogin({
  * are optional, because a volume that cannot be mounted would keep the server from starting.
  */
 function buildLoginVolumeSource({ files }: PodLogin): JsonObject {
-  const sources = files.map(({ kind, name, key, file }) => ({
-    [kind]: { name, optional: true, items: [{ key, path: file }] },
+  const sources = files.map((part) => ({
+    [part.kind]: {
+      name: part.name,
+      optional: true,
+      items: [{ key: part.key, path: formatLoginFileName(part) }],
+    },
   }));
   return { projected: { sources } };
 }

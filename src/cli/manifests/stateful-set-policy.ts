@@ -86,7 +86,7 @@ function generatePolicy(
     ensemble: plan,
     needsQuorumCheck: false,
     queriesPeers: plan.ask.includes('peers'),
-    podLogin: plan.podLogin === true,
+    login: plan,
   };
   if (plan.gate) assertGatePrerequisites(target, changes, manifests);
   const { name } = set.metadata;

@@ -1,4 +1,5 @@
 /** Adds the quorum-probe sidecar to the StatefulSets of one YAML document. */
+
 import { adviseOnApplying, listInjectionWarnings } from './advice.ts';
 import { applyObjectChanges, type ObjectChanges } from './apply-changes.ts';
 import { hasMajority } from './availability.ts';
@@ -8,6 +9,7 @@ import { formatObjectName, listAppContainers, type StatefulSet } from './manifes
 import { planPeerQueriesInMesh } from './mesh.ts';
 import { createNote, listMessagesAbout, type Message } from './messages.ts';
 import type { AddSidecarOptions, InjectSettings } from './options.ts';
+import { isSelectedWithItsVoters } from './owners.ts';
 import {
   chooseProfileForStatefulSet,
   findInjectedSidecar,
@@ -41,9 +43,13 @@ export function planAddition(
   { statefulSets, isHelm }: InjectSettings,
   manifests: Manifests,
 ): Addition {
-  const isNamed = statefulSets.length > 0;
+  const isNamed = (set: StatefulSet) =>
+    statefulSets.length > 0 && !isSelectedWithItsVoters(set, selected);
   const choices = new Map(
-    selected.map((set) => [set, chooseProfileForStatefulSet(set, options, isNamed, manifests)]),
+    selected.map((set) => [
+      set,
+      chooseProfileForStatefulSet(set, options, isNamed(set), manifests),
+    ]),
   );
   const targets = selected.filter((set) => choices.get(set)?.kind === 'add');
   return { kind: 'add', targets, choices, options, isHelm };
@@ -114,7 +120,7 @@ export function addSidecars(
     ensemble: plan,
     needsQuorumCheck: !plan.gate && hasMajority(plan.profile),
     queriesPeers: plan.ask.includes('peers'),
-    podLogin: plan.podLogin === true,
+    login: plan,
   }));
   return { text: result, messages, edited };
 }

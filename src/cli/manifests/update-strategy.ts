@@ -1,4 +1,5 @@
 import { UsageError } from '../../config/usage-error.ts';
+import { formatLoginKeys } from '../../model/login-key.ts';
 import { quoteShellArgument } from '../../model/shell.ts';
 import type { StatefulSetObject } from '../kubernetes/objects.ts';
 import {
@@ -9,6 +10,7 @@ import {
   requiresManualPodReplacement,
   usesOnDeleteStrategy,
 } from '../kubernetes/stateful-set.ts';
+import type { LoginOptions } from './login.ts';
 import { formatObjectName, type StatefulSet } from './manifest.ts';
 import { type Advice, createNote } from './messages.ts';
 import type { AddSidecarOptions } from './options.ts';
@@ -34,12 +36,12 @@ export function shouldSwitchToOnDelete(
   isHelm: boolean,
 ): boolean {
   if (options.onDelete) return !usesOnDeleteStrategy(set);
-  assertKnownUpdateStrategy(set, options.podLogin);
+  assertKnownUpdateStrategy(set, options);
   if (!options.gate || !hasParallelPodManagement(set) || requiresManualPodReplacement(set))
     return false;
   if (!isHelm) return true;
   throw new UsageError(
-    `${formatObjectName(set)}: --gate: podManagementPolicy: Parallel requires updateStrategy: OnDelete, after which helm upgrade reports success without replacing any pod. Confirm that with --on-delete, and run ${formatRolloutCommand(set, options.podLogin)} after every upgrade`,
+    `${formatObjectName(set)}: --gate: podManagementPolicy: Parallel requires updateStrategy: OnDelete, after which helm upgrade reports success without replacing any pod. Confirm that with --on-delete, and run ${formatRolloutCommand(set, options)} after every upgrade`,
   );
 }
 
@@ -48,11 +50,11 @@ export function hasKnownUpdateStrategy({ spec }: StatefulSet): boolean {
 }
 
 /** Throws a UsageError for a strategy such as Recreate (Kubernetes 1.37), which stops all pods first. */
-export function assertKnownUpdateStrategy(set: StatefulSet, podLogin = false): void {
+export function assertKnownUpdateStrategy(set: StatefulSet, login: LoginOptions = {}): void {
   const type = set.spec.updateStrategy?.type;
   if (hasKnownUpdateStrategy(set)) return;
   throw new UsageError(
-    `${formatObjectName(set)}: updateStrategy ${type} may stop all members at once when the pod template changes. Add --on-delete, and replace the pods with ${formatRolloutCommand(set, podLogin)}`,
+    `${formatObjectName(set)}: updateStrategy ${type} may stop all members at once when the pod template changes. Add --on-delete, and replace the pods with ${formatRolloutCommand(set, login)}`,
   );
 }
 
@@ -80,12 +82,13 @@ function formatTarget(set: StatefulSetObject): string {
 }
 
 /** `rollout` and `diagnose` query the servers themselves, so they need a login as the sidecar does. */
-export function formatLoginFlag(podLogin = false): string {
-  return podLogin ? ' --pod-login' : '';
+export function formatLoginFlag({ podLogin, loginKeys }: LoginOptions): string {
+  if (!podLogin) return '';
+  return loginKeys?.length ? ` --pod-login ${formatLoginKeys(loginKeys)}` : ' --pod-login';
 }
 
-export function formatRolloutCommand(set: StatefulSetObject, podLogin = false): string {
-  return `quorum-probe rollout ${formatTarget(set)}${formatLoginFlag(podLogin)}`;
+export function formatRolloutCommand(set: StatefulSetObject, login: LoginOptions = {}): string {
+  return `quorum-probe rollout ${formatTarget(set)}${formatLoginFlag(login)}`;
 }
 
 export function formatRolloutStatusCommand(set: StatefulSetObject): string {

@@ -1,6 +1,8 @@
 /** Finds the evidence about a pod that `rollout` cannot read until a person changes an option or a permission. */
+
 import { listDataServerPorts } from '../../collectors/server/stop-requirements.ts';
 import type { ParsedMemberData } from '../inspection/analyze/evaluate-member.ts';
+import { adviseOnGivenLogin } from '../inspection/collect/login-advice.ts';
 import { describeMissingProgram } from '../inspection/collect/read-pod.ts';
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
 import { findStatusGap } from './evidence.ts';
@@ -49,6 +51,11 @@ function findStatusProblem(
     fix,
     cause,
   });
+  const { profile } = inspection.parsed.settings;
+  const chooseLoginFix = (isRejected: boolean): string => {
+    const advice = adviseOnGivenLogin(inspection.login ?? {}, profile, isRejected);
+    return advice === null ? LOGIN_FIX : `${advice}.`;
+  };
   const gap = findStatusGap(inspection, name);
   if (gap !== undefined && gap.kind !== 'failed') {
     // The advice that follows the cause would repeat the fix.
@@ -61,15 +68,15 @@ function findStatusProblem(
     return describe(
       gap.kind === 'unavailable'
         ? 'Allow the status requests, which need the RBAC permission to create pods/portforward.'
-        : LOGIN_FIX,
+        : chooseLoginFix(gap.isLoginRejected === true),
       cause,
     );
   }
   const { isPermissionMissing, unreadStopRisk, replication, failover } = server ?? {};
   if (isPermissionMissing && unreadStopRisk !== undefined)
-    return describe(LOGIN_FIX, unreadStopRisk);
-  if (replication?.isDenied) return describe(LOGIN_FIX, `the data server ${replication.problem}`);
-  const { profile } = inspection.parsed.settings;
+    return describe(chooseLoginFix(false), unreadStopRisk);
+  if (replication?.isDenied)
+    return describe(chooseLoginFix(true), `the data server ${replication.problem}`);
   const declared = listDataServerPorts(profile);
   const [port] = failover?.ports ?? [];
   if (

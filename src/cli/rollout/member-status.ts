@@ -41,7 +41,7 @@ export interface RolloutMember extends StopMember {
 
 const MIN_VOTERS_FOR_STOP = 3;
 const UNREAD_VOTES =
-  'the server has not shown which members vote; if that needs a login, add --pod-login or set --server-client-config';
+  'the server has not shown which members vote; check that rollout has a login that may read them';
 
 /** Returns the facts on which an eviction may rely, and a description of each pod's member. */
 export function describeRolloutMembers(

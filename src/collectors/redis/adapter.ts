@@ -7,6 +7,7 @@ import {
   openConnection,
   type ServerTarget,
 } from '../server/connection.ts';
+import { createLoginHistory } from '../server/logins.ts';
 import {
   encodeCommand,
   getRedisErrorCode,
@@ -23,24 +24,41 @@ export type RedisCommandSender = (
 interface RedisClient {
   /** Returns a sender for an authenticated connection, which it opens unless one is open already. */
   connect(target: ServerTarget): Promise<RedisCommandSender>;
+  /** Returns the error code with which the server rejected the latest login, or null. */
+  getLoginError(): string | null;
   close(): void;
 }
 
 export function createRedisClient(): RedisClient {
   let connection: Connection | null = null;
+  let loginError: string | null = null;
+  // Each client has its own history, because a sentinel and its Redis server change passwords separately.
+  const history = createLoginHistory();
+
+  async function logIn(open: Connection, client: ServerTarget['client']): Promise<void> {
+    loginError = null;
+    for (const login of client === undefined ? [] : history.list(client)) {
+      const command = buildAuthCommand(login);
+      if (command === null) return;
+      const code = getRedisErrorCode((await send(open, [command]))[0]);
+      if (code === null) history.accept(login);
+      // Redis 5 rejects a password with ERR. So does a server that needs none, which is harmless.
+      loginError = code === 'WRONGPASS' || code === 'ERR' ? code : null;
+      if (loginError === null) return;
+    }
+  }
+
   return {
     async connect(target) {
       if (connection?.isOpen() !== true || !isSameServerTarget(connection.target, target)) {
         connection?.close();
         connection = openConnection(target);
-        // The reply to AUTH is ignored. Redis rejects AUTH if it needs no password, which is harmless,
-        // and a wrong password shows up as an error on the next command.
-        const command = buildAuthCommand(target.client);
-        if (command !== null) await send(connection, [command]);
+        await logIn(connection, target.client);
       }
       const open = connection;
       return (commands) => send(open, commands);
     },
+    getLoginError: () => loginError,
     close: () => connection?.close(),
   };
 }
@@ -52,9 +70,13 @@ export async function queryRedis(
   queryStatus: (send: RedisCommandSender) => Promise<ServerStatus>,
 ): Promise<ServerStatus> {
   const status = await client.connect(target).then(queryStatus).catch(convertErrorToServerStatus);
+  if (status.state !== 'unauthorized') return status;
   // The next query logs in again, in case the server's password has changed.
-  if (status.state === 'unauthorized') client.close();
-  return status;
+  client.close();
+  const code = client.getLoginError();
+  return code === null
+    ? status
+    : { ...status, reason: `the server rejected the password (AUTH returned ${code})` };
 }
 
 function send(connection: Connection, commands: readonly RedisCommand[]): Promise<RedisReply[]> {

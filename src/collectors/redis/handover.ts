@@ -1,4 +1,5 @@
 /** Moves the role of a Redis master to a replica without losing an acknowledged write. */
+import { MIN_DOWN_AFTER_MS } from '../../profiles/redis-sentinel.ts';
 import type { HandoverDependencies, HandoverFailure, HandoverSide } from '../server/adapter.ts';
 import type { ServerTarget } from '../server/connection.ts';
 import { createRedisClient } from './adapter.ts';
@@ -16,11 +17,6 @@ export const PAUSE_MS = 20_000;
 export const CATCH_UP_MS = 3_000;
 /** Redis Cluster gives up a manual failover after five seconds, and a sentinel needs about two. */
 export const PROMOTION_MS = 10_000;
-/**
- * The pause blocks the sentinels' pings. If they time out before the promotion, a second failover can promote
- * another replica, whose writes are then lost. This time covers `CATCH_UP_MS` and a usual promotion.
- */
-export const MIN_DOWN_AFTER_MS = 5_000;
 export const SHORT_DOWN_AFTER = `the sentinels would start a second failover during the pause, which loses writes; set down-after-milliseconds to at least ${MIN_DOWN_AFTER_MS} on every sentinel`;
 const POLL_INTERVAL_MS = 100;
 /** A sentinel answers with this error until it has seen a restarted replica. */

@@ -6,6 +6,7 @@ import type { HttpClientConfig } from '../client-connection.ts';
 import type { ServerResponse, ServerStatusAdapter } from './adapter.ts';
 import type { ServerTarget } from './connection.ts';
 import { chooseLocalServerEndpoint, type Endpoint, type LocalListeners } from './hosts.ts';
+import { addLoginFallback, markRejectedLogins } from './logins.ts';
 import { listDataServerPorts } from './stop-requirements.ts';
 
 interface StatusAdapterOptions {
@@ -30,9 +31,17 @@ export async function loadStatusAdapter(
   query: StatusQuery,
   options: StatusAdapterOptions,
 ): Promise<ServerStatusAdapter> {
+  return markRejectedLogins(await loadProtocolAdapter(query, options));
+}
+
+async function loadProtocolAdapter(
+  query: StatusQuery,
+  options: StatusAdapterOptions,
+): Promise<ServerStatusAdapter> {
+  const { clock } = options;
   switch (query.protocol) {
     case 'http':
-      return (await import('./http.ts')).createHttpAdapter(query, options.clock);
+      return addLoginFallback((await import('./http.ts')).createHttpAdapter(query, clock), clock);
     case 'zookeeper':
     case 'clickhouse-keeper': {
       const { createSrvrAdapter, createZooKeeperAdapter } = await import('../zookeeper/adapter.ts');
@@ -43,7 +52,10 @@ export async function loadStatusAdapter(
     case 'kafka':
       return (await import('../kafka/adapter.ts')).createKafkaAdapter(options);
     case 'cassandra':
-      return (await import('../cassandra/adapter.ts')).createCassandraAdapter(options.clock);
+      return addLoginFallback(
+        (await import('../cassandra/adapter.ts')).createCassandraAdapter(clock),
+        clock,
+      );
     case 'redis-cluster':
       return (await import('../redis/cluster.ts')).createRedisClusterAdapter(options);
     case 'redis-sentinel':

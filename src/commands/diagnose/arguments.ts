@@ -35,6 +35,7 @@ const CLUSTER_OPTIONS = [
   OPTIONS.as,
   OPTIONS.asGroup,
   OPTIONS.podLogin,
+  OPTIONS.loginKey,
   OPTIONS.serverClientConfig,
   OPTIONS.debugImage,
   OPTIONS.save,

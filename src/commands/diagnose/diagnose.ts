@@ -66,6 +66,7 @@ async function diagnoseCluster(
   const diagnoseOnce = async (): Promise<number> => {
     // Each diagnosis reads the login again, so that a watch follows a rotated Secret.
     const overrides = await addPodLogin(dependencies.kubectl, target, settings.overrides, {
+      onFound: (message) => io.error(`quorum-probe: ${message}\n`),
       onMissing: warn,
       onUnreadable: warn,
     });

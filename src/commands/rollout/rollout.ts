@@ -44,6 +44,7 @@ async function runUntilInterrupted(args: readonly string[], io: RolloutIo): Prom
   const dependencies = createDataCollectionDependencies(given.flags, (text) => io.progress?.(text));
   const target = { kind: 'statefulset', name: given.name } as const;
   const overrides = await addPodLogin(dependencies.kubectl, target, given.overrides, {
+    onFound: (message) => printError(message, io),
     onMissing: (message) => printError(`warning: ${message}`, io),
     // A missing permission must not turn off the safety checks that need the login.
     onUnreadable(message) {

@@ -41,7 +41,8 @@ export async function readDetectionOverrides(options: InspectOptions): Promise<D
     observers: options.observers?.map(({ name }) => name) ?? [],
     size: options.ensembleSize,
     mesh: options.mesh ?? 'auto',
-    podLogin: options.podLogin,
+    podLogin: options.podLogin || options.loginKey !== null,
+    ...(options.loginKey !== null && { loginKeys: options.loginKey }),
     serverClient: await loadFile('--server-client-config', serverClientConfig, loadClientConfig),
   };
 }

@@ -175,8 +175,9 @@ function detectRejectedLogin({ observation, settings }: Evaluation): FindingWith
   if (status === undefined) return null;
   if (status.state !== 'unauthorized' && status.deniedRequest === undefined) return null;
   const { rejectedLogin } = settings.profile.advice;
-  const remedy =
-    'Run `inject --pod-login` to use the login of the server container, or provide valid read-only credentials with --server-client-config. `inject --server-client-secret` mounts them from a Secret.';
+  const remedy = status.isLoginRejected
+    ? 'Check that the Secret or file of this login has the password of the running server, and that the user may read the status.'
+    : 'Run `inject --pod-login` to use the login of the server container, or provide valid read-only credentials with --server-client-config. `inject --server-client-secret` mounts them from a Secret.';
   return {
     code: 'server-login-rejected',
     certainty: 'confirmed',
@@ -185,8 +186,9 @@ function detectRejectedLogin({ observation, settings }: Evaluation): FindingWith
         ? "The server rejects status requests as unauthorized, so quorum-probe checks only the server's connections."
         : `The server denies the request for ${status.deniedRequest}, so quorum-probe may not know the leader or the server's list of voters.`,
     evidence: [formatStatus(status)],
-    cause:
-      'The credentials are missing, wrong or expired, or they lack the permission to read the status.',
+    cause: status.isLoginRejected
+      ? 'The server rejected the configured login. The password may have changed since the server started, or the user may lack a permission.'
+      : 'The credentials are missing, wrong or expired, or they lack the permission to read the status.',
     remedy: rejectedLogin === undefined ? remedy : `${remedy} ${rejectedLogin}`,
   };
 }

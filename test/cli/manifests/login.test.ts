@@ -28,7 +28,7 @@ function buildServer(image: string, variables: Record<string, string | object>, 
   };
 }
 
-function inject(containers: readonly object[], volume: object = SECRET) {
+function inject(containers: readonly object[], volume: object = SECRET, ...args: string[]) {
   const template = { spec: { containers, volumes: [{ name: 'keys', ...volume }] } };
   const input = stringify(
     {
@@ -39,7 +39,7 @@ function inject(containers: readonly object[], volume: object = SECRET) {
     },
     { aliasDuplicateObjects: false },
   );
-  const { text, report } = runInject(input, '--pod-login');
+  const { text, report } = runInject(input, '--pod-login', ...args);
   assert.equal(runInject(text, '--remove').text, input);
   const volumes = parseStatefulSet(parse(text))?.spec.template.spec.volumes;
   const sources = volumes?.find(({ name }) => name === 'quorum-probe-login')?.projected?.sources;
@@ -99,6 +99,11 @@ const DERIVED: readonly [string, server: object, files: Record<string, string>, 
       { password: 'word' },
     ],
     [
+      'a line that a script writes',
+      buildServer(REDIS, { PW: FROM_SECRET }, { args: ['echo "requirepass $PW" >> redis.conf'] }),
+      { password: 'word' },
+    ],
+    [
       'a user name in a Secret',
       buildServer('cassandra', {
         CASSANDRA_USER: FROM_SECRET,
@@ -144,6 +149,24 @@ const INCOMPLETE: readonly [reason: string, servers: readonly object[], volume?:
       }),
     ],
   ],
+  [
+    'the password in --requirepass cannot',
+    [
+      buildServer(
+        REDIS,
+        {},
+        {
+          args: ['. /vault/env; redis-server --requirepass $PW'],
+          envFrom: [{ secretRef: { name: 'other' } }],
+        },
+      ),
+    ],
+  ],
+  [
+    'found no login',
+    [buildServer(REDIS, {}, { envFrom: [{ secretRef: { name: 'db' } }] })],
+    { emptyDir: {} },
+  ],
   ['requires a client certificate', [buildServer(REDIS, { REDIS_TLS_ENABLED: 'yes' })]],
   [
     'the same file as the private key',
@@ -167,13 +190,15 @@ for (const [reason, servers, volume] of INCOMPLETE) {
     const { report, secrets } = inject(servers, volume);
     assert.equal(secrets, undefined);
     assert.ok(report.includes(reason), report);
-    assert.doesNotMatch(report, /example-only/);
+    assert.doesNotMatch(report, /example-only|(?:add|set|from) --pod-login/i);
   });
 }
 
-test('--pod-login changes nothing if the server has no login', () => {
+test('--pod-login changes no manifest if the server has no login', () => {
   const input = readManifestCase('password-only-in-unused-branch');
-  assertOnlyCommandsChange(input);
+  const { text, report } = runInject(input, '--pod-login');
+  assert.equal(text, runInject(input).text);
+  assert.match(report.join(), /--pod-login found an open server/);
 });
 
 test('--server-client-secret takes precedence over --pod-login', () => {
@@ -190,4 +215,42 @@ test('--gate is refused if only a missing login would show the voters', () => {
     /--gate: .*cannot be traced/,
   );
   assert.match(runInject(input.replace('replicas: 6', 'replicas: 3'), '--gate').text, /readyz/);
+});
+
+test('a placeholder is traced to the variable that replaces it, whatever its name', () => {
+  const input = readManifestCase('password-replaces-placeholder').replaceAll('AUTH', 'WORD');
+  assert.match(runInject(input, '--pod-login').report.join(), /key word of Secret watch-door/);
+});
+
+test('--login-key adds one part to the derived ones, and the printed commands repeat it', () => {
+  const server = buildServer('elasticsearch', { ...HTTPS, ELASTIC_PASSWORD: 'example-only' });
+  const { secrets, report } = inject([server], SECRET, '--login-key=password=mine/pw');
+  assert.equal(secrets?.length, 3);
+  assert.deepEqual(secrets.at(-1), {
+    name: 'mine',
+    optional: true,
+    items: [{ key: 'pw', path: 'named-password' }],
+  });
+  assert.match(report, /quorum-probe rollout .*--login-key password=mine\/pw/);
+});
+
+test('--login-key accepts no private key, and does not repeat an invalid value', () => {
+  const servers = [buildServer('elasticsearch', HTTPS)];
+  assert.equal(inject(servers, SECRET, '--login-key=ca.crt=db/tls.key').secrets, undefined);
+  for (const value of ['password=example-only', 'token=db/pw', 'password=db/..'])
+    assert.throws(
+      () => inject(servers, SECRET, `--login-key=${value}`),
+      /^(?!.*example-only).*PART=SECRET\/KEY/,
+    );
+});
+
+test("the StatefulSets of one operator's resource form one ensemble", () => {
+  const leaders = readManifestCase('redis-mode-in-variable').replaceAll('_MODE', '_OTHER');
+  const followers = leaders.replaceAll('leader', 'follower');
+  assert.match(
+    runInject(`${leaders}---\n${followers}`).report.join(),
+    /members are shards-leader-0\S+ \S+ \S+ shards-follower-0/,
+  );
+  const unrelated = followers.replace('name: shards\n', 'name: other\n');
+  assert.doesNotMatch(runInject(`${leaders}---\n${unrelated}`).text, /QUORUM_PROBE_MEMBERS/);
 });

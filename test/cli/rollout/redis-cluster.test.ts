@@ -153,6 +153,12 @@ const CASES: readonly [string, Setup, events: string, output: RegExp][] = [
     /refusing.*primary-not-moved: Add a replica/,
   ],
   [
+    'does not advise --pod-login if that option found nothing',
+    { replies: NO_LOGIN, args: ['--pod-login'] },
+    '',
+    /^Error: refusing(?!.*Add --pod-login).*--pod-login found no login.*--login-key/,
+  ],
+  [
     'refuses at once without a login',
     { replies: NO_LOGIN },
     '',

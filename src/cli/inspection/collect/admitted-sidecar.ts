@@ -1,9 +1,10 @@
+import * as z from 'zod';
 import { parseCount } from '../../../model/numbers.ts';
 import { formatPolicyName } from '../../../model/policy-command.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
 import type { ContainerObject, PodObject, StatefulSetObject } from '../../kubernetes/objects.ts';
-import { POD_LOGIN_FOLDER } from '../../kubernetes/pod-login.ts';
+import { NAMED_FILE_PREFIX, POD_LOGIN_FOLDER } from '../../kubernetes/pod-login.ts';
 import { CONTAINER_NAME, listLongRunningContainers } from '../../kubernetes/pods.ts';
 import { REVISION_LABEL, requiresManualPodReplacement } from '../../kubernetes/stateful-set.ts';
 import type { CollectedEnsembleData, PodFailureDetails } from './collection.ts';
@@ -38,6 +39,12 @@ function findSidecar(pod: Pick<PodObject, 'spec'>): ContainerObject | undefined 
   return listLongRunningContainers(pod).find(({ name }) => name === CONTAINER_NAME);
 }
 
+const namedSourceSchema = z.object({
+  secret: z.object({
+    items: z.tuple([z.object({ path: z.string().startsWith(NAMED_FILE_PREFIX) })]),
+  }),
+});
+
 function listUnusedSecrets({ spec }: PodObject, sidecar: ContainerObject): string[] {
   const mount = sidecar.volumeMounts?.find(({ mountPath }) => mountPath === POD_LOGIN_FOLDER);
   const login = spec.volumes?.find(({ name }) => name === mount?.name);
@@ -47,7 +54,10 @@ function listUnusedSecrets({ spec }: PodObject, sidecar: ContainerObject): strin
     spec.initContainers,
     spec.volumes?.filter((one) => one !== login),
   ]);
-  return [...new Set(listSecretNames(login))]
+  const derived = login.projected?.sources?.filter(
+    (source) => !namedSourceSchema.safeParse(source).success,
+  );
+  return [...new Set(listSecretNames(derived))]
     .filter((name) => !used.includes(name))
     .map((name) => sanitizeLine(name));
 }

@@ -119,6 +119,7 @@ export async function collectEnsembleData(
                   findPortDifferences(name, first, profile, detected, overrides),
                 ),
                 serverClient: overrides.serverClient,
+                login: overrides,
                 sockets: first,
               }),
             )

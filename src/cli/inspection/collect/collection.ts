@@ -194,6 +194,8 @@ const statusGap = z.strictObject({
   kind: z.enum(['unavailable', 'wants-credentials', 'rejected', 'failed']),
   /** The cause, and what would remove it. */
   reason: printableTextSchema,
+  /** Present if the server answered, and denied the configured login. */
+  isLoginRejected: z.literal(true).optional(),
   /** Present if the server does not listen on loopback, to which a port-forward connects. */
   isClosedOnLoopback: z.literal(true).optional(),
 });

@@ -11,6 +11,7 @@ import type { PodObject } from '../../kubernetes/objects.ts';
 import type { CollectedPod } from './collection.ts';
 import { findMeshProxy, findQuorumProbeSidecarPort } from './detect-profile.ts';
 import { collectOrReportGap, type GapReporter } from './gaps.ts';
+import { adviseOnGivenLogin, type GivenLogin } from './login-advice.ts';
 import { findAddressUnreachableByPortForward } from './ports-in-use.ts';
 import { applyProxyBypass } from './proxy-bypass.ts';
 import {
@@ -41,6 +42,7 @@ export const EMPTY_POD_STATUS_RESPONSES: PodResponses = {
 };
 
 interface PodQuery extends DataCollectionDependencies {
+  readonly login?: GivenLogin;
   readonly serverClient: HttpClientConfig | undefined;
   readonly pod: PodObject;
   readonly sockets: CollectedPod['reads'][number];
@@ -184,6 +186,10 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
   }
   const { srvr, server } = result.response;
   const { state, reason, replication } = server.status;
+  const isRejected = state === 'unauthorized' || replication?.isDenied === true;
+  const advice = adviseOnGivenLogin({ ...query.login, serverClient }, profile, isRejected);
+  if (replication?.isDenied && state !== 'unauthorized' && advice !== null)
+    reportGap(`the data server returned no status. ${advice}`);
   if (isReadable(server.status) || server.status.isAwaitingPeer) return { srvr, server };
   // A server that repeatedly accepts the request and never answers is not serving. For example, a
   // member that belongs to another cluster has working peer connections but serves no client.
@@ -191,8 +197,9 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
     return { srvr, server };
   // Report any other failed request as missing data rather than as a server failure, because the
   // fault may be in `kubectl port-forward`.
-  const hint = state === 'unauthorized' ? '; set --pod-login or --server-client-config' : '';
-  const gap = classifyStatusGap(server.status, serverClient);
+  const remedy = advice?.replace(/^[A-Z]/, (letter) => letter.toLowerCase()) ?? null;
+  const hint = state === 'unauthorized' ? `; ${remedy ?? SET_LOGIN}` : '';
+  const gap = classifyStatusGap(server.status, serverClient, remedy);
   // Any response shows that the port-forward has reached the server.
   const isUnanswered = state === 'unknown' && gap.kind !== 'failed' && gap.kind !== 'unavailable';
   const address = isUnanswered
@@ -210,23 +217,22 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
   };
 }
 
+const SET_LOGIN = 'set --pod-login or --server-client-config';
+
 /** A server that expects TLS may only close the connection, which cannot be told from other rejections. */
 function classifyStatusGap(
-  { state, reason, unsupportedRemedy, isGarbled }: ServerStatus,
+  { state, reason, unsupportedRemedy, isGarbled, isLoginRejected }: ServerStatus,
   client: HttpClientConfig | undefined,
+  remedy: string | null,
 ): NonNullable<CollectedPod['statusGap']> {
   const cause = reason ?? 'the response was not understood';
   if (unsupportedRemedy !== undefined) return { kind: 'unavailable', reason: cause };
   if (state === 'unresponsive' || isGarbled) return { kind: 'failed', reason: cause };
-  return client === undefined
-    ? {
-        kind: 'wants-credentials',
-        reason: `${cause}; if the server needs a login or TLS, set --pod-login or --server-client-config`,
-      }
-    : {
-        kind: 'rejected',
-        reason: `${cause}; check the login from --pod-login or --server-client-config`,
-      };
+  return {
+    kind: client === undefined ? 'wants-credentials' : 'rejected',
+    reason: `${cause}; ${remedy ?? `if the server needs a login or TLS, ${SET_LOGIN}`}`,
+    ...(isLoginRejected && { isLoginRejected }),
+  };
 }
 
 /** Includes the pod's separate data server in the status requests, if the profile has one. */

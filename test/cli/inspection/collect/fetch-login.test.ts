@@ -15,7 +15,7 @@ async function diagnose(t: TestContext, secrets: readonly object[] | string, ...
   const commands: string[] = [];
   const port = await serveRedis(t, (command) => {
     commands.push(command);
-    return '-NOAUTH';
+    return command.startsWith('AUTH') ? '-WRONGPASS' : '-NOAUTH';
   });
   const env = [
     { name: 'REDIS_PASSWORD', valueFrom: { secretKeyRef: { name: 'db', key: 'word' } } },
@@ -54,4 +54,20 @@ test('diagnose names a key that it cannot read, and continues without the login'
     assert.match(error, expected);
     assert.match(commands[0] ?? '', /^CLUSTER/);
   }
+});
+
+test('diagnose names a rejected login and its remedy, and does not advise --pod-login again', async (t) => {
+  const result = await diagnose(t, [SECRET], '--pod-login', '--json');
+  assert.match(result.error, /--pod-login found the password from key word of Secret db/);
+  assert.match(
+    JSON.stringify(result),
+    /WRONGPASS.*rejected the pods' login.*key word.*ACL SETUSER/,
+  );
+  assert.doesNotMatch(JSON.stringify(result), /(?:add|set|inject) --pod-login/i);
+});
+
+test('diagnose uses the key from --login-key, with and without its final newline', async (t) => {
+  const secret = { ...SECRET, data: { other: btoa('pw\n') } };
+  const { commands } = await diagnose(t, [secret], '--login-key=password=db/other');
+  assert.deepEqual(commands.slice(0, 2), ['AUTH pw', 'AUTH pw\n']);
 });
