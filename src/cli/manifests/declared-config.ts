@@ -1,7 +1,11 @@
 import { MAX_REPLICAS, TooManyReplicasError } from '../../model/input-limits.ts';
 import type { LoginKey } from '../../model/login-key.ts';
 import { stripDomain } from '../../model/member-names.ts';
-import { type ContainerSummary, isContainerRunningSystem } from '../../profiles/detect.ts';
+import {
+  type ContainerSummary,
+  isContainerRunningProgram,
+  isContainerRunningSystem,
+} from '../../profiles/detect.ts';
 import {
   explainMissingQuorum,
   findNonVoterSetting,
@@ -344,6 +348,18 @@ function expandSeedList(
   return [...new Map(found.map((one) => [one.name, one])).values()];
 }
 
+/** The owner alone is not enough, because an operator can also run a proxy or a dashboard. */
+export function isSetRunningSystem(set: StatefulSet, profile: string): boolean {
+  const isOwned = findEnsembleOwner(set)?.profile === profile;
+  return listAppContainers(set)
+    .map(summarizeContainer)
+    .some(
+      (one) =>
+        isContainerRunningSystem(profile, one) ||
+        (isOwned && isContainerRunningProgram(profile, one)),
+    );
+}
+
 /** Lists the pods of all StatefulSets in the namespace that run voting servers of this system. */
 export function listVotingPods(set: StatefulSet, profile: string, manifests: Manifests): Pod[] {
   return manifests.sets
@@ -353,9 +369,7 @@ export function listVotingPods(set: StatefulSet, profile: string, manifests: Man
         (haveSameOwner(set, one) ||
           findEnsembleOwner(set) === null ||
           findEnsembleOwner(one) === null) &&
-        listAppContainers(one).some((server) =>
-          isContainerRunningSystem(profile, summarizeContainer(server)),
-        ) &&
+        isSetRunningSystem(one, profile) &&
         findNonVotingRoleSetting(one, profile, manifests) === null,
     )
     .flatMap(listPods);

@@ -17,6 +17,7 @@ import { CONTAINER_NAME, summarizeContainer } from '../kubernetes/pods.ts';
 import {
   explainMissingQuorumOfSet,
   findNonVotingRoleSetting,
+  isSetRunningSystem,
   listServerSettings,
   type Manifests,
   NO_ENV_OVERRIDES,
@@ -157,12 +158,7 @@ export function detectSystemOfSet(set: StatefulSet, manifests: Manifests) {
   const containers = listAppContainers(set).map(summarizeContainer);
   const direct = detectSystemFromContainers(containers);
   const owner = findEnsembleOwner(set);
-  // An operator can also own other programs, such as a proxy or a dashboard.
-  if (
-    direct.kind === 'unknown' &&
-    owner !== null &&
-    containers.some((one) => isContainerRunningProgram(owner.profile, one))
-  )
+  if (direct.kind === 'unknown' && owner !== null && isSetRunningSystem(set, owner.profile))
     return { kind: 'known', profile: owner.profile, by: owner.title, isImageMatch: false } as const;
   const byFiles =
     direct.kind === 'unknown'
