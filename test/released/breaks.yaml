@@ -323,3 +323,15 @@
   do: If a JSON patch of yours addresses a container by its index, correct the index.
   gone: []
   after: 0.5.0
+- what: "`inject` treats the StatefulSets of one Elasticsearch, OpenSearchCluster, RedisCluster or ValkeyCluster resource as one ensemble, and skips ECK's data nodes."
+  wasWrong: Each StatefulSet became an ensemble of its own, even if its nodes had no vote.
+  why: The owner and the operator's labels show the members and their votes.
+  do: To add the sidecar to data nodes, name only their StatefulSet in `--statefulset`.
+  gone: []
+  after: 0.5.0
+- what: "`inject` and `--pod-login` recognize more servers that require a login."
+  wasWrong: Those servers counted as open, so their status was not read.
+  why: The sidecar now mounts their login, `rollout --pod-login` reads its Secret, and the gate of a Redis Cluster with replicas requires it.
+  do: Expect a changed pod template, and give `rollout` the RBAC permission to get that Secret.
+  gone: []
+  after: 0.5.0
