@@ -11,22 +11,42 @@ import { createTempFolder, runDiagnose, withObjects } from '../fake-cluster.ts';
 const PASSWORD = 'example-only';
 const SECRET = { kind: 'Secret', metadata: { name: 'db' }, data: { word: btoa(PASSWORD) } };
 
-async function diagnose(t: TestContext, secrets: readonly object[] | string, ...args: string[]) {
+function referToKey(key: string): object {
+  return { env: [{ name: 'REDIS_PASSWORD', valueFrom: { secretKeyRef: { name: 'db', key } } }] };
+}
+
+function buildSpec(fields: object) {
+  return { containers: [{ name: 'redis', image: 'redis-cluster:7', ...fields }] };
+}
+
+function diagnose(t: TestContext, secrets: readonly object[] | string, ...args: string[]) {
+  return diagnoseRevisions(t, [referToKey('word'), referToKey('word')], secrets, args);
+}
+
+async function diagnoseRevisions(
+  t: TestContext,
+  [running, pending]: readonly [object, object],
+  secrets: readonly object[] | string,
+  args: readonly string[],
+) {
   const commands: string[] = [];
   const port = await serveRedis(t, (command) => {
     commands.push(command);
     return command.startsWith('AUTH') ? '-WRONGPASS' : '-NOAUTH';
   });
-  const env = [
-    { name: 'REDIS_PASSWORD', valueFrom: { secretKeyRef: { name: 'db', key: 'word' } } },
-  ];
   const member = {
     address: '10.96.6.10',
     reads: [writeProcFolder(t, [fileText([listens('*:6379'), listens('*:16379')]), fileText([])])],
-    spec: { containers: [{ name: 'redis', image: 'redis-cluster:7', env }] },
+    spec: buildSpec(running),
     forward: { 6379: { port } },
   };
-  const cluster = withObjects(buildCluster({ listMembers: () => [member] }), { secrets });
+  const cluster = withObjects(
+    buildCluster({
+      listMembers: () => [member],
+      setSpec: { template: { spec: buildSpec(pending) } },
+    }),
+    { secrets },
+  );
   return { ...(await runDiagnose(cluster, ['sts/zookeeper', ...args])), commands };
 }
 
@@ -71,3 +91,23 @@ test('diagnose uses the key from --login-key, with and without its final newline
   const { commands } = await diagnose(t, [secret], '--login-key=password=db/other');
   assert.deepEqual(commands.slice(0, 2), ['AUTH pw', 'AUTH pw\n']);
 });
+
+for (const [name, revisions, passwords] of [
+  ['that only the template has', [{}, referToKey('next')], ['b']],
+  ['of each revision', [referToKey('word'), referToKey('next')], ['a', 'b']],
+  ['from envFrom', [{ envFrom: [{ secretRef: { name: 'db' } }] }, {}], ['c']],
+] as const) {
+  test(`--pod-login tries the password ${name}`, async (t) => {
+    const data = { word: btoa('a'), next: btoa('b'), REDIS_PASSWORD: btoa('c') };
+    const { commands } = await diagnoseRevisions(
+      t,
+      revisions,
+      [{ ...SECRET, data }],
+      ['--pod-login'],
+    );
+    assert.deepEqual(
+      commands.filter((command) => command.startsWith('AUTH')),
+      passwords.map((password) => `AUTH ${password}`),
+    );
+  });
+}
