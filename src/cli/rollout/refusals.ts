@@ -289,12 +289,10 @@ function checkBudget(
 
 /** Without permanent connections, only its status shows whether a server with open ports has joined. */
 function checkJoinEvidence(
-  { pods, facts, record, revision }: RolloutState,
+  { pods, facts }: RolloutState,
   selection: RolloutPodSelection,
-  pending: readonly RolloutPod[],
 ): Refusal | null {
   if (facts.rule.kind !== 'none' || !facts.requirements.needsStatus) return null;
-  if (pending.length === 0 && record?.revision !== revision) return null;
   const serving = pods.filter((pod) => pod.serving && !isLeftOut(pod, selection));
   const unread = serving.filter(({ confirmation }) => confirmation === 'not-asked');
   if (unread.length === 0) return null;

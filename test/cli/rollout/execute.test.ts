@@ -891,6 +891,7 @@ test('open ports do not prove a revision of servers without permanent connection
   const blind = { facts, pods: [unread, unread, unread], replacement: unread };
   for (const [scenario, order] of [
     [blind, []],
+    [{ ...blind, pods: [{ ...unread, ...UPDATED }] }, []],
     [{ ...blind, pods: [CRASHED] }, [0]],
     [{ ...blind, pods: [{}, {}, {}] }, [0]],
   ] as const) {
