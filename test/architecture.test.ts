@@ -47,6 +47,7 @@ const MAY_IMPORT = new Map<string, readonly string[]>([
     [
       'model',
       'util',
+      'profiles',
       'config',
       'links',
       'collectors',
@@ -291,6 +292,14 @@ test('the sidecar loads neither the other commands nor their engines', () => {
     ),
     [],
   );
+});
+
+test('only the handover of rollout names a command that changes a server', () => {
+  const changing = /'(?:FAILOVER|REPLICAOF|SLAVEOF|PAUSE|UNPAUSE|KILL|REWRITE)'/;
+  const folders = sources
+    .filter(({ text }) => changing.test(text))
+    .map(({ path }) => dirname(path));
+  assert.deepEqual(new Set(folders), new Set(['cli/rollout/handover/redis']));
 });
 
 test('child processes, threads and native libraries are each used in only one file', () => {

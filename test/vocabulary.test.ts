@@ -54,6 +54,7 @@ const ALLOWED = new Map<string, Allowed>([
   ['model/status-query-schema.ts', PROTOCOLS],
   ['collectors/server/', PROTOCOLS],
   ['collectors/redis/', PROTOCOLS],
+  ['cli/rollout/handover/', { terms: /^redis$/, because: 'implements the failovers of Redis' }],
   ['collectors/kafka/', KAFKA],
   [
     'collectors/cassandra/',

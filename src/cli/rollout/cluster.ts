@@ -3,7 +3,6 @@
  * members' state, setting the restart annotation, and evicting a pod.
  */
 
-import type { HandoverFailure } from '../../collectors/server/adapter.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import { collectOrReportGap } from '../inspection/collect/gaps.ts';
 import { fetchEnsembleKubernetesObjects } from '../inspection/collect/locate.ts';
@@ -15,7 +14,8 @@ import { DEFAULT_KUBECTL_LIMITS, getObjects, type KubectlResult } from '../kuber
 import { parseDisruptionBudgets, parsePods } from '../kubernetes/objects.ts';
 import { listMembersWithoutPod } from '../kubernetes/stateful-set.ts';
 import { findRedundancyToRestore } from './data-plan.ts';
-import { formatHandoverCommand, runHandover } from './handover.ts';
+import type { HandoverFailure } from './handover/procedure.ts';
+import { formatHandoverCommand, runHandover } from './handover/run.ts';
 import { EMPTY_ROLLOUT_MEMORY, rememberInspection } from './memory.ts';
 import { collectPreflightFacts, type PreflightFacts } from './preflight/collect.ts';
 import {

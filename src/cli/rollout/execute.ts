@@ -18,7 +18,13 @@ import { isLeftOut, listPodsToReplace, type RolloutPodSelection, selectPods } fr
 import type { RolloutSettings } from './settings.ts';
 import { createStabilityTimer, STABLE_MS } from './stability.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
-import type { Eviction, Handover, RolloutStep } from './step.ts';
+import {
+  actsOnPod,
+  type Eviction,
+  type Handover,
+  type HandoverStep,
+  type RolloutStep,
+} from './step.ts';
 import { describeTemplateChange, requireIdleController } from './update-strategy.ts';
 import {
   describeCompletion,
@@ -90,7 +96,7 @@ export async function executeRollout(
   if (preflight !== null) for (const line of listPreflightNotes(preflight)) print(line);
   for (const line of listPlanWarnings(state, pending, STABLE_MS)) print(line);
   if (options.dryRun) {
-    const veto = step.kind === 'evict' ? (await consultSidecar(cluster, step, options)).veto : null;
+    const veto = actsOnPod(step) ? (await consultSidecar(cluster, step, options)).veto : null;
     if (veto !== null) print(`The rollout cannot proceed yet: ${omitRiskOffers(veto)}`);
     print('This was a dry run. Nothing was changed.');
     return;
@@ -287,7 +293,7 @@ async function replacePods(
       continue;
     }
     const { veto, warning } = await consultSidecar(cluster, step, options);
-    if (veto === null && step.handover !== null) {
+    if (veto === null && step.kind === 'handover') {
       await handOver(step.handover, state);
       continue;
     }
@@ -313,15 +319,16 @@ async function replacePods(
 /** Asks the pod's sidecar. `veto` is the reason to wait, and `warning` names what nobody has checked. */
 export async function consultSidecar(
   cluster: RolloutClusterClient,
-  { pod, checks, handover }: Eviction,
+  step: Eviction | HandoverStep,
   acceptance: RiskAcceptance,
 ): Promise<{ readonly veto: string | null; readonly warning: string | null }> {
+  const { pod, checks } = step;
   // A sidecar may not keep a member without a vote from being repaired.
   if (checks === null) return { veto: null, warning: null };
   const answer = isAccepted(acceptance, 'sidecar-objects') ? null : await cluster.askSidecar(pod);
   const merged = mergeChecks(pod, checks, answer, acceptance);
   const objections = merged.objections.filter(
-    ({ name }) => handover === null || name !== 'handover',
+    ({ name }) => step.kind === 'evict' || name !== 'handover',
   );
   // Waiting does not repair diverged data, which a sidecar can see under constant writes too.
   const diverged = objections.find(

@@ -5,7 +5,7 @@ import { planHandover } from './data-plan.ts';
 import { isAccepted, omitRiskOffers } from './risks.ts';
 import { listPodsToReplace, type RolloutPodSelection } from './selection.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
-import type { RolloutStep } from './step.ts';
+import { actsOnPod, type RolloutStep } from './step.ts';
 
 /** Describes a member's role or state in a few words. */
 export function describeMemberRoleOrState(pod: RolloutPod): string {
@@ -39,7 +39,7 @@ export function formatPlan(
     ...(firstStep.kind === 'wait'
       ? [`The rollout cannot proceed yet: ${omitRiskOffers(firstStep.reason)}`]
       : []),
-    ...(firstStep.kind === 'evict' && firstStep.precondition !== null
+    ...(actsOnPod(firstStep) && firstStep.precondition !== null
       ? [`The rollout first waits to see whether this condition lasts: ${firstStep.precondition}`]
       : []),
   ];

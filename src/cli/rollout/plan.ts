@@ -139,7 +139,9 @@ function evict(
   const rival = claimed && `another rollout has announced that it will evict ${claimed.name}`;
   const precondition = [condition ?? [], rival ?? []].flat().join('; ') || null;
   const handover = selection.failover ? planHandover(state, selection, pod) : null;
-  return { kind: 'evict', pod, precondition, checks, handover };
+  return handover === null
+    ? { kind: 'evict', pod, precondition, checks }
+    : { kind: 'handover', pod, precondition, checks, handover };
 }
 
 /**

@@ -6,7 +6,7 @@ import { formatDuration } from '../../model/duration.ts';
 import { mayHaveQuorum } from '../../quorum/ensemble/quorum-model.ts';
 import { MAX_ELECTION_MS } from '../../quorum/stop/stop-facts.ts';
 import type { RolloutState } from './state.ts';
-import type { RolloutStep } from './step.ts';
+import { actsOnPod, type RolloutStep } from './step.ts';
 
 /** The duration exceeds a leader election outside a mesh, so that an election does not trigger an eviction. */
 export const STABLE_MS = 30_000;
@@ -35,7 +35,7 @@ export function createStabilityTimer(clock: () => number): StabilityTimer {
       if (step.kind === 'refuse' && step.condition !== undefined && !isStable())
         return { kind: 'wait', reason: step.condition };
       const durationMs = state.hasMesh && !mayHaveQuorum(state.facts) ? MAX_ELECTION_MS : STABLE_MS;
-      if (step.kind !== 'evict' || step.precondition === null || isStable(durationMs)) return step;
+      if (!actsOnPod(step) || step.precondition === null || isStable(durationMs)) return step;
       const reason = `${step.precondition}; ${step.pod.name} will be evicted if nothing changes for ${formatDuration(durationMs)}`;
       return { kind: 'wait', reason };
     },
@@ -45,7 +45,7 @@ export function createStabilityTimer(clock: () => number): StabilityTimer {
 /** The fingerprint covers all facts, so that no list of relevant changes can be incomplete. */
 function fingerprintReading(step: RolloutStep, { facts, pods }: RolloutState): string {
   return JSON.stringify([
-    step.kind === 'evict' ? [step.pod.name, step.precondition] : step.kind,
+    actsOnPod(step) ? [step.pod.name, step.precondition] : step.kind,
     facts.members,
     facts.unreachablePairs,
     pods.map(({ uid, symptoms }) => [uid, symptoms]),

@@ -8,10 +8,10 @@ export type RolloutStep =
   /** `handover` is present if the rollout waits for a person to carry it out. */
   | { readonly kind: 'wait'; readonly reason: string; readonly handover?: Handover }
   | ({ readonly kind: 'refuse' } & Refusal)
+  | HandoverStep
   | Eviction;
 
-export interface Eviction {
-  readonly kind: 'evict';
+interface PodStep {
   readonly pod: RolloutPod;
   /**
    * Describes a possibly transient condition on which the eviction depends, such as "db-0 is
@@ -21,14 +21,26 @@ export interface Eviction {
   readonly precondition: string | null;
   /** The checks of the stop. Null for the repair of a member without a vote, which needs none. */
   readonly checks: readonly StopCheck[] | null;
-  /** If present, the rollout only moves the role, and checks everything again before the eviction. */
-  readonly handover: Handover | null;
+}
+
+export interface Eviction extends PodStep {
+  readonly kind: 'evict';
+}
+
+/** Moves the primary role away from the pod. The rollout checks everything again before it evicts that pod. */
+export interface HandoverStep extends PodStep {
+  readonly kind: 'handover';
+  readonly handover: Handover;
 }
 
 /** The move of a primary data server's role. The `partner` is the replica or the voter that carries it out. */
 export interface Handover {
   readonly primary: RolloutPod;
   readonly partner: RolloutPod;
+}
+
+export function actsOnPod(step: RolloutStep): step is Eviction | HandoverStep {
+  return step.kind === 'evict' || step.kind === 'handover';
 }
 
 export function wait(reason: string): RolloutStep {

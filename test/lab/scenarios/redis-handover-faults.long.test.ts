@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PAUSE_MS } from '../../../src/collectors/redis/handover.ts';
+import { PAUSE_MS } from '../../../src/cli/rollout/handover/redis/failover.ts';
 import { MIN_DOWN_AFTER_MS } from '../../../src/profiles/redis-sentinel.ts';
 import { eventually } from '../../support/eventually.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { findHandoverProcedure } from '../../../../src/collectors/server/handover.ts';
+import { findHandoverProcedure } from '../../../../src/cli/rollout/handover/find-procedure.ts';
 import { redisCluster } from '../../../../src/profiles/redis-cluster.ts';
 import { redisSentinel } from '../../../../src/profiles/redis-sentinel.ts';
 import { eventually } from '../../../support/eventually.ts';

@@ -1,9 +1,10 @@
 /** Moves the role of a primary data server to a replica. Only `rollout` does that, and never the sidecar. */
-import { listStatusPorts, type Profile } from '../../model/profile.ts';
-import { moveClusterMaster, moveSentinelMaster } from '../redis/handover.ts';
-import { formatClusterFailover, formatSentinelFailover } from '../redis/handover-script.ts';
-import type { HandoverProcedure } from './adapter.ts';
-import { listDataServerPorts } from './stop-requirements.ts';
+
+import { listDataServerPorts } from '../../../collectors/server/stop-requirements.ts';
+import { listStatusPorts, type Profile } from '../../../model/profile.ts';
+import type { HandoverProcedure } from './procedure.ts';
+import { moveClusterMaster, moveSentinelMaster } from './redis/failover.ts';
+import { formatClusterFailover, formatSentinelFailover } from './redis/script.ts';
 
 /** Returns null if the system has no primaries to move. */
 export function findHandoverProcedure(

@@ -1,8 +1,8 @@
-/** Writes the steps of `handover.ts` as shell scripts, which a person runs in the server's container. */
-import { quoteShellArgument } from '../../model/shell.ts';
-import { MIN_DOWN_AFTER_MS } from '../../profiles/redis-sentinel.ts';
-import type { HandoverScriptInput } from '../server/adapter.ts';
-import { CATCH_UP_MS, PAUSE_MS, PROMOTION_MS, SHORT_DOWN_AFTER } from './handover.ts';
+/** Writes the steps of `failover.ts` as shell scripts, which a person runs in the server's container. */
+import { quoteShellArgument } from '../../../../model/shell.ts';
+import { MIN_DOWN_AFTER_MS } from '../../../../profiles/redis-sentinel.ts';
+import type { HandoverScriptInput } from '../procedure.ts';
+import { CATCH_UP_MS, PAUSE_MS, PROMOTION_MS, SHORT_DOWN_AFTER } from './failover.ts';
 
 const PASSWORD_VARIABLE = /^(?:(?:REDIS|VALKEY)_PASSWORD(?:_FILE)?|AUTH)$/;
 

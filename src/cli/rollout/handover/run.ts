@@ -1,14 +1,14 @@
 /** Carries out a handover through kubectl, or writes the command with which a person can. */
-import { SERVER_REQUEST_LIMITS } from '../../collectors/bounded.ts';
-import type { HandoverFailure, HandoverProcedure } from '../../collectors/server/adapter.ts';
-import { findHandoverProcedure } from '../../collectors/server/handover.ts';
-import { quoteShellArgument } from '../../model/shell.ts';
-import { SERVER_TIMEOUT_MS } from '../inspection/collect/query-pod.ts';
-import type { DataCollectionDependencies } from '../inspection/collect/read-pod.ts';
-import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
-import { findDataContainer } from './data-servers.ts';
-import type { RolloutSettings } from './settings.ts';
-import type { Handover } from './step.ts';
+import { SERVER_REQUEST_LIMITS } from '../../../collectors/bounded.ts';
+import { quoteShellArgument } from '../../../model/shell.ts';
+import { SERVER_TIMEOUT_MS } from '../../inspection/collect/query-pod.ts';
+import type { DataCollectionDependencies } from '../../inspection/collect/read-pod.ts';
+import type { EnsembleInspectionResult } from '../../inspection/inspect.ts';
+import { findDataContainer } from '../data-servers.ts';
+import type { RolloutSettings } from '../settings.ts';
+import type { Handover } from '../step.ts';
+import { findHandoverProcedure } from './find-procedure.ts';
+import type { HandoverFailure, HandoverProcedure } from './procedure.ts';
 
 /** Writes may be paused while a port-forward is opened, so this timeout is shorter than that of an inspection. */
 const PORT_FORWARD_TIMEOUT_MS = 5_000;

@@ -1,15 +1,16 @@
 /** Moves the role of a Redis master to a replica without losing an acknowledged write. */
-import { MIN_DOWN_AFTER_MS } from '../../profiles/redis-sentinel.ts';
-import type { HandoverDependencies, HandoverFailure, HandoverSide } from '../server/adapter.ts';
-import type { ServerTarget } from '../server/connection.ts';
-import { createRedisClient } from './adapter.ts';
+
+import { createRedisClient } from '../../../../collectors/redis/adapter.ts';
 import {
   getRedisErrorCode,
   type RedisCommand,
   type RedisReply,
   readInfoField,
   readMapValue,
-} from './resp.ts';
+} from '../../../../collectors/redis/resp.ts';
+import type { ServerTarget } from '../../../../collectors/server/connection.ts';
+import { MIN_DOWN_AFTER_MS } from '../../../../profiles/redis-sentinel.ts';
+import type { HandoverDependencies, HandoverFailure, HandoverSide } from '../procedure.ts';
 
 /** Redis ends the pause by itself after this time, even if this process has been killed. */
 export const PAUSE_MS = 20_000;
