@@ -87,7 +87,7 @@ async function createMember(
     const peers = fabric.pods.filter(({ index }) => index !== pod.index);
     proxy = createContainer(() => startProxy(directory, pod, peers, mesh));
     await proxy.start();
-    await installRedirectRules(pod);
+    await installRedirectRules(pod, mesh);
   }
   return {
     ...place,

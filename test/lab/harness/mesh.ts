@@ -1,4 +1,5 @@
 import { run } from '../../support/programs.ts';
+import { installAmbientRules } from '../systems/ztunnel/ztunnel.ts';
 import type { Pod } from './fabric.ts';
 import { UIDS } from './processes.ts';
 
@@ -25,7 +26,12 @@ export interface EnvoyOptions extends ProxyOptions {
   readonly mtls: 'disable' | 'strict';
 }
 
-export type MeshOptions = HaproxyOptions | EnvoyOptions;
+/** Istio's ambient mode, with the lab's stand-in for ztunnel. */
+interface AmbientOptions {
+  readonly proxy: 'ztunnel';
+}
+
+export type MeshOptions = HaproxyOptions | EnvoyOptions | AmbientOptions;
 
 /** Istio's defaults, including its idle timeout of one hour. */
 export const HAPROXY: HaproxyOptions = {
@@ -34,13 +40,15 @@ export const HAPROXY: HaproxyOptions = {
   idleTimeoutS: 3600,
 };
 export const ENVOY: EnvoyOptions = { ...HAPROXY, proxy: 'envoy', mtls: 'strict' };
+export const AMBIENT: AmbientOptions = { proxy: 'ztunnel' };
 
 /** The port of the probe, which the lab's pods exclude from interception by their annotation. */
 export const EXCLUDED_PORT = 4888;
 /** The last port belongs to the second agent, if there is one. */
 const EXCLUDED_PORTS = [15008, 15020, 15021, 15090, EXCLUDED_PORT, EXCLUDED_PORT + 1] as const;
 
-export async function installRedirectRules(pod: Pod): Promise<void> {
+export async function installRedirectRules(pod: Pod, { proxy }: MeshOptions): Promise<void> {
+  if (proxy === 'ztunnel') return installAmbientRules(pod);
   const command = ['netns', 'exec', pod.namespace, 'iptables-restore', '-w'];
   await run('ip', command, formatRedirectRules());
 }

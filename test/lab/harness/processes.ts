@@ -17,6 +17,8 @@ export interface RunningProcess {
 export interface ProcessOptions {
   readonly namespace: string;
   readonly uid: number;
+  /** The capabilities that a process with uid 0 keeps, such as `net_admin`. By default it keeps none. */
+  readonly capabilities?: readonly string[];
   readonly command: readonly [string, ...string[]];
   readonly workingDirectory: string;
   /** Standard output and error are appended here. */
@@ -33,7 +35,12 @@ export function start(options: ProcessOptions): RunningProcess {
   const log = openSync(options.logFile, 'a');
   const entered = [
     'ip',
-    ...buildNamespaceArguments(options.namespace, options.uid, options.command),
+    ...buildNamespaceArguments(
+      options.namespace,
+      options.uid,
+      options.command,
+      options.capabilities,
+    ),
   ];
   const [file = '', ...args] = options.within?.(entered) ?? entered;
   const child = spawn(file, args, {
@@ -69,9 +76,11 @@ export function buildNamespaceArguments(
   namespace: string,
   uid: number,
   command: readonly string[],
+  capabilities: readonly string[] = [],
 ): string[] {
+  const kept = capabilities.map((name) => `,+${name}`).join('');
   const identity = ['--reuid', String(uid), '--regid', String(uid), '--clear-groups'];
-  const confinement = ['--no-new-privs', '--bounding-set=-all', '--inh-caps=-all'];
+  const confinement = ['--no-new-privs', `--bounding-set=-all${kept}`, '--inh-caps=-all'];
   return ['netns', 'exec', namespace, 'setpriv', ...identity, ...confinement, '--', ...command];
 }
 

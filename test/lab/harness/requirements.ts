@@ -51,6 +51,7 @@ export const NEEDS = {
   fabric: [root, namespaces, iptables, setpriv],
   ensemble: [root, namespaces, iptables, setpriv, java, zookeeper, agent],
   mesh: [root, namespaces, iptables, setpriv, java, zookeeper, haproxy, agent],
+  ambient: [root, namespaces, iptables, setpriv, java, zookeeper, curl, agent],
   envoy: [root, namespaces, iptables, setpriv, java, zookeeper, pip, openssl, curl, agent],
   names: [root, namespaces, iptables, setpriv, java, zookeeper, dnsmasq, agent],
   prometheus: [
