@@ -35,6 +35,7 @@ export const serverStatusSchema = z.strictObject({
       group: printableTextSchema.optional(),
       isPersistent: z.boolean().optional(),
       needsManualFailover: z.boolean().optional(),
+      openSlots: z.array(countSchema).optional(),
       dataFolder: printableTextSchema.optional(),
       writeRisk: printableTextSchema.optional(),
       isLastCandidate: z.boolean().optional(),

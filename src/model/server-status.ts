@@ -87,6 +87,8 @@ export interface Replication {
   readonly isPersistent?: boolean | undefined;
   /** True if no synced replica would take over from this primary by itself. */
   readonly needsManualFailover?: boolean | undefined;
+  /** The hash slots whose keys are being moved from or to this server. */
+  readonly openSlots?: readonly number[] | undefined;
   /** The folder to which a primary writes its data. */
   readonly dataFolder?: string | undefined;
   /** Explains why the primary may reject writes while this replica is stopped, as a clause. */

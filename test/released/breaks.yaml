@@ -335,3 +335,9 @@
   do: Expect a changed pod template, and give `rollout` the RBAC permission to get that Secret.
   gone: []
   after: 0.5.0
+- what: "`diagnose` exits with 1 for a replica under Sentinel that is not in sync, an open hash slot, and a policy whose Secret no longer works."
+  wasWrong: It called these states healthy, although a failover could lose data or the sidecar could not read its server.
+  why: The causes are `replica-not-synced`, `slot-migration-open` and `policy-outdated`.
+  do: If a script runs `diagnose` during a full sync or a resharding, let it retry.
+  gone: []
+  after: 0.5.0

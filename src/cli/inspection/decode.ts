@@ -143,6 +143,7 @@ function decodeMember(
     details: pod.details ?? convertLegacyPodStatus(pod.facts),
     hasDetails: pod.details !== null,
     log: updateLoggedSymptom(pod.log, profile),
+    dataLog: pod.dataLog,
     server: pod.server?.status ?? null,
     isStatusInconclusive,
     firstDataReading: pod.srvr && readDataReading(convertSrvrToStatus(pod.srvr)),

@@ -1,5 +1,6 @@
 /** Collects the evidence that explains why a member fails, after a first analysis has found that it does. */
 
+import { getStopRequirements } from '../../collectors/server/stop-requirements.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { Kubectl } from '../kubernetes/kubectl.ts';
 import type { PodObject } from '../kubernetes/objects.ts';
@@ -16,7 +17,7 @@ import { readCpuThrottling } from './collect/cpu-throttling.ts';
 import { collectOrReportGap } from './collect/gaps.ts';
 import type { KubeletRequests } from './collect/kubelet-requests.ts';
 import type { EnsembleKubernetesObjects } from './collect/locate.ts';
-import { EMPTY_POD_DETAILS } from './collect/pod-details.ts';
+import { EMPTY_POD_DETAILS, findDataContainer } from './collect/pod-details.ts';
 import { type PodEvent, readPodEvents } from './collect/pod-events.ts';
 import {
   checkClusterDns,
@@ -83,7 +84,14 @@ export async function addLogsAndEvents(
     const [events, log, logTail, cpu] = await Promise.all([
       attempt('the events', [], () => readPodEvents({ kubectl, gaps }, located, name)),
       attempt("the server's log", null, () =>
-        isFailing ? scanServerLog({ kubectl: inPod, gaps }, name, details, profile) : null,
+        isFailing
+          ? scanServerLog(
+              { kubectl: inPod, gaps },
+              name,
+              details.containers.find(({ role }) => role === 'server'),
+              profile,
+            )
+          : null,
       ),
       attempt("a container's log", [], () =>
         blocker ? readContainerLogTail({ kubectl: inPod, gaps }, name, blocker) : [],
@@ -113,7 +121,32 @@ export async function addLogsAndEvents(
     };
   }
 
-  const pods = await Promise.all(collection.pods.map(explainPod));
+  async function explainReplica(collected: CollectedPod): Promise<CollectedPod> {
+    const { facts, details, server } = collected;
+    const { role, problem } = server?.status.replication ?? {};
+    const pod = located.pods.find(({ metadata }) => metadata.name === facts.name);
+    if (
+      getStopRequirements(profile).dataCheck !== 'data-server' ||
+      role !== 'replica' ||
+      !problem ||
+      !pod
+    )
+      return collected;
+    const container = details?.containers.find(
+      ({ name }) => name === findDataContainer(pod, profile)?.name,
+    );
+    const dataLog = await scanServerLog(
+      { kubectl: kubelets.getClient(pod), gaps },
+      facts.name,
+      container,
+      profile,
+    );
+    return { ...collected, ...(dataLog && { dataLog }) };
+  }
+
+  const pods = await Promise.all(
+    collection.pods.map((pod) => explainPod(pod).then(explainReplica)),
+  );
   return { ...collection, pods, gaps: [...new Set([...collection.gaps, ...[...gaps].sort()])] };
 }
 

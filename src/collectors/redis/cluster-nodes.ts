@@ -1,4 +1,5 @@
 /** Parses `CLUSTER NODES`, and derives from it whether a node's hash slots have another copy. */
+import { parseCount } from '../../model/numbers.ts';
 import type { ServerMember } from '../../model/server-status.ts';
 import { extractHost } from '../server/hosts.ts';
 import { countSyncedReplicas } from './replication.ts';
@@ -12,6 +13,8 @@ export interface ClusterNode {
   readonly wasFailedOver: boolean;
   /** True if the node has `cluster-replica-no-failover yes`, so that it never promotes itself. */
   readonly isFailoverDisabled: boolean;
+  /** The slots that are migrating from or to this node. Only the node's own line lists them. */
+  readonly openSlots: readonly number[];
   readonly member: ServerMember;
 }
 
@@ -89,7 +92,16 @@ export function parseNode(line: string): ClusterNode[] {
   const isFailing = link !== 'connected' || flags.some((flag) => flag.startsWith('fail'));
   const wasFailedOver = isFailing && !voter && flags.includes('master');
   const isFailoverDisabled = flags.includes('nofailover');
+  const openSlots = slots.flatMap((slot) => parseCount(/^\[(\d+)-[<>]-/.exec(slot)?.[1]) ?? []);
   return [
-    { id, masterId, isFailing, wasFailedOver, isFailoverDisabled, member: { hosts, voter, self } },
+    {
+      id,
+      masterId,
+      isFailing,
+      wasFailedOver,
+      isFailoverDisabled,
+      openSlots,
+      member: { hosts, voter, self },
+    },
   ];
 }

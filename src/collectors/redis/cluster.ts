@@ -98,13 +98,18 @@ async function queryShard(
   readsDataFolder: boolean,
 ): Promise<Pick<ServerStatus, 'replication' | 'redundancy'>> {
   const self = nodes.find(({ member }) => member.self);
+  const open = self?.openSlots.length ? { openSlots: self.openSlots } : {};
   if (self === undefined || getShardId(self) === '-')
-    return { replication: { role: 'unassigned', problem: null }, redundancy: 'replicated' };
+    return {
+      replication: { role: 'unassigned', problem: null, ...open },
+      redundancy: 'replicated',
+    };
   const peers = listShardPeers(nodes, self);
   const redundancy = peers.length > 0 ? 'replicated' : 'unreplicated';
   const group = /^\w{1,40}$/.exec(getShardId(self))?.[0];
   if (self.member.voter) {
     const details = {
+      ...open,
       ...(needsManualFailover(peers, replication) && { needsManualFailover: true }),
       ...(await queryPersistence(send, persistence)),
       ...(readsDataFolder && (await queryDataFolder(send))),

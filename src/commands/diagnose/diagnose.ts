@@ -3,6 +3,7 @@ import { deriveChangeHistory } from '../../cli/inspection/collect/changes.ts';
 import { applyDetectionOverrides } from '../../cli/inspection/collect/collect.ts';
 import { addPodLogin } from '../../cli/inspection/collect/fetch-login.ts';
 import { loadCollectedData, saveCollectedData } from '../../cli/inspection/collect/folder.ts';
+import { maskLogin } from '../../cli/inspection/collect/mask-login.ts';
 import type { DataCollectionDependencies } from '../../cli/inspection/collect/read-pod.ts';
 import { diagnoseLogFile } from '../../cli/inspection/explain-log.ts';
 import {
@@ -71,7 +72,10 @@ async function diagnoseCluster(
       onUnreadable: warn,
     });
     const request = { target, debugImage, overrides, explain: true, findsChanges: true };
-    const { collection, diagnosis } = await inspectEnsemble(request, dependencies);
+    const { collection, diagnosis } = await inspectEnsemble(request, {
+      ...dependencies,
+      kubectl: maskLogin(dependencies.kubectl, overrides.serverClient),
+    });
     io.progress?.('');
     if (save !== null) {
       await saveCollectedData(save, collection);

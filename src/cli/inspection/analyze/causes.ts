@@ -30,11 +30,13 @@ import {
 } from './membership-causes.ts';
 import { classifyMeshCauses, type MeshCauses } from './mesh-causes.ts';
 import { findNetworkFailureCauses } from './network-causes.ts';
+import { promoteNotes } from './note-effects.ts';
 import { findPlacementRisks } from './placement-causes.ts';
 import { findUnreadyPods } from './pod-causes.ts';
 import { findOutdatedPolicy } from './policy-causes.ts';
 import { findMembersWithSwappedPorts } from './port-causes.ts';
 import { type CauseRule, collectMembers, isWarningOrCritical, rankCauses } from './ranking.ts';
+import { findOpenSlots, findUnsyncedReplicas } from './replication-causes.ts';
 import type { DiagnosedProblem } from './schema.ts';
 import { findUnreachableSidecars } from './sidecar-causes.ts';
 import { putFailingMemberFirst, verifyCause } from './verify-causes.ts';
@@ -78,6 +80,9 @@ type CauseKind =
   | 'suspected-mesh-fault'
   | 'finding'
   | 'mesh-symptom'
+  | 'replication'
+  | 'open-slot'
+  | 'realized-risk'
   | 'unready-pod'
   | 'client-service'
   | 'suspected-object'
@@ -226,8 +231,15 @@ const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
   { kind: 'finding', role: 'root', find: ({ mesh }) => mesh.unrelated },
   { kind: 'mesh-symptom', role: 'symptom', find: ({ mesh }) => mesh.consequences },
   { kind: 'unready-pod', role: 'root', find: findUnreadyPods },
+  { kind: 'replication', role: 'root', find: findUnsyncedReplicas },
+  { kind: 'open-slot', role: 'root', find: findOpenSlots },
   { kind: 'client-service', role: 'root', find: findClientServiceFaults },
   { kind: 'suspected-object', role: 'root', find: findSuspectedObjects },
+  {
+    kind: 'realized-risk',
+    role: 'root',
+    find: (sources) => promoteNotes(listNotes(sources), sources),
+  },
   { kind: 'symptom-finding', role: 'symptom', find: ({ findings }) => findings.filter(isSymptom) },
   {
     kind: 'sidecar-finding',
@@ -253,14 +265,7 @@ const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
     find: ({ resources }) => resources.filter(isWarningOrCritical),
   },
   { kind: 'unreachable-sidecars', role: 'aside', find: findUnreachableSidecars },
-  {
-    kind: 'note',
-    role: 'aside',
-    find: (sources) =>
-      [...sources.findings, ...sources.resources, ...findPlacementRisks(sources)].filter(
-        (cause) => !isWarningOrCritical(cause),
-      ),
-  },
+  { kind: 'note', role: 'aside', find: listNotes },
   {
     kind: 'sidecar-note',
     role: 'aside',
@@ -311,6 +316,12 @@ function findSuspectedObjects(sources: CauseSources): DiagnosedProblem[] {
   const naming = findNamingMistakes(sources);
   return sources.resources.filter(
     (cause) => isWarningOrCritical(cause) && !naming.some(({ code }) => code === cause.code),
+  );
+}
+
+function listNotes(sources: CauseSources): DiagnosedProblem[] {
+  return [...sources.findings, ...sources.resources, ...findPlacementRisks(sources)].filter(
+    (cause) => !isWarningOrCritical(cause),
   );
 }
 

@@ -89,6 +89,9 @@ function findClosedTargetPorts(
     const listeners = member?.reads.at(-1)?.table.listeners;
     // If the server's own client port is closed, the member has a finding about that.
     if (member === undefined || listeners === undefined || isInQuorum(member) !== true) return [];
+    // The port may belong to another container, whose failure is then the cause.
+    if (member.details.containers.some(({ role, isRunning }) => role === 'sidecar' && !isRunning))
+      return [];
     const open = [...new Set(listeners.map(({ local }) => local.port))].sort((a, b) => a - b);
     return endpoint.ports.some((port) => open.includes(port)) ? [] : { member, endpoint, open };
   });

@@ -127,9 +127,15 @@ export function findHiddenMembers(sources: CauseContext): DiagnosedProblem[] {
   return describeHiddenMembers(sources, ({ name }) => withErrors.has(name));
 }
 
-/** Suspects the same fault in an ensemble without a quorum whose logs show no DNS error. */
+/** Suspects the same fault without a DNS error. Beside a working quorum, its effect is that no peer calls the member. */
 export function suspectHiddenMembers(sources: CauseContext): DiagnosedProblem[] {
-  return sources.hasQuorum ? [] : describeHiddenMembers(sources, ({ report }) => report !== null);
+  return describeHiddenMembers(sources, ({ report }) => {
+    if (report === null) return false;
+    const isCalled = report.links.some(({ direction }) => direction === 'inbound');
+    return (
+      !sources.hasQuorum || (report.role !== 'absent' && report.role !== 'learner' && !isCalled)
+    );
+  });
 }
 
 function describeHiddenMembers(

@@ -82,6 +82,7 @@ export interface ParsedMemberData extends PodStatusSummary {
   readonly ensemble: Ensemble;
   /** The result of searching the server's log for known errors. Null if the log was not read. */
   readonly log: CollectedPod['log'];
+  readonly dataLog?: CollectedPod['dataLog'];
 }
 
 /** The collected data of a member, together with the role and quorum state derived from it. */

@@ -36,7 +36,7 @@ export function findNetworkFailureCauses(
     ...partial.causes,
     ...between
       .filter((path) => LOSSY_PATH_KINDS.has(path.kind) && !reported.has(path))
-      .map(describeLossyPath),
+      .map((path) => describeLossyPath(path, context)),
   ];
 }
 
@@ -93,7 +93,7 @@ function describeBlockedPort(
   };
 }
 
-function describeLossyPath(path: NetworkPath): DiagnosedProblem {
+function describeLossyPath(path: NetworkPath, { members }: AnalysisContext): DiagnosedProblem {
   const { kind, between, lost, otherArrives, evidence } = path;
   const [a, b] = between;
   if (kind === 'half-open') {
@@ -125,8 +125,26 @@ function describeLossyPath(path: NetworkPath): DiagnosedProblem {
     summary: `${lost.to} does not receive or acknowledge the data that ${lost.from} sends; ${qualifier}the other direction works.`,
     evidence,
     cause: 'The network silently drops the packets in one direction.',
-    remedy: NETWORK_REMEDY,
+    remedy: hasLargeRetransmission(lost, members)
+      ? `${NETWORK_REMEDY} If new connections still open, only large packets may be lost. Test the path's MTU from ${lost.from} with ping -M do -s SIZE, and lower the MTU of the pod network if that fails.`
+      : NETWORK_REMEDY,
   });
+}
+
+/** IPv6 requires every link to carry packets of this size, and IPv4 paths do so in practice. */
+const MIN_PATH_MTU_BYTES = 1_280;
+
+function hasLargeRetransmission(
+  { from, to }: NonNullable<NetworkPath['lost']>,
+  members: AnalysisContext['members'],
+): boolean {
+  const [sender, receiver] = [from, to].map((pod) => members.find(({ name }) => name === pod));
+  return (sender?.reads.at(-1)?.table.connections ?? []).some(
+    ({ remote, retransmits, txQueueBytes }) =>
+      receiver?.addresses.includes(remote.address) &&
+      retransmits > 0 &&
+      txQueueBytes > MIN_PATH_MTU_BYTES,
+  );
 }
 
 /** Members that a network partition separates from the others. */

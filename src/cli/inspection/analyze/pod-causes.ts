@@ -291,6 +291,30 @@ export function findUnreadyPods({ members, profile }: AnalysisContext): Diagnose
         const failure = names.includes(member.name) ? findReadinessFailure(member) : null;
         return failure === null ? [] : `${member.name}: ${failure}`;
       }),
+      ...explainReadinessGates(
+        unready.filter(({ name }) => names.includes(name)),
+        impact,
+      ),
     }),
   ];
+}
+
+/** The kubelet names the readiness gates only if all containers are ready, so a failed probe is then an old one. */
+function explainReadinessGates(
+  unready: readonly EvaluatedMember[],
+  impact: string,
+): Partial<DiagnosedProblem> {
+  const evidence = unready.flatMap(({ name, details }) => {
+    const condition = details.events.find(({ reason }) => reason === 'ReadinessGatesNotReady');
+    return condition === undefined ? [] : `${name}: ${condition.message}`;
+  });
+  if (evidence.length < unready.length) return {};
+  return {
+    headline: `${joinWithAnd(unready.map(({ name }) => name))}: a readiness gate is not met${impact}`,
+    cause:
+      "All containers are ready, but no controller has set the quoted condition of the pod's readinessGates to True.",
+    remedy:
+      'Install or repair the controller that sets this condition, or remove the readiness gate from the pod template.',
+    evidence,
+  };
 }

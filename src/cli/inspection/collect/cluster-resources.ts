@@ -18,6 +18,7 @@ export interface ClusterResources extends EnsembleKubernetesObjects {
   readonly slices: readonly EndpointSliceObject[] | null;
   readonly budgets: readonly DisruptionBudgetObject[] | null;
   readonly policies: readonly PeerAuthenticationObject[] | null;
+  readonly terminatingClaims: readonly string[] | null;
   /** The minor version of Kubernetes. */
   readonly minor: number | null;
 }

@@ -208,6 +208,8 @@ const pod = z.strictObject({
    */
   details: podDetails.nullable().default(null),
   log: logResultSchema.nullable().default(null),
+  /** The log of the pod's separate data server. It is read only if that server is a replica that has not synced. */
+  dataLog: logResultSchema.optional(),
   /** The line in which the running server logged that its data differs from the leader's. */
   divergenceLine: printableTextSchema.optional(),
   server: polledStatus.nullable().default(null),

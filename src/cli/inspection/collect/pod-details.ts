@@ -1,3 +1,4 @@
+import { listDataServerPorts } from '../../../collectors/server/stop-requirements.ts';
 import type { Profile } from '../../../model/profile.ts';
 import {
   ADMIN_PORT_BY_MESH_CONTAINER,
@@ -6,7 +7,7 @@ import {
 import { readDeclaredVoters, readDeclaredWeights } from '../../../profiles/from-settings.ts';
 import { quoteUntrustedLine } from '../../../util/secrets.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
-import type { PodObject } from '../../kubernetes/objects.ts';
+import type { ContainerObject, PodObject } from '../../kubernetes/objects.ts';
 import {
   isQuorumProbeContainer,
   listConfigMapNames,
@@ -50,6 +51,20 @@ export function findServerContainer({ spec }: PodObject, profileName: string) {
     candidates.find((container) =>
       isContainerRunningSystem(profileName, summarizeContainer(container)),
     ) ?? candidates[0]
+  );
+}
+
+/** Returns the container of the data server that runs beside the voter. It can be the voter's own. */
+export function findDataContainer(pod: PodObject, profile: Profile): ContainerObject | undefined {
+  const voter = findServerContainer(pod, profile.name);
+  const candidates = pod.spec.containers.filter(({ name }) => !isKnownSidecar(name));
+  const dataPorts = listDataServerPorts(profile);
+  return (
+    candidates.find(({ ports }) =>
+      ports?.some(({ containerPort }) => dataPorts.includes(containerPort)),
+    ) ??
+    candidates.find((container) => container !== voter) ??
+    voter
   );
 }
 

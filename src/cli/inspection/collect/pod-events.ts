@@ -1,4 +1,5 @@
 import { quoteUntrustedLine } from '../../../util/secrets.ts';
+import { listClaimNames } from '../../kubernetes/claims.ts';
 import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
 import { type PodObject, parseEvents } from '../../kubernetes/objects.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
@@ -86,10 +87,7 @@ function isResolvedBy(event: KubernetesEvent, later: KubernetesEvent): boolean {
 }
 
 function listClaimsOfUnscheduledPod(pod: PodObject | undefined): string[] {
-  if (pod === undefined || pod.spec.nodeName) return [];
-  return (pod.spec.volumes ?? []).flatMap(
-    (volume) => volume.persistentVolumeClaim?.claimName ?? [],
-  );
+  return pod === undefined || pod.spec.nodeName ? [] : listClaimNames(pod);
 }
 
 async function fetchEvents(

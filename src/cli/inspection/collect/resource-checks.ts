@@ -2,6 +2,7 @@ import type { Profile } from '../../../model/profile.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
 import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../../profiles/detect.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
+import { listTerminatingClaims } from '../../kubernetes/claims.ts';
 import { resolvePodCount } from '../../kubernetes/disruption-budget.ts';
 import { formatFieldManagerFlag } from '../../kubernetes/field-manager.ts';
 import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
@@ -48,6 +49,7 @@ const CHECKS: readonly ((resources: ClusterResources) => KubernetesResourceProbl
   checkClientService,
   checkStrictMtls,
   checkConfiguredNames,
+  checkClaims,
   checkDisruptionBudget,
   checkOutdatedPods,
 ];
@@ -90,7 +92,8 @@ export async function findKubernetesMisconfigurations(
       if (failure.why !== 'no-such-kind') reportGap(`${kind} cannot be read: ${failure.reason}`);
       return null;
     });
-  const [services, slices, budgets, policies, minor] = await Promise.all([
+  const [terminatingClaims, services, slices, budgets, policies, minor] = await Promise.all([
+    listTerminatingClaims(kubectl, located.pods),
     get('services', parseServices),
     get('endpointslices', parseEndpointSlices),
     get('poddisruptionbudgets', parseDisruptionBudgets),
@@ -99,6 +102,7 @@ export async function findKubernetesMisconfigurations(
       getKubernetesMinorVersion(kubectl),
     ),
   ]);
+  if (terminatingClaims === null) reportGap('persistentvolumeclaims cannot be read');
   const resources = {
     ...located,
     profile,
@@ -107,6 +111,7 @@ export async function findKubernetesMisconfigurations(
     slices,
     budgets,
     policies,
+    terminatingClaims,
     minor,
   };
   const problems = await Promise.all(
@@ -191,6 +196,18 @@ function checkMaxUnavailable({ set }: ClusterResources): KubernetesResourceProbl
     cause: 'The ensemble can lose its quorum if several members are down at the same time.',
     remedy:
       'Set updateStrategy.rollingUpdate.maxUnavailable to 1 in the StatefulSet, or remove the field.',
+  });
+}
+
+function checkClaims({ terminatingClaims }: ClusterResources): KubernetesResourceProblem | null {
+  if (!terminatingClaims?.length) return null;
+  return createResourceFinding({
+    code: 'claim-being-deleted',
+    headline: `a replaced pod loses its volume, because the deletion of ${joinWithAnd(terminatingClaims)} is pending`,
+    evidence: terminatingClaims.map((name) => `persistentvolumeclaim/${name}: Terminating`),
+    cause: 'Kubernetes keeps a deleted claim only while a pod uses it.',
+    remedy:
+      'Take a backup, and set persistentVolumeReclaimPolicy: Retain on the volumes. Then replace one pod at a time, and let it copy the data before the next one stops.',
   });
 }
 

@@ -4,7 +4,7 @@ import { PatternTimeoutError } from '../../../util/profile-pattern.ts';
 import { createLogAnalyzer, type LogAnalysis } from '../../logs/analyzer.ts';
 import { describeLogLevel } from '../../logs/detect-system.ts';
 import { readLogLines } from '../../logs/lines.ts';
-import type { PodFailureDetails } from './collection.ts';
+import type { ContainerState } from './collection.ts';
 import { isLogMissing, LOG_LIMITS, LOG_TAIL_FLAG } from './container-log.ts';
 import type { EvidenceReader } from './pod-events.ts';
 
@@ -15,10 +15,9 @@ import type { EvidenceReader } from './pod-events.ts';
 export async function scanServerLog(
   { kubectl, gaps }: EvidenceReader,
   pod: string,
-  { containers }: PodFailureDetails,
+  server: ContainerState | undefined,
   { name, logs: rules }: Profile,
 ): Promise<LogAnalysis | null> {
-  const server = containers.find(({ role }) => role === 'server');
   if (server === undefined || (!server.isRunning && server.lastExit === null)) return null;
   const args = ['logs', pod, '-c', server.name, LOG_TAIL_FLAG];
   const [previous, current] = await Promise.all([

@@ -116,3 +116,18 @@ test('a revision of the majority is blamed only if it preceded the outage', asyn
   };
   assert.deepEqual([await isBlamed(100_000), await isBlamed(400_000)], [true, false]);
 });
+
+test('a Service that hides an unready member is the cause, although the others have a quorum', async (t) => {
+  const {
+    causes: [first],
+  } = await diagnoseSaved(t, 'unpublished');
+  assert.deepEqual([first?.code, first?.members], ['service-hides-unready', ['zk-0']]);
+});
+
+test('a missing readiness gate is named instead of an old probe failure', async (t) => {
+  const {
+    causes: [first],
+  } = await diagnoseSaved(t, 'readiness-gate');
+  assert.match(first?.evidence.join() ?? '', /target-health\.example\.com/);
+  assert.doesNotMatch(JSON.stringify(first), /ruok|connection refused/);
+});

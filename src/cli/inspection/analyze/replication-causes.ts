@@ -1,0 +1,65 @@
+/** Finds faults in data that is replicated outside the quorum, which the votes say nothing about. */
+import { getStopRequirements } from '../../../collectors/server/stop-requirements.ts';
+import { formatNameList } from '../../../model/lists.ts';
+import { joinWithAnd } from '../../../util/terminal.ts';
+import { type AnalysisContext, createDiagnosedProblem } from './evaluate-member.ts';
+import { explainLoggedError, mergeFailureExplanationsByCode } from './explanations.ts';
+import type { DiagnosedProblem } from './schema.ts';
+
+/** Reports the data servers beside the voters that do not replicate, after the errors in their logs. */
+export function findUnsyncedReplicas({ members, profile }: AnalysisContext): DiagnosedProblem[] {
+  if (getStopRequirements(profile).dataCheck !== 'data-server') return [];
+  const faults = members.flatMap(({ name, server, dataLog }) => {
+    const { role = 'unknown', problem = null } = server?.replication ?? {};
+    return role === 'unknown' || problem === null
+      ? []
+      : { name, role, problem, match: dataLog?.match };
+  });
+  if (faults.length === 0) return [];
+  const logged = mergeFailureExplanationsByCode(
+    faults.flatMap(({ name, match }) =>
+      match && !match.signature.symptom ? explainLoggedError(name, match, true) : [],
+    ),
+  );
+  const primaries = faults.filter(({ role }) => role === 'primary').map(({ name }) => name);
+  const names = faults.map(({ name }) => name);
+  const isOnlyCopy = primaries.length > 0;
+  const problem = createDiagnosedProblem({
+    code: 'replica-not-synced',
+    severity: isOnlyCopy ? 'critical' : 'warning',
+    members: names,
+    headline: isOnlyCopy
+      ? `no replica replicates from the primary in ${joinWithAnd(primaries)}`
+      : `the replica in ${joinWithAnd(names)} is not in sync`,
+    summary: isOnlyCopy
+      ? 'The primary has the only current copy of the data, so a failover would fail or lose writes.'
+      : 'A replica does not receive the writes of its primary, so it cannot take over.',
+    evidence: faults.map(({ name, role, problem: text }) => `${name}: the ${role} ${text}`),
+    cause:
+      'A replica is still copying the data, cannot reach its primary, or has a wrong replication password.',
+    remedy:
+      "Do not restart the primary. Read the log of each replica's data server, and run diagnose again after any full copy has ended.",
+  });
+  return [...logged, { ...problem, follows: logged.length > 0 }];
+}
+
+export function findOpenSlots({ members }: AnalysisContext): DiagnosedProblem[] {
+  const open = members.flatMap(({ name, server }) => {
+    const slots = server?.replication?.openSlots?.map(String);
+    return slots === undefined ? [] : { name, slots };
+  });
+  if (open.length === 0) return [];
+  const all = formatNameList([...new Set(open.flatMap(({ slots }) => slots))]);
+  return [
+    createDiagnosedProblem({
+      code: 'slot-migration-open',
+      members: open.map(({ name }) => name),
+      headline: `the migration of slot ${all} is not finished`,
+      summary: `The keys of slot ${all} are split between two primaries, and a failover of either can make some of them unreadable.`,
+      evidence: open.map(({ name, slots }) => `${name}: open slots: ${formatNameList(slots)}`),
+      cause: 'A resharding is running or was interrupted.',
+      remedy:
+        "Let a running resharding finish. Otherwise close the slots with --cluster fix of the server's own CLI. Start no failover until then.",
+    }),
+  ];
+}
