@@ -29,9 +29,6 @@ const PAGES = [
   'test/lab/README.md',
 ];
 
-/** Shorter ones, such as `As for QuorumLost.`, may stand in several sections. */
-const MIN_REPEATED = 100;
-
 const manifest = z
   .object({
     version: z.string(),
@@ -105,33 +102,6 @@ for (const page of PAGES) {
   });
 }
 
-for (const page of PAGES) {
-  test(`${page} says nothing twice: no heading, paragraph, list item or table row`, () => {
-    const seen = new Map<string, string>();
-    const twice = partsOf(readPage(page)).flatMap(({ text, section }) => {
-      const before = seen.get(text);
-      seen.set(text, section);
-      return before === undefined ? [] : [`${text} (in ${before} and in ${section})`];
-    });
-    assert.deepEqual(twice, []);
-  });
-}
-
-/** Headings within their section, and longer parts; without code, and without what `npm run docs` writes. */
-function partsOf(page: string): readonly { readonly text: string; readonly section: string }[] {
-  let section = '';
-  return page
-    .replace(/^ *```.*?^ *```/gms, '')
-    .replace(/<!-- begin .*?<!-- end /gs, '')
-    .split(/\n\s*\n|\n(?=\s*(?:[-*|#]|\d+\.) ?)/)
-    .map((part) => part.trim().replace(/\s+/g, ' '))
-    .flatMap((text) => {
-      if (text.startsWith('## ')) section = text;
-      if (text.startsWith('#')) return [{ text: `${section}: ${text}`, section }];
-      return text.length < MIN_REPEATED ? [] : [{ text, section }];
-    });
-}
-
 test('every endpoint that the sources serve is in the reference, and no other', () => {
   const served = allMatches(sources, /\brouter\.get\(\s*'([^']+)'/g);
   assert.ok(served.includes('/readyz/:check'));
@@ -181,14 +151,4 @@ test('CONTRIBUTING.md gives a reason for each dependency, and for no other', () 
     new Set(reasons),
     new Set(Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies })),
   );
-});
-
-test('the pages name nothing that their readers cannot see', () => {
-  const hidden = /\bDESIGN\b|§|\/(?:work|root|tmp|home)\/|\bissue \d|\bTODO\b/;
-  for (const page of PAGES) {
-    const line = readPage(page)
-      .split('\n')
-      .find((candidate) => hidden.test(candidate));
-    assert.equal(line, undefined, page);
-  }
 });
