@@ -88,7 +88,7 @@ function rejectOptionsWithoutService(
     ) {
       throw new UsageError(
         membershipOption === undefined && option === ENSEMBLE_OPTIONS.replicas
-          ? `${describeOptionSource(settings, option)}: requires --service, because the pod's headless Service was not found in /etc/hosts (for example, with hostNetwork)`
+          ? `${describeOptionSource(settings, option)}: requires --service, because the pod's headless Service was not found in /etc/hosts (for example, with hostNetwork); outside Kubernetes, use --members or --ensemble-size instead`
           : `${describeOptionSource(settings, option)}: requires --service; add --service or remove this option`,
       );
     }

@@ -138,6 +138,10 @@ export function readEnvironment(environment: Environment): RawSettings {
     if (option !== undefined) {
       settings.set(option.name, { text, source: 'environment', where: variable });
     } else if (!isServiceLinkVariable(variable, text)) {
+      if (stripPrefix(variable) === 'PORT')
+        throw new UsageError(
+          `unknown environment variable ${quote(variable)}; use ${ENV_VAR_PREFIX}LISTEN for the sidecar's own port, or ${ENV_VAR_PREFIX}PORTS for the ports of the monitored server`,
+        );
       const closest = findClosestMatch(
         stripPrefix(variable),
         [...optionByVariable.keys()].map(stripPrefix),

@@ -45,7 +45,12 @@ export function createSidecarHttpApp(
   app.use(options.ensembleApi);
   app.use(options.page);
   app.use((_request, response) => {
-    response.status(404).type('text/plain').send('not found\n');
+    response
+      .status(404)
+      .type('text/plain')
+      .send(
+        'not found; the main routes are /, /metrics, /readyz, /healthz, /livez, /api/v1/report and /runbook\n',
+      );
   });
   app.use(createErrorHandler(options.onError));
   return app;

@@ -262,8 +262,12 @@ const REFUSALS: readonly (readonly [TestInputs, string])[] = [
     '--service: cannot derive the StatefulSet\'s name, because "laptop" is not a StatefulSet pod name; set --pod-name to a name such as zk-0',
   ],
   [
+    { environment: { QUORUM_PROBE_PORT: '9000' } },
+    'unknown environment variable "QUORUM_PROBE_PORT"; use QUORUM_PROBE_LISTEN for the sidecar\'s own port, or QUORUM_PROBE_PORTS for the ports of the monitored server',
+  ],
+  [
     flags('--replicas=3'),
-    "--replicas: requires --service, because the pod's headless Service was not found in /etc/hosts (for example, with hostNetwork)",
+    "--replicas: requires --service, because the pod's headless Service was not found in /etc/hosts (for example, with hostNetwork); outside Kubernetes, use --members or --ensemble-size instead",
   ],
   [
     flags('--members=a', '--first-ordinal=1'),

@@ -49,7 +49,7 @@ test('an unknown path gets a 404 that does not echo the path', async (t) => {
   for (const path of ['/nowhere', '/READYZ', '/livez/scan', '/metrics/x', '/api/v1', '/<script>']) {
     const { status, body } = await get(path);
     assert.equal(status, 404, path);
-    assert.equal(body, 'not found\n', path);
+    assert.match(body, /^not found; .*\/healthz.*\/runbook\n$/, path);
   }
 });
 

@@ -135,7 +135,7 @@ function formatReports(
  * findings are omitted. If no finding explains why a member is not ready, its failed and unknown
  * checks are printed instead.
  */
-function formatShort(name: string, { ready, findings, checks }: Report): string {
+function formatShort(name: string, { ready, findings, checks, scan }: Report): string {
   const problems = findings
     .filter(({ severity }) => severity !== 'info')
     .map(({ code, severity, summary }) => `${severity}: ${code}: ${summary}`);
@@ -144,7 +144,11 @@ function formatShort(name: string, { ready, findings, checks }: Report): string 
     ({ status }) => isUnexplained && (status === 'fail' || status === 'unknown'),
   );
   const failing = open.map(({ name, status, reason }) => `${status}: ${name}: ${reason}`);
-  return [...problems, ...failing].map((line) => `${name}: ${line}\n`).join('');
+  // The notes say why a listing shows too little, for example because it belongs to another system.
+  const notes = isUnexplained
+    ? (scan.listing?.notes ?? []).map((note) => `unknown: listing: ${note}`)
+    : [];
+  return [...problems, ...notes, ...failing].map((line) => `${name}: ${line}\n`).join('');
 }
 
 /**

@@ -206,3 +206,11 @@ test('-o conflicts with --json, and a flag overrides the environment', async () 
   const replaced = await scan([proc, '-o', 'json'], false, { QUORUM_PROBE_OUTPUT: 'short' });
   assert.equal(parseReport(replaced.out).role, 'learner');
 });
+
+test('the short output starts with the profile that fits a listing of another system', async () => {
+  const { out } = await scan([
+    '--input=test/fixtures/cases/other-system-read-as-zookeeper/input.txt',
+    '--output=short',
+  ]);
+  assert.match(out, /^.*--profile etcd/);
+});
