@@ -40,6 +40,13 @@ rules:
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [list]
+  # In Istio's ambient mode, only the policies show whether a replaced member can reconnect.
+  - apiGroups: [security.istio.io]
+    resources: [authorizationpolicies]
+    verbs: [list]
+  - apiGroups: [networking.k8s.io]
+    resources: [networkpolicies]
+    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -204,6 +204,11 @@ const advice = z
         .describe(
           'A sentence about the usual reason why a readiness check of a working server fails.',
         ),
+      ambientElections: sentence
+        .optional()
+        .describe(
+          "Sentences that say how to avoid slow elections in Istio's ambient mode. Set this only if a follower gives up after a proxy has accepted and closed its connection to a new leader.",
+        ),
       rolloutWithoutStatus: sentence
         .optional()
         .describe(

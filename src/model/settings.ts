@@ -39,6 +39,8 @@ export type Ensemble =
        * Whether the leader serves clients, if the server configuration in `--members-file` says so.
        */
       readonly leaderServes?: boolean;
+      /** Whether the members use TLS between them, if the server configuration in `--members-file` says so. */
+      readonly hasQuorumTls?: boolean;
       /**
        * The limit of connections per client address, if the server configuration in
        * `--members-file` sets one. Zero means no limit.
@@ -119,6 +121,8 @@ export interface EvaluationSettings {
   readonly identity: PodIdentity;
   /** True if the sockets may be those of a host with several members, because `--pod-ip` is absent or a loopback address. */
   readonly mayShareHost?: boolean;
+  /** True if the pod's manifests enable TLS between the members. */
+  readonly hasQuorumTls?: boolean | undefined;
   readonly service: ServiceName;
   /**
    * Whether the leader serves clients. If null, the value comes from the server configuration in

@@ -363,3 +363,13 @@ function parseMemberAddress({ groups = {} }: RegExpExecArray) {
     ),
   };
 }
+
+/** Returns true if a setting enables TLS between the members, and no other setting contradicts it. */
+export function declaresQuorumTls(
+  profile: string,
+  settings: readonly ServerConfigSetting[],
+): boolean {
+  const rule = getDetectionRules(profile).quorumTls;
+  const stated = settings.filter(({ key }) => rule?.key.test(key));
+  return stated.length > 0 && stated.every(({ value }) => rule?.value.test(value));
+}

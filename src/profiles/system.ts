@@ -100,6 +100,8 @@ export interface DetectionRules {
   };
   /** The setting with which the leader serves no clients, such as ZooKeeper's `leaderServes=no`. */
   readonly dedicatedLeader?: { readonly key: RegExp; readonly value: RegExp };
+  /** The setting that enables TLS between the members. */
+  readonly quorumTls?: { readonly key: RegExp; readonly value: RegExp };
   /**
    * Matches the setting that lets one of two voters continue alone if an external tiebreaker agrees,
    * such as ZooKeeper's `oraclePath`.

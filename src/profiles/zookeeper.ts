@@ -1,5 +1,5 @@
 import { OBSERVER_RELAY_PORT_ROLE, type Profile } from '../model/profile.ts';
-import { ZOOKEEPER_LOG_RULES } from './logs/zookeeper.ts';
+import { QUORUM_TLS_REMEDY, ZOOKEEPER_LOG_RULES } from './logs/zookeeper.ts';
 import { type DetectionRules, definePort, HOST_PATTERN } from './system.ts';
 
 /**
@@ -41,6 +41,7 @@ export const zookeeper: Profile = {
     discardData: 'move version-2 in its dataDir and dataLogDir to a backup folder, and keep myid',
     readinessCheck:
       'If the check sends ruok, add ruok to 4lw.commands.whitelist, which allows only srvr by default.',
+    ambientElections: QUORUM_TLS_REMEDY,
     withoutQuorum: 'ZooKeeper serves no clients until a majority is back.',
   },
   ownWord: 'srvr',
@@ -94,6 +95,8 @@ export const zookeeperDetectionRules: DetectionRules = {
   count: /^servers$/,
   noVote: [{ key: /^peertype$/, value: /^observer$/i }],
   dedicatedLeader: { key: /(?:^|\.)leader\.?serves$/, value: /^no$/ },
+  // Bitnami's image derives sslQuorum from ZOO_TLS_QUORUM_ENABLE.
+  quorumTls: { key: /(?:^|\.)ssl\.?quorum$|^zoo\.tls\.quorum\.enable$/, value: /^(?:true|yes)\b/i },
   tiebreaker: /(?:^|\.)oracle\.?path$/,
   weights: { id: /^server\.(\d+)$/, group: /^group\.\d+$/, weight: /^weight\.(\d+)$/ },
 };

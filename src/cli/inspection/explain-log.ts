@@ -1,7 +1,7 @@
 import { describeFileError, UsageError } from '../../config/usage-error.ts';
 import type { Profile } from '../../model/profile.ts';
 import { DEFAULT_PROFILE } from '../../profiles/index.ts';
-import { ZTUNNEL_SIGNATURES } from '../../profiles/logs/common.ts';
+import { ZTUNNEL_SIGNATURES } from '../../profiles/logs/ztunnel.ts';
 import { openInput } from '../../util/regular-file.ts';
 import { joinWithAnd, sanitizeLine } from '../../util/terminal.ts';
 import { describeLogLevel } from '../logs/detect-system.ts';

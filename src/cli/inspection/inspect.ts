@@ -1,5 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { isPeerPort } from '../../model/profile.ts';
 import { createKubectl } from '../kubernetes/kubectl.ts';
+import { isAmbientPod } from '../kubernetes/mesh-redirection.ts';
 import {
   analyzeEnsemble,
   type EnsembleAnalysis,
@@ -79,19 +81,36 @@ async function collectAndAnalyze(
     ...analyzeCollectedData(collection, overrides),
   };
   const { diagnosis } = inspection;
-  if (!request.explain || diagnosis.health === 'healthy') return inspection;
-  dependencies.onProgress('reading logs and events');
+  const explainsFailure = request.explain && diagnosis.health !== 'healthy';
+  // In ambient mode, a policy can break new connections without any sign in the pods.
+  const isAmbient =
+    diagnosis.mesh === 'istio-ambient' || located.pods.some((pod) => isAmbientPod(pod));
+  if (!explainsFailure && !isAmbient) return inspection;
+  dependencies.onProgress(explainsFailure ? 'reading logs and events' : 'reading the policies');
   const profile = resolveProfile(collection.profile, overrides);
   const gaps: string[] = [];
   const reportGap = (message: string) => gaps.push(message);
   const [withLogs, sidecarPolicy, meshResources, changes] = await Promise.all([
-    addLogsAndEvents(dependencies.kubectl, kubelets, inspection, profile),
-    collection.pods.some(({ facts }) => facts.phase === 'Absent') &&
+    explainsFailure
+      ? addLogsAndEvents(dependencies.kubectl, kubelets, inspection, profile)
+      : collection,
+    explainsFailure &&
+      collection.pods.some(({ facts }) => facts.phase === 'Absent') &&
       fetchSidecarPolicy(dependencies.kubectl, located),
     collectOrReportGap(reportGap, 'the mesh resources', null, () =>
-      fetchMeshResources(dependencies.kubectl, located, diagnosis.mesh, reportGap),
+      fetchMeshResources(
+        dependencies.kubectl,
+        located,
+        {
+          observed: diagnosis.mesh,
+          peerPorts: listPeerPortsInUse(inspection.parsed),
+          explainsFailure,
+        },
+        reportGap,
+      ),
     ),
-    request.findsChanges &&
+    explainsFailure &&
+      request.findsChanges &&
       collectOrReportGap(reportGap, 'the changes', deriveChangeHistory(collection), () =>
         fetchChangeHistory(
           dependencies.kubectl,
@@ -109,6 +128,15 @@ async function collectAndAnalyze(
     gaps: [...withLogs.gaps, ...gaps],
   };
   return { ...inspection, collection: explained, ...analyzeCollectedData(explained, overrides) };
+}
+
+/** A profile can list alternative and optional ports, which a policy need not allow if no member uses them. */
+function listPeerPortsInUse({ members, settings }: ParsedEnsembleData): number[] {
+  const listeners = members.flatMap(({ reads }) => reads.flatMap(({ table }) => table.listeners));
+  return settings.profile.ports.filter(isPeerPort).flatMap(({ ports, listens }) => {
+    const open = ports.filter((port) => listeners.some(({ local }) => local.port === port));
+    return open.length > 0 || listens === 'optional' ? open : ports.slice(0, 1);
+  });
 }
 
 export function analyzeCollectedData(

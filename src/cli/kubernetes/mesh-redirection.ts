@@ -2,6 +2,7 @@
 import { bypassesProxyOutbound } from '../../collectors/envoy/outbound-redirection.ts';
 import type { PodObject } from './objects.ts';
 
+export const AMBIENT_REDIRECTION_ANNOTATION = 'ambient.istio.io/redirection';
 export const DATAPLANE_MODE_LABEL = 'istio.io/dataplane-mode';
 
 /**
@@ -13,7 +14,7 @@ export function isAmbientPod(
   { metadata: { labels, annotations }, spec }: PodObject,
   namespaceLabels?: PodObject['metadata']['labels'],
 ): boolean {
-  const redirection = annotations?.['ambient.istio.io/redirection'];
+  const redirection = annotations?.[AMBIENT_REDIRECTION_ANNOTATION];
   if (redirection === 'enabled') return true;
   if (redirection === 'disabled' || annotations?.['sidecar.istio.io/status'] || spec.hostNetwork)
     return false;

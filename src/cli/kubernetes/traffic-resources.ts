@@ -2,6 +2,16 @@
 import * as z from 'zod';
 import { labelSelectorSchema, matchesLabelSelector } from './label-selector.ts';
 import type { PodObject } from './objects.ts';
+import {
+  type Match,
+  matchAddress,
+  matchAll,
+  matchAny,
+  matchIfListed,
+  negate,
+  type PodConnection,
+  type PolicyVerdict,
+} from './policy-match.ts';
 
 /** The default of `meshConfig.rootNamespace`, whose resources apply to the whole mesh. */
 export const ISTIO_ROOT_NAMESPACE = 'istio-system';
@@ -12,7 +22,15 @@ const policyPort = z.object({
   port: z.union([z.number(), z.string()]).nullish(),
   endPort: z.number().nullish(),
 });
-const rules = z.array(z.object({ ports: z.array(policyPort).nullish() })).nullish();
+const policyPeer = z.object({
+  podSelector: labelSelectorSchema,
+  namespaceSelector: labelSelectorSchema,
+  ipBlock: z.object({ cidr: z.string(), except: z.array(z.string()).nullish() }).nullish(),
+});
+const peers = z.array(policyPeer).nullish();
+const rules = z
+  .array(z.object({ ports: z.array(policyPort).nullish(), from: peers, to: peers }))
+  .nullish();
 
 const trafficResource = z.object({
   kind: z.string(),
@@ -59,23 +77,55 @@ export function mayApplyToPod(
   );
 }
 
-/** Returns the NetworkPolicies that isolate a pod in a direction in which none of them allows a TCP port. */
-export function findPoliciesBlockingPort(
+type NamespaceLabels = PodObject['metadata']['labels'];
+
+/** Returns the verdicts for ingress and for egress. `namespaceLabels` is undefined if they were not read. */
+export function evaluateNetworkPolicies(
   resources: readonly TrafficResource[],
-  pod: PodObject,
-  wanted: number,
-): TrafficResource[] {
+  { from, to, port: wanted }: PodConnection,
+  namespaceLabels: NamespaceLabels,
+): PolicyVerdict[] {
   const coversPort = ({ protocol, port, endPort }: z.infer<typeof policyPort>): boolean =>
     (protocol ?? 'TCP') === 'TCP' &&
     (typeof port === 'number' ? port <= wanted && wanted <= (endPort ?? port) : !port);
-  return (['Ingress', 'Egress'] as const).flatMap((direction) => {
+  return (['Ingress', 'Egress'] as const).map((direction) => {
+    const [pod, other] = direction === 'Ingress' ? [to, from] : [from, to];
     // The API server always fills in policyTypes.
-    const isolating = resources.filter(
+    const policies = resources.filter(
       (one) => one.spec.policyTypes?.includes(direction) && mayApplyToPod(one, pod),
     );
-    const isAllowed = isolating
+    const matches = policies
       .flatMap(({ spec }) => (direction === 'Ingress' ? spec.ingress : spec.egress) ?? [])
-      .some(({ ports }) => !ports?.length || ports.some(coversPort));
-    return isAllowed ? [] : isolating;
+      .map((rule) =>
+        matchAll([
+          matchIfListed(rule.ports, coversPort),
+          matchIfListed(rule.from ?? rule.to, (peer) => matchPeer(peer, other, namespaceLabels)),
+        ]),
+      );
+    return { isAllowed: policies.length === 0 || matchAny(matches), policies };
+  });
+}
+
+const NAMESPACE_NAME_LABEL = 'kubernetes.io/metadata.name';
+
+function matchPeer(
+  { podSelector, namespaceSelector, ipBlock }: z.infer<typeof policyPeer>,
+  pod: PodObject,
+  namespaceLabels: NamespaceLabels,
+): Match {
+  if (ipBlock) {
+    const exceptions = (ipBlock.except ?? []).map((block) => negate(matchAddress(pod, block)));
+    // A match proves nothing, because network plugins differ in whether they apply an ipBlock to pods.
+    return matchAll([matchAddress(pod, ipBlock.cidr), ...exceptions, null]);
+  }
+  if (!matchesLabelSelector(podSelector, pod.metadata.labels ?? {})) return false;
+  const keys = [
+    ...Object.keys(namespaceSelector?.matchLabels ?? {}),
+    ...(namespaceSelector?.matchExpressions ?? []).map(({ key }) => key),
+  ];
+  if (!namespaceLabels && keys.some((key) => key !== NAMESPACE_NAME_LABEL)) return null;
+  return matchesLabelSelector(namespaceSelector, {
+    ...namespaceLabels,
+    [NAMESPACE_NAME_LABEL]: pod.metadata.namespace,
   });
 }

@@ -7,6 +7,7 @@ import {
   findLevel,
   isDebugLevel,
   isHealthCheckNoise,
+  isTestConnectionError,
   MAX_SEARCHED_CHARS,
   removeQuotePrefix,
 } from './line-kinds.ts';
@@ -296,14 +297,15 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
     push(line, original = '') {
       const unquoted = removeQuotePrefix(line);
       const text = STACK_FRAME.test(unquoted) ? '' : unquoted;
-      const event = scanner.push(text, original);
+      const isFromTest = isTestConnectionError(current?.text ?? '', text) && EXCEPTION.test(text);
+      const event = isFromTest ? null : scanner.push(text, original);
       if (event !== null) trackEvent(event, scanned);
       scanned = scanner.getResult();
       if (text === '') return;
       lineNumber += 1;
       const start = { lineNumber, text: copyLineStart(text) };
       const level = findLevel(text);
-      const isNoise = isHealthCheckNoise(text);
+      const isNoise = isFromTest || isHealthCheckNoise(text);
       if (!isNoise && !isDebugLevel(level)) tail.push(start);
       if (EXCEPTION.test(text) && !text.startsWith('Exception in thread')) {
         trackException(start, isNoise);

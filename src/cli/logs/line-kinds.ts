@@ -1,13 +1,13 @@
-import { HEALTH_CHECK_NOISE } from '../../profiles/logs/common.ts';
+import { HEALTH_CHECK_NOISE, TEST_CONNECTION_ERROR } from '../../profiles/logs/common.ts';
 import { maskUrlPasswords } from '../../util/url-passwords.ts';
 import { copyText } from './copy-text.ts';
 
 /** The level and the name of an exception are near the start of a line. */
 export const MAX_SEARCHED_CHARS = 1_000;
 
-/** The first level in a line. The alternatives cover words, brackets, JSON, logfmt and single letters. */
+/** The first level in a line. The alternatives cover words, brackets, JSON, logfmt, single letters and Istio's columns. */
 const LEVEL =
-  /\b(TRACE|DEBUG|INFO|NOTICE|WARN|WARNING|ERROR|SEVERE|FATAL|CRITICAL|PANIC)\b|(?:^|\[|<|level=|"level":")([Tt]race|[Dd]ebug|[Ii]nfo|Information|Note|notice|[Ww]arn|[Ww]arning|[Ee]rror|[Ff]atal|critical|panic|DBG|INF|WRN|ERR|FTL)[\]>:" ]|\d (?:([DINWEC]) \||([*#])) |:\d\d\.\d{3} (\.) /;
+  /\b(TRACE|DEBUG|INFO|NOTICE|WARN|WARNING|ERROR|SEVERE|FATAL|CRITICAL|PANIC)\b|(?:^|\[|<|level=|"level":")([Tt]race|[Dd]ebug|[Ii]nfo|Information|Note|notice|[Ww]arn|[Ww]arning|[Ee]rror|[Ff]atal|critical|panic|DBG|INF|WRN|ERR|FTL)[\]>:" ]|\d (?:([DINWEC]) \||([*#])) |:\d\d\.\d{3} (\.) |(?:^|\dZ)\s{0,8}(trace|debug|info|warn|error)\t/;
 const DEBUG_LEVEL = /^(?:d|dbg|debug|trace|\.)$/i;
 const ROUTINE_LEVEL = /^(?:[in*]|inf|info|information|note|notice)$/i;
 
@@ -34,6 +34,13 @@ export function isRoutineLevel(level: string | undefined): boolean {
 /** Returns whether a server logs this line because a health check connected to it. */
 export function isHealthCheckNoise(line: string): boolean {
   return HEALTH_CHECK_NOISE.test(line.slice(0, MAX_SEARCHED_CHARS));
+}
+
+/** Returns whether an exception and the message before it show only the end of a test connection. */
+export function isTestConnectionError(message: string, exception: string): boolean {
+  return (
+    TEST_CONNECTION_ERROR.message.test(message) && TEST_CONNECTION_ERROR.exception.test(exception)
+  );
 }
 
 /** Removes the `> ` with which an e-mail or a bug report quotes a line. */

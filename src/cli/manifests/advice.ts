@@ -19,7 +19,7 @@ import { adviseOnResources } from './fit.ts';
 import { listHeldContainers } from './hold.ts';
 import { adviseOnLogin, hasLogin, needsStatusForVoters } from './login.ts';
 import { listAppContainers, type StatefulSet } from './manifest.ts';
-import { suggestConnectRetryEnvoyFilter } from './mesh.ts';
+import { suggestConnectRetryEnvoyFilter, warnAboutAmbientElections } from './mesh.ts';
 import { type Advice, createNote } from './messages.ts';
 import { listServerObstacles } from './server-obstacles.ts';
 import { adviseOnHeadlessService } from './services.ts';
@@ -66,6 +66,7 @@ export function listInjectionWarnings(
     adviseOnResources(set, plan),
     ...adviseOnServerContainer(set, plan),
     suggestConnectRetryEnvoyFilter(set, plan, objects),
+    warnAboutAmbientElections(set, plan, manifests),
     ...listSidecarPrerequisiteWarnings(plan),
   ];
 }

@@ -1,11 +1,12 @@
 import { UsageError } from '../../config/usage-error.ts';
 import { portOverrideOptionType } from '../../config/values.ts';
 import { quoteShellArgument } from '../../model/shell.ts';
+import { declaresQuorumTls } from '../../profiles/from-settings.ts';
 import { overridePorts, PROFILES } from '../../profiles/index.ts';
 import { buildConnectRetryEnvoyFilter } from '../../report/findings/mesh-remedies.ts';
 import { DATAPLANE_MODE_LABEL } from '../kubernetes/mesh-redirection.ts';
 import { parseEnvoyFilters, parseNamespaces } from '../kubernetes/objects.ts';
-import type { Manifests } from './declared-config.ts';
+import { listServerSettings, type Manifests } from './declared-config.ts';
 import { formatObjectName, isSameNamespace, type StatefulSet } from './manifest.ts';
 import { type Advice, createNote } from './messages.ts';
 import {
@@ -157,4 +158,16 @@ export function suggestConnectRetryEnvoyFilter(
     text: 'the pods are in a service mesh, where a leader election takes 20 to 60 s instead of 1 s. With Istio 1.26 or later, an EnvoyFilter removes the delay. Applying the filter causes one short election. To apply it, run',
     command: `echo ${quoteShellArgument(JSON.stringify(filter))} | kubectl apply -f -`,
   };
+}
+
+/** Ambient mode has the same slow elections, but only the server's own settings can remove them. */
+export function warnAboutAmbientElections(
+  set: StatefulSet,
+  { profile }: SidecarPlan,
+  manifests: Manifests,
+): Advice {
+  const remedy = PROFILES.get(profile)?.advice.ambientElections;
+  if (remedy === undefined || readMeshMode(set, manifests.objects) !== 'ambient') return null;
+  if (declaresQuorumTls(profile, listServerSettings(set, profile, manifests))) return null;
+  return `the pods are in Istio's ambient mode, where a leader election can stop writes for 20 s or more (slow-elections). ${remedy.replace(/\.$/, '')}`;
 }

@@ -74,7 +74,11 @@ export function collectRolloutEvidence(
     clientData,
     testsElectionPorts: false,
     mesh: hasMesh(inspection)
-      ? { needsTest: getTestedPort(parsed.settings.profile) !== null, ownConfiguration: null }
+      ? {
+          needsTest: getTestedPort(parsed.settings.profile) !== null,
+          ownConfiguration: null,
+          ...(diagnosis.mesh === 'istio-ambient' && { ambient: { awaitsFollowers: false } }),
+        }
       : null,
     isVoterListStated: memory.voterList !== null,
     // A ConfigMap may have changed since the pods started, so it does not displace a server's list.

@@ -14,6 +14,7 @@ import { selectPods } from './selection.ts';
 import { createStabilityTimer } from './stability.ts';
 import type { RolloutState } from './state.ts';
 import type { Eviction } from './step.ts';
+import { warnAboutUncheckedPolicies } from './warnings.ts';
 
 /**
  * Resolves if a restart of only this pod would evict it now, and throws a `RolloutStoppedError`
@@ -58,6 +59,7 @@ export async function checkIfPodMayStop(
     if (veto !== null) throw deny(veto);
     print(`${name} may stop: ${state.summary}`);
     if (warning !== null) print(warning);
+    for (const line of warnAboutUncheckedPolicies(state)) print(line);
     return;
   }
 }

@@ -35,6 +35,7 @@ const CHECKS: readonly RefusalCheck[] = [
   checkImagePull,
   checkUnknownPorts,
   checkPeerPorts,
+  checkAmbientPolicies,
   checkSkippedPods,
   checkBudget,
   checkJoinEvidence,
@@ -248,6 +249,20 @@ function checkPeerPorts(
   return cause === undefined || !next?.hasOtherPeerPorts || next.vote === 'none'
     ? null
     : { risk: 'peer-ports-changed', text: describeCause(cause) };
+}
+
+/** A member without a vote may still be replaced, because its new labels or identity may be the repair. */
+function checkAmbientPolicies(
+  { causes }: RolloutState,
+  _: RolloutPodSelection,
+  [next]: readonly RolloutPod[],
+): Refusal | null {
+  const cause = causes.find(
+    ({ code }) => code === 'policy-denies-peers' || code === 'policy-blocks-tunnel',
+  );
+  return cause === undefined || next === undefined || (next.vote === 'none' && !next.serving)
+    ? null
+    : { risk: 'quorum-at-risk', text: describeCause(cause) };
 }
 
 function checkSkippedPods(

@@ -27,14 +27,29 @@ export function listPlanWarnings(
       ? []
       : [`Warning: rollout has not been tested with ${state.untestedSystem} while clients write.`]),
     ...(state.budgets?.length === 0 ? [NO_BUDGET_WARNING] : []),
+    ...warnAboutUncheckedPolicies(state),
     ...pending.flatMap((pod) => warnAboutSlowElection(state, pod) ?? []),
   ];
 }
 
+export function warnAboutUncheckedPolicies({ causes }: RolloutState): string[] {
+  return causes
+    .filter(({ code }) => code === 'policies-not-checked')
+    .map(({ headline, remedy }) => `Warning: ${headline}. ${remedy}`);
+}
+
 /** Returns a warning if the pod is the leader and the mesh would delay the next election. */
-export function warnAboutSlowElection({ causes }: RolloutState, pod: RolloutPod): string | null {
-  if (!pod.isLeader || !causes.some(({ code }) => code === 'slow-elections')) return null;
-  return `Warning: evicting the leader ${pod.name} can stop writes for 20 to 60 s, because the mesh proxies do not retry connections to a new leader (slow-elections). Run quorum-probe explain slow-elections for the remedy.`;
+export function warnAboutSlowElection(
+  { causes, facts }: RolloutState,
+  pod: RolloutPod,
+): string | null {
+  const cause = causes.find(({ code }) => code === 'slow-elections');
+  if (!pod.isLeader || cause === undefined) return null;
+  // The remedy for a sidecar proxy contains a whole manifest, which is too long for a warning.
+  const remedy = facts.mesh?.ambient
+    ? cause.remedy
+    : 'Run quorum-probe explain slow-elections for the remedy.';
+  return `Warning: evicting the leader ${pod.name} can stop writes for 20 to 60 s, because the mesh proxies do not retry connections to a new leader (slow-elections). ${remedy}`;
 }
 
 /** An admission policy fails open, so only a new pod itself shows whether it has got the sidecar. */

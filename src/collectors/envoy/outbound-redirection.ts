@@ -29,7 +29,7 @@ export function bypassesProxyOutbound(
 }
 
 /** Returns null if `range` is not in CIDR notation, as is the case for `*`. */
-function isInRange(address: Address, range: string): boolean | null {
+export function isInRange(address: Address, range: string): boolean | null {
   if (!ipaddr.isValidCIDR(range)) return null;
   const [network, prefixBits] = ipaddr.parseCIDR(range);
   const parsed = ipaddr.parse(address);

@@ -70,6 +70,7 @@ export function parseMembersFile(
     }
     const verifier = parseVerifier(properties, servers);
     const leaderServes = getProperty(properties, 'leaderServes');
+    const sslQuorum = getProperty(properties, 'sslQuorum');
     const heartbeat = parseHeartbeat(properties);
     const clientLimit = getProperty(properties, 'maxClientCnxns') ?? '';
     return {
@@ -80,6 +81,7 @@ export function parseMembersFile(
         ...(verifier === null ? {} : { verifier }),
         // ZooKeeper treats every value of `leaderServes` other than "no" as yes (`Leader.java`).
         ...(leaderServes === null ? {} : { leaderServes: leaderServes !== 'no' }),
+        ...(sslQuorum === null ? {} : { hasQuorumTls: /^true$/i.test(sslQuorum.trim()) }),
         ...(heartbeat === null ? {} : { heartbeat }),
         ...(/^\d{1,10}$/.test(clientLimit) ? { maxClientConnections: Number(clientLimit) } : {}),
       },

@@ -4,8 +4,8 @@ import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
   JVM_RESOURCE_SIGNATURES,
-  ZTUNNEL_SIGNATURES,
 } from './common.ts';
+import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
 const STARTED = /Configuration location:/.source;
 

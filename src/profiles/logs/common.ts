@@ -1,6 +1,6 @@
 import type { LogSignature } from '../../model/log-schema.ts';
-import { AMBIENT_TUNNEL_ADVICE, AMBIENT_TUNNEL_PORT } from '../../model/mesh-advice.ts';
 import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
+import { TUNNEL_TO_SIDECAR } from './ztunnel.ts';
 
 /** The flags of a signature that shows an outage without its reason. It also needs `until`. */
 export const OUTAGE = { symptom: true, persistent: true } as const;
@@ -13,30 +13,6 @@ export const DISK_FULL: LogSignature = {
   remedy:
     'Find the full volume with df and df -i. If it is the data volume, expand the PersistentVolumeClaim (spec.resources.requests.storage), restart the pod, and check the retention settings for old snapshots and logs.',
 };
-
-/** The errors of ztunnel, the node proxy of Istio's ambient mode, whose log users pass to `--log` too. */
-export const ZTUNNEL_SIGNATURES: readonly LogSignature[] = [
-  {
-    code: 'tunnel-unreachable',
-    pattern: /blocking HBONE port|dst\.hbone_addr\W.{0,1000}(?:timed out|deadline has elapsed)/
-      .source,
-    title: `ztunnel cannot reach a pod on port ${AMBIENT_TUNNEL_PORT}`,
-    cause:
-      'The pod is gone, or a NetworkPolicy, a firewall or a network partition drops the packets.',
-    remedy: `${AMBIENT_TUNNEL_ADVICE} Check that the quoted destination is a running member, and allow that port in both directions.`,
-    suspected: true,
-  },
-  {
-    code: 'tunnel-policy-rejection',
-    pattern: /connection closed due to policy rejection/.source,
-    title: 'ztunnel rejects connections because of a policy',
-    cause:
-      'An AuthorizationPolicy does not allow the connection, or mutual TLS is STRICT and the source is outside the mesh.',
-    remedy:
-      "If the quoted source is a member, add it to the mesh, and allow its identity on the server's own peer ports.",
-    suspected: true,
-  },
-];
 
 /** The JVM reports a refused thread as an OutOfMemoryError (`JVM_StartThread` in jvm.cpp). */
 const NATIVE_THREAD_ERROR = /[Uu]nable to create (?:new )?native thread/.source;
@@ -150,9 +126,20 @@ export const HEALTH_CHECK_NOISE = new RegExp(
     // Redis and RabbitMQ.
     /Error accepting a client connection: .{0,80}(?:unexpected eof|Connection reset|\(null\)|Success)/,
     /\{handshake_timeout, ?handshake\}|connection_closed_with_no_data_received/,
+    // ztunnel's access log for the requests to a quorum-probe sidecar.
+    TUNNEL_TO_SIDECAR,
     // The access log of an HTTP server.
     /kube-probe\/|ELB-HealthChecker\/|GET \/(?:healthz?|readyz?|livez|ping) HTTP\/[\d.]{1,3}" 200/,
   ]
     .map(({ source }) => source)
     .join('|'),
 );
+
+/**
+ * A ZooKeeper leader logs this message and exception if the other side closes a connection to the quorum
+ * port, as a sidecar does after its test. The same message with another exception is a real error.
+ */
+export const TEST_CONNECTION_ERROR = {
+  message: /Unexpected exception (?:in LearnerHandler|causing shutdown while sock still open)/,
+  exception: /EOFException|Connection reset|Remote host terminated the handshake/,
+};

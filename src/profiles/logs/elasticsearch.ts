@@ -5,8 +5,8 @@ import {
   DATA_DIR_NOT_WRITABLE,
   JVM_RESOURCE_SIGNATURES,
   OUTAGE,
-  ZTUNNEL_SIGNATURES,
 } from './common.ts';
+import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
 /** The words with which ClusterFormationFailureHelper says that no node is missing. */
 const QUORUM_DISCOVERED = /which is a quorum|have discovered possible quorum/.source;

@@ -1,12 +1,7 @@
 import type { LogRules } from '../../model/log-schema.ts';
 import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
-import {
-  DATA_DIR_NOT_WRITABLE,
-  DISK_FULL,
-  OUTAGE,
-  TOO_MANY_OPEN_FILES,
-  ZTUNNEL_SIGNATURES,
-} from './common.ts';
+import { DATA_DIR_NOT_WRITABLE, DISK_FULL, OUTAGE, TOO_MANY_OPEN_FILES } from './common.ts';
+import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
 const REPLACE_MEMBER = `First check that the other members have a quorum: etcdctl endpoint health must succeed on them. Only then move this member's data directory to a backup folder, register it again with etcdctl member remove and member add, and start it with --initial-cluster-state=existing. ${VOLUME_REPAIR_HINT}`;
 

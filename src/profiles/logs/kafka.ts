@@ -5,8 +5,8 @@ import {
   DATA_DIR_NOT_WRITABLE,
   JVM_RESOURCE_SIGNATURES,
   OUTAGE,
-  ZTUNNEL_SIGNATURES,
 } from './common.ts';
+import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
 /**
  * The lines that show a working quorum. "Kafka Server started" is not one of them, because a

@@ -1,11 +1,7 @@
 import type { LogRules } from '../../model/log-schema.ts';
 import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
-import {
-  createJvmOptionSignature,
-  JVM_RESOURCE_SIGNATURES,
-  OUTAGE,
-  ZTUNNEL_SIGNATURES,
-} from './common.ts';
+import { createJvmOptionSignature, JVM_RESOURCE_SIGNATURES, OUTAGE } from './common.ts';
+import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
 /** StandardFlowService logs these lines after the node has taken the cluster's flow. */
 const JOINED = /Setting Flow Controller's Node ID|Node reconnected\./.source;

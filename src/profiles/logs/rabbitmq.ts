@@ -1,6 +1,7 @@
 import type { LogRules } from '../../model/log-schema.ts';
 import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
-import { DISK_FULL, OUTAGE, ZTUNNEL_SIGNATURES } from './common.ts';
+import { DISK_FULL, OUTAGE } from './common.ts';
+import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
 /** rabbit_node_monitor logs this line before it pauses the node. */
 const IN_MINORITY = /Cluster minority\/secondary status detected/.source;

@@ -1,6 +1,7 @@
 import type { LogRules } from '../../model/log-schema.ts';
 import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
-import { DATA_DIR_NOT_WRITABLE, DISK_FULL, OUTAGE, ZTUNNEL_SIGNATURES } from './common.ts';
+import { DATA_DIR_NOT_WRITABLE, DISK_FULL, OUTAGE } from './common.ts';
+import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
 const CHECK_FAILOVER =
   'First check that the other members have a quorum and that one of them is now the master of this data (CLUSTER NODES or SENTINEL MASTER).';

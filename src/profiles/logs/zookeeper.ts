@@ -6,8 +6,8 @@ import {
   DATA_DIR_NOT_WRITABLE,
   JVM_RESOURCE_SIGNATURES,
   OUTAGE,
-  ZTUNNEL_SIGNATURES,
 } from './common.ts';
+import { TUNNEL_REFUSED, ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
 const RESYNC_STEPS =
   'First check that the other members have a quorum: srvr on one of them must show "Mode: leader". Only then move version-2 in this member\'s dataDir and dataLogDir to a backup folder, keep myid, and restart the pod. It copies the data from the leader. A single server needs a backup instead.';
@@ -16,6 +16,10 @@ const RESYNC = `${RESYNC_STEPS} ${VOLUME_REPAIR_HINT}`;
 
 const CHECK_NAMES =
   'Check the Service name, the namespace and the cluster domain (usually cluster.local) in the server.N lines. The headless Service needs publishNotReadyAddresses: true.';
+
+/** The TLS handshake is inside the follower's retry loop (`Learner.connectToLeader`). */
+export const QUORUM_TLS_REMEDY =
+  "Enable ZooKeeper's quorum TLS (sslQuorum=true), with which a follower retries the connection. A running ensemble must migrate in several rollouts, so follow deploy/RECIPES.md#in-istios-ambient-mode.";
 
 const REACHED_LEADER = /n\.state:LEADING|LEADING \(n\.state\)|LEADER ELECTION TOOK/.source;
 
@@ -50,6 +54,18 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
   signatures: [
     createJvmOptionSignature(STARTED),
     ...JVM_RESOURCE_SIGNATURES,
+    {
+      code: 'tunnel-election-race',
+      pattern: TUNNEL_REFUSED,
+      context: /dst\.hbone_addr\W/.source,
+      unless: /dst\.hbone_addr\W{1,4}[\w.:[\]-]{1,260}:(?!2888\b)\d{1,5}["\s]/.source,
+      title: 'a follower connected through ztunnel before the leader listened',
+      cause:
+        'The follower gives up, which slows the election by 20 s or more. A stopped leader causes the same error.',
+      remedy: QUORUM_TLS_REMEDY,
+      suspected: true,
+      symptom: true,
+    },
     ...ZTUNNEL_SIGNATURES,
     {
       ...DATA_DIR_NOT_WRITABLE,
@@ -328,7 +344,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       pattern: /Timeout while waiting for epoch from quorum/.source,
       title: 'too few followers reach the elected leader',
       cause:
-        'The election succeeded, but a majority did not connect to the quorum port of the leader within initLimit. Something blocks that port, or the followers have stopped or are paused.',
+        "The election succeeded, but a majority did not connect to the quorum port of the leader within initLimit. Something blocks that port, or the followers have stopped or are paused. Behind Istio's proxies or ztunnel, a follower also gives up if it loses the race and connects before the leader listens (slow-elections).",
       remedy: `Check that the members can connect to each other on the quorum port (2888). The log of a follower (kubectl logs) shows a timeout for a NetworkPolicy or a firewall, and a closed connection for a service mesh. ${MESH_HINT_BY_KIND.AuthorizationPolicy}`,
       onlyWhileOut: true,
       symptom: true,

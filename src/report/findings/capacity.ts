@@ -108,12 +108,27 @@ function isSendingOnOldSocket(history: ConditionTracker, socket: Socket): boolea
   );
 }
 
+/** ztunnel can deliver several small messages at once, which a healthy server reads a moment later. */
+const MAX_TUNNEL_BURST_BYTES = 512;
+
+/** One scan cannot tell a burst from a hang, unless a second queue or a lost quorum shows the hang too. */
+function mayBeTunnelBurst({ sockets, history, quorumStatus }: Evaluation, bytes: number): boolean {
+  return (
+    isOneShotScan(history) &&
+    sockets.mesh.kind === 'istio-ambient' &&
+    quorumStatus.inQuorum.kind === 'in' &&
+    bytes <= MAX_TUNNEL_BURST_BYTES &&
+    sockets.listeners.every(({ acceptQueue }) => acceptQueue === 0)
+  );
+}
+
 function detectUnreadBytes(evaluation: Evaluation): FindingWithoutSeverity | null {
   const links = evaluation.sockets.links.filter((link) =>
     isQueueStuck(evaluation.history, getReceiveQueueKey(link)),
   );
   if (links.length === 0) return null;
   const bytes = links.reduce((sum, link) => sum + link.unreadBytes, 0);
+  if (links.length === 1 && mayBeTunnelBurst(evaluation, bytes)) return null;
   const peers = links.map(({ peer }) => formatPeer(evaluation, peer));
   return {
     code: 'unread-bytes',

@@ -1,6 +1,7 @@
 import type { EnsembleTopology } from '../../model/ensemble.ts';
 import { formatNameList, truncateList } from '../../model/lists.ts';
 import { createNameShortener } from '../../model/member-names.ts';
+import { MESH_HINT_BY_KIND } from '../../model/mesh-advice.ts';
 import type { Profile, TroubleshootingAdvice } from '../../model/profile.ts';
 import { actsAsLeader, leadsQuorum } from '../../quorum/ensemble/leaders.ts';
 import { isMemberReportingQuorum } from '../../quorum/ensemble/member-facts.ts';
@@ -13,7 +14,7 @@ import {
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { NetworkIsolationStatus } from '../../quorum/local/isolation.ts';
 import { detectDivergedData } from './divergence.ts';
-import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
+import type { CauseAndRemedy, FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 
 /**
  * The detectors for cluster-wide faults, such as a network partition or two leaders. They use the
@@ -43,6 +44,13 @@ export function detectEnsembleFindings(
   return found.filter((one) => one !== null);
 }
 
+const LEADERS_WITHOUT_FOLLOWERS: CauseAndRemedy = {
+  cause:
+    'The members elect one leader after another, because too few followers reach any of them. Each leader waits for its followers until a timeout expires.',
+  remedy: `Check that the members can open new connections to each other on every peer port. ${MESH_HINT_BY_KIND.AuthorizationPolicy} A NetworkPolicy or a firewall can have the same effect.`,
+  explainedBy: ['mesh-path-failed', 'leader-without-quorum', 'no-quorum'],
+};
+
 /**
  * Detects several members that act as the leader at the same time. Usually one is a former leader
  * that has not stepped down yet. If two leaders both have a majority, their voter lists differ and
@@ -59,7 +67,7 @@ function detectDuplicateLeader(
   const leading = findConcurrentLeaders(claiming, timeline);
   if (leading.length === 0) return null;
   const withMajority = leading.filter(({ report }) => leadsQuorum(report));
-  return {
+  const finding: FindingWithoutSeverity = {
     code: 'duplicate-leader',
     certainty: withMajority.length > 1 ? 'confirmed' : 'suspected',
     summary: `${withMajority.length > 1 ? 'Split brain: several' : 'Several'} members act as the leader at the same time: ${formatNameList(leading.map(({ name }) => name))}. Leaders with a majority: ${formatNameList(withMajority.map(({ name }) => name)) || 'none of them'}.`,
@@ -74,6 +82,7 @@ function detectDuplicateLeader(
         ? `Stop all client writes and back up the data of both sides before you restart anything, because one side will lose its recent writes. Then give all members the same voter list (${advice.memberList}). The runbook section QuorumTwoLeaders has the steps.`
         : `If a leader without a majority does not step down after its timeout, compare the members' voter lists (${advice.memberList}) and then restart that leader.`,
   };
+  return withMajority.length > 0 ? finding : { ...finding, ...LEADERS_WITHOUT_FOLLOWERS };
 }
 
 function detectMemberListMismatch(

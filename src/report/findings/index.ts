@@ -2,6 +2,7 @@ import { type FindingCode, REDUCED_SEVERITY_BY_FINDING_CODE } from '../../model/
 import type { Finding } from '../../model/report.ts';
 import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
+import { detectSlowAmbientElections } from './ambient-elections.ts';
 import { CAPACITY_DETECTORS } from './capacity.ts';
 import { listAwaitedPeerSymptoms } from './coordinator.ts';
 import { detectUncomparedData, listUncomparedDataSymptoms } from './divergence.ts';
@@ -47,6 +48,7 @@ const DETECTORS: readonly ProblemDetector[] = [
   detectFailedLeaderPath,
   detectFailedMeshPaths,
   detectUnverifiedMeshPath,
+  detectSlowAmbientElections,
   ...MESH_DETECTORS,
   ...ENSEMBLE_DETECTORS,
   detectUnreachablePeerSidecars,

@@ -88,6 +88,8 @@ const MIN_CLOSED_CONNECTIONS = 3;
  */
 function findInboundOnlyExclusion(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { table, sockets, settings } = evaluation;
+  // Ambient mode cannot exclude a port.
+  if (sockets.mesh.kind === 'istio-ambient') return null;
   if (sockets.mesh.inbound !== 'unknown' || !isDisconnectedFromAllPeers(evaluation)) return null;
   const ports = listPeerPorts(settings.profile);
   const closed = table.timeWaits.filter(

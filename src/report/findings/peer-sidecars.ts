@@ -61,7 +61,7 @@ export function detectUnreachablePeerSidecars(
 }
 
 export const UNREACHABLE_SIDECARS_IMPACT =
-  '--ask peers has no effect, so /stop-allowed can approve a stop while another member has failed.';
+  '--ask peers has no effect, so /stop-allowed cannot confirm that the other members work. It holds a stop while it waits for their reports, and a stop that it releases without them is not known to be safe.';
 
 export function explainUnreachableSidecars(mesh: MeshKind): CauseAndRemedy {
   if (mesh === 'istio-ambient') {

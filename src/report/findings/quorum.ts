@@ -12,6 +12,7 @@ import {
   formatSocketEvidence,
   formatSockets,
 } from '../format.ts';
+import { addElectionRace } from './ambient-elections.ts';
 import {
   type CauseAndRemedy,
   type FindingWithoutSeverity,
@@ -65,7 +66,7 @@ function detectNoQuorum(evaluation: Evaluation): FindingWithoutSeverity[] {
       ...formatPeerConnectionEvidence(evaluation),
       ...formatSockets(otherSockets),
     ],
-    ...explainMissingQuorum(evaluation),
+    ...addElectionRace(explainMissingQuorum(evaluation), evaluation),
   };
   const isJoinFailing =
     finding.explainedBy?.includes('cannot-join-leader') && hasOutageExceededGracePeriod(evaluation);
@@ -126,12 +127,13 @@ function describeLostLeader(evaluation: Evaluation, link: Link): FindingWithoutS
     remedy: `Check that ${leader} is running and reachable from this pod (network policy, node, proxy). If it has failed, the remaining members elect a new leader automatically.`,
     explainedBy: NETWORK_FAULT_FINDING_CODES,
   };
+  const explanation = isClosed ? addElectionRace(lostConnection, evaluation) : lostConnection;
   return {
     code: 'no-quorum',
     certainty: 'confirmed',
     summary: `This member follows ${leader}, but ${problem}.`,
     evidence: formatSockets(link.rows),
-    ...(isHung ? HUNG_SERVER_EXPLANATION : lostConnection),
+    ...(isHung ? HUNG_SERVER_EXPLANATION : explanation),
   };
 }
 
@@ -159,6 +161,8 @@ function detectLeaderWithoutQuorum(evaluation: Evaluation): FindingWithoutSeveri
     certainty: getCertaintyThatSocketIsAbsent(evaluation),
     summary: `This member is the leader but has no quorum. It has ${votes} of ${size ?? '?'} votes, including its own, and ${majority === null ? 'their weights and groups do not form a quorum' : `${majority} are needed`}.`,
     evidence: formatPeerConnectionEvidence(evaluation),
-    ...(history.isServerHung ? HUNG_SERVER_EXPLANATION : lostFollowers),
+    ...(history.isServerHung
+      ? HUNG_SERVER_EXPLANATION
+      : addElectionRace(lostFollowers, evaluation)),
   };
 }

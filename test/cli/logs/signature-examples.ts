@@ -17,6 +17,37 @@ export const SHARED_EXAMPLES: readonly Example[] = [
     'info access connection complete direction="inbound"',
     'error access connection complete error="connection closed due to policy rejection: allow policies exist, but none allowed"',
   ],
+  [
+    'tunnel-policy-changed',
+    'info access connection complete dst.hbone_addr=10.71.2.9:3888',
+    'error access connection complete dst.hbone_addr=10.71.2.9:3888 error="connection closed due to policy change"',
+  ],
+  [
+    'tunnel-peer-down',
+    'io error: Connection refused',
+    'error access connection complete dst.hbone_addr=10.71.2.9:3888 error="io error: Connection refused"',
+  ],
+  ['tunnel-ping-timeout', 'ping timeout', 'warn HBONE ping timeout/error'],
+  [
+    'tunnel-drained',
+    'info access connection complete dst.hbone_addr=10.71.2.9:3888',
+    'error access connection complete dst.hbone_addr=10.71.2.9:3888 error="connection closed due to connection drain"',
+  ],
+  [
+    'tunnel-port-closed',
+    'error="http status: 503"',
+    'error access connection complete dst.hbone_addr=10.71.2.9:3888 error="http status: 503"',
+  ],
+  [
+    'tunnel-election-race',
+    'info access connection complete dst.hbone_addr=10.71.2.9:3888',
+    'error access connection complete dst.hbone_addr=10.71.2.9:2888 error="http status: 503"',
+  ],
+  [
+    'tunnel-sidecar-port-denied',
+    'info access connection complete dst.hbone_addr=10.71.2.9:3888',
+    'error access connection complete dst.hbone_addr=10.71.2.9:4888 error="http status: 401 Unauthorized"',
+  ],
   ['disk-full', 'space left on device: 12 GiB', 'write failed: No space left on device'],
   [
     'thread-limit-reached',

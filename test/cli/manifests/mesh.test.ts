@@ -192,6 +192,23 @@ test('adds no annotation or advice for a sidecar proxy in ambient mode', () => {
   }
 });
 
+test('warns about slow elections in ambient mode unless the manifests enable quorum TLS', () => {
+  for (const [name, value, warns] of [
+    ['ZOO_CFG_EXTRA', 'sslQuorum=false', true],
+    ['ZOO_CFG_EXTRA', 'sslQuorum=true portUnification=true', false],
+    ['ZOO_CFG_EXTRA', 'portUnification=true sslQuorum=true', false],
+    ['ZOO_TLS_QUORUM_ENABLE', 'true', false],
+  ] as const) {
+    const set = parse(AMBIENT);
+    set.spec.template.spec.containers[0].env = [{ name, value }];
+    assert.equal(
+      runInject(stringify(set), PEERS).report.join().includes('sslQuorum=true'),
+      warns,
+      value,
+    );
+  }
+});
+
 test('a pod that opts out or has an injected proxy is not in ambient mode', () => {
   for (const text of [
     addAmbientNamespace(addPodMetadata('labels', MODE, 'none')),

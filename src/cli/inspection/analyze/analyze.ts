@@ -110,6 +110,7 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
     namespace,
     isParallel,
     strategyPatch: evidence.strategyPatch,
+    meshResources,
     surroundings: [
       ...evidence.surroundings,
       ...(meshResources ? describeMeshResources(meshResources) : []),

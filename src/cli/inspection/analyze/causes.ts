@@ -1,6 +1,7 @@
 /** The kinds of causes that `diagnose` reports, and how they relate to each other. */
 
 import { hasRole } from '../../../model/findings.ts';
+import { findDeniedPeerPorts, findFailedZtunnels } from './ambient-causes.ts';
 import { findClientServiceFaults } from './client-service-causes.ts';
 import { findDivergedData } from './divergence-causes.ts';
 import {
@@ -57,6 +58,8 @@ interface CauseSources extends CauseContext {
 type CauseKind =
   | 'split-brain'
   | 'diverged-data'
+  | 'failed-ztunnel'
+  | 'denied-peer-port'
   | 'proven-mesh-fault'
   | 'outdated-policy'
   | 'policy-note'
@@ -109,6 +112,19 @@ const EFFECTS: readonly CauseKind[] = [
 const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
   { kind: 'split-brain', role: 'root', find: findSplitBrain },
   { kind: 'diverged-data', role: 'root', find: findDivergedData },
+  {
+    kind: 'failed-ztunnel',
+    role: 'root',
+    find: findFailedZtunnels,
+    explainsOnItsMembers: [
+      'network-fault',
+      'suspected-mesh-fault',
+      'finding',
+      'sidecar-finding',
+      'unready-pod',
+    ],
+  },
+  { kind: 'denied-peer-port', role: 'root', find: findDeniedPeerPorts },
   // A stopped member may have started the outage, but its return cannot end it in a broken mesh.
   {
     kind: 'proven-mesh-fault',
@@ -181,6 +197,8 @@ const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
     role: 'root',
     find: suspectHiddenMembers,
     ruledOutBy: [
+      'failed-ztunnel',
+      'denied-peer-port',
       'proven-mesh-fault',
       'pod-failure',
       'naming-mistake',
@@ -286,7 +304,9 @@ export function findRankedFailureCauses(
   const stopped = collectMembers(down);
   const findings = groupMemberProblemsByCode(
     context,
-    listMemberFindings(context).filter(({ name }) => !stopped.has(name)),
+    listMemberFindings(context).filter(
+      ({ name, finding }) => !stopped.has(name) && finding.code !== 'ztunnel-down',
+    ),
   );
   const reported = listOtherSidecarFindings(context);
   const notes = reported.filter(({ finding }) => finding.severity === 'info');

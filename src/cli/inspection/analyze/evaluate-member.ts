@@ -17,6 +17,7 @@ import type {
   CollectedPod,
   ContainerState,
   KubernetesResourceProblem,
+  MeshResources,
   PodFailureDetails,
   PodStatusSummary,
   ProcReadFailureKind,
@@ -100,7 +101,12 @@ export function evaluateMemberQuorumState(
   settings: EvaluationSettings,
   asked: Partial<QueryResults> = {},
 ): EvaluatedMember {
-  const own = { ...settings, podName: member.name, ensemble: member.ensemble };
+  const own = {
+    ...settings,
+    podName: member.name,
+    ensemble: member.ensemble,
+    hasQuorumTls: member.details.hasQuorumTls,
+  };
   let state = STATE_BEFORE_FIRST_SCAN;
   let report: Report | null = null;
   for (const read of member.reads) {
@@ -223,6 +229,7 @@ export interface AnalysisContext {
   readonly members: readonly EvaluatedMember[];
   readonly paths: readonly NetworkPath[];
   readonly surroundings: readonly KubernetesResourceProblem[];
+  readonly meshResources?: MeshResources | undefined;
   readonly namespace?: string | null;
   readonly isParallel: boolean;
   /** The command that the StatefulSet needs so that a deleted pod gets the newest template. */

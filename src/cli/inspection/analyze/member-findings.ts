@@ -111,7 +111,11 @@ function listReportedFindings(member: EvaluatedMember, profile: Profile): Attrib
   const bypassesProxy = listProxyPorts(member, profile).every(
     (port) => port?.mtls === 'not-captured' && port.sending.kind === 'past',
   );
+  // A sidecar without a members file cannot see quorum TLS either.
+  const isRefuted = ({ code, certainty }: ReportedFinding): boolean =>
+    code === 'slow-elections' && certainty === 'suspected' && member.details.hasQuorumTls === true;
   return (member.sidecarFindings ?? [])
+    .filter((finding) => !isRefuted(finding))
     .filter((finding) => !(bypassesProxy && citesProxyConfiguration(finding)))
     .map((finding) => ({
       ...finding,

@@ -14,7 +14,11 @@ import { listProxyPorts } from './member-findings.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 export function describeMeshResources(mesh: MeshResources): KubernetesResourceProblem[] {
-  return [describeBlockedTunnel(mesh), listApplyingResources(mesh)].filter((one) => one !== null);
+  return [
+    describeBlockedTunnel(mesh),
+    describeUncheckedPolicies(mesh),
+    listApplyingResources(mesh),
+  ].filter((one) => one !== null);
 }
 
 function describeBlockedTunnel({ tunnelBlockedBy }: MeshResources) {
@@ -23,9 +27,21 @@ function describeBlockedTunnel({ tunnelBlockedBy }: MeshResources) {
   return createResourceFinding({
     code: 'policy-blocks-tunnel',
     headline: `${policies} does not allow port ${AMBIENT_TUNNEL_PORT}, which Istio's ambient mode needs`,
-    evidence: [`${policies}: no rule covers TCP port ${AMBIENT_TUNNEL_PORT}`],
+    evidence: [`${policies}: no rule covers TCP port ${AMBIENT_TUNNEL_PORT} between all members`],
     cause: AMBIENT_TUNNEL_ADVICE,
     remedy: `Allow TCP port ${AMBIENT_TUNNEL_PORT} between the members in ${policies}, in each direction that it restricts.`,
+  });
+}
+
+function describeUncheckedPolicies({ unchecked = [] }: MeshResources) {
+  if (unchecked.length === 0) return null;
+  return createResourceFinding({
+    code: 'policies-not-checked',
+    headline: `some policies were not checked: ${unchecked.join('; ')}`,
+    evidence: unchecked,
+    cause:
+      "In Istio's ambient mode, a policy can deny new connections while the open ones keep working.",
+    remedy: `Before you restart a member, check that the AuthorizationPolicies allow the peer ports between all members, and that the NetworkPolicies allow port ${AMBIENT_TUNNEL_PORT}.`,
   });
 }
 

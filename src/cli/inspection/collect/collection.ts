@@ -140,6 +140,8 @@ const podDetails = z.strictObject({
   scheduler: printableTextSchema.optional(),
   /** If the StatefulSet has released the pod, the labels of its selector that the pod lacks. */
   missingLabels: printableLinesSchema.optional(),
+  /** Present if the pod's manifests enable TLS between the members. */
+  hasQuorumTls: z.literal(true).optional(),
   /** The writable mounts of the server's container whose storage outlives the pod. */
   volumes: z
     .array(z.strictObject({ source: printableTextSchema, path: printableTextSchema }))
@@ -288,6 +290,14 @@ const meshResources = z.strictObject({
     .max(16),
   /** The NetworkPolicies that do not allow the tunnel of ambient mode. */
   tunnelBlockedBy: resourceNames,
+  /** The AuthorizationPolicies that keep a member from reaching these pods on these peer ports in ambient mode. */
+  denial: z
+    .strictObject({ policies: resourceNames, pods: resourceNames, ports: z.array(z.number()) })
+    .optional(),
+  /** The reasons why the check of the policies is incomplete in ambient mode. */
+  unchecked: printableLinesSchema.optional(),
+  /** The pods in which ztunnel should listen. */
+  enrolledPods: resourceNames.optional(),
 });
 export type MeshResources = Immutable<z.infer<typeof meshResources>>;
 

@@ -1,19 +1,19 @@
 /** Lists the resources that shape the members' traffic in an Istio mesh. */
 
 import type { MeshKind } from '../../../model/link.ts';
-import { AMBIENT_TUNNEL_PORT } from '../../../model/mesh-advice.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
-import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
-import { isAmbientPod } from '../../kubernetes/mesh-redirection.ts';
-import { type PodObject, parseNamespaces } from '../../kubernetes/objects.ts';
-import { listLongRunningContainers } from '../../kubernetes/pods.ts';
 import {
-  findPoliciesBlockingPort,
-  mayApplyToPod,
-  parseTrafficResources,
-  type TrafficResource,
-} from '../../kubernetes/traffic-resources.ts';
-import { MAX_MESH_RESOURCES, type MeshResources } from './collection.ts';
+  type MeshIdentity,
+  parseAuthorizationPolicies,
+} from '../../kubernetes/authorization-policies.ts';
+import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
+import { AMBIENT_REDIRECTION_ANNOTATION, isAmbientPod } from '../../kubernetes/mesh-redirection.ts';
+import { type PodObject, parseConfigMaps, parseNamespaces } from '../../kubernetes/objects.ts';
+import { listLongRunningContainers } from '../../kubernetes/pods.ts';
+import { parseConfigFile } from '../../kubernetes/settings/config-file.ts';
+import { mayApplyToPod, parseTrafficResources } from '../../kubernetes/traffic-resources.ts';
+import { checkAmbientPolicies, DEFAULT_MESH_IDENTITY, listNames } from './ambient-policies.ts';
+import type { MeshResources } from './collection.ts';
 import type { GapReporter } from './gaps.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
 
@@ -29,23 +29,34 @@ const SIDECAR_KINDS = {
   Sidecar: 'sidecars.networking.istio.io',
   EnvoyFilter: 'envoyfilters.networking.istio.io',
 };
-const AMBIENT_KINDS = { NetworkPolicy: 'networkpolicies.networking.k8s.io' };
+const AMBIENT_KINDS = {
+  AuthorizationPolicy: COMMON_KINDS.AuthorizationPolicy,
+  NetworkPolicy: 'networkpolicies.networking.k8s.io',
+};
 
-/** Returns null if the pods are not in an Istio mesh. `observed` is the mesh that their sockets show. */
+interface MeshRequest {
+  /** The mesh that the pods' sockets show. */
+  readonly observed: MeshKind;
+  readonly peerPorts: readonly number[];
+  /** If false, only the policies of ambient mode are checked, and no resource is listed as a suspect. */
+  readonly explainsFailure: boolean;
+}
+
+/** Returns null if the pods are not in an Istio mesh. */
 export async function fetchMeshResources(
   kubectl: Kubectl,
   located: EnsembleKubernetesObjects,
-  observed: MeshKind,
+  { observed, peerPorts, explainsFailure }: MeshRequest,
   reportGap: GapReporter,
 ): Promise<MeshResources | null> {
   const { pods } = located;
-  const ambient = await findAmbientPods(kubectl, located, observed);
+  const { ambient, enrolled, namespaceLabels } = await findAmbientPods(kubectl, located, observed);
   const hasProxies = pods.some(hasIstioProxy);
   const isAmbient = ambient.length > 0;
   if (!hasProxies && !isAmbient) return null;
   const kinds = {
-    ...COMMON_KINDS,
-    ...(hasProxies && SIDECAR_KINDS),
+    ...(explainsFailure && COMMON_KINDS),
+    ...(explainsFailure && hasProxies && SIDECAR_KINDS),
     ...(isAmbient && AMBIENT_KINDS),
   };
   const lists = await Promise.all(
@@ -59,17 +70,35 @@ export async function fetchMeshResources(
   }
   const read = lists.filter(({ failure }) => failure === null);
   const all = read.flatMap(({ objects }) => objects);
+  const hasPolicies = isAmbient && parseAuthorizationPolicies(all).length > 0;
+  const identity = hasPolicies ? await fetchMeshIdentity(kubectl) : null;
+  const policies = checkAmbientPolicies({
+    objects: all,
+    pods: ambient,
+    peerPorts,
+    namespaceLabels,
+    identity,
+  });
+  const unchecked = [
+    ...lists.flatMap(describeUnlistedPolicies),
+    ...policies.unchecked,
+    ...(ambient.length < pods.length
+      ? ['some members are not in ambient mode, so their connections were not evaluated']
+      : []),
+  ];
   return {
     isAmbient,
     hasProxies,
-    kinds: read.map(({ kind, objects, isComplete }) => ({
+    kinds: (explainsFailure ? read : []).map(({ kind, objects, isComplete }) => ({
       kind,
       isComplete,
-      names: listNames(objects.filter((one) => pods.some((pod) => mayApplyToPod(one, pod)))),
+      names: listNames(
+        parseTrafficResources(objects).filter((one) => pods.some((pod) => mayApplyToPod(one, pod))),
+      ),
     })),
-    tunnelBlockedBy: listNames(
-      ambient.flatMap((pod) => findPoliciesBlockingPort(all, pod, AMBIENT_TUNNEL_PORT)),
-    ),
+    ...policies,
+    unchecked: isAmbient ? unchecked.map((reason) => sanitizeLine(reason)) : [],
+    enrolledPods: enrolled.map(({ metadata }) => sanitizeLine(metadata.name)),
   };
 }
 
@@ -82,28 +111,60 @@ async function findAmbientPods(
   kubectl: Kubectl,
   { pods, namespace }: EnsembleKubernetesObjects,
   observed: MeshKind,
-): Promise<PodObject[]> {
+) {
   const candidates = pods.filter((pod) => !hasIstioProxy(pod));
-  if (candidates.length === 0) return [];
   const result =
-    namespace === null
+    namespace === null || candidates.length === 0
       ? null
       : await getObjects(kubectl, ['namespaces', namespace], parseNamespaces);
-  const marked = candidates.filter((pod) => isAmbientPod(pod, result?.objects[0]?.metadata.labels));
-  return marked.length === 0 && observed === 'istio-ambient' ? candidates : marked;
+  const namespaceLabels = result?.objects[0]?.metadata.labels;
+  const marked = candidates.filter((pod) => isAmbientPod(pod, namespaceLabels));
+  const isObserved = observed === 'istio-ambient';
+  return {
+    namespaceLabels,
+    ambient: marked.length === 0 && isObserved ? candidates : marked,
+    // A label alone does not show that Istio is installed.
+    enrolled: marked.filter(
+      ({ metadata }) => isObserved || metadata.annotations?.[AMBIENT_REDIRECTION_ANNOTATION],
+    ),
+  };
 }
 
 /** Lists an Istio kind in all namespaces, or only in the members' namespace if RBAC allows no more. */
 async function listKind(kubectl: Kubectl, kind: string, resource: string) {
   const list = (...flags: string[]) =>
-    getObjects(kubectl, [resource, ...flags], parseTrafficResources);
+    getObjects(kubectl, [resource, ...flags], (objects) => [...objects]);
   if (kind === 'NetworkPolicy') return { kind, isComplete: true, ...(await list()) };
   const everywhere = await list('--all-namespaces');
   const isComplete = everywhere.failure?.why !== 'forbidden';
   return { kind, isComplete, ...(isComplete ? everywhere : await list()) };
 }
 
-function listNames(resources: readonly TrafficResource[]): string[] {
-  const names = resources.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);
-  return [...new Set(names)].slice(0, MAX_MESH_RESOURCES).map((name) => sanitizeLine(name));
+function describeUnlistedPolicies({
+  kind,
+  failure,
+  isComplete,
+}: Awaited<ReturnType<typeof listKind>>): string[] {
+  if (!(kind in AMBIENT_KINDS) || failure?.why === 'no-such-kind') return [];
+  if (failure !== null) return [`the ${kind} resources cannot be listed (${failure.reason})`];
+  return isComplete
+    ? []
+    : [
+        `the RBAC permission to list the ${kind} resources of all namespaces is missing, so mesh-wide policies were not read`,
+      ];
+}
+
+/** Reads the mesh configuration of Istio's default revision. Returns null if it is unreadable or ambiguous. */
+async function fetchMeshIdentity(kubectl: Kubectl): Promise<MeshIdentity | null> {
+  const { objects } = await getObjects(
+    kubectl,
+    ['configmaps', '--all-namespaces', '--field-selector=metadata.name=istio'],
+    parseConfigMaps,
+  );
+  const [config, second] = objects.filter(({ data }) => data?.['mesh'] !== undefined);
+  if (config === undefined || second !== undefined) return null;
+  const settings = parseConfigFile(config.data?.['mesh'] ?? '');
+  const read = (key: keyof MeshIdentity): string =>
+    settings.find(({ name }) => name === key)?.value || DEFAULT_MESH_IDENTITY[key];
+  return { rootNamespace: read('rootNamespace'), trustDomain: read('trustDomain') };
 }

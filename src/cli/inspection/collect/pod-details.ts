@@ -4,7 +4,11 @@ import {
   ADMIN_PORT_BY_MESH_CONTAINER,
   isContainerRunningSystem,
 } from '../../../profiles/detect.ts';
-import { readDeclaredVoters, readDeclaredWeights } from '../../../profiles/from-settings.ts';
+import {
+  declaresQuorumTls,
+  readDeclaredVoters,
+  readDeclaredWeights,
+} from '../../../profiles/from-settings.ts';
 import { quoteUntrustedLine } from '../../../util/secrets.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import type { ContainerObject, PodObject } from '../../kubernetes/objects.ts';
@@ -127,6 +131,7 @@ export function extractPodStatusAndConfig(
     details: {
       ...readPodDetails(pod, profile.name, Date.parse(at)),
       ...(missingLabels.length > 0 && { missingLabels }),
+      ...(declaresQuorumTls(profile.name, settings) && { hasQuorumTls: true as const }),
       ...(volumes.length > 0 && { volumes }),
       ...(admittedSidecar && { admittedSidecar }),
     },

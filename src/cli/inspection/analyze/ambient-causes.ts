@@ -1,0 +1,64 @@
+/** The faults of Istio's ambient mode, which would otherwise look like faults of the network or the servers. */
+import { formatNameList } from '../../../model/lists.ts';
+import { AMBIENT_TUNNEL_PORT } from '../../../model/mesh-advice.ts';
+import { ZTUNNEL_REMEDY } from '../../../report/findings/ztunnel.ts';
+import {
+  type AnalysisContext,
+  createDiagnosedProblem,
+  type EvaluatedMember,
+  isInQuorum,
+} from './evaluate-member.ts';
+import { groupMemberProblemsByCode } from './member-causes.ts';
+import {
+  listMemberFindings,
+  listOtherSidecarFindings,
+  type MemberFinding,
+} from './member-findings.ts';
+import type { DiagnosedProblem } from './schema.ts';
+
+const MISSING_ZTUNNEL: MemberFinding['finding'] = {
+  code: 'ztunnel-down',
+  severity: 'critical',
+  certainty: 'confirmed',
+  summary: "The ztunnel on this pod's node does not listen in the pod.",
+  evidence: [`nothing listens on port ${AMBIENT_TUNNEL_PORT}, although the pod is in ambient mode`],
+  cause: 'The ztunnel has exited or has not taken over the pod. It carries all traffic of the pod.',
+  remedy: ZTUNNEL_REMEDY,
+};
+
+export function findFailedZtunnels(context: AnalysisContext): DiagnosedProblem[] {
+  const lacksZtunnel = (member: EvaluatedMember): boolean =>
+    context.meshResources?.enrolledPods?.includes(member.name) === true &&
+    member.report?.mesh.kind === 'none' &&
+    isInQuorum(member) !== true;
+  const all = [
+    ...context.members.filter(lacksZtunnel).map(({ name }) => ({ name, finding: MISSING_ZTUNNEL })),
+    ...listOtherSidecarFindings(context),
+    ...listMemberFindings(context),
+  ].filter(({ finding }) => finding.code === 'ztunnel-down' && finding.severity !== 'info');
+  return groupMemberProblemsByCode(
+    context,
+    all.filter((one) => one === all.find(({ name }) => name === one.name)),
+  );
+}
+
+export function findDeniedPeerPorts({ meshResources }: AnalysisContext): DiagnosedProblem[] {
+  const { denial, unchecked = [] } = meshResources ?? {};
+  if (denial === undefined) return [];
+  const ports = `${denial.ports.length === 1 ? 'port' : 'ports'} ${denial.ports.join(', ')}`;
+  const headline = `AuthorizationPolicy ${formatNameList(denial.policies)} keeps members from reaching ${formatNameList(denial.pods)} on ${ports}`;
+  const isCertain = unchecked.length === 0;
+  return [
+    createDiagnosedProblem({
+      code: 'policy-denies-peers',
+      certainty: isCertain ? 'confirmed' : 'suspected',
+      members: denial.pods,
+      headline,
+      summary: `${headline}${isCertain ? '' : ', according to the policies that could be checked'}.`,
+      evidence: denial.policies.map((name) => `AuthorizationPolicy ${name}`),
+      cause:
+        'ztunnel rejects new connections. Open connections can keep working until the next restart or election.',
+      remedy: `Allow ${ports} between all members before you restart one. Use a rule without HTTP fields, because ztunnel cannot evaluate them.`,
+    }),
+  ];
+}
