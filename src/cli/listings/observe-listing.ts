@@ -174,7 +174,8 @@ export function buildHostSocketTable(
   coverage: SocketScanCompleteness,
 ): SocketTable {
   const { duplicates, sockets, sections } = host;
-  const tableBuilder = createSocketTableBuilder({ watched, rowCap: sockets.length });
+  // Every row must fit, and the builder gives only half of its capacity to the sockets of a mesh proxy.
+  const tableBuilder = createSocketTableBuilder({ watched, rowCap: 2 * sockets.length });
   const numbers = new Map<string, number>();
   for (const socket of sockets.filter((row) => !isOwnedByPortForwarder(row))) {
     const { local, remote, state, owner, txQueueBytes: tx, rxQueueBytes: rx } = socket;
