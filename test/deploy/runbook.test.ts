@@ -54,7 +54,7 @@ test('every command of the runbook can be pasted once the variables at the top a
   assert.deepEqual(known, ['kube', 'server', 'probe']);
   for (const step of steps) {
     for (const line of step.trimEnd().split('\n')) {
-      assert.match(line.trim(), /^(kube|server|probe|kubectl|istioctl) \S/);
+      assert.match(line.trim(), /^(kube|server|probe|kubectl|istioctl|quorum-probe) \S/);
       for (const [, name = ''] of line.matchAll(/\$([A-Z]+)/g)) assert.ok(set.has(name), line);
     }
   }
