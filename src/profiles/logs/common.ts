@@ -141,5 +141,5 @@ export const HEALTH_CHECK_NOISE = new RegExp(
  */
 export const TEST_CONNECTION_ERROR = {
   message: /Unexpected exception (?:in LearnerHandler|causing shutdown while sock still open)/,
-  exception: /EOFException|Connection reset|Remote host terminated the handshake/,
+  exception: /EOFException|Connection reset|Socket is closed/,
 };

@@ -38,7 +38,8 @@ test("a test connection is no error in the leader's log, but another exception i
   for (const [exception, isReported] of [
     ['java.io.EOFException: null', false],
     ['java.net.SocketException: Connection reset', false],
-    ['javax.net.ssl.SSLHandshakeException: Remote host terminated the handshake', false],
+    ['java.net.SocketException: Socket is closed', false],
+    ['javax.net.ssl.SSLHandshakeException: Remote host terminated the handshake', true],
     ['java.io.IOException: Unreasonable length = 2000000', true],
   ] as const) {
     for (const start of ['INFO Peer state changed: leading - broadcast', 'INFO Snapshotting']) {
