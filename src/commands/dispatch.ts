@@ -16,7 +16,9 @@ interface ProgramIo extends Omit<CliArgsAndEnvironment, 'argv' | 'environment'> 
    * on the first signal. A second signal terminates the process. Rejects if an error that nothing
    * catches ends a CLI command.
    */
-  readonly stopSignal: () => Promise<'SIGTERM' | 'SIGINT'>;
+  readonly stopSignal: () => Promise<NodeJS.Signals>;
+  /** Runs work that no signal may cut short. `stopSignal` still resolves in the meantime. */
+  readonly deferSignals?: <Result>(work: () => Promise<Result>) => Promise<Result>;
   /** Whether colours may be used on the output. */
   readonly colour: boolean;
   /** Returns the terminal's width, or `undefined` if the output is not a terminal. */

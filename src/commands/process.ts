@@ -10,8 +10,10 @@ import { dispatchCommand } from './dispatch.ts';
 
 export type SignalHandler = (signal: 'SIGTERM' | 'SIGINT') => void;
 
-/** The process is terminated if a graceful shutdown takes longer than this. `rollout` first completes a failover. */
+/** The process is terminated if a graceful shutdown takes longer than this. The time does not run while signals are deferred. */
 const SHUTDOWN_TIMEOUT_MS = { sidecar: 7_000, command: 25_000 };
+/** A person who sees no effect of Ctrl-C tries Ctrl-\ or Ctrl-Z next. */
+const OTHER_KEYBOARD_SIGNALS = ['SIGQUIT', 'SIGTSTP'] as const;
 const STDERR_FLUSH_TIMEOUT_MS = 1_000;
 
 /**
@@ -39,16 +41,7 @@ export async function runCommandAndExit(
     colour: isatty(1) && (process.env['NO_COLOR'] ?? '') === '',
     columns: () => (isatty(1) ? process.stdout.columns : undefined),
     progress,
-    stopSignal: () =>
-      new Promise((resolve, reject) => {
-        // A command that waits for a signal must end its child processes after an error too.
-        uncaught.catch(reject);
-        onSignal((signal) => {
-          onSignal(exitWithSignal);
-          setTimeout(() => forceExit(0), SHUTDOWN_TIMEOUT_MS[isSidecar ? 'sidecar' : 'command']);
-          resolve(signal);
-        });
-      }),
+    ...createSignalHandling(isSidecar, onSignal, uncaught),
   });
   const exitCode = await Promise.race([command, uncaught]).catch((thrown: unknown) => {
     if (isSidecar) throw thrown;
@@ -63,6 +56,48 @@ export async function runCommandAndExit(
     error.write(`quorum-probe: cannot write to standard output: ${writeError.message}\n`);
   await Promise.race([error.written(), delay(STDERR_FLUSH_TIMEOUT_MS)]);
   return await exitProcess(isTruncated ? 2 : exitCode);
+}
+
+function createSignalHandling(
+  isSidecar: boolean,
+  onSignal: (handler: SignalHandler) => void,
+  uncaught: Promise<never>,
+) {
+  let deferral: Promise<unknown> | null = null;
+  let isStopping = false;
+  return {
+    stopSignal: (): Promise<NodeJS.Signals> =>
+      new Promise((resolve, reject) => {
+        // A command that waits for a signal must end its child processes after an error too.
+        uncaught.catch(reject);
+        function handleSignal(signal: NodeJS.Signals): void {
+          if (isStopping) {
+            if (deferral === null) exitWithSignal(signal);
+            return;
+          }
+          isStopping = true;
+          resolve(signal);
+          void Promise.allSettled([deferral]).then(() =>
+            setTimeout(() => forceExit(0), SHUTDOWN_TIMEOUT_MS[isSidecar ? 'sidecar' : 'command']),
+          );
+        }
+        onSignal(handleSignal);
+        // A closed terminal or a dropped SSH connection sends SIGHUP.
+        if (!isSidecar) process.on('SIGHUP', handleSignal);
+      }),
+    async deferSignals<Result>(work: () => Promise<Result>): Promise<Result> {
+      const ignore = (): void => {};
+      for (const signal of OTHER_KEYBOARD_SIGNALS) process.on(signal, ignore);
+      try {
+        const result = work();
+        deferral = result;
+        return await result;
+      } finally {
+        deferral = null;
+        for (const signal of OTHER_KEYBOARD_SIGNALS) process.off(signal, ignore);
+      }
+    },
+  };
 }
 
 /**

@@ -12,6 +12,7 @@ export const ROLLOUT_RISKS = [
   'data-diverged',
   'data-copy-missing',
   'primary-not-moved',
+  'command-renamed',
   'sidecar-objects',
   'pod-rejected',
   'image-pull-failed',

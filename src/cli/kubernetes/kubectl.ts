@@ -59,6 +59,8 @@ export interface Kubectl {
     port: number,
     timeoutMs: number,
     signal?: AbortSignal,
+    /** A detached kubectl has a session of its own, so it has no terminal and gets no signal from one. */
+    options?: { readonly isDetached: boolean },
   ): Promise<PortForward | string>;
   /** Kills all kubectl processes that are still running. Queued and later calls start no process. */
   end(): void;
@@ -135,11 +137,12 @@ export function createKubectl({ program, flags, concurrency }: KubectlOptions): 
         // An abort closes the pipes, so even a successful call may have lost some of its output.
         return findAbort(signal) ?? result;
       }),
-    async forward(pod, port, timeoutMs, signal) {
+    async forward(pod, port, timeoutMs, signal, options) {
       const abortReason = findAbortReason(signal);
       if (abortReason !== null) return abortReason;
       const child = spawn(program, ['port-forward', ...flags, `pod/${pod}`, `:${port}`], {
         stdio: ['ignore', 'pipe', 'pipe'],
+        detached: options?.isDetached === true,
       });
       track(child, signal);
       const result = await waitForPortForward(child, program, timeoutMs);

@@ -14,8 +14,13 @@ import { DEFAULT_KUBECTL_LIMITS, getObjects, type KubectlResult } from '../kuber
 import { parseDisruptionBudgets, parsePods } from '../kubernetes/objects.ts';
 import { listMembersWithoutPod } from '../kubernetes/stateful-set.ts';
 import { findRedundancyToRestore } from './data-plan.ts';
-import type { HandoverFailure } from './handover/procedure.ts';
-import { formatHandoverCommand, runHandover } from './handover/run.ts';
+import type { HandoverObstacle, HandoverOutcome } from './handover/procedure.ts';
+import {
+  checkHandovers,
+  formatHandoverCommand,
+  type HandoverEnvironment,
+  runHandover,
+} from './handover/run.ts';
 import { EMPTY_ROLLOUT_MEMORY, rememberInspection } from './memory.ts';
 import { collectPreflightFacts, type PreflightFacts } from './preflight/collect.ts';
 import {
@@ -27,6 +32,7 @@ import {
   RESTARTED_AT_ANNOTATION,
   type RolloutRecord,
   readRestartUids,
+  readRolloutRecord,
 } from './record.ts';
 import { isRepairing } from './revision-guard.ts';
 import { isPodSelected } from './selection.ts';
@@ -69,11 +75,9 @@ export interface RolloutClusterClient {
     state: RolloutState,
     ignoresBudget?: boolean,
   ): Promise<EvictionRejection | null>;
-  /** Resolves to null once the role has moved. A rejection means that nothing was tried. */
-  handOver(
-    handover: Handover,
-    state: RolloutState,
-  ): Promise<HandoverFailure | EvictionRejection | null>;
+  /** Asks the servers whether the handovers could start now. This changes nothing. */
+  checkHandovers(handovers: readonly Handover[]): Promise<HandoverObstacle[]>;
+  handOver(handover: Handover, state: RolloutState): Promise<HandoverOutcome>;
   /** Returns the lines of the command with which a person can carry out the handover. */
   formatHandover(handover: Handover): string[];
   /** Asks the pod's sidecar whether the server may stop. Resolves to null if the pod has none. */
@@ -88,13 +92,14 @@ export interface RolloutClusterClient {
 }
 
 interface InterruptibleClient extends RolloutClusterClient {
-  /** Prevents further evictions, and waits for a running handover, which could lose writes if it ended halfway. */
-  interrupt(): Promise<unknown>;
+  /** Prevents further evictions and handovers. Returns the running handover, which could lose writes if it ended halfway. */
+  interrupt(): Promise<HandoverOutcome> | null;
 }
 
 export function createRolloutClusterClient(
   settings: RolloutSettings,
   dependencies: DataCollectionDependencies,
+  deferSignals = (work: () => Promise<HandoverOutcome>) => work(),
 ): InterruptibleClient {
   const { name, overrides, debugImage, acceptedRisks, mayStop } = settings;
   const { kubectl, clock, wallClock } = dependencies;
@@ -104,7 +109,7 @@ export function createRolloutClusterClient(
   /** This rollout's latest record. It is kept here too, because the permission to patch is optional. */
   let own: { readonly record: RolloutRecord | null; readonly isSaved: boolean } | undefined;
   let lastInspection: EnsembleInspectionResult | undefined;
-  let latestHandover: Promise<HandoverFailure | null> = Promise.resolve(null);
+  let runningHandover: Promise<HandoverOutcome> | null = null;
   let ownRestartUids: readonly string[] = [];
   let isInterrupted = false;
 
@@ -187,6 +192,42 @@ export function createRolloutClusterClient(
     return isUnchanged ? null : 'the StatefulSet or its pods changed during the quorum check';
   }
 
+  /** Spares the next rollout the wait for an eviction that will not happen. Another rollout's claim is kept. */
+  async function withdrawClaim({ uid }: RolloutPod, { record }: RolloutState): Promise<void> {
+    if (own?.record?.evicting !== uid) return;
+    const latest = await fetchEnsembleKubernetesObjects(kubectl, target).catch(
+      returnUsageErrorOrRethrow,
+    );
+    if (latest instanceof UsageError || readRolloutRecord(latest.set)?.evicting !== uid) return;
+    await saveRecord(
+      record && { ...record, evicting: '' },
+      latest.set?.metadata.resourceVersion ?? undefined,
+    );
+  }
+
+  function getHandoverEnvironment(): HandoverEnvironment {
+    return {
+      ...dependencies,
+      inspection: getInspection(),
+      settings,
+      isInterrupted: () => isInterrupted,
+    };
+  }
+
+  async function claimAndHandOver(
+    handover: Handover,
+    state: RolloutState,
+  ): Promise<HandoverOutcome> {
+    const conflict = await claimEviction(handover.primary, state);
+    const outcome: HandoverOutcome =
+      conflict === null
+        ? await runHandover(handover, getHandoverEnvironment())
+        : { kind: 'postponed', reason: conflict };
+    if (isInterrupted || (conflict === null && outcome.kind !== 'moved'))
+      await withdrawClaim(handover.primary, state);
+    return outcome;
+  }
+
   return {
     async readState() {
       // Only the checks of the Services and ConfigMaps show whether a member could rejoin after a drain.
@@ -229,18 +270,20 @@ export function createRolloutClusterClient(
       return await askSidecarAboutStop(kubectl, getInspection(), pod);
     },
 
-    async handOver(handover, state) {
-      const conflict = await claimEviction(handover.primary, state);
-      if (conflict !== null) return { reason: conflict, isByBudget: false };
-      latestHandover = runHandover(handover, getInspection(), settings, dependencies);
-      return await latestHandover;
+    checkHandovers: (handovers) => checkHandovers(handovers, getHandoverEnvironment()),
+
+    handOver(handover, state) {
+      runningHandover = deferSignals(() => claimAndHandOver(handover, state)).finally(() => {
+        runningHandover = null;
+      });
+      return runningHandover;
     },
 
     formatHandover: (handover) => formatHandoverCommand(handover, getInspection(), settings),
 
     interrupt() {
       isInterrupted = true;
-      return latestHandover;
+      return runningHandover;
     },
 
     async isReplaced(pod) {

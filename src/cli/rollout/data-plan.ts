@@ -1,5 +1,7 @@
 /** Plans around the data that replicates outside the quorum: its primaries and its copies. */
 import { REDUNDANCY_LEVELS, type Redundancy } from '../../model/server-status.ts';
+import { blocksStop } from '../../model/stop-checks.ts';
+import { assessStop } from '../../quorum/stop/assess-stop.ts';
 import { REDUNDANCY_DESCRIPTIONS } from '../../quorum/stop/data-checks.ts';
 import type { Refusal } from './refusals.ts';
 import { isAccepted, offerRisks } from './risks.ts';
@@ -29,7 +31,22 @@ export function planHandover(
   const partner = candidates.find(
     (pod) => pod.serving && pod.vote === 'confirmed' && !isLeftOut(pod, selection),
   );
-  return partner === undefined ? null : { primary, partner };
+  if (partner === undefined) return null;
+  const included = pods.filter((pod) => !isLeftOut(pod, selection));
+  const replicas = included.filter(({ status }) => status?.replication?.role === 'replica');
+  const voters = included.filter(({ serving, isVoter }) => serving && isVoter);
+  return { primary, partner, replicas, voters };
+}
+
+/** Returns true if the pod may not stop until its role has moved. */
+export function isHandoverRequired(
+  { facts }: RolloutState,
+  selection: RolloutPodSelection,
+  pod: RolloutPod,
+): boolean {
+  return assessStop(facts, pod.name).some(
+    (check) => check.name === 'handover' && blocksStop(check) && !isAccepted(selection, check.risk),
+  );
 }
 
 /** Finds a pending pod whose stop costs writes however long the rollout waits, so that it refuses before the first eviction. */

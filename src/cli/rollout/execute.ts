@@ -6,8 +6,10 @@ import { joinReasons } from '../../model/stop-checks.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import { type RolloutClusterClient, returnUsageErrorOrRethrow } from './cluster.ts';
 import { describeMemberRoleOrState, formatElapsed, formatPlan } from './format.ts';
+import { explainObstacle, findBlockingObstacle } from './handover/obstacles.ts';
 import { mergeChecks } from './merge-checks.ts';
 import { chooseNextStep } from './plan.ts';
+import { listPlannedHandovers } from './preflight/handovers.ts';
 import { compareWithPlan, listPreflightNotes, readPlannedTraits } from './preflight/notes.ts';
 import { describeMissingPermission, findObstacle, type Preflight } from './preflight/obstacles.ts';
 import { explainBlockedRepair, formatRefusal, type Refusal } from './refusals.ts';
@@ -126,7 +128,9 @@ async function planRollout(
   }
   const step = chooseNextStep(state, selection);
   if (step.kind === 'refuse') throw createRefusal(step);
-  const preflight = facts && { name: options.name, state, selection, facts };
+  const handovers = listPlannedHandovers(state, selection);
+  const handoverObstacles = handovers.length === 0 ? [] : await cluster.checkHandovers(handovers);
+  const preflight = facts && { name: options.name, state, selection, facts, handoverObstacles };
   if (preflight !== null) {
     const obstacle = findObstacle(preflight);
     if (obstacle !== null) throw createRefusal(obstacle);
@@ -242,13 +246,24 @@ async function replacePods(
       );
     const attempt = 1 + handoverUids.filter((one) => one === uid).length;
     if (attempt > MAX_HANDOVER_ATTEMPTS) throw giveUp('the role keeps returning');
-    const failure = await cluster.handOver(handover, state);
-    if (failure !== null && !('isTemporary' in failure)) return reportWait(failure.reason);
+    const outcome = await cluster.handOver(handover, state);
+    if (outcome.kind === 'refused') throw createRefusal(explainObstacle(outcome.obstacle));
+    if (outcome.kind === 'postponed')
+      return reportWait(`the failover of ${name} cannot start, because ${outcome.reason}`);
     handoverUids.push(uid);
-    if (failure === null) return report(`Moved the primary role away from ${name}`);
-    if (!failure.isTemporary || attempt === MAX_HANDOVER_ATTEMPTS) throw giveUp(failure.reason);
-    reportWait(`the failover of ${name} will be repeated, because ${failure.reason}`);
+    if (outcome.kind === 'moved') return report(`Moved the primary role away from ${name}`);
+    if (!outcome.isTemporary || attempt === MAX_HANDOVER_ATTEMPTS) throw giveUp(outcome.reason);
+    reportWait(`the failover of ${name} will be repeated, because ${outcome.reason}`);
     await delay(HANDOVER_RETRY_MS);
+  }
+
+  async function askForHandover(handover: Handover, reason: string): Promise<void> {
+    if (omitRiskOffers(reason) === omitRiskOffers(lastReason)) return reportWait(reason);
+    const obstacle = findBlockingObstacle(await cluster.checkHandovers([handover]), false);
+    if (obstacle !== undefined) throw createRefusal(explainObstacle(obstacle));
+    reportWait(reason);
+    print('To move the role yourself, run this command in another terminal:');
+    for (const line of cluster.formatHandover(handover)) print(line);
   }
 
   for (let state = isFresh ? first : await readNextState(); ; state = await readNextState()) {
@@ -282,14 +297,8 @@ async function replacePods(
     }
     if (step.kind === 'refuse') throw createRefusal(step);
     if (step.kind === 'wait') {
-      const isNew = omitRiskOffers(step.reason) !== omitRiskOffers(lastReason);
-      reportWait(step.reason);
-      if (isNew && step.handover)
-        for (const line of [
-          'To move the role yourself, run this command in another terminal:',
-          ...cluster.formatHandover(step.handover),
-        ])
-          print(line);
+      if (step.handover) await askForHandover(step.handover, step.reason);
+      else reportWait(step.reason);
       continue;
     }
     const { veto, warning } = await consultSidecar(cluster, step, options);

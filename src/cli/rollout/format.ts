@@ -1,8 +1,6 @@
-import { blocksStop } from '../../model/stop-checks.ts';
 import { getVoterState } from '../../quorum/ensemble/member-facts.ts';
-import { assessStop } from '../../quorum/stop/assess-stop.ts';
-import { planHandover } from './data-plan.ts';
-import { isAccepted, omitRiskOffers } from './risks.ts';
+import { isHandoverRequired, planHandover } from './data-plan.ts';
+import { omitRiskOffers } from './risks.ts';
 import { listPodsToReplace, type RolloutPodSelection } from './selection.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 import { actsOnPod, type RolloutStep } from './step.ts';
@@ -55,10 +53,7 @@ function describePlannedHandover(
   const successor =
     state.facts.requirements.dataCheck === 'data-server' ? 'a replica' : handover.partner.name;
   if (selection.failover) return `, after a failover to ${successor}`;
-  const isRequired = assessStop(state.facts, pod.name).some(
-    (check) => check.name === 'handover' && blocksStop(check) && !isAccepted(selection, check.risk),
-  );
-  return isRequired
+  return isHandoverRequired(state, selection, pod)
     ? `, after you have moved its role to ${successor}; --failover would do that for you`
     : '';
 }

@@ -7,6 +7,7 @@ import {
   type RolloutOptions,
   RolloutStoppedError,
 } from './execute.ts';
+import { describeObstacle, findBlockingObstacle } from './handover/obstacles.ts';
 import { chooseNextStep } from './plan.ts';
 import { explainUnreadStatus, formatRefusal, listPodsWithUnreadStatus } from './refusals.ts';
 import { isAccepted, offerRisks } from './risks.ts';
@@ -37,12 +38,13 @@ export async function checkIfPodMayStop(
     );
     if (step.kind === 'refuse')
       throw new RolloutStoppedError(formatRefusal(step, `${name} may not stop`));
-    if (step.kind === 'wait' && step.handover)
-      for (const line of [
-        'This command moves the primary role:',
-        ...cluster.formatHandover(step.handover),
-      ])
-        print(line);
+    if (step.kind === 'wait' && step.handover) {
+      const obstacle = findBlockingObstacle(await cluster.checkHandovers([step.handover]), false);
+      if (obstacle !== undefined)
+        throw deny(`it runs a primary data server, and ${describeObstacle(obstacle)}`);
+      print('This command moves the primary role:');
+      for (const line of cluster.formatHandover(step.handover)) print(line);
+    }
     if (step.kind !== 'evict')
       throw deny(step.kind === 'wait' ? step.reason : 'it is not selected');
     const doubt = findDoubt(state, options) ?? findMissingCopy(step, options);

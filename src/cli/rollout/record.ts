@@ -10,7 +10,7 @@ export const RECORD_ANNOTATION = 'quorum-probe/rollout';
 const recordSchema = z.object({
   /** The revision with which the rollout replaces pods. */
   revision: z.string(),
-  /** The UID of the pod that the rollout is about to evict, or has evicted last. Empty before the first eviction. */
+  /** The UID of the pod that the rollout is about to evict, or has evicted last. Empty if no eviction is announced. */
   evicting: z.string(),
   /** True if the ensemble has had no quorum since before the first eviction. */
   isRepair: z.boolean(),

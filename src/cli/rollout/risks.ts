@@ -9,6 +9,7 @@ const COSTS: Readonly<Partial<Record<RolloutRisk, string>>> = {
   'status-unreadable': 'stop a member while another one is still syncing',
   'data-copy-missing': 'make data unavailable or lose it',
   'primary-not-moved': "lose all of a primary's data",
+  'command-renamed': 'pause the writes for a failover that cannot succeed',
   'pod-rejected': 'evict a member that cannot return',
   'sidecar-objects': 'cost the quorum, because it skips all checks of the sidecars',
 };

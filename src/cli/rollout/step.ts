@@ -37,6 +37,9 @@ export interface HandoverStep extends PodStep {
 export interface Handover {
   readonly primary: RolloutPod;
   readonly partner: RolloutPod;
+  /** The preconditions also depend on the replicas and on the working voters. */
+  readonly replicas: readonly RolloutPod[];
+  readonly voters: readonly RolloutPod[];
 }
 
 export function actsOnPod(step: RolloutStep): step is Eviction | HandoverStep {

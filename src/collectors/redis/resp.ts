@@ -1,7 +1,11 @@
 import { RequestError } from '../server/connection.ts';
 
 /** A value of the Redis serialization protocol, RESP2. An error keeps only its code, such as `NOAUTH`. */
-export type RedisReply = string | null | { readonly error: string } | RedisReply[];
+export type RedisReply =
+  | string
+  | null
+  | { readonly error: string; readonly isUnknownCommand?: true }
+  | RedisReply[];
 
 export type RedisCommand = readonly string[];
 
@@ -19,6 +23,11 @@ export function encodeCommand(command: RedisCommand): string {
 /** Returns the code of an error reply, or null for any other reply. */
 export function getRedisErrorCode(reply: RedisReply | undefined): string | null {
   return typeof reply === 'object' && reply !== null && 'error' in reply ? reply.error : null;
+}
+
+/** Returns true if the server lacks the command, for example because of `rename-command`. */
+export function isUnknownCommand(reply: RedisReply | undefined): boolean {
+  return typeof reply === 'object' && reply !== null && 'isUnknownCommand' in reply;
 }
 
 /** Parses `count` consecutive replies. Returns undefined if they are incomplete, and throws if they are invalid. */
@@ -47,6 +56,7 @@ export function parseReplies(bytes: Buffer, count: number): RedisReply[] | undef
     const line = bytes.toString('utf8', offset, end);
     offset = end + 2;
     if (/^[+:]/.test(line)) return line.slice(1);
+    if (line.startsWith('-ERR unknown command')) return { error: 'ERR', isUnknownCommand: true };
     if (line.startsWith('-')) return { error: /^-([A-Z]{1,20})\b/.exec(line)?.[1] ?? 'ERR' };
     if (/^[$*]-1$/.test(line)) return null;
     if (/^\$\d{1,9}$/.test(line)) return readBulkString(Number(line.slice(1)));

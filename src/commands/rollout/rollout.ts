@@ -1,5 +1,4 @@
 import { createInterface } from 'node:readline';
-import { setTimeout as delay } from 'node:timers/promises';
 import { addPodLogin } from '../../cli/inspection/collect/fetch-login.ts';
 import { createDataCollectionDependencies } from '../../cli/inspection/inspect.ts';
 import { createRolloutClusterClient } from '../../cli/rollout/cluster.ts';
@@ -8,6 +7,7 @@ import {
   type RolloutDependencies,
   RolloutStoppedError,
 } from '../../cli/rollout/execute.ts';
+import type { HandoverOutcome } from '../../cli/rollout/handover/procedure.ts';
 import { checkIfPodMayStop } from '../../cli/rollout/may-stop.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import type { TerminalOutput } from '../../util/terminal.ts';
@@ -16,6 +16,8 @@ import { readRolloutArguments } from './arguments.ts';
 interface RolloutIo extends Pick<TerminalOutput, 'out' | 'error'> {
   /** Resolves when the process receives a stop signal. */
   readonly stopSignal: () => Promise<unknown>;
+  /** Runs work that no signal may cut short. `stopSignal` still resolves in the meantime. */
+  readonly deferSignals?: <Result>(work: () => Promise<Result>) => Promise<Result>;
   /**
    * Shows a progress message in place of the previous one. Null if standard error is not a
    * terminal.
@@ -25,8 +27,6 @@ interface RolloutIo extends Pick<TerminalOutput, 'out' | 'error'> {
 
 /** The exit code that shells report after Ctrl-C. */
 const INTERRUPTED = 130;
-/** An interrupted command must exit by itself before `commands/process.ts` forces it to. */
-const MAX_HANDOVER_WAIT_MS = 20_000;
 
 /** Runs the `rollout` command. Resolves to 0 if it completed, 1 if it stopped, and 2 on a usage error. */
 export async function rollout(args: readonly string[], io: RolloutIo): Promise<number> {
@@ -53,7 +53,7 @@ async function runUntilInterrupted(args: readonly string[], io: RolloutIo): Prom
   });
   const settings = { ...given, overrides };
   const { mayStop } = settings;
-  const cluster = createRolloutClusterClient(settings, dependencies);
+  const cluster = createRolloutClusterClient(settings, dependencies, io.deferSignals);
   const engine: RolloutDependencies = {
     cluster,
     clock: dependencies.clock,
@@ -73,14 +73,28 @@ async function runUntilInterrupted(args: readonly string[], io: RolloutIo): Prom
       completed.then(() => 0),
       io.stopSignal().then(() => INTERRUPTED),
     ]);
-    if (code === INTERRUPTED) printError('interrupted; run rollout again to continue', io);
+    if (code === INTERRUPTED) {
+      await finishHandover(cluster.interrupt(), io);
+      printError('interrupted; run rollout again to continue', io);
+    }
     return code;
   } finally {
-    await Promise.race([
-      cluster.interrupt(),
-      delay(MAX_HANDOVER_WAIT_MS, null, { ref: false }),
-    ]).finally(() => dependencies.kubectl.end());
+    await Promise.allSettled([cluster.interrupt()]);
+    dependencies.kubectl.end();
   }
+}
+
+async function finishHandover(
+  running: Promise<HandoverOutcome> | null,
+  io: RolloutIo,
+): Promise<void> {
+  if (running === null) return;
+  printError(
+    'rollout first completes a failover that has started; do not kill it, because that can lose writes',
+    io,
+  );
+  const outcome = await running;
+  if (outcome.kind === 'failed') printError(`the failover has failed: ${outcome.reason}`, io);
 }
 
 async function askForConfirmation(io: RolloutIo): Promise<boolean> {

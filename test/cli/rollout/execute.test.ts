@@ -187,6 +187,7 @@ async function simulate(scenario: Scenario) {
     confirm: () => Promise.resolve(scenario.confirms ?? true),
     cluster: {
       readState,
+      checkHandovers: () => assert.fail('the system has no primary'),
       handOver: () => assert.fail('the system has no primary'),
       formatHandover: () => assert.fail('the system has no primary'),
       askSidecar: (pod) => Promise.resolve(scenario.askSidecar?.(nowMs, pod) ?? null),

@@ -41,8 +41,8 @@ async function rollOut(t: TestContext, setup: Setup) {
 
   function answer(command: string, self: number) {
     const role = masters.includes(self)
-      ? `role:master\r\n${size === 6 ? 'slave0:state=online,offset=14' : ''}`
-      : 'role:slave\r\nmaster_link_status:up';
+      ? `role:master\r\nmaster_repl_offset:14\r\n${size === 6 ? 'slave0:state=online,offset=14' : ''}`
+      : 'role:slave\r\nmaster_link_status:up\r\nslave_repl_offset:14';
     const replies: Setup['replies'] = {
       'CLUSTER INFO': 'cluster_state:ok\r\n',
       'CLUSTER NODES': addresses.map((_, at) => formatNode(at, self)).join('\n'),
@@ -107,7 +107,7 @@ const CASES: readonly [string, Setup, events: string, output: RegExp][] = [
     'keeps a master without persistence, and prints the failover',
     {},
     '3 4 5',
-    /exec -i zookeeper-3 .* CLUSTER FAILOVER'/,
+    /exec -i zookeeper-3 .* CLUSTER FAILOVER$/ms,
   ],
   [
     'plans and runs each failover',

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PAUSE_MS } from '../../../src/cli/rollout/handover/redis/failover.ts';
+import { setTimeout as delay } from 'node:timers/promises';
+import { PAUSE_MS } from '../../../src/cli/rollout/handover/redis/sentinel-failover.ts';
 import { MIN_DOWN_AFTER_MS } from '../../../src/profiles/redis-sentinel.ts';
 import { eventually } from '../../support/eventually.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
@@ -60,16 +61,6 @@ for (const method of METHODS) {
     await writers.assertNoLoss();
   });
 
-  test(`${method} resumes the writes if the sentinel refuses`, { skip }, async (t) => {
-    const ensemble = await startSentinels(t, { settings: Array(3).fill('replica-priority 0') });
-    const writers = await startWriters(t, ensemble);
-    assert.match((await handOver(t, ensemble, method)) ?? '', /NOGOODSLAVE/);
-    await writers.waitForWrite(2_000);
-    await ensemble.members[1].sentinel('ACL SETUSER default -sentinel|failover');
-    assert.match((await handOver(t, ensemble, method)) ?? '', /NOPERM/);
-    await writers.assertNoLoss();
-  });
-
   test(`${method} loses no write of a cluster's master`, { skip }, async (t) => {
     const ensemble = await startCluster(t, 6);
     const writers = await startWriters(t, ensemble);
@@ -79,8 +70,14 @@ for (const method of METHODS) {
   });
 }
 
-for (const signal of ['SIGINT', 'SIGKILL'] as const) {
-  test(`the writes resume after rollout gets ${signal} in a handover`, { skip }, async (t) => {
+for (const signals of [
+  ['SIGINT', 'SIGINT', 'SIGQUIT'],
+  ['SIGHUP', 'SIGHUP'],
+  ['SIGKILL'],
+] as const) {
+  test(`the writes resume after rollout gets ${signals.join(', ')} in a handover`, {
+    skip,
+  }, async (t) => {
     const ensemble = await startSentinels(t);
     const [master] = ensemble.members;
     const writers = await startWriters(t, ensemble);
@@ -94,9 +91,14 @@ for (const signal of ['SIGINT', 'SIGKILL'] as const) {
       '--only=redis-sentinel-0',
     );
     await Promise.race([waitForPause(master), rollout.result.then(assert.fail)]);
-    rollout.signal(signal);
+    rollout.closeOutput();
+    for (const signal of signals) {
+      rollout.signal(signal);
+      // The kernel merges equal signals that are pending at the same time.
+      await delay(100);
+    }
     const result = await rollout.result;
-    if (signal === 'SIGKILL') return await writers.waitForWrite(PAUSE_MS + 2_000);
+    if (signals[0] === 'SIGKILL') return await writers.waitForWrite(PAUSE_MS + 2_000);
     assert.match(result, /exit 130$/);
     await writers.assertNoLoss();
     await waitForReply(master.redis, 'INFO replication', /role:slave/);

@@ -3,8 +3,10 @@
 import { listDataServerPorts } from '../../../collectors/server/stop-requirements.ts';
 import { listStatusPorts, type Profile } from '../../../model/profile.ts';
 import type { HandoverProcedure } from './procedure.ts';
-import { moveClusterMaster, moveSentinelMaster } from './redis/failover.ts';
-import { formatClusterFailover, formatSentinelFailover } from './redis/script.ts';
+import { CLUSTER_FAILOVER } from './redis/cluster-failover.ts';
+import { formatClusterFailover } from './redis/cluster-script.ts';
+import { SENTINEL_FAILOVER } from './redis/sentinel-failover.ts';
+import { formatSentinelFailover } from './redis/sentinel-script.ts';
 
 /** Returns null if the system has no primaries to move. */
 export function findHandoverProcedure(
@@ -21,14 +23,14 @@ export function findHandoverProcedure(
     case 'redis-cluster':
       return {
         ports,
-        run: moveClusterMaster,
+        ...CLUSTER_FAILOVER,
         scriptPod: 'partner',
         formatScript: formatClusterFailover,
       };
     case 'redis-sentinel':
       return {
         ports,
-        run: moveSentinelMaster,
+        ...SENTINEL_FAILOVER,
         scriptPod: 'primary',
         formatScript: formatSentinelFailover,
       };

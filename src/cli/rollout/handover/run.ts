@@ -4,14 +4,21 @@ import { quoteShellArgument } from '../../../model/shell.ts';
 import { SERVER_TIMEOUT_MS } from '../../inspection/collect/query-pod.ts';
 import type { DataCollectionDependencies } from '../../inspection/collect/read-pod.ts';
 import type { EnsembleInspectionResult } from '../../inspection/inspect.ts';
+import { DEFAULT_KUBECTL_LIMITS, type PortForward } from '../../kubernetes/kubectl.ts';
 import { findDataContainer } from '../data-servers.ts';
 import type { RolloutSettings } from '../settings.ts';
 import type { Handover } from '../step.ts';
 import { findHandoverProcedure } from './find-procedure.ts';
-import type { HandoverFailure, HandoverProcedure } from './procedure.ts';
+import type {
+  HandoverDependencies,
+  HandoverObstacle,
+  HandoverOutcome,
+  HandoverPods,
+  HandoverProcedure,
+} from './procedure.ts';
 
-/** Writes may be paused while a port-forward is opened, so this timeout is shorter than that of an inspection. */
-const PORT_FORWARD_TIMEOUT_MS = 5_000;
+/** Writes may be paused while a port-forward is opened again, so this timeout is shorter than the first one. */
+const REOPEN_TIMEOUT_MS = 5_000;
 const LOOPBACK = '127.0.0.1';
 
 function getProcedure(
@@ -24,37 +31,84 @@ function getProcedure(
   return procedure;
 }
 
-export async function runHandover(
+export interface HandoverEnvironment
+  extends Pick<DataCollectionDependencies, 'kubectl' | 'clock' | 'delay'> {
+  readonly inspection: EnsembleInspectionResult;
+  readonly settings: RolloutSettings;
+  readonly isInterrupted: () => boolean;
+}
+
+export function checkHandovers(
+  handovers: readonly Handover[],
+  environment: HandoverEnvironment,
+): Promise<HandoverObstacle[]> {
+  return withProcedure(environment, [], ({ check }, dependencies) =>
+    check(handovers.map(listPodNames), dependencies),
+  );
+}
+
+export function runHandover(
   handover: Handover,
-  inspection: EnsembleInspectionResult,
-  settings: RolloutSettings,
-  { kubectl, clock, delay }: DataCollectionDependencies,
-): Promise<HandoverFailure | null> {
-  const { ports, run } = getProcedure(inspection, settings);
-  const forwards: { close(): void }[] = [];
+  environment: HandoverEnvironment,
+): Promise<HandoverOutcome> {
+  const pods = listPodNames(handover);
+  return withProcedure(environment, [pods.primary, pods.partner], ({ run }, dependencies) =>
+    run(pods, dependencies),
+  );
+}
+
+function listPodNames({ primary, partner, replicas, voters }: Handover): HandoverPods {
+  return {
+    primary: primary.name,
+    partner: partner.name,
+    replicas: replicas.map(({ name }) => name),
+    voters: voters.map(({ name }) => name),
+  };
+}
+
+/** The port-forwards to `essentialPods` must survive the signals that the terminal sends to this command. */
+async function withProcedure<Result>(
+  { inspection, settings, kubectl, clock, delay, isInterrupted }: HandoverEnvironment,
+  essentialPods: readonly string[],
+  use: (procedure: HandoverProcedure, dependencies: HandoverDependencies) => Promise<Result>,
+): Promise<Result> {
+  const procedure = getProcedure(inspection, settings);
+  const forwards = new Map<string, PortForward>();
+  const detachedPods = new Set(essentialPods);
+
+  async function openForward(pod: string, port: number): Promise<PortForward> {
+    const key = `${pod}:${port}`;
+    const timeoutMs = forwards.has(key) ? REOPEN_TIMEOUT_MS : DEFAULT_KUBECTL_LIMITS.timeoutMs;
+    forwards.get(key)?.close();
+    const isDetached = detachedPods.has(pod);
+    let forward = await kubectl.forward(pod, port, timeoutMs, undefined, { isDetached });
+    // A credential plugin may need the terminal, which a detached process cannot open.
+    if (typeof forward === 'string' && isDetached && !forwards.has(key)) {
+      forward = await kubectl.forward(pod, port, timeoutMs);
+      if (typeof forward !== 'string') detachedPods.delete(pod);
+    }
+    if (typeof forward === 'string') throw new Error(forward);
+    forwards.set(key, forward);
+    return forward;
+  }
+
   try {
-    return await run({
+    return await use(procedure, {
+      ports: procedure.ports,
+      acceptedRisks: settings.acceptedRisks,
+      isInterrupted,
       clock,
       delay,
-      async openTarget(side) {
-        const forward = await kubectl.forward(
-          handover[side].name,
-          ports[side],
-          PORT_FORWARD_TIMEOUT_MS,
-        );
-        if (typeof forward === 'string') throw new Error(forward);
-        forwards.push(forward);
-        return {
-          ...SERVER_REQUEST_LIMITS,
-          host: LOOPBACK,
-          port: forward.port,
-          client: settings.overrides.serverClient,
-          timeoutMs: SERVER_TIMEOUT_MS,
-        };
-      },
+      openTarget: async (pod, port) => ({
+        ...SERVER_REQUEST_LIMITS,
+        host: LOOPBACK,
+        port: (await openForward(pod, port)).port,
+        client: settings.overrides.serverClient,
+        timeoutMs: SERVER_TIMEOUT_MS,
+      }),
     });
   } finally {
-    for (const forward of forwards) forward.close();
+    for (const forward of forwards.values()) forward.close();
   }
 }
 
@@ -73,6 +127,7 @@ export function formatHandoverCommand(
   if (pod === undefined || container === undefined) return [];
   const script = formatScript({
     ports,
+    acceptedRisks: settings.acceptedRisks,
     image: container.image,
     variableNames: (container.env ?? []).map(({ name }) => name),
     client: settings.overrides.serverClient,
@@ -80,7 +135,7 @@ export function formatHandoverCommand(
     partnerHost: (partner !== pod && partner?.status.podIP) || LOOPBACK,
   });
   const flags = new Set([...settings.flags, `--namespace=${located.namespace}`]);
-  const body = script.length === 1 ? script.join() : ['', ...script].join('\n  ');
+  const body = ['', ...script].join('\n  ');
   const words = [
     'kubectl',
     'exec',

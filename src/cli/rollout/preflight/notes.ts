@@ -1,5 +1,6 @@
 /** Says what the new pods will be like, and at the end whether they are. */
 import { joinWithAnd } from '../../../util/terminal.ts';
+import { listObstacleNotes } from '../handover/obstacles.ts';
 import { listLaterRefusals } from '../plan.ts';
 import {
   describeDifference,
@@ -10,6 +11,7 @@ import {
 import { isPodSelected, listPodsToReplace } from '../selection.ts';
 import type { RolloutState } from '../state.ts';
 import { listClaimNames, type PreflightFacts } from './collect.ts';
+import { warnAboutOutsideReplicas } from './handovers.ts';
 import type { Preflight } from './obstacles.ts';
 
 /** Returns null if the dry run has returned no pod. */
@@ -22,6 +24,8 @@ export function listPreflightNotes(preflight: Preflight): string[] {
   return [
     ...describeAdmission(preflight),
     ...warnAboutClaims(preflight),
+    ...listObstacleNotes(preflight.handoverObstacles, preflight.selection.failover),
+    ...warnAboutOutsideReplicas(preflight.state, preflight.selection),
     ...new Set(
       later.map(
         ({ text }) => `Warning: the rollout will stop at a later pod if this lasts: ${text}`,

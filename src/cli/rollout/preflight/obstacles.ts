@@ -3,11 +3,14 @@
  * run. The checks in `refusals.ts` run before every step instead.
  */
 import { formatPolicyCommand, formatPolicyRemoval } from '../../../model/policy-command.ts';
+import { explainObstacle, findBlockingObstacle } from '../handover/obstacles.ts';
+import type { HandoverObstacle } from '../handover/procedure.ts';
 import type { Refusal } from '../refusals.ts';
 import { isAccepted } from '../risks.ts';
 import { isLeftOut, listPodsToReplace, type RolloutPodSelection } from '../selection.ts';
 import type { RolloutState } from '../state.ts';
 import type { PreflightFacts } from './collect.ts';
+import { findSeparateDataServers } from './handovers.ts';
 import { listQuotaShortfalls } from './quota.ts';
 
 export interface Preflight {
@@ -16,9 +19,15 @@ export interface Preflight {
   readonly state: RolloutState;
   readonly selection: RolloutPodSelection;
   readonly facts: PreflightFacts;
+  readonly handoverObstacles: readonly HandoverObstacle[];
 }
 
-const CHECKS: readonly ((preflight: Preflight) => Refusal | null)[] = [checkAdmission, checkQuotas];
+const CHECKS: readonly ((preflight: Preflight) => Refusal | null)[] = [
+  checkLayout,
+  checkAdmission,
+  checkQuotas,
+  checkHandovers,
+];
 
 /** Returns the first obstacle whose risk the user has not accepted. */
 export function findObstacle(preflight: Preflight): Refusal | null {
@@ -36,6 +45,15 @@ export function describeMissingPermission(
   return facts.isEvictionDenied
     ? `cannot evict the pods of statefulset/${name}; request the RBAC permission to create pods/eviction`
     : null;
+}
+
+function checkLayout({ state, facts }: Preflight): Refusal | null {
+  return findSeparateDataServers(state, facts.pods);
+}
+
+function checkHandovers({ handoverObstacles, selection }: Preflight): Refusal | null {
+  const obstacle = findBlockingObstacle(handoverObstacles, selection.failover);
+  return obstacle === undefined ? null : explainObstacle(obstacle);
 }
 
 function checkAdmission(preflight: Preflight): Refusal | null {

@@ -12,6 +12,8 @@ interface RunningCommand {
   readonly result: Promise<string>;
   /** Signals the process group, as a terminal does. */
   signal(name: NodeJS.Signals): void;
+  /** Makes every further write of the command fail, as after its terminal has closed. */
+  closeOutput(): void;
 }
 
 export async function startCommand(
@@ -44,6 +46,10 @@ export async function startCommand(
     result: Promise.race([waitForExit(child), kubectl.failure])
       .then((code) => `${output}exit ${code}`)
       .finally(() => t.diagnostic(output)),
+    closeOutput() {
+      child.stdout.destroy();
+      child.stderr.destroy();
+    },
     signal(name) {
       if (child.pid !== undefined) process.kill(-child.pid, name);
     },

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
+import { SERVER_TIMEOUT_MS } from '../../../../src/cli/inspection/collect/query-pod.ts';
 import { findHandoverProcedure } from '../../../../src/cli/rollout/handover/find-procedure.ts';
 import { redisCluster } from '../../../../src/profiles/redis-cluster.ts';
 import { redisSentinel } from '../../../../src/profiles/redis-sentinel.ts';
@@ -36,15 +37,30 @@ export async function handOver(
   const { ports } = procedure;
   const sides = { primary: members[0], partner: members[3] ?? members[1] };
   if (method === '--failover') {
-    const failure = await procedure.run({
+    const names = members.map(({ pod }) => pod.name);
+    const pods = {
+      primary: sides.primary.pod.name,
+      partner: sides.partner.pod.name,
+      replicas: names.slice(1),
+      voters: names.slice(0, 3),
+    };
+    const outcome = await procedure.run(pods, {
+      ports,
+      acceptedRisks: [],
+      isInterrupted: () => false,
       clock: () => performance.now(),
       delay,
-      openTarget: (side) => openTarget(t, sides[side], ports[side]),
+      async openTarget(name, port) {
+        const member = members[names.indexOf(name)] ?? assert.fail(`there is no pod ${name}`);
+        return { ...(await openTarget(t, member, port)), timeoutMs: SERVER_TIMEOUT_MS };
+      },
     });
-    return failure?.reason ?? null;
+    if (outcome.kind === 'moved') return null;
+    return outcome.kind === 'refused' ? outcome.obstacle.reason : outcome.reason;
   }
   const script = procedure.formatScript({
     ports,
+    acceptedRisks: [],
     image: 'redis',
     variableNames: ['REDIS_PASSWORD'],
     client: LOGIN,

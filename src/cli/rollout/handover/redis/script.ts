@@ -1,45 +1,21 @@
-/** Writes the steps of `failover.ts` as shell scripts, which a person runs in the server's container. */
-import { quoteShellArgument } from '../../../../model/shell.ts';
-import { MIN_DOWN_AFTER_MS } from '../../../../profiles/redis-sentinel.ts';
+/** Writes the start of a failover script, which runs with `sh -e` and needs only `sleep`, `cat` and the server's CLI. */
 import type { HandoverScriptInput } from '../procedure.ts';
-import { CATCH_UP_MS, PAUSE_MS, PROMOTION_MS, SHORT_DOWN_AFTER } from './failover.ts';
 
 const PASSWORD_VARIABLE = /^(?:(?:REDIS|VALKEY)_PASSWORD(?:_FILE)?|AUTH)$/;
 
-export function formatClusterFailover(input: HandoverScriptInput): string[] {
+/** The functions examine the replies, because redis-cli 6.0 cannot report an error in its exit code. */
+export function formatPrologue(input: HandoverScriptInput): string[] {
   return [
     ...formatLogin(input),
-    `${formatClient(input)} -p ${input.ports.partner} CLUSTER FAILOVER`,
-  ];
-}
-
-/** The script runs with `sh -e`. `ROLE` prints the master's offset, and then the host, port and offset of each replica. */
-export function formatSentinelFailover(input: HandoverScriptInput): string[] {
-  const { ports, group = 'MASTER-NAME', partnerHost } = input;
-  const name = quoteShellArgument(group);
-  const awaitReplicas = `await synced ${CATCH_UP_MS / 1_000}`;
-  return [
-    ...formatLogin(input),
-    `master() { ${formatClient(input)} -p ${ports.primary} "$@"; }`,
-    `sentinel() { ${formatClient(input)} -h ${quoteShellArgument(partnerHost)} -p ${ports.partner} "$@"; }`,
-    'mark() { set -- $(master ROLE); end=$2; [ "$1" = master ] || { echo "not the master" >&2; false; }; }',
-    'synced() { set -- $(master ROLE); [ "$1" = master ] && [ "$5" ] || return; while [ "$5" ]; do [ "$5" -ge "$end" ] || return; shift 3; done; }',
-    `moved() { new=$(sentinel SENTINEL GET-MASTER-ADDR-BY-NAME ${name}) && [ "$new" != "$old" ]; }`,
-    `moving() { case $(sentinel SENTINEL MASTER ${name}) in *s_down*|*failover_in_progress*) ;; *) moved;; esac; }`,
-    'await() { left=$2; until "$1"; do [ $((left -= 1)) -ge 0 ] || { echo "not $1" >&2; return 1; }; sleep 1; done; }',
-    `old=$(sentinel SENTINEL GET-MASTER-ADDR-BY-NAME ${name})`,
-    // These lines change nothing. They end the script before the pause if a later step would fail.
-    `state=$(sentinel SENTINEL MASTER ${name}); set -- \${state#*down-after-milliseconds}`,
-    `[ "$1" -ge ${MIN_DOWN_AFTER_MS} ] || { echo "${SHORT_DOWN_AFTER}" >&2; exit 1; }`,
-    'mark; master REPLICAOF NO ONE; master CLIENT UNPAUSE',
-    awaitReplicas,
-    'trap "" HUP INT PIPE',
-    `master CLIENT PAUSE ${PAUSE_MS} WRITE`,
-    `mark && ${awaitReplicas} && { moved || sentinel SENTINEL FAILOVER ${name}; } || moving || { master CLIENT UNPAUSE; exit 1; }`,
-    `await moved ${PROMOTION_MS / 1_000}`,
-    'master REPLICAOF $new',
-    'master CLIENT KILL TYPE normal || true',
-    'master CLIENT UNPAUSE',
+    // The lines of INFO end with a carriage return.
+    'set -f; IFS=$(printf " \\n\\r")',
+    `cli() { host=$1 port=$2; shift 2; ${formatClient(input)} -h "$host" -p "$port" "$@"; }`,
+    'fail() { echo "$1" >&2; exit 1; }',
+    'has() { case $1 in *"$2"*) ;; *) false;; esac; }',
+    'ok() { reply=$("$@") || true; case $reply in OK*) ;; *) echo "$*: $reply" >&2; false;; esac; }',
+    `field() { key=$1; shift; text=$("$@") && has "$text" "$key" && set -- \${text#*"$key"} && echo "$1"; }`,
+    'await() { left=$2; until "$1"; do [ $((left -= 1)) -ge 0 ] || return 1; sleep 1; done; }',
+    'writable() { info=$($1 INFO memory); max=$(field maxmemory: echo "$info"); ! has "$($1 PING)" MISCONF && { [ "$max" = 0 ] || ! has "$info" noeviction || [ "$(field used_memory: echo "$info")" -lt "$max" ]; }; }',
   ];
 }
 
@@ -54,7 +30,7 @@ function formatLogin({ variableNames, client }: HandoverScriptInput): string[] {
 
 /** A certificate whose path no variable of the container names gets a placeholder, such as CA_FILE. */
 function formatClient({ image, variableNames, client }: HandoverScriptInput): string {
-  const program = `${image.includes('valkey') ? 'valkey' : 'redis'}-cli -e`;
+  const program = `${image.includes('valkey') ? 'valkey' : 'redis'}-cli`;
   if (client?.tls == null) return program;
   const findFile = (suffix: string): string => {
     const name = ['REDIS', 'VALKEY']
