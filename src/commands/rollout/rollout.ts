@@ -1,5 +1,6 @@
 import { createInterface } from 'node:readline';
 import { addPodLogin } from '../../cli/inspection/collect/fetch-login.ts';
+import { maskLogin } from '../../cli/inspection/collect/mask-login.ts';
 import { createDataCollectionDependencies } from '../../cli/inspection/inspect.ts';
 import { createRolloutClusterClient } from '../../cli/rollout/cluster.ts';
 import {
@@ -53,7 +54,12 @@ async function runUntilInterrupted(args: readonly string[], io: RolloutIo): Prom
   });
   const settings = { ...given, overrides };
   const { mayStop } = settings;
-  const cluster = createRolloutClusterClient(settings, dependencies, io.deferSignals);
+  const kubectl = maskLogin(dependencies.kubectl, overrides.serverClient);
+  const cluster = createRolloutClusterClient(
+    settings,
+    { ...dependencies, kubectl },
+    io.deferSignals,
+  );
   const engine: RolloutDependencies = {
     cluster,
     clock: dependencies.clock,

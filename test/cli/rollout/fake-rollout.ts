@@ -47,6 +47,7 @@ export interface RolloutScenario {
   /** If set, the strategy is RollingUpdate, and all pods have the revision `old`. */
   readonly rollingUpdate?: {
     readonly getUpdateRevision: (replaced: readonly string[]) => string;
+    readonly currentRevision?: string;
     /** The StatefulSet's annotations, which each patch changes. A patch of the spec fails the test. */
     readonly annotations: Record<string, string | null>;
     /** The pods that an earlier run has replaced. */
@@ -117,7 +118,10 @@ export function buildCluster(
             ...setSpec,
             updateStrategy: { type: rollingUpdate ? 'RollingUpdate' : 'OnDelete' },
           },
-          status: { updateRevision: rollingUpdate?.getUpdateRevision(replaced) ?? 'new' },
+          status: {
+            currentRevision: rollingUpdate?.currentRevision,
+            updateRevision: rollingUpdate?.getUpdateRevision(replaced) ?? 'new',
+          },
         },
       ],
       pods: members.map((member) =>

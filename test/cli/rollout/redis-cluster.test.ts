@@ -17,6 +17,10 @@ interface Setup {
   readonly repliesByPod?: readonly Setup['replies'][];
   readonly replicationInfo?: string;
   readonly replicaFlags?: string;
+  /** Changes a pod's reply to `CLUSTER NODES`. */
+  readonly editNodes?: (nodes: string, self: number) => string;
+  /** The number of nodes in the StatefulSet. The others run elsewhere. */
+  readonly podCount?: number;
   readonly volume?: object;
   readonly args?: readonly string[];
 }
@@ -27,6 +31,7 @@ async function rollOut(t: TestContext, setup: Setup) {
     size = 6,
     volume = { persistentVolumeClaim: { claimName: 'data' } },
     replicaFlags = 'slave',
+    editNodes = (nodes) => nodes,
   } = setup;
   const addresses = Array.from({ length: size }, (_, at) => `10.96.6.${at + 10}`);
   const masters = [0, 1, 2];
@@ -45,7 +50,7 @@ async function rollOut(t: TestContext, setup: Setup) {
       : 'role:slave\r\nmaster_link_status:up\r\nslave_repl_offset:14';
     const replies: Setup['replies'] = {
       'CLUSTER INFO': 'cluster_state:ok\r\n',
-      'CLUSTER NODES': addresses.map((_, at) => formatNode(at, self)).join('\n'),
+      'CLUSTER NODES': editNodes(addresses.map((_, at) => formatNode(at, self)).join('\n'), self),
       'CLUSTER FAILOVER': '+OK',
       'INFO replication': `${role}\r\n${setup.replicationInfo ?? ''}`,
       'INFO persistence': 'loading:0\r\naof_enabled:0\r\n',
@@ -86,7 +91,7 @@ async function rollOut(t: TestContext, setup: Setup) {
     };
   }
 
-  const members = await Promise.all(addresses.map(createPod));
+  const members = await Promise.all(addresses.slice(0, setup.podCount).map(createPod));
   const lines: string[] = [];
   const listMembers = (replaced: readonly string[]) => {
     events.push(...replaced.slice(-1).map((name) => name.slice(-1)));
@@ -101,6 +106,16 @@ const FAILOVER = ['--failover'];
 const WITH_FAILOVERS = '3 4 5 f3 0 f4 1 f5 2';
 const MAY_STOP = ['--may-stop=zookeeper-0'];
 const NO_LOGIN = { 'CLUSTER INFO': '-NOAUTH' };
+
+function openSlot(ordinal: number, marker: string): NonNullable<Setup['editNodes']> {
+  return (nodes, self) => (self === ordinal ? nodes.replace(/myself.*/, `$& ${marker}`) : nodes);
+}
+
+const FIRST_MASTER = [...FAILOVER, '--only=zookeeper-0'];
+const OPEN_SLOT = /^Error: .*slot 3168.*--cluster fix\.?$/;
+const LAGGING = {
+  'INFO replication': 'role:slave\r\nmaster_link_status:up\r\nslave_repl_offset:7',
+};
 
 const CASES: readonly [string, Setup, events: string, output: RegExp][] = [
   [
@@ -138,6 +153,67 @@ const CASES: readonly [string, Setup, events: string, output: RegExp][] = [
     { replies: { 'CLUSTER FAILOVER': '+OK' }, args: FAILOVER },
     '3 4 5 f3 f3 f3',
     /not been elected.*not evicted/,
+  ],
+  [
+    'refuses the source of an open slot',
+    { editNodes: openSlot(0, '[3168->-n1]'), args: FAILOVER },
+    '',
+    OPEN_SLOT,
+  ],
+  [
+    'refuses the target of an open slot',
+    { editNodes: openSlot(0, '[3168-<-n1]'), args: FIRST_MASTER },
+    '',
+    OPEN_SLOT,
+  ],
+  [
+    'refuses a slot that only the other side has opened',
+    { editNodes: openSlot(1, '[3168-<-n0]'), args: FIRST_MASTER },
+    '',
+    OPEN_SLOT,
+  ],
+  ['prints no failover for an open slot', { editNodes: openSlot(0, '[3168->-n1]') }, '', OPEN_SLOT],
+  [
+    'ignores a migration between other masters',
+    { editNodes: openSlot(1, '[6000->-n2]'), args: FIRST_MASTER },
+    'f3 0',
+    COMPLETE,
+  ],
+  [
+    'restarts a persistent master with an open slot',
+    { editNodes: openSlot(0, '[3168->-n1]'), replies: APPEND_ONLY, args: ['--only=zookeeper-0'] },
+    '0',
+    COMPLETE,
+  ],
+  [
+    'names a lagging replica',
+    { repliesByPod: [{}, {}, {}, LAGGING], args: FIRST_MASTER },
+    '',
+    /Warning: .*zookeeper-3 lags.*timed out.*lags/s,
+  ],
+  [
+    'plans no failover to a replica that has not synced',
+    {
+      repliesByPod: [{}, {}, {}, { 'INFO replication': 'role:slave' }],
+      args: [...FIRST_MASTER, '--dry-run'],
+    },
+    '',
+    /zookeeper-0 \(primary\)$/m,
+  ],
+  [
+    'waits until a majority of the masters knows the replica',
+    {
+      editNodes: (nodes, self) => (self % 3 === 0 ? nodes : nodes.replace('slave n0', 'master -')),
+      args: FIRST_MASTER,
+    },
+    '',
+    /timed out.*only 1 of the 3 masters/,
+  ],
+  [
+    'says that the replicas run in another StatefulSet',
+    { podCount: 3, args: [...FAILOVER, '--dry-run'] },
+    '',
+    /replicas of zookeeper-0 run outside this StatefulSet/,
   ],
   ['needs no failover with an append-only file', { replies: APPEND_ONLY }, '3 4 5 0 1 2', COMPLETE],
   [

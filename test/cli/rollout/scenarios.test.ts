@@ -443,3 +443,15 @@ test('a restart with RollingUpdate evicts nothing while the controller has an up
   assert.match(outcome, /^the pod template has changed/);
   assert.deepEqual(evicted, ['zookeeper-0']);
 });
+
+test('a restart with RollingUpdate evicts nothing until the controller has recorded the end of an update', async (t) => {
+  const rollingUpdate = {
+    getUpdateRevision: () => 'old',
+    currentRevision: 'older',
+    annotations: {},
+  };
+  await assert.rejects(
+    runRollout({ ...createEnsemble(t), rollingUpdate }, ['--restart']),
+    /let the pending update finish/,
+  );
+});

@@ -56,25 +56,22 @@ export async function serveTcp(t: TestContext, behave: (socket: Socket) => void)
   return server.port;
 }
 
-type FakeReply = string | FakeReply[];
+export type FakeReply = string | FakeReply[];
 
-/** Starts a Redis server that passes each command to `reply`, with its arguments joined by spaces. */
-export function serveRedis(t: TestContext, reply: (command: string) => FakeReply): Promise<number> {
+/** Starts a Redis server that passes each command to `reply`, with its arguments joined by spaces. Null closes the connection. */
+export function serveRedis(
+  t: TestContext,
+  reply: (command: string) => FakeReply | null,
+): Promise<number> {
   return serveTcp(t, (socket) =>
     socket.on('data', (data) => {
       for (const command of String(data)
         .split(/^\*\d+\r\n/m)
         .slice(1)) {
-        socket.write(
-          encodeReply(
-            reply(
-              command
-                .split('\r\n')
-                .filter((_, index) => index % 2 === 1)
-                .join(' '),
-            ),
-          ),
-        );
+        const words = command.split('\r\n').filter((_, index) => index % 2 === 1);
+        const answer = reply(words.join(' '));
+        if (answer === null) socket.destroy();
+        else socket.write(encodeReply(answer));
       }
     }),
   );

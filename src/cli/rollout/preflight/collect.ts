@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { formatPolicyName } from '../../../model/policy-command.ts';
 import type { DataCollectionDependencies } from '../../inspection/collect/read-pod.ts';
+import { listTerminatingClaims } from '../../kubernetes/claims.ts';
 import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
 import type { PodObject, StatefulSetObject } from '../../kubernetes/objects.ts';
 import { isQuorumProbeContainer, listLongRunningContainers } from '../../kubernetes/pods.ts';
@@ -27,9 +28,6 @@ export interface PreflightFacts {
 const POLICY_REFRESH_MS = 1_000;
 const MAX_POLICY_RETRIES = 3;
 
-const claimSchema = z.object({
-  metadata: z.object({ name: z.string(), deletionTimestamp: z.string() }),
-});
 const policySchema = z.object({
   metadata: z.object({ name: z.string() }),
   spec: z.object({ matchConditions: z.array(z.object({ expression: z.string() })) }),
@@ -72,10 +70,6 @@ export async function collectPreflightFacts(
   };
 }
 
-export function listClaimNames({ spec }: PodObject): string[] {
-  return (spec.volumes ?? []).flatMap((volume) => volume.persistentVolumeClaim?.claimName ?? []);
-}
-
 function lacksSidecar(admission: Admission): boolean {
   return admission.kind === 'admitted' && readPodTraits(admission.pod).sidecar === null;
 }
@@ -84,17 +78,6 @@ function lacksSidecar(admission: Admission): boolean {
 async function isDenied(kubectl: Kubectl, request: readonly string[]): Promise<boolean> {
   const { out } = await kubectl.run(['auth', 'can-i', ...request], DEFAULT_KUBECTL_LIMITS);
   return /^no(?:$| - )/.test(out.toString().trim());
-}
-
-async function listTerminatingClaims(
-  kubectl: Kubectl,
-  pods: readonly PodObject[],
-): Promise<string[] | null> {
-  if (pods.flatMap(listClaimNames).length === 0) return [];
-  const { objects, failure } = await getObjects(kubectl, ['persistentvolumeclaims'], (claims) =>
-    claims.flatMap((claim) => claimSchema.safeParse(claim).data?.metadata.name ?? []),
-  );
-  return failure === null ? objects : null;
 }
 
 async function findSidecarPolicy(

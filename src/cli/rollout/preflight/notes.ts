@@ -1,5 +1,6 @@
 /** Says what the new pods will be like, and at the end whether they are. */
 import { joinWithAnd } from '../../../util/terminal.ts';
+import { listClaimNames } from '../../kubernetes/claims.ts';
 import { listObstacleNotes } from '../handover/obstacles.ts';
 import { listLaterRefusals } from '../plan.ts';
 import {
@@ -10,7 +11,7 @@ import {
 } from '../pod-traits.ts';
 import { isPodSelected, listPodsToReplace } from '../selection.ts';
 import type { RolloutState } from '../state.ts';
-import { listClaimNames, type PreflightFacts } from './collect.ts';
+import type { PreflightFacts } from './collect.ts';
 import { warnAboutOutsideReplicas } from './handovers.ts';
 import type { Preflight } from './obstacles.ts';
 
