@@ -51,7 +51,6 @@ for (const [signals, isOutputClosed, login] of [
     const child = spawn(process.execPath, [built.path, ...args], {
       env: kubectl.environment,
       detached: true,
-      cwd: kubectl.folder,
     });
     t.after(() => child.kill('SIGKILL'));
     let output = '';

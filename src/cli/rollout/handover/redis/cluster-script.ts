@@ -12,7 +12,7 @@ export function formatClusterFailover(input: HandoverScriptInput): string[] {
       'writable replica || ! writable master || fail "the replica cannot save its data or has reached maxmemory"',
     ],
     'replica-known-to-majority': [
-      `views() { replica CLUSTER NODES | while read -r id at flags x x x x link slots; do if [ "$slots" ]; then at=\${at%@*}; echo $(has "$flags$link" fail || cli \${at%:*} \${at##*:} CLUSTER NODES </dev/null); fi; done; }`,
+      `views() { replica CLUSTER NODES | while read -r id at flags x x x x x slots; do if [ "$slots" ]; then at=\${at%@*}; echo $(has "$flags" ,fail || cli \${at%:*} \${at##*:} CLUSTER NODES </dev/null); fi; done; }`,
       `known() { views | { lead=0; while read -r view; do set -- \${view#*"$self "}; [ "$3" = "$owner" ] && lead=$((lead + 1)) || lead=$((lead - 1)); done; [ $lead -gt 0 ]; }; }`,
       `await known ${PROMOTION_MS / 1_000} || fail "no majority of the masters knows this replica"`,
     ],
