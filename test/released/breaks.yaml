@@ -347,3 +347,9 @@
   do: Correct the policy, and copy the two new rules of the Job's Role.
   gone: []
   after: 0.5.0
+- what: "`rollout` refuses before the first eviction if a Redis failover could not finish without harm, and its printed command has the same checks."
+  wasWrong: A failover during a slot migration made keys unreadable, and one without `CONFIG` paused the writes for 20 s.
+  why: The plan now checks the preconditions of each failover.
+  do: Follow the remedy in the message. If the Sentinels know the new name of a renamed command, add `--accept-risk command-renamed`.
+  gone: []
+  after: 0.5.0

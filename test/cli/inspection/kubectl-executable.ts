@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { ADDRESSES, CAPTURES } from '../../commands/scan/captures.ts';
 import { eventually } from '../../support/eventually.ts';
-import { createStatefulSet, createTempFolder, pod } from './fake-cluster.ts';
+import { createStatefulSet, createTempFolder, type FakeCluster, pod } from './fake-cluster.ts';
 
 export const SERVER = { name: 'zookeeper', image: 'zookeeper:3.9' };
 const SIDECAR = { name: 'quorum-probe', image: 'quorum-probe:1', ports: [{ containerPort: 4888 }] };
@@ -15,7 +15,7 @@ interface Scenario {
   /** Branches of a shell `case` on kubectl's arguments, which precede those of a healthy cluster. */
   readonly cases?: string;
   readonly listContainers?: (ordinal: number) => readonly object[];
-  readonly objects?: Readonly<Record<string, readonly object[]>>;
+  readonly objects?: FakeCluster['objects'];
 }
 
 /** Writes a kubectl executable for three healthy members on three nodes. */
