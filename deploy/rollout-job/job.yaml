@@ -41,9 +41,10 @@ rules:
     resources: [poddisruptionbudgets]
     verbs: [list]
   # In Istio's ambient mode, only the policies show whether a replaced member can reconnect.
-  - apiGroups: [security.istio.io]
-    resources: [authorizationpolicies]
-    verbs: [list]
+  # Add this rule there. It is optional, because Kubernetes lets you grant only permissions that you have.
+  # - apiGroups: [security.istio.io]
+  #   resources: [authorizationpolicies]
+  #   verbs: [list]
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
     verbs: [list]

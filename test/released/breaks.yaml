@@ -344,7 +344,7 @@
 - what: In Istio's ambient mode, `rollout` refuses if a policy blocks a peer port or port 15008, and `diagnose` exits with 1 for a denied peer port.
   wasWrong: The ensemble counted as healthy, although the next restart or election could stop all writes.
   why: Both commands now always read the AuthorizationPolicies and NetworkPolicies in that mode. Without the RBAC permission, they say so and continue.
-  do: Correct the policy, and copy the two new rules of the Job's Role.
+  do: Correct the policy, and add the two rules for ambient mode from `deploy/rollout-job` to your Job's Role.
   gone: []
   after: 0.5.0
 - what: "`rollout` refuses before the first eviction if a Redis failover could not finish without harm, and its printed command has the same checks."
