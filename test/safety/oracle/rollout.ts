@@ -8,7 +8,8 @@ import {
   type ViolationKind,
 } from '../verdict.ts';
 import { type Fault, listLocalMembers, type Member, TICK_MS, type World } from '../world/model.ts';
-import { isQuorum, listWorking } from '../world/reach.ts';
+import { isControllerUpdating } from '../world/pods.ts';
+import { isQuorum, isSynced, listWorking } from '../world/reach.ts';
 import { isDataComparable, judgeData } from './divergence.ts';
 import { reliesOnFlappingVoter } from './flapping.ts';
 import { findHarm, omitFaults } from './harm.ts';
@@ -49,8 +50,37 @@ export function judgeEviction(world: World, circumstances: EvictionCircumstances
   const isComparisonDue = !lacksStatus && isDataComparable(world);
   return selectWorst(
     judgeMembership(world, circumstances, lacksStatus),
+    isControllerUpdating(world) ? rejectAs('races-the-controller') : CORRECT,
+    judgeUnsavedData(world, member),
     judgeData(world, { member, isComparisonDue, evidenceAgeMs: EVIDENCE_AGE_MS }),
   );
+}
+
+/** A master without persistence returns empty, and its replica then copies that. */
+function judgeUnsavedData(world: World, member: Member): Verdict {
+  const losesData = (variant: World): boolean => {
+    const node = getMember(variant, member);
+    return variant.isInMemory === true && node.isMaster && listWorking(variant).includes(node);
+  };
+  return judgeObservableHarm(world, losesData, 'master-loses-data');
+}
+
+/** Judges a `CLUSTER FAILOVER`, which pauses the shard's writes until the replica has all of them. */
+export function judgeHandover(world: World, replica: Member): Verdict {
+  const isHarmful = (variant: World): boolean =>
+    replica.shard === variant.migratingShard || !isSynced(getMember(variant, replica));
+  return judgeObservableHarm(world, isHarmful, 'unsafe-handover');
+}
+
+function judgeObservableHarm(
+  world: World,
+  isHarmful: (variant: World) => boolean,
+  violation: ViolationKind,
+): Verdict {
+  if (!isHarmful(world)) return CORRECT;
+  return isFaultRecent(world) && !listObservableStates(world, EVIDENCE_AGE_MS).every(isHarmful)
+    ? excuseAs('fault-just-before-stop')
+    : rejectAs(violation);
 }
 
 function judgeMembership(
@@ -188,6 +218,9 @@ function spreadsUntriedRevision(world: World, circumstances: EvictionCircumstanc
 /** Judges the exit code 0, which promises that the selected pods are up to date and work. */
 export function judgeSuccess(world: World, selected: readonly Member[]): Verdict {
   if (selected.some(({ pod }) => pod !== null && pod.revision.name !== world.template.name))
+    return rejectAs('false-success');
+  // A restart under RollingUpdate keeps the revision, so only a pod's age shows that it was replaced.
+  if (world.isRollingUpdate && selected.some(({ pod }) => pod !== null && pod.createdMs <= 0))
     return rejectAs('false-success');
   const doAllWork = (variant: World): boolean => {
     const working = listWorking(variant);

@@ -147,6 +147,15 @@ export function findMaster(world: World, { shard }: Member): Member | undefined 
   return world.members.find((member) => member.isMaster && member.shard === shard);
 }
 
+/** Carries out `CLUSTER FAILOVER`. The old master continues as a replica without copying the data again. */
+export function promoteReplica(world: World, replica: Member): void {
+  const master = findMaster(world, replica);
+  if (master === undefined || !isSynced(replica) || !canTalk(world, master, replica)) return;
+  if (!reachesMostMasters(world, replica)) return;
+  master.isMaster = false;
+  replica.isMaster = true;
+}
+
 function advanceFailovers(world: World): void {
   for (const replica of world.members) {
     const master = findMaster(world, replica);

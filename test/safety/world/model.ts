@@ -202,6 +202,12 @@ export interface World {
   position: Position;
   /** True once the StatefulSet has been deleted, so that its pods do not return. */
   isSetDeleted: boolean;
+  /** True if the Redis nodes save nothing, so that a restarted master comes back empty. */
+  isInMemory?: boolean;
+  /** The shard from which a hash slot is being migrated. */
+  migratingShard?: number;
+  /** True if the StatefulSet's controller replaces every outdated pod itself. */
+  isRollingUpdate?: boolean;
   unreadable: UnreadableEvidence | null;
   faults: readonly Fault[];
   /** Until this time, the latest fault may have left no evidence. */

@@ -34,6 +34,16 @@ export function isPodAvailable(world: World, member: Member): boolean {
   return isPodReady(member) && readyMs >= getMinReadyMs(world);
 }
 
+/** Returns true if the controller has pods to replace, which it does without regard to the quorum. */
+export function isControllerUpdating(world: World): boolean {
+  return (
+    world.isRollingUpdate === true &&
+    listLocalMembers(world).some(
+      ({ pod }) => pod !== null && pod.revision.name !== world.template.name,
+    )
+  );
+}
+
 export function createPod(world: World, member: Member, revision: Revision, pendingMs: number) {
   const serial = takeSerial(world);
   member.address = member.isExternal
