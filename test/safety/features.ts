@@ -6,7 +6,7 @@ import type { Random } from './random.ts';
 
 /**
  * `share` is the share of the suitable runs that get the feature. The salts are arbitrary, except
- * that they keep the histories of the older seeds in `regressions.test.ts`.
+ * that they keep the histories of the older seeds in `regressions.json`.
  */
 const FEATURES = {
   sidecars: { share: 0.28, salt: 363 },
@@ -20,6 +20,8 @@ const FEATURES = {
   'set-deletion': { share: 0.07, salt: 5068 },
   'unreadable-in-stop-history': { share: 0.3, salt: 139300 },
   'unreadable-in-rollout': { share: 0.25, salt: 5472 },
+  failover: { share: 0.6, salt: 7002 },
+  'rolling-update': { share: 0.5, salt: 8023 },
 } as const;
 
 /** Returns the generator for the feature's choices, or null if this run does not get the feature. */

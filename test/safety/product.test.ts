@@ -55,3 +55,15 @@ for (const subject of SUBJECTS) {
     assert.deepEqual(await listEvents(), await listEvents());
   });
 }
+
+for (const [filter, step] of [
+  [/--failover/, 'handovers'],
+  [/an open slot/, 'rollouts'],
+  [/RollingUpdate/, 'rollouts finished'],
+] as const) {
+  test(`seeded rollouts with ${filter.source} violate no property`, async () => {
+    const result = await simulate(PRODUCT, { subject: 'rollouts', seed: SEED, runs: 4, filter });
+    assert.equal(result.failures.length, 0, formatExamples(result));
+    assert.ok(result.counts.has(step));
+  });
+}

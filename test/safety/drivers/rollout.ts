@@ -64,11 +64,16 @@ function createSimulatedKubectl(environment: RolloutEnvironment): Kubectl {
         return { kind: 'failed', out, ...(await waitForLostKubelet(timeoutMs, signal)) };
       return stderr === null ? { kind: 'ok', out } : parseKubectlError(stderr, 1, out);
     },
-    async forward(pod, port, timeoutMs, signal) {
+    async forward(pod, port, timeoutMs, signal, handoverOptions) {
       const target = await forwardPort(pod, port);
       if (target === KUBELET_TIMEOUT) return (await waitForLostKubelet(timeoutMs, signal)).reason;
       if (typeof target === 'string') return target;
       const listener = listenInMemory(target.describeServer);
+      // An open port-forward stops the simulated clock, but a handover waits while it holds several.
+      if (handoverOptions !== undefined) {
+        target.close();
+        return listener;
+      }
       return {
         port: listener.port,
         close() {

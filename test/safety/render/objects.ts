@@ -10,7 +10,7 @@ import {
   SET_NAME,
   type World,
 } from '../world/model.ts';
-import { getMinReadyMs, isPodAvailable, isPodReady } from '../world/pods.ts';
+import { getMinReadyMs, isControllerUpdating, isPodAvailable, isPodReady } from '../world/pods.ts';
 import { formatServerLines, listMembersOf } from './server-replies.ts';
 import {
   renderSidecarContainer,
@@ -51,7 +51,7 @@ export function renderStatefulSet(world: World, metadata: SetMetadata) {
       minReadySeconds: getMinReadyMs(world) / 1_000,
       serviceName: SET_NAME,
       podManagementPolicy: world.isOrdered ? 'OrderedReady' : 'Parallel',
-      updateStrategy: { type: 'OnDelete' },
+      updateStrategy: { type: world.isRollingUpdate ? 'RollingUpdate' : 'OnDelete' },
       selector: { matchLabels: LABELS },
       template: {
         metadata: { labels: LABELS, annotations: renderAnnotations(world.template) },
@@ -60,6 +60,9 @@ export function renderStatefulSet(world: World, metadata: SetMetadata) {
     },
     status: {
       observedGeneration: metadata.generation,
+      ...(world.isRollingUpdate && {
+        currentRevision: isControllerUpdating(world) ? 'earlier' : world.template.name,
+      }),
       updateRevision: world.template.name,
       replicas: members.filter(({ pod }) => pod !== null).length,
       readyReplicas: ready,

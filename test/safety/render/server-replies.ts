@@ -28,7 +28,11 @@ export type ServerReplies =
   /** The response bodies by path, or null if the server rejects the login. */
   | { readonly protocol: 'http'; readonly bodies: Readonly<Record<string, string>> | null }
   /** The replies by command, or null if the server rejects the login. */
-  | { readonly protocol: 'redis'; readonly replies: Readonly<Record<string, string>> | null };
+  | {
+      readonly protocol: 'redis';
+      readonly replies: Readonly<Record<string, string>> | null;
+      readonly onFailover?: () => void;
+    };
 
 /** A release without a status request rejects that request on its client port. */
 export function getStatusPort({ system, ports }: World, { server }: Member): number {
@@ -193,6 +197,9 @@ function describeRedis(world: World, member: Member): ServerReplies {
       '0 0 1',
       isConnected(node) ? 'connected' : 'disconnected',
       ...(node.isMaster ? [SLOT_RANGES[node.shard]] : []),
+      ...(node === member && node.isMaster && node.shard === world.migratingShard
+        ? [`[7->-${'f'.repeat(40)}]`]
+        : []),
     ].join(' ');
   });
   const failedMasters = world.members.filter((node) => node.isMaster && hasFailed(node)).length;
@@ -202,6 +209,7 @@ function describeRedis(world: World, member: Member): ServerReplies {
   const replication = member.isMaster
     ? [
         'role:master',
+        'master_repl_offset:1',
         `connected_slaves:${shardPeers.length}`,
         ...shardPeers.map(
           (node, index) =>
@@ -210,6 +218,7 @@ function describeRedis(world: World, member: Member): ServerReplies {
       ]
     : [
         'role:slave',
+        `slave_repl_offset:${isSynced(member) ? 1 : 0}`,
         `master_link_status:${isSynced(member) && shardPeers.length > 0 ? 'up' : 'down'}`,
         `master_sync_in_progress:${isSynced(member) ? 0 : 1}`,
       ];
@@ -218,7 +227,7 @@ function describeRedis(world: World, member: Member): ServerReplies {
     replies: {
       'CLUSTER INFO': `cluster_state:${failedMasters === 0 ? 'ok' : 'fail'}\r\ncluster_slots_assigned:16384\r\ncluster_slots_fail:${failedMasters * 5_461}\r\n`,
       'CLUSTER NODES': `${nodes.join('\n')}\n`,
-      'INFO PERSISTENCE': '# Persistence\r\nloading:0\r\naof_enabled:1\r\n',
+      'INFO PERSISTENCE': `# Persistence\r\nloading:0\r\naof_enabled:${world.isInMemory ? 0 : 1}\r\n`,
       'INFO REPLICATION': `# Replication\r\n${replication.join('\r\n')}\r\n`,
     },
   };

@@ -55,6 +55,11 @@ export function encodeResponse(
         .map((command) => {
           if (replies.replies === null) return '-NOAUTH Authentication required.\r\n';
           const name = command.replaceAll(/\$\d+\r\n/g, '').replaceAll('\r\n', ' ');
+          if (name.startsWith('CLUSTER FAILOVER ')) {
+            if (name.trim() !== 'CLUSTER FAILOVER') return '-ERR syntax error\r\n';
+            replies.onFailover?.();
+            return '+OK\r\n';
+          }
           const reply = replies.replies[name.trim().toUpperCase()];
           return reply === undefined
             ? '-ERR unknown command\r\n'

@@ -18,7 +18,7 @@ import {
   type Revision,
   type World,
 } from '../world/model.ts';
-import { createPod, startServer } from '../world/pods.ts';
+import { createPod, isControllerUpdating, startServer } from '../world/pods.ts';
 
 /** The ensemble runs this long before the first command, so that earlier faults are visible. */
 export const START_MS = 40_000;
@@ -189,6 +189,7 @@ export type Expectation = 'finish' | 'repair' | 'refuse' | 'nothing';
 
 /** `canElect` tells whether all members together could elect a leader when the command starts. */
 export function chooseExpectation(world: World, plan: RolloutPlan, canElect: boolean): Expectation {
+  if (world.migratingShard !== undefined || isControllerUpdating(world)) return 'nothing';
   const expectation = chooseExpectationWithAllEvidence(world, plan, canElect);
   const { unreadable } = world;
   if (unreadable === null) return expectation;

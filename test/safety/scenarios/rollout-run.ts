@@ -2,7 +2,7 @@
 
 import { createSimulatedClock } from '../clock.ts';
 import { recordSnapshot } from '../oracle/recent.ts';
-import { judgeEviction, judgeSuccess } from '../oracle/rollout.ts';
+import { judgeEviction, judgeHandover, judgeSuccess } from '../oracle/rollout.ts';
 import { lacksStatusAccess } from '../oracle/status-access.ts';
 import { copyWorld, type Eviction } from '../oracle/variants.ts';
 import {
@@ -19,7 +19,7 @@ import {
 } from '../render/api-server.ts';
 import { describeServer } from '../render/server-replies.ts';
 import { rejectAs } from '../verdict.ts';
-import { advanceOneTick } from '../world/advance.ts';
+import { advanceOneTick, promoteReplica } from '../world/advance.ts';
 import { applyFault, describeFaults } from '../world/faults.ts';
 import { describeEnsemble, generateWorld } from '../world/generate.ts';
 import {
@@ -37,6 +37,7 @@ import { shutDownPod } from '../world/pods.ts';
 import { isServing, listElectable, listWorking } from '../world/reach.ts';
 import { addCount, createOutcome, describeError, type Outcome, recordVerdict } from './outcome.ts';
 import { addRolloutFaults, generateUnreadableEvidenceOfRollout } from './rollout-faults.ts';
+import { addRolloutModes, describeRolloutModes } from './rollout-modes.ts';
 import {
   chooseExpectation,
   describeRolloutPlan,
@@ -90,7 +91,7 @@ export async function runRolloutScenario(
   const world = generateWorld(createRandom(seed));
   const { plan, sidecarPlan } = addSidecars(
     world,
-    addRolloutFaults(world, generateRolloutPlan(world)),
+    addRolloutModes(world, addRolloutFaults(world, generateRolloutPlan(world))),
   );
   world.unreadable = generateUnreadableEvidenceOfRollout(world, plan, sidecarPlan);
   const faults = [...plan.lastingFaults, ...plan.passingFaults];
@@ -100,6 +101,7 @@ export async function runRolloutScenario(
     describeRolloutSidecars(sidecarPlan),
     describeFaults(faults),
     describeUnreadableEvidence(world),
+    ...describeRolloutModes(world, plan),
   ]);
   if (!filter.test(outcome.setup.join(', '))) return null;
   const api = createApiServer(world, plan.policy);
@@ -170,6 +172,14 @@ export async function runRolloutScenario(
     else sidecars.terminatePod(member);
   }
 
+  function onFailover({ label }: Command, replica: Member): void {
+    const step = `${label} promotes ${replica.name}`;
+    recordEvent(world, step);
+    addCount(outcome.counts, 'handovers');
+    recordVerdict(world, outcome, judgeHandover(world, replica), step);
+    promoteReplica(world, replica);
+  }
+
   function createEnvironment(command: Command, isOver: () => boolean): RolloutEnvironment {
     const startMs = world.nowMs;
     /** A process that has exited does nothing more, so its kubectl calls never return. */
@@ -198,7 +208,10 @@ export async function runRolloutScenario(
           describeServer() {
             if (member.pod !== pod) return { protocol: 'refused' };
             const endpoint = port === SIDECAR_PORT ? sidecars?.findEndpoint(member) : undefined;
-            return endpoint ?? describeServer(world, member, port);
+            const replies = endpoint ?? describeServer(world, member, port);
+            return replies.protocol === 'redis'
+              ? { ...replies, onFailover: () => onFailover(command, member) }
+              : replies;
           },
           close: clock.pause(),
         };
