@@ -47,6 +47,11 @@ export const logSignatureSchema = z.strictObject(
       .describe(
         'If set, a later line that matches this expression resolves the error. If symptom and persistent are also true, the signature describes an outage, such as a lost quorum. Only this expression then resolves it, every other error is reported first, and only --log reports it.',
       ),
+    subject: pattern
+      .optional()
+      .describe(
+        'If set, this expression matches at the start of the name that a line is about, such as a host name. A line about another name does not resolve the error.',
+      ),
     title: text.describe(
       'A short clause that names the problem in the first line of the diagnosis, such as "the data volume is full".',
     ),
@@ -63,6 +68,9 @@ export const logSignatureSchema = z.strictObject(
     ),
     persistent: flag.describe(
       'Set this to true for a symptom that contact with the leader does not resolve, or for another error that remains when a running member joins again.',
+    ),
+    loggedOnce: flag.describe(
+      'Set this to true if each line of a persistent symptom is a new occurrence, even without a recovery in between. --log warns of such a symptom after it has ended, if it occurred three times in the last ten minutes of the log.',
     ),
     suspected: flag.describe(
       'Set this to true if the line does not prove the cause, for example because the healthy side of a conflict also logs it.',

@@ -15,12 +15,13 @@ function listLogPatterns({ logs }: Profile): readonly (string | undefined)[] {
   const { signatures, ...events } = logs;
   return [
     ...Object.values(events),
-    ...signatures.flatMap(({ pattern, context, after, unless, until }) => [
+    ...signatures.flatMap(({ pattern, context, after, unless, until, subject }) => [
       pattern,
       context,
       after,
       unless,
       until,
+      subject,
     ]),
   ];
 }

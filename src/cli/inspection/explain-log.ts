@@ -1,6 +1,7 @@
 import { describeFileError, UsageError } from '../../config/usage-error.ts';
 import type { Profile } from '../../model/profile.ts';
 import { DEFAULT_PROFILE } from '../../profiles/index.ts';
+import { CLIENT_LOG_ADVICE } from '../../profiles/logs/detection.ts';
 import { ZTUNNEL_SIGNATURES } from '../../profiles/logs/ztunnel.ts';
 import { openInput } from '../../util/regular-file.ts';
 import { joinWithAnd, sanitizeLine } from '../../util/terminal.ts';
@@ -100,6 +101,7 @@ function explainServers({
   const advisories = mergeKnownErrors(
     servers.map((server) => ({ ...server, match: server.advisory ?? null })),
   );
+  const recurring = mergeKnownErrors(servers.map(selectRecurringFault));
   const unrecognized = mergeExplanationsByQuote(
     servers.toSorted(compareFatalFirst).flatMap(explainUnrecognized),
   );
@@ -111,6 +113,7 @@ function explainServers({
     ...unrecognized.filter(isCause),
     ...known.filter((cause) => !isCause(cause) && cause.severity === 'critical'),
     ...advisories,
+    ...recurring,
     ...known.filter(({ severity }) => severity !== 'critical'),
     ...unrecognized.filter((cause) => !isCause(cause)),
   ];
@@ -130,7 +133,7 @@ function explainServers({
   return {
     health: known.some(({ severity }) => severity === 'critical') ? 'not-healthy' : 'unknown',
     summary: `${first ? describeCause(first, subject) : describeNoCause(servers)} (${describeSystem(system)})${levelAdvice}`,
-    profile: { name: system.profile?.name ?? DEFAULT_PROFILE, by: PROFILE_SOURCES[system.by] },
+    profile: { name: system.profile?.name ?? DEFAULT_PROFILE, by: describeProfileSource(system) },
     causes: [
       ...causes.map((cause) => ({ ...cause, follows: cause.follows && cause !== first })),
       ...listLogNotes(servers),
@@ -142,6 +145,14 @@ function explainServers({
             `The lines of ${joinWithAnd(ignoredContainers)} were ignored, because they do not come from the server.`,
           ],
   };
+}
+
+/** A fault that has ended is only a warning, because the server works at the end of the log. */
+function selectRecurringFault(server: ServerLog): ServerLog {
+  if (server.recurring === undefined) return { ...server, match: null };
+  const { signature, lines } = server.recurring;
+  const title = `a fault has ended, but it keeps returning: ${signature.title}`;
+  return { ...server, match: { signature: { ...signature, title, advisory: true }, lines } };
 }
 
 /** Merges the known errors of each system separately, because the remedies for one code differ. */
@@ -167,7 +178,7 @@ function explainKnownError(
   const appliesToAnySystem = ZTUNNEL_SIGNATURES.some(({ code }) => code === explanation.code);
   const isUncertain = system.by === 'assumed' || system.by === 'guessed';
   if (!isUncertain || appliesToAnySystem) return [explanation];
-  const remedy = `This advice applies only if ${system.profile.title} wrote the log. ${explanation.remedy}`;
+  const remedy = `This advice applies only if ${system.title} wrote the log. ${explanation.remedy}`;
   return [{ ...explanation, certainty: 'suspected', remedy }];
 }
 
@@ -223,9 +234,19 @@ function describeNoCause(servers: readonly ServerLog[]): string {
     : 'the log shows no known error; if the server has restarted, try kubectl logs --previous';
 }
 
-function describeSystem({ by, profile }: SystemChoice): string {
-  if (profile === null) return 'no profile describes the program that wrote this log';
+function describeProfileSource(system: SystemChoice): string {
+  return system.by === 'detected' && system.title !== system.profile.title
+    ? `assumed, because the log shows only that ${system.title} wrote it`
+    : PROFILE_SOURCES[system.by];
+}
+
+function describeSystem(system: SystemChoice): string {
+  if (system.by === 'foreign') {
+    const advice = system.isClient ? `; ${CLIENT_LOG_ADVICE}` : '';
+    return `no profile describes the program that wrote this log${advice}`;
+  }
+  const { by, title } = system;
   if (by === 'assumed' || by === 'guessed')
-    return `${by} ${profile.title}; set --profile for another system`;
-  return by === 'detected' ? `detected ${profile.title}` : `read as a log of ${profile.title}`;
+    return `${by} ${title}; set --profile for another system`;
+  return by === 'detected' ? `detected ${title}` : `read as a log of ${title}`;
 }

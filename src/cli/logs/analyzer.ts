@@ -4,10 +4,12 @@ import {
   copyLineStart,
   EXCEPTION,
   EXIT_NOTICE,
+  FATAL_WITHOUT_LEVEL,
   findLevel,
   isDebugLevel,
   isHealthCheckNoise,
   isTestConnectionError,
+  JVM_LINE,
   MAX_SEARCHED_CHARS,
   removeQuotePrefix,
 } from './line-kinds.ts';
@@ -18,13 +20,8 @@ import {
   type LogEvent,
   type LogScanResult,
 } from './scanner.ts';
-import {
-  isCommandError,
-  isLauncherError,
-  isRejectedSetting,
-  isSeriousCommandError,
-  isSetupScriptLine,
-} from './start-errors.ts';
+import { createScriptErrorTracker, type LoggedMessage } from './script-errors.ts';
+import { isAboutSameFile, isLauncherError, isSetupScriptLine } from './start-errors.ts';
 import { createLogTail, MAX_QUOTE_LENGTH, type NumberedLine, removeNumbers } from './tail.ts';
 
 const WARNING_LEVEL = /^(?:w|wrn|warn|warning|#)$/i;
@@ -32,14 +29,8 @@ const ERROR_LEVEL = /^(?:e|err|error|severe)$/i;
 const FATAL_LEVEL = /^(?:c|ftl|fatal|critical|panic)$/i;
 const FATAL_TEXT =
   /\b(?:fatal|exiting|aborting|unrecoverable|boot failed|during startup|startup failed|fail(?:ed|ure) to (?:start|launch))\b/i;
-const FATAL_WITHOUT_LEVEL =
-  /^(?:Exception in thread "main"|Exception \(.{1,200}\) encountered during startup|\W{0,4}(?:(?:a )?fatal|boot failed))/i;
 const STACK_FRAME = /^\s+(?:at |\.\.\. \d)/;
-/** A line that the JVM prints itself, whatever the server's log level is. */
-const JVM_LINE = /^(?:Error[: ]|WARNING: |Exception in thread "main")/;
 const MAX_DISMISSED_ERRORS = 3;
-/** The number of lines in which a script may explain why it has rejected a setting. */
-const MAX_EXPLANATION_LINES = 5;
 
 export interface LogAnalysis extends LogScanResult {
   /**
@@ -66,12 +57,6 @@ export interface LogAnalyzer {
   getResult(): LogAnalysis;
 }
 
-/** A logged message with the exceptions that follow it. Its texts are not yet masked. */
-interface LoggedMessage extends NumberedLine {
-  isFatal: boolean;
-  rootException: string | null;
-}
-
 /** An error that preceded a start or a join. */
 interface EarlierError {
   readonly signature: LogSignature | null;
@@ -91,6 +76,7 @@ export function isLogLine(line: string): boolean {
  */
 export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnalyzer {
   const scanner = createLogScanner(rules);
+  const script = createScriptErrorTracker();
   const tail = createLogTail();
   const notableMessages = createNotableMessages<LoggedMessage>();
   let scanned = scanner.getResult();
@@ -98,13 +84,6 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
   let hasServerLines = false;
   let hasLowerLevels = false;
   let isUp: boolean = false;
-  // The last line, if it is an error of the start script or of one of its commands.
-  let scriptError: LoggedMessage | null = null;
-  // The first serious error of a command since the server's own last message, or else the last one.
-  let commandError: string | null = null;
-  // That error at the server's last start, until the server shows that it has started normally.
-  let errorBeforeStart: string | null = null;
-  let hasStarted = false;
   // The message to which the next exception belongs.
   let current: LoggedMessage | null = null;
   // The last error since the server joined or finished its start.
@@ -129,7 +108,7 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
   }
 
   function trackException(line: NumberedLine, isNoise: boolean): void {
-    scriptError = null;
+    script.setLastError(null);
     if (isNoise) {
       if (last === current && !last?.isFatal) last = null;
       if (current !== null) notableMessages.remove(current);
@@ -148,34 +127,12 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
     if (current?.lineNumber === line.lineNumber - 1 && current.text.startsWith('Error occurred')) {
       current.rootException = line.text;
     }
-    // A running server can print such a line too, for example from a library.
-    scriptError = isCommandError(line.text)
-      ? { ...line, isFatal: !isUp, rootException: null }
-      : null;
-    if (scriptError !== null && !isSeriousCommandError(commandError ?? ''))
-      commandError = line.text;
-  }
-
-  /** Returns true if the line rejects a setting before the server runs, or explains that rejection. */
-  function trackRejectedSetting(line: NumberedLine, level: string | undefined): boolean {
-    if (hasServerLines || isUp || isSetupScriptLine(line.text)) return false;
-    const isExplanation =
-      scriptError !== null &&
-      isRejectedSetting(scriptError.text) &&
-      line.lineNumber - scriptError.lineNumber <= MAX_EXPLANATION_LINES &&
-      (level === undefined || level === findLevel(scriptError.text)) &&
-      !isCommandError(line.text) &&
-      !JVM_LINE.test(line.text) &&
-      !FATAL_WITHOUT_LEVEL.test(line.text);
-    if (isExplanation) return true;
-    if (!isRejectedSetting(line.text)) return false;
-    scriptError = { ...line, isFatal: true, rootException: null };
-    return true;
+    script.trackPlainLine(line, isUp);
   }
 
   function trackMessage(line: NumberedLine, level: string | undefined, isNoise: boolean): void {
     const { text } = line;
-    if (trackRejectedSetting(line, level)) return;
+    if (!hasServerLines && !isUp && script.trackRejectedSetting(line, level)) return;
     const hasErrorLevel = ERROR_LEVEL.test(level ?? '');
     // Some servers mark both warnings and fatal errors with `#`.
     const isFatal =
@@ -191,12 +148,12 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
     const isFromScript = isSetupScriptLine(text);
     const isFromServer = !isFromScript && !JVM_LINE.test(text);
     // Without a pattern for the join, a normal start would never dismiss the script's error.
-    if (!hasServerLines && (isFatal || rules.joined !== undefined)) errorBeforeStart = commandError;
-    if (isFromServer) commandError = null;
+    if (!hasServerLines && (isFatal || rules.joined !== undefined)) script.trackLaunch();
+    if (isFromServer) script.trackServerMessage();
     hasServerLines ||= isFromServer;
     hasLowerLevels ||= isFromServer && !isError;
     current = { ...line, isFatal, rootException: null };
-    scriptError = isFromScript && isError ? { ...current, isFatal: !isUp } : null;
+    script.setLastError(isFromScript && isError ? { ...current, isFatal: !isUp } : null);
     if (isNoise) return;
     if (isError) recordError(current, EXIT_NOTICE.test(text));
     if (isFromServer && !isFatal && (isError || WARNING_LEVEL.test(level ?? ''))) {
@@ -231,11 +188,7 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
 
   /** The second argument is the result from before the line that shows the event. */
   function trackEvent(event: LogEvent, { state, match }: LogScanResult): void {
-    // A server may log other lines before the one that shows its start.
-    const origin = commandError ?? (hasStarted ? null : errorBeforeStart);
-    errorBeforeStart = event === 'started' ? origin : null;
-    if (event !== 'started') commandError = null;
-    hasStarted = true;
+    script.trackEvent(event);
     if (event === 'reachedLeader') {
       if (match?.signature.symptom) notableMessages.clear();
       return;
@@ -253,7 +206,7 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
 
   function findUnrecognized(match: LogErrorMatch | null): LoggedMessage | null {
     // A script reports the exit of its server, whose own fatal error says more.
-    const error = last?.isFatal ? last : (scriptError ?? last);
+    const error = last?.isFatal ? last : (script.getLastError() ?? last);
     if (error === null || match === null) return error;
     const isMatched = matched?.error === error;
     // An outage has no reason of its own, so any other error may be that reason.
@@ -278,17 +231,32 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
     return appendRoot([...start, ...lines], message.rootException);
   }
 
-  /** Puts the start script's first error before the lines of the failure that followed it. */
+  /** Puts the start script's error before the lines of the failure that followed it. */
   function prependOrigin(lines: readonly string[]): readonly string[] {
-    const origin = last?.isFatal ? errorBeforeStart : scriptError?.isFatal ? commandError : null;
+    const origin = script.findOrigin(lines, last?.isFatal === true);
     return origin === null ? lines : [...new Set([quoteLine(origin), ...lines])];
+  }
+
+  /** Completes a known error. A known error of the start script about the same file replaces it. */
+  function traceMatch(match: LogErrorMatch, hasEndedServer: boolean): LogErrorMatch {
+    const lines = completeLines(match);
+    const origin = hasEndedServer ? script.findOrigin(lines, true) : null;
+    // A fault such as a full disk makes both the script and the server fail, so neither is the origin.
+    if (origin === null || findSignature([match.signature], origin)) return { ...match, lines };
+    const causes = rules.signatures.filter(({ symptom, notice }) => !symptom && !notice);
+    const signature = isAboutSameFile(origin, lines) ? findSignature(causes, origin) : undefined;
+    return signature === undefined
+      ? { ...match, lines: prependOrigin(lines) }
+      : { signature, lines: [quoteLine(origin)] };
   }
 
   function listDismissed(match: LogErrorMatch | null, reported: readonly string[]): string[] {
     const shown = new Set(reported.map(removeNumbers));
     // A crash-looping server logs the same error in each run.
     const isReported = ({ signature, lines }: EarlierError): boolean =>
-      signature === match?.signature || lines.every((line) => shown.has(removeNumbers(line)));
+      signature === match?.signature ||
+      signature === scanned.match?.signature ||
+      lines.every((line) => shown.has(removeNumbers(line)));
     const errors = [...earlier.values()].filter((error) => !isReported(error));
     return [...new Set(errors.flatMap(({ lines }) => lines))];
   }
@@ -316,24 +284,25 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
       if (original !== '' && original !== text) trackMatch(original);
     },
     getResult() {
-      const { state, match, outage, advisory } = scanned;
-      const error = findUnrecognized(match);
-      const known = match === null ? [] : completeLines(match);
-      const hasOrigin = error === null && last?.isFatal && !isSameFault(errorBeforeStart, match);
-      const lines = hasOrigin ? prependOrigin(known) : known;
+      const { state, outage, advisory, recurring } = scanned;
+      const scriptError = script.getLastError();
+      const error = findUnrecognized(scanned.match);
+      const match =
+        scanned.match && traceMatch(scanned.match, error === null && last?.isFatal === true);
       const unrecognized = error === null ? [] : prependOrigin(quoteMessage(error));
       const isExplained = match !== null && !isOutage(match.signature) && !match.signature.notice;
       const message = error !== null || isExplained ? null : notableMessages.findMostNotable();
       const notable = match !== null && message === matched?.error ? null : message;
-      const dismissed = listDismissed(match, [...lines, ...unrecognized]);
+      const dismissed = listDismissed(match, [...(match?.lines ?? []), ...unrecognized]);
       const lastLines = tail.getLines(last === null ? [] : listNumberedLines(last));
       const hasFailedBeforeServer = scriptError !== null || (!hasServerLines && last?.isFatal);
       const mayHideCause = lineNumber > 0 && !hasLowerLevels && !hasFailedBeforeServer;
       return {
         state,
-        match: match && { ...match, lines },
+        match,
         ...(outage && { outage }),
         ...(advisory && { advisory }),
+        ...(recurring && { recurring }),
         ...(notable && { notable: quoteMessage(notable) }),
         ...(error && { unrecognized }),
         ...(error?.isFatal && { isFatal: true }),
@@ -346,12 +315,13 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
   };
 }
 
-/** A fault such as a full disk makes both the start script and the server fail, so neither is the origin. */
-function isSameFault(commandError: string | null, match: LogErrorMatch | null): boolean {
-  if (commandError === null || match === null) return false;
-  const scanner = createLogScanner({ signatures: [match.signature] });
-  scanner.push(commandError);
-  return scanner.getResult().match !== null;
+function findSignature(
+  signatures: readonly LogSignature[],
+  line: string,
+): LogSignature | undefined {
+  const scanner = createLogScanner({ signatures });
+  scanner.push(line);
+  return scanner.getResult().match?.signature;
 }
 
 function listNumberedLines({ lineNumber, text, rootException }: LoggedMessage): NumberedLine[] {

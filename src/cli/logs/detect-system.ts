@@ -15,6 +15,9 @@ interface DetectedSystem {
   /** The name of the profile, or null if a program without a profile wrote the log. */
   readonly profile: string | null;
   readonly matchingLines: number;
+  /** Whether a line shows that the product runs in the mode that the profile describes. */
+  readonly showsMode: boolean;
+  readonly hasClientLines: boolean;
 }
 
 export interface SystemDetector {
@@ -26,6 +29,7 @@ export interface SystemDetector {
 /** Creates a detector that finds out which system wrote the log of one container. */
 export function createSystemDetector(): SystemDetector {
   const counts = new Map<LogDetectionRule, number>();
+  const shownModes = new Set<LogDetectionRule>();
   let matches = 0;
   let clientLines = 0;
   return {
@@ -37,6 +41,7 @@ export function createSystemDetector(): SystemDetector {
         return;
       }
       for (const rule of LOG_DETECTION_RULES) {
+        if (rule.mode?.pattern.test(start)) shownModes.add(rule);
         if (!rule.pattern.test(start)) continue;
         counts.set(rule, (counts.get(rule) ?? 0) + 1);
         matches += 1;
@@ -47,8 +52,11 @@ export function createSystemDetector(): SystemDetector {
       const [best] = [...counts]
         .filter(([{ profile }]) => profile === null || !superseded.includes(profile))
         .sort(([, a], [, b]) => b - a);
-      if (best !== undefined) return { profile: best[0].profile, matchingLines: best[1] };
-      return clientLines === 0 ? null : { profile: null, matchingLines: clientLines };
+      const hasClientLines = clientLines > 0;
+      if (best === undefined && !hasClientLines) return null;
+      const [rule, matchingLines = clientLines] = best ?? [];
+      const showsMode = rule !== undefined && shownModes.has(rule);
+      return { profile: rule?.profile ?? null, matchingLines, showsMode, hasClientLines };
     },
   };
 }
@@ -63,8 +71,8 @@ export function guessProfile(lines: readonly string[], fallback: Profile): Profi
     if (profile.logs === undefined) return [];
     const scanner = createLogScanner(profile.logs);
     for (const line of lines) scanner.push(removeQuotePrefix(line));
-    const { match, advisory } = scanner.getResult();
-    const found = match ?? advisory;
+    const { match, advisory, recurring } = scanner.getResult();
+    const found = match ?? advisory ?? recurring;
     if (found === undefined) return [];
     const { pattern, symptom = false } = found.signature;
     const length = new RegExp(pattern).exec(found.lines.at(-1) ?? '')?.[0].length ?? 0;
@@ -74,6 +82,11 @@ export function guessProfile(lines: readonly string[], fallback: Profile): Profi
     (a, b) => Number(a.symptom) - Number(b.symptom) || b.length - a.length,
   );
   return best?.profile ?? fallback;
+}
+
+/** Returns the name of a profile's product, without a mode that a log may not show. */
+export function getProductName({ name, title }: Profile): string {
+  return LOG_DETECTION_RULES.find((rule) => rule.profile === name)?.mode?.product ?? title;
 }
 
 /** Returns the advice for a log that contains no line below the level ERROR. */

@@ -17,6 +17,11 @@ export const EXIT_NOTICE =
 export const EXCEPTION =
   /^\s*(?:Caused by: |Exception in thread "[^"]{0,200}" )?(?:[a-z]\w{0,60}\.){1,12}[A-Z][\w$]{0,120}(?:Exception|Error)(?::|\s*$)/;
 
+export const FATAL_WITHOUT_LEVEL =
+  /^(?:Exception in thread "main"|Exception \(.{1,200}\) encountered during startup|\W{0,4}(?:(?:a )?fatal|boot failed))/i;
+/** A line that the JVM prints itself, whatever the server's log level is. */
+export const JVM_LINE = /^(?:Error[: ]|WARNING: |Exception in thread "main")/;
+
 /** Returns the log level as the line spells it, or undefined if the line has none. */
 export function findLevel(line: string): string | undefined {
   return LEVEL.exec(line.slice(0, MAX_SEARCHED_CHARS))?.slice(1).find(Boolean);

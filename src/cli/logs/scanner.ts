@@ -9,6 +9,7 @@ import { maskSecrets } from '../../util/secrets.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
 import { copyText } from './copy-text.ts';
 import type { LogLine } from './original.ts';
+import { createRecurrenceTracker } from './recurrences.ts';
 import { MAX_QUOTE_LENGTH } from './tail.ts';
 
 /** Whether the member was in the cluster at the end of its log. */
@@ -34,6 +35,8 @@ export interface LogScanResult {
   readonly outage?: LogSignature;
   /** A known problem of this run that does not keep the member out of the cluster. */
   readonly advisory?: LogErrorMatch;
+  /** A fault that has ended, but that keeps returning. */
+  readonly recurring?: LogErrorMatch;
 }
 
 /** A change in the server's life cycle, named after the pattern in the rules that shows it. */
@@ -55,6 +58,8 @@ interface RankedMatch extends LogErrorMatch {
    */
   readonly rank: number;
   readonly until: LogPattern | null;
+  /** The name that the error is about, if its signature defines one. */
+  readonly subject: string | null;
 }
 
 /**
@@ -62,6 +67,8 @@ interface RankedMatch extends LogErrorMatch {
  * The scanner keeps only the latest symptoms, because symptoms change while peers start.
  */
 const MAX_RECENT_SYMPTOMS = 4;
+const MAX_OUTAGES = 16;
+const SUBJECT_NAME = /^[\w.-]{1,253}/;
 
 const STACK_FRAME = /^\s+at /;
 
@@ -115,7 +122,8 @@ export function createLogScanner(rules: LogRules): LogScanner {
   // because a crash-looping server may not have logged the error again yet.
   let previousRunCause: RankedMatch | null = null;
   // An outage is kept apart from the symptoms, because its frequent lines would displace them.
-  let outage: RankedMatch | null = null;
+  let outages: RankedMatch[] = [];
+  const recurrences = createRecurrenceTracker<LogErrorMatch>();
   // A notice outlasts the `started` line, because a start script or a launcher may log it first.
   let notice: RankedMatch | null = null;
   let advisory: RankedMatch | null = null;
@@ -134,10 +142,10 @@ export function createLogScanner(rules: LogRules): LogScanner {
       // Removed text, such as a pod's name, must not cancel a match in the server's own output.
       if (matches(unless, form === line.text ? { text: form, original: '' } : line)) continue;
       const quoted = quoteLine(form, pattern, budget);
-      if (context === null || matches(context, line))
-        return { signature, rank, until, lines: [quoted] };
+      const match = { signature, rank, until, subject: findSubject(signature, line) };
+      if (context === null || matches(context, line)) return { ...match, lines: [quoted] };
       const previous = previousExcerpts.get(context);
-      if (previous !== undefined) return { signature, rank, until, lines: [previous, quoted] };
+      if (previous !== undefined) return { ...match, lines: [previous, quoted] };
     }
     return null;
   }
@@ -153,12 +161,32 @@ export function createLogScanner(rules: LogRules): LogScanner {
     }
   }
 
+  function findSubject({ subject }: LogSignature, { text }: LogLine): string | null {
+    const start = compile(subject)?.search(text, budget) ?? -1;
+    const name = start < 0 ? undefined : SUBJECT_NAME.exec(text.slice(start))?.[0];
+    return name === undefined ? null : copyText(name);
+  }
+
+  function hasOtherSubject({ signature, subject }: RankedMatch, line: LogLine): boolean {
+    return subject !== null && (findSubject(signature, line) ?? subject) !== subject;
+  }
+
+  function isResolvedBy(match: RankedMatch | null, line: LogLine): boolean {
+    return match !== null && matches(match.until, line) && !hasOtherSubject(match, line);
+  }
+
   function forgetResolved(line: LogLine): void {
-    if (matches(cause?.until, line)) cause = null;
-    if (matches(previousRunCause?.until, line)) previousRunCause = null;
-    if (matches(advisory?.until, line)) advisory = null;
-    if (matches(outage?.until, line)) outage = null;
-    if (symptoms.length > 0) symptoms = symptoms.filter(({ until }) => !matches(until, line));
+    if (isResolvedBy(cause, line)) cause = null;
+    if (isResolvedBy(previousRunCause, line)) previousRunCause = null;
+    if (isResolvedBy(advisory, line)) advisory = null;
+    if (outages.length > 0) outages = outages.filter((one) => !isResolvedBy(one, line));
+    if (symptoms.length > 0) symptoms = symptoms.filter((one) => !isResolvedBy(one, line));
+  }
+
+  /** One election can show several contacts with a leader, so only a join ends its symptoms. */
+  function hasEnded(signature: LogSignature): boolean {
+    if (state !== 'joined' && (signature.onlyWhileOut || !isOutage(signature))) return false;
+    return ![...outages, ...symptoms].some((one) => one.signature === signature);
   }
 
   function findEvent(line: LogLine): LogEvent | null {
@@ -173,18 +201,19 @@ export function createLogScanner(rules: LogRules): LogScanner {
     return symptoms.toSorted((a, b) => a.rank - b.rank)[0] ?? null;
   }
 
-  function applyEvent(event: LogEvent): void {
+  function applyEvent(event: LogEvent, line: LogLine): void {
     const hasJoined = event === 'joined';
     if (hasJoined || event === 'started') {
       // A replica can sync with its master while their cluster is still down.
-      state = hasJoined && outage === null ? 'joined' : 'out';
+      state = hasJoined && outages.length === 0 ? 'joined' : 'out';
       previousRunCause = hasJoined ? null : (cause ?? findBestSymptom() ?? previousRunCause);
       // An election does not resolve a persistent cause, such as an alarm. A starting server may
       // only have replayed that line from its history.
       const isRejoin = hasJoined && !isStarting;
       if (!isRejoin || !cause?.signature.persistent) cause = null;
       isStarting = !hasJoined;
-      symptoms = [];
+      symptoms = symptoms.filter((one) => hasJoined && hasOtherSubject(one, line));
+      if (!hasJoined) recurrences.clear();
       metPreconditions.clear();
       if (hasJoined) notice = null;
       else advisory = null;
@@ -192,19 +221,27 @@ export function createLogScanner(rules: LogRules): LogScanner {
       state = 'out';
       notice = null;
     } else if (event === 'reachedLeader') {
-      symptoms = symptoms.filter(({ signature }) => signature.persistent);
+      symptoms = symptoms.filter((one) => one.signature.persistent || hasOtherSubject(one, line));
       if (previousRunCause?.signature.symptom) previousRunCause = null;
     } else {
       previousRunCause = null;
     }
   }
 
+  function recordOutage(match: RankedMatch): void {
+    const others = outages.filter(
+      ({ rank, subject }) => rank !== match.rank || subject !== match.subject,
+    );
+    outages = [match, ...others].sort((a, b) => a.rank - b.rank).slice(0, MAX_OUTAGES);
+  }
+
   function recordMatch(match: RankedMatch): void {
+    recurrences.record(match);
     const { signature, rank } = match;
     if (signature.notice) notice = match;
     else if (signature.advisory)
       advisory = advisory !== null && advisory.rank < rank ? advisory : match;
-    else if (isOutage(signature)) outage = outage !== null && outage.rank < rank ? outage : match;
+    else if (isOutage(signature)) recordOutage(match);
     else if (signature.symptom) symptoms = [match, ...symptoms].slice(0, MAX_RECENT_SYMPTOMS);
     else if (cause === null || rank < cause.rank) cause = match;
   }
@@ -220,13 +257,16 @@ export function createLogScanner(rules: LogRules): LogScanner {
       if (line.original !== '') replenishBudget(budget);
       forgetResolved(line);
       const event = findEvent(line);
-      if (event !== null) applyEvent(event);
+      if (event !== null) applyEvent(event, line);
       const match = findMatch(line);
       rememberContexts(line);
       if (match !== null) recordMatch(match);
+      recurrences.advance(line.text, hasEnded);
       return event;
     },
     getResult() {
+      const [outage] = outages;
+      const recurring = recurrences.findRecurring();
       const best = cause ?? findBestSymptom() ?? previousRunCause ?? outage ?? notice;
       const match = best && { signature: best.signature, lines: best.lines };
       return {
@@ -234,6 +274,7 @@ export function createLogScanner(rules: LogRules): LogScanner {
         match,
         ...(outage && { outage: outage.signature }),
         ...(advisory && { advisory }),
+        ...(recurring && { recurring }),
       };
     },
   };

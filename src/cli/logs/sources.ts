@@ -7,7 +7,12 @@ import { sanitizeLine } from '../../util/terminal.ts';
 import { createLogAnalyzer, isLogLine, type LogAnalysis, type LogAnalyzer } from './analyzer.ts';
 import { createChronologicalBuffer } from './chronological.ts';
 import { copyText } from './copy-text.ts';
-import { createSystemDetector, guessProfile, type SystemDetector } from './detect-system.ts';
+import {
+  createSystemDetector,
+  getProductName,
+  guessProfile,
+  type SystemDetector,
+} from './detect-system.ts';
 import type { LogEntry } from './entry.ts';
 import { createEntrySplitter } from './export-formats.ts';
 import { copyLineStart } from './line-kinds.ts';
@@ -23,8 +28,13 @@ const MAX_EXCERPT_LINES = 200;
 
 /** The system whose signatures apply to a log, and how it was chosen. */
 export type SystemChoice =
-  | { readonly by: 'given' | 'detected' | 'guessed' | 'assumed'; readonly profile: Profile }
-  | { readonly by: 'foreign'; readonly profile: null };
+  | {
+      readonly by: 'given' | 'detected' | 'guessed' | 'assumed';
+      readonly profile: Profile;
+      /** The name of the system, which is only as specific as the evidence. */
+      readonly title: string;
+    }
+  | { readonly by: 'foreign'; readonly profile: null; readonly isClient?: boolean };
 
 export interface ServerLog extends LogAnalysis {
   /** The name of the pod. It is empty if the log has a single source without a name. */
@@ -150,20 +160,26 @@ function chooseSystem(
   all: readonly Source[],
   given: Profile | null,
 ): SystemChoice | null {
-  if (given !== null) return { by: 'given', profile: given };
+  if (given !== null) return { by: 'given', profile: given, title: given.title };
   const detected = source.detector.getResult();
   const name = detected === null ? findMainProfile(all) : detected.profile;
   if (name === undefined) return null;
   const profile = PROFILES.get(name ?? '');
-  if (profile === undefined) return { by: 'foreign', profile: null };
-  return { by: detected === null ? 'assumed' : 'detected', profile };
+  if (profile === undefined)
+    return { by: 'foreign', profile: null, isClient: detected?.hasClientLines === true };
+  const title = detected?.showsMode ? profile.title : getProductName(profile);
+  return { by: detected === null ? 'assumed' : 'detected', profile, title };
 }
 
 function chooseFallback(excerpt: readonly string[]): SystemChoice {
   const assumed = PROFILES.get(DEFAULT_PROFILE);
   if (assumed === undefined) return { by: 'foreign', profile: null };
   const profile = guessProfile(excerpt, assumed);
-  return { by: profile === assumed ? 'assumed' : 'guessed', profile };
+  return {
+    by: profile === assumed ? 'assumed' : 'guessed',
+    profile,
+    title: getProductName(profile),
+  };
 }
 
 /** Returns the name of the profile that was detected with the most lines. */

@@ -1,9 +1,10 @@
 /** Recognizes the errors that a start script or the JVM prints before the server runs. */
+import { posix } from 'node:path';
 import { EXCEPTION, findLevel } from './line-kinds.ts';
 
 /** The error of a shell or of a command such as `cp`, which starts with the program's name. */
 const COMMAND_ERROR =
-  /^(?:exec )?[a-z./][\w./-]{0,200}: .*(?:[Cc]annot|[Cc]an't|couldn't|[Nn]o such file|denied|not found|not permitted|Read-only|unbound variable|parameter not set|[Bb]ad substitution|(?:unknown|invalid|[Ii]llegal|unrecognized) option|unterminated|unexpected|(?:Is|Not) a directory|error|failed|Killed|Segmentation fault)/;
+  /^(?:exec )?[a-z./][\w./-]{0,200}: .*(?:[Cc]annot|[Cc]an't|couldn't|[Nn]o such file|No space left|denied|not found|not permitted|Read-only|unbound variable|parameter not set|[Bb]ad substitution|(?:unknown|invalid|[Ii]llegal|unrecognized) option|unterminated|unexpected|(?:Is|Not) a directory|error|failed|Killed|Segmentation fault)/;
 
 /** Many images print these errors at every start, for example if they do not run as root. */
 const COMMONLY_IGNORED_ERROR =
@@ -31,6 +32,8 @@ const REJECTION =
 
 /** The servers' own lines start with a date, a time, a level in brackets or a JSON object. */
 const SERVER_LINE_START = /^\W{0,2}\d|^[[{\s]/;
+
+const PATH = /[\w.-]{0,100}(?:\/[\w.-]{0,100}\w)+/g;
 
 export function isSetupScriptLine(line: string): boolean {
   return BITNAMI_SCRIPT_LINE.test(line) || ENTRYPOINT_LINE.test(line);
@@ -61,4 +64,21 @@ export function isLauncherError(line: string): boolean {
 /** Returns whether a command's error can explain a later failure, although the script continued. */
 export function isSeriousCommandError(line: string): boolean {
   return isCommandError(line) && !COMMONLY_IGNORED_ERROR.test(line) && !KILLED_PROCESS.test(line);
+}
+
+/**
+ * Returns whether a command failed on the file that a later failure names, or on its directory. Only
+ * the failure's last line counts, because an outer exception names the file that was being processed.
+ */
+export function isAboutSameFile(commandError: string, failure: readonly string[]): boolean {
+  if (!isSeriousCommandError(commandError)) return false;
+  const reason = failure.at(-1) ?? '';
+  const namedPaths = reason.match(PATH) ?? [];
+  // The text before the first colon is the name of the command or the script.
+  const failedPaths = commandError.slice(commandError.indexOf(': ')).match(PATH) ?? [];
+  return failedPaths.some(
+    (path) =>
+      namedPaths.some((named) => named === path || posix.dirname(named) === path) ||
+      reason.includes(` ${posix.basename(path)} file`),
+  );
 }

@@ -6,6 +6,13 @@ export interface LogDetectionRule {
   readonly pattern: RegExp;
   /** The profiles whose lines this system also writes, because it embeds or derives from them. */
   readonly supersedes?: readonly string[];
+  /** Present if the profile describes only one mode of the product that `pattern` recognizes. */
+  readonly mode?: {
+    /** Matches a line that the product writes only in that mode. */
+    readonly pattern: RegExp;
+    /** The name to print if the log has no such line. */
+    readonly product: string;
+  };
   /** The setting that makes the server log more than errors. */
   readonly levelSetting?: string;
 }
@@ -47,6 +54,11 @@ export const LOG_DETECTION_RULES: readonly LogDetectionRule[] = [
     profile: 'redis-cluster',
     pattern:
       /\b\d{1,7}:[CMS] \d\d [A-Z][a-z]{2} |(?:Redis|Valkey) is starting|FATAL CONFIG FILE ERROR/,
+    mode: {
+      pattern:
+        /Running mode=cluster|Cluster (?:state changed|is currently down)|[Cc]luster config|Node configuration loaded|FAIL (?:message|state)|Marking node |Failover (?:auth|election)|configEpoch/,
+      product: 'Redis or Valkey',
+    },
     levelSetting: 'loglevel notice',
   },
   {
@@ -60,6 +72,11 @@ export const LOG_DETECTION_RULES: readonly LogDetectionRule[] = [
     profile: 'kafka-kraft',
     pattern:
       /[( ]kafka\.(?:Kafka|server\.|log\.|raft\.|network\.|controller\.|zookeeper\.|utils\.)|org\.apache\.kafka\.(?:raft|controller|metadata|server|storage)\.|\[(?:RaftManager|BrokerServer|ControllerServer|KafkaServer|KafkaRaftServer) |^kafka \d\d:\d\d/,
+    mode: {
+      pattern:
+        /kafka\.raft\.|\b(?:RaftManager|BrokerServer|ControllerServer|KafkaRaftServer|QuorumController|MetadataLoader|BrokerLifecycleManager)\b/,
+      product: 'Apache Kafka',
+    },
     levelSetting: 'the root logger level INFO in the log4j configuration',
   },
   {
@@ -116,6 +133,9 @@ export const LOG_DETECTION_RULES: readonly LogDetectionRule[] = [
 
 /** Matches a line of ZooKeeper's client library, which applications write with ZooKeeper's layout. */
 export const CLIENT_LIBRARY_LINE = /\bClientCnxn\b|-SendThread\(|\borg\.apache\.curator\./;
+
+export const CLIENT_LOG_ADVICE =
+  'it is a client of ZooKeeper, so also check the logs of the ZooKeeper servers';
 
 /** Captures the server's ID, which separates the servers of a log that has no other prefix. */
 export const SERVER_ID = { label: 'myid', pattern: /\[myid[:=](\d{1,19})\]/ } as const;

@@ -133,6 +133,22 @@ export const KAFKA_LOG_RULES: LogRules = {
       remedy:
         'Give each entry in listeners its own port and an empty host. Put external addresses only in advertised.listeners.',
     },
+    // Brokers before Kafka 4 can use ZooKeeper instead of KRaft, and its users post their logs.
+    {
+      code: 'zookeeper-unreachable',
+      pattern:
+        /ZooKeeperClientTimeoutException|ZkTimeoutException|Timed out waiting for connection to Zookeeper|Client session timed out, have not heard from server|Unable to read additional data from server|KeeperErrorCode = ConnectionLoss/
+          .source,
+      until:
+        /Session establishment complete|\[ZooKeeperClient.{0,40}\] Connected|\[KafkaServer id=\d+\] started/
+          .source,
+      title: 'the broker gets no session from ZooKeeper',
+      cause:
+        'This is the log of a client. ZooKeeper has no quorum, its address is wrong, or the network or a service mesh blocks its client port.',
+      remedy:
+        "Run quorum-probe diagnose on ZooKeeper's StatefulSet or on the logs of its servers. If they have a quorum, check zookeeper.connect and the path to the client port (2181).",
+      suspected: true,
+    },
     // NetworkClient logs this error and the next two.
     {
       code: 'peer-authentication-failed',

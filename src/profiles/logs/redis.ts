@@ -16,6 +16,17 @@ const SAVED = /DB saved on disk/.source;
 const MASTER_IS_BACK = /(?:-sdown|\+reset-master|-monitor) master |\+switch-master |Sentinel ID is/
   .source;
 
+/** One Sentinel can monitor several masters. */
+const MASTER_NAME = /(?<=(?: master|\+switch-master) )\S/.source;
+
+/**
+ * Matches the host name in a failed lookup, or in an event of the form TYPE NAME HOST PORT. An event
+ * with an IP address has no subject, because that address may belong to the name.
+ */
+const HOST_NAME =
+  /(?<=hostname '|(?:down|reboot|\+sentinel) (?:master|slave|sentinel) \S{1,300} )[a-z][\w.-]{0,252}[' ]/
+    .source;
+
 export const REDIS_LOG_RULES: LogRules = {
   started: /(?:Redis|Valkey) is starting/.source,
   joined:
@@ -148,6 +159,19 @@ export const REDIS_LOG_RULES: LogRules = {
       cause: "masterauth does not match the master's password.",
       remedy: 'Set the same requirepass and masterauth on every member.',
     },
+    // The replica logs the address before each attempt, so the next attempt replaces this error.
+    {
+      code: 'master-address-invalid',
+      pattern:
+        /Connecting to (?:MASTER|PRIMARY) (?:(?:\?|\(?(?:nil|null)\)?|[$.]\S{0,253})?:\d{1,5}|\S{1,253}:0)(?!\S)/
+          .source,
+      until: /Connecting to (?:MASTER|PRIMARY) |(?:MASTER|PRIMARY) MODE enabled/.source,
+      title: "the replica's master address is empty or invalid",
+      cause:
+        'The replica was given no usable host or port, for example because its start script got no answer when it looked up the master.',
+      remedy:
+        'Check replicaof and the script or variable that sets it, and restart the pod once the lookup works. In cluster mode, look for a master with the flag noaddr in CLUSTER NODES.',
+    },
     // replicationCron (replication.c) logs these timeouts.
     {
       code: 'replication-timed-out',
@@ -191,6 +215,7 @@ export const REDIS_LOG_RULES: LogRules = {
     {
       code: 'peer-name-unresolved',
       pattern: /Failed to resolve hostname/.source,
+      subject: HOST_NAME,
       title: "a member's DNS name does not resolve",
       cause:
         'The name is wrong, the pod does not exist, or Sentinel is not allowed to resolve names.',
@@ -217,6 +242,7 @@ export const REDIS_LOG_RULES: LogRules = {
       code: 'failover-aborted',
       pattern: /-failover-abort-(?:not-elected|no-good-slave|slave-timeout)/.source,
       until: MASTER_IS_BACK,
+      subject: MASTER_NAME,
       title: 'a failover of the master does not complete',
       cause:
         'The event not-elected means that no majority of the Sentinels voted for this one. The other events mean that no replica could be promoted.',
@@ -228,18 +254,19 @@ export const REDIS_LOG_RULES: LogRules = {
       code: 'master-down',
       pattern: /\+[so]down master /.source,
       until: MASTER_IS_BACK,
+      subject: MASTER_NAME,
       title: 'the Sentinel has no working master',
       cause:
         'The master does not answer this Sentinel, and no failover has followed. A failover needs the agreement of enough Sentinels.',
       remedy:
         'Check that the master runs at the quoted address, and run SENTINEL CKQUORUM to see whether enough Sentinels are reachable.',
     },
-    // sentinelCheckTiltCondition (sentinel.c) logs this event. The signature comes last, so that the
-    // end of TILT mode cannot hide a master that is still down.
+    // sentinelCheckTiltCondition (sentinel.c) logs this event. It logs it again for each further pause.
     {
       ...OUTAGE,
       code: 'tilt-mode',
       pattern: /\+tilt #tilt mode entered/.source,
+      loggedOnce: true,
       until: /-tilt #tilt mode exited|Sentinel ID is/.source,
       title: 'the Sentinel is in TILT mode and cannot start a failover',
       cause:

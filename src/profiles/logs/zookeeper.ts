@@ -26,6 +26,9 @@ const REACHED_LEADER = /n\.state:LEADING|LEADING \(n\.state\)|LEADER ELECTION TO
 /** Matches the classes and threads that serve only the client ports. */
 const CLIENT_PORT_LOGGER = /ServerCnxn|NIOWorkerThread|EventLoopGroup|io\.netty\./.source;
 
+/** At the level DEBUG, ZKTrustManager also logs a mismatched address before it tries the name. */
+const NO_PEER_REJECTED = `${CLIENT_PORT_LOGGER}|attempting to verify host name|has a hostname, trying that`;
+
 const STARTED = /Reading configuration from/.source;
 
 const JOINED =
@@ -135,7 +138,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
     },
     {
       code: 'epoch-ahead-of-leader',
-      pattern: /is less than (?:accepted|our) (?:accepted )?epoch/.source,
+      pattern: /is less than (?:our )?accepted epoch/.source,
       title: "the member's epoch is newer than the leader's",
       cause:
         'The volume comes from another ensemble, or the other members lost their data. In that case this member has the only copy.',
@@ -245,12 +248,30 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       changesData: true,
       suspected: true,
     },
+    // The accepting member verifies the source address, which a sidecar proxy replaces. Istio uses
+    // 127.0.0.6 or ::6.
+    {
+      code: 'tls-peer-is-loopback',
+      pattern:
+        /Failed to verify host(?:name| address): (?:(?:ip6-)?localhost|127\.\d|(?:0:){7}[16]\b)/
+          .source,
+      unless: NO_PEER_REJECTED,
+      title: "TLS host name verification fails because a proxy hides the peer's address",
+      cause:
+        "The peer has a loopback address, as it does behind a service mesh proxy. A certificate with the pod's name cannot match that address.",
+      remedy:
+        'Exclude the ports 2888 and 3888 from the proxy, or set ssl.quorum.hostnameVerification=false on all members. With that setting, any trusted certificate can join, so trust only those of the members.',
+      onlyWhileOut: true,
+      suspected: true,
+    },
+    // ZKTrustManager logs the address and the name on both sides. Only the connecting member also logs
+    // the exception with the word "both".
     {
       code: 'tls-hostname-mismatch',
       pattern:
-        /Failed to verify both host address and host name|No subject alternative (?:DNS )?names? |No name matching \S{1,253} found/
+        /Failed to verify (?:both )?host(?:name| address)|No subject alternative (?:DNS )?names? |No name matching \S{1,253} found/
           .source,
-      unless: CLIENT_PORT_LOGGER,
+      unless: NO_PEER_REJECTED,
       title: 'TLS host name verification fails',
       cause:
         "A member's certificate contains neither its IP address nor the DNS name that peers verify.",

@@ -114,7 +114,9 @@ test('--log detects the system of every recorded log', async (t) => {
     for (const file of readdirSync(join(LOG_FIXTURES, profile))) {
       const log = readLogFixture(file.replace(/\.txt$/, ''), profile);
       const result = await explain(t, log, '--profile=auto');
-      assert.deepEqual(result.profile, { name: profile, by: 'detected from the log' }, file);
+      assert.equal(result.profile.name, profile, file);
+      // A JVM that refuses its options exits before the server logs anything.
+      assert.equal(/\(detected /.test(result.summary), file !== 'jvm-option-refused.txt', file);
       assert.equal(result.found, (await explain(t, log, `--profile=${profile}`)).found, file);
       if (file.startsWith('healthy')) assert.equal(result.found, '', file);
     }

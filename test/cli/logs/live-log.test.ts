@@ -5,6 +5,7 @@ import {
   createTempFolder,
   loadCapturedCluster,
   pod,
+  readLogFixture,
   runDiagnose,
   runDiagnoseWith,
   withObjects,
@@ -27,11 +28,11 @@ const CRASH_LOOP = {
   },
 };
 
-function createCrashedCluster(previousLog: string) {
+function createCrashedCluster(previousLog: string, moment = 'follower-down-3s') {
   const pods = ADDRESSES.slice(0, 3).map((address, at) =>
     pod(`zookeeper-${at}`, address, at === 0 ? CRASH_LOOP : {}),
   );
-  const captured = loadCapturedCluster('none-basic', 'follower-down-3s', 'follower-down-3s');
+  const captured = loadCapturedCluster('none-basic', moment, moment);
   return withPod(withObjects(captured, { pods }), 'zookeeper-0', {
     exec: 'error: container not found',
     previousLog,
@@ -81,3 +82,15 @@ test('the headline quotes the error that ended a member instead of an earlier sy
   assert.match(out, /^NOT HEALTHY.*The license has expired/);
   assert.doesNotMatch(out, /Cause unknown/);
 });
+
+for (const fixture of ['tls-hostname-mismatch.receiver', 'tls-peer-is-loopback']) {
+  test(`a rejected peer outranks a stopped member: ${fixture}`, async () => {
+    const cluster = [0, 1, 2].reduce(
+      (result, at) =>
+        withPod(result, `zookeeper-${at}`, { log: at === 0 ? '' : readLogFixture(fixture) }),
+      createCrashedCluster('', 'two-down-12'),
+    );
+    const { first, out } = await runDiagnose(cluster, ['statefulset/zookeeper']);
+    assert.match(first, /^NOT HEALTHY.*TLS host name verification fails/, out);
+  });
+}

@@ -167,7 +167,13 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['duplicate-myid', 'Have smaller server identifier, so dropping the connection'],
     [
       'tls-hostname-mismatch',
-      'Failed to verify host address: 10.0.0.1 attempting to verify host name',
+      'Failed to verify host address: 10.0.0.1 attempting to verify host name\nFailed to verify host address: 10.0.0.1, but inetAddress a/10.0.0.1 has a hostname, trying that',
+    ],
+    [
+      'tls-peer-is-loopback',
+      '[nioEventLoopGroup-4-1] Failed to verify hostname: localhost',
+      'Failed to verify host address: 127.0.0.6',
+      'Failed to verify host address: 0:0:0:0:0:0:0:6',
     ],
     [
       'tls-handshake-failed',
@@ -258,6 +264,13 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ],
   ],
   'redis-cluster': [
+    [
+      'master-address-invalid',
+      'Connecting to MASTER :0\nConnecting to MASTER ::1:6379',
+      'Connecting to MASTER :6379',
+      'Connecting to PRIMARY cache-0:0',
+      'Connecting to MASTER .cache.svc:6379',
+    ],
     [
       'cluster-state-fail',
       'Cluster state changed: fail\nCluster state changed: ok',
@@ -394,6 +407,11 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ],
   ],
   'kafka-kraft': [
+    [
+      'zookeeper-unreachable',
+      'Unable to read additional data from server\nSession establishment complete',
+      'kafka.zookeeper.ZooKeeperClientTimeoutException: Timed out waiting for connection',
+    ],
     [
       'no-leader',
       'In the new epoch 4, the leader is (none).\nIn the new epoch 5, the leader is 2.',

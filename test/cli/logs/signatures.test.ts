@@ -2,13 +2,14 @@
 // A log without a known error is named healthy, or recovered if it has errors that no longer matter,
 // or out if it does not show a join.
 import assert from 'node:assert/strict';
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { readLogLines } from '../../../src/cli/logs/lines.ts';
 import { createLogScanner } from '../../../src/cli/logs/scanner.ts';
 import { VOLUME_REPAIR_HINT } from '../../../src/model/volume-repair.ts';
 import { PROFILES } from '../../../src/profiles/index.ts';
+import { ZOOKEEPER_LOG_RULES } from '../../../src/profiles/logs/zookeeper.ts';
 import { LOG_FIXTURES, readLogFixture } from '../inspection/fake-cluster.ts';
 
 async function scan(chunks: Iterable<Uint8Array>, profile = 'zookeeper') {
@@ -48,12 +49,27 @@ const FIXTURES = readdirSync(LOG_FIXTURES).flatMap((profile) =>
 for (const { profile, name, log } of FIXTURES) {
   test(`a real ${profile} log is recognized in every format: ${name}`, async () => {
     for (const [format, encode] of Object.entries(FORMATS)) {
-      const { state, match } = await scan([encode(log)], profile);
-      const found = match?.signature.code ?? (state === 'joined' ? 'healthy' : state);
+      const { state, match, advisory } = await scan([encode(log)], profile);
+      const found = (match ?? advisory)?.signature.code ?? (state === 'joined' ? 'healthy' : state);
       assert.equal(found, name.split('.')[0]?.replace('recovered', 'healthy'), format);
     }
   });
 }
+
+/** The signatures that no real server could be made to log, each with the reason. */
+const UNPROVOKED_ZOOKEEPER_SIGNATURES: Readonly<Record<string, string>> = {};
+
+test('each ZooKeeper signature matches a real log, or is listed as not provoked', async () => {
+  const tunnelLogs = join(LOG_FIXTURES, '../ztunnel-logs');
+  const unmatched = new Set(ZOOKEEPER_LOG_RULES.signatures.map(({ code }) => code));
+  for (const folder of [join(LOG_FIXTURES, 'zookeeper'), tunnelLogs]) {
+    for (const file of readdirSync(folder)) {
+      const { match, advisory } = await scan([readFileSync(join(folder, file))]);
+      unmatched.delete((match ?? advisory)?.signature.code ?? '');
+    }
+  }
+  assert.deepEqual(unmatched, new Set(Object.keys(UNPROVOKED_ZOOKEEPER_SIGNATURES)));
+});
 
 const SIGNATURES = [
   ...new Set([...PROFILES.values()].flatMap(({ logs }) => logs?.signatures ?? [])),

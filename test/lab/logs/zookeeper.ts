@@ -5,6 +5,7 @@ import { buildNamespaceArguments, UIDS } from '../harness/processes.ts';
 import {
   DEBIAN,
   DEFAULT_SERVER_OPTIONS,
+  PORTS,
   prepareServer,
   startServer,
 } from '../systems/zookeeper/zookeeper.ts';
@@ -18,6 +19,10 @@ const NETTY_BUG_ARTIFACTS = [
 ];
 const JOINED = /- broadcast/;
 const EXITED = /Exiting JVM/;
+const SERVING = /Using checkIntervalMs/;
+/** FIPS mode, the default of ZooKeeper 3.9, skips host name verification between servers. */
+const VERIFY_HOST_NAMES = '-Dzookeeper.fips-mode=false';
+const SECURE_CLIENT_PORT = 2281;
 
 export async function createZooKeeperLauncher(): Promise<Launcher> {
   const release = {
@@ -73,6 +78,68 @@ async function enableTls(server: Server): Promise<void> {
     'ssl.quorum.keyStore.location=store.pem',
     'ssl.quorum.trustStore.location=ca.pem',
   );
+}
+
+/** Makes the server the only voter, so that it serves without peers and without standalone mode. */
+async function removePeers(server: Server): Promise<void> {
+  await server.shell("sed -i '/^server.[23]/d' zoo.cfg");
+  await configure(server, 'standaloneEnabled=false');
+}
+
+/** Runs a client's script in a pod. The script may fail, because the server rejects most clients. */
+function runScript({ pod }: Server, script: string): Promise<string> {
+  return run('ip', ['netns', 'exec', pod.namespace, 'bash', '-c', `(${script}) || true`]);
+}
+
+/** Sends a ConnectRequest, which consists of a length, a version, a zxid and an empty session. */
+function requestSession(server: Server, port: number, lastZxid = 0n): Promise<string> {
+  const request = Buffer.alloc(33);
+  request.writeInt32BE(request.length - 4);
+  request.writeBigInt64BE(lastZxid, 8);
+  return runScript(
+    server,
+    `exec 3<>/dev/tcp/127.0.0.1/${port}; printf '${escapeBytes(request)}' >&3; timeout 5 head -c 1 <&3`,
+  );
+}
+
+/** Votes in the first round of an election, like a peer that hangs afterwards. It returns when `to` stops. */
+function sendVote(from: Server, to: Server, leaderId: bigint): Promise<string> {
+  // The sender's ID and a length precede the state, leader, zxid, round, epoch and format version.
+  const message = Buffer.alloc(52);
+  message.writeBigInt64BE(BigInt(from.pod.index + 1));
+  message.writeInt32BE(40, 8);
+  message.writeBigInt64BE(leaderId, 16);
+  message.writeBigInt64BE(1n, 32);
+  message.writeInt32BE(1, 48);
+  return runScript(
+    from,
+    `exec 3<>/dev/tcp/${to.pod.address}/${PORTS.election}; printf '${escapeBytes(message)}' >&3; cat <&3`,
+  );
+}
+
+function escapeBytes(bytes: Buffer): string {
+  return bytes.toString('hex').replace(/../g, '\\x$&');
+}
+
+/** Accepts connections and never answers, like a frozen peer. The listener ends with its pod. */
+function listenSilently(server: Server, port: number): Promise<string> {
+  const listener = `require('net').createServer({ pauseOnConnect: true }).listen(${port})`;
+  return runScript(
+    server,
+    `${process.execPath} -e "${listener}" &>/dev/null & until ss -Hltn | grep -q :${port}; do sleep 0.2; done`,
+  );
+}
+
+function connectWithTls(from: Server, endpoint: string, options = ''): Promise<string> {
+  return runScript(
+    from,
+    `timeout 15 openssl s_client -quiet -connect ${endpoint} ${options} </dev/null`,
+  );
+}
+
+function limitProcess({ pod }: Server, pid: number, limit: string): Promise<string> {
+  const command = ['prlimit', `--pid=${pid}`, limit];
+  return run('ip', buildNamespaceArguments(pod.namespace, UIDS.application, command));
 }
 
 export const ZOOKEEPER_SCENARIOS: Readonly<Record<string, LogScenario>> = {
@@ -162,8 +229,7 @@ export const ZOOKEEPER_SCENARIOS: Readonly<Record<string, LogScenario>> = {
     for (const server of [a, b]) await server.start();
     await b.save('tls-handshake-failed', /SSLHandshakeException/);
     await b.shell(`cp ${a.directory}/*.pem .`);
-    // FIPS mode, the default of ZooKeeper 3.9, skips host name verification between servers.
-    await b.start('-Dzookeeper.fips-mode=false');
+    await b.start(VERIFY_HOST_NAMES);
     await b.save('tls-hostname-mismatch', /Failed to verify both/);
   },
   async leaderPort(a, b) {
@@ -174,14 +240,7 @@ export const ZOOKEEPER_SCENARIOS: Readonly<Record<string, LogScenario>> = {
   async fileDescriptors(a) {
     const pid = await a.start();
     await a.waitFor(/Notification time out/);
-    await run(
-      'ip',
-      buildNamespaceArguments(a.pod.namespace, UIDS.application, [
-        'prlimit',
-        `--pid=${pid}`,
-        '--nofile=3',
-      ]),
-    );
+    await limitProcess(a, pid, '--nofile=3');
     await a.save('too-many-open-files', /Too many open files/);
   },
   async nettyBug(a) {
@@ -241,5 +300,116 @@ export const ZOOKEEPER_SCENARIOS: Readonly<Record<string, LogScenario>> = {
     await c.start();
     await c.save('peer-closes-connections', /time out: 3200/);
     await Promise.all(proxies);
+  },
+  async jvmOption(a) {
+    await a.start('-XX:+UseParNewGC');
+    await a.save('jvm-option-refused', /Program will exit/);
+  },
+  async rejectedPeer(a, b) {
+    await enableTls(a);
+    await configure(a, 'quorumListenOnAllIPs=true');
+    for (const [name, from, host] of [
+      ['tls-hostname-mismatch.receiver', b, a.pod.address],
+      ['tls-peer-is-loopback', a, '127.0.0.1'],
+    ] as const) {
+      await a.start(VERIFY_HOST_NAMES);
+      await a.waitFor(/Notification time out: 1600/);
+      await connectWithTls(from, `${host}:${PORTS.election}`, `-cert ${a.directory}/store.pem`);
+      await a.save(name, /Failed to verify hostname[\s\S]*challenge/);
+    }
+  },
+  async threads(a) {
+    const pid = await a.start();
+    await a.waitFor(/Notification time out/);
+    await limitProcess(a, pid, '--nproc=1');
+    await requestSession(a, PORTS.client);
+    await a.save('thread-limit-reached', /OutOfMemoryError/);
+  },
+  async privilegedPort(a) {
+    await removePeers(a);
+    await a.shell("sed -i 's/:2888/:288/' zoo.cfg");
+    await a.start();
+    await a.save('cannot-listen', /Leader failed to initialize/);
+  },
+  async serverLogin(a) {
+    await a.shell(
+      `echo 'Server { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true keyTab="missing" doNotPrompt=true principal="zk@EXAMPLE.INVALID"; };' > jaas.conf`,
+    );
+    await a.start('-Djava.security.auth.login.config=jaas.conf');
+    await a.save('server-login-failed', EXITED);
+  },
+  async transactionLogs(a) {
+    await a.shell("sed -i '/^server/d' zoo.cfg");
+    await a.start();
+    await a.waitFor(SERVING);
+    await requestSession(a, PORTS.client);
+    await a.stop();
+    await a.shell('cd data/version-2; truncate -s 3 log.1; cp -a log.1 log.2');
+    await a.start();
+    await a.save('transaction-log-truncated', EXITED);
+    await configure(a, 'dataLogDir=data/transactions');
+    await a.start();
+    await a.save('data-dirs-mixed-up', EXITED);
+  },
+  async refusedClients(a) {
+    await removePeers(a);
+    await configure(a, 'maxClientCnxns=1');
+    await a.start();
+    await a.waitFor(SERVING);
+    const client = `/dev/tcp/${a.pod.address}/${PORTS.client}`;
+    await runScript(a, `exec 3<>${client}; sleep 1; exec 4<>${client}; timeout 5 cat <&4`);
+    await a.save('client-connection-limit', /Too many connections/);
+    await requestSession(a, PORTS.client, 0x500000007n);
+    await a.save('behind-clients', /has seen zxid/);
+  },
+  async clientTls(a) {
+    await removePeers(a);
+    await enableTls(a);
+    await configure(
+      a,
+      `secureClientPort=${SECURE_CLIENT_PORT}`,
+      'serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory',
+      'ssl.keyStore.location=store.pem',
+      'ssl.trustStore.location=ca.pem',
+    );
+    await a.start();
+    await a.waitFor(SERVING);
+    await requestSession(a, SECURE_CLIENT_PORT);
+    await a.save('client-without-tls', /Caused by.*NotSslRecordException/);
+    await connectWithTls(a, `127.0.0.1:${SECURE_CLIENT_PORT}`);
+    await a.save('client-tls-handshake-failed', /Caused by.*SSLHandshakeException/);
+  },
+  async slowDisk(a) {
+    await removePeers(a);
+    const pid = await a.start('-Dzookeeper.forceSync=yes');
+    await a.waitFor(SERVING);
+    const delay = '-e trace=fdatasync -e inject=fdatasync:delay_exit=1500000';
+    const tracer = a.shell(`strace -f -p ${pid} ${delay} 2>trace`);
+    await a.shell('timeout 20 sh -c "until grep -qs attached trace; do sleep 0.2; done"');
+    await requestSession(a, PORTS.client);
+    await a.save('slow-fsync', /fsync-ing/);
+    await a.stop();
+    await tracer;
+  },
+  async silentPeers(a, b, c) {
+    for (const peer of [a, b]) await listenSilently(peer, PORTS.election);
+    await c.start();
+    await c.save('no-leader', /time out: 3200/);
+  },
+  async quorumTimeouts(a, b) {
+    await a.shell("sed -i '/^server.3/d' zoo.cfg");
+    await configure(a, 'tickTime=300');
+    await listenSilently(b, PORTS.quorum);
+    for (const [name, leaderId, pattern] of [
+      ['followers-missing', 1n, /Timeout while waiting for epoch/],
+      ['sync-timed-out', 2n, /Read timed out/],
+    ] as const) {
+      await a.start();
+      await a.waitFor(/Notification time out/);
+      const voter = sendVote(b, a, leaderId);
+      await a.save(name, pattern);
+      await a.stop();
+      await voter;
+    }
   },
 };

@@ -2,6 +2,7 @@ import { groupBy } from '../../../model/collections.ts';
 import { reportsFailure, summarizeMessage } from '../../logs/notable-messages.ts';
 import type { LogErrorMatch } from '../../logs/scanner.ts';
 import {
+  isAboutSameFile,
   isCommandError,
   isLauncherError,
   isRejectedSetting,
@@ -18,7 +19,7 @@ import {
 import type { DiagnosedProblem } from './schema.ts';
 
 export interface LogExplanation extends MemberFailureExplanation {
-  /** An earlier error after which the start script continued. It becomes a separate warning. */
+  /** An earlier error after which the start script continued. It becomes a separate problem. */
   readonly survivedError?: string | undefined;
 }
 
@@ -90,6 +91,18 @@ function explainSurvivedError(member: string, line: string): MemberFailureExplan
   };
 }
 
+function explainUnpreparedFile(member: string, line: string): MemberFailureExplanation {
+  return {
+    ...explainSurvivedError(member, line),
+    title: `the start script fails on a file that is needed later: ${line}`,
+    cause:
+      'A command failed without ending the script, and the later failure names the same file or directory.',
+    remedy:
+      'Correct this error first. Check that the quoted path is mounted, and that the container has the permission to read or write it.',
+    severity: 'critical',
+  };
+}
+
 /** Returns null unless the first line is an error of the start script or of the Java launcher. */
 function explainFailedStart(
   member: string,
@@ -154,10 +167,15 @@ export function mergeExplanationsByQuote(
   explanations: readonly LogExplanation[],
 ): DiagnosedProblem[] {
   const failures = explanations.map(({ survivedError: _, ...failure }) => failure);
-  const warnings = explanations.flatMap(({ member, survivedError }) =>
-    survivedError === undefined ? [] : explainSurvivedError(member, survivedError),
-  );
-  const groups = groupBy([...failures, ...warnings], (one) =>
+  const earlier = explanations.flatMap(({ member, survivedError, evidence }) => {
+    if (survivedError === undefined) return [];
+    return isAboutSameFile(survivedError, evidence)
+      ? explainUnpreparedFile(member, survivedError)
+      : explainSurvivedError(member, survivedError);
+  });
+  const origins = earlier.filter(({ severity }) => severity === 'critical');
+  const warnings = earlier.filter((one) => !origins.includes(one));
+  const groups = groupBy([...origins, ...failures, ...warnings], (one) =>
     isQuotedError(one) ? removeNumbers(one.title) : one.code,
   );
   return [...groups.values()].flatMap((group) => mergeFailureExplanationsByCode(group));
