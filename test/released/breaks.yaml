@@ -353,3 +353,9 @@
   do: Follow the remedy in the message. If the Sentinels know the new name of a renamed command, add `--accept-risk command-renamed`.
   gone: []
   after: 0.5.0
+- what: "`diagnose` names a more specific cause for some logs, and `--log` then exits with 1 instead of 2."
+  wasWrong: It missed a rejected TLS peer, blamed `myid` for a denied write, and let one member's recovery clear the error of another.
+  why: The new codes are `tls-peer-is-loopback`, `master-address-invalid` and `zookeeper-unreachable`.
+  do: If a script matches log codes, add the new ones.
+  gone: []
+  after: 0.5.0
