@@ -26,12 +26,12 @@ export function readIntendedBreaks(): readonly z.infer<typeof intendedBreak>[] {
   return z.array(intendedBreak).parse(parse(readFileSync(file, 'utf8')));
 }
 
-/** Renders the changelog's notes for an upgrade from `version`. */
+/** Renders the changelog's notes for an upgrade from `version`. The reasons are for reviewers, and stay in breaks.yaml. */
 export function renderUpgradeNotes(version: string): string {
   const lines = new RegExp(`.{1,${LINE}}(?: |$)`, 'g');
   return readIntendedBreaks()
     .filter(({ after }) => after === version)
-    .map((one) => [`**${one.what}**`, one.wasWrong ?? [], one.why, one.do].flat().join(' '))
+    .map((one) => [`**${one.what}**`, one.do].join(' '))
     .map((note) => note.match(lines) ?? [])
     .map((text) => `- ${text.map((line) => line.trimEnd()).join('\n  ')}\n`)
     .join('');

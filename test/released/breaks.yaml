@@ -38,7 +38,7 @@
     before has `Parallel`, Kubernetes does not let that field change, and the next `apply`, `helm upgrade` or sync is
     refused.
   do: >-
-    Either move the set to `OrderedReady`, while its pods keep running: `kubectl delete statefulset NAME
+    Kubernetes refuses the next apply of a set that was gated before. Either move the set to `OrderedReady`, while its pods keep running: `kubectl delete statefulset NAME
     --cascade=orphan`, then apply the new manifest. Or keep `podManagementPolicy: Parallel` in your own manifest, with
     `updateStrategy: {type: OnDelete}`, and replace pods with `quorum-probe rollout`. [Both, step by
     step](deploy/OPERATIONS.md#moving-to-orderedready).
@@ -153,7 +153,7 @@
   why: The new variable adds `envoy` to your list, also if you have moved that list into `QUORUM_PROBE_ASK`.
   do: >-
     Update the image together with the manifests or `inject`, because earlier images reject the new variable. If you copied a
-    values file from 0.4.0 and have such a list, rename the variable in your copy. If a kustomize replacement writes to
+    values file from 0.4.0 and have an `ask` list in a file or in `envFrom`, rename the variable in your copy. If a kustomize replacement writes to
     `QUORUM_PROBE_ASK`, rename its target.
   gone:
     - /manifests/components/observe/QUORUM_PROBE_ASK
@@ -188,7 +188,7 @@
   why: >-
     `--may-stop` now exits with 1 in these cases. `rollout` waits while Elasticsearch's health is worse than before, and refuses to stop a
     replica that `min-replicas-to-write` needs.
-  do: Add replicas, or add `--accept-risk data-copy-missing`.
+  do: Add replicas, or add `--accept-risk data-copy-missing`. If you copied the Elasticsearch or OpenSearch profile, copy its `status.shards` too.
   gone: []
   after: 0.4.0
 - what: No stop of a Consul server is safe while its list of voters cannot be read.
@@ -212,7 +212,7 @@
 - what: "`inject --gate` refuses a Redis Cluster of more than three nodes if its manifest shows a password or TLS and the sidecar has no login."
   wasWrong: The sidecar could not tell masters from replicas, so failed replicas could keep a working master unready.
   why: Only the server's status shows which nodes vote.
-  do: Add `--pod-login` or `--server-client-secret`, or omit `--gate`.
+  do: Add `--pod-login` or `--server-client-secret`, list the replicas in `--observers`, or omit `--gate`.
   gone: []
   after: 0.4.0
 - what: "`inject --gate` refuses a NiFi whose manifests set `nifi.cluster.is.node` to false."
@@ -307,7 +307,7 @@
   wasWrong: Their `QUORUM_PROBE_ALSO_ASK=envoy` stopped every image before 0.5.0, and overlays that edit `QUORUM_PROBE_ASK` failed or had no effect.
   why: Both variables are now blank entries that an overlay can set or delete. The pod template changes.
   do: >-
-    If you use the new files with an earlier image, patch your sources into `QUORUM_PROBE_ASK`, because that image gets neither
+    The pod template changes. If you use the new files with an earlier image, patch your sources into `QUORUM_PROBE_ASK`, because that image gets neither
     the default nor that variable's value from `envFrom`.
   gone:
     - /manifests/components/observe/QUORUM_PROBE_ALSO_ASK
@@ -359,3 +359,9 @@
   do: If a script matches log codes, add the new ones.
   gone: []
   after: 0.5.0
+- what: "`inject --hold` also hooks the Redis container beside a Sentinel."
+  wasWrong: That container stopped at once, so the hold did not protect its data.
+  why: The `hold` component still hooks only the first container.
+  do: Expect a changed pod template from the next run of `inject` or of the post-renderer.
+  gone: []
+  after: 0.4.0
