@@ -94,7 +94,7 @@ function admitSidecar({ replicas = '3', secret = 'current', report = {} }) {
     ...report,
   });
   const forward = {
-    ...healthy.pods[name]?.forward,
+    ...healthy.pods[name].forward,
     4888: `HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n${body}`,
   };
   return withObjects(withPod(healthy, name, { forward }), {
