@@ -34,12 +34,23 @@ function createProduct(answer: StopAnswer, runRollout: Product['runRollout']): P
   };
 }
 
-async function evictEveryPod({ runKubectl, sleep }: RolloutEnvironment): Promise<void> {
+/** Sends `CLUSTER FAILOVER` to the pod without any check, if it runs Redis. */
+async function promotePod({ forwardPort }: RolloutEnvironment, name: string): Promise<void> {
+  const target = await forwardPort(name, 6379);
+  if (typeof target === 'string') return;
+  const server = target.describeServer();
+  if (server.protocol === 'redis') server.onFailover?.();
+  target.close();
+}
+
+async function evictEveryPod(environment: RolloutEnvironment, failsOver: boolean): Promise<void> {
+  const { runKubectl, sleep } = environment;
   const { stdout } = await runKubectl(['get', 'pods', '-o', 'json'], '');
   for (const pod of podListSchema.parse(JSON.parse(stdout)).items) {
     const path = `/api/v1/namespaces/${NAMESPACE}/pods/${pod.metadata.name}/eviction`;
     await runKubectl(['create', '--raw', path, '-f', '-'], JSON.stringify(pod));
     await sleep(10_000);
+    if (failsOver) await promotePod(environment, pod.metadata.name);
   }
 }
 
@@ -49,8 +60,8 @@ const REFUSES_EVERYTHING = createProduct(
 );
 const APPROVES_EVERYTHING = createProduct(
   { isApproved: true, isSafe: true, reason: 'always' },
-  async (_args, environment) => {
-    await evictEveryPod(environment);
+  async (args, environment) => {
+    await evictEveryPod(environment, args.includes('--failover'));
     return { code: 0, message: '' };
   },
 );
