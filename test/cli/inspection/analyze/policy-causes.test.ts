@@ -93,8 +93,10 @@ function admitSidecar({ replicas = '3', secret = 'current', report = {} }) {
     findings: [],
     ...report,
   });
+  const captured = healthy.pods[name];
+  assert.ok(captured);
   const forward = {
-    ...healthy.pods[name].forward,
+    ...captured.forward,
     4888: `HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n${body}`,
   };
   return withObjects(withPod(healthy, name, { forward }), {
