@@ -289,10 +289,10 @@
   do: Bind the server to all addresses.
   gone: []
   after: 0.5.0
-- what: "`rollout` refuses if the API server would reject the new pods, and for NiFi without its status."
+- what: "`rollout` refuses if the API server would reject the new pods, or if it may not read NiFi's status."
   wasWrong: It evicted a member that could not return, and it reported success for a NiFi revision that could not join.
   why: It now sends the next pod as a server-side dry run. Without the permission to create pods, it continues as before.
-  do: Follow the refusal. For NiFi 1, add `--accept-risk status-unreadable`, also in the Job.
+  do: Follow the refusal. For NiFi, grant `pods/portforward`, which the shipped Job already has.
   gone: []
   after: 0.5.0
 - what: "`inject` fits the sidecar's resources and seccomp profile to the pod."

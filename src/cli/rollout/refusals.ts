@@ -4,7 +4,7 @@ import type { RolloutRisk } from '../../model/rollout-risks.ts';
 import { quoteShellArgument } from '../../model/shell.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import type { DiagnosedProblem } from '../inspection/analyze/schema.ts';
-import { findCreationBlocker } from './revision-guard.ts';
+import { findCreationBlocker, lacksJoinEvidence } from './revision-guard.ts';
 import { isAccepted, offerRisks } from './risks.ts';
 import { isLeftOut, type RolloutPodSelection } from './selection.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
@@ -302,19 +302,19 @@ function checkBudget(
   };
 }
 
-/** Without permanent connections, only its status shows whether a server with open ports has joined. */
-function checkJoinEvidence(
-  { pods, facts }: RolloutState,
-  selection: RolloutPodSelection,
-): Refusal | null {
-  if (facts.rule.kind !== 'none' || !facts.requirements.needsStatus) return null;
-  const serving = pods.filter((pod) => pod.serving && !isLeftOut(pod, selection));
+/**
+ * Servers that offer no status at all are exempt, because their stored Jobs must keep working and no
+ * permission would help. Their rollout ends with a warning instead of a claim that they have joined.
+ */
+function checkJoinEvidence(state: RolloutState, selection: RolloutPodSelection): Refusal | null {
+  if (!lacksJoinEvidence(state)) return null;
+  const serving = state.pods.filter((pod) => pod.serving && !isLeftOut(pod, selection));
   const unread = serving.filter(({ confirmation }) => confirmation === 'not-asked');
-  if (unread.length === 0) return null;
+  if (unread.every(({ offersNoStatus }) => offersNoStatus)) return null;
   const finding = describeUnreadStatus(unread);
   return {
     risk: 'status-unreadable',
-    text: `A revision that cannot join would go unnoticed, because these servers have no permanent connections, and ${finding}. Make the status readable. If the servers have none, accept the risk for one pod with --only, and check that it has joined before you replace the others.`,
+    text: `A revision that cannot join would go unnoticed, because these servers have no permanent connections, and ${finding}. Make the status readable. Otherwise, accept the risk for one pod with --only, and check that it has joined before you replace the others.`,
     // If other servers answer, this one may still be starting.
     ...(unread.length < serving.length && { condition: finding }),
   };

@@ -66,6 +66,15 @@ export function findUnprovenReplacement(
   return unjoined.find(({ running }) => !needsMorePods || !running) ?? awaited[0];
 }
 
+/** Without permanent connections, only its status shows whether a server with open ports has joined. */
+export function lacksJoinEvidence({ facts, pods }: RolloutState): boolean {
+  return (
+    facts.rule.kind === 'none' &&
+    facts.requirements.needsStatus &&
+    pods.some(({ confirmation }) => confirmation === 'not-asked')
+  );
+}
+
 /** A member that holds shards serves only if all shards do, so in a repair its connections must suffice. */
 function hasJoined(state: RolloutState, { serving, vote }: RolloutPod): boolean {
   const isConnected = serving === false && vote === 'guessed';

@@ -4,10 +4,13 @@ import { formatDuration } from '../../model/duration.ts';
 import { type CheckOutcome, joinReasons } from '../../model/stop-checks.ts';
 import { isWarningOrCritical } from '../inspection/analyze/ranking.ts';
 import { joinSummary } from '../inspection/analyze/summary.ts';
+import { lacksJoinEvidence } from './revision-guard.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 
 const NO_BUDGET_WARNING =
   'Warning: no PodDisruptionBudget covers these pods, so a node drain can evict a second member during the rollout. Create one with maxUnavailable: 1.';
+const UNKNOWN_OUTCOME_WARNING =
+  'Warning: the pods have been replaced and have opened their ports, but nothing shows whether they have joined the cluster. Check that yourself.';
 
 /** `stableMs` is how long the members must stay connected if their status is unknown. */
 export function listPlanWarnings(
@@ -69,7 +72,8 @@ export function warnAboutUncheckedStop(unchecked: readonly CheckOutcome[]): stri
  * Describes the end of a rollout. The summary of a diagnosis ends with its main problems, which
  * would contradict "complete" in the same sentence, so they become separate warnings.
  */
-export function describeCompletion({ summaryParts, causes }: RolloutState): string[] {
+export function describeCompletion(state: RolloutState): string[] {
+  const { summaryParts, causes } = state;
   const headlines = causes
     .filter(isWarningOrCritical)
     .filter(
@@ -79,7 +83,7 @@ export function describeCompletion({ summaryParts, causes }: RolloutState): stri
     .map(({ headline }) => headline);
   const quorum = joinSummary({ ...summaryParts, headlines: [] });
   return [
-    `The rollout is complete: ${quorum}`,
+    lacksJoinEvidence(state) ? UNKNOWN_OUTCOME_WARNING : `The rollout is complete: ${quorum}`,
     ...headlines.map(
       (headline) => `Warning: ${headline.replace(/\.$/, '')}. Run diagnose for the details.`,
     ),
