@@ -1,14 +1,13 @@
 /** Names the race between a new leader and its followers in Istio's ambient mode. */
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
-import { areAllPeersUnreachable } from './peer-facts.ts';
+import { areAllPeersUnreachable, hasQuorumTls } from './peer-facts.ts';
 
 export function detectSlowAmbientElections(evaluation: Evaluation): FindingWithoutSeverity | null {
-  const { sockets, settings, configuredEnsemble: ensemble, size } = evaluation;
+  const { sockets, settings, size } = evaluation;
   const remedy = settings.profile.advice.ambientElections;
   if (sockets.mesh.kind !== 'istio-ambient' || remedy === undefined || size === 1) return null;
-  const hasTls =
-    settings.hasQuorumTls ?? (ensemble.kind === 'members' ? ensemble.hasQuorumTls : undefined);
+  const hasTls = hasQuorumTls(evaluation);
   if (hasTls) return null;
   return {
     code: 'slow-elections',

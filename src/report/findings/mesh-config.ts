@@ -31,6 +31,7 @@ import {
   isExcludedMeshWide,
   isInLastingOutage,
 } from './mesh-policy.ts';
+import { hasQuorumTls } from './peer-facts.ts';
 
 /**
  * A mesh setting that breaks new peer connections and is visible in the local proxy's
@@ -226,7 +227,8 @@ function isInNoService(
 
 /**
  * Returns true if the mesh proxy intercepts a port that only the leader opens, and does not retry
- * if the new leader is not listening yet. This slows down elections.
+ * if the new leader is not listening yet. This slows down elections, unless the members use TLS,
+ * because a follower retries a failed handshake by itself.
  */
 function lacksConnectRetry(
   { triesAgain, mtls, sending }: EnvoyPortConfig,
@@ -236,6 +238,7 @@ function lacksConnectRetry(
   return (
     isOpenedOnlyByLeader(evaluation, number) &&
     triesAgain === false &&
+    !hasQuorumTls(evaluation) &&
     mtls !== 'not-captured' &&
     sending.kind !== 'past'
   );

@@ -160,3 +160,11 @@ export function hasElectionMajority(evaluation: Evaluation): boolean {
     countReachableVoters(evaluation, listElectionLinks(evaluation)) >= majority
   );
 }
+
+/** Returns undefined if no configuration that was read says whether the members use TLS between them. */
+export function hasQuorumTls({
+  settings,
+  configuredEnsemble: ensemble,
+}: Evaluation): boolean | undefined {
+  return settings.hasQuorumTls ?? (ensemble.kind === 'members' ? ensemble.hasQuorumTls : undefined);
+}

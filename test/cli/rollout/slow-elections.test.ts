@@ -19,10 +19,10 @@ function answerAdminRequest(request: string): string {
   return `HTTP/1.1 200 OK\r\nContent-Length: ${Buffer.byteLength(body)}\r\nConnection: close\r\n\r\n${body}`;
 }
 
-test('with default options, rollout warns about slow elections in pods that have no sidecar', async () => {
+async function warnsAboutLeader(env: readonly object[]): Promise<boolean> {
   const { objects, pods } = loadCapturedCluster('none-basic', 'healthy', 'healthy');
   const containers = [
-    { name: 'zookeeper', image: 'zookeeper:3.9' },
+    { name: 'zookeeper', image: 'zookeeper:3.9', env },
     { name: 'istio-proxy', image: 'istio/proxyv2:1.31' },
   ];
   const inMesh = {
@@ -45,8 +45,15 @@ test('with default options, rollout warns about slow elections in pods that have
     createFakeDependencies(inMesh, [], []),
   ).readState();
   const leader = state.pods.find(({ isLeader }) => isLeader);
-  assert.match(
-    listPlanWarnings(state, state.pods, 0).join('\n'),
-    new RegExp(`leader ${leader?.name} .*slow-elections`),
-  );
+  assert.ok(leader);
+  const warning = new RegExp(`leader ${leader.name} .*slow-elections`);
+  return warning.test(listPlanWarnings(state, state.pods, 0).join('\n'));
+}
+
+test('with default options, rollout warns about slow elections in pods that have no sidecar', async () => {
+  assert.equal(await warnsAboutLeader([]), true);
+});
+
+test('rollout does not warn about slow elections behind Envoy if the members use quorum TLS', async () => {
+  assert.equal(await warnsAboutLeader([{ name: 'ZOO_CFG_EXTRA', value: 'sslQuorum=true' }]), false);
 });

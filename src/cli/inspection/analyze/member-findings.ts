@@ -112,8 +112,10 @@ function listReportedFindings(member: EvaluatedMember, profile: Profile): Attrib
     (port) => port?.mtls === 'not-captured' && port.sending.kind === 'past',
   );
   // A sidecar without a members file cannot see quorum TLS either.
-  const isRefuted = ({ code, certainty }: ReportedFinding): boolean =>
-    code === 'slow-elections' && certainty === 'suspected' && member.details.hasQuorumTls === true;
+  const isRefuted = (finding: ReportedFinding): boolean =>
+    finding.code === 'slow-elections' &&
+    (finding.certainty === 'suspected' || citesProxyConfiguration(finding)) &&
+    member.details.hasQuorumTls === true;
   return (member.sidecarFindings ?? [])
     .filter((finding) => !isRefuted(finding))
     .filter((finding) => !(bypassesProxy && citesProxyConfiguration(finding)))
