@@ -88,6 +88,16 @@ export function isContainerRunningProgram(profile: string, container: ContainerS
   return matchers.some((matcher) => matchesContainer(matcher, container));
 }
 
+/** Returns true if the container runs the second server that the system's pods can have. */
+export function isContainerRunningDataServer(
+  profile: string,
+  container: ContainerSummary,
+): boolean {
+  return Object.values(DETECTION_RULES.get(profile)?.ports ?? {}).some(({ neighbor = [] }) =>
+    neighbor.some((matcher) => matchesContainer(matcher, container)),
+  );
+}
+
 /** Returns true if the image's start script is known to need a Service that hides unready pods. */
 export function hasServiceLookupInImage({ image, text }: ContainerSummary): boolean {
   return [...DETECTION_RULES.values()].some(

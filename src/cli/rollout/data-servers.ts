@@ -1,13 +1,13 @@
 /** Reads what an inspection shows about the servers that replicate data outside the quorum. */
 import { getStopRequirements } from '../../collectors/server/stop-requirements.ts';
-import { listClientPorts, type Profile } from '../../model/profile.ts';
+import type { Profile } from '../../model/profile.ts';
 import type { Replication } from '../../model/server-status.ts';
 import { type DataPresence, detectClientData } from '../../quorum/stop/client-data.ts';
 import { isMemberDown, type ParsedMemberData } from '../inspection/analyze/evaluate-member.ts';
 import { findQuorumProbeSidecarPort } from '../inspection/collect/detect-profile.ts';
+import { findDataContainer } from '../inspection/collect/pod-details.ts';
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
-import type { ContainerObject, PodObject } from '../kubernetes/objects.ts';
-import { isQuorumProbeContainer } from '../kubernetes/pods.ts';
+import type { PodObject } from '../kubernetes/objects.ts';
 
 /** The pods share one template, so a data server in any of them means that each should have one. */
 export function detectDataInPods(
@@ -69,17 +69,4 @@ function doesFolderOutlivePod(
     const volume = pod.spec.volumes?.find((one) => one.name === name);
     return Boolean(volume?.persistentVolumeClaim ?? volume?.nfs ?? volume?.hostPath);
   });
-}
-
-/** Returns the container that declares the clients' port, or else the first one that is not the sidecar. */
-export function findDataContainer(
-  { spec }: PodObject,
-  profile: Profile,
-): ContainerObject | undefined {
-  const clientPorts = listClientPorts(profile);
-  return (
-    spec.containers.find(({ ports }) =>
-      ports?.some(({ containerPort }) => clientPorts.includes(containerPort)),
-    ) ?? spec.containers.find((container) => !isQuorumProbeContainer(container))
-  );
 }

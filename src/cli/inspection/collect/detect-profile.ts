@@ -8,13 +8,20 @@ import {
 import type { Profile } from '../../../model/profile.ts';
 import {
   ADMIN_PORT_BY_MESH_CONTAINER,
+  type ContainerSummary,
   detectSystemFromContainers,
   detectSystemFromListeningPorts,
+  isContainerRunningDataServer,
   isContainerRunningSystem,
   KNOWN_SYSTEM_PORTS,
 } from '../../../profiles/detect.ts';
 import { readDeclaredPorts } from '../../../profiles/from-settings.ts';
-import { formatPorts, overridePorts, type PortOverride } from '../../../profiles/index.ts';
+import {
+  formatPorts,
+  overridePorts,
+  type PortOverride,
+  PROFILES,
+} from '../../../profiles/index.ts';
 import type { ContainerObject, PodObject } from '../../kubernetes/objects.ts';
 import {
   isQuorumProbeContainer,
@@ -54,8 +61,17 @@ export function detectProfileFromPods({
   const reason =
     found.kind === 'several'
       ? `the pods may run ${found.profiles.join(' or ')}`
-      : 'the images, commands and ports of the pods do not match any supported system';
+      : explainUnknownContainers(containers);
   return { kind: 'unknown', reason };
+}
+
+function explainUnknownContainers(containers: readonly ContainerSummary[]): string {
+  const profile = [...PROFILES.values()].find(({ name }) =>
+    containers.some((container) => isContainerRunningDataServer(name, container)),
+  );
+  return profile === undefined
+    ? 'the images, commands and ports of the pods do not match any supported system'
+    : `they seem to run data servers without ${profile.title}, and data servers in a StatefulSet of their own are not supported. If they do run a clustered system, its name is needed`;
 }
 
 function createDetectedProfile(name: string, by: string, ports: PortOverride): DetectedProfile {

@@ -1,7 +1,8 @@
 import { listDataServerPorts } from '../../../collectors/server/stop-requirements.ts';
-import type { Profile } from '../../../model/profile.ts';
+import { listClientPorts, type Profile } from '../../../model/profile.ts';
 import {
   ADMIN_PORT_BY_MESH_CONTAINER,
+  isContainerRunningDataServer,
   isContainerRunningSystem,
 } from '../../../profiles/detect.ts';
 import {
@@ -58,17 +59,20 @@ export function findServerContainer({ spec }: PodObject, profileName: string) {
   );
 }
 
-/** Returns the container of the data server that runs beside the voter. It can be the voter's own. */
+/** Returns the container that holds the clients' data. It can be the voter's own. */
 export function findDataContainer(pod: PodObject, profile: Profile): ContainerObject | undefined {
   const voter = findServerContainer(pod, profile.name);
-  const candidates = pod.spec.containers.filter(({ name }) => !isKnownSidecar(name));
-  const dataPorts = listDataServerPorts(profile);
+  if (voter === undefined) return undefined;
+  const others = pod.spec.containers.filter((one) => one !== voter && !isKnownSidecar(one.name));
+  const candidates =
+    listDataServerPorts(profile).length > 0 ? [...others, voter] : [voter, ...others];
+  const clientPorts = listClientPorts(profile);
   return (
     candidates.find(({ ports }) =>
-      ports?.some(({ containerPort }) => dataPorts.includes(containerPort)),
+      ports?.some(({ containerPort }) => clientPorts.includes(containerPort)),
     ) ??
-    candidates.find((container) => container !== voter) ??
-    voter
+    candidates.find((one) => isContainerRunningDataServer(profile.name, summarizeContainer(one))) ??
+    candidates[0]
   );
 }
 

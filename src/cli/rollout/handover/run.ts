@@ -1,11 +1,11 @@
 /** Carries out a handover through kubectl, or writes the command with which a person can. */
 import { SERVER_REQUEST_LIMITS } from '../../../collectors/bounded.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
+import { findDataContainer } from '../../inspection/collect/pod-details.ts';
 import { SERVER_TIMEOUT_MS } from '../../inspection/collect/query-pod.ts';
 import type { DataCollectionDependencies } from '../../inspection/collect/read-pod.ts';
 import type { EnsembleInspectionResult } from '../../inspection/inspect.ts';
 import { DEFAULT_KUBECTL_LIMITS, type PortForward } from '../../kubernetes/kubectl.ts';
-import { findDataContainer } from '../data-servers.ts';
 import type { RolloutSettings } from '../settings.ts';
 import type { Handover } from '../step.ts';
 import { findHandoverProcedure } from './find-procedure.ts';

@@ -113,6 +113,22 @@ for (const [name, isMoved] of [
   });
 }
 
+function keepOnlyRedis(t: TestContext, image: string): (member: FakeMember) => FakeMember {
+  return (member) => ({
+    ...member,
+    reads: [writeProcFolder(t, [fileText([listens('*:6379')]), fileText([])])],
+    spec: { containers: [{ name: 'server', image }] },
+    forward: { 6379: member.forward?.[6379] ?? null },
+  });
+}
+
+test('rollout names the layout of Redis in a StatefulSet of its own without --profile', async (t) => {
+  await assert.rejects(
+    rollOut(t, ['--failover'], undefined, keepOnlyRedis(t, 'redis:7')),
+    /data servers in a StatefulSet of their own are not supported/,
+  );
+});
+
 for (const [image, isSeparate] of [
   ['redis:7', true],
   [SENTINEL_CONTAINER.image, false],
@@ -122,12 +138,7 @@ for (const [image, isSeparate] of [
       t,
       ['--failover', '--dry-run', '--profile=redis-sentinel'],
       undefined,
-      (member) => ({
-        ...member,
-        reads: [writeProcFolder(t, [fileText([listens('*:6379')]), fileText([])])],
-        spec: { containers: [{ name: 'server', image }] },
-        forward: { 6379: member.forward?.[6379] ?? null },
-      }),
+      keepOnlyRedis(t, image),
     );
     assert.equal(/^Error: refusing.*StatefulSet of their own/.test(output), isSeparate, output);
   });
