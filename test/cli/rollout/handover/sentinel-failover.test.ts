@@ -3,6 +3,7 @@ import { type TestContext, test } from 'node:test';
 import type { HandoverDependencies } from '../../../../src/cli/rollout/handover/procedure.ts';
 import { SENTINEL_FAILOVER } from '../../../../src/cli/rollout/handover/redis/sentinel-failover.ts';
 import { answerWith, editReplies, type Fault, serveSentinels } from './fake-sentinels.ts';
+import { createDependencies, FAILURES } from './faults.ts';
 
 const PODS = {
   primary: 'db-0',
@@ -29,23 +30,8 @@ async function handOver(
   overrides: Partial<HandoverDependencies> = {},
 ) {
   const { ports, ...servers } = await serveSentinels(t, fault);
-  let nowMs = 0;
   const outcome = await SENTINEL_FAILOVER.run(PODS, {
-    ports: { primary: 6379, partner: 26379 },
-    acceptedRisks: [],
-    isInterrupted: () => false,
-    clock: () => nowMs,
-    delay() {
-      nowMs += 1_000;
-      return Promise.resolve();
-    },
-    openTarget: (pod) =>
-      Promise.resolve({
-        host: '127.0.0.1',
-        port: ports[PODS.voters.indexOf(pod)] ?? 0,
-        timeoutMs: 30_000,
-        maxBytes: 65_536,
-      }),
+    ...createDependencies(ports),
     ...overrides,
   });
   return { outcome, ...servers };
@@ -140,15 +126,6 @@ for (const [condition, fault, expected] of OBSTACLES) {
     assert.deepEqual(changes, []);
   });
 }
-
-const FAILURES: Readonly<Record<string, Fault>> = {
-  rejection: () => '-NOPERM',
-  'lost request': () => null,
-  'lost reply'(_, execute) {
-    execute();
-    return null;
-  },
-};
 
 for (const [name, failure] of Object.entries(FAILURES)) {
   test(`a ${name} at any command of a Sentinel failover never resumes the writes of a replaced master`, async (t) => {
