@@ -1,12 +1,12 @@
 /** Answers `rollout --may-stop`: whether one pod may be evicted now, for example by a node drain. */
 import { isRejoinRisk } from '../inspection/analyze/summary.ts';
+import { consultSidecar } from './consult-sidecar.ts';
 import {
-  consultSidecar,
   POLL_INTERVAL_MS,
   type RolloutDependencies,
   type RolloutOptions,
   RolloutStoppedError,
-} from './execute.ts';
+} from './engine.ts';
 import { describeObstacle, findBlockingObstacle } from './handover/obstacles.ts';
 import { chooseNextStep } from './plan.ts';
 import { explainUnreadStatus, formatRefusal, listPodsWithUnreadStatus } from './refusals.ts';

@@ -3,11 +3,8 @@ import { addPodLogin } from '../../cli/inspection/collect/fetch-login.ts';
 import { maskLogin } from '../../cli/inspection/collect/mask-login.ts';
 import { createDataCollectionDependencies } from '../../cli/inspection/inspect.ts';
 import { createRolloutClusterClient } from '../../cli/rollout/cluster.ts';
-import {
-  executeRollout,
-  type RolloutDependencies,
-  RolloutStoppedError,
-} from '../../cli/rollout/execute.ts';
+import { type RolloutDependencies, RolloutStoppedError } from '../../cli/rollout/engine.ts';
+import { executeRollout } from '../../cli/rollout/execute.ts';
 import type { HandoverOutcome } from '../../cli/rollout/handover/procedure.ts';
 import { checkIfPodMayStop } from '../../cli/rollout/may-stop.ts';
 import { UsageError } from '../../config/usage-error.ts';

@@ -1,11 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createDiagnosedProblem } from '../../../src/cli/inspection/analyze/evaluate-member.ts';
-import {
-  executeRollout,
-  type RolloutOptions,
-  RolloutStoppedError,
-} from '../../../src/cli/rollout/execute.ts';
+import { type RolloutOptions, RolloutStoppedError } from '../../../src/cli/rollout/engine.ts';
+import { executeRollout } from '../../../src/cli/rollout/execute.ts';
 import type { RolloutRecord } from '../../../src/cli/rollout/record.ts';
 import { isRepairing } from '../../../src/cli/rollout/revision-guard.ts';
 import type { SidecarAnswer } from '../../../src/cli/rollout/sidecar-veto.ts';

@@ -9,11 +9,8 @@ import {
   parseKubectlError,
 } from '../../../src/cli/kubernetes/kubectl.ts';
 import { createRolloutClusterClient } from '../../../src/cli/rollout/cluster.ts';
-import {
-  executeRollout,
-  type RolloutDependencies,
-  RolloutStoppedError,
-} from '../../../src/cli/rollout/execute.ts';
+import { type RolloutDependencies, RolloutStoppedError } from '../../../src/cli/rollout/engine.ts';
+import { executeRollout } from '../../../src/cli/rollout/execute.ts';
 import { checkIfPodMayStop } from '../../../src/cli/rollout/may-stop.ts';
 import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts';
 import { CAPTURES } from '../../support/captures.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createRolloutClusterClient } from '../../../src/cli/rollout/cluster.ts';
-import { RolloutStoppedError } from '../../../src/cli/rollout/execute.ts';
+import { RolloutStoppedError } from '../../../src/cli/rollout/engine.ts';
 import { checkIfPodMayStop } from '../../../src/cli/rollout/may-stop.ts';
 import { parseSidecarChecks } from '../../../src/cli/rollout/sidecar-veto.ts';
 import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts';

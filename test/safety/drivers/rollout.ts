@@ -2,7 +2,8 @@
 
 import { type Kubectl, parseKubectlError } from '../../../src/cli/kubernetes/kubectl.ts';
 import { createRolloutClusterClient } from '../../../src/cli/rollout/cluster.ts';
-import { executeRollout, RolloutStoppedError } from '../../../src/cli/rollout/execute.ts';
+import { RolloutStoppedError } from '../../../src/cli/rollout/engine.ts';
+import { executeRollout } from '../../../src/cli/rollout/execute.ts';
 import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts';
 import { UsageError } from '../../../src/config/usage-error.ts';
 import {
