@@ -45,6 +45,22 @@ const SHARD_RULES: HttpStatusQuery['rules'] = [
 ];
 
 /**
+ * The IDs are those of `IndexMetadata` and `Metadata`. The master sets block 12 at the flood stage. The other
+ * blocks of an index do not count, because lifecycle policies and searchable snapshots set them on purpose.
+ */
+const BLOCK_FILTER =
+  'filter_path=blocks.indices.*.12.retryable,blocks.global.6.retryable,blocks.global.13.retryable';
+
+const BLOCK_RULES: HttpStatusQuery['rules'] = Object.entries({
+  indices: 'indices are read-only because a disk has exceeded the flood-stage watermark',
+  global: 'a cluster.blocks setting has made the cluster read-only',
+}).map(([scope, warning]) => ({
+  when: { 'blocks.text': `\\{"blocks":\\{"${scope}":\\{".*` },
+  warning,
+  blocksWrites: true,
+}));
+
+/**
  * An Elasticsearch node opens 13 connections to every other node: 2 for recovery, 3 for bulk
  * requests, 6 for regular requests, 1 for the cluster state and 1 for pings. Depending on its roles
  * and settings it opens fewer, but at least 3, and it closes them together (`TransportSettings`,
@@ -74,6 +90,8 @@ export const elasticsearch: Profile = {
     staleAddress: 'Java caches the old address for es.networkaddress.cache.ttl (60 s by default).',
     givesUp: 'after three failed checks of 10 s each (cluster.fault_detection)',
     withoutQuorum: 'Elasticsearch has no elected master: it refuses writes and changes to indices.',
+    acceptWorkAgain:
+      'Free disk space or enlarge the volumes (GET /_cat/allocation), and the indices become writable by themselves. Remove a cluster.blocks setting through /_cluster/settings.',
     rejectedLogin:
       'Define the user in the file realm (the files users and users_roles), and its role in roles.yml. A node that has not joined its cluster cannot read the security index, so it rejects a user that was created through the API, and its pod can be ready although it does not serve.',
     rolloutWithoutStatus:
@@ -120,12 +138,20 @@ export const elasticsearch: Profile = {
       // After a node has joined, the master assigns its shards in a separate task. `languid` is the
       // lowest priority, so the master responds only after it has run that task. `timeout` also
       // limits the wait for a master (`ClusterHealthRequest`), for which OpenSearch has renamed the
-      // parameter. The request is last, because a failed request ends the query.
+      // parameter. The request follows those above, because a failed request ends the query.
       {
         name: 'health',
         path: '/_cluster/health?wait_for_events=languid&timeout=1s',
         // A node without a master gets no optional request. This condition also skips the request
         // if the first response was an error.
+        when: { 'state.json.cluster_uuid': '.+' },
+        intervalMs: 5_000,
+      },
+      // This request is last, because its response can be too large if thousands of indices are blocked.
+      {
+        name: 'blocks',
+        path: `/_cluster/state/blocks?local=true&${BLOCK_FILTER}`,
+        replacement: { onWarning, path: `/_cluster/state/blocks?${BLOCK_FILTER}` },
         when: { 'state.json.cluster_uuid': '.+' },
         intervalMs: 5_000,
       },
@@ -166,6 +192,7 @@ export const elasticsearch: Profile = {
         },
         stopRisk: 'voting exclusions have left the cluster with a single voter',
       },
+      ...BLOCK_RULES,
       ...SHARD_RULES,
       {
         when: {

@@ -283,6 +283,12 @@
   do: Copy `inhibit_rules` from `deploy/prometheus/alertmanager.yaml` again. If you copied a keep list, add `quorum_probe_writes_blocked` to it.
   gone: []
   after: 0.5.0
+- what: Elasticsearch and OpenSearch are `degraded`, and page, at the flood-stage watermark or if the whole cluster is read-only.
+  wasWrong: They were called healthy although they rejected writes.
+  why: The status request now reads the cluster's blocks, which needs no further privilege. The pods stay ready.
+  do: Silence QuorumWritesFailing before you make a cluster read-only on purpose.
+  gone: []
+  after: 0.5.0
 - what: A follower without election connections is `degraded` if its election port listens only in an address family that its peers do not dial.
   wasWrong: It was called healthy although no peer could connect to that port.
   why: It now gets the warning `listener-address-mismatch`, and stays ready.
