@@ -264,7 +264,7 @@ export function findUnreadyPods({ members, profile }: AnalysisContext): Diagnose
     if (sidecar === undefined || (sidecar.isRunning && isInQuorum(member) !== true)) return [];
     const failure = explainContainer(name, sidecar) ?? describeCrash(name, sidecar);
     const cause =
-      'A failing sidecar makes its pod unready, so Services send no clients to the running server.';
+      'Any failing container makes its pod unready, so Services send no clients to that pod.';
     return [
       { ...failure, code: 'sidecar-failing', severity, title: failure.title + impact, cause },
     ];
