@@ -11,7 +11,7 @@ export const ACCEPT_WRITES_AGAIN =
   'Resolve the reported condition: free space on the volume, raise maxmemory, or repair the replicas. Redis then accepts writes again by itself. Do not restart the master, because it may have data that it could not save.';
 
 export const ACCEPT_NEW_PASSWORD =
-  "To rotate a password, first run `ACL SETUSER default '>NEW'` with redis-cli on every running server and sentinel, and then `CONFIG SET masterauth NEW` on every Redis server. The servers then accept both passwords during the rollout.";
+  "To rotate a password, first run `ACL SETUSER default '>NEW'` with redis-cli on every running server and sentinel that requires the old one, and then `CONFIG SET masterauth NEW` on every Redis server. The servers then accept both passwords during the rollout.";
 
 /**
  * A Redis Cluster node dials every other node on the bus port, which is the client port plus 10000.

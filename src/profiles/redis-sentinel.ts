@@ -34,7 +34,7 @@ export const redisSentinel: Profile = {
     staleAddress:
       'Run SENTINEL RESET MASTER-NAME on one sentinel at a time to remove old addresses. Set resolve-hostnames and announce-hostnames to yes to use DNS names instead.',
     withoutQuorum: 'No sentinel can start a failover; the Redis servers keep running.',
-    rejectedLogin: `${ACCEPT_NEW_PASSWORD} Each sentinel also needs \`SENTINEL SET MASTER-NAME auth-pass NEW\`. If Sentinel and Redis have different passwords, create one ACL user on both, and use that login.`,
+    rejectedLogin: `${ACCEPT_NEW_PASSWORD} Each sentinel also needs \`SENTINEL SET MASTER-NAME auth-pass NEW\` and, if the sentinels have that password too, \`SENTINEL CONFIG SET sentinel-pass NEW\`. If Sentinel and Redis have different passwords, create one ACL user on both, and use that login.`,
     acceptWorkAgain: ACCEPT_WRITES_AGAIN,
   },
   ownWord: null,
