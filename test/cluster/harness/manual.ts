@@ -4,16 +4,21 @@ import { join } from 'node:path';
 
 const repository = join(import.meta.dirname, '../../..');
 
-/** Returns the code blocks of one language in a section of the manual, including its subsections. */
-export function readCodeBlocks(page: string, heading: string, language: string): string[] {
+/** Returns a section of the manual, including its subsections. */
+export function readSection(page: string, heading: string): string {
   const text = readFileSync(join(repository, page), 'utf8');
   const start = [...text.matchAll(/^(#{2,}) (.*)\n/gm)].find(([, , title]) => title === heading);
   assert.ok(start !== undefined, `${page} has no section "${heading}"`);
   const [line, level = ''] = start;
   const nextHeading = new RegExp(`^#{2,${level.length}} `, 'm');
   const [section = ''] = text.slice(start.index + line.length).split(nextHeading);
+  return section;
+}
+
+/** Returns the code blocks of one language in a section of the manual. */
+export function readCodeBlocks(page: string, heading: string, language: string): string[] {
   // A block inside a list item is indented.
-  return [...section.matchAll(/^( *)```(\w*)\n(.*?)\n\1```/gms)].flatMap(
+  return [...readSection(page, heading).matchAll(/^( *)```(\w*)\n(.*?)\n\1```/gms)].flatMap(
     ([, indent, name, block = '']) =>
       name === language ? [block.replace(new RegExp(`^${indent}`, 'gm'), '')] : [],
   );
