@@ -10,7 +10,7 @@ import { waitForHealthyDiagnosis, ZOOKEEPER } from '../harness/diagnosing.ts';
 import { IMAGES } from '../harness/images.ts';
 import { makeNamespace } from '../harness/namespace.ts';
 import { apply } from '../harness/overlay.ts';
-import { deployZooKeeper } from '../harness/plain-zookeeper.ts';
+import { deployZooKeeper, expectFirstScreen } from '../harness/plain-zookeeper.ts';
 import { openShell, type Shell } from '../harness/shell.ts';
 
 /** Three servers and their sidecars must fit on a node with two cores. */
@@ -41,6 +41,7 @@ clusterCase('whole', "the policy costs no member under a namespace's rules", asy
     const outcomes = ['a quota: 3 Guaranteed pods'];
     for (const setting of SETTINGS)
       outcomes.push(`${setting.title}: ${await replacePodUnder(setting, shell, namespace)}`);
+    await repairRejectedPod(shell, namespace);
     return outcomes.join('; ');
   } finally {
     await shell.run(
@@ -83,16 +84,37 @@ async function replacePodUnder(
     container: { resources: { requests: REQUESTS, limits: LIMITS } },
     podSpec,
   });
-  if (limitRange !== undefined) {
-    const spec = { limits: [{ type: 'Container', ...limitRange }] };
-    await apply(
-      namespace,
-      JSON.stringify({ apiVersion: 'v1', kind: 'LimitRange', metadata: { name: 'rules' }, spec }),
-    );
-  }
+  if (limitRange !== undefined) await createLimitRange(namespace, limitRange);
   const outcome = await applyPolicyAndRestart(shell, namespace, '--only zookeeper-0');
   await shell.run('kubectl delete limitrange rules --ignore-not-found');
   return outcome;
+}
+
+async function createLimitRange(namespace: string, limit: object): Promise<void> {
+  const spec = { limits: [{ type: 'Container', ...limit }] };
+  await apply(
+    namespace,
+    JSON.stringify({ apiVersion: 'v1', kind: 'LimitRange', metadata: { name: 'rules' }, spec }),
+  );
+}
+
+/** A rule can arrive after the installation, and no dry run precedes the deletion of a pod by hand. */
+async function repairRejectedPod(shell: Shell, namespace: string): Promise<void> {
+  await createLimitRange(namespace, { min: { cpu: '250m' } });
+  await deployZooKeeper(namespace, {
+    container: { resources: { requests: REQUESTS, limits: LIMITS } },
+  });
+  await shell.run('kubectl delete pod zookeeper-0');
+  await expectFirstScreen(
+    namespace,
+    'pod-creation-failed',
+    /Delete the policy with the first command/,
+  );
+  const { output } = await shell.attempt(`quorum-probe diagnose ${ZOOKEEPER}`);
+  const [removal = ''] = /kubectl .*/.exec(output) ?? [];
+  assert.match(removal, /^kubectl delete mutatingadmissionpolicy/);
+  await shell.run(removal);
+  await waitForHealthyDiagnosis(namespace);
 }
 
 async function applyPolicyAndRestart(
