@@ -6,7 +6,7 @@ import {
   formatPolicyRemoval,
 } from '../../../src/model/policy-command.ts';
 import { clusterCase } from '../harness/case.ts';
-import { waitForHealthyDiagnosis, ZOOKEEPER } from '../harness/diagnosing.ts';
+import { diagnose, waitForHealthyDiagnosis, ZOOKEEPER } from '../harness/diagnosing.ts';
 import { IMAGES } from '../harness/images.ts';
 import { makeNamespace } from '../harness/namespace.ts';
 import { apply } from '../harness/overlay.ts';
@@ -110,8 +110,8 @@ async function repairRejectedPod(shell: Shell, namespace: string): Promise<void>
     'pod-creation-failed',
     /Delete the policy with the first command/,
   );
-  const { output } = await shell.attempt(`quorum-probe diagnose ${ZOOKEEPER}`);
-  const [removal = ''] = /kubectl .*/.exec(output) ?? [];
+  const { out } = await diagnose(namespace);
+  const [removal = ''] = /kubectl .*/.exec(out) ?? [];
   assert.match(removal, /^kubectl delete mutatingadmissionpolicy/);
   await shell.run(removal);
   await waitForHealthyDiagnosis(namespace);

@@ -3,9 +3,10 @@ import { test } from 'node:test';
 import { startEnsemble } from '../harness/ensemble.ts';
 import { getMember } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { runInPod, waitUntil } from '../harness/system.ts';
+import { waitUntil } from '../harness/system.ts';
 import { fetchElasticsearch } from '../systems/elasticsearch/elasticsearch.ts';
 import { fetchOpenSearch } from '../systems/opensearch/opensearch.ts';
+import { sendRequest } from './shared/search-requests.ts';
 
 const skip = await checkRequirements(NEEDS.elasticsearch);
 
@@ -27,12 +28,7 @@ for (const [name, fetchSystem] of [
     const ensemble = await startEnsemble(await fetchSystem(), ['--ask=server']);
     t.after(() => ensemble.stop());
     const member = getMember(ensemble, 0);
-
-    async function put(path: string, body: object): Promise<string> {
-      const url = `http://${member.pod.address}:9200${path}`;
-      const command = ['curl', '--silent', '--request', 'PUT', '--json', JSON.stringify(body), url];
-      return (await runInPod(member, command, 30)) ?? '';
-    }
+    const put = (path: string, body: object) => sendRequest(member, 'PUT', path, body);
 
     const archive = { settings: { 'index.blocks.write': true } };
     assert.match(await put('/logs.0', archive), /"acknowledged":true/);

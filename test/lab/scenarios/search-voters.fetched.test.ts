@@ -3,17 +3,13 @@ import { test } from 'node:test';
 import { startEnsemble } from '../harness/ensemble.ts';
 import { getMember } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { type Place, runInPod, waitUntil } from '../harness/system.ts';
+import { type Place, waitUntil } from '../harness/system.ts';
 import { fetchElasticsearch, findElectedMaster } from '../systems/elasticsearch/elasticsearch.ts';
+import { sendRequest } from './shared/search-requests.ts';
 import { readStopDecision } from './shared/stop-decisions.ts';
 import { expectToStayReady } from './shared/system-scenarios.ts';
 
 const skip = await checkRequirements(NEEDS.elasticsearch);
-
-async function sendRequest(place: Place, method: string, path: string): Promise<string> {
-  const url = `http://${place.pod.address}:9200${path}`;
-  return (await runInPod(place, ['curl', '--silent', '--request', method, url], 30)) ?? '';
-}
 
 test('two of four nodes are ready while they are a majority of the voters', { skip }, async (t) => {
   const nodes = await fetchElasticsearch();
