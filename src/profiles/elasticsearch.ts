@@ -45,8 +45,10 @@ const SHARD_RULES: HttpStatusQuery['rules'] = [
 ];
 
 /**
- * The IDs are those of `IndexMetadata` and `Metadata`. The master sets block 12 at the flood stage. The other
- * blocks of an index do not count, because lifecycle policies and searchable snapshots set them on purpose.
+ * Elasticsearch records each restriction on writes as a numbered "block" (`IndexMetadata`, `Metadata`).
+ * Block 12 makes an index read-only if a disk is nearly full, and blocks 6 and 13 make the whole
+ * cluster read-only. The filter omits an index's other blocks, because lifecycle policies and
+ * searchable snapshots set them on purpose. It selects `retryable` only to keep the response small.
  */
 const BLOCK_FILTER =
   'filter_path=blocks.indices.*.12.retryable,blocks.global.6.retryable,blocks.global.13.retryable';
@@ -105,6 +107,10 @@ export const elasticsearch: Profile = {
     port: 'http',
     // The requests that decide readiness use `local=true` to read the node's own copy of the cluster
     // state. Only stop decisions use /_cluster/health, because it depends on the master.
+    //
+    // The sidecar sends the requests in order, and skips the rest if one times out or exceeds the
+    // size limit. The two that are most likely to do so come last: `health` waits for the master,
+    // and `blocks` can list thousands of indices.
     requests: [
       {
         name: 'state',
@@ -138,7 +144,7 @@ export const elasticsearch: Profile = {
       // After a node has joined, the master assigns its shards in a separate task. `languid` is the
       // lowest priority, so the master responds only after it has run that task. `timeout` also
       // limits the wait for a master (`ClusterHealthRequest`), for which OpenSearch has renamed the
-      // parameter. The request follows those above, because a failed request ends the query.
+      // parameter.
       {
         name: 'health',
         path: '/_cluster/health?wait_for_events=languid&timeout=1s',
@@ -147,7 +153,6 @@ export const elasticsearch: Profile = {
         when: { 'state.json.cluster_uuid': '.+' },
         intervalMs: 5_000,
       },
-      // This request is last, because its response can be too large if thousands of indices are blocked.
       {
         name: 'blocks',
         path: `/_cluster/state/blocks?local=true&${BLOCK_FILTER}`,
