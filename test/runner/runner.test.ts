@@ -114,5 +114,5 @@ test('a run prints each failure with its location and cause, and the totals', as
   let text = '';
   for await (const part of summarize(events())) text += part;
   assert.match(text, /^FAILED breaks \(a\.test\.ts:1\)\n {2}Error: 3 is not 4\n/);
-  assert.match(text, /\n1 tests passed and 1 failed in 0 s\n {2}failed: breaks\n$/);
+  assert.match(text, /\n1 tests passed and 1 failed in \d+ s\n {2}failed: breaks\n$/);
 });
