@@ -243,6 +243,84 @@ a4d79b15:
   - RUNBOOK.md#quorumsplitbrainrisk
   - RUNBOOK.md#quorumstalledlink
   - RUNBOOK.md#quorumtwoleaders
+c5311477:
+  - ../CHANGELOG.md
+  - CUSTOM-PROFILES.md#adding-a-log-signature
+  - DIAGNOSE.md
+  - DIAGNOSE.md#causes
+  - DIAGNOSE.md#rbac-permissions
+  - LOG-CODES.md
+  - MEASURED.md#in-an-istio-mesh
+  - MEASURED.md#rollouts-and-resizing
+  - MEASURED.md#under-a-cpu-limit
+  - OPERATIONS.md
+  - OPERATIONS.md#adding-a-voter
+  - OPERATIONS.md#before-the-first-eviction
+  - OPERATIONS.md#bootstrap
+  - OPERATIONS.md#draining-a-node
+  - OPERATIONS.md#if-a-resize-went-wrong
+  - OPERATIONS.md#if-it-stops
+  - OPERATIONS.md#is-it-safe-to-restart-this-pod
+  - OPERATIONS.md#moving-to-orderedready
+  - OPERATIONS.md#other-limits
+  - OPERATIONS.md#parallel-sets
+  - OPERATIONS.md#recovering-from-a-broken-revision
+  - OPERATIONS.md#redis-masters
+  - OPERATIONS.md#removing-a-voter
+  - OPERATIONS.md#resizing
+  - OPERATIONS.md#running-it-as-a-job
+  - OPERATIONS.md#the-gate
+  - OPERATIONS.md#when-a-rollout-waits
+  - PROFILES.md
+  - PROFILES.md#etcd
+  - PROFILES.md#the-pods-login
+  - PROFILES.md#zookeeper
+  - README.md
+  - README.md#install-with-a-policy
+  - README.md#remove-the-policy
+  - README.md#switching-to-ondelete-and-back
+  - RECIPES.md
+  - RECIPES.md#examples
+  - RECIPES.md#in-an-istio-mesh
+  - RECIPES.md#in-istios-ambient-mode
+  - REFERENCE.md
+  - REFERENCE.md#injecting
+  - REFERENCE.md#networkpolicies-in-the-input
+  - RUNBOOK.md
+  - RUNBOOK.md#alerts
+  - RUNBOOK.md#quorumatrisk
+  - RUNBOOK.md#quorumbootstrapready
+  - RUNBOOK.md#quorumcertificateexpiring
+  - RUNBOOK.md#quorumcommitsstalled
+  - RUNBOOK.md#quorumcriticalfinding
+  - RUNBOOK.md#quorumdatadiverged
+  - RUNBOOK.md#quorumleaderflapping
+  - RUNBOOK.md#quorumlost
+  - RUNBOOK.md#quorummarginzero
+  - RUNBOOK.md#quorummembernotready
+  - RUNBOOK.md#quorummemberout
+  - RUNBOOK.md#quorummembersmisnamed
+  - RUNBOOK.md#quorummembersmissing
+  - RUNBOOK.md#quorummemberunknown
+  - RUNBOOK.md#quorummeshloopbackdelivery
+  - RUNBOOK.md#quorumnoleader
+  - RUNBOOK.md#quorumpartialpartition
+  - RUNBOOK.md#quorumpodsoutdated
+  - RUNBOOK.md#quorumprobeabsent
+  - RUNBOOK.md#quorumprobedown
+  - RUNBOOK.md#quorumprobelogdropped
+  - RUNBOOK.md#quorumproberemoved
+  - RUNBOOK.md#quorumprobescanerrors
+  - RUNBOOK.md#quorumprobestale
+  - RUNBOOK.md#quorumprobeunlabelled
+  - RUNBOOK.md#quorumprocesshung
+  - RUNBOOK.md#quorumserverdisagrees
+  - RUNBOOK.md#quorumserverloginrejected
+  - RUNBOOK.md#quorumserverrejectswork
+  - RUNBOOK.md#quorumsplitbrainrisk
+  - RUNBOOK.md#quorumstalledlink
+  - RUNBOOK.md#quorumtwoleaders
+  - RUNBOOK.md#quorumwritesfailing
 d385f92e:
   - ../CHANGELOG.md
   - DIAGNOSE.md
