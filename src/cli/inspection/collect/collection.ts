@@ -134,6 +134,17 @@ const podDetails = z.strictObject({
       unusedSecrets: printableLinesSchema.optional(),
     })
     .optional(),
+  /** The requests of the quorum-probe sidecar in a pod that has no node. */
+  sidecarRequests: z
+    .array(
+      z.strictObject({
+        resource: printableTextSchema,
+        amount: printableTextSchema,
+        /** True if the pod requests more than a member that has a node, but only because of the sidecar. */
+        isOnlyGrowth: z.boolean(),
+      }),
+    )
+    .optional(),
   /** The finalizers of a terminating pod. */
   finalizers: printableLinesSchema.optional(),
   /** The scheduler that a pod without a node waits for. */
@@ -290,9 +301,19 @@ const meshResources = z.strictObject({
     .max(16),
   /** The NetworkPolicies that do not allow the tunnel of ambient mode. */
   tunnelBlockedBy: resourceNames,
+  /** The members that have joined the quorum under those policies, which shows that nothing enforces them. */
+  tunnelOpenedBy: resourceNames.optional(),
   /** The AuthorizationPolicies that keep a member from reaching these pods on these peer ports in ambient mode. */
   denial: z
-    .strictObject({ policies: resourceNames, pods: resourceNames, ports: z.array(z.number()) })
+    .strictObject({
+      policies: resourceNames,
+      pods: resourceNames,
+      ports: z.array(z.number()),
+      /** False if an input that could not be read may allow the connections. Earlier releases omit it. */
+      isCertain: z.boolean().optional(),
+      /** True if only the pods that the current template creates are denied. */
+      isAfterUpdate: z.boolean().optional(),
+    })
     .optional(),
   /** The reasons why the check of the policies is incomplete in ambient mode. */
   unchecked: printableLinesSchema.optional(),
@@ -396,12 +417,14 @@ export const savedEnsembleDataSchema = z.strictObject({
   meshResources: meshResources.optional(),
   /** The changes are collected only if the ensemble is not known to be healthy. */
   changes: changeHistorySchema.optional(),
-  /** The admission policy that may add the sidecar. It is looked up only if a pod is missing. */
+  /** The admission policy that may add the sidecar. It is looked up only if a pod is missing or has such a sidecar. */
   sidecarPolicy: z
     .strictObject({
       statefulSet: printableTextSchema,
-      /** False if the policy's binding could not be read. */
+      /** False if neither the policies nor the policy's binding could be read. */
       isFound: z.boolean(),
+      /** The name can have a prefix or a suffix from kustomize. Earlier releases omit it. */
+      name: printableTextSchema.optional(),
     })
     .optional(),
   clientServices: z.array(clientService).max(MAX_CLIENT_SERVICES).default([]),
