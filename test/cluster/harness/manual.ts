@@ -66,9 +66,9 @@ export function readRemovalCommands(): string[] {
   return commands;
 }
 
-/** Returns the YAML that the guide tells the reader to paste, as a patch for a StatefulSet. */
+/** Returns the YAML that the README tells the reader to paste, as a patch for a StatefulSet. */
 export function readPastedStatefulSet(): string {
-  const [fields] = readCodeBlocks('deploy/RECIPES.md', 'Add the sidecar with pasted YAML', 'yaml');
-  assert.ok(fields !== undefined, 'the guide has no YAML to paste');
+  const [fields] = readCodeBlocks('README.md', 'Use it as a readiness probe', 'yaml');
+  assert.ok(fields !== undefined, 'the README has no YAML to paste');
   return `apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {name: zookeeper}\n${fields}\n`;
 }
