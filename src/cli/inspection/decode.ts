@@ -1,4 +1,5 @@
 import { getWatchedPorts, summarizeSocketScan } from '../../agent/socket-poller.ts';
+import { listDataServerPorts } from '../../collectors/server/stop-requirements.ts';
 import { convertSrvrToStatus } from '../../collectors/zookeeper/srvr.ts';
 import type { QueryResults } from '../../model/evidence.ts';
 import { type DnsAnswers, UNKNOWN_POD } from '../../model/names.ts';
@@ -17,12 +18,14 @@ import { removeQuorumFromProfile } from '../../model/without-quorum.ts';
 import { PROFILES } from '../../profiles/index.ts';
 import { addSecondaryAddresses } from '../../quorum/members/pod-addresses.ts';
 import { parseKernelTcpCounters, parseProcNetCounterGroup } from '../../sockets/counters.ts';
+import { createLogAnalyzer } from '../logs/analyzer.ts';
 import { createLogScanner } from '../logs/scanner.ts';
 import type { ParsedEnsembleData } from './analyze/analyze.ts';
+import { isContainerFailing } from './analyze/containers.ts';
 import type { ParsedMemberData, ParsedSocketSnapshot } from './analyze/evaluate-member.ts';
 import type { CollectedEnsembleData, CollectedPod, PodProcSnapshot } from './collect/collection.ts';
 import { resolveProfile } from './collect/detect-profile.ts';
-import { convertLegacyPodStatus } from './collect/pod-details.ts';
+import { convertLegacyPodStatus, isKnownSidecar } from './collect/pod-details.ts';
 import {
   addPorts,
   describePortChange,
@@ -140,10 +143,10 @@ function decodeMember(
     probe: pod.report,
     sidecarFindings: pod.sidecarFindings,
     envoy: pod.envoy,
-    details: pod.details ?? convertLegacyPodStatus(pod.facts),
+    ...decodeDataServer(pod, profile),
     hasDetails: pod.details !== null,
     log: updateLoggedSymptom(pod.log, profile),
-    dataLog: pod.dataLog,
+    revision: pod.revision,
     server: pod.server?.status ?? null,
     isStatusInconclusive,
     firstDataReading: pod.srvr && readDataReading(convertSrvrToStatus(pod.srvr)),
@@ -152,6 +155,30 @@ function decodeMember(
     list: own?.list ?? null,
     ensemble: own?.ensemble ?? membership.ensemble,
   };
+}
+
+/**
+ * Releases before 0.7.0 saved a separate data server as a sidecar, with only the last lines of its
+ * log. In their folders, that server is the container that fails while the data server does not answer.
+ */
+function decodeDataServer(
+  { facts, details: saved, server, dataLog }: CollectedPod,
+  profile: Profile,
+): Pick<ParsedMemberData, 'details' | 'dataLog'> {
+  const details = saved ?? convertLegacyPodStatus(facts);
+  const { role, isDenied } = server?.status.replication ?? {};
+  const isSilent = role === 'unknown' && !isDenied && listDataServerPorts(profile).length > 0;
+  const failed = details.containers.find(
+    (one) => one.role === 'sidecar' && !isKnownSidecar(one.name) && isContainerFailing(one),
+  );
+  if (!isSilent || !failed || details.containers.some(({ isDataServer }) => isDataServer))
+    return { details, dataLog };
+  const analyzer = createLogAnalyzer(profile.logs);
+  for (const line of failed.logTail ?? []) analyzer.push(line);
+  const containers = details.containers.map((one) =>
+    one === failed ? { ...one, isDataServer: true as const } : one,
+  );
+  return { details: { ...details, containers }, dataLog: analyzer.getResult() };
 }
 
 /**

@@ -4,7 +4,7 @@ import { getStopRequirements } from '../../collectors/server/stop-requirements.t
 import type { Profile } from '../../model/profile.ts';
 import type { Kubectl } from '../kubernetes/kubectl.ts';
 import type { PodObject } from '../kubernetes/objects.ts';
-import { findBlockingContainer } from './analyze/containers.ts';
+import { findBlockingContainer, findFailedDataServer } from './analyze/containers.ts';
 import { isDnsError } from './analyze/dns-causes.ts';
 import { isPodFailureEvent } from './analyze/event-causes.ts';
 import type {
@@ -121,16 +121,13 @@ export async function addLogsAndEvents(
     };
   }
 
-  async function explainReplica(collected: CollectedPod): Promise<CollectedPod> {
+  async function explainDataServer(collected: CollectedPod): Promise<CollectedPod> {
     const { facts, details, server } = collected;
     const { role, problem } = server?.status.replication ?? {};
     const pod = located.pods.find(({ metadata }) => metadata.name === facts.name);
-    if (
-      getStopRequirements(profile).dataCheck !== 'data-server' ||
-      role !== 'replica' ||
-      !problem ||
-      !pod
-    )
+    const isFailing =
+      (role === 'replica' && problem) || findFailedDataServer(details?.containers ?? []);
+    if (getStopRequirements(profile).dataCheck !== 'data-server' || !isFailing || !pod)
       return collected;
     const container = details?.containers.find(
       ({ name }) => name === findDataContainer(pod, profile)?.name,
@@ -145,7 +142,7 @@ export async function addLogsAndEvents(
   }
 
   const pods = await Promise.all(
-    collection.pods.map((pod) => explainPod(pod).then(explainReplica)),
+    collection.pods.map((pod) => explainPod(pod).then(explainDataServer)),
   );
   return { ...collection, pods, gaps: [...new Set([...collection.gaps, ...[...gaps].sort()])] };
 }

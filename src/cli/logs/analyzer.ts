@@ -83,6 +83,8 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
   let lineNumber = 0;
   let hasServerLines = false;
   let hasLowerLevels = false;
+  // The JVM prints an exception without a level by itself, whatever the server's log level is.
+  let hasLevels = false;
   let isUp: boolean = false;
   // The message to which the next exception belongs.
   let current: LoggedMessage | null = null;
@@ -273,6 +275,7 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
       lineNumber += 1;
       const start = { lineNumber, text: copyLineStart(text) };
       const level = findLevel(text);
+      hasLevels ||= level !== undefined;
       const isNoise = isFromTest || isHealthCheckNoise(text);
       if (!isNoise && !isDebugLevel(level)) tail.push(start);
       if (EXCEPTION.test(text) && !text.startsWith('Exception in thread')) {
@@ -295,7 +298,10 @@ export function createLogAnalyzer(rules: LogRules = { signatures: [] }): LogAnal
       const notable = match !== null && message === matched?.error ? null : message;
       const dismissed = listDismissed(match, [...(match?.lines ?? []), ...unrecognized]);
       const lastLines = tail.getLines(last === null ? [] : listNumberedLines(last));
-      const hasFailedBeforeServer = scriptError !== null || (!hasServerLines && last?.isFatal);
+      const hasFailedBeforeServer =
+        scriptError !== null ||
+        (!hasServerLines && last?.isFatal) ||
+        (!hasLevels && EXCEPTION.test(last?.text ?? ''));
       const mayHideCause = lineNumber > 0 && !hasLowerLevels && !hasFailedBeforeServer;
       return {
         state,

@@ -88,7 +88,7 @@ export function removeNumbers(text: string): string {
 }
 
 /** Returns whether a line reports an exit or a step of a shutdown without giving a reason. */
-function isExitMessage(text: string): boolean {
+export function isExitMessage(text: string): boolean {
   if (EXCEPTION.test(text)) return false;
   return EXIT_NOTICE.test(text) || (SHUTDOWN_MESSAGE.test(text) && !REASON.test(text));
 }

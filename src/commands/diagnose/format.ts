@@ -82,7 +82,7 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalForm
     ...list(`${SYMPTOMS_HEADING}:`, summarize(true)),
     ...(members.length === 0
       ? []
-      : [formatHeader(diagnosis, width), formatMemberTable(members, form)]),
+      : [formatHeader(diagnosis, width), formatMemberTable(diagnosis, form)]),
     ...(ensemble === null
       ? []
       : formatConnectionMatrices(ensemble, form).map((block) => block.split('\n'))),
@@ -106,13 +106,12 @@ function formatObservations(
   isUnknown: boolean,
   form: TerminalFormat,
 ): string[][] {
-  const observed = members
-    .filter(({ observations }) => observations.length > 0)
-    // A member that is down has probably taken the others' quorum with it.
-    .toSorted((a, b) => Number(isRunning(a)) - Number(isRunning(b)));
+  const observed = members.filter(({ observations }) => observations.length > 0);
+  // A member that is down has probably taken the others' quorum with it. Otherwise, the member that
+  // differs from the others is the most likely origin.
   const groups = [
     ...groupBy(observed, ({ observations }) => observations.join().replace(/\d+/g, '')).values(),
-  ];
+  ].sort((a, b) => Number(a.every(isRunning)) - Number(b.every(isRunning)) || a.length - b.length);
   const rows = groups
     .slice(0, MAX_OBSERVED_MEMBERS)
     .flatMap(([first, ...others]) => [
@@ -184,9 +183,10 @@ function formatCause(cause: DiagnosedProblem, maxRows: number, form: TerminalFor
 
 /** Formats a table with each member's Kubernetes pod status, health and server status. */
 function formatMemberTable(
-  members: readonly DiagnosedMember[],
+  { members, causes }: EnsembleDiagnosis,
   form: TerminalFormat,
 ): readonly string[] {
+  const withoutData = causes.find(({ code }) => code === 'data-server-down')?.members ?? [];
   const head = ['POD', 'ADDRESS', 'PHASE', 'READY', 'RESTARTS', 'READ IN', 'VERDICT', 'SERVER'];
   const rows = members.map((member) => [
     member.name,
@@ -195,8 +195,9 @@ function formatMemberTable(
     member.ready === null ? '?' : member.ready ? 'yes' : 'no',
     String(member.restarts),
     member.container ?? (member.seenBy === 'probe' ? '(quorum-probe report)' : '-'),
-    member.report?.verdict ?? member.probe?.verdict ?? '?',
-    formatServerStatus(member),
+    ...(withoutData.includes(member.name)
+      ? ['broken', 'data server down']
+      : [member.report?.verdict ?? member.probe?.verdict ?? '?', formatServerStatus(member)]),
   ]);
   return formatTable(
     head,

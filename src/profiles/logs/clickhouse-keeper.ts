@@ -26,5 +26,18 @@ export const CLICKHOUSE_KEEPER_LOG_RULES: LogRules = {
       remedy:
         'Check that a majority of the members run, and that they reach each other on the Raft port (9234). Then read the logs of the other members.',
     },
+    // NuRaft counts the pre-votes in a row that too few members have answered. A few of them are
+    // normal while the members start.
+    {
+      ...OUTAGE,
+      code: 'no-leader',
+      pattern: /responded for pre-vote .{1,200} failure count (?:[5-9]|\d{2,})/.source,
+      until: JOINED,
+      title: 'too few peers answer for an election, so the member has no quorum',
+      cause:
+        'The member keeps asking for votes, and no majority answers. These lines do not show why.',
+      remedy:
+        'Check that a majority of the members run, and that they reach each other on the Raft port (9234). Then read the logs of the other members.',
+    },
   ],
 };

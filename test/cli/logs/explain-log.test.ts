@@ -239,7 +239,7 @@ for (const [name, lines, headline] of [
   [
     'an unknown crash after a script error',
     [CHOWN_ERROR, MISSING_COMMAND, '10:00:00 INFO banner', START, UNKNOWN_CRASH],
-    /^the log shows .*IllegalStateException: odd/,
+    /^the server exits with .*IllegalStateException: odd/,
   ],
   [
     'the last of two script errors',
@@ -254,7 +254,7 @@ for (const [name, lines, headline] of [
   [
     'a crash after a normal start',
     [MISSING_COMMAND, START, JOIN, UNKNOWN_CRASH],
-    /^the log shows "Unexpected.*odd"/,
+    /^the server exits with "Unexpected.*odd"/,
   ],
   [
     'the latest run after the script was repaired',

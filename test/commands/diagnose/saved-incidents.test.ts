@@ -48,6 +48,22 @@ const INCIDENTS = [
   { name: 'first-install-deadlock', code: 'ordered-start-deadlock', summary: /never created/ },
   { name: 'node-lost-early', code: 'node-not-ready', summary: /qp-node3 does not answer/ },
   { name: 'wrong-scheduler', code: 'scheduler-missing', summary: /has no node/ },
+  // Release 0.6.0 and earlier ones saved these, and 0.6.0 misdiagnosed them.
+  { name: 'two-masters', code: 'split-brain', summary: /^Split brain: db-0 and db-2 each accept/ },
+  { name: 'never-created', code: 'cluster-not-created', summary: /has not been created/ },
+  {
+    name: 'bad-aof',
+    code: 'corrupt-append-only-file',
+    summary: /but 1 of the data servers is down; db-2: the append-only file/,
+  },
+  { name: 'daemonizes', code: 'command-returns', summary: /zk-1 and zk-2: .* with code 0/ },
+  { name: 'pvc-read-only', code: 'data-dir-not-writable', summary: /zk-1: the data directory/ },
+  {
+    name: 'tls-simple-outage',
+    code: 'majority-without-quorum',
+    summary: /zk-0 and zk-1 run .*DestinationRule mesh-a\/rule/,
+  },
+  { name: 'prefers-ipv6', code: 'listener-address-mismatch', summary: /peers do not dial/ },
 ];
 
 async function diagnoseSavedIncident(t: TestContext, name: string, edit = (_folder: string) => {}) {
@@ -169,4 +185,31 @@ test('a suspected shared volume does not demote a split brain', async (t) => {
   assert.ok(diagnosis.causes.some(({ code }) => code === 'shared-volume'));
   assert.equal(diagnosis.causes[0]?.code, 'split-brain');
   assert.match(diagnosis.causes[0]?.remedy ?? '', /^Stop all clients/);
+});
+
+test('with two primaries, no advice protects one of them or reconnects them', async (t) => {
+  const [first, ...others] = (await diagnoseSavedIncident(t, 'two-masters')).diagnosis.causes;
+  assert.deepEqual([first?.certainty, first?.members], ['confirmed', ['db-0', 'db-2']]);
+  assert.match(first?.remedy ?? '', /^Stop all clients and back up/);
+  const serious = others.filter(({ severity }) => severity !== 'info');
+  assert.deepEqual(serious.map(({ code }) => code).sort(), ['no-quorum', 'peer-missing']);
+  for (const { remedy } of serious) assert.match(remedy, /^Resolve split-brain first/);
+});
+
+test("an unwritable directory is the volume's fault if the same template works elsewhere", async (t) => {
+  const [cause] = (await diagnoseSavedIncident(t, 'pvc-read-only')).diagnosis.causes;
+  assert.match(cause?.cause ?? '', /works in zk-0 and zk-2.*volume of zk-1/);
+  assert.doesNotMatch(cause?.remedy ?? '', /fsGroup/);
+});
+
+test('standalone servers that should be one ensemble are a split brain', async (t) => {
+  const { diagnosis } = await diagnoseSavedIncident(t, 'prefers-ipv6', (folder) => {
+    const path = join(folder, 'collection.json');
+    const collection = JSON.parse(readFileSync(path, 'utf8'));
+    for (const { server } of collection.pods)
+      Object.assign(server.status, { state: 'serving', reason: null, role: 'standalone' });
+    writeFileSync(path, JSON.stringify(collection));
+  });
+  assert.match(diagnosis.summary, /^Split brain: zk-0, zk-1 and zk-2 each run standalone/);
+  assert.match(diagnosis.causes[0]?.remedy ?? '', /^Stop all clients and back up/);
 });

@@ -16,7 +16,12 @@ import {
   type CauseContext,
   createDiagnosedProblem,
 } from './evaluate-member.ts';
-import { findDownMembers, findOrderedStartDeadlock, findReleasedPods } from './lifecycle-causes.ts';
+import {
+  findDownMembers,
+  findFailingMajority,
+  findOrderedStartDeadlock,
+  findReleasedPods,
+} from './lifecycle-causes.ts';
 import {
   findFailuresReportedBySidecars,
   findHungMembers,
@@ -37,9 +42,10 @@ import { findUnreadyPods } from './pod-causes.ts';
 import { findOutdatedPolicy } from './policy-causes.ts';
 import { findMembersWithSwappedPorts } from './port-causes.ts';
 import { type CauseRule, collectMembers, isWarningOrCritical, rankCauses } from './ranking.ts';
-import { findOpenSlots, findUnsyncedReplicas } from './replication-causes.ts';
+import { findDownDataServers, findOpenSlots, findUnsyncedReplicas } from './replication-causes.ts';
 import type { DiagnosedProblem } from './schema.ts';
 import { findUnreachableSidecars } from './sidecar-causes.ts';
+import { findSeveralWriters, findUnassignedServers } from './status-causes.ts';
 import { putFailingMemberFirst, verifyCause } from './verify-causes.ts';
 import { advisesChangingData, findSharedVolumes } from './volume-causes.ts';
 
@@ -57,6 +63,10 @@ interface CauseSources extends CauseContext {
 
 type CauseKind =
   | 'split-brain'
+  | 'several-writers'
+  | 'unassigned-server'
+  | 'failing-majority'
+  | 'data-server-down'
   | 'diverged-data'
   | 'failed-ztunnel'
   | 'denied-peer-port'
@@ -111,6 +121,14 @@ const EFFECTS: readonly CauseKind[] = [
 
 const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
   { kind: 'split-brain', role: 'root', find: findSplitBrain },
+  {
+    kind: 'several-writers',
+    role: 'root',
+    find: findSeveralWriters,
+    ruledOutBy: ['split-brain'],
+    // Any repair that reconnects the members also discards the writes of one side.
+    contradicts: ({ severity }) => severity !== 'info',
+  },
   { kind: 'diverged-data', role: 'root', find: findDivergedData },
   {
     kind: 'failed-ztunnel',
@@ -145,6 +163,12 @@ const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
     kind: 'pod-failure',
     role: 'root',
     find: ({ podCauses }) => podCauses.filter((cause) => !cause.follows && !isDnsError(cause)),
+    explainsOnItsMembers: [...EFFECTS, 'data-server-down'],
+  },
+  {
+    kind: 'unassigned-server',
+    role: 'root',
+    find: findUnassignedServers,
     explainsOnItsMembers: EFFECTS,
   },
   {
@@ -201,6 +225,7 @@ const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
       'denied-peer-port',
       'proven-mesh-fault',
       'pod-failure',
+      'unassigned-server',
       'naming-mistake',
       'resolver-fault',
       'hidden-from-dns',
@@ -231,7 +256,31 @@ const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
     // Each of these faults would keep the pod unready even if its readiness check needed no quorum.
     ruledOutBy: ['pod-failure', 'naming-mistake', 'resolver-fault', 'dns-error', 'hung', 'finding'],
   },
+  {
+    kind: 'failing-majority',
+    role: 'root',
+    find: findFailingMajority,
+    // Each of these causes says why the running members form no quorum.
+    ruledOutBy: [
+      'failed-ztunnel',
+      'denied-peer-port',
+      'proven-mesh-fault',
+      'suspected-mesh-fault',
+      'scaled-down',
+      'swapped-ports',
+      'naming-mistake',
+      'resolver-fault',
+      'hidden-from-dns',
+      'possibly-hidden-from-dns',
+      'dns-error',
+      'hung',
+      'network-fault',
+      'differing-voter-lists',
+      'finding',
+    ],
+  },
   { kind: 'down', role: 'root', find: ({ down }) => down },
+  { kind: 'data-server-down', role: 'root', find: findDownDataServers },
   { kind: 'hung', role: 'root', find: ({ hung }) => hung },
   {
     kind: 'network-fault',
@@ -249,7 +298,13 @@ const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
   { kind: 'finding', role: 'root', find: ({ mesh }) => mesh.unrelated },
   { kind: 'mesh-symptom', role: 'symptom', find: ({ mesh }) => mesh.consequences },
   { kind: 'unready-pod', role: 'root', find: findUnreadyPods },
-  { kind: 'replication', role: 'root', find: findUnsyncedReplicas },
+  // With two primaries, the one without a replica does not have the only copy of the data.
+  {
+    kind: 'replication',
+    role: 'root',
+    find: findUnsyncedReplicas,
+    ruledOutBy: ['several-writers'],
+  },
   { kind: 'open-slot', role: 'root', find: findOpenSlots },
   { kind: 'client-service', role: 'root', find: findClientServiceFaults },
   { kind: 'suspected-object', role: 'root', find: findSuspectedObjects },

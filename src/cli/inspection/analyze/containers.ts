@@ -21,6 +21,26 @@ export function findBlockingContainer(
   );
 }
 
+/** Returns the container of the pod's separate data server, if it is not running or keeps restarting. */
+export function findFailedDataServer(
+  containers: readonly ContainerState[],
+): ContainerState | undefined {
+  // A server that waits for an init container has not failed itself.
+  return containers.find(
+    (one) => one.isDataServer && isContainerFailing(one) && one.reason !== 'PodInitializing',
+  );
+}
+
+/** A container that a signal has ended, such as the kubelet's SIGTERM, has an exit code above this one. */
+const MAX_OWN_EXIT_CODE = 128;
+
+/** Returns true if the container's process has ended by itself, with an exit code that reports an error. */
+export function hasExitedWithError({ lastExit }: ContainerState): boolean {
+  // The code 255 is `exit(-1)`, which no signal produces.
+  const code = lastExit?.code ?? 0;
+  return lastExit?.reason === 'Error' && code > 0 && (code <= MAX_OWN_EXIT_CODE || code === 255);
+}
+
 export function describeContainerState({
   name,
   role,

@@ -34,16 +34,32 @@ function isMismatch({ code }: Finding): boolean {
 }
 
 function findListenerMismatch(member: EvaluatedMember, context: AnalysisContext): Finding | null {
-  const { members, profile } = context;
-  if (member.report === null) return null;
-  const resolved = members.flatMap(({ probe, publishedAddresses = [] }) => [
+  const resolved = context.members.flatMap(({ probe, publishedAddresses = [] }) => [
     ...publishedAddresses,
     ...(probe?.peers.entries ?? []).flatMap(({ addresses }) => addresses),
   ]);
   // A client that has a choice uses only one address of a name, so its attempts explain only a failure.
   const attempted = isInQuorum(member) === true ? [] : listAttemptedAddresses(context);
-  const known = [...resolved, ...attempted];
-  if (known.length === 0) return null;
+  const mismatch = findMismatchAt([...resolved, ...attempted], attempted, member, context);
+  if (mismatch !== null || resolved.length === 0) return mismatch;
+  const preferred = findMismatchAt(attempted, attempted, member, context);
+  return (
+    preferred && {
+      ...preferred,
+      cause:
+        "The members' names resolve to several addresses, and the servers dial one on which this server does not listen. A JVM does so with -Djava.net.preferIPv6Addresses=true.",
+    }
+  );
+}
+
+/** Evaluates the member as if its peers dialed only the `known` addresses and their families. */
+function findMismatchAt(
+  known: readonly Address[],
+  attempted: readonly Address[],
+  member: EvaluatedMember,
+  { members, profile }: AnalysisContext,
+): Finding | null {
+  if (known.length === 0 || member.report === null) return null;
   const names = inferDnsAnswers(members, known);
   const reads = member.reads.map((read) => ({
     ...read,

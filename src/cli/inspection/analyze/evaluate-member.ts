@@ -84,6 +84,8 @@ export interface ParsedMemberData extends PodStatusSummary {
   /** The result of searching the server's log for known errors. Null if the log was not read. */
   readonly log: CollectedPod['log'];
   readonly dataLog?: CollectedPod['dataLog'];
+  /** The revision of the StatefulSet's template from which the pod was created. */
+  readonly revision?: CollectedPod['revision'];
 }
 
 /** The collected data of a member, together with the role and quorum state derived from it. */

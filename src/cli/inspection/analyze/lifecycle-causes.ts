@@ -1,16 +1,21 @@
 /** Finds members whose server is not running, or whose pod the StatefulSet does not create or manage. */
+import { getStopRequirements } from '../../../collectors/server/stop-requirements.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
+import { getMajority } from '../../../quorum/ensemble/voter-list.ts';
 import { computeMajorityThreshold } from '../../../quorum/members/resolve-members.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import { describeContainerState } from './containers.ts';
 import {
   type AnalysisContext,
+  type CauseContext,
   createDiagnosedProblem,
   type EvaluatedMember,
   findServerContainerState,
   isMemberDown,
 } from './evaluate-member.ts';
 import { findReadinessFailure } from './event-causes.ts';
+import { listProxyPorts } from './member-findings.ts';
+import { collectMembers } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 export function findDownMembers(context: AnalysisContext): DiagnosedProblem[] {
@@ -27,6 +32,49 @@ export function findDownMembers(context: AnalysisContext): DiagnosedProblem[] {
       summary: `${profile.title} is not running in ${joinWithAnd(names)}.`,
       evidence: down.map((member) => `${member.name}: ${describeDownMember(member)}`),
       ...explainDownMember(first, context),
+    }),
+  ];
+}
+
+/**
+ * Reports running voters that are a majority but form no quorum. The stopped members then do not
+ * explain the outage, although their stop may have started it.
+ */
+export function findFailingMajority(context: CauseContext): DiagnosedProblem[] {
+  const { members, profile, hasQuorum, voterList, podCauses } = context;
+  // If the vote does not cover the data, a majority also fails while a part of the data is missing.
+  const isMajorityEnough = getStopRequirements(profile).dataCheck === 'vote';
+  const down = members.filter(isMemberDown).map(({ name }) => name);
+  if (hasQuorum || !isMajorityEnough || down.length === 0 || !voterList || voterList.weights)
+    return [];
+  const explained = collectMembers(podCauses.filter(({ follows }) => !follows));
+  const running = members.filter(
+    ({ name, server }) =>
+      server?.state === 'not-serving' && voterList.voters.includes(name) && !explained.has(name),
+  );
+  if (running.length < getMajority(voterList)) return [];
+  const names = running.map(({ name }) => name);
+  const rules = new Set(
+    running
+      .flatMap((member) => listProxyPorts(member, profile))
+      .flatMap((port) => port?.sending.rule ?? [])
+      .map(({ namespace, name }) => `DestinationRule ${namespace}/${name}`),
+  );
+  const rule = joinWithAnd([...rules]);
+  const firstStep =
+    rule === ''
+      ? 'check the network policies, the DNS names and the member lists of the running members'
+      : `check tls.mode in ${rule}, which must be ISTIO_MUTUAL if the members require mutual TLS`;
+  return [
+    createDiagnosedProblem({
+      code: 'majority-without-quorum',
+      certainty: 'suspected',
+      members: names,
+      headline: `${joinWithAnd(names)} run and are a majority, but form no quorum${rule === '' ? '' : `; ${rule} sets their TLS mode`}`,
+      summary: `${joinWithAnd(names)} are enough for a quorum, so the absence of ${joinWithAnd(down)} does not explain the outage.`,
+      cause: 'An election is in progress, or new connections between the running members fail.',
+      remedy: `Restart no running member. If the result is the same after a minute, ${firstStep}.`,
+      evidence: running.map(({ name, server }) => `${name}: ${server?.reason}`),
     }),
   ];
 }

@@ -1,4 +1,5 @@
 import { groupBy } from '../../../model/collections.ts';
+import { findLevel, isRoutineLevel } from '../../logs/line-kinds.ts';
 import { reportsFailure, summarizeMessage } from '../../logs/notable-messages.ts';
 import type { LogErrorMatch } from '../../logs/scanner.ts';
 import {
@@ -9,8 +10,15 @@ import {
   isSeriousCommandError,
   isSetupScriptLine,
 } from '../../logs/start-errors.ts';
-import { removeNumbers } from '../../logs/tail.ts';
-import { type EvaluatedMember, isInQuorum, isMemberDown } from './evaluate-member.ts';
+import { isExitMessage, removeNumbers } from '../../logs/tail.ts';
+import type { ContainerState } from '../collect/collection.ts';
+import { hasExitedWithError } from './containers.ts';
+import {
+  type EvaluatedMember,
+  findServerContainerState,
+  isInQuorum,
+  isMemberDown,
+} from './evaluate-member.ts';
 import {
   explainLoggedError,
   type MemberFailureExplanation,
@@ -29,6 +37,8 @@ export function explainLog(member: EvaluatedMember, ensembleSize: number): LogEx
   if (log === null) return null;
   const { match, unrecognized, notable } = log;
   const isDown = isMemberDown(member);
+  const server = findServerContainerState(member);
+  const hasExited = isDown && server !== undefined && hasExitedWithError(server);
   // The error that ended a server outranks an earlier symptom, unless both are the same message.
   const isEarlierSymptom =
     match?.signature.symptom && !match.lines.some((line) => unrecognized?.includes(line));
@@ -37,9 +47,11 @@ export function explainLog(member: EvaluatedMember, ensembleSize: number): LogEx
     const isFailing = isInQuorum(member) === false || member.ready === false;
     // A server that still runs may log errors because of a fault elsewhere.
     return isFailing
-      ? { ...explainUnrecognizedError(name, unrecognized, isDown), follows: !isDown }
+      ? { ...explainUnrecognizedError(name, unrecognized, isDown, hasExited), follows: !isDown }
       : null;
   }
+  const lastWords = server && isDown && isOutranked ? explainLastWords(name, server, log) : null;
+  if (lastWords !== null) return lastWords;
   if (match === null) {
     if (notable === undefined || !reportsFailure(notable)) return null;
     const isOut = isInQuorum(member) === false && log.state !== 'joined';
@@ -57,6 +69,35 @@ export function explainLog(member: EvaluatedMember, ensembleSize: number): LogEx
   const isDoubted = member.ready === false || isInQuorum(member) === true;
   const seemsOut = log.state === 'out' || (isDoubted && !explanation.follows);
   return seemsOut && ensembleSize > 1 ? { ...explanation, certainty: 'suspected' } : null;
+}
+
+/** Explains why a container exits, from the known or the last error in its log. */
+export function explainExit(
+  member: string,
+  container: ContainerState,
+  log: EvaluatedMember['dataLog'],
+): LogExplanation | null {
+  if (log === undefined) return null;
+  const { match, unrecognized } = log;
+  if (match !== null && !match.signature.symptom && !match.signature.notice)
+    return explainMatch(member, match, true);
+  return unrecognized === undefined
+    ? explainLastWords(member, container, log)
+    : explainUnrecognizedError(member, unrecognized, hasExitedWithError(container));
+}
+
+/** Some servers give the reason for their exit in a line that has no level, or the level of a warning. */
+function explainLastWords(
+  member: string,
+  container: ContainerState,
+  { match, tail = [] }: NonNullable<EvaluatedMember['log']>,
+): LogExplanation | null {
+  const line = tail.findLast((one) => !isExitMessage(one));
+  // The log of a running container ends with the lines of its new start.
+  if (line === undefined || container.isRunning || !hasExitedWithError(container)) return null;
+  const isKnown = match?.lines.some((known) => removeNumbers(known) === removeNumbers(line));
+  if (isKnown || isRoutineLevel(findLevel(line))) return null;
+  return { ...explainUnrecognizedError(member, [line], true), evidence: tail, follows: false };
 }
 
 /** Explains a known error, and records an error of the start script that preceded it. */
@@ -181,30 +222,46 @@ export function mergeExplanationsByQuote(
   return [...groups.values()].flatMap((group) => mergeFailureExplanationsByCode(group));
 }
 
-/** Reports an error that no signature explains. `lines` ends with the root exception, if any. */
+/**
+ * Reports an error that no signature explains. `lines` ends with the root exception, if any. After a
+ * fatal error the server does not run, but its process may not have exited.
+ */
 export function explainUnrecognizedError(
   member: string,
   lines: readonly string[],
   isFatal: boolean,
+  hasExited = isFatal,
 ): LogExplanation {
   const [first = '', ...rest] = lines;
   const decisive = rest.length > 0 && isCommandError(first) ? rest : lines;
   const survivedError = isFatal ? findSurvivedError(lines) : undefined;
   const failedStart = isFatal ? explainFailedStart(member, decisive) : null;
   if (failedStart !== null) return { ...failedStart, survivedError };
-  return {
+  const message = summarizeMessage(decisive);
+  const common = {
     member,
     survivedError,
     code: 'unrecognized-error',
-    title: `the log shows "${summarizeMessage(decisive)}"`,
-    summary: `The log${member === '' ? '' : ` of ${member}`} shows an error that is not recognized: ${lines.at(-1)}`,
-    cause:
-      'The quoted error may be the cause. No signature matches it, so it may also be harmless.',
     remedy:
-      "Read the log around the quoted lines, and look up the error in the server's documentation.",
+      "Read the log around the quoted lines, and correct the setting, file or host that the error names. The server's documentation explains its errors.",
     evidence: lines,
+    // Even an error that ends a server can result from a fault elsewhere.
     certainty: 'suspected',
-  };
+  } as const;
+  return hasExited
+    ? {
+        ...common,
+        title: `the server exits with "${message}"`,
+        summary: `The server${member === '' ? '' : ` in ${member}`} exits with this error: ${lines.at(-1)}`,
+        cause: 'The quoted error has ended the server. No signature explains it further.',
+      }
+    : {
+        ...common,
+        title: `the log shows "${message}"`,
+        summary: `The log${member === '' ? '' : ` of ${member}`} shows an error that is not recognized: ${lines.at(-1)}`,
+        cause:
+          'The quoted error may be the cause, but no signature matches it, and the log does not show that it stopped the server.',
+      };
 }
 
 function addUnrecognizedError(

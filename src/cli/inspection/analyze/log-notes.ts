@@ -54,7 +54,7 @@ function quoteLastLines(server: ServerLog): MemberFailureExplanation[] {
       title: 'the last lines of the log match no signature',
       summary: `${describeLog(name)} has these lines near its end: ${joinQuotes(lines)}.`,
       cause:
-        'The quoted lines may explain a failure, because the log does not show that the server works. They may also be harmless.',
+        'The quoted lines may explain a failure, because the log does not show that the server works.',
       remedy:
         'If the server fails and these lines do not say why, pass a longer log or the logs of the other members.',
       evidence: lines,

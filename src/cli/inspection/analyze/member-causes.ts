@@ -60,6 +60,17 @@ function describeMissingMembers(members: readonly EvaluatedMember[]): string | u
     : `the leader has no working connection to ${joinWithAnd(names)}`;
 }
 
+/** A server's own reason for not serving says more than its missing connections. */
+function describeOwnReason(
+  names: readonly string[],
+  members: readonly EvaluatedMember[],
+): string | undefined {
+  const reason = members.find(
+    ({ name, server }) => names.includes(name) && server?.state === 'not-serving',
+  )?.server?.reason;
+  return reason ? `${joinWithAnd(names)} cannot join a quorum: ${reason}` : undefined;
+}
+
 function summarizeForMembers(summary: string, findings: readonly MemberFinding[]): string {
   const [first, ...others] = new Set(findings.map(({ name }) => name));
   return `${first}: ${summary}${others.length === 0 ? '' : ` The same applies to ${joinWithAnd(others)}.`}`;
@@ -100,6 +111,7 @@ export function groupMemberProblemsByCode(
       members: names,
       headline:
         (code === 'peer-missing' ? describeMissingMembers(members) : undefined) ??
+        (code === 'no-quorum' ? describeOwnReason(names, members) : undefined) ??
         headline?.(joinWithAnd(names), cause) ??
         `${first.name}: ${getFirstSentence(summary)}`,
       summary: [...variants].map(([text, alike]) => summarizeForMembers(text, alike)).join(' '),

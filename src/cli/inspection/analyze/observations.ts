@@ -36,6 +36,7 @@ export function listObservations(
   const event = findNewestWarning(member);
   const before = blocker === undefined ? [] : describeContainer(blocker, blocker.logTail);
   const after = [
+    ...(member.server?.state === 'not-serving' ? [`status | ${member.server.reason}`] : []),
     ...(event === null ? [] : [`event ${event}`]),
     ...labelLogLines(member.log?.tail ?? member.log?.unrecognized ?? member.log?.match?.lines),
   ];

@@ -2,7 +2,7 @@ import { hasTrait } from '../../../model/findings.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import type { ContainerState } from '../collect/collection.ts';
-import { describeContainerState, isContainerFailing } from './containers.ts';
+import { describeContainerState, findFailedDataServer, isContainerFailing } from './containers.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,
@@ -15,7 +15,7 @@ import {
 } from './evaluate-member.ts';
 import { explainEvents, findReadinessFailure, RESTORE_NODE_ADVICE } from './event-causes.ts';
 import { type MemberFailureExplanation, mergeFailureExplanationsByCode } from './explanations.ts';
-import { explainLog, isQuotedError, mergeExplanationsByQuote } from './log-causes.ts';
+import { explainExit, explainLog, isQuotedError, mergeExplanationsByQuote } from './log-causes.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 /**
@@ -43,9 +43,49 @@ export function findPodFailureCauses({ members }: AnalysisContext): DiagnosedPro
       explainSilentNode(member, members);
     const isLogConclusive =
       fromLog?.follows === false && (!isQuotedError(fromLog) || fromLog.certainty === 'confirmed');
-    return fromContainers ?? (isLogConclusive ? fromLog : (fromKubernetes ?? fromLog)) ?? [];
+    if (fromContainers !== null) return fromContainers;
+    if (isLogConclusive) return fromLog;
+    return fromKubernetes ?? explainReturnedCommand(member, fromLog) ?? fromLog ?? [];
   });
-  return mergeExplanationsByQuote(explanations);
+  return mergeExplanationsByQuote([...explanations, ...members.flatMap(explainDataServer)]);
+}
+
+/** A pod's separate data server is a server like the voter, so the same signatures explain its exit. */
+function explainDataServer({
+  name,
+  details,
+  dataLog,
+}: EvaluatedMember): MemberFailureExplanation[] {
+  const container = findFailedDataServer(details.containers);
+  if (container === undefined || details.isTerminating) return [];
+  const explanation = explainContainer(name, container) ?? explainExit(name, container, dataLog);
+  return explanation === null ? [] : [explanation];
+}
+
+/** The words with which a server logs that it was told to stop, after which it may also exit with 0. */
+const SIGNAL_RECEIVED = /\bSIG(?:TERM|INT)\b|received signal|requested shutdown/i;
+
+function explainReturnedCommand(
+  member: EvaluatedMember,
+  fromLog: MemberFailureExplanation | null,
+): MemberFailureExplanation | null {
+  const { name, restarts, log } = member;
+  const server = findServerContainerState(member);
+  const hasReturned = server?.isRunning === false && server.lastExit?.reason === 'Completed';
+  const hasOtherReason =
+    fromLog?.follows === false || log?.tail?.some((line) => SIGNAL_RECEIVED.test(line));
+  if (!hasReturned || restarts === 0 || hasOtherReason) return null;
+  return {
+    member: name,
+    code: 'command-returns',
+    certainty: 'suspected',
+    title: `container ${server.name} keeps exiting with code 0, so its command returns`,
+    summary: `In ${name}, ${describeContainerState(server)}.`,
+    cause:
+      'The start script probably starts the server in the background. A container ends as soon as its command returns.',
+    remedy: `Run the server in the foreground: end the script with exec, and turn off any setting that makes the server a daemon. ${REPLACE_POD_ADVICE}`,
+    evidence: log?.tail ?? [],
+  };
 }
 
 /** A scheduler that rejects a pod says so in an event and a condition, so this pod has had no scheduler. */
@@ -249,7 +289,11 @@ const UNREADY_GRACE_MS = 90_000;
 /** Reports pods that Services do not route to although their server is running. */
 export function findUnreadyPods({ members, profile }: AnalysisContext): DiagnosedProblem[] {
   const unready = members.filter(
-    (member) => member.ready === false && !isMemberDown(member) && !member.details.isTerminating,
+    (member) =>
+      member.ready === false &&
+      !isMemberDown(member) &&
+      !member.details.isTerminating &&
+      findFailedDataServer(member.details.containers) === undefined,
   );
   const hasEndpoints = members.some(({ ready }) => ready === true);
   const severity = hasEndpoints ? 'warning' : 'critical';

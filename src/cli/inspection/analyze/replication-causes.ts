@@ -1,10 +1,38 @@
 /** Finds faults in data that is replicated outside the quorum, which the votes say nothing about. */
 import { getStopRequirements } from '../../../collectors/server/stop-requirements.ts';
 import { formatNameList } from '../../../model/lists.ts';
+import { quoteShellArgument } from '../../../model/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
+import { describeContainerState, findFailedDataServer } from './containers.ts';
 import { type AnalysisContext, createDiagnosedProblem } from './evaluate-member.ts';
 import { explainLoggedError, mergeFailureExplanationsByCode } from './explanations.ts';
 import type { DiagnosedProblem } from './schema.ts';
+
+/** Reports the data servers beside the voters that do not run. */
+export function findDownDataServers({ members }: AnalysisContext): DiagnosedProblem[] {
+  const down = members.flatMap(({ name, details }) => {
+    const container = findFailedDataServer(details.containers);
+    return container === undefined || details.isTerminating ? [] : { name, container };
+  });
+  const [first] = down;
+  if (first === undefined) return [];
+  const names = down.map(({ name }) => name);
+  return [
+    createDiagnosedProblem({
+      code: 'data-server-down',
+      members: names,
+      headline: `the data server in ${joinWithAnd(names)} is not running`,
+      summary: `The data server in ${joinWithAnd(names)} is not running, so it holds no current copy of the data.`,
+      cause: 'It is unknown why the server fails. Kubernetes already restarts it.',
+      remedy: `Read its log with kubectl logs ${quoteShellArgument(first.name)} -c ${quoteShellArgument(first.container.name)} --previous, and restart no other pod meanwhile.`,
+      evidence: down.flatMap(({ name, container }) =>
+        [describeContainerState(container), ...(container.logTail ?? [])].map(
+          (line) => `${name}: ${line}`,
+        ),
+      ),
+    }),
+  ];
+}
 
 /** Reports the data servers beside the voters that do not replicate, after the errors in their logs. */
 export function findUnsyncedReplicas({ members, profile }: AnalysisContext): DiagnosedProblem[] {

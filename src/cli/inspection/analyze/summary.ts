@@ -127,6 +127,10 @@ function describeQuorum(
   if (causes[0]?.code === 'quorum-at-risk' && verdict !== 'broken') {
     return `${inQuorum} of ${size ?? '?'} voters are in a quorum that would not survive an election`;
   }
+  // The margin counts only the votes, so it would promise too much while a copy of the data is missing.
+  const withoutData = causes.find(({ code }) => code === 'data-server-down')?.members.length;
+  if (withoutData !== undefined && size !== null && verdict !== 'broken')
+    return `${inQuorum} of ${size} voters in quorum, but ${withoutData} of the data servers ${withoutData === 1 ? 'is' : 'are'} down`;
   const outages = causes.filter(({ code }) => hasTrait(code, 'stops-traffic'));
   if (outages.length === 0 || size === null || verdict === 'broken') return summary;
   const lost = new Set(

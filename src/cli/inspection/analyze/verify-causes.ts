@@ -3,6 +3,7 @@ import { getProblemDefinition, hasRole } from '../../../model/findings.ts';
 import { listPeerPorts } from '../../../model/profile.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
 import { type Address, acceptsConnectionsAt, type Socket } from '../../../model/socket.ts';
+import { VOLUME_REPAIR_HINT } from '../../../model/volume-repair.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import {
   type CauseContext,
@@ -34,6 +35,7 @@ const CHECKS_BY_CODE: ReadonlyMap<string, Check> = new Map([
   ],
   ['followers-missing', dropIfEveryMember((_, { members }) => members.some(isServingLeader))],
   ['peer-refuses-connections', checkRefusingPeer],
+  ['data-dir-not-writable', checkUnwritableVolume],
   ['node-not-ready', checkLostNode],
   ['names-of-no-pod', checkUnknownNames],
   ['members-unresolved', checkUnresolvedNames],
@@ -116,6 +118,26 @@ function checkRefusingPeer(cause: DiagnosedProblem, { members }: Facts): Diagnos
     cause:
       'A setting of the connecting pod diverts the connection, a firewall rejects it, or the peer was not running yet.',
     remedy: `Check with kubectl logs ${quoteShellArgument(cause.members[0] ?? 'POD')} --since=2m whether the error continues. If it does, compare that pod's settings with those of a working pod, and then check the firewalls.`,
+  };
+}
+
+/** The template's user and mounts are not at fault if other pods from the same template work. */
+function checkUnwritableVolume(
+  cause: DiagnosedProblem,
+  { members, affected }: Facts,
+): DiagnosedProblem {
+  const working = members.filter(
+    (member) =>
+      isServing(member) &&
+      !affected.includes(member) &&
+      affected.every(({ revision }) => revision && revision === member.revision),
+  );
+  if (working.length === 0) return cause;
+  const names = joinWithAnd(cause.members);
+  return {
+    ...cause,
+    cause: `The same pod template works in ${joinWithAnd(working.map(({ name }) => name))}, so the fault is probably in the volume of ${names}. A file system becomes read-only after a storage error.`,
+    remedy: `Check the events of that volume's claim and the kernel log of its node, and repair and reattach the volume if it is read-only. If it is writable, compare the owner of its directories with that in a working pod. ${VOLUME_REPAIR_HINT}`,
   };
 }
 

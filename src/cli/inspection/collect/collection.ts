@@ -96,6 +96,8 @@ export type PodStatusSummary = Immutable<z.infer<typeof facts>>;
 const containerState = z.strictObject({
   name: printableTextSchema,
   role: z.enum(['server', 'sidecar', 'init']),
+  /** Present if the container runs a second server, which holds the data that the voter watches. */
+  isDataServer: z.literal(true).optional(),
   isRunning: z.boolean(),
   isReady: z.boolean(),
   /** Why the container is waiting or terminated, such as `CrashLoopBackOff`. Empty while it runs. */
@@ -221,7 +223,7 @@ const pod = z.strictObject({
    */
   details: podDetails.nullable().default(null),
   log: logResultSchema.nullable().default(null),
-  /** The log of the pod's separate data server. It is read only if that server is a replica that has not synced. */
+  /** The log of the pod's separate data server. It is read only if that server fails, or is a replica that has not synced. */
   dataLog: logResultSchema.optional(),
   /** The line in which the running server logged that its data differs from the leader's. */
   divergenceLine: printableTextSchema.optional(),

@@ -76,7 +76,20 @@ export function findDataContainer(pod: PodObject, profile: Profile): ContainerOb
   );
 }
 
-function isKnownSidecar(name: string): boolean {
+/** `findDataContainer` falls back to any container, such as an exporter, but this one needs a match. */
+function findSeparateDataContainer(pod: PodObject, profile: Profile): ContainerObject | undefined {
+  const container = findDataContainer(pod, profile);
+  if (container === undefined || container === findServerContainer(pod, profile.name))
+    return undefined;
+  const summary = summarizeContainer(container);
+  const dataPorts = listDataServerPorts(profile);
+  const isMatch =
+    summary.ports.some((port) => dataPorts.includes(port)) ||
+    isContainerRunningDataServer(profile.name, summary);
+  return isMatch ? container : undefined;
+}
+
+export function isKnownSidecar(name: string): boolean {
   return isQuorumProbeContainer({ name }) || ADMIN_PORT_BY_MESH_CONTAINER.has(name);
 }
 
@@ -133,7 +146,7 @@ export function extractPodStatusAndConfig(
   return {
     facts: summarizePodStatus(pod),
     details: {
-      ...readPodDetails(pod, profile.name, Date.parse(at)),
+      ...readPodDetails(pod, profile, Date.parse(at)),
       ...(missingLabels.length > 0 && { missingLabels }),
       ...(declaresQuorumTls(profile.name, settings) && { hasQuorumTls: true as const }),
       ...(volumes.length > 0 && { volumes }),
@@ -146,7 +159,7 @@ export function extractPodStatusAndConfig(
   };
 }
 
-function readPodDetails(pod: PodObject, profileName: string, nowMs: number): PodFailureDetails {
+function readPodDetails(pod: PodObject, profile: Profile, nowMs: number): PodFailureDetails {
   const { metadata, spec, status } = pod;
   const findFailedCondition = (type: string) =>
     status.conditions?.find((condition) => condition.type === type && condition.status === 'False');
@@ -159,7 +172,7 @@ function readPodDetails(pod: PodObject, profileName: string, nowMs: number): Pod
     ...(unready?.reason === 'ReadinessGatesNotReady' ? [unready] : []),
   ];
   return {
-    containers: readContainerStates(pod, profileName, nowMs),
+    containers: readContainerStates(pod, profile, nowMs),
     isTerminating: Boolean(metadata.deletionTimestamp),
     ...(metadata.deletionTimestamp && {
       finalizers: (metadata.finalizers ?? [])
@@ -176,8 +189,9 @@ function readPodDetails(pod: PodObject, profileName: string, nowMs: number): Pod
   };
 }
 
-function readContainerStates(pod: PodObject, profileName: string, nowMs: number): ContainerState[] {
-  const server = findServerContainer(pod, profileName);
+function readContainerStates(pod: PodObject, profile: Profile, nowMs: number): ContainerState[] {
+  const server = findServerContainer(pod, profile.name);
+  const dataServer = findSeparateDataContainer(pod, profile);
   const longRunning = listLongRunningContainers(pod);
   const statuses = [
     ...(pod.status.initContainerStatuses ?? []),
@@ -195,6 +209,7 @@ function readContainerStates(pod: PodObject, profileName: string, nowMs: number)
     return {
       name: sanitizeLine(name),
       role: spec === undefined ? 'init' : spec === server ? 'server' : 'sidecar',
+      ...(name === dataServer?.name && { isDataServer: true as const }),
       isRunning,
       isReady: ready ?? isRunning,
       reason: sanitizeLine((state?.waiting ?? state?.terminated)?.reason ?? ''),

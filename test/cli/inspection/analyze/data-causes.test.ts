@@ -94,6 +94,69 @@ test('Sentinels with a quorum are healthy only while the replicas replicate', as
   }
 });
 
+test('two primaries among connected Sentinels may be a failover, and are only suspected', async (t) => {
+  const { causes } = await diagnoseAsJson(
+    await createSentinels(t, [MASTER, REPLICA, 'role:master\r\n']),
+  );
+  assert.deepEqual([causes[0]?.code, causes[0]?.certainty], ['split-brain', 'suspected']);
+  assert.match(causes[0]?.remedy ?? '', /^Run diagnose again/);
+  assert.ok(causes.every(({ code }) => code !== 'replica-not-synced'));
+});
+
+for (const [line, code, headline] of [
+  ['Short read or OOM loading DB. Unrecoverable error', 'corrupt-snapshot', /snapshot is corrupt/],
+  ['Module /x.so lacks an entry point', 'unrecognized-error', /exits with .*lacks an entry point/],
+] as const) {
+  test(`the exit of a data server beside a Sentinel is explained as ${code}`, async (t) => {
+    const log = `1:M 29 Dec 2026 10:00:00.000 * Server initialized\n1:M 29 Dec 2026 10:00:00.001 # ${line}\n`;
+    const cluster = await createSentinels(t, [MASTER, REPLICA, REPLICA], log);
+    const spec = {
+      containers: [
+        { name: 'data', image: 'redis:7', ports: [{ containerPort: 6379 }] },
+        { name: 'zookeeper', image: 'redis-sentinel:7' },
+      ],
+    };
+    const status = {
+      phase: 'Running',
+      podIP: HOSTS[2],
+      conditions: [{ type: 'Ready', status: 'False' }],
+      containerStatuses: [
+        {
+          name: 'data',
+          restartCount: 3,
+          state: { waiting: { reason: 'CrashLoopBackOff' } },
+          lastState: { terminated: { reason: 'Error', exitCode: 1 } },
+        },
+        { name: 'zookeeper', restartCount: 0, state: { running: {} } },
+      ],
+    };
+    const pods = HOSTS.map((address, at) =>
+      pod(`zookeeper-${at}`, address, at === 2 ? { spec, status } : { spec }),
+    );
+    const { codes, summary } = await diagnoseAsJson(withObjects(cluster, { pods }));
+    assert.deepEqual(codes.slice(0, 2), [code, 'data-server-down']);
+    assert.match(summary, headline);
+    assert.doesNotMatch(summary, /can tolerate/);
+  });
+}
+
+test('the one node that belongs to no cluster is named', async (t) => {
+  const { causes } = await diagnoseAsJson(
+    await createPods(t, 16379, (command, at) => {
+      if (command !== 'CLUSTER NODES')
+        return `cluster_state:${at === 2 ? 'fail' : 'ok'}\r\nloading:0\r\n${MASTER}`;
+      if (at === 2) return `id2 ${HOSTS[2]}:6379@16379 myself,master - 0 0 0 connected\n`;
+      return HOSTS.slice(0, 2)
+        .map(
+          (host, id) =>
+            `id${id} ${host}:6379@16379 ${id === at ? 'myself,' : ''}master - 0 0 1 connected ${id}\n`,
+        )
+        .join('');
+    }),
+  );
+  assert.deepEqual([causes[0]?.code, causes[0]?.members], ['member-not-added', ['zookeeper-2']]);
+});
+
 const AUTH_FAILURE = '1:S 29 Dec 2026 10:00:00.000 # Unable to AUTH to MASTER:';
 
 test("the replica's log says why it does not replicate", async (t) => {

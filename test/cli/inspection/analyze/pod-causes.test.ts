@@ -226,7 +226,7 @@ test('--save keeps only the error and the end of the log, and --from gives the s
   assert.equal((await runDiagnoseWith(['--from', folder])).out, live.out);
 });
 
-test('an unexplained crash starts with the state, the newest warning and the log, without passwords', async (t) => {
+test('an unexplained crash starts with its last words, the state and the newest warning, without passwords', async (t) => {
   const event = {
     type: 'Warning',
     reason: 'FailedPostStartHook',
@@ -237,8 +237,8 @@ test('an unexplained crash starts with the state, the newest warning and the log
   });
   const folder = createTempFolder(t);
   const { out } = await runDiagnose(cluster, ['statefulset/zookeeper', '--save', folder]);
-  const screen = out.split('\n').slice(0, 12).join(' ');
-  assert.match(screen, /Cause unknown.*code 3.*FailedPostStartHook.*the licence server says no/);
+  const screen = out.split('\n').slice(0, 16).join(' ');
+  assert.match(screen, /exits with "the licence server says no".*code 3.*FailedPostStartHook/);
   assert.doesNotMatch(out, /restart the server/);
   assert.doesNotMatch(out + readFileSync(join(folder, 'collection.json'), 'utf8'), /hunter2/);
 });
