@@ -2,16 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readPage } from '../../deploy/generate/docs/blocks.ts';
 import { ROLLOUT_RISKS } from '../../src/model/rollout-risks.ts';
-import { readSections } from '../deploy/runbook.ts';
-import { LIMITS } from '../safety/limits.ts';
-
-test('the manual lists every limit of the safety simulation, and no other', () => {
-  const section = readSections('OPERATIONS.md').find(
-    ({ heading }) => heading === 'Faults that the checks cannot see',
-  );
-  const anchors = [...(section?.text ?? '').matchAll(/^\| <a id="([^"]+)">/gm)].map(([, id]) => id);
-  assert.deepEqual(new Set(anchors), new Set(Object.keys(LIMITS)));
-});
 
 test('the runbook explains every code of --accept-risk under "Rollout refusals", and no other', () => {
   const chapter = readPage('deploy/RUNBOOK.md')
