@@ -1,6 +1,8 @@
 /**
  * Places the suspected changes among the ranked causes. A likely change comes after a confirmed cause,
- * but ahead of guesses and of repairs to the data. Any other change comes after the first cause.
+ * but ahead of guesses and of repairs to the data. Any other change is a warning after the first cause:
+ * its fields rarely cause that fault, the pod has long worked with it, the pod is still starting without
+ * an error, or only the working pods have it.
  */
 import { hasRole, hasTrait } from '../../../model/findings.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';

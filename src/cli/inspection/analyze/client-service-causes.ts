@@ -1,4 +1,6 @@
 /** Compares the endpoints of the client Services with the members and their listeners. */
+
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { listPeerPorts } from '../../../model/profile.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
@@ -71,7 +73,10 @@ function findForeignEndpoints(
       headline: `the client Service ${name} also sends clients to ${joinWithAnd(names)}, which ${verb}`,
       summary: `The Service ${name} has ready endpoints that no member is connected to, so writes through it may never reach this ensemble.`,
       cause: `The selector ${selector} also matches other pods, such as those of another release.`,
-      remedy: `Add a label to spec.selector of the Service ${name} that only the members have (kubectl get pods -l ${quoteShellArgument(selector)} --show-labels). Keep the other pod's data, because it may hold acknowledged writes.`,
+      remedy: formatRemedy('client-service-foreign-endpoints', {
+        SERVICE: name,
+        SELECTOR: quoteShellArgument(selector),
+      }),
       evidence: foreign.map(
         ({ address, pod }) => `service/${name}: ${pod ?? 'endpoint'} ${address}`,
       ),
@@ -111,7 +116,7 @@ function findClosedTargetPorts(
       summary: `Clients that use the Service ${name} cannot connect to ${joinWithAnd(names)}.`,
       cause:
         "The Service's targetPort or protocol differs from that on which the server accepts clients.",
-      remedy: `Set targetPort of the Service ${name} to the server's client port, and protocol to TCP. No pod needs a restart.`,
+      remedy: formatRemedy('client-service-wrong-port', { SERVICE: name }),
       evidence: closed.map(({ member, open }) => `${member.name}: listens on ${open.join(', ')}`),
     }),
   ];

@@ -1,4 +1,6 @@
 /** Finds out why the members cannot resolve each other's names. */
+
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import {
   type CauseContext,
@@ -95,7 +97,7 @@ function explainResolver(
   return {
     cause:
       "The cluster's DNS is down, a NetworkPolicy or firewall blocks port 53, or the pod's dnsPolicy bypasses that DNS.",
-    remedy: `Check CoreDNS (${CHECK_CLUSTER_DNS}), and that egress rules allow port 53 over UDP and TCP. ${NO_RESTART}`,
+    remedy: formatRemedy('dns-unavailable'),
   };
 }
 

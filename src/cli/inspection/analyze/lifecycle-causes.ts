@@ -1,5 +1,7 @@
 /** Finds members whose server is not running, or whose pod the StatefulSet does not create or manage. */
+
 import { getStopRequirements } from '../../../collectors/server/stop-requirements.ts';
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
 import { getMajority } from '../../../quorum/ensemble/voter-list.ts';
 import { computeMajorityThreshold } from '../../../quorum/members/resolve-members.ts';
@@ -61,10 +63,10 @@ export function findFailingMajority(context: CauseContext): DiagnosedProblem[] {
       .map(({ namespace, name }) => `DestinationRule ${namespace}/${name}`),
   );
   const rule = joinWithAnd([...rules]);
-  const firstStep =
+  const ruleAdvice =
     rule === ''
-      ? 'check the network policies, the DNS names and the member lists of the running members'
-      : `check tls.mode in ${rule}, which must be ISTIO_MUTUAL if the members require mutual TLS`;
+      ? ''
+      : ` Start with tls.mode in ${rule}, which must be ISTIO_MUTUAL if the members require mutual TLS.`;
   return [
     createDiagnosedProblem({
       code: 'majority-without-quorum',
@@ -73,7 +75,7 @@ export function findFailingMajority(context: CauseContext): DiagnosedProblem[] {
       headline: `${joinWithAnd(names)} run and are a majority, but form no quorum${rule === '' ? '' : `; ${rule} sets their TLS mode`}`,
       summary: `${joinWithAnd(names)} are enough for a quorum, so the absence of ${joinWithAnd(down)} does not explain the outage.`,
       cause: 'An election is in progress, or new connections between the running members fail.',
-      remedy: `Restart no running member. If the result is the same after a minute, ${firstStep}.`,
+      remedy: formatRemedy('majority-without-quorum') + ruleAdvice,
       evidence: running.map(({ name, server }) => `${name}: ${server?.reason}`),
     }),
   ];
@@ -111,7 +113,7 @@ function explainDownMember(
       }
     : {
         cause: "The server's container has not started, and the reason is unknown.",
-        remedy: `Read all events and conditions with kubectl describe pod ${quoteShellArgument(member.name)}.`,
+        remedy: formatRemedy('member-down', { POD: quoteShellArgument(member.name) }),
       };
 }
 
@@ -153,8 +155,7 @@ export function findOrderedStartDeadlock(context: AnalysisContext): DiagnosedPro
       summary: `${profile.title} runs in ${blocker.name}, but the pod is not Ready, and the StatefulSet waits for it.`,
       cause:
         'The readiness check needs a quorum, but with podManagementPolicy OrderedReady, the next pod is created only after this one is Ready.',
-      remedy:
-        'Use a readiness check that passes without a quorum, such as tcpSocket, and delete the unready pod. Or set podManagementPolicy: Parallel with updateStrategy OnDelete. Because the policy is immutable, first delete the StatefulSet with --cascade=orphan.',
+      remedy: formatRemedy('ordered-start-deadlock'),
       evidence: failure === null ? [] : [`${blocker.name}: ${failure}`],
     }),
   ];
@@ -172,7 +173,7 @@ export function findReleasedPods({ members }: AnalysisContext): DiagnosedProblem
       summary: `The StatefulSet no longer manages ${name}, and cannot create another pod with that name.`,
       cause:
         'A label of the pod was removed or changed. Services and budgets that select the label have lost the pod too, so its DNS name may be gone.',
-      remedy: `Run kubectl label pod ${quoteShellArgument(name)} --overwrite ${labels}, and restart no member until then.`,
+      remedy: formatRemedy('pod-not-selected', { POD: quoteShellArgument(name), LABELS: labels }),
       evidence: [],
     });
   });

@@ -1,3 +1,4 @@
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { groupBy } from '../../../model/collections.ts';
 import { findLevel, isRoutineLevel } from '../../logs/line-kinds.ts';
 import { reportsFailure, summarizeMessage } from '../../logs/notable-messages.ts';
@@ -192,8 +193,7 @@ function explainFailedStart(
     summary: `The start script${member === '' ? '' : ` of ${member}`} logs an error: ${first}`,
     cause:
       'The script probably ended at this command, because the log shows no later start of the server.',
-    remedy:
-      "Check the quoted command in the container's script, and the program, file or variable that it needs.",
+    remedy: formatRemedy('start-failed'),
     certainty: 'suspected',
   };
 }
@@ -242,8 +242,7 @@ export function explainUnrecognizedError(
     member,
     survivedError,
     code: 'unrecognized-error',
-    remedy:
-      "Read the log around the quoted lines, and correct the setting, file or host that the error names. The server's documentation explains its errors.",
+    remedy: formatRemedy('unrecognized-error'),
     evidence: lines,
     // Even an error that ends a server can result from a fault elsewhere.
     certainty: 'suspected',

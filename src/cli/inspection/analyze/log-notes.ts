@@ -1,3 +1,4 @@
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { isOutage } from '../../../model/log-schema.ts';
 import { findLevel, isRoutineLevel } from '../../logs/line-kinds.ts';
 import type { ServerLog } from '../../logs/sources.ts';
@@ -29,7 +30,7 @@ function quoteDismissedErrors({ name, dismissed }: ServerLog): MemberFailureExpl
       remedy:
         name === ''
           ? 'The input has no pod names, so it was read as the log of one server. If it mixes several servers, pass each log separately.'
-          : 'No action is needed if the error does not return.',
+          : formatRemedy('earlier-error'),
       evidence: dismissed,
       severity: 'info',
       certainty: 'suspected',
@@ -55,8 +56,7 @@ function quoteLastLines(server: ServerLog): MemberFailureExplanation[] {
       summary: `${describeLog(name)} has these lines near its end: ${joinQuotes(lines)}.`,
       cause:
         'The quoted lines may explain a failure, because the log does not show that the server works.',
-      remedy:
-        'If the server fails and these lines do not say why, pass a longer log or the logs of the other members.',
+      remedy: formatRemedy('last-log-lines'),
       evidence: lines,
       severity: 'info',
       certainty: 'suspected',

@@ -1,3 +1,4 @@
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { groupBy } from '../../../model/collections.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
 import { formatSockets } from '../../../report/format.ts';
@@ -25,7 +26,7 @@ export function findHungMembers({ members, profile }: AnalysisContext): Diagnose
       evidence: formatSockets(sockets).map((row) => `${name}: ${row}`),
       cause:
         'The process is stopped or starved of CPU, in a long garbage collection, or waiting for a disk.',
-      remedy: `Check the CPU throttling, memory and disk of ${name} (kubectl top pod ${quoteShellArgument(name)} --containers), and take a thread dump. If the server does not recover, delete the pod.`,
+      remedy: formatRemedy('hung', { POD: quoteShellArgument(name) }),
     });
   });
 }
@@ -151,7 +152,7 @@ export function findFailuresReportedBySidecars(
       ),
       cause:
         'The quorum-probe sidecar watches continuously and may have detected a fault that the two socket snapshots of diagnose miss, such as a silent peer. Its report may also be a few seconds old.',
-      remedy: `Run kubectl port-forward pod/${quoteShellArgument(names[0] ?? 'POD')} 4888 and read the findings at http://localhost:4888. Run diagnose again after ten seconds.`,
+      remedy: formatRemedy('reported-broken', { POD: quoteShellArgument(names[0] ?? 'POD') }),
     }),
   ];
 }

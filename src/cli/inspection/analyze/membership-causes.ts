@@ -1,3 +1,4 @@
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { groupBy } from '../../../model/collections.ts';
 import { getQuorumPort } from '../../../model/profile.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
@@ -39,7 +40,7 @@ export function findSplitBrain(context: AnalysisContext): DiagnosedProblem[] {
         byLeader.length > 1
           ? 'The members have different voter lists, so each side of the split brain has a majority according to its own list.'
           : 'The groups of members were bootstrapped as separate clusters and have different cluster IDs.',
-      remedy: `Stop all clients and back up the data of both sides. Choose the side to keep, and check that it has a quorum. Then stop the members of the other side, move their data to a backup folder, and start them with the member list of the side that you keep. Writes that only the other side accepted must be restored from the backup. ${VOLUME_REPAIR_HINT}`,
+      remedy: `${formatRemedy('split-brain')} ${VOLUME_REPAIR_HINT}`,
       evidence: describeVoterLists(listMembersWithOwnList(context)),
     }),
   ];
@@ -133,7 +134,7 @@ export function findScaledDownVoters({ members }: AnalysisContext): DiagnosedPro
         'The StatefulSet was scaled to fewer replicas than there are configured voters, so the removed pods count as failed voters.',
       cause:
         "kubectl scale does not change the servers' voter list. Pods whose readiness comes from quorum-probe may also stay ready without a quorum, because the sidecar expects the missing pods to return.",
-      remedy: `Run kubectl scale statefulset/${quoteShellArgument(first.replace(/-\d+$/, ''))} --replicas=${replicas + removed.length} before any rollout. Then remove one voter at a time (${RESIZE_GUIDE}).`,
+      remedy: `${formatRemedy('scaled-below-voters', { NAME: quoteShellArgument(first.replace(/-\d+$/, '')), SIZE: String(replicas + removed.length) })} See ${RESIZE_GUIDE}.`,
       evidence: [...new Set(lists.map((list) => `voters: ${formatVoters(list)}`))],
     }),
   ];
@@ -185,7 +186,7 @@ export function findDifferingVoterLists(context: AnalysisContext): DiagnosedProb
     summary: 'The members disagree about which servers are voting members.',
     cause:
       'A voter was added or removed, but some servers still use the old voter list because they read it only at startup.',
-    remedy: `Replace the outdated pods with quorum-probe rollout, which restarts the leader last (${RESIZE_GUIDE}).`,
+    remedy: `${formatRemedy('voter-lists-differ')} See ${RESIZE_GUIDE}.`,
     evidence: describeVoterLists(members),
   });
   const working = members.filter((member) => isInQuorum(member) === true);

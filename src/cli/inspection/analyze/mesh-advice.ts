@@ -1,5 +1,6 @@
 /** Fits the general advice about a mesh to the resources and the mode that `diagnose` has seen. */
 
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { formatNameList } from '../../../model/lists.ts';
 import {
   AMBIENT_TUNNEL_ADVICE,
@@ -29,7 +30,7 @@ function describeBlockedTunnel({ tunnelBlockedBy }: MeshResources) {
     headline: `${policies} does not allow port ${AMBIENT_TUNNEL_PORT}, which Istio's ambient mode needs`,
     evidence: [`${policies}: no rule covers TCP port ${AMBIENT_TUNNEL_PORT} between all members`],
     cause: AMBIENT_TUNNEL_ADVICE,
-    remedy: `Allow TCP port ${AMBIENT_TUNNEL_PORT} between the members in ${policies}, in each direction that it restricts.`,
+    remedy: formatRemedy('policy-blocks-tunnel', { POLICY: policies }),
   });
 }
 
@@ -41,7 +42,7 @@ function describeUncheckedPolicies({ unchecked = [] }: MeshResources) {
     evidence: unchecked,
     cause:
       "In Istio's ambient mode, a policy can deny new connections while the open ones keep working.",
-    remedy: `Before you restart a member, check that the AuthorizationPolicies allow the peer ports between all members, and that the NetworkPolicies allow port ${AMBIENT_TUNNEL_PORT}.`,
+    remedy: formatRemedy('policies-not-checked'),
   });
 }
 
@@ -57,7 +58,7 @@ function listApplyingResources({ kinds }: MeshResources) {
     headline: `these resources may apply to the traffic between the members: ${list}`,
     evidence: present.flatMap(({ kind, names }) => names.map((name) => `${kind} ${name}`)),
     cause: 'The resources select the members or name hosts in their namespace.',
-    remedy: `If running members cannot connect, check first the resource that changed last.${limit}`,
+    remedy: formatRemedy('mesh-resources') + limit,
   });
 }
 

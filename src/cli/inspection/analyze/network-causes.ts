@@ -1,3 +1,4 @@
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import {
   describePartition,
   findPartialPartition,
@@ -40,9 +41,6 @@ export function findNetworkFailureCauses(
   ];
 }
 
-const NETWORK_REMEDY =
-  'Check the network policies on both sides (kubectl get networkpolicy). If none applies, check the routes and firewalls of the nodes that kubectl get pod -o wide shows.';
-
 function describePartitionedGroup({
   members,
   others: rest,
@@ -58,7 +56,7 @@ function describePartitionedGroup({
     evidence: lost.flatMap(({ evidence }) => evidence),
     cause:
       'A network partition silently drops packets between the pods. Typical reasons are a NetworkPolicy, a disconnected node or a missing route.',
-    remedy: NETWORK_REMEDY,
+    remedy: formatRemedy('partition'),
   });
 }
 
@@ -106,8 +104,7 @@ function describeLossyPath(path: NetworkPath, { members }: AnalysisContext): Dia
       evidence,
       cause:
         'One of the two members restarted or closed the connection, but its FIN or RST was lost or dropped by a firewall.',
-      remedy:
-        'Enable TCP keepalive, so that idle connections are checked. If the connection remains, restart the member that still has it.',
+      remedy: formatRemedy('half-open'),
     });
   }
   if (lost === null) {
@@ -126,8 +123,8 @@ function describeLossyPath(path: NetworkPath, { members }: AnalysisContext): Dia
     evidence,
     cause: 'The network silently drops the packets in one direction.',
     remedy: hasLargeRetransmission(lost, members)
-      ? `${NETWORK_REMEDY} If new connections still open, only large packets may be lost. Test the path's MTU from ${lost.from} with ping -M do -s SIZE, and lower the MTU of the pod network if that fails.`
-      : NETWORK_REMEDY,
+      ? `${formatRemedy('one-way-loss')} If new connections still open, only large packets may be lost. Test the path's MTU from ${lost.from} with ping -M do -s SIZE, and lower the MTU of the pod network if that fails.`
+      : formatRemedy('one-way-loss'),
   });
 }
 

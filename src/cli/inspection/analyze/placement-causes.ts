@@ -1,3 +1,4 @@
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { groupBy } from '../../../model/collections.ts';
 import { needsMajority } from '../../../model/profile.ts';
 import { isQuorum, type VoterList } from '../../../quorum/ensemble/voter-list.ts';
@@ -9,14 +10,12 @@ const FAILURE_DOMAINS = [
   {
     kind: 'node',
     code: 'quorum-on-one-node',
-    remedy:
-      'Add a required podAntiAffinity with the topologyKey kubernetes.io/hostname. A pod with a local volume cannot move to another node.',
+    remedy: formatRemedy('quorum-on-one-node'),
   },
   {
     kind: 'zone',
     code: 'quorum-in-one-zone',
-    remedy:
-      'Spread the voters over three zones with topologySpreadConstraints on topology.kubernetes.io/zone. A pod with a zonal volume cannot move to another zone.',
+    remedy: formatRemedy('quorum-in-one-zone'),
   },
 ] as const;
 

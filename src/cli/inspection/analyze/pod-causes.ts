@@ -1,3 +1,4 @@
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { hasTrait } from '../../../model/findings.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
@@ -83,7 +84,7 @@ function explainReturnedCommand(
     summary: `In ${name}, ${describeContainerState(server)}.`,
     cause:
       'The start script probably starts the server in the background. A container ends as soon as its command returns.',
-    remedy: `Run the server in the foreground: end the script with exec, and turn off any setting that makes the server a daemon. ${REPLACE_POD_ADVICE}`,
+    remedy: `${formatRemedy('command-returns')} ${REPLACE_POD_ADVICE}`,
     evidence: log?.tail ?? [],
   };
 }
@@ -106,7 +107,7 @@ function explainPendingPod({
     title: `the pod has no node, and ${subject} has not handled it`,
     summary: `${name} is Pending, and no scheduler has placed or rejected it.`,
     cause: 'The scheduler that spec.schedulerName names is not installed or is not running.',
-    remedy: `Start that scheduler, or remove schedulerName from the pod template to use the default one. ${REPLACE_POD_ADVICE}`,
+    remedy: `${formatRemedy('scheduler-missing')} ${REPLACE_POD_ADVICE}`,
     evidence: scheduler === undefined ? [] : [`schedulerName: ${scheduler}`],
   };
 }
@@ -154,7 +155,7 @@ function explainTermination(member: EvaluatedMember): MemberFailureExplanation {
     cause: hasExited
       ? 'The containers have exited. A finalizer, or a volume that cannot be unmounted, may keep the pod.'
       : 'The server is shutting down, a preStop hook delays it, or it is blocked by a stalled disk.',
-    remedy: `If this outlasts the grace period, check the finalizers in kubectl get pod ${pod} -o yaml, and the node's kubelet and disks. Force-delete the pod only after its process is gone, because otherwise two servers can run with one identity.`,
+    remedy: formatRemedy('pod-terminating', { POD: pod }),
   };
 }
 
@@ -178,7 +179,7 @@ function explainCpuThrottling({
     title: `the CPU limit of ${cpu.limit} starves the server`,
     summary: `The server in ${name} has reached its CPU limit of ${cpu.limit} in ${Math.round(share * 100)} % of the periods in which it ran.`,
     cause: 'A throttled server starts slowly and misses the timeouts of its peers.',
-    remedy: `Raise or remove resources.limits.cpu. ${REPLACE_POD_ADVICE}`,
+    remedy: `${formatRemedy('cpu-throttled')} ${REPLACE_POD_ADVICE}`,
     evidence: [`cpu.stat: nr_periods ${cpu.periods}, nr_throttled ${cpu.throttledPeriods}`],
   };
 }
@@ -218,7 +219,7 @@ function explainContainer(
       code: 'image-pull-failed',
       title: `the image of container ${name} cannot be pulled`,
       cause: 'The image does not exist, or the node cannot reach or log in to its registry.',
-      remedy: `Push the image, or correct its name or the imagePullSecrets. ${REPLACE_POD_ADVICE}`,
+      remedy: `${formatRemedy('image-pull-failed')} ${REPLACE_POD_ADVICE}`,
       evidence: message === '' ? [] : [message],
     };
   }
@@ -231,7 +232,7 @@ function explainContainer(
         memoryLimit === null
           ? 'The container or its node ran out of memory.'
           : `The container needs more than its memory limit of ${memoryLimit}.`,
-      remedy: `Raise resources.limits.memory, or lower the heap or cache size to about three quarters of the limit. ${REPLACE_POD_ADVICE}`,
+      remedy: `${formatRemedy('oom-killed')} ${REPLACE_POD_ADVICE}`,
     };
   }
   if (/^(?:Create|Run)Container/.test(reason) || lastExit?.reason === 'StartError') {
@@ -240,7 +241,7 @@ function explainContainer(
       code: 'container-start-failed',
       title: `container ${name} cannot be started`,
       cause: message || "The container runtime rejected the container's configuration.",
-      remedy: `Correct the command, security context, Secret or ConfigMap that the container's error message names. ${REPLACE_POD_ADVICE}`,
+      remedy: `${formatRemedy('container-start-failed')} ${REPLACE_POD_ADVICE}`,
     };
   }
   return null;
@@ -275,7 +276,7 @@ function describeCrash(member: string, container: ContainerState): MemberFailure
     title: `container ${container.name} keeps exiting`,
     summary: `In ${member}, ${describeContainerState(container)}.`,
     cause: 'The server starts only after all init containers have succeeded.',
-    remedy: `Fix the error that kubectl logs ${quoteShellArgument(member)} -c ${quoteShellArgument(container.name)} --previous shows. ${REPLACE_POD_ADVICE}`,
+    remedy: `${formatRemedy('init-container-failed', { POD: quoteShellArgument(member), CONTAINER: quoteShellArgument(container.name) })} ${REPLACE_POD_ADVICE}`,
     evidence: container.logTail ?? [],
   };
 }
@@ -328,7 +329,7 @@ export function findUnreadyPods({ members, profile }: AnalysisContext): Diagnose
       summary: `The server in ${joinWithAnd(names)} is in the quorum, but its pod is not Ready.`,
       cause: 'A readiness probe or a readiness gate fails for a reason other than the quorum.',
       remedy: [
-        `Correct the check that kubectl describe pod ${quoteShellArgument(names[0] ?? 'POD')} shows as failing.`,
+        formatRemedy('pod-not-ready', { POD: quoteShellArgument(names[0] ?? 'POD') }),
         ...(profile.advice.readinessCheck === undefined ? [] : [profile.advice.readinessCheck]),
       ].join(' '),
       evidence: unready.flatMap((member) => {

@@ -1,4 +1,6 @@
 /** Finds members that use the peer ports in other roles than the working quorum does. */
+
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import { findSwappablePorts } from '../collect/ports-in-use.ts';
@@ -35,7 +37,10 @@ export function findMembersWithSwappedPorts({
         ? 'The configuration has swapped the two ports since the working members started.'
         : `The server's configuration has the two ports in the opposite order, or the server is a former leader that could not bind its ${election.title}.`,
       remedy: isConfigured
-        ? `Restore the order of the ports in ${profile.advice.memberList}, and then restart only ${joinWithAnd(names)}.`
+        ? formatRemedy('peer-ports-swapped', {
+            MEMBER_LIST: profile.advice.memberList,
+            POD: joinWithAnd(names),
+          })
         : `Check with kubectl logs ${quoteShellArgument(first)} which port the server binds, and compare ${profile.advice.memberList} in that pod with a working pod.`,
       evidence: [],
     }),

@@ -1,5 +1,7 @@
 /** Finds faults in data that is replicated outside the quorum, which the votes say nothing about. */
+
 import { getStopRequirements } from '../../../collectors/server/stop-requirements.ts';
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { formatNameList } from '../../../model/lists.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
@@ -24,7 +26,10 @@ export function findDownDataServers({ members }: AnalysisContext): DiagnosedProb
       headline: `the data server in ${joinWithAnd(names)} is not running`,
       summary: `The data server in ${joinWithAnd(names)} is not running, so it holds no current copy of the data.`,
       cause: 'It is unknown why the server fails. Kubernetes already restarts it.',
-      remedy: `Read its log with kubectl logs ${quoteShellArgument(first.name)} -c ${quoteShellArgument(first.container.name)} --previous, and restart no other pod meanwhile.`,
+      remedy: formatRemedy('data-server-down', {
+        POD: quoteShellArgument(first.name),
+        CONTAINER: quoteShellArgument(first.container.name),
+      }),
       evidence: down.flatMap(({ name, container }) =>
         [describeContainerState(container), ...(container.logTail ?? [])].map(
           (line) => `${name}: ${line}`,
@@ -65,8 +70,7 @@ export function findUnsyncedReplicas({ members, profile }: AnalysisContext): Dia
     evidence: faults.map(({ name, role, problem: text }) => `${name}: the ${role} ${text}`),
     cause:
       'A replica is still copying the data, cannot reach its primary, or has a wrong replication password.',
-    remedy:
-      "Do not restart the primary. Read the log of each replica's data server, and run diagnose again after any full copy has ended.",
+    remedy: formatRemedy('replica-not-synced'),
   });
   return [...logged, { ...problem, follows: logged.length > 0 }];
 }
@@ -86,8 +90,7 @@ export function findOpenSlots({ members }: AnalysisContext): DiagnosedProblem[] 
       summary: `The keys of slot ${all} are split between two primaries, and a failover of either can make some of them unreadable.`,
       evidence: open.map(({ name, slots }) => `${name}: open slots: ${formatNameList(slots)}`),
       cause: 'A resharding is running or was interrupted.',
-      remedy:
-        "Let a running resharding finish. Otherwise close the slots with --cluster fix of the server's own CLI. Start no failover until then.",
+      remedy: formatRemedy('slot-migration-open'),
     }),
   ];
 }

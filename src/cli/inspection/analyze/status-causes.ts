@@ -1,4 +1,6 @@
 /** Finds the causes that the servers' own status shows, and that their sockets cannot show. */
+
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { groupBy } from '../../../model/collections.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import {
@@ -101,8 +103,7 @@ export function findUnassignedServers({ members }: AnalysisContext): DiagnosedPr
         headline: `${joinWithAnd(names)} ${names.length === 1 ? 'belongs' : 'belong'} to no cluster`,
         summary: `The server in ${joinWithAnd(names)} owns no hash slot and knows no node that owns one, unlike the other servers.`,
         cause: 'The pod is new, or it has lost the file that stores its identity.',
-        remedy:
-          "If the pod has lost its volume, first try to restore that volume, because it may have the only copy of some slots. Otherwise add the server with --cluster add-node of the server's own CLI.",
+        remedy: formatRemedy('member-not-added'),
         evidence,
       }),
     ];
@@ -117,8 +118,7 @@ export function findUnassignedServers({ members }: AnalysisContext): DiagnosedPr
       summary: `The servers in ${joinWithAnd(names)} own no hash slot and know no node that owns one.`,
       cause:
         'The command or Job that creates the cluster has not succeeded, or every pod has lost its volume.',
-      remedy:
-        "If the cluster has worked before, first check that the pods mount their original volumes. Otherwise read the log of the Job that creates the cluster, or run --cluster create of the server's own CLI with the addresses of all pods.",
+      remedy: formatRemedy('cluster-not-created'),
       evidence,
     }),
   ];

@@ -1,5 +1,6 @@
 /** Finds members that store their data in the same folder. */
 
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { groupBy } from '../../../model/collections.ts';
 import { hasTrait } from '../../../model/findings.ts';
 import type { Profile } from '../../../model/profile.ts';
@@ -62,8 +63,7 @@ export function findSharedVolumes({
       summary: `${joinWithAnd(names)} write to ${first.source}.`,
       cause:
         "Servers on one data directory read the same identity and overwrite each other's files.",
-      remedy:
-        'Give each pod its own volume with volumeClaimTemplates, or revert the change that replaced those volumes. Do not edit, move or delete files on the shared volume, because that affects every member.',
+      remedy: formatRemedy('shared-volume'),
       evidence: shared.map(({ member, source, path }) => `${member.name}: ${path} is ${source}`),
     }),
   ];

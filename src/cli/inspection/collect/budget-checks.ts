@@ -1,3 +1,4 @@
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import {
   computeEvictionAllowance,
@@ -8,9 +9,6 @@ import {
 import type { DisruptionBudgetObject } from '../../kubernetes/objects.ts';
 import { type ClusterResources, createResourceFinding } from './cluster-resources.ts';
 import type { KubernetesResourceProblem } from './collection.ts';
-
-const ALLOW_ONE_EVICTION =
-  'Set maxUnavailable: 1 in the PodDisruptionBudget, and remove any minAvailable.';
 
 export function checkDisruptionBudget({
   set,
@@ -31,7 +29,7 @@ export function checkDisruptionBudget({
       headline: `no PodDisruptionBudget selects the pods of ${set === null ? 'this ensemble' : `statefulset/${set.metadata.name}`}`,
       evidence: [],
       cause: 'Draining a node may evict several members at once.',
-      remedy: 'Create a PodDisruptionBudget with maxUnavailable: 1.',
+      remedy: formatRemedy('no-disruption-budget'),
     });
   }
   const { metadata } = budget;
@@ -48,7 +46,7 @@ export function checkDisruptionBudget({
       headline: `the PodDisruptionBudget ${metadata.name} allows no eviction, even if all members are ready`,
       evidence,
       cause: 'Node drains and quorum-probe rollout wait for this budget until they time out.',
-      remedy: ALLOW_ONE_EVICTION,
+      remedy: formatRemedy('disruption-budget-blocks-evictions'),
     });
   }
   if (min <= toleratedFailures) return null;
@@ -57,7 +55,7 @@ export function checkDisruptionBudget({
     headline: `the PodDisruptionBudget ${metadata.name} allows ${min < max ? 'at least ' : ''}${min} members to be evicted, but the quorum tolerates the loss of only ${toleratedFailures}`,
     evidence,
     cause: 'Draining a node can cause a quorum loss.',
-    remedy: ALLOW_ONE_EVICTION,
+    remedy: formatRemedy('disruption-budget-too-wide'),
   });
 }
 
@@ -68,7 +66,7 @@ function describeOverlap(budgets: readonly DisruptionBudgetObject[]): Kubernetes
     evidence: budgets.map(describeBudget),
     cause:
       'The API server refuses to evict a pod that has several budgets, so node drains and quorum-probe rollout fail.',
-    remedy: 'Keep one budget with maxUnavailable: 1. Delete the others, or narrow their selectors.',
+    remedy: formatRemedy('disruption-budgets-overlap'),
   });
 }
 

@@ -1,4 +1,5 @@
 import { isIP } from 'node:net';
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { listPeerPorts } from '../../../model/profile.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
@@ -73,7 +74,10 @@ export function checkConfiguredNames(
     evidence,
     cause:
       'The configured peer host names belong to another StatefulSet, Service or namespace, so the servers cannot resolve each other.',
-    remedy: `Correct ${profile.advice.memberList}${service ? `; the first member is ${names[0]}.${service}` : ''}.`,
+    remedy: formatRemedy('names-of-no-pod', {
+      MEMBER_LIST:
+        profile.advice.memberList + (service ? `; the first member is ${names[0]}.${service}` : ''),
+    }),
   });
 }
 

@@ -4,6 +4,7 @@
  */
 
 import { portOverrideOptionType } from '../../../config/values.ts';
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { isPeerPort, type PortSpec, type Profile } from '../../../model/profile.ts';
 import { isLoopback, isWildcard, type SocketTable } from '../../../model/socket.ts';
 import { overridePorts, PROFILES } from '../../../profiles/index.ts';
@@ -133,7 +134,7 @@ export function describePortChange(
       headline: `the client port of ${pods} will change at the next restart`,
       evidence,
       cause: 'The configuration changed after these servers had started.',
-      remedy: 'Change the Services, the readiness checks and the clients together with the pods.',
+      remedy: formatRemedy('client-port-changed'),
     });
   }
   return createResourceFinding({
@@ -142,8 +143,7 @@ export function describePortChange(
     summary: `The configuration names other peer ports than those of ${pods}, so a restarted member cannot join the running ones.`,
     evidence,
     cause: 'The configuration changed after these servers had started.',
-    remedy:
-      'Restore the previous ports. If they must change, plan a short outage and delete all pods together, because no order of restarts keeps the quorum.',
+    remedy: formatRemedy('peer-ports-changed'),
   });
 }
 

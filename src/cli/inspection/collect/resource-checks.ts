@@ -1,3 +1,4 @@
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import type { Profile } from '../../../model/profile.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
 import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../../profiles/detect.ts';
@@ -178,7 +179,7 @@ function checkParallelPodManagement({
     cause: deletesAll
       ? 'During a rolling update of a Parallel StatefulSet, this Kubernetes version deletes all unavailable old pods at once.'
       : 'During a rolling update of a Parallel StatefulSet, the controller deletes a healthy member while another one is outside the quorum. From Kubernetes 1.37, the controller deletes all unavailable members at once.',
-    remedy: `Turn off automatic updates: kubectl patch statefulset ${quoteShellArgument(name)}${formatFieldManagerFlag(set)} -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'. Then replace the pods with quorum-probe rollout statefulset/${quoteShellArgument(name)} (see deploy/OPERATIONS.md#parallel-sets).`,
+    remedy: `${formatRemedy('parallel-gated-set', { NAME: quoteShellArgument(name) + formatFieldManagerFlag(set), TARGET: `statefulset/${quoteShellArgument(name)}` })} See deploy/OPERATIONS.md#parallel-sets.`,
   });
 }
 
@@ -194,8 +195,7 @@ function checkMaxUnavailable({ set }: ClusterResources): KubernetesResourceProbl
       `statefulset/${name}: updateStrategy.rollingUpdate.maxUnavailable: ${maxUnavailable}`,
     ],
     cause: 'The ensemble can lose its quorum if several members are down at the same time.',
-    remedy:
-      'Set updateStrategy.rollingUpdate.maxUnavailable to 1 in the StatefulSet, or remove the field.',
+    remedy: formatRemedy('roll-out-takes-several'),
   });
 }
 
@@ -206,12 +206,11 @@ function checkClaims({ terminatingClaims }: ClusterResources): KubernetesResourc
     headline: `a replaced pod loses its volume, because the deletion of ${joinWithAnd(terminatingClaims)} is pending`,
     evidence: terminatingClaims.map((name) => `persistentvolumeclaim/${name}: Terminating`),
     cause: 'Kubernetes keeps a deleted claim only while a pod uses it.',
-    remedy:
-      'Take a backup, and set persistentVolumeReclaimPolicy: Retain on the volumes. Then replace one pod at a time, and let it copy the data before the next one stops.',
+    remedy: formatRemedy('claim-being-deleted'),
   });
 }
 
-export const KEEP_OUTDATED_PODS_ADVICE = 'Do not replace these pods until every updated pod works.';
+export const KEEP_OUTDATED_PODS_ADVICE = formatRemedy('pods-outdated');
 
 function checkOutdatedPods({ set, pods }: ClusterResources): KubernetesResourceProblem | null {
   if (!set?.status?.updateRevision) return null;
@@ -261,6 +260,6 @@ function checkStrictMtls({ pods, policies }: ClusterResources): KubernetesResour
     headline: `the mesh requires mutual TLS, but there is no mesh sidecar in ${names}`,
     evidence: [`peerauthentication/${strict.metadata.name}: mtls.mode: STRICT`],
     cause: 'The pod was created before sidecar injection was enabled, or it opts out of injection.',
-    remedy: `Recreate ${names}, one pod at a time. A new pod gets a sidecar if its namespace has the label istio-injection=enabled or istio.io/rev.`,
+    remedy: formatRemedy('strict-mtls-without-sidecar', { POD: names }),
   });
 }

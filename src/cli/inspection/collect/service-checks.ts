@@ -1,3 +1,4 @@
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { isPeerPort, type Profile } from '../../../model/profile.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
 import { joinWithAnd, sanitizeLine } from '../../../util/terminal.ts';
@@ -34,7 +35,7 @@ export function checkServiceExists({
     evidence: [`statefulset/${set.metadata.name}: serviceName: ${name}`],
     cause:
       "DNS publishes the names of a StatefulSet's pods under its Service, so the members cannot resolve each other without it.",
-    remedy: `Create a headless service ${name} (clusterIP: None, publishNotReadyAddresses: true) that selects the pods; a StatefulSet's serviceName cannot be changed later.`,
+    remedy: formatRemedy('service-missing', { SERVICE: name }),
   });
 }
 
@@ -51,7 +52,9 @@ export function checkPublishNotReadyAddresses({
     evidence: [`service/${name}: publishNotReadyAddresses is not true`],
     cause:
       'DNS publishes only ready pods, but a member cannot become ready until the members can resolve each other.',
-    remedy: `Run kubectl patch service ${quoteShellArgument(name)}${formatFieldManagerFlag(service)} -p '{"spec":{"publishNotReadyAddresses":true}}', and add the field to your manifest.`,
+    remedy: formatRemedy('service-hides-unready', {
+      SERVICE: quoteShellArgument(name) + formatFieldManagerFlag(service),
+    }),
   });
 }
 
@@ -131,7 +134,7 @@ export function checkPublishedMembers({
       .map((one) => `${one.name}: ${one.addresses.join(', ')} is not an endpoint of ${name}`),
     cause:
       'The DNS names of these pods do not resolve because the selector of the Service does not match them, or because it hides unready pods.',
-    remedy: `Compare the selector of the service ${name} with the labels of the pods, and set publishNotReadyAddresses: true on it.`,
+    remedy: formatRemedy('service-without-member', { SERVICE: name }),
   });
 }
 
@@ -174,7 +177,7 @@ export function checkClientService({
     headline: `the client Service ${name} selects no pod`,
     evidence: [describeSelectorMismatch(empty, pod)],
     cause: 'The Service has no endpoints, so clients that use it cannot reach any member.',
-    remedy: `Change spec.selector of the Service ${name} to the labels of the pods. If no client uses the Service, delete it.`,
+    remedy: formatRemedy('client-service-without-endpoints', { SERVICE: name }),
   });
 }
 

@@ -1,0 +1,151 @@
+/**
+ * The remedy of each cause, as `diagnose` prints it and as the runbook's chapter "Causes" shows it. A finder
+ * adds to it, or replaces it, only if its evidence allows a more specific step.
+ */
+
+const CHECK_NETWORK =
+  'Check the network policies on both sides (kubectl get networkpolicy). If none applies, check the routes and firewalls of the nodes that `kubectl get pod -o wide` shows.';
+const FIX_LOGGED_ERROR = 'Fix the error that `kubectl logs POD -c CONTAINER --previous` shows.';
+const ALLOW_ONE_EVICTION =
+  'Set `maxUnavailable: 1` in the PodDisruptionBudget, and remove any `minAvailable`.';
+
+/** Backticks mark code for the runbook. A word in capitals is a placeholder that the finder fills in. */
+export const CAUSE_REMEDIES = {
+  'split-brain':
+    'Stop all clients and back up the data of both sides. Choose the side to keep, and check that it has a quorum. Then stop the members of the other side, move their data to a backup folder, and start them with the member list of the side that you keep. Writes that only the other side accepted must be restored from the backup.',
+  'voter-lists-differ':
+    'Replace the outdated pods with `quorum-probe rollout`, which restarts the leader last.',
+  'scaled-below-voters':
+    'Run `kubectl scale statefulset/NAME --replicas=SIZE` before any rollout. Then remove one voter at a time.',
+  'peer-ports-changed':
+    'Restore the previous ports. If they must change, plan a short outage and delete all pods together, because no order of restarts keeps the quorum.',
+  'peer-ports-swapped':
+    'Restore the order of the ports in `MEMBER_LIST`, and then restart only `POD`.',
+  'client-port-changed':
+    'Change the Services, the readiness checks and the clients together with the pods.',
+  partition: CHECK_NETWORK,
+  'one-way-loss': CHECK_NETWORK,
+  'half-open':
+    'Enable TCP keepalive, so that idle connections are checked. If the connection remains, restart the member that still has it.',
+  hung: 'Check the CPU throttling, memory and disk of `POD` (`kubectl top pod POD --containers`), and take a thread dump. If the server does not recover, delete the pod.',
+  'cpu-throttled': 'Raise or remove `resources.limits.cpu`.',
+  'member-down': 'Read all events and conditions with `kubectl describe pod POD`.',
+  'data-server-down':
+    'Read its log with `kubectl logs POD -c CONTAINER --previous`, and restart no other pod meanwhile.',
+  'command-returns':
+    'Run the server in the foreground: end the script with `exec`, and turn off any setting that makes the server a daemon.',
+  'majority-without-quorum':
+    'Restart no running member. If the result is the same after a minute, check the network policies, the DNS names and the member lists of the running members.',
+  'cluster-not-created':
+    "If the cluster has worked before, first check that the pods mount their original volumes. Otherwise read the log of the Job that creates the cluster, or run `--cluster create` of the server's own CLI with the addresses of all pods.",
+  'member-not-added':
+    "If the pod has lost its volume, first try to restore that volume, because it may have the only copy of some slots. Otherwise add the server with `--cluster add-node` of the server's own CLI.",
+  'ordered-start-deadlock':
+    'Use a readiness check that passes without a quorum, such as `tcpSocket`, and delete the unready pod. Or set `podManagementPolicy: Parallel` with `updateStrategy` OnDelete. Because the policy is immutable, first delete the StatefulSet with `--cascade=orphan`.',
+  'revision-changed':
+    'Run the commands that `diagnose` prints, in their order, and restart no working member. They restore the earlier revision and delete the failing pods.',
+  'configmap-changed':
+    'Compare the ConfigMap with your previous version, restore it, and delete the failing pods. Restart no working member until then, because it would read the new content too.',
+  'pod-spec-differs':
+    'Correct the source of the difference. If a controller manages the pod, then delete the pod.',
+  'pod-not-selected':
+    'Run `kubectl label pod POD --overwrite LABELS`, and restart no member until then.',
+  'shared-volume':
+    'Give each pod its own volume with `volumeClaimTemplates`, or revert the change that replaced those volumes. Do not edit, move or delete files on the shared volume, because that affects every member.',
+  'dns-unavailable':
+    'Check CoreDNS (`kubectl -n kube-system get pods -l k8s-app=kube-dns`), and that egress rules allow port 53 over UDP and TCP. Restart no member meanwhile, because it would resolve nothing either.',
+  'start-failed':
+    "Check the quoted command in the container's script, and the program, file or variable that it needs.",
+  'unrecognized-error':
+    "Read the log around the quoted lines, and correct the setting, file or host that the error names. The server's documentation explains its errors.",
+  'earlier-error': 'No action is needed if the error does not return.',
+  'last-log-lines':
+    'If the server fails and these lines do not say why, pass a longer log or the logs of the other members.',
+  'oom-killed':
+    'Raise `resources.limits.memory`, or lower the heap or cache size to about three quarters of the limit.',
+  'image-pull-failed': 'Push the image, or correct its name or the `imagePullSecrets`.',
+  'container-start-failed':
+    "Correct the command, security context, Secret or ConfigMap that the container's error message names.",
+  'init-container-failed': FIX_LOGGED_ERROR,
+  'liveness-probe-failed':
+    'Use a liveness probe that works without a quorum, and a `startupProbe` that allows for the slowest start.',
+  'pod-creation-failed':
+    'Change the pod template, or the quota or policy that the `FailedCreate` event names. If a call to a webhook failed, restore the pods of that webhook. The StatefulSet controller retries automatically.',
+  'pod-unschedulable':
+    'Fix the constraint that the scheduler names: add or uncordon a node, lower the requests, correct the affinity or tolerations, or provision the volume (`kubectl describe pvc`).',
+  'scheduler-missing':
+    'Start that scheduler, or remove `schedulerName` from the pod template to use the default one.',
+  'storage-class-missing':
+    'Create that StorageClass (`kubectl get storageclass` lists the existing ones). To use another class, recreate the StatefulSet with `--cascade=orphan` and a corrected `volumeClaimTemplates`, and delete only the claims that are Pending, with their pods.',
+  'volume-mount-failed':
+    'Resolve the error that the event gives. If a persistent volume does not attach, check with `kubectl get volumeattachments` whether it is still attached to another node.',
+  'pod-sandbox-failed':
+    "If the event names a setting, such as a sysctl or a runtime class, correct it. If it names the network, check the node's CNI pods and its free IP addresses.",
+  'pod-evicted':
+    "Free the resource that the eviction message names on the node, or raise the pod's request and limit for that resource.",
+  'pod-terminating':
+    "If this outlasts the grace period, check the finalizers in `kubectl get pod POD -o yaml`, and the node's kubelet and disks. Force-delete the pod only after its process is gone, because otherwise two servers can run with one identity.",
+  'node-not-ready':
+    'Restore the node. Force-delete the pod only after the node is powered off, because otherwise two servers can run with one identity.',
+  'sidecar-failing': FIX_LOGGED_ERROR,
+  'replica-not-synced':
+    "Do not restart the primary. Read the log of each replica's data server, and run `diagnose` again after any full copy has ended.",
+  'slot-migration-open':
+    "Let a running resharding finish. Otherwise close the slots with `--cluster fix` of the server's own CLI. Start no failover until then.",
+  'claim-being-deleted':
+    'Take a backup, and set `persistentVolumeReclaimPolicy: Retain` on the volumes. Then replace one pod at a time, and let it copy the data before the next one stops.',
+  'policy-outdated':
+    'If the change to the StatefulSet is intended, update the policy and restart the pods. OPTIONS are those of the installation. Otherwise undo that change.',
+  'pod-not-ready': 'Correct the check that `kubectl describe pod POD` shows as failing.',
+  'reported-broken':
+    'Run `kubectl port-forward pod/POD 4888` and read the findings at `http://localhost:4888`. Run `diagnose` again after ten seconds.',
+  'service-missing':
+    "Create a headless service `SERVICE` (`clusterIP: None`, `publishNotReadyAddresses: true`) that selects the pods; a StatefulSet's `serviceName` cannot be changed later.",
+  'service-hides-unready':
+    'Run `kubectl patch service SERVICE -p \'{"spec":{"publishNotReadyAddresses":true}}\'`, and add the field to your manifest.',
+  'service-without-member':
+    'Compare the selector of the service `SERVICE` with the labels of the pods, and set `publishNotReadyAddresses: true` on it.',
+  'client-service-without-endpoints':
+    'Change `spec.selector` of the Service `SERVICE` to the labels of the pods. If no client uses the Service, delete it.',
+  'client-service-foreign-endpoints':
+    "Add a label to `spec.selector` of the Service `SERVICE` that only the members have (`kubectl get pods -l SELECTOR --show-labels`). Keep the other pod's data, because it may hold acknowledged writes.",
+  'client-service-wrong-port':
+    "Set `targetPort` of the Service `SERVICE` to the server's client port, and `protocol` to TCP. No pod needs a restart.",
+  'names-of-no-pod': 'Correct `MEMBER_LIST`.',
+  'strict-mtls-without-sidecar':
+    'Recreate `POD`, one pod at a time. A new pod gets a sidecar if its namespace has the label `istio-injection=enabled` or `istio.io/rev`.',
+  'policy-blocks-tunnel':
+    'Allow TCP port 15008 between the members in `POLICY`, in each direction that it restricts.',
+  'policy-denies-peers':
+    'Allow `PORTS` between all members before you restart one. Use a rule without HTTP fields, because ztunnel cannot evaluate them.',
+  'policies-not-checked':
+    'Before you restart a member, check that the AuthorizationPolicies allow the peer ports between all members, and that the NetworkPolicies allow port 15008.',
+  'mesh-resources':
+    'If running members cannot connect, check first the resource that changed last.',
+  'pods-outdated': 'Do not replace these pods until every updated pod works.',
+  'parallel-gated-set':
+    'Turn off automatic updates: `kubectl patch statefulset NAME -p \'{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}\'`. Then replace the pods with `quorum-probe rollout TARGET`.',
+  'roll-out-takes-several':
+    'Set `updateStrategy.rollingUpdate.maxUnavailable` to 1 in the StatefulSet, or remove the field.',
+  'no-disruption-budget': 'Create a PodDisruptionBudget with `maxUnavailable: 1`.',
+  'disruption-budget-too-wide': ALLOW_ONE_EVICTION,
+  'disruption-budget-blocks-evictions': ALLOW_ONE_EVICTION,
+  'disruption-budgets-overlap':
+    'Keep one budget with `maxUnavailable: 1`. Delete the others, or narrow their selectors.',
+  'quorum-on-one-node':
+    'Add a required `podAntiAffinity` with the `topologyKey` `kubernetes.io/hostname`. A pod with a local volume cannot move to another node.',
+  'quorum-in-one-zone':
+    'Spread the voters over three zones with `topologySpreadConstraints` on `topology.kubernetes.io/zone`. A pod with a zonal volume cannot move to another zone.',
+} as const;
+
+export type CauseCode = keyof typeof CAUSE_REMEDIES;
+
+/** Returns a cause's remedy as plain text. The caller quotes each value that is part of a command. */
+export function formatRemedy(
+  code: CauseCode,
+  values: Readonly<Record<string, string>> = {},
+): string {
+  return CAUSE_REMEDIES[code]
+    .replaceAll('`', '')
+    .replace(/\b[A-Z_]{3,}\b/g, (word) => values[word] ?? word);
+}
