@@ -1,4 +1,7 @@
-# The base images can be pinned by digest: --build-arg RUNTIME_IMAGE=gcr.io/distroless/nodejs26-debian13@sha256:…
+# To label the image with its commit, add --build-arg REVISION=$(git rev-parse HEAD).
+# To pin the base images by digest, add
+#   --build-arg BUILD_IMAGE=docker.io/library/node:26-trixie-slim@sha256:…
+#   --build-arg RUNTIME_IMAGE=gcr.io/distroless/nodejs26-debian13:nonroot@sha256:…
 ARG BUILD_IMAGE=docker.io/library/node:26-trixie-slim
 ARG RUNTIME_IMAGE=gcr.io/distroless/nodejs26-debian13:nonroot
 # kubectl supports API servers that are at most one minor version older or newer.
@@ -6,7 +9,7 @@ ARG KUBECTL_IMAGE=registry.k8s.io/kubectl:v1.36.5
 
 # The build stage runs on the builder's own architecture. Only koffi has architecture-specific files,
 # and `npm ci --cpu` selects those. Docker needs buildx, because its legacy builder leaves
-# BUILDPLATFORM empty.
+# BUILDPLATFORM empty. Ubuntu packages it separately as docker-buildx.
 FROM --platform=${BUILDPLATFORM} ${BUILD_IMAGE} AS build
 ARG TARGETARCH
 WORKDIR /src

@@ -50,7 +50,7 @@ test('the documented build command matches the package version and the base imag
     /docker build --platform \S+ --build-arg VERSION=(\S+) -t \S+:(\S+) \./.exec(page) ?? [];
   assert.deepEqual([argument, tag], [version, version]);
   for (const name of ['BUILD_IMAGE', 'RUNTIME_IMAGE']) {
-    const [, base] = new RegExp(`--build-arg ${name}=(\\S+)@sha256:`).exec(page) ?? [];
+    const [, base] = new RegExp(`--build-arg ${name}=(\\S+)@sha256:`).exec(dockerfile) ?? [];
     assert.ok(dockerfile.includes(`ARG ${name}=${base}\n`), name);
   }
 });
