@@ -17,7 +17,6 @@ export function renderSystems(): string {
       'Ports by role',
       'Checks',
       'Another copy of the data',
-      'Connected when',
       'Tested with',
       'Rollout under writes',
     ],
@@ -28,7 +27,6 @@ export function renderSystems(): string {
         ports,
         status,
         dataCheck = 'vote',
-        ready,
         checkedAgainst,
         rolloutCheckedAgainst,
       }) => {
@@ -42,7 +40,6 @@ export function renderSystems(): string {
           byRole.join('; '),
           status === undefined ? 'connectivity only' : 'connectivity and service',
           DATA_CHECKS[dataCheck],
-          ready,
           checkedAgainst ?? 'unproven: written from its source code',
           rolloutCheckedAgainst
             ? `[no write lost](MEASURED.md#rollouts-and-resizing) on ${rolloutCheckedAgainst}`
