@@ -1,8 +1,17 @@
-import { createLogEntries } from '../../../src/http/runbook/log-entries.ts';
+import { groupBy } from '../../../src/model/collections.ts';
 import { PROFILES } from '../../../src/profiles/index.ts';
+import { code, renderTable } from './markdown-table.ts';
 
-/** Renders the entries of the built-in profiles' log codes, as `explain` and `/runbook` show them. */
+/** Lists the built-in profiles' log codes with their titles. `explain` and `/runbook` have the remedies. */
 export function renderLogCodes(): string {
-  const entries = createLogEntries([...PROFILES.values()]);
-  return `${entries.map(({ markdown }) => markdown.trimEnd()).join('\n\n')}\n`;
+  const signatures = [...PROFILES.values()].flatMap(({ logs }) => logs?.signatures ?? []);
+  return renderTable(
+    ['Code', 'The log shows that'],
+    [...groupBy(signatures, (signature) => signature.code)]
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([name, group]) => [
+        code(name),
+        [...new Set(group.map(({ title }) => title))].join(', or '),
+      ]),
+  );
 }

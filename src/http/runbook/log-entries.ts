@@ -11,11 +11,22 @@ interface SystemSignature {
 /** Creates one section for each code in the profiles' log signatures, sorted by code. */
 export function createLogEntries(profiles: readonly Profile[]): readonly RunbookSection[] {
   const signatures = profiles.flatMap(({ title, logs }) =>
-    (logs?.signatures ?? []).map((signature) => ({ system: title, signature })),
+    (logs?.signatures ?? []).map((signature) => ({
+      system: nameLogSource(title, signature),
+      signature,
+    })),
   );
   return [...groupBy(signatures, ({ signature }) => signature.code)]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([code, group]) => createSection(`### ${code}\n\n${describeSignatures(group)}\n\n`));
+}
+
+/**
+ * Every profile includes the signatures of ztunnel, whose codes share a prefix. A mode in a profile's title
+ * is left out, because a signature can also belong to another mode of that system.
+ */
+function nameLogSource(title: string, { code }: LogSignature): string {
+  return code.startsWith('tunnel-') ? "Istio's ztunnel" : title.replace(/ \(.*\)$/, '');
 }
 
 /** Describes the signatures of one code. Systems that have the same text share a paragraph. */
