@@ -27,6 +27,7 @@ const alerts = sections.filter(({ heading }) => /^Quorum[A-Z]\w+$/.test(heading)
 for (const name of [
   ...FINDING_CODES.map(({ code }) => code),
   ...alerts.map((a) => a.heading),
+  ...listEntries('Outage reasons'),
   ...listEntries('Causes'),
   ...listEntries('Rollout refusals'),
 ]) {
@@ -71,6 +72,7 @@ test('the runbook has the expected chapters, and its findings and systems all ex
   assert.deepEqual(page.match(/(?<=^## ).*/gm), [
     'Start here',
     'Alerts',
+    'Outage reasons',
     'Systems',
     'Findings',
     'Causes',

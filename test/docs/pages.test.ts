@@ -10,7 +10,7 @@ import { PROFILES } from '../../src/profiles/index.ts';
 import { listCheckNames } from '../../src/report/checks.ts';
 import { invoke } from '../config/invocation.ts';
 import { deployFolder } from '../deploy/render.ts';
-import { readAnchors, readLinks } from '../deploy/runbook.ts';
+import { readAnchors, readLinks, readSections } from '../deploy/runbook.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const readme = readPage('README.md');
@@ -125,9 +125,11 @@ test('the table of systems says of each unproven profile that it is', () => {
   }
 });
 
-test('every reason of a failed scan is in the reference', () => {
-  const documented = firstCells(reference, 'Metrics');
-  for (const reason of SCAN_ERRORS) assert.ok(documented.includes(reason), reason);
+test('the runbook explains every reason of a failed scan', () => {
+  const entry = readSections('RUNBOOK.md').find(
+    ({ heading }) => heading === 'QuorumProbeScanErrors',
+  );
+  for (const reason of SCAN_ERRORS) assert.ok(entry?.text.includes(`\`${reason}\``), reason);
 });
 
 test('every line that is logged is in the reference', () => {

@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { renderUpgradeNotes } from '../../../test/released/breaks.ts';
+import { renderCriticalAlerts } from './alerts-markdown.ts';
+import { renderCauses } from './causes-markdown.ts';
 import { renderFindings } from './findings-markdown.ts';
 import { renderListingFormats } from './listings-markdown.ts';
 import { renderLogCodes } from './log-codes-markdown.ts';
@@ -30,8 +32,8 @@ export const GENERATED_BLOCKS: readonly GeneratedBlock[] = [
   { page: 'CHANGELOG.md', name: 'upgrading-from-0.2.0', text: renderUpgradeNotes('0.2.0') },
   { page: 'CHANGELOG.md', name: 'upgrading-from-0.4.0', text: renderUpgradeNotes('0.4.0') },
   { page: 'CHANGELOG.md', name: 'upgrading-from-0.5.0', text: renderUpgradeNotes('0.5.0') },
+  { page: 'CHANGELOG.md', name: 'upgrading-from-0.6.0', text: renderUpgradeNotes('0.6.0') },
   { page: 'README.md', name: 'statefulset', text: renderStatefulSetFields() },
-  { page: 'deploy/RECIPES.md', name: 'statefulset', text: renderStatefulSetFields() },
   { page: 'deploy/LOG-CODES.md', name: 'log-codes', text: renderLogCodes() },
   { page: 'deploy/PROFILES.md', name: 'systems', text: renderSystems() },
   { page: 'deploy/PROFILES.md', name: 'distributions', text: renderDistributions() },
@@ -40,7 +42,9 @@ export const GENERATED_BLOCKS: readonly GeneratedBlock[] = [
   { page: 'deploy/REFERENCE.md', name: 'options', text: renderOptions() },
   { page: 'deploy/REFERENCE.md', name: 'metrics', text: renderMetrics() },
   { page: 'deploy/REFERENCE.md', name: 'commands', text: renderCommands() },
+  { page: 'deploy/RUNBOOK.md', name: 'critical-alerts', text: renderCriticalAlerts() },
   { page: 'deploy/RUNBOOK.md', name: 'findings', text: renderFindings() },
+  { page: 'deploy/RUNBOOK.md', name: 'causes', text: renderCauses() },
   { page: 'deploy/RUNBOOK.md', name: 'without-quorum', text: renderSystemsWithoutQuorum() },
 ];
 

@@ -42,7 +42,11 @@ export function createSection(markdown: string): RunbookSection {
 }
 
 function splitChapters(text: string): readonly RunbookSection[] {
-  const sections = text.split(/^(?=###? )/m).map(createSection);
+  // The comments mark generated blocks.
+  const sections = text
+    .replace(/^<!--.*-->\n\n?/gm, '')
+    .split(/^(?=###? )/m)
+    .map(createSection);
   const chapters: RunbookSection[] = [];
   for (const section of sections) {
     if (section.markdown.startsWith('### ')) chapters.at(-1)?.subsections.push(section);
