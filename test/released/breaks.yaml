@@ -99,7 +99,7 @@
   why: STRICT mTLS reset the requests between the sidecars, and `inject` cannot see whether a namespace is in a mesh.
   do: >-
     To keep mTLS and AuthorizationPolicies on that port, declare it in the headless Service and include the Service in the input of
-    `inject`. See [In an Istio mesh](deploy/README.md#in-an-istio-mesh).
+    `inject`. See [In an Istio mesh](deploy/RECIPES.md#in-an-istio-mesh).
   gone: []
   after: 0.2.0
 - what: A YAML configuration file with CR line endings now takes effect.
@@ -152,9 +152,7 @@
   wasWrong: The old variable silently disabled an `ask` list in a configuration file or in `envFrom`.
   why: The new variable adds `envoy` to your list, also if you have moved that list into `QUORUM_PROBE_ASK`.
   do: >-
-    Update the image together with the manifests or `inject`, because earlier images reject the new variable. If you copied a
-    values file from 0.4.0 and have an `ask` list in a file or in `envFrom`, rename the variable in your copy. If a kustomize replacement writes to
-    `QUORUM_PROBE_ASK`, rename its target.
+    If you copied a values file from 0.4.0 and have an `ask` list in a file or in `envFrom`, copy the current file again.
   gone:
     - /manifests/components/observe/QUORUM_PROBE_ASK
     - /manifests/components/native-sidecar/QUORUM_PROBE_ASK
@@ -286,7 +284,7 @@
 - what: Elasticsearch and OpenSearch are `degraded`, and page, at the flood-stage watermark or if the whole cluster is read-only.
   wasWrong: They were called healthy although they rejected writes.
   why: The status request now reads the cluster's blocks, which needs no further privilege. The pods stay ready.
-  do: Silence QuorumWritesFailing before you make a cluster read-only on purpose.
+  do: Before you make a cluster read-only on purpose, silence QuorumWritesFailing. Do so only with the inhibit rules of 0.7.0, because those of 0.6.0 would also hide QuorumLost.
   gone: []
   after: 0.5.0
 - what: A follower without election connections is `degraded` if its election port listens only in an address family that its peers do not dial.
@@ -313,8 +311,8 @@
   wasWrong: Their `QUORUM_PROBE_ALSO_ASK=envoy` stopped every image before 0.5.0, and overlays that edit `QUORUM_PROBE_ASK` failed or had no effect.
   why: Both variables are now blank entries that an overlay can set or delete. The pod template changes.
   do: >-
-    The pod template changes. If you use the new files with an earlier image, patch your sources into `QUORUM_PROBE_ASK`, because that image gets neither
-    the default nor that variable's value from `envFrom`.
+    Take the files from your image's release, and expect a changed pod template. If your merge patch gives `QUORUM_PROBE_ASK` a `valueFrom`, add `value: null` to it.
+    If your JSON patch appends that variable, use such a merge patch instead.
   gone:
     - /manifests/components/observe/QUORUM_PROBE_ALSO_ASK
     - /manifests/components/native-sidecar/QUORUM_PROBE_ALSO_ASK
@@ -326,7 +324,7 @@
 - what: The `gate` component and the examples keep the server as the first container.
   wasWrong: They moved the sidecar to the front, where Vault's injector took its empty volume for the service account token.
   why: The new order changes the pod template.
-  do: If a JSON patch of yours addresses a container by its index, correct the index.
+  do: If a JSON patch of yours addresses a container by its index, it now changes the other container. Replace it with a merge patch that names the container.
   gone: []
   after: 0.5.0
 - what: "`inject` treats the StatefulSets of one Elasticsearch, OpenSearchCluster, RedisCluster or ValkeyCluster resource as one ensemble, and skips ECK's data nodes."
@@ -371,3 +369,27 @@
   do: Expect a changed pod template from the next run of `inject` or of the post-renderer.
   gone: []
   after: 0.4.0
+- what: The paging alerts have a label `reason`, resolve after three minutes, and use `keep_firing_for`, which Prometheus refuses before 2.42.
+  wasWrong: One external label disabled QuorumWritesFailing, elections paged on vmalert, and installing the sidecar could page.
+  why: The sidecars now keep the time, and the rules only combine the members.
+  do: Upgrade the sidecars before the rules. For an older ruler, set `rules.keepFiringFor=false`, or run `npm run rules -- --no-keep-firing-for`. If your notifications show only `description`, add the annotation `details`, which now lists the members.
+  gone: []
+  after: 0.6.0
+- what: No page inhibits QuorumLost, QuorumWritesFailing, QuorumTwoLeaders or QuorumMarginZero any more, and QuorumNoLeader waits for two minutes.
+  wasWrong: A silence for QuorumWritesFailing also suppressed QuorumLost, and QuorumLost hid a split brain.
+  why: Alertmanager inhibits even if the source is silenced.
+  do: Copy the inhibit rules from `deploy/prometheus/alertmanager.yaml` again, and group the alerts by ensemble as its route does.
+  gone: []
+  after: 0.6.0
+- what: Alerts and dashboards have no runbook link unless you set one.
+  wasWrong: The default link pointed to example.com.
+  why: Each alert now gives the `quorum-probe explain` command that prints its remedy.
+  do: To get links, set `rules.runbookUrl`, or generate the files with `--runbook-url`.
+  gone: [/chart/rules/runbookUrl]
+  after: 0.6.0
+- what: The dashboards' availability counts only the time that was observed.
+  wasWrong: The time before the installation counted as downtime.
+  why: A second figure shows the share of the period that was observed.
+  do: Expect other figures for a period that began before the installation.
+  gone: []
+  after: 0.6.0
