@@ -24,6 +24,12 @@ const STEPS = [
 ];
 const WITHOUT_CONFIG = answerWith(/CONFIG/, "-ERR unknown command 'CONFIG'");
 
+function denyFailoverAbort(valkeyVersion: string): Fault {
+  const setVersion = editReplies(/redis_version/, `valkey_version:${valkeyVersion}\r\n$&`);
+  return (command, ...rest) =>
+    command.endsWith('watcher FAILOVER ABORT') ? 'no permissions' : setVersion(command, ...rest);
+}
+
 async function handOver(
   t: TestContext,
   fault?: Fault,
@@ -41,6 +47,8 @@ const HARMLESS: readonly [string, Fault | undefined, Partial<HandoverDependencie
   ['a healthy ensemble', undefined],
   ['a restricted login', answerWith(/^(?:ACL|CLIENT LIST|SENTINEL REPLICAS)/, '-NOPERM')],
   ['one replica without a priority', editReplies(/priority:100/, 'priority:0', 2)],
+  ['a user without transactions', answerWith(/watcher (?:MULTI|EXEC|CONFIG)/, 'no permissions')],
+  ['a user without FAILOVER on Valkey 9.0.1', denyFailoverAbort('9.0.1')],
   [
     'a new name for SLAVEOF that the sentinels know',
     answerWith(/SLAVEOF/, '-ERR unknown command'),
@@ -61,6 +69,16 @@ const OBSTACLES: readonly [string, Fault, RegExp][] = [
     "the sentinels' user lacks a permission",
     answerWith(/watcher CLIENT KILL/, 'no permissions'),
     /refused.*may not run CLIENT KILL/,
+  ],
+  [
+    "the sentinels' user may not finish a transaction",
+    answerWith(/watcher EXEC/, 'no permissions'),
+    /refused.*may not run EXEC/,
+  ],
+  [
+    "the sentinels' user lacks FAILOVER on Valkey 9.0.0",
+    denyFailoverAbort('9.0.0'),
+    /refused.*may not run FAILOVER ABORT/,
   ],
   [
     'the login may not demote the master',
@@ -166,6 +184,18 @@ function startAfter(trigger: string, fault: Fault): Fault {
 test('a Sentinel failover resumes the writes if a replica stalls during the pause', async (t) => {
   const { changes } = await handOver(t, startAfter(PAUSE, editReplies(/offset=14/, 'offset=7')));
   assert.deepEqual(changes, [PAUSE, 'CLIENT UNPAUSE']);
+});
+
+test('no second failover is requested if the sentinels have promoted a replica by themselves', async (t) => {
+  const { ports, state, changes } = await serveSentinels(t, (command, execute) => {
+    if (command === PAUSE) state.master = 1;
+    return execute();
+  });
+  const outcome = await SENTINEL_FAILOVER.run(PODS, createDependencies(ports));
+  assert.deepEqual(
+    [outcome.kind, changes, state.isHarmed],
+    ['moved', STEPS.filter((step) => step !== FAILOVER), false],
+  );
 });
 
 test('a Sentinel failover is not requested if the pause could end before it', async (t) => {

@@ -94,7 +94,8 @@ async function checkLag(context: ClusterContext): Promise<HandoverObstacle[]> {
 }
 
 /**
- * A promoted replica does not know of its master's migrations, so the keys that have moved become unreadable.
+ * A promoted replica of Redis does not know of its master's migrations, so the keys that have moved become unreadable.
+ * Valkey 8 replicates them, but a failover during a migration has not been tested there.
  * Each node lists only its own side of a migration, and an interrupted resharding can leave just one side open.
  */
 async function checkOpenSlots({
@@ -112,7 +113,7 @@ async function checkOpenSlots({
         ['>', '<'].some((arrow) => String(reply).includes(`[${one}-${arrow}-${masterId}]`)),
     );
     if (slot === undefined) return [];
-    const reason = `slot ${slot} is migrating from or to ${master.pod}, and some of its keys would become unreadable; ${OPEN_SLOT_REMEDY}`;
+    const reason = `slot ${slot} is migrating from or to ${master.pod}, and some of its keys can become unreadable; ${OPEN_SLOT_REMEDY}`;
     return [{ kind: 'servers', reason }];
   });
 }

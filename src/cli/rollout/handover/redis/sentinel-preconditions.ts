@@ -47,7 +47,10 @@ export const PROMOTION_COMMANDS = [
   ['SLAVEOF', 'NO', 'ONE'],
   ['CONFIG', 'REWRITE'],
   ['CLIENT', 'KILL', 'TYPE', 'normal'],
+  ['EXEC'],
 ] as const;
+/** The sentinels of this release add a command to the transaction (valkey-io/valkey#2779). */
+export const FAILOVER_ABORT = { valkeyVersion: '9.0.0', command: ['FAILOVER', 'ABORT'] } as const;
 
 export interface SentinelContext extends Session {
   /** The name and the address under which the partner monitors the master. */
@@ -249,24 +252,35 @@ async function checkCandidates({
 }
 
 async function checkPromotion(context: SentinelContext): Promise<HandoverObstacle[]> {
-  return (await Promise.all(listSuccessors(context).map(checkPromotionCommands))).flat();
+  const version = readInfoField(await context.partner.send('INFO', 'server'), 'valkey_version');
+  const check = (link: Link) =>
+    checkPromotionCommands(link, version === FAILOVER_ABORT.valkeyVersion);
+  return (await Promise.all(listSuccessors(context).map(check))).flat();
 }
 
-async function checkPromotionCommands(link: Link): Promise<HandoverObstacle[]> {
+async function checkPromotionCommands(
+  link: Link,
+  abortsFailover: boolean,
+): Promise<HandoverObstacle[]> {
   // The sentinels may log in as another user than this command.
   const clients = await link.sendOnce('CLIENT', 'LIST', 'TYPE', 'pubsub');
   const user = / name=sentinel-.* user=(\S+)/.exec(String(clients))?.[1];
-  const subject = `the sentinels cannot promote ${link.pod}`;
+  const explainDenial = (command: readonly string[]): HandoverObstacle => ({
+    kind: 'servers',
+    reason: `the sentinels cannot promote ${link.pod}, where their ACL user may not run ${command.join(' ')}; grant that command. ${REPLICAS_FIRST}`,
+  });
+  // If MULTI is denied, the commands run one by one, and the first one promotes the replica.
+  const isTransaction = (await isAllowed(link, user, ['MULTI'])) !== false;
   const obstacles: HandoverObstacle[] = [];
-  for (const command of PROMOTION_COMMANDS) {
+  for (const command of isTransaction ? PROMOTION_COMMANDS : PROMOTION_COMMANDS.slice(0, 1)) {
     const verdict = await isAllowed(link, user, command);
     if (verdict === null) obstacles.push(await explainUntestedCommand(link, command[0]));
-    if (verdict === false)
-      obstacles.push({
-        kind: 'servers',
-        reason: `${subject}, where their ACL user may not run ${command.join(' ')}; grant that command. ${REPLICAS_FIRST}`,
-      });
+    if (verdict === false) obstacles.push(explainDenial(command));
   }
+  // FAILOVER acts even without arguments, so it is never sent to see whether it exists.
+  const { command } = FAILOVER_ABORT;
+  if (isTransaction && abortsFailover && (await isAllowed(link, user, command)) === false)
+    obstacles.push(explainDenial(command));
   return obstacles;
 }
 

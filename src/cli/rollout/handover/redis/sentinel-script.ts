@@ -6,6 +6,7 @@ import { INVALID_ARGUMENT } from './preconditions.ts';
 import { formatPrologue } from './script.ts';
 import { PAUSE_MS } from './sentinel-failover.ts';
 import {
+  FAILOVER_ABORT,
   MIN_TIMEOUTS,
   PROMOTION_COMMANDS,
   type SENTINEL_PRECONDITIONS,
@@ -86,14 +87,17 @@ function formatChecks(
     ],
     'promotion-allowed': [
       `clients() { all=$(peer CLIENT LIST TYPE pubsub); has "$all" name=sentinel- && echo "\${all#*name=sentinel-}"; }`,
+      'allowed() { case $(peer ACL DRYRUN "$user" $1) in OK|ERR*|NOPERM*) ;; *) false;; esac; }',
+      'need() { allowed "$1" || fail "the ACL user of the sentinels may not run $1 on $at"; }',
       `for at in $replicas; do user=$(field " user=" clients) || true; for command in ${commands}; do`,
       ...(isAccepted(input, 'command-renamed')
         ? []
         : [
             `  ! has "$(peer \${command%% *})" "unknown command" || fail "\${command%% *} is disabled or renamed on $at, so the sentinels cannot promote it"`,
           ]),
-      '  case $(peer ACL DRYRUN "$user" $command) in OK|ERR*|NOPERM*) ;; *) fail "the ACL user of the sentinels may not run $command on $at";; esac',
-      'done; done',
+      '  need "$command"; allowed MULTI || continue 2',
+      'done',
+      `! has "$(sentinel INFO)" valkey_version:${FAILOVER_ABORT.valkeyVersion} || need "${FAILOVER_ABORT.command.join(' ')}"; done`,
     ],
     'successor-writable': [
       'for at in $replicas; do writable peer || ! writable master || fail "the replica $at cannot save its data or has reached maxmemory"; done',
