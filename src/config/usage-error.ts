@@ -40,8 +40,13 @@ export function formatTypoSuggestion(
   candidates: readonly string[],
   otherwise: string,
 ): string {
+  // A word such as `redis` begins several names, and the shortest of them is no better a guess.
+  const completions = candidates.filter((candidate) =>
+    stripDashes(candidate).startsWith(`${stripDashes(word)}-`),
+  );
   const closest = findClosestMatch(word, candidates);
-  return closest === null ? otherwise : `did you mean ${closest}?`;
+  if (closest === null) return otherwise;
+  return `did you mean ${completions.includes(closest) ? completions.join(' or ') : closest}?`;
 }
 
 /**

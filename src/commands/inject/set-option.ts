@@ -1,4 +1,4 @@
-import { INJECT_OPTIONS, listCommandOptions } from '../../config/options.ts';
+import { ENV_VAR_PREFIX, INJECT_OPTIONS, listCommandOptions } from '../../config/options.ts';
 import { listRepeatedValues, type RawSettings } from '../../config/sources.ts';
 import { formatTypoSuggestion, quote, UsageError } from '../../config/usage-error.ts';
 
@@ -18,7 +18,8 @@ export function readSetOptions(given: RawSettings): {
     const text = entry.slice(name.length + 1).trim();
     if (!names.includes(name)) {
       const remedy = formatTypoSuggestion(
-        name,
+        // People also write the name of the variable that the option sets.
+        name.replace(ENV_VAR_PREFIX, '').replaceAll('_', '-'),
         names,
         'run "quorum-probe serve --help" to list the options, and omit their leading dashes',
       );
