@@ -92,7 +92,8 @@ const EVENT_RULES: readonly EventRule[] = [
   },
   {
     code: 'volume-mount-failed',
-    pattern: /^FailedMount:.*(?:(?:configmap|secret)s? \S+ not found|non-existent \w+ key)/,
+    // If the password is a word such as `secret`, the message has the mask in its place.
+    pattern: /^FailedMount:.*(?:(?:configmaps?|secrets?|\*{3}) \S+ not found|non-existent \S+ key)/,
     appliesTo: isBeingCreated,
     title: 'a volume cannot be mounted',
     cause: 'A ConfigMap, a Secret or one of their keys is missing.',

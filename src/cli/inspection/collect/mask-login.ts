@@ -39,7 +39,7 @@ export function maskLogin(kubectl: Kubectl, client: HttpClientConfig | undefined
       const result = await kubectl.run(args, ...rest);
       const out = maskOutput(args[0], result.out);
       return result.kind === 'failed'
-        ? { ...result, out, reason: mask(result.reason) }
+        ? { ...result, out, reason: mask(result.reason), stderr: mask(result.stderr ?? '') }
         : { ...result, out };
     },
   };
