@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
-import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
 import { stringify } from 'yaml';
+import * as z from 'zod';
 import { deployFolder } from '../deploy/render.ts';
 import { run } from '../deploy/tools.ts';
 import { skipWithout, toolPath } from '../support/tools.ts';
+import { FROZEN_OVERLAYS } from './overlays.ts';
 
 const FIRST_RELEASE_RULES = join(import.meta.dirname, 'inputs/rules-a2ed94f.yaml');
 const CURRENT_RULES = join(deployFolder, 'prometheus/rules.yaml');
@@ -72,4 +74,19 @@ for (const [what, rules, formatLabels, named] of [
       rmSync(folder, { recursive: true });
     }
   });
+}
+
+const RELEASED_CONTAINERS = z
+  .record(z.string(), z.array(z.string()))
+  .parse(JSON.parse(readFileSync(join(import.meta.dirname, 'frozen-overlays.json'), 'utf8')));
+
+// Users' patches address containers by index and variables by name, so neither may change.
+for (const [title, containers] of Object.entries(RELEASED_CONTAINERS)) {
+  const { tool, describe } =
+    FROZEN_OVERLAYS.find((overlay) => overlay.title === title) ?? assert.fail(`${title} is gone`);
+  test(
+    `${title} has the same containers and variables as with 0.6.0`,
+    { skip: skipWithout(tool) },
+    () => assert.deepEqual(describe(), containers),
+  );
 }
