@@ -32,6 +32,12 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [list]
+  # The rollout warns if the new pod template exceeds a quota. A dry run of each new pod would also
+  # find every other rule that rejects it, but needs the permission to create pods. That permission
+  # gives access to all Secrets of the namespace, so this Role does not have it.
+  - apiGroups: [""]
+    resources: [resourcequotas]
+    verbs: [list]
   # The rollout records its progress in an annotation, which keeps two Jobs from evicting at once.
   - apiGroups: [apps]
     resources: [statefulsets]

@@ -2,6 +2,9 @@
 export const ROLLOUT_RISKS = [
   'too-few-voters',
   'quorum-at-risk',
+  'rejoin-at-risk',
+  'policy-blocks-tunnel',
+  'policy-denies-peers',
   'split-brain',
   'split-brain-risk',
   'unseen-voters',

@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { getStopRequirements } from '../../collectors/server/stop-requirements.ts';
 import { isPeerPort } from '../../model/profile.ts';
 import { createKubectl } from '../kubernetes/kubectl.ts';
 import { isAmbientPod } from '../kubernetes/mesh-redirection.ts';
@@ -85,30 +86,33 @@ async function collectAndAnalyze(
   // In ambient mode, a policy can break new connections without any sign in the pods.
   const isAmbient =
     diagnosis.mesh === 'istio-ambient' || located.pods.some((pod) => isAmbientPod(pod));
-  if (!explainsFailure && !isAmbient) return inspection;
+  const readsMesh = explainsFailure || isAmbient;
+  // A rollout needs the policy's name too, if its sidecar may keep a pod from being scheduled.
+  const readsSidecarPolicy = collection.pods.some(
+    ({ facts, details }) =>
+      (explainsFailure && facts.phase === 'Absent') ||
+      (details?.admittedSidecar && (explainsFailure || details.sidecarRequests)),
+  );
+  if (!readsMesh && !readsSidecarPolicy) return inspection;
   dependencies.onProgress(explainsFailure ? 'reading logs and events' : 'reading the policies');
   const profile = resolveProfile(collection.profile, overrides);
   const gaps: string[] = [];
   const reportGap = (message: string) => gaps.push(message);
+  const meshRequest = {
+    observed: diagnosis.mesh,
+    peerPorts: listPeerPortsInUse(inspection.parsed),
+    connected: diagnosis.members.flatMap(({ name, report }) => (report?.inQuorum ? name : [])),
+    explainsFailure,
+  };
   const [withLogs, sidecarPolicy, meshResources, changes] = await Promise.all([
     explainsFailure
       ? addLogsAndEvents(dependencies.kubectl, kubelets, inspection, profile)
       : collection,
-    explainsFailure &&
-      collection.pods.some(({ facts }) => facts.phase === 'Absent') &&
-      fetchSidecarPolicy(dependencies.kubectl, located),
-    collectOrReportGap(reportGap, 'the mesh resources', null, () =>
-      fetchMeshResources(
-        dependencies.kubectl,
-        located,
-        {
-          observed: diagnosis.mesh,
-          peerPorts: listPeerPortsInUse(inspection.parsed),
-          explainsFailure,
-        },
-        reportGap,
+    readsSidecarPolicy && fetchSidecarPolicy(dependencies.kubectl, located),
+    readsMesh &&
+      collectOrReportGap(reportGap, 'the mesh resources', null, () =>
+        fetchMeshResources(dependencies.kubectl, located, meshRequest, reportGap),
       ),
-    ),
     explainsFailure &&
       request.findsChanges &&
       collectOrReportGap(reportGap, 'the changes', deriveChangeHistory(collection), () =>
@@ -131,12 +135,16 @@ async function collectAndAnalyze(
 }
 
 /** A profile can list alternative and optional ports, which a policy need not allow if no member uses them. */
-function listPeerPortsInUse({ members, settings }: ParsedEnsembleData): number[] {
+function listPeerPortsInUse({ members, settings: { profile } }: ParsedEnsembleData): number[] {
   const listeners = members.flatMap(({ reads }) => reads.flatMap(({ table }) => table.listeners));
-  return settings.profile.ports.filter(isPeerPort).flatMap(({ ports, listens }) => {
-    const open = ports.filter((port) => listeners.some(({ local }) => local.port === port));
-    return open.length > 0 || listens === 'optional' ? open : ports.slice(0, 1);
-  });
+  // The replicas of a primary data server connect to the same port as its clients.
+  const hasPrimaries = getStopRequirements(profile).handover !== 'never';
+  return profile.ports
+    .filter((spec) => isPeerPort(spec) || hasPrimaries)
+    .flatMap(({ ports, listens }) => {
+      const open = ports.filter((port) => listeners.some(({ local }) => local.port === port));
+      return open.length > 0 || listens === 'optional' ? open : ports.slice(0, 1);
+    });
 }
 
 export function analyzeCollectedData(

@@ -3,14 +3,11 @@
  * ambient/authorization.go, and src/rbac.rs in ztunnel.
  */
 import * as z from 'zod';
+import { type Match, matchAll, matchAny, negate } from '../../model/match.ts';
 import { labelSelectorSchema, matchesLabelSelector } from './label-selector.ts';
 import {
-  type Match,
   matchAddress,
-  matchAll,
-  matchAny,
   matchIfListed,
-  negate,
   type PodConnection,
   type PolicyVerdict,
 } from './policy-match.ts';
@@ -72,28 +69,60 @@ export function isForWaypoint({ spec }: AuthorizationPolicy): boolean {
   return Boolean(spec?.targetRef || spec?.targetRefs?.length);
 }
 
+export interface AuthorizationVerdict extends PolicyVerdict {
+  readonly policies: readonly AuthorizationPolicy[];
+  /** True if a DENY policy matches, so that no further ALLOW policy could change the result. */
+  readonly isFinal: boolean;
+}
+
 /** A matching DENY policy wins. If ALLOW policies apply, one must match. ztunnel ignores AUDIT and CUSTOM. */
 export function evaluateAuthorization(
   policies: readonly AuthorizationPolicy[],
   connection: PodConnection,
   mesh: MeshIdentity,
-): PolicyVerdict {
-  const { namespace, labels } = connection.to.metadata;
+): AuthorizationVerdict {
   const applying = policies.filter(
     (policy) =>
-      [namespace, mesh.rootNamespace].includes(policy.metadata.namespace) &&
-      !isForWaypoint(policy) &&
-      matchesLabelSelector(policy.spec?.selector, labels ?? {}),
+      [connection.to.metadata.namespace, mesh.rootNamespace].includes(policy.metadata.namespace) &&
+      selectsDestination(policy, connection),
   );
-  const select = (action: string) =>
-    applying.filter(({ spec }) => spec === null || (spec.action ?? 'ALLOW') === action);
+  const select = (action: string) => applying.filter((policy) => mayHaveAction(policy, action));
   const match = (policy: AuthorizationPolicy) => matchPolicy(policy, connection, mesh);
   const denying = select('DENY').filter((policy) => match(policy) === true);
-  if (denying.length > 0) return { isAllowed: false, policies: denying };
+  if (denying.length > 0) return { isAllowed: false, policies: denying, isFinal: true };
   const isAllowed = matchIfListed(select('ALLOW'), match);
-  if (isAllowed !== true) return { isAllowed, policies: select('ALLOW') };
+  if (isAllowed !== true) return { isAllowed, policies: select('ALLOW'), isFinal: false };
   const unclear = select('DENY').filter((policy) => match(policy) === null);
-  return { isAllowed: unclear.length === 0 ? true : null, policies: unclear };
+  return { isAllowed: unclear.length === 0 ? true : null, policies: unclear, isFinal: false };
+}
+
+/** Returns true if the policy could allow the connection, provided that its namespace is Istio's root namespace. */
+export function mayAllowFromRoot(
+  policy: AuthorizationPolicy,
+  connection: PodConnection,
+  mesh: MeshIdentity,
+): boolean {
+  return (
+    mayHaveAction(policy, 'ALLOW') &&
+    selectsDestination(policy, connection) &&
+    matchPolicy(policy, connection, mesh) !== false
+  );
+}
+
+export function hasSourceCondition({ spec }: AuthorizationPolicy): boolean {
+  return (spec?.rules ?? []).some(
+    ({ from, when }) => from?.length || when?.some(({ key }) => key.startsWith('source.')),
+  );
+}
+
+function selectsDestination(policy: AuthorizationPolicy, { to }: PodConnection): boolean {
+  return (
+    !isForWaypoint(policy) && matchesLabelSelector(policy.spec?.selector, to.metadata.labels ?? {})
+  );
+}
+
+function mayHaveAction({ spec }: AuthorizationPolicy, action: string): boolean {
+  return spec === null || (spec.action ?? 'ALLOW') === action;
 }
 
 interface Condition {
@@ -124,6 +153,24 @@ function listClauses({ from, to, when }: z.infer<typeof ruleSchema>): Condition[
   ];
 }
 
+function isL7({ field }: Condition): boolean {
+  return L7_FIELD.test(field);
+}
+
+function hasOnlyL7Fields(alternative: readonly Condition[]): boolean {
+  return alternative.length > 0 && alternative.every(isL7);
+}
+
+/**
+ * istiod removes the L7 fields of a DENY rule, and ztunnel skips an alternative that is then empty.
+ * Istio's own status message has claimed the opposite (istio#61166), so the result counts as unknown.
+ */
+export function deniesByL7FieldsAlone({ spec }: AuthorizationPolicy): boolean {
+  return (
+    spec?.action === 'DENY' && (spec.rules ?? []).flatMap(listClauses).flat().some(hasOnlyL7Fields)
+  );
+}
+
 /** Istio omits a whole ALLOW rule that has an L7 field, and enforces a DENY rule without its L7 fields. */
 function matchPolicy(
   { spec, metadata }: AuthorizationPolicy,
@@ -131,7 +178,6 @@ function matchPolicy(
   mesh: MeshIdentity,
 ): Match {
   if (spec === null) return null;
-  const isL7 = ({ field }: Condition): boolean => L7_FIELD.test(field);
   const matchCondition = (condition: Condition): Match => {
     if (isL7(condition)) return true;
     const match = matchAny(
@@ -142,7 +188,9 @@ function matchPolicy(
     return condition.isNegated ? negate(match) : match;
   };
   const matchClause = (clause: Condition[][]): Match =>
-    matchIfListed(clause, (conditions) => matchAll(conditions.map(matchCondition)));
+    matchIfListed(clause, (conditions) =>
+      hasOnlyL7Fields(conditions) ? null : matchAll(conditions.map(matchCondition)),
+    );
   return matchAny(
     (spec.rules ?? [])
       .map(listClauses)
@@ -176,9 +224,9 @@ function matchValue(
       // Another trust domain may be an alias, or the real one if the mesh configuration was not read.
       return isPrincipalIn(value.split('/')[0]) ? null : false;
     case 'ipblocks':
-      return matchAddress(from, value);
+      return matchAddress(from.status.podIP, value);
     case 'destinationips':
-      return matchAddress(to, value);
+      return matchAddress(to.status.podIP, value);
     default:
       return null;
   }

@@ -14,7 +14,7 @@ const selector = maybe(z.looseObject({ matchLabels: labels }));
 
 const anyValues = maybe(z.record(z.string(), z.unknown()));
 
-const metadata = z.looseObject({
+export const metadataSchema = z.looseObject({
   name: z.string(),
   namespace: text,
   uid: text,
@@ -128,7 +128,7 @@ const event = z.looseObject({
 
 const pod = z.looseObject({
   kind: z.literal('Pod'),
-  metadata,
+  metadata: metadataSchema,
   spec: podSpec,
   status: z.looseObject({
     phase: z.string().catch('Unknown'),
@@ -153,7 +153,7 @@ const pod = z.looseObject({
 
 const statefulSet = z.looseObject({
   kind: z.literal('StatefulSet'),
-  metadata,
+  metadata: metadataSchema,
   status: maybe(
     z.looseObject({
       currentRevision: text,
@@ -202,7 +202,7 @@ const workloadSpec = z.object({ serviceName: text, template: z.object({ spec: po
 /** Any object that runs pods. A CronJob and a Pod are converted to the shape of the other kinds. */
 const workload = z.object({
   kind: z.string(),
-  metadata: metadata.extend({ name: z.string().catch('(generated name)') }),
+  metadata: metadataSchema.extend({ name: z.string().catch('(generated name)') }),
   spec: z.union([
     workloadSpec,
     z
@@ -214,7 +214,7 @@ const workload = z.object({
 
 const service = z.looseObject({
   kind: z.literal('Service'),
-  metadata,
+  metadata: metadataSchema,
   spec: z.looseObject({
     clusterIP: text,
     publishNotReadyAddresses: flag,
@@ -225,7 +225,7 @@ const service = z.looseObject({
 
 const disruptionBudget = z.looseObject({
   kind: z.literal('PodDisruptionBudget'),
-  metadata,
+  metadata: metadataSchema,
   spec: z.looseObject({
     maxUnavailable: numberOrText,
     minAvailable: numberOrText,
@@ -238,7 +238,7 @@ const disruptionBudget = z.looseObject({
 
 const endpointSlice = z.looseObject({
   kind: z.literal('EndpointSlice'),
-  metadata,
+  metadata: metadataSchema,
   ports: list(z.looseObject({ name: text, port: number, protocol: text })),
   endpoints: list(
     z.looseObject({
@@ -250,17 +250,22 @@ const endpointSlice = z.looseObject({
   ),
 });
 
-const configMap = z.looseObject({ kind: z.literal('ConfigMap'), metadata, data: labels });
+const configMap = z.looseObject({
+  kind: z.literal('ConfigMap'),
+  metadata: metadataSchema,
+  data: labels,
+});
 
 const controllerRevision = z.looseObject({
   kind: z.literal('ControllerRevision'),
-  metadata,
+  metadata: metadataSchema,
   revision: z.int(),
   data: z.object({
     spec: z.object({ template: z.object({ metadata: anyValues, spec: podSpec }) }),
   }),
 });
 
+export type ObjectMetadata = z.infer<typeof metadataSchema>;
 export type ControllerRevisionObject = z.infer<typeof controllerRevision>;
 export type PodObject = z.infer<typeof pod>;
 export type StatefulSetObject = z.infer<typeof statefulSet>;
@@ -293,7 +298,7 @@ export function parseObjectList(json: Buffer): readonly unknown[] | null {
 
 const peerAuthentication = z.looseObject({
   kind: z.literal('PeerAuthentication'),
-  metadata,
+  metadata: metadataSchema,
   spec: maybe(z.looseObject({ selector, mtls: maybe(z.looseObject({ mode: text })) })),
 });
 export type PeerAuthenticationObject = z.infer<typeof peerAuthentication>;
@@ -323,19 +328,19 @@ export const parseSecrets = createSelector(configMap.extend({ kind: z.literal('S
 export const parseControllerRevisions = createSelector(controllerRevision);
 export const parsePeerAuthentications = createSelector(peerAuthentication);
 export const parseNamespaces = createSelector(
-  z.looseObject({ kind: z.literal('Namespace'), metadata }),
+  z.looseObject({ kind: z.literal('Namespace'), metadata: metadataSchema }),
 );
 export const parseNodes = createSelector(
   z.looseObject({
     kind: z.literal('Node'),
-    metadata,
+    metadata: metadataSchema,
     status: z
       .looseObject({ conditions: list(z.looseObject({ type: z.string(), status: z.string() })) })
       .nullish(),
   }),
 );
 export const parseEnvoyFilters = createSelector(
-  z.looseObject({ kind: z.literal('EnvoyFilter'), metadata }),
+  z.looseObject({ kind: z.literal('EnvoyFilter'), metadata: metadataSchema }),
 );
 /** Returns the number of pods that each pod set, such as a StrimziPodSet, lists in its spec. */
 export const parsePodSetSizes = createSelector(

@@ -1,10 +1,8 @@
-/** The three-valued logic with which policies are evaluated. */
+/** What the evaluations of NetworkPolicies and AuthorizationPolicies share. */
 import ipaddr from 'ipaddr.js';
 import { isInRange } from '../../collectors/envoy/outbound-redirection.ts';
+import { type Match, matchAny } from '../../model/match.ts';
 import type { PodObject } from './objects.ts';
-
-/** Null means that the result depends on something unknown. */
-export type Match = boolean | null;
 
 export interface PodConnection {
   readonly from: PodObject;
@@ -15,20 +13,9 @@ export interface PodConnection {
 export interface PolicyVerdict {
   readonly isAllowed: Match;
   /** The policies that are responsible if the connection is not known to be allowed. */
-  readonly policies: readonly { readonly metadata: { name: string; namespace: string } }[];
-}
-
-export function matchAny(matches: readonly Match[]): Match {
-  if (matches.includes(true)) return true;
-  return matches.includes(null) ? null : false;
-}
-
-export function matchAll(matches: readonly Match[]): Match {
-  return negate(matchAny(matches.map(negate)));
-}
-
-export function negate(match: Match): Match {
-  return match === null ? null : !match;
+  readonly policies: readonly {
+    readonly metadata: { readonly name: string; readonly namespace?: string | null | undefined };
+  }[];
 }
 
 /** In both kinds of policy, an empty list of alternatives restricts nothing. */
@@ -40,8 +27,8 @@ export function matchIfListed<T>(
 }
 
 /** `block` is an address or a CIDR range. */
-export function matchAddress({ status: { podIP } }: PodObject, block: string): Match {
-  if (!podIP || !ipaddr.isValid(podIP)) return null;
+export function matchAddress(address: string | null | undefined, block: string): Match {
+  if (!address || !ipaddr.isValid(address)) return null;
   const hostBits = block.includes(':') ? 128 : 32;
-  return isInRange(podIP, block.includes('/') ? block : `${block}/${hostBits}`);
+  return isInRange(address, block.includes('/') ? block : `${block}/${hostBits}`);
 }

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import { quoteShellArgument } from '../../model/shell.ts';
 import { formatFieldManagerFlag } from './field-manager.ts';
 import type { PodObject, StatefulSetObject } from './objects.ts';
@@ -46,6 +47,36 @@ export const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name';
 
 /** The label with the revision of the StatefulSet from which a pod was created. */
 export const REVISION_LABEL = 'controller-revision-hash';
+
+const labelsSchema = z.record(z.string(), z.string()).catch({});
+
+/** Returns the labels that the controller gives a pod which it creates from the current template. */
+export function buildPodLabels(
+  { spec, status }: StatefulSetObject,
+  podName: string,
+): Record<string, string> {
+  return {
+    ...labelsSchema.parse(spec.template?.metadata?.['labels']),
+    [POD_NAME_LABEL]: podName,
+    'apps.kubernetes.io/pod-index': String(readOrdinal(podName)),
+    ...(status?.updateRevision && { [REVISION_LABEL]: status.updateRevision }),
+  };
+}
+
+export function readOrdinal(podName: string): number {
+  return Number(podName.split('-').at(-1));
+}
+
+/** Returns true if a rolling update that is held or incomplete can give the pod the previous template. */
+export function mayReturnWithOldTemplate(set: StatefulSetObject, podName: string): boolean {
+  const { spec, status } = set;
+  if ((status?.currentRevision ?? status?.updateRevision) === status?.updateRevision) return false;
+  const index = readOrdinal(podName) - (spec.ordinals?.start ?? 0);
+  return (
+    mayRecreatePodsFromOldTemplate(set) ||
+    index < (spec.updateStrategy?.rollingUpdate?.partition ?? 0)
+  );
+}
 
 /** Returns true if the pod was created from another template than the StatefulSet has now. */
 export function isPodOutdated({ metadata }: PodObject, { status }: StatefulSetObject): boolean {

@@ -2,36 +2,11 @@
 import * as z from 'zod';
 import { labelSelectorSchema, matchesLabelSelector } from './label-selector.ts';
 import type { PodObject } from './objects.ts';
-import {
-  type Match,
-  matchAddress,
-  matchAll,
-  matchAny,
-  matchIfListed,
-  negate,
-  type PodConnection,
-  type PolicyVerdict,
-} from './policy-match.ts';
 
 /** The default of `meshConfig.rootNamespace`, whose resources apply to the whole mesh. */
 export const ISTIO_ROOT_NAMESPACE = 'istio-system';
 
 const labels = z.record(z.string(), z.string()).nullish();
-const policyPort = z.object({
-  protocol: z.string().nullish(),
-  port: z.union([z.number(), z.string()]).nullish(),
-  endPort: z.number().nullish(),
-});
-const policyPeer = z.object({
-  podSelector: labelSelectorSchema,
-  namespaceSelector: labelSelectorSchema,
-  ipBlock: z.object({ cidr: z.string(), except: z.array(z.string()).nullish() }).nullish(),
-});
-const peers = z.array(policyPeer).nullish();
-const rules = z
-  .array(z.object({ ports: z.array(policyPort).nullish(), from: peers, to: peers }))
-  .nullish();
-
 const trafficResource = z.object({
   kind: z.string(),
   metadata: z.object({ name: z.string(), namespace: z.string() }),
@@ -43,13 +18,10 @@ const trafficResource = z.object({
       workloadSelector: z.object({ labels, matchLabels: labels }).nullish(),
       host: z.string().nullish(),
       hosts: z.array(z.string()).nullish(),
-      policyTypes: z.array(z.string()).nullish(),
-      ingress: rules,
-      egress: rules,
     })
     .catch({}),
 });
-export type TrafficResource = z.infer<typeof trafficResource>;
+type TrafficResource = z.infer<typeof trafficResource>;
 
 export function parseTrafficResources(objects: readonly unknown[]): TrafficResource[] {
   return objects.flatMap((one) => trafficResource.safeParse(one).data ?? []);
@@ -75,57 +47,4 @@ export function mayApplyToPod(
     (!spec.host || isOwnHost(spec.host)) &&
     matchesLabelSelector(spec.selector ?? spec.podSelector ?? { matchLabels }, pod.labels ?? {})
   );
-}
-
-type NamespaceLabels = PodObject['metadata']['labels'];
-
-/** Returns the verdicts for ingress and for egress. `namespaceLabels` is undefined if they were not read. */
-export function evaluateNetworkPolicies(
-  resources: readonly TrafficResource[],
-  { from, to, port: wanted }: PodConnection,
-  namespaceLabels: NamespaceLabels,
-): PolicyVerdict[] {
-  const coversPort = ({ protocol, port, endPort }: z.infer<typeof policyPort>): boolean =>
-    (protocol ?? 'TCP') === 'TCP' &&
-    (typeof port === 'number' ? port <= wanted && wanted <= (endPort ?? port) : !port);
-  return (['Ingress', 'Egress'] as const).map((direction) => {
-    const [pod, other] = direction === 'Ingress' ? [to, from] : [from, to];
-    // The API server always fills in policyTypes.
-    const policies = resources.filter(
-      (one) => one.spec.policyTypes?.includes(direction) && mayApplyToPod(one, pod),
-    );
-    const matches = policies
-      .flatMap(({ spec }) => (direction === 'Ingress' ? spec.ingress : spec.egress) ?? [])
-      .map((rule) =>
-        matchAll([
-          matchIfListed(rule.ports, coversPort),
-          matchIfListed(rule.from ?? rule.to, (peer) => matchPeer(peer, other, namespaceLabels)),
-        ]),
-      );
-    return { isAllowed: policies.length === 0 || matchAny(matches), policies };
-  });
-}
-
-const NAMESPACE_NAME_LABEL = 'kubernetes.io/metadata.name';
-
-function matchPeer(
-  { podSelector, namespaceSelector, ipBlock }: z.infer<typeof policyPeer>,
-  pod: PodObject,
-  namespaceLabels: NamespaceLabels,
-): Match {
-  if (ipBlock) {
-    const exceptions = (ipBlock.except ?? []).map((block) => negate(matchAddress(pod, block)));
-    // A match proves nothing, because network plugins differ in whether they apply an ipBlock to pods.
-    return matchAll([matchAddress(pod, ipBlock.cidr), ...exceptions, null]);
-  }
-  if (!matchesLabelSelector(podSelector, pod.metadata.labels ?? {})) return false;
-  const keys = [
-    ...Object.keys(namespaceSelector?.matchLabels ?? {}),
-    ...(namespaceSelector?.matchExpressions ?? []).map(({ key }) => key),
-  ];
-  if (!namespaceLabels && keys.some((key) => key !== NAMESPACE_NAME_LABEL)) return null;
-  return matchesLabelSelector(namespaceSelector, {
-    ...namespaceLabels,
-    [NAMESPACE_NAME_LABEL]: pod.metadata.namespace,
-  });
 }

@@ -1,22 +1,21 @@
 /** Fits the sidecar's container to its pod, so that the pod is admitted and keeps its QoS class. */
 import { isDeepStrictEqual } from 'node:util';
-import { FIRST_RELEASES, isOlderThan } from './image-release.ts';
+import { parseMilliUnits, readResources, sumMilliUnits } from '../kubernetes/pod-resources.ts';
+import { isQuorumProbeContainer, listLongRunningContainers } from '../kubernetes/pods.ts';
+import { FIRST_RELEASES, isOlderThan, STATE_RELEASE_ADVICE } from './image-release.ts';
 import { listQuorumProbeContainers, type StatefulSet } from './manifest.ts';
 import type { Advice } from './messages.ts';
 import {
   chooseForPod,
   hasGuaranteedResources,
-  listOtherContainers,
   POD_TRAITS,
   type PodDependent,
   type PodSpec,
   QOS_RESOURCES,
-  readResources,
 } from './pod-traits.ts';
 import {
   overrideResources,
   type Resources,
-  readAmount,
   SIDECAR_LIMITS,
   SIDECAR_RESOURCES,
 } from './resources.ts';
@@ -59,17 +58,15 @@ export function buildFitRules(plan: SidecarPlan, pod: PodSpec | null): FitRules 
 function fitIntoPodResources(pod: PodSpec): Resources {
   if (!POD_TRAITS.hasPodResources.test(pod)) return {};
   const { requests, limits } = readResources(pod);
-  const running = listOtherContainers(pod)
-    .filter((one) => pod.containers.includes(one) || one.restartPolicy === 'Always')
-    .map(readResources);
+  const running = listLongRunningContainers({ spec: pod }).filter(
+    (one) => !isQuorumProbeContainer(one),
+  );
   const full = QOS_RESOURCES.filter((name) => {
     // In a pod with limits, the API server derives a missing request from the other containers.
     if (requests[name] === undefined) return Object.keys(limits).length > 0;
-    const used = running.reduce(
-      (sum, one) => sum + readAmount(one.requests[name] ?? one.limits[name] ?? '0'),
-      0,
-    );
-    return used + readAmount(SIDECAR_RESOURCES.requests[name]) > readAmount(requests[name]);
+    const needed =
+      sumMilliUnits(running, 'requests', name) + parseMilliUnits(SIDECAR_RESOURCES.requests[name]);
+    return needed > parseMilliUnits(requests[name]);
   });
   const omitted = Object.fromEntries(full.map((name) => [name, 'none']));
   return overrideResources(SIDECAR_RESOURCES, { requests: omitted, limits: omitted });
@@ -137,6 +134,6 @@ export function adviseOnResources(set: StatefulSet, plan: SidecarPlan): Advice {
   );
   const option = `\`--sidecar-resources ${values.join(',')}\``;
   return plan.resourceOverrides === undefined
-    ? `${misfit}. The sidecar keeps its resources, because its image is pinned to ${plan.release} and a changed template starts a rolling update. Upgrade the image, or add ${option}`
+    ? `${misfit}. The sidecar keeps its resources, because its image is pinned to ${plan.release} and a changed template starts a rolling update. Upgrade the image, or add ${option}. ${STATE_RELEASE_ADVICE}`
     : `${misfit}. To avoid that, use ${option}`;
 }

@@ -4,63 +4,28 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import * as z from 'zod';
+import { matchAll } from '../../model/match.ts';
 import { AMBIENT_TUNNEL_PORT } from '../../model/mesh-advice.ts';
 import { quoteShellArgument } from '../../model/shell.ts';
-import { labelSelectorSchema, matchesLabelSelector } from '../kubernetes/label-selector.ts';
+import {
+  allowsPort,
+  DIRECTIONS,
+  type Direction,
+  evaluateNetworkPolicies,
+  matchPeers,
+  type NetworkPolicy,
+  type NetworkPolicyRule,
+  type NetworkPolicyVerdict,
+  type PolicyEndpoint,
+  selectsEndpoint,
+} from '../kubernetes/network-policies.ts';
 import { tryParseJson } from '../kubernetes/objects.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
-import {
-  formatObjectName,
-  getInjectedPodLabels,
-  isSameNamespace,
-  type StatefulSet,
-} from './manifest.ts';
+import { formatObjectName, getInjectedPodLabels, type StatefulSet } from './manifest.ts';
 import { readMeshMode } from './mesh.ts';
 import { listMessagesAbout, type Message } from './messages.ts';
 import { SIDECAR_HTTP_PORT, SIDECAR_POD_LABEL } from './sidecar.ts';
 import { readUndoRecord } from './undo-record.ts';
-
-const peerSchema = z.object({
-  podSelector: labelSelectorSchema,
-  namespaceSelector: labelSelectorSchema,
-  ipBlock: z.unknown().optional(),
-});
-
-const portSchema = z.object({
-  protocol: z.string().nullish(),
-  port: z.union([z.number(), z.string()]).nullish(),
-  endPort: z.number().nullish(),
-});
-
-const ruleSchema = z.object({
-  ports: z.array(portSchema).nullish(),
-  from: z.array(peerSchema).nullish(),
-  to: z.array(peerSchema).nullish(),
-});
-
-const policySchema = z.object({
-  apiVersion: z.literal('networking.k8s.io/v1'),
-  kind: z.literal('NetworkPolicy'),
-  metadata: z.object({
-    name: z.string(),
-    namespace: z.string().nullish(),
-    annotations: z.record(z.string(), z.unknown()).nullish(),
-  }),
-  spec: z.object({
-    podSelector: labelSelectorSchema,
-    policyTypes: z.array(z.string()).nullish(),
-    ingress: z.array(ruleSchema).nullish(),
-    egress: z.array(ruleSchema).nullish(),
-  }),
-});
-
-export type NetworkPolicy = z.infer<typeof policySchema>;
-type Rule = z.infer<typeof ruleSchema>;
-
-export const DIRECTIONS = ['Ingress', 'Egress'] as const;
-export type Direction = (typeof DIRECTIONS)[number];
-export const RULE_FIELDS = { Ingress: 'ingress', Egress: 'egress' } as const;
 
 const AMBIENT_KUBELET_CIDR = '169.254.7.127/32';
 
@@ -76,47 +41,42 @@ export function describePeerPath(port: number): string {
     : path;
 }
 
-export function parseNetworkPolicies(objects: readonly unknown[]): readonly NetworkPolicy[] {
-  return objects.flatMap((object) => policySchema.safeParse(object).data ?? []);
+function describeEndpoint(set: StatefulSet): PolicyEndpoint {
+  return { namespace: set.metadata.namespace, labels: getInjectedPodLabels(set) };
 }
 
 export function selectsPodsOf(policy: NetworkPolicy, set: StatefulSet): boolean {
-  return (
-    isSameNamespace(policy, set) &&
-    matchesLabelSelector(policy.spec.podSelector, getInjectedPodLabels(set))
-  );
+  return selectsEndpoint(policy, describeEndpoint(set));
 }
 
-/** Policies are additive: traffic is blocked if some policy isolates the pod and no rule allows it. */
-function findBlockingPolicies(
-  set: StatefulSet,
-  direction: Direction,
-  policies: readonly NetworkPolicy[],
-  allows: (rule: Rule) => boolean,
-): readonly NetworkPolicy[] {
-  const isolating = policies.filter(
-    (policy) => selectsPodsOf(policy, set) && isolates(policy, direction),
-  );
-  const rules = isolating.flatMap(({ spec }) => spec[RULE_FIELDS[direction]] ?? []);
-  return rules.some(allows) ? [] : isolating;
+function allowsProbePort(rule: NetworkPolicyRule, port: number): boolean {
+  return allowsPort(rule, port, port === SIDECAR_HTTP_PORT ? CONTAINER_NAME : undefined);
 }
 
-/** Finds the policies of `set` that block requests from or to the sidecars of any of `peers`. */
-export function findPoliciesBlockingPeers(
+/** An unknown result counts as a block, because a redundant rule does no harm. */
+function listBlockingPolicies(verdicts: readonly NetworkPolicyVerdict[]): NetworkPolicy[] {
+  return verdicts.flatMap(({ isAllowed, policies }) => (isAllowed === true ? [] : policies));
+}
+
+function evaluatePeerPaths(
   set: StatefulSet,
   peers: readonly StatefulSet[],
   direction: Direction,
   policies: readonly NetworkPolicy[],
   port: number,
-): readonly NetworkPolicy[] {
-  return peers.flatMap((peer) =>
-    findBlockingPolicies(
-      set,
-      direction,
-      policies,
-      (rule) => allowsPort(rule, port) && allowsMembers(rule, peer),
+): NetworkPolicyVerdict[] {
+  return peers.map((peer) =>
+    evaluateNetworkPolicies(policies, describeEndpoint(set), direction, (rule) =>
+      matchAll([allowsProbePort(rule, port), matchPeers(rule, describeEndpoint(peer))]),
     ),
   );
+}
+
+/** Finds the policies of `set` that may block requests from or to the sidecars of any of `peers`. */
+export function findPoliciesBlockingPeers(
+  ...path: Parameters<typeof evaluatePeerPaths>
+): readonly NetworkPolicy[] {
+  return listBlockingPolicies(evaluatePeerPaths(...path));
 }
 
 /** Warns if NetworkPolicies keep the other members' sidecars from reaching the sidecar. */
@@ -128,9 +88,15 @@ export function warnAboutBlockedPeers(
   port: number,
 ): readonly Message[] {
   const isAmbient = port === AMBIENT_TUNNEL_PORT;
-  const findBlockingPeers = (direction: Direction) =>
-    findPoliciesBlockingPeers(set, peers, direction, policies, port);
-  const directions = DIRECTIONS.filter((direction) => findBlockingPeers(direction).length > 0);
+  const evaluate = (direction: Direction) =>
+    evaluatePeerPaths(set, peers, direction, policies, port);
+  const directions = DIRECTIONS.filter((direction) =>
+    evaluate(direction).some(({ isAllowed }) => isAllowed !== true),
+  );
+  const verdicts = directions.flatMap(evaluate);
+  const finding = verdicts.some(({ isAllowed }) => isAllowed === false)
+    ? `blocks ${describePeerPath(port)}, so`
+    : `may block ${describePeerPath(port)}, depending on namespace labels or addresses that the input does not show. In that case,`;
   const impact = queriesPeers
     ? 'their quorum-probe sidecars cannot query each other. inject does not edit a policy that also selects other pods'
     : 'the servers cannot reach each other';
@@ -138,7 +104,7 @@ export function warnAboutBlockedPeers(
     (queriesPeers || isAmbient) &&
       directions.length > 0 && {
         level: 'warning',
-        text: `NetworkPolicy ${formatNames(directions.flatMap(findBlockingPeers))} blocks ${describePeerPath(port)}, so ${impact}. To add a separate policy, run`,
+        text: `NetworkPolicy ${formatNames(listBlockingPolicies(verdicts))} ${finding} ${impact}. To add a separate policy, run`,
         command: `echo ${quoteShellArgument(JSON.stringify(buildPeerPolicy(set, directions, port)))} | kubectl apply -f -`,
       },
   ]);
@@ -150,14 +116,19 @@ export function warnAboutBlockedMonitoring(
   policies: readonly NetworkPolicy[],
   port: number,
 ): readonly Message[] {
-  const warnUnlessAllowed = (allows: (rule: Rule) => boolean, text: string): Message[] => {
-    const blocking = findBlockingPolicies(set, 'Ingress', policies, allows);
+  const warnUnlessAllowed = (
+    allows: (rule: NetworkPolicyRule) => boolean,
+    text: string,
+  ): Message[] => {
+    const blocking = listBlockingPolicies([
+      evaluateNetworkPolicies(policies, describeEndpoint(set), 'Ingress', allows),
+    ]);
     if (blocking.length === 0) return [];
     return [{ level: 'warning', text: `NetworkPolicy ${formatNames(blocking)}: ${text}` }];
   };
   const warnAboutScrapes = (scrapePort: number, condition = '') =>
     warnUnlessAllowed(
-      (rule) => allowsPort(rule, scrapePort) && !isInjectedRule(rule, policies),
+      (rule) => allowsProbePort(rule, scrapePort) && !isInjectedRule(rule, policies),
       `Prometheus needs a rule for port ${scrapePort}${condition}`,
     );
   if (port !== AMBIENT_TUNNEL_PORT) return warnAboutScrapes(SIDECAR_HTTP_PORT);
@@ -171,16 +142,16 @@ export function warnAboutBlockedMonitoring(
   ];
 }
 
-function allowsAmbientKubelet(rule: Rule): boolean {
+function allowsAmbientKubelet(rule: NetworkPolicyRule): boolean {
   return (
-    allowsPort(rule, SIDECAR_HTTP_PORT) &&
+    allowsProbePort(rule, SIDECAR_HTTP_PORT) &&
     (!rule.from?.length ||
       rule.from.some(({ ipBlock }) => isDeepStrictEqual(ipBlock, { cidr: AMBIENT_KUBELET_CIDR })))
   );
 }
 
 /** The ingress rule that `inject` adds admits only the members, and therefore not Prometheus. */
-function isInjectedRule(rule: Rule, policies: readonly NetworkPolicy[]): boolean {
+function isInjectedRule(rule: NetworkPolicyRule, policies: readonly NetworkPolicy[]): boolean {
   return policies.some((policy) =>
     isDeepStrictEqual(rule, tryParseJson(readUndoRecord(policy)?.rules?.['ingress'] ?? '')),
   );
@@ -188,36 +159,6 @@ function isInjectedRule(rule: Rule, policies: readonly NetworkPolicy[]): boolean
 
 export function formatNames(policies: readonly NetworkPolicy[]): string {
   return [...new Set(policies.map(({ metadata }) => metadata.name))].join(', ');
-}
-
-function isolates({ spec }: NetworkPolicy, direction: Direction): boolean {
-  if (spec.policyTypes?.length) return spec.policyTypes.includes(direction);
-  return direction === 'Ingress' || Boolean(spec.egress?.length);
-}
-
-function allowsPort({ ports }: Rule, wanted: number): boolean {
-  if (!ports?.length) return true;
-  return ports.some(({ protocol, port, endPort }) => {
-    if ((protocol ?? 'TCP') !== 'TCP') return false;
-    if (typeof port === 'number') return port <= wanted && wanted <= (endPort ?? port);
-    return !port || (port === CONTAINER_NAME && wanted === SIDECAR_HTTP_PORT);
-  });
-}
-
-/**
- * Returns true if a NetworkPolicy rule allows traffic from or to the StatefulSet's own pods. An
- * `ipBlock` does not count, because network plugins differ in whether they apply it to pods.
- */
-function allowsMembers({ from, to }: Rule, set: StatefulSet): boolean {
-  const peers = from ?? to;
-  if (!peers?.length) return true;
-  const namespaceLabels = { 'kubernetes.io/metadata.name': set.metadata.namespace };
-  return peers.some(
-    ({ podSelector, namespaceSelector, ipBlock }) =>
-      !ipBlock &&
-      matchesLabelSelector(podSelector, getInjectedPodLabels(set)) &&
-      matchesLabelSelector(namespaceSelector, namespaceLabels),
-  );
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import { quoteShellArgument } from '../../model/shell.ts';
 import { labelSelectorSchema } from '../kubernetes/label-selector.ts';
+import { DIRECTIONS, parseNetworkPolicies, RULE_FIELDS } from '../kubernetes/network-policies.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
 import { formatDocument } from './admission-policy.ts';
 import type { Manifests } from './declared-config.ts';
@@ -9,12 +10,9 @@ import { formatObjectName, getPodSelector, isSameNamespace } from './manifest.ts
 import { type InjectResult, listMessagesAbout } from './messages.ts';
 import {
   choosePeerPolicyPort,
-  DIRECTIONS,
   describePeerPath,
   findPoliciesBlockingPeers,
   formatNames,
-  parseNetworkPolicies,
-  RULE_FIELDS,
   warnAboutBlockedMonitoring,
 } from './network-policy.ts';
 import { buildPeerRule } from './peer-rules.ts';

@@ -5,6 +5,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { matchesLabelSelector } from '../kubernetes/label-selector.ts';
+import {
+  DIRECTIONS,
+  type Direction,
+  type NetworkPolicy,
+  parseNetworkPolicies,
+  RULE_FIELDS,
+} from '../kubernetes/network-policies.ts';
 import { tryParseJson } from '../kubernetes/objects.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
 import { applyObjectChanges } from './apply-changes.ts';
@@ -14,13 +21,8 @@ import { formatObjectName, getPodSelector, isSameNamespace, type StatefulSet } f
 import { createNote, type Message } from './messages.ts';
 import {
   choosePeerPolicyPort,
-  DIRECTIONS,
-  type Direction,
   describePeerPath,
   findPoliciesBlockingPeers,
-  type NetworkPolicy,
-  parseNetworkPolicies,
-  RULE_FIELDS,
   selectsPodsOf,
   warnAboutBlockedMonitoring,
   warnAboutBlockedPeers,

@@ -3,7 +3,7 @@
  * test in CEL. An admission policy must examine each new pod, because a LimitRange adds defaults that no
  * template shows, and because the template can change after the policy was printed.
  */
-import * as z from 'zod';
+import { readResources } from '../kubernetes/pod-resources.ts';
 import { isQuorumProbeContainer } from '../kubernetes/pods.ts';
 import type { StatefulSet } from './manifest.ts';
 import { type Resources, readAmount } from './resources.ts';
@@ -13,21 +13,7 @@ export type PodSpec = StatefulSet['spec']['template']['spec'];
 /** Only these resources decide a pod's QoS class. */
 export const QOS_RESOURCES = ['cpu', 'memory'] as const;
 
-const quantities = z
-  .record(z.string(), z.union([z.string(), z.number().transform(String)]).catch('0'))
-  .catch({});
-const resourcesSchema = z
-  .object({ requests: quantities, limits: quantities })
-  .catch({ requests: {}, limits: {} });
-
-export function readResources(owner: Readonly<Record<string, unknown>>): Required<Resources> {
-  return resourcesSchema.parse(owner['resources']);
-}
-
-export function listOtherContainers({
-  containers,
-  initContainers,
-}: PodSpec): PodSpec['containers'] {
+function listOtherContainers({ containers, initContainers }: PodSpec): PodSpec['containers'] {
   return [...containers, ...(initContainers ?? [])].filter((one) => !isQuorumProbeContainer(one));
 }
 

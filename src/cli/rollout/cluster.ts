@@ -22,7 +22,12 @@ import {
   runHandover,
 } from './handover/run.ts';
 import { EMPTY_ROLLOUT_MEMORY, rememberInspection } from './memory.ts';
-import { collectPreflightFacts, type PreflightFacts } from './preflight/collect.ts';
+import {
+  type AdmissionFacts,
+  collectAdmissionFacts,
+  collectPreflightFacts,
+  type PreflightFacts,
+} from './preflight/collect.ts';
 import {
   COMPLETED_RESTART_ANNOTATION,
   RECORD_ANNOTATION,
@@ -59,6 +64,8 @@ export interface RolloutClusterClient {
   readState(): Promise<RolloutState>;
   /** Asks the API server whether the pod may be evicted and could return. This changes nothing. */
   readPreflightFacts(pod: RolloutPod): Promise<PreflightFacts>;
+  /** Asks only whether the pod could return, and does not retry. This changes nothing. */
+  readAdmissionFacts(pod: RolloutPod): Promise<AdmissionFacts>;
   /**
    * Records that every selected pod needs to be replaced. With OnDelete, it sets the `restartedAt` annotation
    * on the pod template, as `kubectl rollout restart` does. Otherwise it leaves the spec unchanged.
@@ -86,7 +93,7 @@ export interface RolloutClusterClient {
   saveRecord(record: RolloutRecord | null): Promise<void>;
   /**
    * Returns true once a new pod with the same name is running, has failed to pull its image, or
-   * cannot be created. This is much cheaper than `readState`.
+   * cannot be created or scheduled. This is much cheaper than `readState`.
    */
   isReplaced(pod: RolloutPod): Promise<boolean>;
 }
@@ -131,6 +138,12 @@ export function createRolloutClusterClient(
   function getInspection(): EnsembleInspectionResult {
     if (lastInspection === undefined) throw new Error('the state has not been read yet');
     return lastInspection;
+  }
+
+  function getSetAndPods() {
+    const { set, pods } = getInspection().located;
+    if (set === null) throw new Error('the StatefulSet has not been read');
+    return [set, pods] as const;
   }
 
   function patchStatefulSet(patch: object): Promise<KubectlResult> {
@@ -259,11 +272,9 @@ export function createRolloutClusterClient(
       return prefersOwn ? { ...state, record: own?.record ?? null } : state;
     },
 
-    async readPreflightFacts(pod) {
-      const { set, pods } = getInspection().located;
-      if (set === null) throw new Error('the StatefulSet has not been read');
-      return await collectPreflightFacts(dependencies, set, pods, pod.name);
-    },
+    readPreflightFacts: (pod) => collectPreflightFacts(dependencies, ...getSetAndPods(), pod.name),
+
+    readAdmissionFacts: (pod) => collectAdmissionFacts(kubectl, ...getSetAndPods(), pod.name),
 
     async askSidecar({ name: podName, uid }) {
       const pod = { name: podName, hasReported: memory.reportingPods.has(uid) };
@@ -292,7 +303,9 @@ export function createRolloutClusterClient(
       return objects.some(
         (other) =>
           other.metadata.uid !== pod.uid &&
-          (other.status.phase === 'Running' || findImageError(other) !== null),
+          (other.status.phase === 'Running' ||
+            findImageError(other) !== null ||
+            other.status.conditions?.some(({ reason }) => reason === 'Unschedulable')),
       );
     },
 

@@ -1,5 +1,4 @@
 /** Answers `rollout --may-stop`: whether one pod may be evicted now, for example by a node drain. */
-import { isRejoinRisk } from '../inspection/analyze/summary.ts';
 import { consultSidecar } from './consult-sidecar.ts';
 import {
   POLL_INTERVAL_MS,
@@ -9,13 +8,21 @@ import {
 } from './engine.ts';
 import { describeObstacle, findBlockingObstacle } from './handover/obstacles.ts';
 import { chooseNextStep } from './plan.ts';
-import { explainUnreadStatus, formatRefusal, listPodsWithUnreadStatus } from './refusals.ts';
+import { MAX_DRY_RUN_MS } from './preflight/admission-guard.ts';
+import { listAdmissionGaps } from './preflight/notes.ts';
+import { findRejection, type Preflight } from './preflight/obstacles.ts';
+import {
+  explainUnreadStatus,
+  formatRefusal,
+  listPodsWithUnreadStatus,
+  type Refusal,
+} from './refusals.ts';
 import { isAccepted, offerRisks } from './risks.ts';
 import { selectPods } from './selection.ts';
 import { createStabilityTimer } from './stability.ts';
 import type { RolloutState } from './state.ts';
 import type { Eviction } from './step.ts';
-import { warnAboutUncheckedPolicies } from './warnings.ts';
+import { warnAboutRejoining } from './warnings.ts';
 
 /**
  * Resolves if a restart of only this pod would evict it now, and throws a `RolloutStoppedError`
@@ -27,17 +34,17 @@ export async function checkIfPodMayStop(
   { cluster, clock, delay, print }: RolloutDependencies,
 ): Promise<void> {
   const deny = (reason: string) => new RolloutStoppedError(`${name} may not stop: ${reason}`);
+  const refuse = (refusal: Refusal) =>
+    new RolloutStoppedError(formatRefusal(refusal, `${name} may not stop`));
   const timer = createStabilityTimer(clock);
   const deadlineMs = clock() + options.timeoutMs;
   let lastReason = '';
+  let preflight: Preflight | undefined;
   for (; ; await delay(POLL_INTERVAL_MS)) {
     const state = await cluster.readState();
-    const step = chooseNextStep(
-      state,
-      selectPods(state, { ...options, restart: true, only: [name] }),
-    );
-    if (step.kind === 'refuse')
-      throw new RolloutStoppedError(formatRefusal(step, `${name} may not stop`));
+    const selection = selectPods(state, { ...options, restart: true, only: [name] });
+    const step = chooseNextStep(state, selection);
+    if (step.kind === 'refuse') throw refuse(step);
     if (step.kind === 'wait' && step.handover) {
       const obstacle = findBlockingObstacle(await cluster.checkHandovers([step.handover]), false);
       if (obstacle !== undefined)
@@ -57,11 +64,19 @@ export async function checkIfPodMayStop(
       lastReason = step.precondition ?? '';
       continue;
     }
+    if (preflight === undefined) {
+      const startMs = clock();
+      const facts = await cluster.readPreflightFacts(step.pod);
+      preflight = { name: options.name, state, selection, facts, handoverObstacles: [] };
+      const rejection = findRejection(preflight);
+      if (rejection !== null && !isAccepted(options, rejection.risk)) throw refuse(rejection);
+      if (clock() - startMs > MAX_DRY_RUN_MS) continue;
+    }
     const { veto, warning } = await consultSidecar(cluster, step, options);
     if (veto !== null) throw deny(veto);
     print(`${name} may stop: ${state.summary}`);
     if (warning !== null) print(warning);
-    for (const line of warnAboutUncheckedPolicies(state)) print(line);
+    for (const line of [...listAdmissionGaps(preflight), ...warnAboutRejoining(state)]) print(line);
     return;
   }
 }
@@ -70,10 +85,15 @@ export async function checkIfPodMayStop(
  * Finds what a rollout tolerates, because its new template may be the remedy and it stops at the first
  * pod that does not rejoin. A drain does neither.
  */
-function findDoubt({ causes, pods }: RolloutState, options: RolloutOptions): string | null {
-  const cause = causes.find(isRejoinRisk);
-  if (cause !== undefined && !isAccepted(options, 'quorum-at-risk'))
-    return `a restarted member may not rejoin, because ${cause.headline}. ${cause.remedy} To continue anyway, ${offerRisks('quorum-at-risk')}.`;
+function findDoubt({ rejoinRisks, pods }: RolloutState, options: RolloutOptions): string | null {
+  // Earlier releases offered `quorum-at-risk` for each of these causes.
+  const found = isAccepted(options, 'quorum-at-risk')
+    ? undefined
+    : rejoinRisks.find(({ risk, isCertain }) => isCertain && !isAccepted(options, risk));
+  if (found !== undefined) {
+    const { cause, risk } = found;
+    return `a restarted member may not rejoin, because ${cause.headline}. ${cause.remedy} To continue anyway, ${offerRisks(risk)}.`;
+  }
   const unread = listPodsWithUnreadStatus(pods);
   return unread.length === 0 || isAccepted(options, 'status-unreadable')
     ? null

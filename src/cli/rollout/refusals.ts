@@ -35,7 +35,7 @@ const CHECKS: readonly RefusalCheck[] = [
   checkImagePull,
   checkUnknownPorts,
   checkPeerPorts,
-  checkAmbientPolicies,
+  checkMeshPolicies,
   checkSkippedPods,
   checkBudget,
   checkJoinEvidence,
@@ -241,28 +241,30 @@ function checkUnknownPorts(
 }
 
 function checkPeerPorts(
-  { causes }: RolloutState,
+  { rejoinRisks }: RolloutState,
   _: RolloutPodSelection,
   [next]: readonly RolloutPod[],
 ): Refusal | null {
-  const cause = causes.find(({ code }) => code === 'peer-ports-changed');
-  return cause === undefined || !next?.hasOtherPeerPorts || next.vote === 'none'
+  const found = rejoinRisks.find(
+    ({ risk, isCertain }) => isCertain && risk === 'peer-ports-changed',
+  );
+  return found === undefined || !next?.hasOtherPeerPorts || next.vote === 'none'
     ? null
-    : { risk: 'peer-ports-changed', text: describeCause(cause) };
+    : { risk: found.risk, text: describeCause(found.cause) };
 }
 
 /** A member without a vote may still be replaced, because its new labels or identity may be the repair. */
-function checkAmbientPolicies(
-  { causes }: RolloutState,
-  _: RolloutPodSelection,
+function checkMeshPolicies(
+  { rejoinRisks }: RolloutState,
+  selection: RolloutPodSelection,
   [next]: readonly RolloutPod[],
 ): Refusal | null {
-  const cause = causes.find(
-    ({ code }) => code === 'policy-denies-peers' || code === 'policy-blocks-tunnel',
-  );
-  return cause === undefined || next === undefined || (next.vote === 'none' && !next.serving)
+  const found = rejoinRisks
+    .filter(({ risk }) => risk === 'policy-denies-peers' || risk === 'policy-blocks-tunnel')
+    .find(({ risk, isCertain }) => isCertain && !isAccepted(selection, risk));
+  return found === undefined || next === undefined || (next.vote === 'none' && !next.serving)
     ? null
-    : { risk: 'quorum-at-risk', text: describeCause(cause) };
+    : { risk: found.risk, text: describeCause(found.cause) };
 }
 
 function checkSkippedPods(
@@ -280,11 +282,16 @@ function checkSkippedPods(
 
 function checkBudget(
   { pods, budgets }: RolloutState,
-  { skip }: RolloutPodSelection,
+  { skip, failover }: RolloutPodSelection,
   [next]: readonly RolloutPod[],
 ): Refusal | null {
-  const [budget, second] = budgets ?? [];
-  if (budget === undefined || !next?.isReady) return null;
+  if (!next?.isReady) return null;
+  // A budget can select the primary by a label that follows its role.
+  const losesRole = failover && next.status?.replication?.role === 'primary';
+  const [budget, second] = (budgets ?? []).filter(
+    (one) => one.pods.includes(next.name) && (!losesRole || one.pods.length === pods.length),
+  );
+  if (budget === undefined) return null;
   const risk = 'budget-blocks-eviction';
   if (second !== undefined) {
     return {
@@ -292,7 +299,10 @@ function checkBudget(
       text: `The disruption budgets ${budget.name} and ${second.name} both select these pods, and Kubernetes evicts no pod that has two. Delete one of them.`,
     };
   }
-  const skipped = pods.filter(({ name, isReady }) => skip.includes(name) && !isReady).length;
+  const skipped = pods.filter(
+    ({ name, isReady, lifecycle }) =>
+      skip.includes(name) && !isReady && (lifecycle === 'missing' || budget.pods.includes(name)),
+  ).length;
   if (budget.evictable > skipped) return null;
   const condition =
     skipped === 0 ? 'even if all pods are ready' : 'while the skipped pods are unready';

@@ -15,6 +15,7 @@ import {
 import { describeMemberRoleOrState, formatElapsed } from './format.ts';
 import { explainObstacle, findBlockingObstacle } from './handover/obstacles.ts';
 import { chooseNextStep } from './plan.ts';
+import { createAdmissionGuard } from './preflight/admission-guard.ts';
 import { compareWithPlan } from './preflight/notes.ts';
 import type { Preflight } from './preflight/obstacles.ts';
 import { explainBlockedRepair } from './refusals.ts';
@@ -26,6 +27,7 @@ import type { RolloutPod, RolloutState } from './state.ts';
 import type { Handover, RolloutStep } from './step.ts';
 import { describeTemplateChange, requireIdleController } from './update-strategy.ts';
 import {
+  adviseOnPendingPods,
   describeCompletion,
   describeSidecarsOfNewPods,
   warnAboutSlowElection,
@@ -77,6 +79,7 @@ export async function replacePods(
   const report = (message: string): void =>
     print(`[${formatElapsed(clock() - startMs)}] ${message}`);
   const timer = createStabilityTimer(clock);
+  const admissionGuard = createAdmissionGuard(preflight, { cluster, clock });
   let deadlineMs = startMs + options.timeoutMs;
   let evicted = 0;
   let lastReason = '';
@@ -100,6 +103,7 @@ export async function replacePods(
 
   async function readNextState(): Promise<RolloutState | UsageError> {
     await delay(POLL_INTERVAL_MS);
+    admissionGuard.beginInspection();
     // Return an error as a value so that the rollout retries. The cluster was readable when the
     // rollout started, so a failure now is probably a temporary API server problem.
     return await cluster.readState().catch(returnUsageErrorOrRethrow);
@@ -187,10 +191,15 @@ export async function replacePods(
     }
     if (step.kind === 'refuse') throw createRefusal(step);
     if (step.kind === 'wait') {
+      for (const advice of adviseOnPendingPods(state)) reportOnce(advice);
       if (step.handover) await askForHandover(step.handover, step.reason);
       else reportWait(step.reason);
       continue;
     }
+    const admission = await admissionGuard.check(step.pod, state);
+    if (admission.kind === 'wait') reportWait(admission.reason);
+    if (admission.kind !== 'passed') continue;
+    for (const gap of admission.gaps) reportOnce(gap);
     const { veto, warning } = await consultSidecar(cluster, step, options);
     if (veto === null && step.kind === 'handover') {
       await handOver(step.handover, state);

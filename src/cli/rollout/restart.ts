@@ -1,7 +1,7 @@
 /** Decides whether `--restart` may continue an unfinished restart, and says what that leaves out. */
 import { quoteShellArgument } from '../../model/shell.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
-import { hasSameSidecar, type PodTraits } from './pod-traits.ts';
+import { hasSameSidecar, type PodTraits } from './admitted-traits.ts';
 import { isPodSelected, listPodsToReplace, type RolloutPodSelection } from './selection.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 

@@ -30,11 +30,14 @@ export interface SidecarAnswer {
 /** The name of the one check that stands for an answer without a list of checks, or for no answer. */
 export const WHOLE_ANSWER = 'sidecar';
 
-/** The request has no `wait` parameter, so it announces nothing. The test of the ports takes a second. */
+/**
+ * The request has no `wait` parameter, so it announces nothing. In ambient mode, a leader waits up to
+ * four seconds for its followers' tests, and a busy node and the port-forward add to that.
+ */
 const REQUEST = {
   host: '127.0.0.1',
   path: '/stop-allowed?format=json',
-  timeoutMs: 5_000,
+  timeoutMs: 10_000,
   maxBytes: 65_536,
   acceptedStatus: 503,
 };

@@ -22,11 +22,11 @@ import type {
   PodObject,
   StatefulSetObject,
 } from '../kubernetes/objects.ts';
-import { type EnsemblePods, isPodOutdated } from '../kubernetes/stateful-set.ts';
+import { type EnsemblePods, isPodOutdated, readOrdinal } from '../kubernetes/stateful-set.ts';
+import { type PodTraits, readPodTraits } from './admitted-traits.ts';
 import { hasMesh } from './evidence.ts';
 import { describeRolloutMembers, type RolloutMember } from './member-status.ts';
 import type { RolloutMemory } from './memory.ts';
-import { type PodTraits, readPodTraits } from './pod-traits.ts';
 import {
   COMPLETED_RESTART_ANNOTATION,
   RESTARTED_AT_ANNOTATION,
@@ -34,6 +34,7 @@ import {
   readRestartTime,
   readRolloutRecord,
 } from './record.ts';
+import { listRejoinRisks, type RejoinRisk } from './rejoin-risks.ts';
 
 interface PodStatus extends PodTraits {
   readonly uid: string;
@@ -54,9 +55,11 @@ interface PodStatus extends PodTraits {
 
 export type RolloutPod = PodStatus & RolloutMember;
 
-/** A PodDisruptionBudget that selects the pods. */
+/** A PodDisruptionBudget that selects some of the pods. */
 interface Budget {
   readonly name: string;
+  /** The names of the pods that it selects. */
+  readonly pods: readonly string[];
   /** The budget's setting, such as `maxUnavailable: 1`. */
   readonly limit: string;
   /** The most pods that it can allow to be evicted if all are ready. */
@@ -100,6 +103,7 @@ export interface RolloutState {
   readonly splitBrain: DiagnosedProblem | null;
   /** The problems that `diagnose` would print. They explain refusals and warnings. */
   readonly causes: readonly DiagnosedProblem[];
+  readonly rejoinRisks: readonly RejoinRisk[];
   /** How to move a member's data aside, as a phrase that starts with a verb. */
   readonly discardData: string;
   /** The profile's sentences about what the rollout cannot check. Each is null if it does not apply. */
@@ -162,13 +166,7 @@ export function buildRolloutState(
     revision: status?.updateRevision ?? '',
     record: readRolloutRecord(set),
     restartedAt: readRestartTime(set),
-    budgets:
-      budgets &&
-      findBudgetsOfPod(budgets.objects, located.pods[0]).map((budget) => ({
-        name: budget.metadata.name,
-        limit: formatBudgetLimit(budget),
-        evictable: computeEvictionAllowance(budget, budgets.ensemble).max,
-      })),
+    budgets: budgets && listBudgets(budgets, located.pods),
     isOnDelete: spec.updateStrategy?.type === 'OnDelete',
     // Until the controller has recorded the end of an update, it can recreate a pod from the old template.
     isUpdatePending:
@@ -190,6 +188,7 @@ export function buildRolloutState(
     hasMesh: hasMesh(inspection),
     splitBrain,
     causes: diagnosis.causes,
+    rejoinRisks: listRejoinRisks(inspection),
     discardData: advice.discardData ?? 'move its data to a backup folder',
     advice: {
       withoutStatus: advice.rolloutWithoutStatus ?? null,
@@ -200,6 +199,19 @@ export function buildRolloutState(
     summaryParts: inspection.summaryParts,
     fingerprint: fingerprintStatefulSetAndPods(located),
   };
+}
+
+function listBudgets({ objects, ensemble }: BudgetSnapshot, pods: readonly PodObject[]): Budget[] {
+  return objects.flatMap((budget) => {
+    const selected = pods.filter((pod) => findBudgetsOfPod([budget], pod).length > 0);
+    if (selected.length === 0) return [];
+    return {
+      name: budget.metadata.name,
+      pods: selected.map(({ metadata }) => metadata.name),
+      limit: formatBudgetLimit(budget),
+      evictable: computeEvictionAllowance(budget, ensemble).max,
+    };
+  });
 }
 
 /**
@@ -248,7 +260,7 @@ function readPodStatus(
   }
   const { spec } = set;
   const { uid, creationTimestamp, deletionTimestamp, annotations } = pod.metadata;
-  const index = Number(name.split('-').at(-1)) - (spec.ordinals?.start ?? 0);
+  const index = readOrdinal(name) - (spec.ordinals?.start ?? 0);
   const restartedAt = spec.template?.metadata?.annotations?.[RESTARTED_AT_ANNOTATION];
   return {
     uid: uid ?? '',

@@ -2,6 +2,7 @@
 
 import { formatDuration } from '../../model/duration.ts';
 import { type CheckOutcome, joinReasons } from '../../model/stop-checks.ts';
+import { joinWithAnd } from '../../util/terminal.ts';
 import { isWarningOrCritical } from '../inspection/analyze/ranking.ts';
 import { joinSummary } from '../inspection/analyze/summary.ts';
 import { lacksJoinEvidence } from './revision-guard.ts';
@@ -30,15 +31,17 @@ export function listPlanWarnings(
       ? []
       : [`Warning: rollout has not been tested with ${state.untestedSystem} while clients write.`]),
     ...(state.budgets?.length === 0 ? [NO_BUDGET_WARNING] : []),
-    ...warnAboutUncheckedPolicies(state),
+    ...warnAboutRejoining(state),
     ...pending.flatMap((pod) => warnAboutSlowElection(state, pod) ?? []),
   ];
 }
 
-export function warnAboutUncheckedPolicies({ causes }: RolloutState): string[] {
-  return causes
-    .filter(({ code }) => code === 'policies-not-checked')
-    .map(({ headline, remedy }) => `Warning: ${headline}. ${remedy}`);
+/** Names what could keep a restarted member from rejoining, but is not certain enough for a refusal. */
+export function warnAboutRejoining({ causes, rejoinRisks }: RolloutState): string[] {
+  return [
+    ...rejoinRisks.flatMap(({ cause, isCertain }) => (isCertain ? [] : cause)),
+    ...causes.filter(({ code }) => code === 'policies-not-checked'),
+  ].map(({ code, headline, remedy }) => `Warning: ${headline} (${code}). ${remedy}`);
 }
 
 /** Returns a warning if the pod is the leader and the mesh would delay the next election. */
@@ -62,6 +65,17 @@ export function describeSidecarsOfNewPods(first: RolloutState, { pods }: Rollout
       ({ uid, lifecycle }) => lifecycle === 'present' && !first.pods.some((old) => old.uid === uid),
     )
     .map(({ name, sidecar }) => `The new ${name} has ${sidecar === null ? 'no' : 'the'} sidecar`);
+}
+
+/** The rollout keeps waiting, because an autoscaler may add a node. */
+export function adviseOnPendingPods({ causes }: RolloutState): string[] {
+  return causes
+    .filter(({ code }) => code === 'pod-unschedulable')
+    .map(({ members, cause, remedy, commands = [] }) =>
+      [`No node has accepted ${joinWithAnd(members)} yet. ${cause} ${remedy}`, ...commands].join(
+        '\n  ',
+      ),
+    );
 }
 
 export function warnAboutUncheckedStop(unchecked: readonly CheckOutcome[]): string | null {

@@ -5,9 +5,9 @@ import {
   getNonNegativeInteger,
   getString,
 } from '../../model/json-fields.ts';
+import { type Match, matchAll, matchAny, negate } from '../../model/match.ts';
 
-/** Whether a rule matches. Null if that depends on something that is unknown. */
-export type Match = boolean | null;
+export { matchAny, negate };
 
 /** The parts of a workload's SPIFFE identity. A part is null if it is unknown. */
 interface WorkloadIdentity {
@@ -21,19 +21,6 @@ export interface MemberConnection {
   readonly port: number;
   /** Null for a connection without mutual TLS. */
   readonly identity: WorkloadIdentity | null;
-}
-
-export function matchAny(matches: readonly Match[]): Match {
-  if (matches.includes(true)) return true;
-  return matches.includes(null) ? null : false;
-}
-
-function matchAll(matches: readonly Match[]): Match {
-  return negate(matchAny(matches.map(negate)));
-}
-
-export function negate(match: Match): Match {
-  return match === null ? null : !match;
 }
 
 /** Evaluates an `envoy.config.rbac.v3.Policy`, which Istio generates for each rule of a policy. */

@@ -22,6 +22,8 @@ export interface FakeCluster {
   readonly raw?: Readonly<Record<string, string>>;
   /** The resources that RBAC allows, such as `pods/exec`. By default everything is allowed. */
   readonly permissions?: readonly string[];
+  /** If true, RBAC forbids every request for all namespaces. */
+  readonly isNamespaced?: boolean;
 }
 
 /** With `null`, the server accepts the request and never responds. */
@@ -246,9 +248,11 @@ const SUBRESOURCES: Readonly<Record<string, string>> = {
 
 /** Returns the API server's error if RBAC forbids the call. */
 function checkPermission(
-  { permissions }: FakeCluster,
+  { permissions, isNamespaced }: FakeCluster,
   [verb = '', kind = '', path]: readonly string[],
 ): string | null {
+  if (isNamespaced && path === '--all-namespaces')
+    return `Error from server (Forbidden): ${kind} is forbidden: User "sre" cannot list resource "${kind}" at the cluster scope`;
   const resource =
     SUBRESOURCES[verb] ?? (kind === '--raw' ? 'pods/proxy' : kind.replace(/s?$/, 's'));
   if (permissions === undefined || path === '/version' || permissions.includes(resource))

@@ -43,6 +43,17 @@ for (const [spec, directions, blocksScrapes] of CASES) {
   });
 }
 
+test('a rule that depends on unknown namespace labels or addresses is not called a block', () => {
+  for (const [peer, finding] of [
+    [MONITORING, /may block port 4888/],
+    ['{ipBlock: {cidr: 10.0.0.0/8}}', /may block port 4888/],
+    ['{podSelector: {matchLabels: {app: web}}}', /a blocks port 4888/],
+  ] as const) {
+    const text = `${SET}---\napiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {name: a}\nspec: {ingress: [{from: [${peer}]}]}\n`;
+    assert.match(listWarnings(text).join('\n'), finding);
+  }
+});
+
 test("the ZooKeeper example's NetworkPolicy causes no warning", () => {
   assert.deepEqual(listWarnings(`${SET}---\n${readFixture('zookeeper/networkpolicy.yaml')}`), []);
 });
@@ -119,7 +130,12 @@ kind: PodDisruptionBudget
 metadata: {name: zk}
 spec: {maxUnavailable: 1, selector: {matchLabels: {app: zk}}}
 `;
-  const { messages } = runInject(chart, ...MONITOR, '--on-delete', '--image=example.com/probe:1');
+  const { messages } = runInject(
+    chart,
+    ...MONITOR,
+    '--on-delete',
+    '--image=example.com/probe:0.6.0',
+  );
   const output = formatMessages(messages, 100);
   assert.ok(output.trimEnd().split('\n').length < 10, output);
 });

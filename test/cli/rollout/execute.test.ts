@@ -35,6 +35,13 @@ interface Scenario {
   readonly rejectEviction?: (nowMs: number) => boolean;
 }
 
+const NO_DRY_RUN = {
+  template: null,
+  pods: [],
+  admission: { kind: 'unchecked', reason: 'there is no API server', isTemporary: false },
+  quotas: [],
+} as const;
+
 const LEADER = { isLeader: true };
 const UPDATED = { isOutdated: false };
 const OUT = { vote: 'none', serving: false, reason: 'not-joined' } as const;
@@ -142,6 +149,7 @@ async function simulate(scenario: Scenario) {
       budgets: null,
       hasMesh: false,
       causes: [],
+      rejoinRisks: [],
       discardData: 'move its data',
       advice: { withoutStatus: null, uncheckedData: null },
       isOnDelete: true,
@@ -190,13 +198,13 @@ async function simulate(scenario: Scenario) {
       formatHandover: () => assert.fail('the system has no primary'),
       askSidecar: (pod) => Promise.resolve(scenario.askSidecar?.(nowMs, pod) ?? null),
       isReplaced: () => Promise.resolve(true),
+      readAdmissionFacts: () => Promise.resolve(NO_DRY_RUN),
       readPreflightFacts: () =>
         Promise.resolve({
-          template: null,
-          pods: [],
-          admission: { kind: 'unchecked', reason: 'there is no API server' },
-          quotas: [],
+          ...NO_DRY_RUN,
           policy: null,
+          policiesReadingCaller: [],
+          nodeRoom: new Map(),
           terminatingClaims: [],
           isEvictionDenied: false,
           isPatchDenied: false,
@@ -497,7 +505,7 @@ const SPLIT_BRAIN = {
   remedy: '',
 } as const;
 const NO_ELECTION = { canElect: false };
-const ZERO_BUDGET = { name: 'zk', limit: 'maxUnavailable: 0', evictable: 0 };
+const ZERO_BUDGET = { pods: THREE.voters, name: 'zk', limit: 'maxUnavailable: 0', evictable: 0 };
 const WITH_OUTSIDERS = { member: 'zk-0', voters: ['zk-0', 'zk-1'], unnamed: 3, weights: null };
 
 const REFUSALS: readonly (readonly [RolloutOptions['acceptedRisks'][number], Scenario])[] = [

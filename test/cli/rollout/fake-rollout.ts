@@ -1,4 +1,5 @@
 /** Runs the real `rollout`, including its inspection of the pods, against the fake kubectl. */
+import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
@@ -8,6 +9,8 @@ import {
   type KubectlResult,
   parseKubectlError,
 } from '../../../src/cli/kubernetes/kubectl.ts';
+import { type PodObject, parsePods } from '../../../src/cli/kubernetes/objects.ts';
+import { POD_NAME_LABEL } from '../../../src/cli/kubernetes/stateful-set.ts';
 import { createRolloutClusterClient } from '../../../src/cli/rollout/cluster.ts';
 import { type RolloutDependencies, RolloutStoppedError } from '../../../src/cli/rollout/engine.ts';
 import { executeRollout } from '../../../src/cli/rollout/execute.ts';
@@ -31,6 +34,19 @@ export interface FakeMember extends RecordedPod {
   readonly spec?: object;
   readonly qosClass?: string;
   readonly creationTimestamp?: string;
+  readonly annotations?: Readonly<Record<string, string>>;
+  /** Replaces the status of a running pod. */
+  readonly status?: object;
+  /** If true, the pod does not exist. */
+  readonly isMissing?: boolean;
+}
+
+export interface DryRunRequest {
+  readonly pod: PodObject;
+  readonly evicted: readonly string[];
+  readonly clock: () => number;
+  /** Lets time pass before the answer. */
+  readonly delay: (ms: number) => unknown;
 }
 
 export interface RolloutScenario {
@@ -56,7 +72,7 @@ export interface RolloutScenario {
   /** The annotations of a StatefulSet with OnDelete, which each patch changes. */
   readonly annotations?: Record<string, string | null>;
   /** Answers the dry run of a pod, which the command requests only if `setSpec` has a template. */
-  readonly answerDryRun?: () => KubectlResult;
+  readonly answerDryRun?: (request: DryRunRequest) => KubectlResult;
   /** The verb for which `kubectl auth can-i` answers no. */
   readonly deniedVerb?: string;
   /** Receives each line of the output, and the error message. */
@@ -121,14 +137,16 @@ export function buildCluster(
           },
         },
       ],
-      pods: members.map((member) =>
-        buildPod(
-          member.name,
-          member,
-          replaced.includes(member.name) ? 'new' : 'old',
-          rollingUpdate && 'old',
+      pods: members
+        .filter(({ isMissing }) => !isMissing)
+        .map((member) =>
+          buildPod(
+            member.name,
+            member,
+            replaced.includes(member.name) ? 'new' : 'old',
+            rollingUpdate && 'old',
+          ),
         ),
-      ),
       services: [createService()],
       events: [],
       poddisruptionbudgets: budgets,
@@ -146,19 +164,24 @@ const labeledObjectSchema = z.looseObject({
 
 function buildPod(
   name: string,
-  { address, spec, qosClass, creationTimestamp }: FakeMember,
+  { address, spec, qosClass, creationTimestamp, annotations, status }: FakeMember,
   age: string,
   revision = age,
 ): object {
   const { metadata, ...rest } = labeledObjectSchema.parse(pod(name, address, spec && { spec }));
-  const labels = { ...metadata.labels, 'controller-revision-hash': revision };
+  const labels = {
+    ...metadata.labels,
+    'controller-revision-hash': revision,
+    [POD_NAME_LABEL]: name,
+  };
   return {
     ...rest,
-    status: { ...rest.status, qosClass },
+    status: { ...(status ?? rest.status), qosClass },
     metadata: {
       ...metadata,
       uid: `${age}-${name}`,
       labels,
+      annotations,
       ...(creationTimestamp && { creationTimestamp }),
     },
   };
@@ -189,8 +212,13 @@ export async function runRollout(
     }
     if (command[0] === 'auth' && command[2] === scenario.deniedVerb)
       return Promise.resolve(parseKubectlError('', 1, Buffer.from('no\n')));
-    if (scenario.answerDryRun && command.includes('--dry-run=server'))
-      return Promise.resolve(scenario.answerDryRun());
+    if (scenario.answerDryRun && command.includes('--dry-run=server')) {
+      const submitted = parseSubmittedPod(limits.input);
+      const answer = scenario.answerDryRun({ ...dependencies, pod: submitted, evicted });
+      // The members may have changed while the API server answered.
+      Object.assign(cluster, buildCluster(scenario, evicted));
+      return Promise.resolve(answer);
+    }
     if (command[0] !== 'create') return dependencies.kubectl.run(command, limits);
     evicted.push(labeledObjectSchema.parse(JSON.parse(limits.input ?? '')).metadata.name);
     Object.assign(cluster, buildCluster(scenario, evicted));
@@ -220,6 +248,11 @@ export async function runRollout(
     },
   );
   return { outcome, evicted };
+}
+
+function parseSubmittedPod(input = ''): PodObject {
+  const [submitted] = parsePods([{ ...JSON.parse(input), status: { phase: 'Pending' } }]);
+  return submitted ?? assert.fail('the dry run has submitted no pod');
 }
 
 function classifyStop(error: unknown): string {

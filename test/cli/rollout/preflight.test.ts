@@ -1,72 +1,22 @@
-// The fixture holds the answers of kube-apiserver and kubectl 1.34, with the policy that 0.5.0 prints.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import * as z from 'zod';
-import { type KubectlResult, parseKubectlError } from '../../../src/cli/kubernetes/kubectl.ts';
-import { parsePods, parseStatefulSetManifests } from '../../../src/cli/kubernetes/objects.ts';
 import {
   amountsSchema,
   computeUsageMilliUnits,
-} from '../../../src/cli/rollout/preflight/pod-usage.ts';
-import { ADDRESSES } from '../../commands/scan/captures.ts';
-import { loadCapturedCluster } from '../inspection/fake-cluster.ts';
-import { type RolloutScenario, runRollout } from './fake-rollout.ts';
-
-const FIXTURE = z
-  .object({
-    statefulSet: z.unknown(),
-    pods: z.record(z.string(), z.unknown()),
-    errors: z.record(z.string(), z.string()),
-  })
-  .parse(
-    JSON.parse(readFileSync(new URL('../../fixtures/next-pod.json', import.meta.url), 'utf8')),
-  );
-const SET = parseStatefulSetManifests([FIXTURE.statefulSet])[0] ?? assert.fail('no StatefulSet');
-const PLAIN = parsePods([FIXTURE.pods['plain']])[0] ?? assert.fail('no pod');
-const WITH_SIDECAR = parsePods([FIXTURE.pods['with-sidecar']])[0] ?? assert.fail('no pod');
-const POLICY = 'quorum-probe-zk-zookeeper';
-
-const admit = (pod: object): KubectlResult => ({
-  kind: 'ok',
-  out: Buffer.from(JSON.stringify(pod)),
-});
-const fail = (stderr: string) => parseKubectlError(stderr, 1, Buffer.alloc(0));
-const replayError = (name: string) =>
-  fail(FIXTURE.errors[name] ?? assert.fail(`no answer ${name}`));
-
-function listPolicy(name = POLICY) {
-  const spec = { matchConditions: [{ expression: 'one.name == "zookeeper"' }] };
-  return { mutatingadmissionpolicies: [{ metadata: { name }, spec }] };
-}
-
-async function run(
-  answer: KubectlResult,
-  scenario: Partial<RolloutScenario> = {},
-  ...args: string[]
-) {
-  const members = Object.values(loadCapturedCluster('none-basic', 'healthy', 'healthy').pods).map(
-    (member, at) => ({
-      ...member,
-      address: ADDRESSES[at] ?? '',
-      spec: PLAIN.spec,
-      qosClass: 'Guaranteed',
-    }),
-  );
-  const lines: string[] = [];
-  const result = await runRollout(
-    {
-      listMembers: () => members,
-      setSpec: SET.spec,
-      answerDryRun: () => answer,
-      print: (line) => lines.push(line),
-      ...scenario,
-    },
-    args,
-  );
-  return { ...result, text: lines.join('\n') };
-}
+} from '../../../src/cli/kubernetes/pod-resources.ts';
+import {
+  admit,
+  fail,
+  listPlainMembers,
+  listPolicy,
+  PLAIN,
+  POLICY,
+  replayError,
+  run,
+  SET,
+  WITH_SIDECAR,
+} from './fake-admission.ts';
 
 for (const [name, reason] of Object.entries({
   'quota-needs-limit': /must specify limits.cpu for: quorum-probe/,
@@ -77,7 +27,6 @@ for (const [name, reason] of Object.entries({
   'pod-security': /violates PodSecurity.*seccompProfile/,
   'service-account': /"gone" not found/,
   'validating-policy': /the registry is not allowed/,
-  'webhook-down': /failed calling webhook/,
 })) {
   test(`the rejection ${name} is refused before any eviction, also by a dry run`, async () => {
     for (const flag of ['--restart', '--dry-run']) {
@@ -154,6 +103,38 @@ test('the growth of all selected pods must fit each quota that covers them', asy
     assert.equal(outcome, expected, JSON.stringify(quota));
   }
 });
+
+function listQuota(hard: object, used: object) {
+  return { resourcequotas: [{ metadata: { name: 'team' }, spec: {}, status: { hard, used } }] };
+}
+
+test('a missing pod counts against the quota, because it returns too', async () => {
+  const listMembers = () =>
+    listPlainMembers().map((member, at) => ({ ...member, isMissing: at === 2 }));
+  const answer = admit({ ...PLAIN, spec: WITH_SIDECAR.spec });
+  for (const [cpu, expected] of [
+    ['1650m', 'complete'],
+    ['1649m', 'pod-rejected'],
+  ]) {
+    const objects = listQuota({ cpu }, { cpu: '1' });
+    assert.equal((await run(answer, { listMembers, objects }, '--dry-run')).outcome, expected);
+  }
+});
+
+for (const error of ['quota-of-three-pods', 'no-permission']) {
+  test(`amounts from the template only warn after the answer ${error}`, async () => {
+    const containers = [{ name: 'zookeeper', resources: { requests: { cpu: '2' } } }];
+    const { outcome, text } = await run(replayError(error), {
+      setSpec: { template: { spec: { containers } } },
+      objects: listQuota({ pods: '3', cpu: '4' }, { pods: '3', cpu: '1500m' }),
+    });
+    assert.equal(outcome, 'complete');
+    assert.match(
+      text,
+      /Warning: .*limits cpu to 4, but the rollout needs 6 according to the pod template/,
+    );
+  });
+}
 
 test('the plan shows the sidecar, the QoS class and a deleted claim, and the end shows what differs', async () => {
   const claim = {

@@ -42,23 +42,32 @@ export function findFailedZtunnels(context: AnalysisContext): DiagnosedProblem[]
   );
 }
 
-export function findDeniedPeerPorts({ meshResources }: AnalysisContext): DiagnosedProblem[] {
+export function findDeniedPeerPorts({
+  meshResources,
+  members,
+}: AnalysisContext): DiagnosedProblem[] {
   const { denial, unchecked = [] } = meshResources ?? {};
   if (denial === undefined) return [];
+  const { isCertain = unchecked.length === 0, isAfterUpdate } = denial;
   const ports = `${denial.ports.length === 1 ? 'port' : 'ports'} ${denial.ports.join(', ')}`;
-  const headline = `AuthorizationPolicy ${formatNameList(denial.policies)} keeps members from reaching ${formatNameList(denial.pods)} on ${ports}`;
-  const isCertain = unchecked.length === 0;
+  const verb = isCertain ? (isAfterUpdate ? 'will keep' : 'keeps') : 'may keep';
+  const condition = isAfterUpdate ? ' once pods run the current template' : '';
+  const headline = `AuthorizationPolicy ${formatNameList(denial.policies)} ${verb} members from reaching ${formatNameList(denial.pods)} on ${ports}${condition}`;
+  // A suspected cause makes the ensemble unhealthy if it names a member, so it names only those that are out.
+  const isOut = (name: string): boolean =>
+    members.some((member) => member.name === name && isInQuorum(member) === false);
   return [
     createDiagnosedProblem({
       code: 'policy-denies-peers',
       certainty: isCertain ? 'confirmed' : 'suspected',
-      members: denial.pods,
+      members: denial.pods.filter((name) => isCertain || isOut(name)),
       headline,
       summary: `${headline}${isCertain ? '' : ', according to the policies that could be checked'}.`,
       evidence: denial.policies.map((name) => `AuthorizationPolicy ${name}`),
-      cause:
-        'ztunnel rejects new connections. Open connections can keep working until the next restart or election.',
-      remedy: `Allow ${ports} between all members before you restart one. Use a rule without HTTP fields, because ztunnel cannot evaluate them.`,
+      cause: isAfterUpdate
+        ? 'The pod template has another service account or other labels than the running pods, and ztunnel judges new connections by those.'
+        : 'ztunnel rejects new connections. Open connections can keep working until the next restart or election.',
+      remedy: `Allow ${ports} between all members${isAfterUpdate ? ', with both their old and their new identity,' : ''} before you restart one. Use a rule without HTTP fields, because ztunnel cannot evaluate them.`,
     }),
   ];
 }

@@ -34,6 +34,7 @@ import { adaptPolicyAdvice } from './policy-advice.ts';
 import { blamePolicyForRejection } from './policy-causes.ts';
 import type { DiagnosedMember, DiagnosedProblem, EnsembleDiagnosis, Health } from './schema.ts';
 import { joinSummary, type SummaryParts, summarizeDiagnosis } from './summary.ts';
+import { blameSidecarForPendingPod } from './unscheduled-sidecar.ts';
 
 /**
  * The parsed data about all members of an ensemble, from which `diagnose` determines the health and
@@ -127,6 +128,7 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
     .map((cause) => addStrategyPatch(cause, evidence.strategyPatch))
     .map((cause) => adaptPolicyAdvice(cause, members, evidence.namespace))
     .map((cause) => blamePolicyForRejection(cause, members, evidence))
+    .map((cause) => blameSidecarForPendingPod(cause, members, evidence))
     .map((cause) => adaptMeshAdvice(cause, meshResources, context));
   const causes = health === 'healthy' ? ranked : addChanges(ranked, context, evidence);
   const kinds = members.flatMap(({ report }) => report?.mesh.kind ?? []);

@@ -22,12 +22,16 @@ export function describeMeshResources(mesh: MeshResources): KubernetesResourcePr
   ].filter((one) => one !== null);
 }
 
-function describeBlockedTunnel({ tunnelBlockedBy }: MeshResources) {
+function describeBlockedTunnel({ tunnelBlockedBy, tunnelOpenedBy }: MeshResources) {
   if (tunnelBlockedBy.length === 0) return null;
   const policies = `NetworkPolicy ${formatNameList(tunnelBlockedBy)}`;
+  const enforcement = tunnelOpenedBy
+    ? `, but nothing seems to enforce that, because ${formatNameList(tunnelOpenedBy)} joined the quorum after the last change`
+    : '';
   return createResourceFinding({
     code: 'policy-blocks-tunnel',
-    headline: `${policies} does not allow port ${AMBIENT_TUNNEL_PORT}, which Istio's ambient mode needs`,
+    ...(tunnelOpenedBy && { severity: 'info' }),
+    headline: `${policies} does not allow port ${AMBIENT_TUNNEL_PORT}, which Istio's ambient mode needs${enforcement}`,
     evidence: [`${policies}: no rule covers TCP port ${AMBIENT_TUNNEL_PORT} between all members`],
     cause: AMBIENT_TUNNEL_ADVICE,
     remedy: formatRemedy('policy-blocks-tunnel', { POLICY: policies }),

@@ -35,7 +35,7 @@ export function blamePolicyForRejection(
   const namesSidecar = SIDECAR_NAME.test(rejection);
   if (!namesSidecar && !CONTAINER_SUBJECTS.test(rejection)) return problem;
   const { statefulSet, isFound } = sidecarPolicy;
-  const policy = formatPolicyName(namespace, statefulSet);
+  const policy = sidecarPolicy.name ?? formatPolicyName(namespace, statefulSet);
   const removal = formatPolicyRemoval(policy);
   if (!namesSidecar && !isFound && !members.some(({ details }) => details.admittedSidecar))
     return {

@@ -1,11 +1,20 @@
 import * as z from 'zod';
 import { parseCount } from '../../../model/numbers.ts';
-import { formatPolicyName } from '../../../model/policy-command.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
-import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
+import type { Kubectl } from '../../kubernetes/kubectl.ts';
 import type { ContainerObject, PodObject, StatefulSetObject } from '../../kubernetes/objects.ts';
 import { NAMED_FILE_PREFIX, POD_LOGIN_FOLDER } from '../../kubernetes/pod-login.ts';
-import { CONTAINER_NAME, listLongRunningContainers } from '../../kubernetes/pods.ts';
+import {
+  computeUsageMilliUnits,
+  formatMilliUnits,
+  NODE_RESOURCES,
+} from '../../kubernetes/pod-resources.ts';
+import {
+  CONTAINER_NAME,
+  isQuorumProbeContainer,
+  listLongRunningContainers,
+} from '../../kubernetes/pods.ts';
+import { findSidecarPolicy } from '../../kubernetes/sidecar-policy.ts';
 import { REVISION_LABEL, requiresManualPodReplacement } from '../../kubernetes/stateful-set.ts';
 import type { CollectedEnsembleData, PodFailureDetails } from './collection.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
@@ -71,16 +80,37 @@ function listSecretNames(value: unknown, parentKey = ''): string[] {
   });
 }
 
-/** Looks up the policy that `inject --policy` prints for the StatefulSet. Returns undefined if it cannot apply. */
+/** Says how much the sidecar adds to the requests of a pod without a node. Returns undefined if it adds nothing. */
+export function measureSidecarRequests(
+  { spec }: PodObject,
+  pods: readonly PodObject[],
+): PodFailureDetails['sidecarRequests'] {
+  if (spec.nodeName) return undefined;
+  const isOther = (container: ContainerObject) => !isQuorumProbeContainer(container);
+  const withoutSidecar = {
+    ...spec,
+    containers: spec.containers.filter(isOther),
+    initContainers: spec.initContainers?.filter(isOther),
+  };
+  const requests = NODE_RESOURCES.flatMap((resource) => {
+    const total = computeUsageMilliUnits(spec, resource);
+    const rest = computeUsageMilliUnits(withoutSidecar, resource);
+    const isOnlyGrowth = pods
+      .filter((other) => other.spec.nodeName)
+      .map((other) => computeUsageMilliUnits(other.spec, resource))
+      .some((scheduled) => rest <= scheduled && scheduled < total);
+    const amount = formatMilliUnits(resource, total - rest);
+    return total > rest ? { resource, amount, isOnlyGrowth } : [];
+  });
+  return requests.length > 0 ? requests : undefined;
+}
+
+/** Returns undefined if no admission policy can add the sidecar. */
 export async function fetchSidecarPolicy(
   kubectl: Kubectl,
-  { set, namespace }: EnsembleKubernetesObjects,
+  { set }: EnsembleKubernetesObjects,
 ): Promise<CollectedEnsembleData['sidecarPolicy']> {
-  const spec = set?.spec.template?.spec;
-  if (!set || !spec || findSidecar({ spec })) return undefined;
-  const statefulSet = set.metadata.name;
-  const binding = ['mutatingadmissionpolicybindings', formatPolicyName(namespace, statefulSet)];
-  const { objects, failure } = await getObjects(kubectl, binding, (all) => [...all]);
-  if (failure?.why === 'not-found') return undefined;
-  return { statefulSet, isFound: objects.length > 0 };
+  const policy = set && (await findSidecarPolicy(kubectl, set));
+  if (!policy) return undefined;
+  return { statefulSet: set.metadata.name, name: policy.name, isFound: policy.isConfirmed };
 }

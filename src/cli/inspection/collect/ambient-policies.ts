@@ -1,77 +1,189 @@
 /** Checks whether the policies let every member open new connections to every other one in ambient mode. */
 import { formatNameList } from '../../../model/lists.ts';
+import { type Match, matchAll } from '../../../model/match.ts';
 import { AMBIENT_TUNNEL_PORT } from '../../../model/mesh-advice.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import {
+  type AuthorizationPolicy,
+  type AuthorizationVerdict,
+  deniesByL7FieldsAlone,
   evaluateAuthorization,
+  hasSourceCondition,
   isForWaypoint,
   type MeshIdentity,
+  mayAllowFromRoot,
   parseAuthorizationPolicies,
 } from '../../kubernetes/authorization-policies.ts';
-import type { PodObject } from '../../kubernetes/objects.ts';
-import type { Match, PolicyVerdict } from '../../kubernetes/policy-match.ts';
+import { isUnchangedSince } from '../../kubernetes/last-change.ts';
 import {
+  allowsPort,
+  DIRECTIONS,
   evaluateNetworkPolicies,
-  ISTIO_ROOT_NAMESPACE,
-  parseTrafficResources,
-} from '../../kubernetes/traffic-resources.ts';
-import { MAX_MESH_RESOURCES } from './collection.ts';
+  matchPeers,
+  type NetworkPolicyVerdict,
+  type PolicyEndpoint,
+  parseNetworkPolicies,
+} from '../../kubernetes/network-policies.ts';
+import type { PodObject, StatefulSetObject } from '../../kubernetes/objects.ts';
+import type { PodConnection, PolicyVerdict } from '../../kubernetes/policy-match.ts';
+import { buildPodLabels, REVISION_LABEL } from '../../kubernetes/stateful-set.ts';
+import { ISTIO_ROOT_NAMESPACE } from '../../kubernetes/traffic-resources.ts';
+import { MAX_MESH_RESOURCES, type MeshResources } from './collection.ts';
 
 export const DEFAULT_MESH_IDENTITY: MeshIdentity = {
   rootNamespace: ISTIO_ROOT_NAMESPACE,
   trustDomain: 'cluster.local',
 };
 
+const WAYPOINT_LABEL = 'istio.io/use-waypoint';
+
 interface PolicyInput {
   readonly objects: readonly unknown[];
+  /** False if the AuthorizationPolicies of the other namespaces cannot be listed. */
+  readonly isListComplete: boolean;
+  readonly set: StatefulSetObject | null;
   readonly pods: readonly PodObject[];
+  /** The names of the pods that are in the quorum. */
+  readonly connected: readonly string[];
   readonly peerPorts: readonly number[];
   readonly namespaceLabels: PodObject['metadata']['labels'];
   /** Null if the mesh configuration was not read. */
   readonly identity: MeshIdentity | null;
 }
 
-export function checkAmbientPolicies({
-  objects,
-  pods,
-  peerPorts,
-  namespaceLabels,
-  identity,
-}: PolicyInput) {
-  const pairs = pods.flatMap((from) =>
-    pods.filter((to) => to !== from).map((to) => ({ from, to })),
+type Pair = Pick<PodConnection, 'from' | 'to'>;
+type Doubt = readonly [kind: string, policies: readonly string[], reason: string];
+
+export function checkAmbientPolicies(
+  input: PolicyInput,
+): Pick<MeshResources, 'tunnelBlockedBy' | 'tunnelOpenedBy' | 'denial'> & { unchecked: string[] } {
+  const pairs = listPairs(addReplacements(input, 'kept'));
+  const { doubts: tunnelDoubts, ...tunnel } = checkTunnel(input, pairs);
+  const { doubts: authorizationDoubts, ...authorization } = checkAuthorization(input, pairs);
+  const isOpen = tunnel.tunnelBlockedBy.length === 0 && authorization.denial === undefined;
+  return {
+    ...tunnel,
+    ...authorization,
+    unchecked: [...tunnelDoubts, ...authorizationDoubts, ...(isOpen ? checkLostLabels(input) : [])]
+      .filter(([, names]) => names.length > 0)
+      .map(([kind, names, reason]) => `${kind} ${formatNameList(names)} ${reason}`),
+  };
+}
+
+function listPairs(pods: readonly PodObject[]): Pair[] {
+  return pods.flatMap((from) =>
+    pods.filter((to) => to.metadata.name !== from.metadata.name).map((to) => ({ from, to })),
   );
-  const resources = parseTrafficResources(objects);
-  const tunnels = pairs.flatMap((pair) =>
-    evaluateNetworkPolicies(resources, { ...pair, port: AMBIENT_TUNNEL_PORT }, namespaceLabels),
+}
+
+/**
+ * Lists the pods, and the replacement of each outdated one with the template's labels and service account.
+ * A label that the template lacks may be lost, or a controller or a webhook may add it again.
+ */
+function addReplacements({ pods, set }: PolicyInput, otherLabels: 'kept' | 'lost'): PodObject[] {
+  const spec = set?.spec.template?.spec;
+  if (!spec) return [...pods];
+  const revision = set.status?.updateRevision;
+  const replacements = pods
+    .filter(({ metadata }) => !revision || metadata.labels?.[REVISION_LABEL] !== revision)
+    .map((pod) => {
+      const labels = {
+        ...(otherLabels === 'kept' && pod.metadata.labels),
+        ...buildPodLabels(set, pod.metadata.name),
+      };
+      return {
+        ...pod,
+        metadata: { ...pod.metadata, labels },
+        spec: { ...pod.spec, serviceAccountName: spec['serviceAccountName'] },
+      };
+    });
+  return [...pods, ...replacements];
+}
+
+function checkLostLabels(input: PolicyInput): Doubt[] {
+  const pairs = listPairs(addReplacements(input, 'lost'));
+  const reason = 'would block the new pods unless they get labels that the pod template lacks';
+  return [
+    ['NetworkPolicy', checkTunnel(input, pairs).tunnelBlockedBy, reason],
+    ['AuthorizationPolicy', checkAuthorization(input, pairs).denial?.policies ?? [], reason],
+  ];
+}
+
+function checkTunnel({ objects, pods, connected, namespaceLabels }: PolicyInput, pairs: Pair[]) {
+  const policies = parseNetworkPolicies(objects);
+  const describe = ({ metadata, status }: PodObject): PolicyEndpoint => ({
+    labels: metadata.labels ?? {},
+    namespace: metadata.namespace,
+    namespaceLabels,
+    address: status.podIP,
+  });
+  const evaluate = ({ from, to }: Pair): NetworkPolicyVerdict[] =>
+    DIRECTIONS.map((direction) => {
+      const [pod, peer] = direction === 'Ingress' ? [to, from] : [from, to];
+      return evaluateNetworkPolicies(policies, describe(pod), direction, (rule) =>
+        matchAll([allowsPort(rule, AMBIENT_TUNNEL_PORT), matchPeers(rule, describe(peer))]),
+      );
+    });
+  const verdicts = pairs.flatMap(evaluate);
+  const tunnelBlockedBy = listResponsible(verdicts, false);
+  const tunnelOpenedBy = pods
+    .filter(({ metadata }) => tunnelBlockedBy.length > 0 && connected.includes(metadata.name))
+    .filter((pod) =>
+      listPairs(pods)
+        .filter(({ from, to }) => from === pod || to === pod)
+        .every((pair) => evaluate(pair).some((verdict) => wasBlockedAtCreation(pod, verdict))),
+    )
+    .map(({ metadata }) => sanitizeLine(metadata.name));
+  const doubt: Doubt = [
+    'NetworkPolicy',
+    listResponsible(verdicts, null),
+    'depends on an ipBlock or on namespace labels that cannot be read',
+  ];
+  return { tunnelBlockedBy, ...(tunnelOpenedBy.length > 0 && { tunnelOpenedBy }), doubts: [doubt] };
+}
+
+/** A tunnel can outlive a change of the policies, but not its pod. */
+function wasBlockedAtCreation(
+  { metadata }: PodObject,
+  { isAllowed, policies }: NetworkPolicyVerdict,
+): boolean {
+  return (
+    isAllowed === false && policies.every((policy) => isUnchangedSince(policy.metadata, metadata))
   );
+}
+
+function checkAuthorization(
+  input: PolicyInput,
+  pairs: readonly Pair[],
+): Pick<MeshResources, 'denial'> & { readonly doubts: readonly Doubt[] } {
+  const { objects, pods, peerPorts, identity } = input;
   const policies = parseAuthorizationPolicies(objects);
   const mesh = identity ?? DEFAULT_MESH_IDENTITY;
   const paths = pairs
     .flatMap((pair) => peerPorts.map((port) => ({ ...pair, port })))
     .map((path) => ({ ...path, ...evaluateAuthorization(policies, path, mesh) }));
   const denied = paths.filter(({ isAllowed }) => isAllowed === false);
+  const certain = denied.filter((path) => isDenialCertain(path, policies, input));
+  const reported = certain.length > 0 ? certain : denied;
   const namespace = pods[0]?.metadata.namespace;
   const foreign = policies.filter(
     ({ metadata }) => ![namespace, mesh.rootNamespace].includes(metadata.namespace),
   );
-  const forWaypoints = policies.filter(
-    (policy) => isForWaypoint(policy) && !foreign.includes(policy),
-  );
-  const doubts = [
-    [
-      'NetworkPolicy',
-      listResponsible(tunnels, null),
-      'depends on an ipBlock or on namespace labels that cannot be read',
-    ],
+  const unclear = paths.flatMap((path) => (path.isAllowed === null ? path.policies : []));
+  const doubts: Doubt[] = [
     [
       'AuthorizationPolicy',
-      listResponsible(paths, null),
+      listNames(unclear.filter((policy) => !deniesByL7FieldsAlone(policy))),
       'has a condition that cannot be evaluated',
     ],
     [
       'AuthorizationPolicy',
-      listNames(forWaypoints),
+      listNames(unclear.filter(deniesByL7FieldsAlone)),
+      'has a DENY rule with only HTTP fields, which ztunnel is expected to ignore',
+    ],
+    [
+      'AuthorizationPolicy',
+      listNames(policies.filter((policy) => isForWaypoint(policy) && !foreign.includes(policy))),
       'applies if the members connect through a waypoint',
     ],
     [
@@ -79,20 +191,32 @@ export function checkAmbientPolicies({
       listNames(identity === null ? foreign : []),
       "may be in Istio's root namespace, because the mesh configuration cannot be read",
     ],
-  ] as const;
-  return {
-    tunnelBlockedBy: listResponsible(tunnels, false),
-    ...(denied.length > 0 && {
-      denial: {
-        policies: listResponsible(denied, false),
-        ports: [...new Set(denied.map(({ port }) => port))],
-        pods: [...new Set(denied.map(({ to }) => sanitizeLine(to.metadata.name)))],
-      },
-    }),
-    unchecked: doubts
-      .filter(([, names]) => names.length > 0)
-      .map(([kind, names, doubt]) => `${kind} ${formatNameList(names)} ${doubt}`),
+  ];
+  if (denied.length === 0) return { doubts };
+  const denial = {
+    policies: listResponsible(reported, false),
+    ports: [...new Set(reported.map(({ port }) => port))],
+    pods: [...new Set(reported.map(({ to }) => sanitizeLine(to.metadata.name)))],
+    isCertain: certain.length > 0,
+    isAfterUpdate: !reported.some(({ from, to }) => pods.includes(from) && pods.includes(to)),
   };
+  return { denial, doubts };
+}
+
+/** ALLOW policies add up, so a connection that none of them allows is certain to fail only if all are known. */
+function isDenialCertain(
+  path: PodConnection & AuthorizationVerdict,
+  policies: readonly AuthorizationPolicy[],
+  { isListComplete, identity, namespaceLabels }: PolicyInput,
+): boolean {
+  // Behind a waypoint, ztunnel sees the waypoint's identity instead of the member's.
+  const waypoint = path.to.metadata.labels?.[WAYPOINT_LABEL] ?? namespaceLabels?.[WAYPOINT_LABEL];
+  if ((waypoint ?? 'none') !== 'none' && path.policies.some(hasSourceCondition)) return false;
+  if (path.isFinal) return true;
+  const mayBeAllowed =
+    identity === null &&
+    policies.some((policy) => mayAllowFromRoot(policy, path, DEFAULT_MESH_IDENTITY));
+  return isListComplete && !mayBeAllowed;
 }
 
 function listResponsible(verdicts: readonly PolicyVerdict[], result: Match): string[] {

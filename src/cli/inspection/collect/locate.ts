@@ -70,7 +70,11 @@ export async function fetchEnsembleKubernetesObjects(
   }
   const maps = [...new Set(listPodSpecs(found).flatMap(listConfigMapNames))];
   if (maps.length === 0) return { ...found, configMaps: [] };
-  const { objects, failure } = await getObjects(kubectl, ['configmaps', ...maps], parseConfigMaps);
+  const { objects, failure } = await getObjects(
+    kubectl,
+    ['configmaps', ...maps, '--show-managed-fields'],
+    parseConfigMaps,
+  );
   const gaps = failure === null ? [] : [`configmaps cannot be read: ${failure.reason}`];
   return { ...found, configMaps: objects, gaps: [...found.gaps, ...gaps] };
 }

@@ -38,6 +38,8 @@ interface MeshRequest {
   /** The mesh that the pods' sockets show. */
   readonly observed: MeshKind;
   readonly peerPorts: readonly number[];
+  /** The names of the members that are in the quorum. */
+  readonly connected: readonly string[];
   /** If false, only the policies of ambient mode are checked, and no resource is listed as a suspect. */
   readonly explainsFailure: boolean;
 }
@@ -46,10 +48,10 @@ interface MeshRequest {
 export async function fetchMeshResources(
   kubectl: Kubectl,
   located: EnsembleKubernetesObjects,
-  { observed, peerPorts, explainsFailure }: MeshRequest,
+  { observed, peerPorts, connected, explainsFailure }: MeshRequest,
   reportGap: GapReporter,
 ): Promise<MeshResources | null> {
-  const { pods } = located;
+  const { pods, set } = located;
   const { ambient, enrolled, namespaceLabels } = await findAmbientPods(kubectl, located, observed);
   const hasProxies = pods.some(hasIstioProxy);
   const isAmbient = ambient.length > 0;
@@ -74,7 +76,12 @@ export async function fetchMeshResources(
   const identity = hasPolicies ? await fetchMeshIdentity(kubectl) : null;
   const policies = checkAmbientPolicies({
     objects: all,
+    isListComplete: lists.every(
+      ({ kind, isComplete }) => isComplete || kind !== 'AuthorizationPolicy',
+    ),
+    set,
     pods: ambient,
+    connected,
     peerPorts,
     namespaceLabels,
     identity,
@@ -134,7 +141,9 @@ async function findAmbientPods(
 async function listKind(kubectl: Kubectl, kind: string, resource: string) {
   const list = (...flags: string[]) =>
     getObjects(kubectl, [resource, ...flags], (objects) => [...objects]);
-  if (kind === 'NetworkPolicy') return { kind, isComplete: true, ...(await list()) };
+  // Only the managed fields show when a policy was last changed.
+  if (kind === 'NetworkPolicy')
+    return { kind, isComplete: true, ...(await list('--show-managed-fields')) };
   const everywhere = await list('--all-namespaces');
   const isComplete = everywhere.failure?.why !== 'forbidden';
   return { kind, isComplete, ...(isComplete ? everywhere : await list()) };

@@ -21,7 +21,7 @@ import {
 } from '../../kubernetes/pods.ts';
 import { readServerSettings } from '../../kubernetes/server-settings.ts';
 import { REVISION_LABEL } from '../../kubernetes/stateful-set.ts';
-import { findAdmittedSidecar } from './admitted-sidecar.ts';
+import { findAdmittedSidecar, measureSidecarRequests } from './admitted-sidecar.ts';
 import type {
   CollectedPod,
   ContainerState,
@@ -117,7 +117,7 @@ export function createMissingPodPlaceholder(name: string): CollectedPod {
  */
 export function extractPodStatusAndConfig(
   pod: PodObject,
-  { configMaps, surplus, set }: EnsembleKubernetesObjects,
+  { configMaps, surplus, set, pods }: EnsembleKubernetesObjects,
   profile: Profile,
   at: string,
 ) {
@@ -143,6 +143,7 @@ export function extractPodStatusAndConfig(
     .map((pair) => sanitizeLine(pair.join('=')));
   const volumes = listPersistentMounts(pod, server);
   const admittedSidecar = findAdmittedSidecar(pod, set);
+  const sidecarRequests = measureSidecarRequests(pod, pods);
   return {
     facts: summarizePodStatus(pod),
     details: {
@@ -151,6 +152,7 @@ export function extractPodStatusAndConfig(
       ...(declaresQuorumTls(profile.name, settings) && { hasQuorumTls: true as const }),
       ...(volumes.length > 0 && { volumes }),
       ...(admittedSidecar && { admittedSidecar }),
+      ...(sidecarRequests && { sidecarRequests }),
     },
     configuredMembers: isComplete ? members : null,
     revision: pod.metadata.labels?.[REVISION_LABEL] ?? null,

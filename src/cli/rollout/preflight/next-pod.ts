@@ -1,29 +1,36 @@
 /** Asks the API server, with a server-side dry run, whether it would admit a StatefulSet's next pod. */
 import * as z from 'zod';
 import { sanitizeLine } from '../../../util/terminal.ts';
-import {
-  DEFAULT_KUBECTL_LIMITS,
-  type Kubectl,
-  type KubectlResult,
-} from '../../kubernetes/kubectl.ts';
+import type { Kubectl, KubectlResult } from '../../kubernetes/kubectl.ts';
 import {
   type PodObject,
   parseObjectList,
   parsePods,
   type StatefulSetObject,
 } from '../../kubernetes/objects.ts';
-import { POD_NAME_LABEL, REVISION_LABEL } from '../../kubernetes/stateful-set.ts';
+import {
+  buildPodLabels,
+  mayReturnWithOldTemplate,
+  readOrdinal,
+} from '../../kubernetes/stateful-set.ts';
 import { type ExceededQuota, parseExceededQuota } from './quota.ts';
 
 export type Admission =
-  | { readonly kind: 'admitted'; readonly pod: PodObject }
+  /** `pod` is null if the API server has accepted the pod, but has not shown what admission makes of it. */
+  | { readonly kind: 'admitted'; readonly pod: PodObject | null }
   /** Quotas are the last step of admission, so the pod has passed all other steps. */
   | ({ readonly kind: 'over-quota' } & ExceededQuota)
-  | { readonly kind: 'rejected'; readonly reason: string }
-  | { readonly kind: 'unchecked'; readonly reason: string };
+  | {
+      readonly kind: 'rejected' | 'unchecked';
+      readonly reason: string;
+      /** True if the same request may succeed a moment later. */
+      readonly isTemporary: boolean;
+    };
 
 /** The API server accepts no larger request. */
 const MAX_POD_BYTES = 3 * 1024 * 1024;
+/** The API server gives up a request after 34 s, and only then names a webhook that does not answer. */
+const TIMEOUT_MS = 40_000;
 const MAX_REASON_CHARS = 2_000;
 
 /** The forms in which the API server rejects a pod. A webhook that fails closed also stops the controller. */
@@ -33,29 +40,56 @@ const REJECTION =
 const ABOUT_REQUEST =
   /User "[^"]*" cannot |cannot set an ownerRef|(?:support|allow)\w* dry.?run|dry.?runs? [a-z ]*(?:not |un)(?:supported|allowed)/i;
 
-const labelsSchema = z.record(z.string(), z.string()).catch({});
+/** A webhook, the quota controller or the API server itself is not available. */
+const TEMPORARY_ERROR =
+  /failed calling webhook|status unknown for quota|not yet ready|timed out|deadline exceeded|\((?:InternalError|ServiceUnavailable|TooManyRequests|Timeout|ServerTimeout)\)|unable to connect|connection (?:refused|reset|lost)|was refused|\bEOF$/im;
+/** The name is checked last, when the pod would be stored (`registry/generic/registry/dryrun.go`). */
+const NAME_IN_USE = /\(AlreadyExists\)|pods "[^"]*" already exists/;
+
 const claimTemplatesSchema = z
   .array(z.object({ metadata: z.object({ name: z.string() }) }))
   .catch([]);
 
+/**
+ * Submits the pod under its real name, because a rule can read that name. While the old pod exists, the
+ * answer has no pod, so a second request with an unused ordinal shows what admission changes.
+ */
 export async function requestAdmission(
+  kubectl: Kubectl,
+  set: StatefulSetObject,
+  pods: readonly PodObject[],
+  podName: string,
+): Promise<Admission> {
+  if (mayReturnWithOldTemplate(set, podName))
+    return leaveUnchecked('the pod can return with the previous template');
+  const admission = await submitPod(kubectl, set, podName);
+  if (admission.kind !== 'admitted' || admission.pod !== null) return admission;
+  const names = [podName, ...pods.map(({ metadata }) => metadata.name)];
+  const unusedName = `${set.metadata.name}-${Math.max(...names.map(readOrdinal)) + 1}`;
+  const sample = await submitPod(kubectl, set, unusedName);
+  return sample.kind === 'admitted' ? sample : admission;
+}
+
+function leaveUnchecked(reason: string, isTemporary = false): Admission {
+  return { kind: 'unchecked', reason, isTemporary };
+}
+
+async function submitPod(
   kubectl: Kubectl,
   set: StatefulSetObject,
   podName: string,
 ): Promise<Admission> {
   const pod = buildNextPod(set, podName);
-  if (pod === null) return { kind: 'unchecked', reason: 'the pod template cannot be read' };
+  if (pod === null) return leaveUnchecked('the pod template cannot be read');
   // The server validates the pod in any case. The client's validation would download the API's schema.
   const args = ['create', '--dry-run=server', '--validate=false', '-o', 'json', '-f', '-'];
-  const limits = { ...DEFAULT_KUBECTL_LIMITS, maxBytes: MAX_POD_BYTES, input: JSON.stringify(pod) };
+  const limits = { timeoutMs: TIMEOUT_MS, maxBytes: MAX_POD_BYTES, input: JSON.stringify(pod) };
   return parseAdmission(await kubectl.run(args, limits));
 }
 
-/** Follows the controller's `newStatefulSetPod`. The name is generated, because the old pod still exists. */
-function buildNextPod(
-  { metadata, spec, status }: StatefulSetObject,
-  podName: string,
-): object | null {
+/** Follows the controller's `newStatefulSetPod`, which sets both `name` and `generateName`. */
+function buildNextPod(set: StatefulSetObject, podName: string): object | null {
+  const { metadata, spec } = set;
   const { template } = spec;
   if (!template?.spec) return null;
   const { name, namespace, uid } = metadata;
@@ -70,15 +104,11 @@ function buildNextPod(
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: {
+      name: podName,
       generateName: `${name}-`,
       namespace,
       annotations: template.metadata?.annotations,
-      labels: {
-        ...labelsSchema.parse(template.metadata?.['labels']),
-        [POD_NAME_LABEL]: podName,
-        [REVISION_LABEL]: status?.updateRevision,
-        'apps.kubernetes.io/pod-index': podName.split('-').at(-1),
-      },
+      labels: buildPodLabels(set, podName),
       ownerReferences: [
         { apiVersion: 'apps/v1', kind: 'StatefulSet', name, uid, controller: true },
       ],
@@ -95,19 +125,25 @@ function buildNextPod(
 function parseAdmission(result: KubectlResult): Admission {
   if (result.kind === 'ok') {
     const [pod] = parsePods(parseObjectList(result.out) ?? []);
-    return pod === undefined
-      ? { kind: 'unchecked', reason: 'kubectl printed no pod' }
-      : { kind: 'admitted', pod };
+    return pod === undefined ? leaveUnchecked('kubectl printed no pod') : { kind: 'admitted', pod };
   }
   const errors = (result.stderr ?? '').replace(/^Warning: .*$/gm, '');
+  const isTemporary = result.why === 'timeout' || TEMPORARY_ERROR.test(errors);
   const [rejection] = REJECTION.exec(errors) ?? [];
+  if (rejection === undefined && NAME_IN_USE.test(errors)) return { kind: 'admitted', pod: null };
   if (rejection === undefined || ABOUT_REQUEST.test(rejection))
-    return {
-      kind: 'unchecked',
-      reason: result.reason.replace('error when creating "STDIN": ', ''),
-    };
+    return leaveUnchecked(result.reason.replace('error when creating "STDIN": ', ''), isTemporary);
   const exceeded = parseExceededQuota(rejection);
   if (exceeded !== null) return { kind: 'over-quota', ...exceeded };
-  const withoutGeneratedName = rejection.replace(/^pods? "[^"]*" is \w+:[\s:]*/i, '');
-  return { kind: 'rejected', reason: sanitizeLine(withoutGeneratedName, MAX_REASON_CHARS) };
+  const withoutName = rejection.replace(/^pods? "[^"]*" is \w+:[\s:]*/i, '');
+  return { kind: 'rejected', reason: sanitizeLine(withoutName, MAX_REASON_CHARS), isTemporary };
+}
+
+/** Returns the pod as admission has changed it, or null if the dry run has returned none. */
+export function getAdmittedPod(admission: Admission): PodObject | null {
+  return admission.kind === 'admitted' ? admission.pod : null;
+}
+
+export function isTemporaryFailure(admission: Admission): boolean {
+  return 'isTemporary' in admission && admission.isTemporary;
 }

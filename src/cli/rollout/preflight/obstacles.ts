@@ -1,6 +1,6 @@
 /**
- * Finds the obstacles that are known before the first eviction. These checks run once, also in a dry
- * run. The checks in `refusals.ts` run before every step instead.
+ * Finds the obstacles that are known before the first eviction, also in a dry run. `admission-guard.ts`
+ * repeats the checks of the new pod before each eviction, and those in `refusals.ts` run before every step.
  */
 import { formatPolicyCommand, formatPolicyRemoval } from '../../../model/policy-command.ts';
 import { explainObstacle, findBlockingObstacle } from '../handover/obstacles.ts';
@@ -9,9 +9,10 @@ import type { Refusal } from '../refusals.ts';
 import { isAccepted } from '../risks.ts';
 import { isLeftOut, listPodsToReplace, type RolloutPodSelection } from '../selection.ts';
 import type { RolloutState } from '../state.ts';
-import type { PreflightFacts } from './collect.ts';
+import { getNextPodSpec, type PreflightFacts } from './collect.ts';
 import { findSeparateDataServers } from './handovers.ts';
-import { listQuotaShortfalls } from './quota.ts';
+import { getAdmittedPod } from './next-pod.ts';
+import { listQuotaShortfalls, type QuotaShortfall } from './quota.ts';
 
 export interface Preflight {
   /** The name of the StatefulSet. */
@@ -24,8 +25,7 @@ export interface Preflight {
 
 const CHECKS: readonly ((preflight: Preflight) => Refusal | null)[] = [
   checkLayout,
-  checkAdmission,
-  checkQuotas,
+  findRejection,
   checkHandovers,
 ];
 
@@ -56,33 +56,44 @@ function checkHandovers({ handoverObstacles, selection }: Preflight): Refusal | 
   return obstacle === undefined ? null : explainObstacle(obstacle);
 }
 
-function checkAdmission(preflight: Preflight): Refusal | null {
+/** Explains why the API server would not admit the replacement of an evicted pod. */
+export function findRejection(preflight: Preflight): Refusal | null {
   const { admission } = preflight.facts;
-  if (admission.kind !== 'rejected') return null;
-  return {
+  const refuse = (reason: string, remedy: string): Refusal => ({
     risk: 'pod-rejected',
-    text: `An evicted pod could not return, because the API server rejects a dry run of its replacement (${admission.reason}). Correct the pod template or the rule that rejects the pod, and run rollout again.${describePolicyRemedy(preflight)}`,
-  };
+    text: `An evicted pod could not return, because ${reason}. ${remedy}`,
+  });
+  if (admission.kind === 'rejected')
+    return refuse(
+      `the API server rejects a dry run of its replacement (${admission.reason})`,
+      admission.isTemporary
+        ? 'Restore the webhook or the controller that the error names. The pod template needs no change.'
+        : `Correct the pod template or the rule that rejects the pod.${describePolicyRemedy(preflight)}`,
+    );
+  const shortfalls = findQuotaShortfalls(preflight).filter(({ isCertain }) => isCertain);
+  if (shortfalls.length === 0) return null;
+  return refuse(
+    shortfalls.map(({ text }) => text).join(', and '),
+    `Raise the quota or lower the resources of the pods.${describePolicyRemedy(preflight)}`,
+  );
 }
 
-function checkQuotas(preflight: Preflight): Refusal | null {
-  const { state, selection, facts } = preflight;
-  const { admission, template, quotas, pods } = facts;
-  const next = admission.kind === 'admitted' ? admission.pod.spec : template;
-  if (next === null || admission.kind === 'unchecked') return null;
+export function findQuotaShortfalls({ state, selection, facts }: Preflight): QuotaShortfall[] {
+  const { admission, quotas, pods } = facts;
+  const next = getNextPodSpec(facts);
+  if (next === null) return [];
   const returning = state.pods.filter(
     (pod) => pod.lifecycle !== 'present' && !pod.isSurplus && !isLeftOut(pod, selection),
   );
   const oldPods = [...returning, ...listPodsToReplace(state, selection)].map(
     ({ name }) => pods.find(({ metadata }) => metadata.name === name) ?? null,
   );
-  const exceeded = admission.kind === 'over-quota' ? admission : null;
-  const shortfalls = listQuotaShortfalls(quotas ?? [], { next, exceeded, oldPods });
-  if (shortfalls.length === 0) return null;
-  return {
-    risk: 'pod-rejected',
-    text: `An evicted pod could not return, because ${shortfalls.join(', and ')}. Raise the quota or lower the resources of the pods, and run rollout again.${describePolicyRemedy(preflight)}`,
-  };
+  return listQuotaShortfalls(quotas ?? [], {
+    next,
+    isAdmitted: getAdmittedPod(admission) !== null,
+    exceeded: admission.kind === 'over-quota' ? admission : null,
+    oldPods,
+  });
 }
 
 function describePolicyRemedy({ name, state, facts: { policy } }: Preflight): string {

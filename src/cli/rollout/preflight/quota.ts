@@ -9,7 +9,8 @@ import {
   amountsSchema,
   computeUsageMilliUnits,
   formatMilliUnits,
-} from './pod-usage.ts';
+  hasPodEnded,
+} from '../../kubernetes/pod-resources.ts';
 
 type PodSpec = PodObject['spec'];
 
@@ -67,25 +68,41 @@ export function parseExceededQuota(message: string): ExceededQuota | null {
 }
 
 interface Replacement {
-  /** The admitted pod, or the template if a quota has rejected the dry run. */
+  /** The admitted pod, or the template if the dry run has returned no pod. */
   readonly next: PodSpec;
+  readonly isAdmitted: boolean;
   readonly exceeded: ExceededQuota | null;
   /** The old pods in the order of their replacement. Null stands for a missing pod, which frees nothing. */
   readonly oldPods: readonly (PodObject | null)[];
 }
 
+export interface QuotaShortfall {
+  readonly text: string;
+  /** False if the amount comes from the template, because admission can lower a request. */
+  readonly isCertain: boolean;
+}
+
 /** Describes each limit that some replacement would exceed, with the value that would suffice. */
-export function listQuotaShortfalls(quotas: readonly Quota[], replacement: Replacement): string[] {
-  const { next, exceeded } = replacement;
+export function listQuotaShortfalls(
+  quotas: readonly Quota[],
+  replacement: Replacement,
+): QuotaShortfall[] {
+  const { next, isAdmitted, exceeded } = replacement;
   const named =
     exceeded && (quotas.find(({ name }) => name === exceeded.quota.name) ?? exceeded.quota);
   const others = quotas.filter((quota) => quota !== named && isInScope(next, quota));
   return [...(named ? [named] : []), ...others].flatMap((quota) =>
     Object.entries(quota.hard).flatMap(([resource, hard]) => {
       const peak = computePeakMilliUnits(quota, resource, replacement);
-      return peak > hard
-        ? `the ResourceQuota ${quota.name} limits ${resource} to ${formatMilliUnits(resource, hard)}, but the rollout needs ${formatMilliUnits(resource, peak)}`
-        : [];
+      if (peak <= hard) return [];
+      return {
+        text: `the ResourceQuota ${quota.name} limits ${resource} to ${formatMilliUnits(resource, hard)}, but the rollout needs ${formatMilliUnits(resource, peak)}`,
+        // Admission can also change the priority class, which decides whether a scoped quota applies.
+        isCertain:
+          isAdmitted ||
+          (exceeded?.requested[resource] !== undefined &&
+            (quota === named || quota.scopes.length === 0)),
+      };
     }),
   );
 }
@@ -109,9 +126,8 @@ function computePeakMilliUnits(
   return peak;
 }
 
-function isCounted({ spec, status }: PodObject, quota: Quota, resource: string): boolean {
-  const hasEnded = status.phase === 'Failed' || status.phase === 'Succeeded';
-  return isInScope(spec, quota) && (!hasEnded || resource === 'count/pods');
+function isCounted(pod: PodObject, quota: Quota, resource: string): boolean {
+  return isInScope(pod.spec, quota) && (!hasPodEnded(pod) || resource === 'count/pods');
 }
 
 function isInScope(spec: PodSpec, { scopes }: Quota): boolean {

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { POD_LOGIN_FOLDER } from '../../../../src/cli/kubernetes/pod-login.ts';
 import { ADDRESSES } from '../../../commands/scan/captures.ts';
 import { createLeaderReport } from '../../../http/sample-report.ts';
+import { listPolicy } from '../../rollout/fake-admission.ts';
 import {
   createStatefulSet,
   createTempFolder,
@@ -74,6 +75,13 @@ for (const [reason, bindings, isBlamed] of [
     );
   });
 }
+
+test('a policy is found under a name that kustomize has changed, or that has no namespace', async () => {
+  for (const name of ['prod-quorum-probe-zk-zookeeper', 'quorum-probe-zookeeper']) {
+    const { causes } = await diagnoseAsJson(withObjects(rejectPod(MINIMUM, []), listPolicy(name)));
+    assert.match(causes[0]?.commands?.[0] ?? '', new RegExp(`^kubectl delete \\S+ ${name}$`));
+  }
+});
 
 function admitSidecar({ replicas = '3', secret = 'current', report = {} }) {
   const name = 'zookeeper-1';

@@ -1,0 +1,82 @@
+/** Names the sidecar if a pod stays Pending because no node has room for its requests. */
+import {
+  formatPolicyCommand,
+  formatPolicyName,
+  formatPolicyRemoval,
+} from '../../../model/policy-command.ts';
+import { quoteShellArgument } from '../../../model/shell.ts';
+import { joinWithAnd } from '../../../util/terminal.ts';
+import type { CollectedEnsembleData } from '../collect/collection.ts';
+import type { EvaluatedMember } from './evaluate-member.ts';
+import { REPLACE_POD_ADVICE } from './pod-causes.ts';
+import type { DiagnosedProblem } from './schema.ts';
+
+type PolicyFacts = Pick<CollectedEnsembleData, 'sidecarPolicy' | 'namespace'>;
+
+const SMALLER_REQUESTS = '--sidecar-resources requests.cpu=CPU,requests.memory=MEMORY';
+
+export function blameSidecarForPendingPod(
+  problem: DiagnosedProblem,
+  members: readonly EvaluatedMember[],
+  facts: PolicyFacts,
+): DiagnosedProblem {
+  if (problem.code !== 'pod-unschedulable') return problem;
+  const affected = members.filter(
+    (member) => problem.members.includes(member.name) && listUnmetRequests(member).length > 0,
+  );
+  const [first] = affected;
+  if (first === undefined) return problem;
+  const unmet = listUnmetRequests(first);
+  const requests = joinWithAnd(unmet.map(({ resource, amount }) => `${resource}=${amount}`));
+  const { origin, ...repair } = describeRepair(first, affected, facts);
+  const cause = `The quorum-probe sidecar${origin} requests ${requests}, and no suitable node has room for the pod with that sidecar.`;
+  // The pod may be too large for every node without the sidecar too.
+  if (!unmet.every(({ isOnlyGrowth }) => isOnlyGrowth))
+    return {
+      ...problem,
+      ...repair,
+      cause: `${problem.cause} ${cause}`,
+      remedy: `${problem.remedy} If the pod would fit without the sidecar, you can change the sidecar instead. ${repair.remedy}`,
+    };
+  return {
+    ...problem,
+    ...repair,
+    headline: `${joinWithAnd(affected.map(({ name }) => name))} cannot be scheduled with the quorum-probe sidecar${origin}, which requests ${requests}`,
+    cause,
+    remedy: `Stop no other member until the pod is back. If you cannot make room on a node, change the sidecar. ${repair.remedy}`,
+  };
+}
+
+/** Lists the sidecar's requests for the resources that the scheduler's latest message calls insufficient. */
+function listUnmetRequests({ details }: EvaluatedMember) {
+  const message = details.events.find(({ reason }) => reason === 'FailedScheduling')?.message ?? '';
+  return (details.sidecarRequests ?? []).filter(({ resource }) =>
+    message.includes(`Insufficient ${resource}`),
+  );
+}
+
+function describeRepair(
+  { details: { admittedSidecar } }: EvaluatedMember,
+  affected: readonly EvaluatedMember[],
+  { sidecarPolicy, namespace }: PolicyFacts,
+): Pick<DiagnosedProblem, 'remedy' | 'commands'> & { readonly origin: string } {
+  if (admittedSidecar === undefined)
+    return {
+      origin: '',
+      remedy: `Lower its requests in the pod template with inject ${SMALLER_REQUESTS}, or remove it with inject --remove. ${REPLACE_POD_ADVICE}`,
+    };
+  const { statefulSet, isConfirmed } = admittedSidecar;
+  const policy = sidecarPolicy?.name ?? formatPolicyName(namespace, statefulSet);
+  const pods = affected.map(({ name }) => quoteShellArgument(name)).join(' ');
+  const flag = namespace === null ? '' : ` -n ${quoteShellArgument(namespace)}`;
+  return {
+    origin: ` from ${isConfirmed ? '' : 'an earlier template or from '}the admission policy ${policy}`,
+    remedy:
+      'Every new pod gets the same sidecar, so delete the policy with the first command before you delete the Pending pod with the second. When the pod is back, install the policy again with the third command, in which OPTIONS are those of the installation.',
+    commands: [
+      `${formatPolicyRemoval(policy)} --ignore-not-found`,
+      `kubectl delete pod ${pods}${flag}`,
+      formatPolicyCommand(`OPTIONS ${SMALLER_REQUESTS}`, namespace, statefulSet),
+    ],
+  };
+}
