@@ -79,7 +79,7 @@ export function readDeclaredPorts(
     for (const group of groups) assign(role, parsePortSettings(group, key));
     const dialled = listed.flatMap(({ ports }) => ports.get(role) ?? []);
     assign(role, dialled);
-    assign(role, findListenerPorts(role, rules, settings));
+    assign(role, findListenerPorts(role, profile.name, settings));
   }
   for (const { role, name } of roles) {
     assign(role, listNamedPorts(declared, name));
@@ -164,11 +164,23 @@ function parsePortSettings(
     .map(([, port]) => Number(port));
 }
 
+/** Lists the names of the listeners between the members, in a system whose users can rename them. */
+export function listPeerListeners(
+  profile: string,
+  settings: readonly ServerConfigSetting[],
+): string[] {
+  const { listeners } = getDetectionRules(profile);
+  if (listeners === undefined) return [];
+  const { key, defaultName } = listeners.named;
+  return (settings.find((entry) => key.test(entry.key))?.value ?? defaultName).split(/[\s,]+/);
+}
+
 function findListenerPorts(
   role: string,
-  { listeners }: DetectionRules,
+  profile: string,
   settings: readonly ServerConfigSetting[],
 ): number[] {
+  const { listeners } = getDetectionRules(profile);
   const findValue = (key: RegExp) => settings.find((entry) => key.test(entry.key))?.value;
   const text = listeners === undefined ? undefined : findValue(listeners.key);
   if (listeners === undefined || text === undefined) return [];
@@ -177,7 +189,7 @@ function findListenerPorts(
     name,
     port: Number(port),
   }));
-  const names = (findValue(named.key) ?? named.defaultName).split(/[\s,]+/);
+  const names = listPeerListeners(profile, settings);
   const others = all.filter(({ name }) => !names.includes(name));
   const outside = others.filter(({ name }) => name !== findValue(internalKey));
   const byRole = new Map([

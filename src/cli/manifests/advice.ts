@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { getBuiltInProfile } from '../../config/values.ts';
+import { isContainerRunningDataServer } from '../../profiles/detect.ts';
 import {
   findTiebreakerSetting,
   readDeclaredVoters,
@@ -7,6 +8,7 @@ import {
 } from '../../profiles/from-settings.ts';
 import { OPERATORS } from '../../profiles/operators.ts';
 import type { ContainerObject } from '../kubernetes/objects.ts';
+import { summarizeContainer } from '../kubernetes/pods.ts';
 import { hasParallelPodManagement } from '../kubernetes/stateful-set.ts';
 import { hasMajority, warnAboutDisruptionBudgets, warnAboutTooFewVoters } from './availability.ts';
 import {
@@ -18,9 +20,15 @@ import {
 import { adviseOnResources } from './fit.ts';
 import { listHeldContainers } from './hold.ts';
 import { adviseOnLogin, hasLogin, needsStatusForVoters } from './login.ts';
-import { listAppContainers, type StatefulSet } from './manifest.ts';
-import { suggestConnectRetryEnvoyFilter, warnAboutAmbientElections } from './mesh.ts';
+import { findServerInTemplate, listAppContainers, type StatefulSet } from './manifest.ts';
+import { adviseOnMembersFile } from './members-file.ts';
+import {
+  suggestConnectRetryEnvoyFilter,
+  warnAboutAbortedHook,
+  warnAboutAmbientElections,
+} from './mesh.ts';
 import { type Advice, createNote } from './messages.ts';
+import { warnAboutUnlikelyUnits } from './resources.ts';
 import { listServerObstacles } from './server-obstacles.ts';
 import { adviseOnHeadlessService } from './services.ts';
 import {
@@ -65,6 +73,8 @@ export function listInjectionWarnings(
     ...adviseOnUids(set, plan),
     adviseOnResources(set, plan),
     ...adviseOnServerContainer(set, plan),
+    adviseOnMembersFile(set, plan),
+    warnAboutAbortedHook(set, plan, objects),
     suggestConnectRetryEnvoyFilter(set, plan, objects),
     warnAboutAmbientElections(set, plan, manifests),
     ...listSidecarPrerequisiteWarnings(plan),
@@ -235,13 +245,18 @@ function adviseOnUids(set: StatefulSet, plan: SidecarPlan): readonly Advice[] {
   const containers = listAppContainers(set);
   const uids = new Set(containers.map(getUid));
   const [uid = null] = uids;
+  // A data server beside the voter is monitored too, so their sockets need not be told apart.
+  const server = findServerInTemplate(set, plan.profile);
+  const hasUnmonitored = containers.some(
+    (one) => one !== server && !isContainerRunningDataServer(plan.profile, summarizeContainer(one)),
+  );
   const sameAsProbe = containers.find(
     (container) => plan.uid !== null && getUid(container) === plan.uid,
   );
   return [
     sameAsProbe !== undefined &&
       `container ${sameAsProbe.name} and the quorum-probe sidecar both run as uid ${plan.uid}, so quorum-probe cannot tell which of them owns a socket. Set a different uid for the sidecar with --run-as-user`,
-    containers.length > 1 &&
+    hasUnmonitored &&
       uids.size === 1 &&
       uid !== null &&
       `containers ${containers.map(({ name }) => name).join(', ')} all run as uid ${uid}, so quorum-probe cannot tell which container owns a socket. Set a different runAsUser for the server container`,
@@ -282,6 +297,7 @@ export function listSidecarPrerequisiteWarnings(plan: SidecarPlan): readonly Adv
   return [
     adviseOnLogin(plan),
     ...adviseOnSettings(plan),
+    ...warnAboutUnlikelyUnits(plan.resourceOverrides),
     webConfigSecret !== null &&
       `Secret ${webConfigSecret} must contain ${webFiles} and the files referenced there, such as certificates. Otherwise the sidecar does not start. Prometheus needs matching TLS settings and credentials to scrape port ${SIDECAR_HTTP_PORT}`,
     serverClientSecret !== null &&

@@ -96,15 +96,15 @@ function hasAmbientLabel(set: StatefulSet, objects: readonly unknown[]): boolean
 }
 
 /**
- * Throws a UsageError unless Istio's proxy outlives the preStop hook. Since 1.25, Istio routes HTTP
- * hooks through its agent (istio#53654). A regular sidecar exits 5 s after termination begins
+ * Checks that Istio's proxy outlives the preStop hook. Since 1.25, Istio routes HTTP hooks through
+ * its agent (istio#53654). A regular sidecar exits 5 s after termination begins
  * (`terminationDrainDuration`), which aborts the hook. The `nativeSidecar` annotation exists since
- * Istio 1.24 (istio#53452).
+ * Istio 1.24 (istio#53452). Without it, a setting of the mesh decides, which the input does not show.
  */
-export function assertMeshProxyOutlivesPreStop(
+function findAbortedHook(
   set: StatefulSet,
   objects: readonly unknown[],
-): void {
+): { readonly isCertain: boolean; readonly text: string } | null {
   const { metadata, spec } = set.spec.template;
   const native = metadata?.annotations?.['sidecar.istio.io/nativeSidecar'];
   // A container with `image: auto` only holds settings for the proxy. Istio's injector moves it to
@@ -115,14 +115,31 @@ export function assertMeshProxyOutlivesPreStop(
   const isRegular = isRendered || (native !== undefined && String(native) !== 'true');
   const isInitContainer = spec.initContainers?.some(({ name }) => name === PROXY) === true;
   const isNative = !isRegular && (isInitContainer || native !== undefined);
-  if (isNative || !hasSidecarProxy(set, objects)) return;
+  if (isNative || !hasSidecarProxy(set, objects)) return null;
   const remedy =
     String(native) === 'true'
       ? `set image: auto on the container ${PROXY} so that Istio makes it a native sidecar`
       : 'annotate the pod template with sidecar.istio.io/nativeSidecar: "true"';
-  throw new UsageError(
-    `${formatObjectName(set)}: --hold: the mesh proxy ${isRegular ? 'is' : 'may be'} a regular sidecar container, which exits 5 s after termination begins and aborts the preStop hook that --hold adds; ${remedy} (Istio 1.24 and Kubernetes 1.29 or later), or omit --hold`,
-  );
+  return {
+    isCertain: isRegular,
+    text: `--hold: the mesh proxy ${isRegular ? 'is' : 'may be'} a regular sidecar container, which exits 5 s after termination begins and aborts the preStop hook that --hold adds; ${remedy} (Istio 1.24 and Kubernetes 1.29 or later), or omit --hold`,
+  };
+}
+
+export function assertMeshProxyOutlivesPreStop(
+  set: StatefulSet,
+  objects: readonly unknown[],
+): void {
+  const problem = findAbortedHook(set, objects);
+  if (problem?.isCertain) throw new UsageError(`${formatObjectName(set)}: ${problem.text}`);
+}
+
+export function warnAboutAbortedHook(
+  set: StatefulSet,
+  { hold }: SidecarPlan,
+  objects: readonly unknown[],
+): Advice {
+  return hold && (findAbortedHook(set, objects)?.text ?? null);
 }
 
 /**

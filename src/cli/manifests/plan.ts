@@ -36,6 +36,7 @@ import {
   listQuorumProbeContainers,
   type StatefulSet,
 } from './manifest.ts';
+import { assertMembersFileCanAppear } from './members-file.ts';
 import { assertMeshProxyOutlivesPreStop } from './mesh.ts';
 import type { AddSidecarOptions } from './options.ts';
 import { findEnsembleOwner } from './owners.ts';
@@ -237,6 +238,7 @@ export function planInjection(
     findServerInTemplate(set, profile),
   );
   assertGateHasLogin(title, plan);
+  withErrorContext(title, () => assertMembersFileCanAppear(set, plan));
   if (plan.uid === null && set.spec.template.spec.securityContext?.runAsUser === 0) {
     throw new UsageError(
       `${title}: --run-as-user=none: the sidecar would inherit runAsUser: 0 from the pod and fail to start, because it sets runAsNonRoot; set --run-as-user to a non-root uid`,

@@ -1,6 +1,7 @@
 /** The sidecar's requests and limits, and the option `--sidecar-resources`, which changes them. */
 import { quote, UsageError } from '../../config/usage-error.ts';
 import { createListOptionType } from '../../config/values.ts';
+import { NODE_RESOURCES } from '../kubernetes/pod-resources.ts';
 import { parseQuantity } from '../kubernetes/quantity.ts';
 
 type Quantities = Readonly<Record<string, string>>;
@@ -24,7 +25,6 @@ export const SIDECAR_LIMITS = { cpu: '200m', ...SIDECAR_RESOURCES.limits };
  * known to pass its probes.
  */
 const MIN_LIMITS: Quantities = { cpu: '50m', memory: '96Mi' };
-const RESOURCE_NAMES = ['cpu', 'memory', 'ephemeral-storage'];
 const OMITTED = 'none';
 
 /** Returns NaN for a missing or invalid quantity, so that every comparison with it is false. */
@@ -34,9 +34,9 @@ export function readAmount(quantity: string | undefined): number {
 
 function parseEntry(text: string) {
   const [, side, name = '', value = ''] = /^(requests|limits)\.([^=]+)=(.*)$/.exec(text) ?? [];
-  if (!RESOURCE_NAMES.includes(name)) {
+  if (!NODE_RESOURCES.includes(name)) {
     throw new UsageError(
-      `${quote(text)} is not a request or a limit; write requests.NAME=QUANTITY or limits.NAME=QUANTITY, where NAME is one of ${RESOURCE_NAMES.join(', ')}`,
+      `${quote(text)} is not a request or a limit; write requests.NAME=QUANTITY or limits.NAME=QUANTITY, where NAME is one of ${NODE_RESOURCES.join(', ')}`,
     );
   }
   if (value !== OMITTED && !(readAmount(value) >= 0))
@@ -60,7 +60,7 @@ export function parseResourceOverrides(text: string): Resources {
       entries.filter(({ side }) => side === wanted).map(({ name, value }) => [name, value]),
     );
   const [requests, limits] = [collect('requests'), collect('limits')];
-  const excess = RESOURCE_NAMES.find(
+  const excess = NODE_RESOURCES.find(
     (name) => readAmount(requests[name]) > readAmount(limits[name]),
   );
   if (excess !== undefined)
@@ -68,6 +68,28 @@ export function parseResourceOverrides(text: string): Resources {
       `requests.${excess} exceeds limits.${excess}; lower the request or raise the limit`,
     );
   return { requests, limits };
+}
+
+/** The sidecar has one thread, and no container gets by with less than a mebibyte. */
+const MAX_PLAUSIBLE_CORES = 4;
+const MIN_PLAUSIBLE_BYTES = 2 ** 20;
+
+/** Warns about quantities that Kubernetes accepts, but whose unit is probably a mistake, as in `memory=64m`. */
+export function warnAboutUnlikelyUnits(given: Resources = {}): string[] {
+  return Object.entries(given).flatMap(([side, quantities]) =>
+    Object.entries(quantities).flatMap(([name, value]) => {
+      const amount = readAmount(value);
+      const lead = `--sidecar-resources: ${side}.${name}=${value} means`;
+      const number = Number.parseFloat(value);
+      if (name === 'cpu')
+        return amount > MAX_PLAUSIBLE_CORES
+          ? `${lead} ${amount} whole cores, although the sidecar uses less than one. Did you mean ${number}m?`
+          : [];
+      return amount > 0 && amount < MIN_PLAUSIBLE_BYTES
+        ? `${lead} ${amount} bytes. Did you mean ${number}Mi?`
+        : [];
+    }),
+  );
 }
 
 /**

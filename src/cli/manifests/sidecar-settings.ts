@@ -6,8 +6,8 @@ import { type RawSetting, readEnvironment } from '../../config/sources.ts';
 import { quote, UsageError } from '../../config/usage-error.ts';
 import { getBuiltInProfile } from '../../config/values.ts';
 import type { ContainerObject } from '../kubernetes/objects.ts';
-import { FIRST_RELEASES, isOlderThan } from './image-release.ts';
-import { type Advice, createNote } from './messages.ts';
+import { FIRST_RELEASES, isOlderThan, STATE_RELEASE_ADVICE } from './image-release.ts';
+import type { Advice } from './messages.ts';
 import {
   buildVariables,
   type FileMount,
@@ -45,7 +45,7 @@ export function assertSidecarCanStart(plan: SidecarPlan): void {
   const unmet = listReleaseRequirements(plan).find(({ since }) => isOlderThan(plan.release, since));
   if (unmet !== undefined) {
     throw new UsageError(
-      `${unmet.option} needs a sidecar of ${unmet.since} or newer, but the image is ${plan.image}; upgrade the image, or use ${unmet.alternative}`,
+      `${unmet.option} needs a sidecar of ${unmet.since} or newer, but inject takes the image ${plan.image} for ${plan.release}; upgrade the image, or use ${unmet.alternative}. ${STATE_RELEASE_ADVICE}`,
     );
   }
   if (!plan.settings?.size) return;
@@ -80,7 +80,7 @@ export function assertSidecarCanStart(plan: SidecarPlan): void {
 /** The sidecar needs these folders of its image for its program and for its own mounts. */
 const IMAGE_FOLDERS = ['/app/dist', '/nodejs/bin', '/usr/lib', '/etc/quorum-probe/login'];
 
-function isWithin(path: string, folder: string): boolean {
+export function isWithin(path: string, folder: string): boolean {
   return posix.join(path, '/').startsWith(posix.join(folder, '/'));
 }
 
@@ -117,15 +117,17 @@ export function listFileMounts(
   return [...mounts.values()];
 }
 
+function warnAboutUnknownRelease(plan: SidecarPlan): Advice {
+  if (plan.release !== undefined) return null;
+  const requirements = listReleaseRequirements(plan).map(
+    ({ option, since }) => `, and ${option} needs a sidecar of ${since} or newer`,
+  );
+  return `the image's tag names no release of quorum-probe, so the container can differ from the one that an earlier inject wrote${requirements.join('')}. State the release with --image-release=VERSION`;
+}
+
 export function adviseOnSettings(plan: SidecarPlan): readonly Advice[] {
   return [
-    ...listReleaseRequirements(plan).map(
-      ({ option, since }) =>
-        plan.release === undefined &&
-        createNote(
-          `the image's tag names no known release, and ${option} needs a sidecar of ${since} or newer`,
-        ),
-    ),
+    warnAboutUnknownRelease(plan),
     ...(plan.fileMounts ?? []).map(
       ({ name, mountPath }) =>
         `the sidecar mounts the server's volume ${name} read-only at ${mountPath}, including any other files in it. Check that the sidecar's user can read the file that --set names, and run inject again if the volume is renamed`,

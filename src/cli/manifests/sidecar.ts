@@ -43,7 +43,7 @@ export type EnvOverrides = Readonly<
  */
 export interface SidecarOptions {
   readonly image: string;
-  /** The release in the image's tag. If it is undefined, the container must work with every release. */
+  /** The release from `--image-release` or the image's tag. If it is undefined, the container must work with every release. */
   readonly release?: string | undefined;
   /** The values of `--sidecar-resources`. */
   readonly resourceOverrides?: Resources | undefined;

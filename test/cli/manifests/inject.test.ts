@@ -300,7 +300,7 @@ test('a correct StatefulSet only gets advice on how to roll it out', () => {
   const text = readFixture('zookeeper-chart.yaml')
     .replace(/^( +)release-zookeeper-1:2888.*\n/m, '$&$1release-zookeeper-2:2888:3888::3\n')
     .replace('  maxUnavailable: 1\n', '$&  selector: {}\n');
-  const { report } = runInject(text, '--image=r/q:1');
+  const { report } = runInject(text, '--image=r/q:0.6.0');
   assert.equal(report.length, 2, report.join('\n'));
   assert.match(report[1] ?? '', /--on-delete/);
 });

@@ -61,10 +61,10 @@ test('suggests no EnvoyFilter without a mesh, if one exists, or if the system do
   assert.equal(findFilterAdvice(`${kafka}\n---\n${NAMESPACE}`), undefined);
 });
 
-test('rejects --hold if the mesh proxy may exit before the server', () => {
+test('rejects --hold if the mesh proxy exits before the server, and warns if it may', () => {
   const native = 'sidecar.istio.io/nativeSidecar';
-  assert.throws(
-    () => runInject(IN_MESH, '--hold'),
+  assert.match(
+    runInject(IN_MESH, '--hold').report.join('\n'),
     /--hold: the mesh proxy may be a regular sidecar.*nativeSidecar: "true"/,
   );
   const annotate = (value: string) =>
@@ -149,10 +149,10 @@ test('the annotation decides whether a proxy with image: auto is a native sideca
   const hold = (text: string, image: string) => {
     const set = parse(text);
     set.spec.template.spec.containers.push({ name: 'istio-proxy', image });
-    return runInject(JSON.stringify(set), '--hold').text;
+    return runInject(JSON.stringify(set), '--hold').report.join('\n');
   };
-  assert.match(hold(native, 'auto'), /stop-allowed/);
-  assert.throws(() => hold(SET, 'auto'), /may be a regular sidecar.*annotate/);
+  assert.doesNotMatch(hold(native, 'auto'), /regular sidecar/);
+  assert.match(hold(SET, 'auto'), /may be a regular sidecar.*annotate/);
   assert.throws(() => hold(native, 'istio/proxyv2'), /is a regular sidecar.*set image: auto/);
 });
 

@@ -34,6 +34,8 @@ test("--set members-file replaces the derived members and shares the server's mo
 
 for (const [args, error] of [
   ['--set=server-uids=1', /did you mean "?server-uid/],
+  ['--set=QUORUM_PROBE_LOG_LEVEL=debug', /did you mean log-level\?/],
+  ['--profile=redis', /did you mean redis-cluster or redis-sentinel\?/],
   ['--set=json=true', /not an option of serve/],
   ['--set=settle', /needs a value/],
   ['--set=server-uid=root', /--set server-uid: /],
@@ -54,4 +56,17 @@ for (const [args, error] of [
 test("inject refuses a mount that would hide the sidecar's program", () => {
   const set = formatSet({ volumeMounts: [{ name: 'config', mountPath: '/app' }] });
   assert.throws(() => runInject(set, '--set=members-file=/app/zoo.cfg'), /would hide/);
+});
+
+test('a quantity whose unit is probably a mistake gets a warning', () => {
+  const listWarnings = (resources: string) =>
+    runInject(SET, `--sidecar-resources=${resources}`)
+      .report.join('\n')
+      .match(/Did you mean \w+/g);
+  assert.deepEqual(listWarnings('requests.cpu=100,requests.memory=64m'), [
+    'Did you mean 100m',
+    'Did you mean 64Mi',
+  ]);
+  assert.deepEqual(listWarnings('limits.ephemeral-storage=50'), ['Did you mean 50Mi']);
+  assert.equal(listWarnings('requests.cpu=1,requests.memory=64M,limits.memory=none'), null);
 });
