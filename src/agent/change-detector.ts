@@ -111,6 +111,7 @@ function listQueryStates({
   peers,
   meshTest,
   leaderPortTest,
+  blockedElectionPorts,
 }: QueryResults): unknown[] {
   const isSteady = server?.status.state === 'serving' && server.stalledMs === 0;
   const responses = [...(peers?.answer.answers.values() ?? [])];
@@ -118,6 +119,7 @@ function listQueryStates({
     isSteady ? JSON.stringify({ ...server.status, commits: null }) : (server ?? srvr),
     meshTest,
     leaderPortTest,
+    blockedElectionPorts,
     ...responses.map((response) =>
       response.kind === 'answered' ? (response.revision ?? response) : response,
     ),

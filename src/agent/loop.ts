@@ -85,6 +85,8 @@ export interface AgentDependencies extends SocketPollerDependencies {
    */
   readonly onFault: (error: unknown) => void;
   readonly schedule: (work: () => void, afterMs: number) => void;
+  /** Present while the sidecar waits for the members file. */
+  readonly describeMissingMembersFile?: (() => string | undefined) | undefined;
 }
 
 export interface Agent extends SidecarStateReader {
@@ -138,7 +140,11 @@ export function createAgent(
     if (nowMs - polledMs > scan.hintIntervalMs + SUSPENSION_THRESHOLD_MS) awakeSinceMs = nowMs;
     polledMs = nowMs;
     const context = { ...podContext.now(), awakeSinceMs };
-    const settings = { ...initialSettings, ensemble: context.ensemble };
+    const settings = {
+      ...initialSettings,
+      ensemble: context.ensemble,
+      missingMembersFile: deps.describeMissingMembersFile?.(),
+    };
     const rowFilter = buildSocketPriorityFilter(settings, context.names, evaluatorState);
     const observation = await pollSockets({
       context,

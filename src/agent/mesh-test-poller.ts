@@ -1,4 +1,7 @@
-/** Tests the paths through a service mesh while no stop is pending, so that a fault is reported early. */
+/**
+ * Tests the paths through a service mesh while no stop is pending, so that a fault is reported early.
+ * Outside a mesh, it repeats only a test that has failed before a stop, until that test passes.
+ */
 import type { MeshTestResult, QueryResults } from '../model/evidence.ts';
 import type { Report } from '../model/report.ts';
 import { MAX_ELECTION_MS } from '../quorum/stop/stop-facts.ts';
@@ -87,7 +90,8 @@ export function createMeshTestPoller(dependencies: MeshTestDependencies): () => 
     const own = report();
     // A mesh proxy can start later than the sidecar, so the polling continues outside a mesh. The timer
     // shares its wake-up with the socket poll (`aligned-timers.ts`).
-    if (own.mesh.kind === 'none' || isElectionInProgress(own)) return MIN_TEST_INTERVAL_MS;
+    const isNeeded = own.mesh.kind !== 'none' || failures.size > 0 || listFailedPeers().length > 0;
+    if (!isNeeded || isElectionInProgress(own)) return MIN_TEST_INTERVAL_MS;
     const configuration = fingerprintConfiguration(asked());
     if (isDue(configuration)) await testPaths();
     testedConfiguration = configuration;

@@ -58,7 +58,7 @@ export interface StatusPollers {
   startEnvoyIfPresent(): void;
   /** Reads Envoy's configuration before a stop, unless that was done moments ago. */
   refreshEnvoy(): Promise<void>;
-  /** Starts testing the paths to the other members, which happens only in a service mesh. */
+  /** Starts testing the paths to the other members. Outside a service mesh, only failed tests are repeated. */
   startMeshTests(electionCheck: ElectionPortCheck, report: MeshTestDependencies['report']): void;
   startLeaderPortTest(dependencies: Omit<LeaderPortTestDependencies, 'onChange'>): LeaderPortTest;
   /**
@@ -130,7 +130,12 @@ export function createStatusPollers(dependencies: StatusPollerDependencies): Sta
           report,
           electionCheck,
           asked: () => results,
-          onResult: (meshTest) => update({ meshTest }),
+          onResult: (meshTest) =>
+            update(
+              report().mesh.kind === 'none'
+                ? { blockedElectionPorts: meshTest?.failedPeers ?? [] }
+                : { meshTest, blockedElectionPorts: [] },
+            ),
         }),
       );
     },

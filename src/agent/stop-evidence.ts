@@ -1,7 +1,7 @@
 /** Converts what the sidecar has observed to the evidence from which the stop facts are built. */
 import { getStopRequirements } from '../collectors/server/stop-requirements.ts';
 import type { EnsembleView } from '../model/ensemble.ts';
-import type { QueryResults } from '../model/evidence.ts';
+import type { MemberReport, QueryResults } from '../model/evidence.ts';
 import type { Profile } from '../model/profile.ts';
 import type { Report } from '../model/report.ts';
 import { isReadable, type ServerStatus } from '../model/server-status.ts';
@@ -56,7 +56,7 @@ export function collectStopEvidence(
         isSteady: self || !rejoined.includes(name),
         absence: self ? 'confirmed' : 'unknown',
         electionPort: isOpen === undefined ? 'unknown' : isOpen ? 'passed' : 'failed',
-        status: self ? readOwnStatus(state, asked) : null,
+        status: self ? readOwnStatus(state, asked) : readPeerStatus(view.reports.get(name)),
         meshPaths: paths && { ...paths, failedPeers: paths.failedPeers.map(view.resolveName) },
         hasLeft: departed.includes(name),
       },
@@ -141,6 +141,14 @@ function readOwnStatus(
       replication,
     };
   return replication === undefined ? null : { stopRisk: null, replication };
+}
+
+/** A peer's data server counts as a spare copy only while it is in sync. */
+function readPeerStatus(report: MemberReport | undefined): MemberEvidence['status'] {
+  if (report?.dataServer === undefined) return null;
+  const { role, isSynced } = report.dataServer;
+  const problem = role === 'unknown' ? 'cannot be read' : 'is not in sync with another one';
+  return { stopRisk: null, replication: { role, problem: isSynced ? null : problem } };
 }
 
 /**

@@ -2,6 +2,8 @@ import type { MemberReport, PeerResponse, PossiblyIncompleteList } from '../mode
 import { getField, getList } from '../model/json-fields.ts';
 import { LINK_STATES, MESH_KINDS } from '../model/link.ts';
 import { type SharedQuorumValues, selectSharedQuorumFields } from '../model/member-report.ts';
+import { OUTAGE_REASONS } from '../model/outage-reasons.ts';
+import { PRIMARY_STATES, REPLICATION_ROLES, type WatchedPrimary } from '../model/server-status.ts';
 import type { Address } from '../model/socket.ts';
 import { CHECK_RESULTS } from '../model/stop-checks.ts';
 import {
@@ -178,7 +180,15 @@ function readSharedQuorumValues(
     MAX_ADDRESS_LENGTH,
   );
   const entries = readCount(getField(report, 'quorum', 'dataReading', 'entries'));
+  const primaries = readList(getField(report, 'quorum', 'watchedPrimaries'), schema, readPrimary);
+  const writeFaults = readList(getField(report, 'quorum', 'writeFaults'), schema, (reason) =>
+    readEnum(reason, OUTAGE_REASONS),
+  );
   return {
+    primary: getField(report, 'quorum', 'primary') === true ? true : null,
+    dataServer: readDataServer(getField(report, 'quorum', 'dataServer')),
+    watchedPrimaries: primaries.isWhole ? primaries.entries : null,
+    writeFaults: writeFaults.isWhole ? writeFaults.entries : null,
     dataReading: position === null || entries === null ? null : { position, entries },
     fault: readFault(report),
     atRisk: getField(report, 'quorum', 'atRisk') === true ? true : null,
@@ -245,6 +255,22 @@ function readVoter(value: unknown): { name: string; isAvailable: boolean } | nul
   const isAvailable =
     getField(value, 'state') === 'working' && getField(value, 'stopping') !== true;
   return name === null ? null : { name, isAvailable };
+}
+
+function readDataServer(value: unknown): MemberReport['dataServer'] | null {
+  const role = readEnum(getField(value, 'role'), REPLICATION_ROLES);
+  const isSynced = readBoolean(getField(value, 'isSynced'));
+  return role === null || isSynced === null ? null : { role, isSynced };
+}
+
+function readPrimary(value: unknown): WatchedPrimary | null {
+  const group = readText(getField(value, 'group'), MAX_NAME_LENGTH);
+  const id = readText(getField(value, 'id'), MAX_NAME_LENGTH);
+  const address = readText(getField(value, 'address'), MAX_NAME_LENGTH);
+  const state = readEnum(getField(value, 'state'), PRIMARY_STATES);
+  return group === null || id === null || address === null || state === null
+    ? null
+    : { group, id, address, state };
 }
 
 function readMeshPaths(

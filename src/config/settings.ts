@@ -238,9 +238,12 @@ function resolveSharedSettings(
     withErrorContext(describeOptionSource(settings, POD_OPTIONS.ports), () =>
       validatePortOverrides(profile, ports),
     );
+  const { ask, alsoAsk, serverClientConfig } = parseOptions(settings, STATUS_QUERY_OPTIONS);
+  const isServerDefault = alsoAsk?.includes('server') === true && !ask?.includes('server');
   return {
     evaluation: {
       ...parseOptions(settings, READINESS_OPTIONS),
+      ...(isServerDefault && serverClientConfig === null && { isStatusOptional: true }),
       profile: ports === null ? profile : overridePorts(profile, ports),
       ensemble,
       podName,

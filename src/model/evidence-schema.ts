@@ -1,5 +1,7 @@
 import * as z from 'zod';
 import { LINK_STATES, MESH_KINDS } from './link.ts';
+import { OUTAGE_REASONS } from './outage-reasons.ts';
+import { PRIMARY_STATES, REPLICATION_ROLES } from './server-status.ts';
 import { CHECK_RESULTS } from './stop-checks.ts';
 import {
   COORDINATOR_HEARTBEATS,
@@ -219,6 +221,13 @@ const definePartialList = <Entry extends z.ZodType>(entry: Entry) =>
   z.strictObject({ entries: z.array(entry).max(512), isWhole: z.boolean() });
 
 /** Validates a `VoterWeight`. `vote-weights.ts` documents the fields. */
+export const watchedPrimarySchema = z.strictObject({
+  group: printableTextSchema,
+  id: printableTextSchema,
+  address: printableTextSchema,
+  state: z.enum(PRIMARY_STATES),
+});
+
 export const voterWeightSchema = z.strictObject({
   group: countSchema,
   weight: countSchema,
@@ -279,6 +288,14 @@ export const memberReportSchema = z.strictObject({
   votersAssumed: z.literal(true).optional(),
   /** Present if the peer's server says that it is the leader. */
   leads: z.literal(true).optional(),
+  /** Present if the peer's server accepts writes as the primary of the whole ensemble. */
+  primary: z.literal(true).optional(),
+  /** The state of a data server in the peer's pod that replicates outside the quorum. */
+  dataServer: z.strictObject({ role: z.enum(REPLICATION_ROLES), isSynced: z.boolean() }).optional(),
+  /** The primaries whose failover the peer votes on. */
+  watchedPrimaries: z.array(watchedPrimarySchema).optional(),
+  /** The peer's faults that make writes fail if all members have them. */
+  writeFaults: z.array(z.enum(OUTAGE_REASONS)).optional(),
   /** The member list of the peer's server. Present if it leads, and only a leader reports the list. */
   serverMembers: z
     .array(z.strictObject({ hosts: z.array(printableTextSchema), voter: z.boolean() }))

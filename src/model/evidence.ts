@@ -160,6 +160,8 @@ export interface QueryResults {
   /** The result of the test connections through a service mesh, if any could be made. */
   readonly meshTest?: MeshTestResult | null;
   readonly leaderPortTest?: LeaderPortTestState;
+  /** The voters whose election port has failed the test before a stop, and still does. Absent in a mesh. */
+  readonly blockedElectionPorts?: readonly string[];
 }
 
 /** The member's part in the test of the leader's port, which only ambient mode needs. */

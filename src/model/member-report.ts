@@ -19,6 +19,10 @@ export const SHARED_QUORUM_FIELDS = [
   'coordinatorHeartbeats',
   'meshPaths',
   'votersAssumed',
+  'primary',
+  'dataServer',
+  'watchedPrimaries',
+  'writeFaults',
 ] as const;
 
 type FieldName = (typeof SHARED_QUORUM_FIELDS)[number];

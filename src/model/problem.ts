@@ -23,6 +23,8 @@ export type ProblemTrait =
   | 'follows-mesh-fault'
   /** The problem can explain why members have lost their connections. */
   | 'network-fault'
+  /** The problem has its reduced severity during a startup or an election. */
+  | 'normal-in-election'
   /** An overloaded node can cause the problem. */
   | 'slowness'
   /** The running members are not affected, but a restarted member may stay out. */

@@ -196,6 +196,11 @@ const advice = z
         .describe(
           'Sentences that say how to make a server accept work again after its status has reported a warning.',
         ),
+      rejoinPrimary: sentence
+        .optional()
+        .describe(
+          'Sentences that say how to read and correct the primary that a voter names, if the voters watch separate data servers.',
+        ),
       rejectedLogin: sentence
         .optional()
         .describe('Sentences that say which kind of user the status request needs.'),

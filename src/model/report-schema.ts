@@ -4,7 +4,8 @@ import { ensembleReportSchema } from './ensemble-schema.ts';
 import { PEER_RESPONSE_KINDS } from './evidence.ts';
 import { FINDING_CODES } from './findings.ts';
 import { LINK_STATES, MESH_INBOUND_MODES, MESH_KINDS } from './link.ts';
-import { SERVER_ROLES, SERVER_STATES } from './server-status.ts';
+import { OUTAGE_REASONS } from './outage-reasons.ts';
+import { PRIMARY_STATES, REPLICATION_ROLES, SERVER_ROLES, SERVER_STATES } from './server-status.ts';
 import { CHECK_RESULTS } from './stop-checks.ts';
 import {
   CHECK_STATUSES,
@@ -49,7 +50,7 @@ const finding = z.strictObject({
     'The stable identifier of the problem. The runbook has a section for each code.',
   ),
   severity: oneOf(SEVERITIES).describe(
-    'The severity of the problem, which depends on its code. It is lowered for `partial-partition` while a quorum exists, and for problems that are normal during a startup or an election. `info` does not affect the verdict.',
+    'The severity of the problem, which depends on its code. It is lowered while the problem has little impact, for example during a startup or an election. `info` does not affect the verdict.',
   ),
   certainty: oneOf(['suspected', 'confirmed']).describe(
     'How certain the diagnosis is; `suspected` if the evidence also has other explanations.',
@@ -473,7 +474,7 @@ export const reportSchema = z
         .literal(true)
         .optional()
         .describe(
-          'Present if this member is in a quorum but could not take part in the next election. The finding `quorum-at-risk` says why.',
+          'Present if this member is in a quorum but could not take part in the next election. The finding `quorum-at-risk` or `primary-lost` says why.',
         ),
       meshPaths: z
         .object({
@@ -509,6 +510,44 @@ export const reportSchema = z
         .describe(
           "Present if the server's status shows that the writes of the ensemble or of a shard fail although a quorum exists.",
         ),
+      writesBlockedBy: oneOf(OUTAGE_REASONS)
+        .optional()
+        .describe('The reason for `writesBlocked`. The runbook has a section for each reason.'),
+      writesFailing: oneOf(OUTAGE_REASONS)
+        .optional()
+        .describe(
+          'The reason of `quorum_probe_writes_failing`. Present if writes have been blocked for a minute, or repeatedly.',
+        ),
+      lost: z
+        .literal(true)
+        .optional()
+        .describe('Present if this member has seen no quorum for a minute, or keeps losing it.'),
+      primary: z
+        .literal(true)
+        .optional()
+        .describe('Present if the server accepts writes as the primary of the whole ensemble.'),
+      writeFaults: list(oneOf(OUTAGE_REASONS))
+        .optional()
+        .describe("This member's faults that block writes only if all members have them."),
+      dataServer: z
+        .strictObject({
+          role: oneOf(REPLICATION_ROLES).describe("The data server's role."),
+          isSynced: flag.describe('Whether the server is in sync with another one.'),
+        })
+        .optional()
+        .describe('Present if the pod runs a data server that replicates outside the quorum.'),
+      watchedPrimaries: list(
+        z.strictObject({
+          group: text.describe('The name of the primary together with its replicas.'),
+          id: text.describe("The ID of the primary's process. Empty if it has never answered."),
+          address: text.describe('The address that this voter gives to clients.'),
+          state: oneOf(PRIMARY_STATES).describe(
+            '`lost` if the primary has been down for longer than a failover takes.',
+          ),
+        }),
+      )
+        .optional()
+        .describe('The primaries whose failover this member votes on.'),
       votersAssumed: z
         .literal(true)
         .optional()

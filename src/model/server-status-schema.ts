@@ -1,5 +1,10 @@
 import * as z from 'zod';
-import { countSchema, printableTextSchema, voterWeightSchema } from './evidence-schema.ts';
+import {
+  countSchema,
+  printableTextSchema,
+  voterWeightSchema,
+  watchedPrimarySchema,
+} from './evidence-schema.ts';
 import {
   MAX_SERVER_MEMBERS,
   REDUNDANCY_LEVELS,
@@ -8,6 +13,7 @@ import {
   SERVER_STATES,
 } from './server-status.ts';
 import { DIGEST_GAPS } from './vocabulary.ts';
+import { REFUSAL_CODES } from './write-effects.ts';
 
 const memberSchema = z.strictObject({
   hosts: z.array(printableTextSchema).max(8),
@@ -22,7 +28,13 @@ export const serverStatusSchema = z.strictObject({
   state: z.enum(SERVER_STATES),
   reason: printableTextSchema.nullable(),
   warning: printableTextSchema.nullable(),
+  // Only the folders that release 0.6.0 saved have this field.
   blocksWrites: z.boolean().optional(),
+  refusal: z.enum(REFUSAL_CODES).optional(),
+  unreadRefusal: printableTextSchema.optional(),
+  connectionRefusal: z
+    .strictObject({ code: z.enum(REFUSAL_CODES), reason: printableTextSchema })
+    .optional(),
   stopRisk: printableTextSchema.nullable(),
   unreadStopRisk: printableTextSchema.optional(),
   isPermissionMissing: z.boolean().optional(),
@@ -48,6 +60,7 @@ export const serverStatusSchema = z.strictObject({
       // Only the folders that release 0.4.0 saved have this field.
       command: printableTextSchema.optional(),
       ports: z.array(countSchema).max(MAX_SERVER_MEMBERS),
+      primaries: z.array(watchedPrimarySchema).max(MAX_SERVER_MEMBERS).optional(),
     })
     .optional(),
   isVoteSuspended: z.boolean().optional(),

@@ -1,6 +1,7 @@
 import { type DataHistory, type DataReading, recordDataReading } from './data-readings.ts';
 import type { DigestGap } from './vocabulary.ts';
 import type { VoterWeight } from './vote-weights.ts';
+import type { RefusalCode } from './write-effects.ts';
 
 export const SERVER_STATES = [
   /** The server reports that it is part of a working cluster. This can be stale after a network partition. */
@@ -97,6 +98,18 @@ export interface Replication {
   readonly isLastCandidate?: boolean | undefined;
 }
 
+/** A primary is `lost` if the voter has regarded it as down for longer than a failover takes. */
+export const PRIMARY_STATES = ['working', 'unsettled', 'lost'] as const;
+
+/** The server that one voter regards as the primary of a group. */
+export interface WatchedPrimary {
+  readonly group: string;
+  /** Identifies the server's process, because the voters can know one server by different addresses. */
+  readonly id: string;
+  readonly address: string;
+  readonly state: (typeof PRIMARY_STATES)[number];
+}
+
 /** What a voter knows about the primaries whose failover it votes on. */
 export interface Failover {
   /** Says that a primary is down or is being replaced, as a clause. Null if neither is the case. */
@@ -105,6 +118,7 @@ export interface Failover {
   readonly isPrimaryDown?: boolean | undefined;
   /** The ports of the primaries, which may differ from those in the profile. */
   readonly ports: readonly number[];
+  readonly primaries?: readonly WatchedPrimary[] | undefined;
 }
 
 /** The local server's own status, in the same form for every system. A field is null if the server does not report it. */
@@ -117,8 +131,12 @@ export interface ServerStatus {
    * its database is full.
    */
   readonly warning: string | null;
-  /** True if `warning` concerns the writes of the ensemble or of a shard, which no other member would accept instead. */
-  readonly blocksWrites?: boolean | undefined;
+  /** The fixed code of `warning`, which decides whether writes fail. */
+  readonly refusal?: RefusalCode | undefined;
+  /** Present if the server answered, but withheld what would show a `refusal`. The clause says what is missing. */
+  readonly unreadRefusal?: string | undefined;
+  /** Present if the server repeatedly fails to serve a new connection. `reason` is a clause. */
+  readonly connectionRefusal?: { readonly code: RefusalCode; readonly reason: string } | undefined;
   /** Explains why stopping this server would cause an outage even if a majority of the voters remained. */
   readonly stopRisk: string | null;
   /** Present if the server answered, but withheld what would show a `stopRisk`. The clause says what is missing. */

@@ -123,6 +123,10 @@ export interface EvaluationSettings {
   readonly mayShareHost?: boolean;
   /** True if the pod's manifests enable TLS between the members. */
   readonly hasQuorumTls?: boolean | undefined;
+  /** True if only a manifest's default enables the status request, and no login is configured for it. */
+  readonly isStatusOptional?: boolean;
+  /** Says why the members file cannot be used yet. Nothing is evaluated until it can. */
+  readonly missingMembersFile?: string | undefined;
   readonly service: ServiceName;
   /**
    * Whether the leader serves clients. If null, the value comes from the server configuration in

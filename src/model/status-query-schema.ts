@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { SERVER_ROLES } from './server-status.ts';
+import { REFUSAL_CODES } from './write-effects.ts';
 
 /**
  * The status protocol that uses the `srvr` command. It is the default for older custom profiles,
@@ -118,7 +119,13 @@ const rule = z.strictObject(
       .boolean('must be true or false')
       .optional()
       .describe(
-        "True if this rule's warning means that writes fail through every member, which raises a critical alert.",
+        "True if this rule's warning means that writes fail through every member, which raises a critical alert. It is the same as refusal: writes-refused.",
+      ),
+    refusal: z
+      .enum(REFUSAL_CODES, `must be one of: ${REFUSAL_CODES.join(', ')}`)
+      .optional()
+      .describe(
+        "The fixed code of this rule's warning. It decides whether writes count as failing, and which reason the alert has.",
       ),
     stopRisk: text.optional().describe('Explains why the server must not be stopped now.'),
     noQuorum: text
@@ -203,6 +210,12 @@ const httpQuery = z.strictObject({
     .optional()
     .describe(
       'Set this to true if the server asks another member before it responds. A timeout then does not count as a hang, and the requests are sent less often.',
+    ),
+  testsNewConnections: z
+    .boolean('must be true or false')
+    .optional()
+    .describe(
+      'Set this to true to repeat the first request on a new connection every 10 s. Writes count as failing if no member accepts one. The result does not affect readiness.',
     ),
   clusterId: field.optional().describe("The field that holds the cluster's ID."),
   leader: field.optional().describe("The field that holds the leader's URL or HOST:PORT."),

@@ -67,6 +67,7 @@ export const SERVER_FAULTS = [
   'syncing',
   'not-serving',
   'commits-stalled',
+  'wrong-primary',
 ] as const;
 export type ServerFault = (typeof SERVER_FAULTS)[number];
 

@@ -47,20 +47,36 @@ const SHARD_RULES: HttpStatusQuery['rules'] = [
 /**
  * Elasticsearch records each restriction on writes as a numbered "block" (`IndexMetadata`, `Metadata`).
  * Block 12 makes an index read-only if a disk is nearly full, and blocks 6 and 13 make the whole
- * cluster read-only. The filter omits an index's other blocks, because lifecycle policies and
+ * cluster read-only. OpenSearch's block 10 forbids new indices (`DiskThresholdMonitor`). The filter omits an index's other blocks, because lifecycle policies and
  * searchable snapshots set them on purpose. It selects `retryable` only to keep the response small.
  */
 const BLOCK_FILTER =
-  'filter_path=blocks.indices.*.12.retryable,blocks.global.6.retryable,blocks.global.13.retryable';
+  'filter_path=blocks.indices.*.12.retryable,blocks.global.6.retryable,blocks.global.10.retryable,blocks.global.13.retryable';
 
-const BLOCK_RULES: HttpStatusQuery['rules'] = Object.entries({
-  indices: 'indices are read-only because a disk has exceeded the flood-stage watermark',
-  global: 'a cluster.blocks setting has made the cluster read-only',
-}).map(([scope, warning]) => ({
-  when: { 'blocks.text': `\\{"blocks":\\{"${scope}":\\{".*` },
-  warning,
-  blocksWrites: true,
-}));
+/** The rules read the text, whose beginning is available even if thousands of indices exceed the size limit. */
+const REFUSAL_RULES: HttpStatusQuery['rules'] = [
+  {
+    when: { 'blocks.text': '.*"indices":\\{".*' },
+    warning: 'indices are read-only because a disk has exceeded the flood-stage watermark',
+    refusal: 'disk-watermark',
+  },
+  {
+    when: { 'blocks.text': '.*"(6|13)":\\{.*' },
+    warning: 'a cluster.blocks setting has made the cluster read-only',
+    refusal: 'cluster-read-only',
+  },
+  {
+    when: { 'health.json.status': 'red' },
+    warning: 'the cluster is red, so it rejects writes to the shards that have no active copy',
+    refusal: 'data-unavailable',
+  },
+  {
+    when: { 'blocks.text': '.*"10":\\{.*' },
+    warning:
+      'no index can be created, because all disks have exceeded the high watermark or a cluster.blocks setting forbids it',
+    refusal: 'no-new-indices',
+  },
+];
 
 /**
  * An Elasticsearch node opens 13 connections to every other node: 2 for recovery, 3 for bulk
@@ -108,9 +124,8 @@ export const elasticsearch: Profile = {
     // The requests that decide readiness use `local=true` to read the node's own copy of the cluster
     // state. Only stop decisions use /_cluster/health, because it depends on the master.
     //
-    // The sidecar sends the requests in order, and skips the rest if one times out or exceeds the
-    // size limit. The two that are most likely to do so come last: `health` waits for the master,
-    // and `blocks` can list thousands of indices.
+    // The sidecar sends the requests in order, and skips the rest if one times out. The two slowest
+    // come last: `health` waits for the master, and `blocks` can list thousands of indices.
     requests: [
       {
         name: 'state',
@@ -197,7 +212,7 @@ export const elasticsearch: Profile = {
         },
         stopRisk: 'voting exclusions have left the cluster with a single voter',
       },
-      ...BLOCK_RULES,
+      ...REFUSAL_RULES,
       ...SHARD_RULES,
       {
         when: {

@@ -50,11 +50,11 @@ export const etcd: Profile = {
       { name: 'health', path: '/health?exclude=NOSPACE' },
       { name: 'status', path: '/v3/maintenance/status', body: '{}' },
       { name: 'members', path: '/v3/cluster/member/list', body: '{}', intervalMs: 5_000 },
-      // If the status request is denied, the health endpoint still names the alarm without a login.
+      // If the status request is denied or disabled, the health endpoint still names the alarm without a login.
       {
         name: 'alarms',
         path: '/health?serializable=true',
-        when: { 'status.code': '400|401|403' },
+        when: { 'status.code': '400|401|403|404' },
         intervalMs: 10_000,
       },
     ],
@@ -88,15 +88,16 @@ export const etcd: Profile = {
       {
         when: { 'status.json.errors': '.*NOSPACE.*' },
         warning: NOSPACE_WARNING,
-        blocksWrites: true,
+        refusal: 'database-full',
       },
       {
         when: { 'alarms.json.reason': 'ALARM NOSPACE' },
         warning: NOSPACE_WARNING,
-        blocksWrites: true,
+        refusal: 'database-full',
       },
       { when: { 'status.json.isLearner': 'true' }, role: 'observer' },
     ],
+    testsNewConnections: true,
     clusterId: 'status.json.header.cluster_id',
     selfId: 'status.json.header.member_id',
     leaderId: 'status.json.leader',

@@ -14,6 +14,8 @@ export type TrackedConditionKey =
   /** The local server is trying to connect to this address and port. */
   | `connecting ${string} ${number}`
   | 'server-running'
+  /** The pod has had a data server beside its voter since the sidecar started. */
+  | 'had-data-server'
   /** A member of a gossip cluster has a working peer, or has lost the last one since it started. */
   | 'has-peer'
   | 'lost-peers'

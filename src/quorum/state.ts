@@ -25,7 +25,9 @@ import { listPeerFaultTrackingKeys } from './local/faulty-peers.ts';
 import { countVotersWithUnknownAddress } from './local/in-quorum.ts';
 import { isServerFaultTheOnlyProblem } from './local/quorum-status.ts';
 import { listGossipConditions } from './local/rules/gossip.ts';
+import { listOutvotedPrimaryConditions } from './local/watched-primaries.ts';
 import { listMemberAddresses, type Member, resolveMembers } from './members/resolve-members.ts';
+import { NO_OUTAGES, type Outages } from './outages.ts';
 import type { ReadinessState } from './readiness/evaluate-readiness.ts';
 import { INITIAL_MISSING_POD_STATE } from './readiness/missing-pod.ts';
 
@@ -66,6 +68,7 @@ export interface StateBetweenScans extends ReadinessState, PeerNetworkHistory {
    * uses when it forwards to the pod's IP address.
    */
   readonly passthrough: boolean;
+  readonly outages: Outages;
 }
 
 export const STATE_BEFORE_FIRST_SCAN: StateBetweenScans = {
@@ -87,6 +90,7 @@ export const STATE_BEFORE_FIRST_SCAN: StateBetweenScans = {
   trustedOwners: [],
   proxyOwner: null,
   passthrough: false,
+  outages: NO_OUTAGES,
   readiness: { kind: 'out', sinceMs: 0 },
 };
 
@@ -98,6 +102,7 @@ export function buildStateForNextScan(
   before: StateBetweenScans,
   evaluation: Evaluation,
   findingConditions: readonly TrackedConditionKey[],
+  outages: Outages,
 ): StateBetweenScans {
   const { observation, sockets, quorumStatus, history, members, readiness } = evaluation;
   const isIn = quorumStatus.inQuorum.kind === 'in';
@@ -109,6 +114,7 @@ export function buildStateForNextScan(
     connectFailures: evaluation.connectFailures,
     addressHistory: evaluation.addressHistory,
     readiness,
+    outages,
     bootstrap: evaluation.bootstrap,
     missingPods: evaluation.missingPods,
     conditions: updateConditionAges(history, [
@@ -160,6 +166,7 @@ export function retainSocketHistoryUntilRescan(
     readiness,
     bootstrap,
     missingPods: before.missingPods,
+    outages: before.outages,
     conditions: merge(before.conditions, after.conditions),
     queues: merge(before.queues, after.queues),
     heartbeats: new Map([...before.heartbeats, ...after.heartbeats]),
@@ -173,6 +180,7 @@ function listActiveConditions(evaluation: Evaluation): TrackedConditionKey[] {
     ...listPeerFaultTrackingKeys(evaluation.observation),
     ...listEnsembleConditionKeys(evaluation),
     ...listCoordinatorHeartbeatConditions(evaluation),
+    ...listOutvotedPrimaryConditions(evaluation.observation),
     `role ${role}`,
   ];
   if (role !== 'absent') active.push('server-running', ...listGossipConditions(evaluation));

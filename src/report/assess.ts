@@ -2,15 +2,17 @@ import type { Observation } from '../model/observation.ts';
 import type { Report } from '../model/report.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import { evaluateQuorumAndReadiness } from '../quorum/evaluate.ts';
+import { updateOutages } from '../quorum/outages.ts';
 import {
   NO_POST_SCAN_ACTIONS,
   type PostScanActions,
   planPostScanActions,
 } from '../quorum/post-scan-actions.ts';
 import { buildStateForNextScan, type StateBetweenScans } from '../quorum/state.ts';
+import { findBlockedWrites } from './blocked-writes.ts';
 import { buildReport } from './build-report.ts';
 import { buildFailedScanReport } from './failed-scan.ts';
-import { listSymptomsToTrack } from './findings/index.ts';
+import { detectFindings, listSymptomsToTrack } from './findings/index.ts';
 
 export interface MemberHealthAssessment extends PostScanActions {
   readonly report: Report;
@@ -28,15 +30,17 @@ export function assessMemberHealth(
   settings: EvaluationSettings,
 ): MemberHealthAssessment {
   const { table } = observation;
-  if (table === null) {
-    // The sockets could not be read, so report the failure and keep the state from earlier scans.
+  if (table === null || settings.missingMembersFile !== undefined) {
+    // The state from earlier scans is kept, because this scan has shown nothing.
     return { ...NO_POST_SCAN_ACTIONS, report: buildFailedScanReport(observation, settings), state };
   }
   const evaluation = evaluateQuorumAndReadiness(table, observation, state, settings);
-  const report = buildReport(evaluation);
+  const findings = detectFindings(evaluation);
+  const blocked = findBlockedWrites(evaluation, findings);
+  const outages = updateOutages(state, evaluation, blocked.reason);
   return {
     ...planPostScanActions(evaluation),
-    report,
-    state: buildStateForNextScan(state, evaluation, listSymptomsToTrack(evaluation)),
+    report: buildReport(evaluation, { findings, blocked, outages }),
+    state: buildStateForNextScan(state, evaluation, listSymptomsToTrack(evaluation), outages),
   };
 }

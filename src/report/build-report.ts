@@ -33,7 +33,6 @@ import {
 } from '../quorum/connections/peer-connections.ts';
 import { describeLocalVote } from '../quorum/ensemble/evaluate-ensemble.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
-import { areWritesBlocked } from '../quorum/local/blocked-writes.ts';
 import { evaluateCoordinatorHeartbeats } from '../quorum/local/coordinator-heartbeats.ts';
 import { toInQuorumFlag } from '../quorum/local/in-quorum.ts';
 import type { QuorumStatus } from '../quorum/local/quorum-status.ts';
@@ -43,20 +42,29 @@ import {
   countVoters,
   findMemberByAddress,
 } from '../quorum/members/resolve-members.ts';
+import { isOutage } from '../quorum/outage-timer.ts';
+import type { Outages } from '../quorum/outages.ts';
 import { buildBaseReportFields } from './base-fields.ts';
+import type { BlockedWrites } from './blocked-writes.ts';
 import { runChecks } from './checks.ts';
 import { isDataCompared } from './findings/divergence.ts';
-import { detectFindings } from './findings/index.ts';
 import { describeMeshPaths } from './findings/mesh-paths.ts';
 import { getPeerSidecarsState } from './findings/peer-sidecars.ts';
+
+/** The faults that were found in an evaluation, and their consequences. */
+interface Faults {
+  readonly findings: Finding[];
+  readonly blocked: BlockedWrites;
+  readonly outages: Outages;
+}
 
 /**
  * Builds the JSON report for one evaluated scan, including its checks and diagnosed problems.
  * Readiness has already been decided, and this function changes no state.
  */
-export function buildReport(evaluation: Evaluation): Report {
+export function buildReport(evaluation: Evaluation, faults: Faults): Report {
   const { observation, settings, sockets, quorumStatus, readiness } = evaluation;
-  const findings = detectFindings(evaluation);
+  const { findings } = faults;
   const checks = runChecks(evaluation, findings);
   return {
     ...buildBaseReportFields(observation, settings),
@@ -67,7 +75,7 @@ export function buildReport(evaluation: Evaluation): Report {
     readiness: reportReadiness(readiness, observation, checks, findings),
     bootstrap: getReadinessOverride(readiness) !== null,
     verdict: decideVerdict(quorumStatus, readiness, checks, findings),
-    quorum: reportQuorum(evaluation, findings),
+    quorum: { ...reportQuorum(evaluation, findings), ...reportOutages(faults) },
     checks,
     findings,
     ports: reportPorts(evaluation),
@@ -105,9 +113,6 @@ function reportQuorum(evaluation: Evaluation, findings: readonly Finding[]): Rep
     votes,
     margin,
     ...(fault && { fault }),
-    ...(areWritesBlocked(evaluation.observation, evaluation.quorumStatus) && {
-      writesBlocked: true,
-    }),
     ...(findings.some(({ code }) => code === 'quorum-at-risk') && { atRisk: true }),
     ...((dataDiverged || isDataCompared(evaluation)) && { dataDiverged }),
     ...(meshPaths && { meshPaths }),
@@ -119,6 +124,15 @@ function reportQuorum(evaluation: Evaluation, findings: readonly Finding[]): Rep
       source: voterSource,
       configuredSize: countVoters(configuredEnsemble),
     }),
+  };
+}
+
+function reportOutages({ blocked, outages }: Faults): Partial<Report['quorum']> {
+  return {
+    ...(blocked.reason && { writesBlocked: true, writesBlockedBy: blocked.reason }),
+    ...(blocked.memberFaults.length > 0 && { writeFaults: [...blocked.memberFaults] }),
+    ...(isOutage(outages.writes) && outages.reason && { writesFailing: outages.reason }),
+    ...(isOutage(outages.quorum) && { lost: true }),
   };
 }
 

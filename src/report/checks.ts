@@ -149,6 +149,7 @@ const FAULT_REASONS: Readonly<Partial<Record<ServerFault, string>>> = {
   hung: 'the server is hung',
   syncing: 'the server is still syncing with its leader',
   'not-serving': 'the server reports that it is not serving',
+  'wrong-primary': 'the server sends clients to a server that is not the working primary',
   'commits-stalled': 'the server has pending requests but is not committing any transactions',
 };
 

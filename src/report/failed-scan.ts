@@ -8,7 +8,7 @@ import { buildBaseReportFields } from './base-fields.ts';
 import { listCheckNames } from './checks.ts';
 import { assignSeveritiesAndSort, type FindingWithoutSeverity } from './findings/finding.ts';
 
-/** Builds the report for a scan that could not read the socket table. */
+/** Builds the report for a scan that could not read the socket table, or that lacks the members file. */
 export function buildFailedScanReport(
   observation: Observation,
   settings: EvaluationSettings,
@@ -48,34 +48,62 @@ export function buildFailedScanReport(
       .map((member) => ({ name: member.name, addresses: [...member.addresses], ...unknownPeer })),
     mesh: { kind: 'unknown', inbound: 'unknown' } as const,
   };
-  return { ...blank, ...buildUnknownFields(blank, scan.error, null) };
+  const { missingMembersFile } = settings;
+  const fault =
+    missingMembersFile === undefined
+      ? describeFailedScan(scan.error)
+      : describeMissingMembersFile(missingMembersFile);
+  return { ...blank, ...buildUnknownFields(blank, fault, null) };
+}
+
+/** Why nothing is known about the member. There is no finding while the first scan is still running. */
+interface UnknownStateCause {
+  readonly reason: string;
+  readonly finding?: FindingWithoutSeverity;
+}
+
+function describeFailedScan(error: string | null): UnknownStateCause {
+  if (error === null) return { reason: 'the first socket scan has not finished yet' };
+  const finding: FindingWithoutSeverity = {
+    code: 'stale-scan',
+    certainty: 'confirmed',
+    summary: `quorum-probe cannot see this pod's sockets: ${error}.`,
+    evidence: [error],
+    cause: 'The socket table cannot be read, or quorum-probe gets no CPU time.',
+    remedy:
+      'Check that /proc is mounted and readable in the quorum-probe container, and check whether that container is throttled by its CPU limit.',
+  };
+  return { reason: error, finding };
+}
+
+function describeMissingMembersFile(reason: string): UnknownStateCause {
+  const finding: FindingWithoutSeverity = {
+    code: 'members-file-missing',
+    certainty: 'confirmed',
+    summary: `quorum-probe is waiting for the file that --members-file names: ${reason}.`,
+    evidence: [reason],
+    cause:
+      'The server has not written its configuration yet, the path is wrong, or the volume with the file is not mounted in the quorum-probe container.',
+    remedy:
+      'Wait until the server has started. If it already runs, correct --members-file, or mount its volume at that path.',
+  };
+  return { reason: `waiting for the members file: ${reason}`, finding };
 }
 
 /** Replaces the conclusions of an outdated report with `unknown`. */
 export function markReportStale(report: Report, ageMs: number): Report {
   const error = `the newest scan is ${Math.round(ageMs / 1000)} s old`;
-  return { ...report, ...buildUnknownFields(report, error, report.at) };
+  return { ...report, ...buildUnknownFields(report, describeFailedScan(error), report.at) };
 }
 
-/**
- * Returns the report fields for a member whose state is unknown because no recent scan has
- * succeeded. `error` is the reason, or `null` if the first scan is still running.
- */
+/** Returns the report fields for a member whose state is unknown. */
 function buildUnknownFields(
   seen: Pick<Report, 'quorum' | 'peers' | 'checks'>,
-  error: string | null,
+  { reason, finding }: UnknownStateCause,
   since: string | null,
 ) {
-  const reason = error ?? 'the first socket scan has not finished yet';
-  const fault: FindingWithoutSeverity = {
-    code: 'stale-scan',
-    certainty: 'confirmed',
-    summary: `quorum-probe cannot see this pod's sockets: ${reason}.`,
-    evidence: [reason],
-    cause: 'The socket table cannot be read, or quorum-probe gets no CPU time.',
-    remedy:
-      'Check that /proc is mounted and readable in the quorum-probe container, and check whether that container is throttled by its CPU limit.',
-  };
+  // An outdated claim to be the primary would look like a split brain after the next election.
+  const { primary: _, ...quorum } = seen.quorum;
   return {
     role: 'unknown',
     inQuorum: null,
@@ -83,14 +111,14 @@ function buildUnknownFields(
     readiness: { state: 'unknown', by: null, since, until: null, reason },
     bootstrap: false,
     verdict: 'unknown',
-    quorum: { ...seen.quorum, votes: null, margin: null },
+    quorum: { ...quorum, votes: null, margin: null },
     peers: seen.peers.map((peer) => ({ ...peer, status: 'unknown', vitals: null })),
     ensemble: createUnknownHealthSummary(seen.quorum.size),
     checks: seen.checks.map(({ name }) => ({
       name,
       reason,
-      status: name === 'scan' && error !== null ? 'fail' : 'unknown',
+      status: name === 'scan' && finding !== undefined ? 'fail' : 'unknown',
     })),
-    findings: assignSeveritiesAndSort(error === null ? [] : [fault]),
+    findings: assignSeveritiesAndSort(finding === undefined ? [] : [finding]),
   } satisfies Partial<Report>;
 }

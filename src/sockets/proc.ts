@@ -1,6 +1,7 @@
 import { closeSync, readSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { join } from 'node:path';
+import { getErrorCode } from '../model/errors.ts';
 import type { KernelTcpCounters } from '../model/report.ts';
 import { detectKernel, type KernelKind } from '../model/socket.ts';
 import {
@@ -121,7 +122,7 @@ function openTable(root: string, file: ProcNetTcpFile): OpenFile | null {
 }
 
 function isMissing(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === 'ENOENT';
+  return getErrorCode(error) === 'ENOENT';
 }
 
 /**

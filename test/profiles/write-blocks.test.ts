@@ -3,19 +3,58 @@ import { test } from 'node:test';
 import { queryStatus, serveResponses } from '../collectors/server/fake-servers.ts';
 import { WITH_MASTER } from './shard-health.ts';
 
-for (const [response, cause] of [
-  ['200 {}', null],
-  ['403 {"error":{"type":"security_exception"}}', null],
-  ['200 {"blocks":{"indices":{"logs.1":{"12":{"retryable":false}}}}}', /flood-stage/],
-  ['200 {"blocks":{"global":{"6":{"retryable":false}}}}', /cluster read-only/],
+const BLOCK = '{"retryable":false}';
+const listIndices = (count: number): string =>
+  Array.from({ length: count }, (_, at) => `"${'logs-'.repeat(12)}${at}":{"12":${BLOCK}}`).join();
+
+for (const [state, blocks, health, refusal] of [
+  ['no block', '{}', 'green', undefined],
+  ['a missing replica', '{}', 'yellow', undefined],
+  ['a lost primary', '{}', 'red', 'data-unavailable'],
+  ['the flood stage', `{"blocks":{"indices":{${listIndices(1)}}}}`, 'red', 'disk-watermark'],
+  [
+    '9,000 blocked indices',
+    `{"blocks":{"indices":{${listIndices(9_000)}}}}`,
+    'green',
+    'disk-watermark',
+  ],
+  ['a read-only cluster', `{"blocks":{"global":{"6":${BLOCK}}}}`, 'green', 'cluster-read-only'],
+  ['the high watermark', `{"blocks":{"global":{"10":${BLOCK}}}}`, 'green', 'no-new-indices'],
+  [
+    'both watermarks',
+    `{"blocks":{"global":{"10":${BLOCK}},"indices":{${listIndices(1)}}}}`,
+    'green',
+    'disk-watermark',
+  ],
 ] as const) {
-  test(`Elasticsearch ${cause ? 'blocks' : 'does not block'} writes with ${response}`, async (t) => {
+  test(`Elasticsearch with ${state} has the refusal ${refusal ?? 'none'}`, async (t) => {
     const port = await serveResponses(t, {
       '/_cluster/state/master_node': WITH_MASTER,
+      '/_cluster/health': `200 {"status":"${health}"}`,
+      '/_cluster/state/blocks': `200 ${blocks}`,
+    });
+    const status = await queryStatus('elasticsearch', port);
+    assert.deepEqual(
+      [status.state, status.refusal, status.unreadRefusal],
+      ['serving', refusal, undefined],
+    );
+    assert.equal(status.warning === null, refusal === undefined);
+  });
+}
+
+for (const response of [
+  '403 {"error":{"type":"security_exception"}}',
+  '500 {}',
+  '503 {"error":{}}',
+]) {
+  test(`the response ${response} does not show that nothing is blocked`, async (t) => {
+    const port = await serveResponses(t, {
+      '/_cluster/state/master_node': WITH_MASTER,
+      '/_cluster/health': '200 {"status":"green"}',
       '/_cluster/state/blocks': response,
     });
-    const { state, warning, blocksWrites = false } = await queryStatus('elasticsearch', port);
-    assert.deepEqual([state, blocksWrites], ['serving', cause !== null]);
-    assert.match(warning ?? '', cause ?? /^$/);
+    const { state, refusal, unreadRefusal } = await queryStatus('elasticsearch', port);
+    assert.deepEqual([state, refusal], ['serving', undefined]);
+    assert.match(unreadRefusal ?? '', /_cluster\/state\/blocks/);
   });
 }

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import type { EnvoyPortConfig, LoopbackForwardingCause } from '../../src/model/evidence.ts';
 import { NO_QUERY_RESULTS } from '../../src/model/evidence.ts';
 import { FINDING_CODES, type FindingCode } from '../../src/model/findings.ts';
+import type { Profile } from '../../src/model/profile.ts';
 import type { Report } from '../../src/model/report.ts';
 import { createServerStatus, type ServerStatus } from '../../src/model/server-status.ts';
 import type { Socket, TcpInfo } from '../../src/model/socket.ts';
@@ -62,6 +63,16 @@ import { CAPTURES } from '../support/captures.ts';
 import { answered, capturedReports, PODS } from './captured-ensemble.ts';
 import { scanUntilHeartbeatsEnd } from './coordinator-scans.ts';
 import { parseCapturedTable, readIstioCaptures } from './istio-captures.ts';
+import {
+  ADDRESSES,
+  MASTER,
+  type Pods,
+  REPLICA,
+  serve,
+  startEnsemble,
+  UNSYNCED_REPLICA,
+  WATCHES_DEAD_MASTER,
+} from './running-ensemble.ts';
 
 const scanSockets = (rows: readonly Socket[], step: Partial<Step> = {}): Report =>
   getLastReport([{ rows, ...step }], ONE_SHOT);
@@ -223,9 +234,34 @@ function scanWithStatus(status: ServerStatus, rows = LEADER, stalledMs = 0): Rep
   return scanSockets(rows, { asked: { server: { status, atMs: 0, consecutive: 3, stalledMs } } });
 }
 
+function runPods(profile: Profile, pods: Pods): Report {
+  const ensemble = startEnsemble(profile);
+  ensemble.run(65, pods);
+  return ensemble.getReport(0);
+}
+
 /** A scenario that triggers each finding. Real captures are used if they exist. */
 const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'stale-scan': unreadable,
+  'members-file-missing': () => scanOnce(LEADER, { missingMembersFile: 'zoo.cfg does not exist' }),
+  'multiple-writers': () => runPods(redisSentinel, [MASTER, MASTER, REPLICA]),
+  'primary-lost': () => runPods(redisSentinel, [WATCHES_DEAD_MASTER, MASTER, REPLICA]),
+  'replication-broken': () => runPods(redisSentinel, [UNSYNCED_REPLICA, MASTER, REPLICA]),
+  'shard-without-primary': () => {
+    const members = ADDRESSES.map((host, at) => ({ hosts: [host], voter: true, self: at === 0 }));
+    const busy = { status: createServerStatus('not-serving', { members }) };
+    return runPods(redisCluster, [busy, {}, {}]);
+  },
+  'members-down': () => runPods(etcd, [serve({ downPeers: [ADDRESSES[1]] }), {}, {}]),
+  'stop-unsafe': () => runPods(etcd, [serve({ stopRisk: 'it has the last copy' }), {}, {}]),
+  'server-status-incomplete': () =>
+    runPods(etcd, [serve({ unreadRefusal: 'the server has not returned /status' }), {}, {}]),
+  'server-rejects-connections': () => {
+    const connectionRefusal = { code: 'member-refuses-connections', reason: 'it is full' } as const;
+    return scanWithStatus(createServerStatus('serving', { connectionRefusal }));
+  },
+  'election-port-blocked': () => scanSockets(LEARNER, { asked: { blockedElectionPorts: [PEER] } }),
+  'unlisted-followers': () => scanOnce(LEADER, { ensemble: listByAddress(POD) }),
   'client-port-closed': () => readCapturedReport('none-basic/follower-down-3s', 0),
   'peer-port-closed': () => scanSockets([listens('*:2181')]),
   'mesh-loopback-delivery': () => readCapturedReport('loopback-podip/16s', 1),

@@ -1,5 +1,6 @@
 import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
 import { readBasicCredentials } from '../client-connection.ts';
+import type { ConnectionRefusal } from '../server/adapter.ts';
 import {
   type Connection,
   convertErrorToServerStatus,
@@ -8,9 +9,11 @@ import {
   type ServerTarget,
 } from '../server/connection.ts';
 import { createLoginHistory } from '../server/logins.ts';
+import { describeConnectionFailure } from '../server/new-connections.ts';
 import {
   encodeCommand,
   getRedisErrorCode,
+  isClientLimit,
   parseReplies,
   type RedisCommand,
   type RedisReply,
@@ -77,6 +80,26 @@ export async function queryRedis(
   return code === null
     ? status
     : { ...status, reason: `the server rejected the password (AUTH returned ${code})` };
+}
+
+/**
+ * Tests whether the server serves a new connection. Any reply to the first command shows that, except for the
+ * error of a server at `maxclients`. `isAnswering` says whether the lasting connection works.
+ */
+export async function testNewRedisConnection(
+  target: ServerTarget,
+  isAnswering: boolean,
+): Promise<ConnectionRefusal | null> {
+  const connection = openConnection(target);
+  // A command without a login would count as an error in the server's statistics.
+  const command = buildAuthCommand(target.client) ?? ['INFO', 'replication'];
+  const reason = await send(connection, [command]).then(
+    ([reply]) => (isClientLimit(reply) ? 'the server has reached maxclients' : null),
+    // A stopped server, or one that expects TLS, fails every connection.
+    (error: unknown) => (isAnswering ? describeConnectionFailure(error) : null),
+  );
+  connection.close();
+  return reason === null ? null : { code: 'primary-refuses-connections', reason };
 }
 
 function send(connection: Connection, commands: readonly RedisCommand[]): Promise<RedisReply[]> {

@@ -1,5 +1,5 @@
 import { parseCount } from '../../model/numbers.ts';
-import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
+import { createServerStatus, isReadable, type ServerStatus } from '../../model/server-status.ts';
 import { type ServerStatusAdapter, validateReportedMemberList } from '../server/adapter.ts';
 import { toRequestError } from '../server/connection.ts';
 import {
@@ -7,6 +7,7 @@ import {
   createRedisClient,
   queryRedis,
   type RedisCommandSender,
+  testNewRedisConnection,
 } from './adapter.ts';
 import {
   type ClusterNode,
@@ -18,7 +19,14 @@ import {
 } from './cluster-nodes.ts';
 import { describeUnreadReplication, parseReplication } from './replication.ts';
 import type { RedisReply } from './resp.ts';
-import { findWriteRejection, findWriteRisk, queryDataFolder, queryPersistence } from './writes.ts';
+import {
+  createErrorCounter,
+  type ErrorCounter,
+  findWriteRefusal,
+  findWriteRisk,
+  queryDataFolder,
+  queryPersistence,
+} from './writes.ts';
 
 const SLOT_COUNT = 16_384;
 
@@ -30,14 +38,18 @@ interface FailedCommand {
 
 /** Only a command that knows the pod's volumes has a use for the data folder, and such a command queries once. */
 export function createRedisClusterAdapter(
-  { isOneShot } = { isOneShot: false },
+  { isOneShot, clock } = { isOneShot: false, clock: () => performance.now() },
 ): ServerStatusAdapter {
   const client = createRedisClient();
+  const hasNewErrors = createErrorCounter(clock);
   return {
     async query(target) {
-      const status = await queryRedis(client, target, (send) => queryCluster(send, isOneShot));
+      const status = await queryRedis(client, target, (send) =>
+        queryCluster(send, isOneShot, hasNewErrors),
+      );
       return { status, srvr: null };
     },
+    testNewConnection: (target, latest) => testNewRedisConnection(target, isReadable(latest)),
     close: client.close,
   };
 }
@@ -45,6 +57,7 @@ export function createRedisClusterAdapter(
 async function queryCluster(
   send: RedisCommandSender,
   readsDataFolder: boolean,
+  hasNewErrors: ErrorCounter,
 ): Promise<ServerStatus> {
   const [info, replication, persistence] = await send([
     ['CLUSTER', 'INFO'],
@@ -75,14 +88,8 @@ async function queryCluster(
   const failure = failures.find((one) => one.status.state === 'unauthorized') ?? failures[0];
   if (failure !== undefined) return { ...status, ...describeFailure(failure) };
   const shard = await queryShard(send, replies, readsDataFolder);
-  const rejection = await findWriteRejection(send, replies.replication, persistence);
-  return {
-    ...status,
-    ...shard,
-    warning: rejection?.warning ?? status.warning,
-    // A master without hash slots receives no writes.
-    ...(rejection?.blocksWrites && shard.replication?.role === 'primary' && { blocksWrites: true }),
-  };
+  const rejection = await findWriteRefusal(send, replies.replication, persistence, hasNewErrors);
+  return { ...status, ...shard, ...(status.refusal === undefined && rejection) };
 }
 
 interface NodeReplies {
@@ -163,7 +170,7 @@ function deriveStatus(
     return createServerStatus('serving', {
       members,
       warning: slotProblem,
-      ...(slotProblem !== null && { blocksWrites: true }),
+      ...(slotProblem !== null && { refusal: 'shard-unavailable' }),
       stopRisk,
     });
   }

@@ -3,7 +3,7 @@ import { createServerStatus, type ServerStatus } from '../../model/server-status
 import { convertUnexpectedReplyToStatus, type RedisCommandSender } from './adapter.ts';
 import { parseReplication } from './replication.ts';
 import { readInfoField } from './resp.ts';
-import { findWriteRejection, findWriteRisk } from './writes.ts';
+import { type ErrorCounter, findWriteRefusal, findWriteRisk } from './writes.ts';
 
 /** What a sentinel knows about the replicas of the only master that it monitors. */
 export interface ReplicaCounts {
@@ -15,6 +15,7 @@ export interface ReplicaCounts {
 export async function queryMonitoredServer(
   send: RedisCommandSender,
   replicas: ReplicaCounts | null,
+  hasNewErrors: ErrorCounter,
 ): Promise<ServerStatus> {
   const [info, persistence] = await send([
     ['INFO', 'replication'],
@@ -23,7 +24,7 @@ export async function queryMonitoredServer(
   const replication = typeof info === 'string' ? parseReplication(info) : null;
   if (typeof info !== 'string' || replication === null)
     return convertUnexpectedReplyToStatus('INFO', info);
-  const rejection = await findWriteRejection(send, info, persistence);
+  const rejection = await findWriteRefusal(send, info, persistence, hasNewErrors);
   if (replication.role === 'primary' || replication.problem !== null || replicas === null)
     return createServerStatus('serving', { replication, ...rejection });
   const { working, candidates } = replicas;

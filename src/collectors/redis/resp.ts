@@ -4,7 +4,7 @@ import { RequestError } from '../server/connection.ts';
 export type RedisReply =
   | string
   | null
-  | { readonly error: string; readonly isUnknownCommand?: true }
+  | { readonly error: string; readonly isUnknownCommand?: true; readonly isClientLimit?: true }
   | RedisReply[];
 
 export type RedisCommand = readonly string[];
@@ -28,6 +28,11 @@ export function getRedisErrorCode(reply: RedisReply | undefined): string | null 
 /** Returns true if the server lacks the command, for example because of `rename-command`. */
 export function isUnknownCommand(reply: RedisReply | undefined): boolean {
   return typeof reply === 'object' && reply !== null && 'isUnknownCommand' in reply;
+}
+
+/** Returns true for the error with which a server at `maxclients` closes a new connection. */
+export function isClientLimit(reply: RedisReply | undefined): boolean {
+  return typeof reply === 'object' && reply !== null && 'isClientLimit' in reply;
 }
 
 /** Parses `count` consecutive replies. Returns undefined if they are incomplete, and throws if they are invalid. */
@@ -57,6 +62,7 @@ export function parseReplies(bytes: Buffer, count: number): RedisReply[] | undef
     offset = end + 2;
     if (/^[+:]/.test(line)) return line.slice(1);
     if (line.startsWith('-ERR unknown command')) return { error: 'ERR', isUnknownCommand: true };
+    if (line.startsWith('-ERR max number of clients')) return { error: 'ERR', isClientLimit: true };
     if (line.startsWith('-')) return { error: /^-([A-Z]{1,20})\b/.exec(line)?.[1] ?? 'ERR' };
     if (/^[$*]-1$/.test(line)) return null;
     if (/^\$\d{1,9}$/.test(line)) return readBulkString(Number(line.slice(1)));

@@ -1,48 +1,34 @@
 import { parseCount } from '../../model/numbers.ts';
-import { createServerStatus, type Failover, type ServerStatus } from '../../model/server-status.ts';
+import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
 import type { ServerStatusAdapter } from '../server/adapter.ts';
 import {
   convertUnexpectedReplyToStatus,
   createRedisClient,
   queryRedis,
   type RedisCommandSender,
+  testNewRedisConnection,
 } from './adapter.ts';
+import {
+  describeFailover,
+  formatMasterName,
+  type MonitoredMaster,
+  parseMasters,
+} from './monitored-masters.ts';
 import { queryMonitoredServer, type ReplicaCounts } from './monitored-server.ts';
 import { describeUnreadReplication } from './replication.ts';
 import { getRedisErrorCode, type RedisReply, readMapValue } from './resp.ts';
-
-interface MonitoredMaster {
-  readonly name: string;
-  readonly port: number;
-  readonly flags: readonly string[];
-  readonly knownReplicas: number;
-  /**
-   * The number of sentinels known to monitor this master. It includes dead sentinels until
-   * `SENTINEL RESET` is run, so they still raise the size of the majority.
-   */
-  readonly knownSentinels: number;
-  /**
-   * The number of sentinels that a failover of this master needs: the configured quorum or a
-   * majority of the known sentinels, whichever is larger.
-   */
-  readonly requiredSentinels: number;
-}
-
-/** The flags of a master that forbid a stop (`addReplySentinelRedisInstance`), and what they say about it. */
-const FAILOVER_FLAGS = [
-  ['failover_in_progress', 'is being failed over'],
-  ['o_down', 'is down'],
-  ['s_down', 'is down'],
-  ['disconnected', 'is unreachable'],
-] as const;
+import { createErrorCounter } from './writes.ts';
 
 /**
  * Creates an adapter that also asks the Redis server in the same pod. A sentinel's own view of a replica
  * is up to ten seconds old, and its announced address does not always show which pod it belongs to.
  */
-export function createSentinelAdapter(): ServerStatusAdapter {
+export function createSentinelAdapter(
+  { clock } = { clock: () => performance.now() },
+): ServerStatusAdapter {
   const sentinel = createRedisClient();
   const redis = createRedisClient();
+  const hasNewErrors = createErrorCounter(clock);
   return {
     async query(target) {
       const { dataServer } = target;
@@ -65,31 +51,30 @@ export function createSentinelAdapter(): ServerStatusAdapter {
       // Redis can be a working master although its sentinel has failed, so it is asked in any case.
       const { replicas, ...group } = known;
       const data = await queryRedis(redis, { ...target, ...dataServer }, (send) =>
-        queryMonitoredServer(send, replicas),
+        queryMonitoredServer(send, replicas, hasNewErrors),
       );
       const replication = { ...(data.replication ?? describeUnreadReplication(data)), ...group };
+      const { warning, refusal } = data.refusal || !status.refusal ? data : status;
       return {
         status: {
           ...status,
-          warning: data.warning ?? status.warning,
-          ...(data.blocksWrites && { blocksWrites: true }),
+          warning: warning ?? status.warning,
+          ...(refusal && { refusal }),
           replication,
         },
         srvr: null,
       };
+    },
+    async testNewConnection(target, { replication }) {
+      if (target.dataServer === undefined) return null;
+      const isAnswering = replication !== undefined && replication.role !== 'unknown';
+      return await testNewRedisConnection({ ...target, ...target.dataServer }, isAnswering);
     },
     close() {
       sentinel.close();
       redis.close();
     },
   };
-}
-
-/** Returns null unless every entry is understood, because any master's failover may depend on this sentinel. */
-function parseMasters(list: RedisReply | undefined): MonitoredMaster[] | null {
-  if (!Array.isArray(list)) return null;
-  const masters = list.flatMap(parseMaster);
-  return masters.length === list.length ? masters : null;
 }
 
 /** A sentinel lists every replica that it has ever seen, so its reply could exceed the size limit. */
@@ -139,6 +124,10 @@ async function queryQuorum(
         : `${describeRequirement(atRisk)}, and only that many are reachable`,
     failover,
     ...readTiltMode(info),
+    ...(failover.isPrimaryDown && {
+      warning: `no server accepts writes, because ${failover.activity}`,
+      refusal: 'primary-down',
+    }),
   });
 }
 
@@ -157,48 +146,10 @@ function readTiltMode(info: RedisReply | undefined): Partial<ServerStatus> {
   return tilt === '1' ? { warning, isVoteSuspended: true } : {};
 }
 
-function describeFailover(masters: readonly MonitoredMaster[]): Failover {
-  const [activity = null] = masters.flatMap(({ name, flags }) =>
-    FAILOVER_FLAGS.filter(([flag]) => flags.includes(flag)).map(
-      ([, state]) => `the master ${formatName(name)} ${state}`,
-    ),
-  );
-  return {
-    activity,
-    ...(masters.some(({ flags }) => flags.includes('o_down')) && { isPrimaryDown: true }),
-    ports: [...new Set(masters.map(({ port }) => port))],
-  };
-}
-
-function formatName(name: string): string {
-  return name.slice(0, 64).replace(/[^\w.-]/g, '?');
-}
-
 function parseUsableCount(reply: RedisReply): number | null {
   return typeof reply === 'string' ? parseCount(/^OK (\S+) usable/.exec(reply)?.[1]) : null;
 }
 
-/**
- * Parses one entry of the reply to `SENTINEL MASTERS`, which is a list of alternating keys and
- * values.
- */
-function parseMaster(entry: RedisReply): MonitoredMaster[] {
-  const getValue = (key: string) => readMapValue(entry, key);
-  const name = getValue('name');
-  const otherSentinels = parseCount(getValue('num-other-sentinels'));
-  const quorum = parseCount(getValue('quorum'));
-  if (typeof name !== 'string' || otherSentinels === null || quorum === null) return [];
-  const port = parseCount(getValue('port'));
-  const flags = getValue('flags');
-  if (port === null || typeof flags !== 'string') return [];
-  const knownSentinels = otherSentinels + 1;
-  const requiredSentinels = Math.max(quorum, Math.floor(knownSentinels / 2) + 1);
-  const knownReplicas = parseCount(getValue('num-slaves')) ?? 0;
-  return [
-    { name, port, flags: flags.split(','), knownReplicas, knownSentinels, requiredSentinels },
-  ];
-}
-
 function describeRequirement({ name, knownSentinels, requiredSentinels }: MonitoredMaster): string {
-  return `a failover of ${formatName(name)} needs ${requiredSentinels} of the ${knownSentinels} known sentinels`;
+  return `a failover of ${formatMasterName(name)} needs ${requiredSentinels} of the ${knownSentinels} known sentinels`;
 }

@@ -6,6 +6,8 @@ import {
 } from '../../model/server-status.ts';
 import type { ServerTarget } from './connection.ts';
 
+export type ConnectionRefusal = NonNullable<ServerStatus['connectionRefusal']>;
+
 export interface ServerResponse {
   readonly status: ServerStatus;
   /**
@@ -24,6 +26,11 @@ export interface ServerStatusAdapter {
    * instead of rejecting. Calls must not overlap.
    */
   query(target: ServerTarget): Promise<ServerResponse>;
+  /**
+   * Sends a status request on a connection of its own, and resolves to null unless the server fails to
+   * serve that connection. `latest` is the result of the latest query. Never rejects.
+   */
+  testNewConnection?(target: ServerTarget, latest: ServerStatus): Promise<ConnectionRefusal | null>;
   /** Marks cached responses as outdated, because the membership may have changed. */
   invalidate?(): void;
   close?(): void;

@@ -1,6 +1,7 @@
 import { createRequire } from 'node:module';
 import { connect, type Socket, type TcpNetConnectOpts } from 'node:net';
 import type * as Tls from 'node:tls';
+import { getErrorCode } from '../../model/errors.ts';
 import type { StatusRequestFailureReason } from '../../model/evidence.ts';
 import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
 import { createBoundedBuffer } from '../bounded.ts';
@@ -38,8 +39,7 @@ export class RequestError extends Error {
 /** Converts any thrown error to a `RequestError` with a reason such as `refused` or `reset`. */
 export function toRequestError(error: unknown): RequestError {
   if (error instanceof RequestError) return error;
-  const code =
-    error instanceof Error && 'code' in error ? String(error.code) : 'the request failed';
+  const code = getErrorCode(error) ?? 'the request failed';
   // Node.js attaches the received bytes to the errors of its HTTP parser.
   if (error instanceof Error && 'rawPacket' in error && Buffer.isBuffer(error.rawPacket))
     return findTlsRejection(error.rawPacket) ?? new RequestError('not-understood', code);

@@ -1,3 +1,4 @@
+import { groupBy } from '../../model/collections.ts';
 import { getField } from '../../model/json-fields.ts';
 import type { HttpStatusQuery } from '../../model/profile.ts';
 import {
@@ -7,6 +8,7 @@ import {
   type ServerRole,
   type ServerStatus,
 } from '../../model/server-status.ts';
+import type { RefusalCode } from '../../model/write-effects.ts';
 import { isBuiltInStatusPattern } from '../../profiles/patterns.ts';
 import {
   type BacktrackingBudget,
@@ -25,6 +27,8 @@ export interface HttpResponse {
   readonly text: string;
   /** Undefined if the body is not JSON. */
   readonly json: unknown;
+  /** True if the body exceeds the size limit, so that `text` is only its beginning. */
+  readonly isTruncated?: boolean;
 }
 
 /**
@@ -33,13 +37,16 @@ export interface HttpResponse {
  */
 type HttpResponses = Readonly<Record<string, HttpResponse>>;
 
+type StatusRule = HttpStatusQuery['rules'][number];
+type StatusRequest = HttpStatusQuery['requests'][number];
+
 const DENIED_CODES: readonly number[] = [401, 403];
 const MAX_HOSTS_PER_MEMBER = 8;
 /**
  * A response value is truncated to this length before a profile's regular expression is applied to
  * it, which limits the time that the match can take.
  */
-const MAX_MATCHED_LENGTH = 4_096;
+export const MAX_MATCHED_LENGTH = 4_096;
 /** The CPU time that backtracking patterns may use on one set of responses. */
 const MAX_BACKTRACKING_MS = 100;
 
@@ -73,8 +80,8 @@ export function deriveStatusFromHttpResponses(
   const redundancy = readRedundancy(query, responses);
   const activeVoters = readActiveVoters(query, responses);
   return createServerStatus(state, {
-    warning: rules.find((rule) => rule.warning !== undefined)?.warning ?? null,
-    ...(rules.some((rule) => rule.blocksWrites) && { blocksWrites: true }),
+    ...describeRefusal(rules),
+    ...(!rules.some(getRefusal) && describeUnreadRefusal(query, responses, budget)),
     stopRisk: rules.find((rule) => rule.stopRisk !== undefined)?.stopRisk ?? null,
     ...describeUnreadStopRisk(query, responses, budget),
     ...(redundancy !== undefined && { redundancy }),
@@ -86,6 +93,43 @@ export function deriveStatusFromHttpResponses(
   });
 }
 
+function getRefusal({ refusal, blocksWrites }: StatusRule): RefusalCode | undefined {
+  return refusal ?? (blocksWrites ? 'writes-refused' : undefined);
+}
+
+function describeRefusal(rules: readonly StatusRule[]): Pick<ServerStatus, 'warning' | 'refusal'> {
+  const [refusal] = rules.flatMap((rule) => getRefusal(rule) ?? []);
+  const warning = rules.find((rule) => rule.warning !== undefined)?.warning ?? null;
+  return { warning, ...(refusal && { refusal }) };
+}
+
+/** Several rules can show one refusal through different requests, of which one must have been answered. */
+function describeUnreadRefusal(
+  { rules, requests }: HttpStatusQuery,
+  responses: HttpResponses,
+  budget: BacktrackingBudget,
+): Pick<ServerStatus, 'unreadRefusal'> {
+  const expected = requests.filter(({ when = {} }) => matchesAll(responses, when, budget));
+  for (const [refusal, group] of groupBy(rules, getRefusal)) {
+    const fields = group.flatMap(({ when }) => Object.keys(when));
+    const sources = expected.filter(({ name }) => fields.some((one) => one.startsWith(`${name}.`)));
+    const [path] = sources[0]?.path.split('?') ?? [];
+    const isRead = ({ name }: StatusRequest): boolean => isAnswered(responses, name, fields);
+    if (refusal !== undefined && path !== undefined && !sources.some(isRead))
+      return { unreadRefusal: `the server has not returned ${path}, which shows blocked writes` };
+  }
+  return {};
+}
+
+/** A server can send its full answer with an error status, which the JSON fields that the rules read then show. */
+function isAnswered(responses: HttpResponses, name: string, fields: readonly string[]): boolean {
+  const { code = 0, json, isTruncated } = responses[name] ?? {};
+  const own = fields.filter((field) => field.startsWith(`${name}.json.`));
+  if (code >= 200 && code < 300) return own.length > 0 ? json !== undefined : !isTruncated;
+  if (fields.includes(`${name}.code`)) return code !== 0 && !DENIED_CODES.includes(code);
+  return own.some((field) => readValue(responses, field) !== undefined);
+}
+
 /**
  * A rule that matches nothing shows that its result is absent only if the server has answered the request
  * that the rule reads. Some servers send their full answer with an error status.
@@ -95,7 +139,7 @@ export function findUnreadRequest(
   responses: HttpResponses,
   result: 'stopRisk' | 'noQuorum',
   budget?: BacktrackingBudget,
-): HttpStatusQuery['requests'][number] | undefined {
+): StatusRequest | undefined {
   const fields = rules.flatMap((rule) => (rule[result] ? Object.keys(rule.when) : []));
   return requests.find(({ name, when = {} }) => {
     const own = fields.filter((field) => field.startsWith(`${name}.`));

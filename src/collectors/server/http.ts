@@ -20,8 +20,10 @@ import {
   deriveStatusFromHttpResponses,
   findUnreadRequest,
   type HttpResponse,
+  MAX_MATCHED_LENGTH,
   matchesAll,
 } from './http-rules.ts';
+import { describeConnectionFailure } from './new-connections.ts';
 
 type StatusRequest = HttpStatusQuery['requests'][number];
 type Login = NonNullable<HttpStatusQuery['login']>;
@@ -82,6 +84,7 @@ export function createHttpAdapter(
     const [first, ...optional] = query.requests;
     if (first === undefined) return createServerStatus('unknown');
     const response = await sendRequest(current, first);
+    if (response.isTruncated) throw createResponseTooLargeError(current.target.maxBytes);
     if (isDenied(response, query.login)) {
       const reason = `the server denied the request with HTTP status ${response.code}`;
       return createServerStatus('unauthorized', { reason });
@@ -136,6 +139,20 @@ export function createHttpAdapter(
       );
       return { status, srvr: null };
     },
+    ...(query.testsNewConnections && {
+      async testNewConnection(target, { state }) {
+        // A server that fails on the lasting connection too has a finding of its own.
+        if (state !== 'serving') return null;
+        const fresh = openSession(target, undefined);
+        const [request] = query.requests;
+        const failure = await (request && sendRequest(fresh, request))?.then(
+          () => null,
+          describeConnectionFailure,
+        );
+        fresh.agent.destroy();
+        return failure ? { code: 'member-refuses-connections', reason: failure } : null;
+      },
+    }),
     invalidate() {
       for (const [name, { denials }] of session?.cache ?? []) {
         if (denials === 0) session?.cache.delete(name);
@@ -262,7 +279,12 @@ function sendRequest(
       const received = createBoundedBuffer(maxBytes);
       response.on('error', fail);
       response.on('data', (chunk: Buffer) => {
-        if (!received.add(chunk)) fail(createResponseTooLargeError(maxBytes));
+        const earlier = received.view();
+        if (received.add(chunk)) return;
+        // A rule can still match the beginning, for example of a list of thousands of blocked indices.
+        const text = Buffer.concat([earlier, chunk]).toString('utf8', 0, MAX_MATCHED_LENGTH);
+        resolve({ code: response.statusCode ?? 0, text, json: undefined, isTruncated: true });
+        fail(createResponseTooLargeError(maxBytes));
       });
       response.on('end', () => {
         clearTimeout(deadline);

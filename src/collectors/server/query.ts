@@ -7,6 +7,7 @@ import type { ServerResponse, ServerStatusAdapter } from './adapter.ts';
 import type { ServerTarget } from './connection.ts';
 import { chooseLocalServerEndpoint, type Endpoint, type LocalListeners } from './hosts.ts';
 import { addLoginFallback, markRejectedLogins } from './logins.ts';
+import { addNewConnectionTest } from './new-connections.ts';
 import { listDataServerPorts } from './stop-requirements.ts';
 
 interface StatusAdapterOptions {
@@ -31,7 +32,8 @@ export async function loadStatusAdapter(
   query: StatusQuery,
   options: StatusAdapterOptions,
 ): Promise<ServerStatusAdapter> {
-  return markRejectedLogins(await loadProtocolAdapter(query, options));
+  const adapter = markRejectedLogins(await loadProtocolAdapter(query, options));
+  return options.isOneShot ? adapter : addNewConnectionTest(adapter, options.clock);
 }
 
 async function loadProtocolAdapter(
@@ -59,7 +61,7 @@ async function loadProtocolAdapter(
     case 'redis-cluster':
       return (await import('../redis/cluster.ts')).createRedisClusterAdapter(options);
     case 'redis-sentinel':
-      return (await import('../redis/sentinel.ts')).createSentinelAdapter();
+      return (await import('../redis/sentinel.ts')).createSentinelAdapter(options);
   }
 }
 

@@ -1,6 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
 import { quote } from '../../config/usage-error.ts';
+import { getErrorCode } from '../../model/errors.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { Ensemble } from '../../model/settings.ts';
 import { MAX_CONFIG_BYTES, readRegularFile } from '../../util/regular-file.ts';
@@ -88,15 +89,19 @@ async function readDynamicFile(
 ): Promise<LoadedMembers | null> {
   const named = getProperty(properties, 'dynamicConfigFile');
   if (named === null) return null;
-  // The file is also searched for next to zoo.cfg, because the sidecar may mount the volume at a
-  // different path than the ZooKeeper container does.
-  for (const candidate of new Set(
-    [named, basename(named)].map((name) => resolve(dirname(path), name)),
-  )) {
+  for (const candidate of listDynamicFilePaths(path, named)) {
     const text = await read(candidate).catch(() => null);
     if (text !== null) return parseFile(candidate, text, podName, properties);
   }
   return null;
+}
+
+/**
+ * The file is also searched for next to zoo.cfg, because the sidecar may mount the volume at a
+ * different path than the ZooKeeper container does.
+ */
+function listDynamicFilePaths(path: string, named: string): string[] {
+  return [...new Set([named, basename(named)].map((name) => resolve(dirname(path), name)))];
 }
 
 function parseFile(
@@ -168,6 +173,23 @@ export async function watchMembersFile(
      */
     poll: files.poll,
   };
+}
+
+/** Says which file the server has yet to write, as a clause. Resolves to null if there is none. */
+export async function findUnwrittenMembersFile(path: string): Promise<string | null> {
+  const stats = await stat(path).catch(getErrorCode);
+  if (stats === 'ENOENT') return `${path} does not exist`;
+  if (stats === null || typeof stats === 'string' || !stats.isFile()) return null;
+  if (stats.size === 0) return `${path} is empty`;
+  const properties = readProperties(await readConfigFile(path).catch(() => ''));
+  const named = getProperty(properties, 'dynamicConfigFile');
+  if (named === null || properties.some(({ key }) => key.startsWith('server.'))) return null;
+  const found = await Promise.all(
+    listDynamicFilePaths(path, named).map((candidate) => stat(candidate).catch(() => null)),
+  );
+  return found.some((one) => one !== null && one.size > 0)
+    ? null
+    : `its dynamicConfigFile ${quote(named)} does not exist or is empty`;
 }
 
 /**

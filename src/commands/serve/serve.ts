@@ -5,7 +5,7 @@ import { trackOutboundConnections } from '../../agent/outbound-connections.ts';
 import { createPreStopCoordinator } from '../../agent/stop-requests.ts';
 import { createMetricCounterRecorder } from '../../agent/totals.ts';
 import { trackHealthTransitions } from '../../agent/transitions.ts';
-import { waitUntilFileStopsChanging } from '../../collectors/zookeeper/members-file.ts';
+import { findUnwrittenMembersFile } from '../../collectors/zookeeper/members-file.ts';
 import {
   isLocalProcfsPath,
   isServerStatusQueryEnabled,
@@ -19,7 +19,6 @@ import type { EvaluationSettings } from '../../model/settings.ts';
 import { assertSocketTableReadable, detectLinuxOrGvisor } from '../../sockets/proc.ts';
 import { openSocketSource } from '../../sockets/source.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
-import { applyMembersFile } from '../shared/apply-members-file.ts';
 import { createCollectors } from './collectors.ts';
 import { createHttpHandlers, type HttpListeners, openHttpListeners } from './listeners.ts';
 import {
@@ -29,6 +28,7 @@ import {
   logStateTransitions,
   type SidecarLogger,
 } from './log.ts';
+import { awaitMembersFile, loadMembersFile } from './members-file.ts';
 import { createElectionPortClient, createPortTester } from './queries.ts';
 import { loadListenerSecurity } from './web-access.ts';
 
@@ -50,6 +50,9 @@ interface RunningSidecar {
    * listeners.
    */
   stop(signal: string): Promise<void>;
+  /** Stops at once, so that another sidecar can take over the listeners' ports. */
+  close(): Promise<void>;
+  readonly listeners: HttpListeners;
 }
 
 /**
@@ -62,7 +65,7 @@ export async function serve(command: ServeCommandSettings, io: ServeIo): Promise
   try {
     // If a stop signal arrives while the sidecar is still starting, the graceful shutdown is
     // skipped, because there are no requests to drain yet.
-    const running = await Promise.race([start(command, log), signalled]);
+    const running = await Promise.race([startWithMembersFile(command, log), signalled]);
     if (typeof running !== 'string') await running.stop(await signalled);
     return 0;
   } catch (error) {
@@ -73,11 +76,41 @@ export async function serve(command: ServeCommandSettings, io: ServeIo): Promise
   }
 }
 
-async function start(
-  given: ServeCommandSettings,
-  { log, dropped }: SidecarLogger,
+/**
+ * Starts the sidecar with the members and ports of `--members-file`. A native sidecar must start before the
+ * server can write that file, so a sidecar that only says what it is waiting for answers until then.
+ */
+async function startWithMembersFile(
+  command: ServeCommandSettings,
+  logger: SidecarLogger,
 ): Promise<RunningSidecar> {
-  const command = await loadMembersFile(given);
+  const { membersFile, listen, listenHealth } = command;
+  let problem = membersFile === null ? null : await findUnwrittenMembersFile(membersFile);
+  if (membersFile === null || problem === null)
+    return await start(await loadMembersFile(command), logger);
+  const waiting = await start(
+    { ...command, membersFile: null, ask: [], socketSource: 'proc', ignored: [] },
+    logger,
+    () => problem ?? undefined,
+  );
+  const loaded = await awaitMembersFile(command, async (reason) => {
+    problem = (await findUnwrittenMembersFile(membersFile)) ?? reason;
+  });
+  await waiting.close();
+  // The ports stay the same even if the kernel has chosen them.
+  const { port, healthPort } = waiting.listeners;
+  const addresses = {
+    listen: { ...listen, port },
+    listenHealth: listenHealth && { ...listenHealth, port: healthPort ?? listenHealth.port },
+  };
+  return await start({ ...loaded, ...addresses }, logger);
+}
+
+async function start(
+  command: ServeCommandSettings,
+  { log, dropped }: SidecarLogger,
+  describeMissingMembersFile?: () => string | undefined,
+): Promise<RunningSidecar> {
   const { evaluation, procRoot } = command;
   const clock = (): number => performance.now();
   const totals = createMetricCounterRecorder(evaluation.profile);
@@ -117,6 +150,7 @@ async function start(
     podContext,
     totals,
     onFault,
+    describeMissingMembersFile,
     isLiveProc: isLocalProcfsPath(procRoot),
     kernel: await detectLinuxOrGvisor(procRoot),
     wallClock: () => new Date(),
@@ -187,7 +221,7 @@ async function start(
     onError: (error) => logError('listener', error.message),
   });
   listeners = opened;
-  logStartup(log, opened, evaluation);
+  logStartup(log, opened, evaluation, access.maker === null ? 'http' : 'https');
   for (const reason of command.ignored) log.warn({}, reason);
   podContext.start();
   await agent.start();
@@ -207,17 +241,23 @@ async function start(
     });
   }
 
+  async function shutDown(lameDuckMs: number, drainMs: number): Promise<void> {
+    stops.stop();
+    agent.stop();
+    podContext.stop();
+    access.stop();
+    await new Promise((resolve) => setTimeout(resolve, lameDuckMs));
+    stopping.abort();
+    await opened.stop(drainMs);
+  }
+
   return {
-    async stop(signal) {
+    listeners: opened,
+    stop(signal) {
       log.info({ signal }, 'stopping');
-      stops.stop();
-      agent.stop();
-      podContext.stop();
-      access.stop();
-      await new Promise((resolve) => setTimeout(resolve, LAME_DUCK_MS));
-      stopping.abort();
-      await opened.stop(DRAIN_MS);
+      return shutDown(LAME_DUCK_MS, DRAIN_MS);
     },
+    close: () => shutDown(0, 0),
   };
 }
 
@@ -225,22 +265,11 @@ function logStartup(
   log: Log,
   { port, healthPort }: HttpListeners,
   evaluation: EvaluationSettings,
+  scheme: 'http' | 'https',
 ): void {
   const { profile, podName: member, service } = evaluation;
   const name = service.from === 'none' ? null : service.name;
   const fields = { profile: profile.name, member, service: name, serviceFrom: service.from };
-  log.info({ port, healthPort: healthPort ?? undefined, ...fields }, 'watching');
-}
-
-/**
- * Waits until the server configuration file given by `--members-file` has stopped changing, and
- * then returns the settings updated with the members and ports from that file.
- */
-async function loadMembersFile(command: ServeCommandSettings): Promise<ServeCommandSettings> {
-  if (command.membersFile === null) return command;
-  await waitUntilFileStopsChanging(command.membersFile, {
-    wallMs: () => Date.now(),
-    pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
-  });
-  return await applyMembersFile(command);
+  const statusPage = `${scheme}://localhost:${port}/`;
+  log.info({ port, healthPort: healthPort ?? undefined, statusPage, ...fields }, 'watching');
 }

@@ -1,5 +1,6 @@
 import { toVerdictChangeKey } from '../../model/agent-view.ts';
 import { FINDING_SEVERITIES } from '../../model/findings.ts';
+import { OUTAGE_REASONS } from '../../model/outage-reasons.ts';
 import type { PeerReport } from '../../model/report.ts';
 import {
   CHECK_STATUSES,
@@ -69,6 +70,21 @@ export const memberMetrics: readonly MetricDefinition[] = [
     'quorum_probe_writes_blocked',
     'Whether the server shows that the writes of the ensemble or of a shard fail despite a quorum, as with a full database. Always 0 without --ask server.',
     ({ report }) => report.quorum.writesBlocked === true,
+  ),
+  defineGauge(
+    'quorum_probe_quorum_lost',
+    'Whether this member has seen no quorum for 60 s, or at least three times and for 100 s in total within five minutes. A stopped server counts only if it is the only voter.',
+    ({ report }) => report.quorum.lost === true,
+  ),
+  defineGauge(
+    'quorum_probe_writes_failing',
+    'Whether writes have been blocked for 60 s, or at least three times and for 100 s in total within five minutes: 1 for the latest reason, 0 for the others.',
+    defineEnumSeries('reason', OUTAGE_REASONS, ({ report }) => report.quorum.writesFailing ?? null),
+  ),
+  defineGauge(
+    'quorum_probe_primary',
+    'Whether the server accepts writes as the primary of the whole ensemble: a leader in a quorum, a standalone server or a primary data server. Always 0 in a system with shards.',
+    ({ report }) => report.quorum.primary === true,
   ),
   defineGauge(
     'quorum_probe_bootstrap',

@@ -1,6 +1,6 @@
 import type { LinkStatus } from '../../model/ensemble.ts';
 import { groupFindingsByCause } from '../../model/finding-groups.ts';
-import { REDUCED_SEVERITY_BY_FINDING_CODE } from '../../model/findings.ts';
+import { hasTrait } from '../../model/findings.ts';
 
 import type { Profile } from '../../model/profile.ts';
 import { describeReadiness } from '../../model/readiness.ts';
@@ -75,6 +75,7 @@ const FAULT_HEADLINES: Readonly<Record<ServerFault, string>> = {
   syncing: 'Syncing with the leader',
   'not-serving': 'The server is not serving requests',
   'commits-stalled': 'Writes are not being committed',
+  'wrong-primary': 'Sending clients to the wrong primary',
 };
 
 /**
@@ -97,6 +98,10 @@ export function getDisplayStatus(report: Report): DisplayStatus {
 /** Returns the status page's headline, which summarizes the local member's health in one line. */
 export function formatHealthHeadline(report: Report): string {
   if (getWarmUpPhase(report) === 'starting') return 'Starting';
+  if (report.findings.some(({ code }) => code === 'members-file-missing'))
+    return 'Waiting for the members file';
+  if (report.findings.some(({ code }) => code === 'multiple-writers'))
+    return 'Several servers may be accepting writes';
   if (report.verdict === 'unknown') {
     return canReadSockets(report)
       ? 'Unknown: the sockets do not show whether there is a quorum'
@@ -122,7 +127,7 @@ export function formatHealthHeadline(report: Report): string {
 export function findMainProblem({ findings, verdict }: Report): Finding | null {
   const { first, notes } = groupFindingsByCause(findings);
   if (first !== null || verdict === 'healthy') return first;
-  return notes.find(({ code }) => code in REDUCED_SEVERITY_BY_FINDING_CODE) ?? null;
+  return notes.find(({ code }) => hasTrait(code, 'normal-in-election')) ?? null;
 }
 
 /**

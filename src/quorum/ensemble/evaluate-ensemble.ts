@@ -16,6 +16,8 @@ import {
   isLeaderByServerStatus,
   mayHaveHungBeforeFirstScan,
 } from '../local/server-faults.ts';
+import { listLostPrimaries } from '../local/watched-primaries.ts';
+import { isEnsemblePrimary } from '../local/writer.ts';
 import {
   getCustomQuorumDefinition,
   listObserverNames,
@@ -192,11 +194,23 @@ export function describeLocalVote(
   const ownName = members.find(({ self }) => self)?.name;
   const server = getFreshServerStatus(input.observation);
   const dataReading = server?.data?.shared;
-  const { hasDigestMismatch: digestMismatch, digestGap } = server?.status ?? {};
+  const {
+    hasDigestMismatch: digestMismatch,
+    digestGap,
+    replication,
+    failover,
+  } = server?.status ?? {};
   const hasJoined = role === 'leader' || role === 'learner';
+  const isAtRisk =
+    (hasJoined && isElectionPortClosed(input)) || listLostPrimaries(input).length > 0;
   return {
     evidence: findVoteEvidence(input, status),
-    ...(hasJoined && isElectionPortClosed(input) && { atRisk: true }),
+    ...(isAtRisk && { atRisk: true }),
+    ...(isEnsemblePrimary(input, status) && { primary: true }),
+    ...(replication && {
+      dataServer: { role: replication.role, isSynced: replication.problem === null },
+    }),
+    ...(failover?.primaries && { watchedPrimaries: [...failover.primaries] }),
     ...(areVotersAssumed(input) && { votersAssumed: true }),
     ...(dataReading && { dataReading }),
     ...(digestMismatch !== undefined && { digestMismatch }),

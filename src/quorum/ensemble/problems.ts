@@ -97,6 +97,7 @@ function describeNonWorkingMember(member: EnsembleMember | undefined, rule: Quor
   if (member?.syncing) return 'syncing with the leader';
   if (member?.report?.role === 'looking') return 'looking for a leader';
   if (member?.report?.fault === 'commits-stalled') return 'not committing writes';
+  if (member?.report?.fault === 'wrong-primary') return 'watching the wrong primary';
   if (member?.report?.fault === 'not-serving') return 'not serving';
   return needsMajority(rule) ? 'out of the quorum' : 'disconnected from the other members';
 }

@@ -8,6 +8,7 @@ import type { QuorumEvaluationInput } from '../input.ts';
 import { doesLeaderServeClients, findMemberByAddress } from '../members/resolve-members.ts';
 import type { ListenerState, RoleAndQuorumMembership } from './in-quorum.ts';
 import { isSyncingAccordingToLeader } from './lagging-voters.ts';
+import { namesOnlyWrongPrimaries } from './watched-primaries.ts';
 
 const STATUS_VALID_MS = 10_000;
 /**
@@ -108,6 +109,7 @@ export function detectServerFault(
     isSyncingAccordingToLeader(input)
   )
     return 'syncing';
+  if (state === 'serving' && namesOnlyWrongPrimaries(input)) return 'wrong-primary';
   if (state === 'serving')
     return (server?.stalledMs ?? 0) >= COMMIT_STALL_MS ? 'commits-stalled' : null;
   if (

@@ -1,4 +1,4 @@
-import { type FindingCode, REDUCED_SEVERITY_BY_FINDING_CODE } from '../../model/findings.ts';
+import { type FindingCode, hasTrait } from '../../model/findings.ts';
 import type { Finding } from '../../model/report.ts';
 import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
@@ -17,13 +17,20 @@ import { CONNECTION_PROBLEM_DETECTORS, listMissingPeerSymptoms } from './links.t
 import { listMemberListSymptoms, MEMBER_DETECTORS } from './member-names.ts';
 import { listMeshFaultSymptoms, MESH_DETECTORS } from './mesh.ts';
 import {
+  detectBlockedElectionPorts,
   detectFailedLeaderPath,
   detectFailedMeshPaths,
   detectUnverifiedMeshPath,
 } from './mesh-paths.ts';
+import {
+  deferRemediesDuringSplitBrain,
+  detectMultipleWriters,
+  listMultipleWriterSymptoms,
+} from './multiple-writers.ts';
 import { listMtuBlackHoleSymptoms, NETWORK_DETECTORS } from './network.ts';
 import { appendNodePressureNote } from './node-pressure.ts';
 import { detectUnreachablePeerSidecars, listPeerSidecarSymptoms } from './peer-sidecars.ts';
+import { PRIMARY_DETECTORS } from './primaries.ts';
 import { QUORUM_DETECTORS } from './quorum.ts';
 import { listStalledCommitSymptoms, REPLICATION_DETECTORS } from './replication.ts';
 import { SERVER_DETECTORS } from './server.ts';
@@ -32,6 +39,8 @@ import {
   listRoleMismatchSymptoms,
   SERVER_STATUS_DETECTORS,
 } from './server-status.ts';
+import { detectStopRisks, listStopRiskSymptoms } from './stop-risks.ts';
+import { detectUnlistedFollowers, listUnlistedFollowerSymptoms } from './unlisted-followers.ts';
 import { detectFailedZtunnel, listZtunnelSymptoms } from './ztunnel.ts';
 
 const DETECTORS: readonly ProblemDetector[] = [
@@ -40,6 +49,11 @@ const DETECTORS: readonly ProblemDetector[] = [
   ...SERVER_DETECTORS,
   ...SERVER_STATUS_DETECTORS,
   ...REPLICATION_DETECTORS,
+  ...PRIMARY_DETECTORS,
+  detectStopRisks,
+  detectMultipleWriters,
+  detectUnlistedFollowers,
+  detectBlockedElectionPorts,
   ...CAPACITY_DETECTORS,
   ...CONNECTION_PROBLEM_DETECTORS,
   ...NETWORK_DETECTORS,
@@ -72,6 +86,9 @@ export function listSymptomsToTrack(evaluation: Evaluation): TrackedConditionKey
     listMeshFaultSymptoms,
     listZtunnelSymptoms,
     listPeerSidecarSymptoms,
+    listStopRiskSymptoms,
+    listMultipleWriterSymptoms,
+    listUnlistedFollowerSymptoms,
   ].flatMap((list) => list(evaluation));
 }
 
@@ -81,11 +98,11 @@ export function detectFindings(evaluation: Evaluation): Finding[] {
   const drafts = DETECTORS.flatMap((detect) => detect(evaluation) ?? [])
     .map((draft) => appendNotServingReason(draft, evaluation.observation))
     .map((draft) =>
-      isTransient && REDUCED_SEVERITY_BY_FINDING_CODE[draft.code] === 'info'
+      isTransient && hasTrait(draft.code, 'normal-in-election')
         ? { ...draft, hasReducedSeverity: true }
         : appendNodePressureNote(draft, evaluation.observation.node),
     );
-  let findings = assignSeveritiesAndSort(drafts);
+  let findings = assignSeveritiesAndSort(deferRemediesDuringSplitBrain(drafts));
   // List the missing quorum before the closed client port, because some leaderless systems open
   // that port only after they have joined a quorum.
   if (evaluation.quorumStatus.role === 'member')

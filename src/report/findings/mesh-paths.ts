@@ -111,3 +111,23 @@ export function detectUnverifiedMeshPath(evaluation: Evaluation): FindingWithout
       'Remove these settings. If you need them, apply them to the election port too, so that the test covers them.',
   };
 }
+
+/** Outside a mesh, only a request to stop starts these tests, because the servers log each of them. */
+export function detectBlockedElectionPorts({
+  observation,
+  settings,
+  members,
+}: Evaluation): FindingWithoutSeverity | null {
+  const { blockedElectionPorts: failed = [] } = observation.asked;
+  if (failed.length === 0) return null;
+  const path = `port ${getTestedPort(settings.profile)} of ${formatNameList(failed.map(createNameShortener(members)))}`;
+  return {
+    code: 'election-port-blocked',
+    certainty: 'confirmed',
+    summary: `New connections to ${path} fail, so the quorum can be lost at the next election.`,
+    evidence: [`repeated test connections to ${path} were refused or got no response`],
+    cause: 'A NetworkPolicy or a firewall blocks the election port.',
+    remedy:
+      'Allow the port between all members (kubectl get networkpolicy). Restart no member until this finding has cleared.',
+  };
+}

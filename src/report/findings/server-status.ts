@@ -3,6 +3,7 @@ import type { FindingCode } from '../../model/findings.ts';
 import type { Observation } from '../../model/observation.ts';
 import type { ServerStatus } from '../../model/server-status.ts';
 import { formatRole, type MemberRole } from '../../model/vocabulary.ts';
+import type { RefusalCode } from '../../model/write-effects.ts';
 import {
   hasConditionLasted,
   isOneShotScan,
@@ -16,10 +17,12 @@ import { doesLeaderServeClients } from '../../quorum/members/resolve-members.ts'
 import { formatSentence, formatSocketEvidence } from '../format.ts';
 import { detectMissingCoordinator } from './coordinator.ts';
 import {
+  type CauseAndRemedy,
   type FindingWithoutSeverity,
   HUNG_SERVER_REMEDY,
   type ProblemDetector,
 } from './finding.ts';
+import { FAILED_FAILOVER_REMEDY } from './primaries.ts';
 
 /** Detects problems that the local server reports about itself. */
 export const SERVER_STATUS_DETECTORS: readonly ProblemDetector[] = [
@@ -27,7 +30,8 @@ export const SERVER_STATUS_DETECTORS: readonly ProblemDetector[] = [
   detectServerNotServing,
   detectMarkedDown,
   detectMissingCoordinator,
-  (evaluation) => detectMissingPrimary(evaluation) ?? detectRejectedWork(evaluation),
+  detectRejectedWork,
+  detectRejectedConnections,
   detectRejectedLogin,
   detectLostStatus,
   detectUnknownStatus,
@@ -138,21 +142,12 @@ function detectMarkedDown({ observation }: Evaluation): FindingWithoutSeverity |
   };
 }
 
-/** The voters stay ready, because clients need them to find the next primary. */
-function detectMissingPrimary({ observation }: Evaluation): FindingWithoutSeverity | null {
-  const { isPrimaryDown, activity } = getFreshServerStatus(observation)?.status.failover ?? {};
-  if (!isPrimaryDown || !activity) return null;
-  return {
-    code: 'server-rejects-work',
-    certainty: 'confirmed',
-    summary: `No server accepts writes, because ${activity}.`,
-    evidence: ['server status: the voters agree that the primary is down'],
-    cause:
-      'The primary data server has failed, and no replica has taken over. If this lasts, no replica qualifies, for example because of its priority or because its data is too old.',
-    remedy:
-      "Read the voters' logs for the reason why the failover was aborted, and let a replica take over. Do that before the old primary returns, unless it has saved its data, because the replicas would copy its empty data set.",
-  };
-}
+const LOST_DATA: CauseAndRemedy = {
+  cause:
+    'Every server with a copy of this data is down, or the data was never assigned to a server. The other data still accepts writes.',
+  remedy:
+    'Bring back the stopped members with their volumes. Do not delete a volume or force an empty copy, unless you accept the loss of that data.',
+};
 
 function detectRejectedWork({ observation, settings }: Evaluation): FindingWithoutSeverity | null {
   const status = getFreshServerStatus(observation)?.status;
@@ -167,6 +162,38 @@ function detectRejectedWork({ observation, settings }: Evaluation): FindingWitho
     remedy:
       settings.profile.advice.acceptWorkAgain ??
       "Resolve the reported condition, and then clear any alarm with the system's own tools. A restart usually does not help.",
+    ...(status.refusal && EXPLANATION_BY_REFUSAL[status.refusal]),
+  };
+}
+
+/** The refusals that the server has not chosen, so that the profile's advice about its limits does not apply. */
+const EXPLANATION_BY_REFUSAL: Readonly<Partial<Record<RefusalCode, CauseAndRemedy>>> = {
+  'primary-down': {
+    cause:
+      'The primary data server has failed, and no replica has taken over. If this lasts, no replica qualifies, for example because of its priority or because its data is too old.',
+    remedy: FAILED_FAILOVER_REMEDY,
+  },
+  loading: {
+    cause:
+      'The primary has restarted before a replica took over, and is reading its data from disk.',
+    remedy: 'Wait until the data is loaded. A restart would make the server start over.',
+  },
+  'shard-unavailable': LOST_DATA,
+  'data-unavailable': LOST_DATA,
+};
+
+function detectRejectedConnections({ observation }: Evaluation): FindingWithoutSeverity | null {
+  const refusal = getFreshServerStatus(observation)?.status.connectionRefusal;
+  if (refusal === undefined) return null;
+  return {
+    code: 'server-rejects-connections',
+    certainty: 'confirmed',
+    summary: `New clients cannot connect, because ${refusal.reason}.`,
+    evidence: ['repeated requests on a new connection have failed'],
+    cause:
+      'The server has reached its limit of clients or of open files. Clients that are already connected can still work, so this does not affect readiness.',
+    remedy:
+      'Find the client that holds the connections, and close them or raise the limit. Do not restart the server first, because the clients would connect again.',
   };
 }
 
@@ -180,6 +207,7 @@ function detectRejectedLogin({ observation, settings }: Evaluation): FindingWith
     : 'Run `inject --pod-login` to use the login of the server container, or provide valid read-only credentials with --server-client-config. `inject --server-client-secret` mounts them from a Secret.';
   return {
     code: 'server-login-rejected',
+    hasReducedSeverity: settings.isStatusOptional === true,
     certainty: 'confirmed',
     summary:
       status.deniedRequest === undefined

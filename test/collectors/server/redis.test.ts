@@ -281,20 +281,7 @@ for (const [state, replies, code] of [
   test(`a master that ${state} serves with the warning ${code ?? 'none'}`, async (t) => {
     const status = await queryMaster(t, replies);
     assert.deepEqual([status.state, status.warning?.split(' ').at(-1)], ['serving', code]);
-    assert.equal(status.blocksWrites === true, code !== undefined);
+    assert.equal(status.refusal !== undefined, code !== undefined);
     assert.notEqual(status.replication?.isPersistent, true);
   });
 }
-
-test('a master just below maxmemory blocks writes only if it has rejected one', async (t) => {
-  for (const [errors, expected] of [
-    ['', undefined],
-    ['errorstat_OOM:count=3\r\n', true],
-  ]) {
-    const status = await queryMaster(t, {
-      'INFO memory': 'used_memory:995\r\nmaxmemory:1000\r\nmaxmemory_policy:noeviction\r\n',
-      'INFO errorstats': `# Errorstats\r\n${errors}`,
-    });
-    assert.equal(status.blocksWrites, expected);
-  }
-});

@@ -101,7 +101,7 @@ function renderEvidence(evidence: readonly string[]): Markup {
  * Renders a link to the runbook section for a problem code. The link points to `--runbook-url` if
  * that is set, and otherwise to the runbook that this sidecar serves.
  */
-function renderRunbookLink(code: string, runbookUrl: string | null): Markup {
+export function renderRunbookLink(code: string, runbookUrl: string | null): Markup {
   const url = runbookUrl === null ? `runbook/${code}` : `${runbookUrl}#${code}`;
   return markup`<a href="${url}" rel="noreferrer">${code}</a>`;
 }

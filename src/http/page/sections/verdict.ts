@@ -1,5 +1,6 @@
 import { formatDuration } from '../../../model/duration.ts';
 import { formatEnsembleHealthLine } from '../../../model/ensemble.ts';
+import { OUTAGE_REASON_DESCRIPTIONS } from '../../../model/outage-reasons.ts';
 import { renderTextWithInlineCode } from '../components.ts';
 import { renderIcon } from '../icons.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
@@ -11,6 +12,7 @@ import {
   getWarmUpPhase,
 } from '../text.ts';
 import type { PageState } from '../view.ts';
+import { renderRunbookLink } from './findings.ts';
 
 /**
  * Renders the banner at the top of the status page, which shows the health of the whole cluster and
@@ -24,12 +26,20 @@ export function renderHealthBanner(state: PageState): Markup {
     getWarmUpPhase(report) === null
       ? markup`<strong class="badge ${tone}">${report.verdict}</strong> `
       : EMPTY_MARKUP;
-  return markup`${renderEnsembleVerdict(state)}
+  return markup`${renderBlockedWrites(state) ?? renderEnsembleVerdict(state)}
 <div class="verdict ${tone}">${renderIcon(tone)}<div>
 <p class="badges">${verdict}<strong class="badge ${readiness.tone}">${readiness.label}</strong></p>
 <h1>${formatHealthHeadline(report)}${renderDuration(state)}</h1>
 <p class="reason">${renderTextWithInlineCode(explainMemberHealth(report, profile, nowMs))}</p>
 </div></div>`;
+}
+
+/** Replaces the ensemble's verdict, which describes only the quorum and would then be misleading. */
+function renderBlockedWrites({ report: { quorum }, runbookUrl }: PageState): Markup | null {
+  const reason = quorum.writesBlockedBy ?? quorum.writesFailing;
+  if (reason === undefined) return null;
+  const headline = quorum.writesBlockedBy ? 'Writes are failing' : 'Writes keep failing';
+  return markup`<p class="ensemble-verdict broken">${renderIcon('broken')}<span><strong>${headline}</strong> because ${OUTAGE_REASON_DESCRIPTIONS[reason]}: ${renderRunbookLink(reason, runbookUrl)}</span></p>`;
 }
 
 /**

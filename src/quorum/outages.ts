@@ -1,0 +1,38 @@
+/** Keeps the time of the two conditions that page, so that the alerting rules need no state of their own. */
+import type { OutageReason } from '../model/outage-reasons.ts';
+import type { Evaluation } from './evaluation.ts';
+import { IDLE_OUTAGE_TIMER, type OutageTimer, updateOutageTimer } from './outage-timer.ts';
+
+export interface Outages {
+  readonly quorum: OutageTimer;
+  readonly writes: OutageTimer;
+  /** The latest reason for blocked writes. It bridges the pauses between repeated failures. */
+  readonly reason: OutageReason | null;
+}
+
+export const NO_OUTAGES: Outages = {
+  quorum: IDLE_OUTAGE_TIMER,
+  writes: IDLE_OUTAGE_TIMER,
+  reason: null,
+};
+
+export function updateOutages(
+  { outages, everInQuorum }: { readonly outages: Outages; readonly everInQuorum: boolean },
+  evaluation: Evaluation,
+  blockedBy: OutageReason | null,
+): Outages {
+  const { nowMs } = evaluation.observation;
+  return {
+    quorum: updateOutageTimer(outages.quorum, nowMs, seesNoQuorum(evaluation, everInQuorum)),
+    writes: updateOutageTimer(outages.writes, nowMs, blockedBy !== null),
+    reason: blockedBy ?? outages.reason,
+  };
+}
+
+function seesNoQuorum({ quorumStatus, size, peers }: Evaluation, everInQuorum: boolean): boolean {
+  // A stopped server says nothing about the other members, which may not have a sidecar yet.
+  if (quorumStatus.role === 'absent') return size === 1;
+  if (quorumStatus.inQuorum.kind !== 'unknown') return quorumStatus.inQuorum.kind === 'out';
+  // A member that has lost peers and can no longer confirm its quorum must not stay silent.
+  return everInQuorum && peers.some(({ status }) => status !== 'linked' && status !== 'unknown');
+}

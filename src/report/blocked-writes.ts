@@ -1,0 +1,66 @@
+/** Applies the catalogue's write effects to the faults of this member. No other code decides that writes fail. */
+import { FINDING_CODES } from '../model/findings.ts';
+import type { OutageReason } from '../model/outage-reasons.ts';
+import type { Finding } from '../model/report.ts';
+import { SERVER_REFUSALS, type WriteEffect } from '../model/write-effects.ts';
+import type { Evaluation } from '../quorum/evaluation.ts';
+import { getFreshServerStatus } from '../quorum/local/server-faults.ts';
+import { isCutOff, isOnlyWriter } from '../quorum/local/writer.ts';
+
+export interface BlockedWrites {
+  /** Why the writes of the ensemble or of a shard fail although a quorum exists, or null. */
+  readonly reason: OutageReason | null;
+  /** The reasons of this member's faults that block writes only if the other members have them too. */
+  readonly memberFaults: readonly OutageReason[];
+}
+
+export function findBlockedWrites(
+  evaluation: Evaluation,
+  findings: readonly Finding[],
+): BlockedWrites {
+  const effects = listWriteEffects(evaluation, findings).flatMap((effect) =>
+    effect.fails === 'never' || effect.reason === 'no-quorum'
+      ? []
+      : { fails: effect.fails, reason: effect.reason },
+  );
+  const blocking = effects.find(({ fails, reason }) => {
+    if (fails === 'on-writer') return isOnlyWriter(evaluation, evaluation.quorumStatus);
+    return fails === 'always' || isSharedByAllMembers(evaluation, reason);
+  });
+  return {
+    reason: blocking === undefined || isCutOff(evaluation.quorumStatus) ? null : blocking.reason,
+    memberFaults: effects.flatMap(({ fails, reason }) =>
+      fails === 'on-all-members' ? reason : [],
+    ),
+  };
+}
+
+/** The server's own refusals come first, because they name the cause most exactly. */
+function listWriteEffects(
+  { observation }: Evaluation,
+  findings: readonly Finding[],
+): WriteEffect[] {
+  const { refusal, connectionRefusal } = getFreshServerStatus(observation)?.status ?? {};
+  return [
+    ...[refusal, connectionRefusal?.code].flatMap((code) => (code ? SERVER_REFUSALS[code] : [])),
+    ...findings.flatMap((finding) => {
+      const writes = FINDING_CODES.find(({ code }) => code === finding.code)?.writes;
+      return writes === undefined || writes === 'by-refusal' ? [] : writes;
+    }),
+  ];
+}
+
+/** A member without a report may work, unless the connections show that it does not. */
+function isSharedByAllMembers(
+  { model, view, settings }: Evaluation,
+  reason: OutageReason,
+): boolean {
+  const others = model.members.filter(({ name }) => name !== settings.podName);
+  return (
+    model.voterList?.unnamed === 0 &&
+    others.every(
+      ({ name, serving }) =>
+        serving === false || view.reports.get(name)?.writeFaults?.includes(reason) === true,
+    )
+  );
+}

@@ -1,0 +1,79 @@
+/** Detects faults of the data servers that replicate outside the quorum, which the votes do not show. */
+import { formatNameList } from '../../model/lists.ts';
+import { createNameShortener } from '../../model/member-names.ts';
+import { holdsShards } from '../../model/profile.ts';
+import { isReadable } from '../../model/server-status.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
+import { listLostPrimaries } from '../../quorum/local/watched-primaries.ts';
+import { isOnlyWriter } from '../../quorum/local/writer.ts';
+import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
+
+export const PRIMARY_DETECTORS: readonly ProblemDetector[] = [
+  detectLostPrimary,
+  detectShardWithoutPrimary,
+];
+
+export const FAILED_FAILOVER_REMEDY =
+  "Read the voters' logs for the reason why the failover was aborted, and let a replica take over. Do that before the old primary returns, unless it has saved its data, because the replicas would copy its empty data set.";
+
+function detectLostPrimary(evaluation: Evaluation): FindingWithoutSeverity | null {
+  const lost = listLostPrimaries(evaluation);
+  const [first] = lost;
+  if (first === undefined) return null;
+  const { group, address, state, betterPeers } = first;
+  const { rejoinPrimary = '' } = evaluation.settings.profile.advice;
+  const found = {
+    code: 'primary-lost',
+    certainty: 'confirmed',
+    evidence: lost.map((one) => `server status: ${one.group} at ${one.address} is ${one.state}`),
+  } as const;
+  if (betterPeers.length === 0)
+    return {
+      ...found,
+      summary: `This voter names ${address} as the primary of ${group}, which is down, and no failover has replaced it.`,
+      cause:
+        'The voters watch different servers and cannot agree that the primary is down, no replica qualifies, or only this voter cannot reach the primary.',
+      remedy: `Compare the primary that each voter names. ${rejoinPrimary} If they all name this one, the failover has failed. ${FAILED_FAILOVER_REMEDY}`,
+    };
+  const peers = formatNameList(betterPeers.map(createNameShortener(evaluation.members)));
+  return {
+    ...found,
+    hasReducedSeverity: evaluation.quorumStatus.fault === null,
+    summary: `This voter sends clients to ${address} as the primary of ${group}, ${state === 'lost' ? 'which it cannot reach' : 'which most voters do not name'}. These voters name a working primary: ${peers}.`,
+    cause:
+      'The pod started with the address of a former primary, or it cannot reach the current one or log in to it. It would not help to fail the real primary over.',
+    remedy: `Compare the primary that each voter names. ${rejoinPrimary} If they name the same one, check this pod's network path and password for it.`,
+  };
+}
+
+/**
+ * Detects a primary that keeps its shard although it serves no clients, for example because a script
+ * blocks it. Its peers still hear from it, so no failover follows.
+ */
+function detectShardWithoutPrimary(evaluation: Evaluation): FindingWithoutSeverity | null {
+  const { settings, observation, quorumStatus, voterSource, model, view } = evaluation;
+  const status = getFreshServerStatus(observation)?.status;
+  if (!holdsShards(settings.profile.quorum) || !isReadable(status)) return null;
+  const isLocal = quorumStatus.fault === 'not-serving' && isOnlyWriter(evaluation, quorumStatus);
+  // Only the list of a serving member shows the failovers, after which the failed primary no longer votes.
+  const knowsVoters = quorumStatus.fault === null && voterSource === 'server';
+  const names = model.members
+    .filter(({ name, isVoter }) =>
+      name === settings.podName
+        ? isLocal
+        : knowsVoters && isVoter && view.reports.get(name)?.fault !== undefined,
+    )
+    .map(({ name }) => name);
+  if (names.length === 0 || quorumStatus.inQuorumByLinks.kind === 'out') return null;
+  return {
+    code: 'shard-without-primary',
+    certainty: 'confirmed',
+    summary: `These primaries serve no clients, and no replica has taken over their shards: ${formatNameList(names.map(createNameShortener(model.members)))}.`,
+    evidence: names.map((name) => `${name}: ${view.reports.get(name)?.fault}`),
+    cause:
+      'A script blocks the primary, it is loading its data, it has no replica that can take over, or it rejects all queries because another shard is down.',
+    remedy:
+      "Read the reason in that member's own report, and resolve it there. Do not restart a primary whose data is only in memory.",
+  };
+}

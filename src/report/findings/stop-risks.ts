@@ -1,0 +1,142 @@
+/**
+ * Reports the lasting states of the server that hold a stop. Such a state also keeps the ensemble from
+ * surviving a crash, so it must be visible before anyone asks to stop a pod.
+ */
+import { formatNameList } from '../../model/lists.ts';
+import type { ServerStatus } from '../../model/server-status.ts';
+import {
+  hasConditionLasted,
+  isOneShotScan,
+  type TrackedConditionKey,
+} from '../../quorum/conditions.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
+import { formatPeer } from '../format.ts';
+import type { FindingWithoutSeverity } from './finding.ts';
+
+/** A restart or a failover explains each of these states for some seconds. */
+const LASTING_MS = 20_000;
+/** A server's stop risk also follows each restart of another member, until that member has recovered. */
+const LASTING_STOP_RISK_MS = 60_000;
+
+interface Symptom {
+  readonly afterMs: number;
+  readonly finding: FindingWithoutSeverity;
+}
+
+function toConditionKey({ finding }: Symptom): TrackedConditionKey {
+  return `finding ${finding.code} status`;
+}
+
+export function listStopRiskSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
+  const symptoms = listSymptoms(evaluation).map(toConditionKey);
+  const hasDataServer = evaluation.observation.asked.server?.status.replication !== undefined;
+  return hasDataServer || evaluation.history.conditions.has('had-data-server')
+    ? [...symptoms, 'had-data-server']
+    : symptoms;
+}
+
+/** A single scan cannot tell these states from a normal restart. `diagnose` has causes of its own for them. */
+export function detectStopRisks(evaluation: Evaluation): FindingWithoutSeverity[] {
+  const { history } = evaluation;
+  if (isOneShotScan(history)) return [];
+  return listSymptoms(evaluation)
+    .filter((symptom) => hasConditionLasted(history, toConditionKey(symptom), symptom.afterMs))
+    .map(({ finding }) => finding);
+}
+
+function listSymptoms(evaluation: Evaluation): Symptom[] {
+  const status = getFreshServerStatus(evaluation.observation)?.status;
+  if (status === undefined) return [];
+  return [
+    findBrokenReplication(status) ?? findStoppedDataServer(status, evaluation),
+    findDownMembers(status, evaluation) ?? findUnsafeStop(status),
+    findIncompleteStatus(status, evaluation),
+  ].filter((symptom) => symptom !== null);
+}
+
+function findBrokenReplication({ replication }: ServerStatus): Symptom | null {
+  if (replication?.problem == null || replication.role === 'unknown') return null;
+  const finding: FindingWithoutSeverity = {
+    code: 'replication-broken',
+    certainty: 'confirmed',
+    summary: `The data server in this pod ${replication.problem}, so ${replication.role === 'primary' ? 'a failover would fail or lose writes' : 'it cannot take over from it'}.`,
+    evidence: [`server status: the ${replication.role} ${replication.problem}`],
+    cause:
+      'A replica is still copying the data, cannot reach its primary, follows a former primary, or has a wrong replication password.',
+    remedy:
+      "Do not restart the primary. Read the log of each replica's data server, and compare the primary that it follows and its replication password with those of the others.",
+  };
+  return { afterMs: LASTING_MS, finding };
+}
+
+function findStoppedDataServer(
+  { replication, failover }: ServerStatus,
+  { history }: Evaluation,
+): Symptom | null {
+  const isOnlyVoterLeft = failover !== undefined && replication === undefined;
+  if (!isOnlyVoterLeft || !history.conditions.has('had-data-server')) return null;
+  const finding: FindingWithoutSeverity = {
+    code: 'replication-broken',
+    certainty: 'confirmed',
+    summary: 'The data server in this pod has stopped, so the data has one copy less.',
+    evidence: ["nothing listens on the data server's port any longer"],
+    cause: 'The data server has crashed or cannot start, while the voter beside it keeps running.',
+    remedy: "Read the log of the data server's container (kubectl logs --previous).",
+  };
+  return { afterMs: LASTING_MS, finding };
+}
+
+function findDownMembers({ downPeers = [] }: ServerStatus, evaluation: Evaluation): Symptom | null {
+  if (downPeers.length === 0) return null;
+  const names = formatNameList(downPeers.map((address) => formatPeer(evaluation, address)));
+  const finding: FindingWithoutSeverity = {
+    code: 'members-down',
+    certainty: 'confirmed',
+    summary: `The server regards these members as down: ${names}. Writes fail for any data that has too few replicas on the others.`,
+    evidence: [`server status: members that are down: ${downPeers.length}`],
+    cause:
+      'The members have stopped or are cut off. quorum-probe cannot see which members hold the replicas of which data, so it cannot tell whether writes fail.',
+    remedy:
+      "Check the clients' errors, and bring the members back. Restart no other member until then.",
+  };
+  return { afterMs: LASTING_MS, finding };
+}
+
+function findUnsafeStop({ stopRisk, replication, failover }: ServerStatus): Symptom | null {
+  const isExplained = failover?.primaries?.some(({ state }) => state === 'lost') === true;
+  const risk = stopRisk ?? replication?.writeRisk ?? (isExplained ? null : failover?.activity);
+  if (risk == null) return null;
+  const finding: FindingWithoutSeverity = {
+    code: 'stop-unsafe',
+    certainty: 'confirmed',
+    summary: `The ensemble may not survive the loss of this member, because ${risk}.`,
+    evidence: [`server status: ${risk}`],
+    cause:
+      'Another member has failed or is still recovering, or the configuration leaves no spare member.',
+    remedy:
+      'Wait if a recovery is running. Otherwise repair the other members or add one. The hold and rollout do not let this member stop until then.',
+  };
+  return { afterMs: LASTING_STOP_RISK_MS, finding };
+}
+
+/** `server-login-rejected` already reports a request that the status marks as denied. */
+function findIncompleteStatus(status: ServerStatus, { settings }: Evaluation): Symptom | null {
+  const { unreadRefusal, unreadStopRisk, replication, deniedRequest } = status;
+  const unreadData =
+    replication?.role === 'unknown' ? `the data server ${replication.problem}` : undefined;
+  const gap = unreadRefusal ?? unreadStopRisk ?? unreadData;
+  if (gap === undefined || deniedRequest !== undefined || status.state === 'unauthorized')
+    return null;
+  const finding: FindingWithoutSeverity = {
+    code: 'server-status-incomplete',
+    hasReducedSeverity: settings.isStatusOptional === true,
+    certainty: 'confirmed',
+    summary: `quorum-probe can miss failing writes or an unsafe stop, because ${gap}.`,
+    evidence: [`server status: ${gap}`],
+    cause: 'The login lacks a permission, or the server does not answer the request in time.',
+    remedy:
+      "Give the login the permissions that deploy/PROFILES.md lists for this system. If it has them, read the server's log.",
+  };
+  return { afterMs: LASTING_MS, finding };
+}

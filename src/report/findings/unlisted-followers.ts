@@ -1,0 +1,48 @@
+/** Detects a leader whose connections contradict its member list. */
+import type { Link } from '../../model/link.ts';
+import { formatNameList } from '../../model/lists.ts';
+import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
+import { getConnectionsByPortName } from '../../quorum/connections/peer-connections.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { findMemberByAddress } from '../../quorum/members/resolve-members.ts';
+import { formatSocketEvidence } from '../format.ts';
+import type { FindingWithoutSeverity } from './finding.ts';
+
+/** A resize adds a server to the members' lists one pod at a time. */
+const LASTING_MS = 30_000;
+const UNLISTED: TrackedConditionKey = 'finding unlisted-followers links';
+
+/**
+ * NAT or a replaced pod can give a listed member an unknown address. The addresses therefore count only if
+ * the leader has more followers than its list has other members.
+ */
+function listUnlistedLinks(evaluation: Evaluation): Link[] {
+  const { settings, quorumStatus, sockets, members } = evaluation;
+  const { quorum } = settings.profile;
+  if (quorum.kind !== 'hub' || quorumStatus.role !== 'leader') return [];
+  if (!members.some(({ self }) => self)) return [];
+  const links = getConnectionsByPortName(sockets, quorum.port).filter(
+    ({ direction, state, peer }) => direction === 'inbound' && state === 'up' && peer !== null,
+  );
+  if (new Set(links.map(({ peer }) => peer)).size < members.length) return [];
+  return links.filter(({ peer }) => findMemberByAddress(members, peer ?? '') === undefined);
+}
+
+export function listUnlistedFollowerSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
+  return listUnlistedLinks(evaluation).length > 0 ? [UNLISTED] : [];
+}
+
+export function detectUnlistedFollowers(evaluation: Evaluation): FindingWithoutSeverity | null {
+  const links = listUnlistedLinks(evaluation);
+  if (links.length === 0 || !hasConditionLasted(evaluation.history, UNLISTED, LASTING_MS))
+    return null;
+  return {
+    code: 'unlisted-followers',
+    certainty: 'suspected',
+    summary: `These servers replicate from this leader, but its member list omits them: ${formatNameList([...new Set(links.flatMap(({ peer }) => peer ?? []))])}.`,
+    evidence: formatSocketEvidence(links),
+    cause:
+      'The member list may be out of date, for example because the server writes newer versions to another file. The margin and the stop decisions are then wrong.',
+    remedy: `Compare the list with the server's own (${evaluation.settings.profile.advice.memberList}), and correct --members-file, --members or --replicas. With --ask server, quorum-probe reads the list from the server.`,
+  };
+}

@@ -1,0 +1,126 @@
+/** Tests the refusals that an adapter finds only over several queries, and the states of a sentinel's master. */
+import assert from 'node:assert/strict';
+import { createServer } from 'node:http';
+import { type TestContext, test } from 'node:test';
+import { SERVER_REQUEST_LIMITS } from '../../../src/collectors/bounded.ts';
+import { loadStatusAdapter } from '../../../src/collectors/server/query.ts';
+import type { Profile } from '../../../src/model/profile.ts';
+import { etcd } from '../../../src/profiles/etcd.ts';
+import { redisCluster } from '../../../src/profiles/redis-cluster.ts';
+import { eventually } from '../../support/eventually.ts';
+import { queryStatus, serveHttp, serveRedis } from './fake-servers.ts';
+
+/** Returns a function that advances the clock and then queries the server, as the sidecar does. */
+async function startPolling(t: TestContext, { status }: Profile, port: number) {
+  assert.ok(status);
+  let nowMs = 0;
+  const options = { clock: () => nowMs, srvrOnly: false, isOneShot: false };
+  const adapter = await loadStatusAdapter(status, options);
+  t.after(() => adapter.close?.());
+  const target = { ...SERVER_REQUEST_LIMITS, timeoutMs: 30_000, host: '127.0.0.1', port };
+  return async (afterMs: number) => {
+    nowMs += afterMs;
+    return (await adapter.query(target)).status;
+  };
+}
+
+const MASTER: Readonly<Record<string, string>> = {
+  'CLUSTER INFO': 'cluster_state:ok\r\n',
+  'CLUSTER NODES': 'a 192.0.2.1:6379@16379 myself,master - 0 0 1 connected 0-16383\n',
+  'INFO persistence': 'loading:0\r\n',
+  'INFO replication': 'role:master\r\n',
+};
+
+test('a master just below maxmemory rejects writes only while its OOM errors grow', async (t) => {
+  let errors = 3;
+  const port = await serveRedis(t, (command) => {
+    if (command === 'INFO errorstats') return `# Errorstats\r\nerrorstat_OOM:count=${errors}\r\n`;
+    if (command !== 'INFO memory') return MASTER[command] ?? '-ERR';
+    return 'used_memory:994\r\nmaxmemory:1000\r\nmaxmemory_policy:noeviction\r\n';
+  });
+  const poll = await startPolling(t, redisCluster, port);
+  assert.equal((await poll(0)).refusal, undefined);
+  assert.equal((await poll(2_000)).refusal, undefined);
+  errors += 1;
+  assert.equal((await poll(2_000)).refusal, 'memory-full');
+  assert.equal((await poll(29_000)).refusal, 'memory-full');
+  assert.equal((await poll(2_000)).refusal, undefined);
+});
+
+async function awaitRefusal(poll: Awaited<ReturnType<typeof startPolling>>, code?: string) {
+  await eventually({
+    what: `the connection refusal is ${code}`,
+    withinMs: 60_000,
+    async check() {
+      const { state, connectionRefusal } = await poll(10_000);
+      assert.equal(state, 'serving');
+      return connectionRefusal?.code === code || null;
+    },
+  });
+}
+
+test('a Redis server at maxclients is noticed although the lasting connection works', async (t) => {
+  let isFull = true;
+  let previous = '';
+  const port = await serveRedis(t, (command) => {
+    // The lasting connection sends this command only as the second of a pipeline.
+    const isNewConnection = command === 'INFO replication' && previous !== 'CLUSTER INFO';
+    previous = command;
+    if (isNewConnection && isFull) return '-ERR max number of clients reached';
+    return MASTER[command] ?? '-ERR';
+  });
+  const poll = await startPolling(t, redisCluster, port);
+  await awaitRefusal(poll, 'primary-refuses-connections');
+  isFull = false;
+  await awaitRefusal(poll);
+});
+
+test('an etcd member that drops new connections is noticed although the lasting one works', async (t) => {
+  const server = createServer({ keepAliveTimeout: 0 });
+  const port = await serveHttp(t, (_, response) => response.end('{"health":"true"}'), server);
+  const poll = await startPolling(t, etcd, port);
+  await poll(0);
+  server.maxConnections = 1;
+  await awaitRefusal(poll, 'member-refuses-connections');
+  server.maxConnections = 100;
+  await awaitRefusal(poll);
+});
+
+const DOWN = { flags: 's_down,o_down,master', 's-down-time': '20000' };
+
+for (const [situation, fields, state, refusal] of [
+  ['works', {}, 'working', undefined],
+  ['has just failed', { flags: 's_down,master', 's-down-time': '900' }, 'unsettled', undefined],
+  ['only it regards as down', { ...DOWN, flags: 's_down,master' }, 'lost', undefined],
+  ['all sentinels regard as down', DOWN, 'lost', 'primary-down'],
+  [
+    'it has already replaced',
+    { ...DOWN, 'failover-state': 'reconf_slaves' },
+    'unsettled',
+    undefined,
+  ],
+  ['has become a replica', { 'role-reported': 'slave' }, 'unsettled', undefined],
+  ['has never answered', { runid: '' }, 'unsettled', undefined],
+] as const) {
+  test(`a sentinel calls a master that ${situation} ${state}`, async (t) => {
+    const master = {
+      name: 'main',
+      ip: '192.0.2.1',
+      port: '6379',
+      runid: 'abc',
+      flags: 'master',
+      'role-reported': 'master',
+      'num-other-sentinels': '2',
+      quorum: '2',
+      ...fields,
+    };
+    const port = await serveRedis(t, (command) =>
+      command === 'SENTINEL MASTERS' ? [Object.entries(master).flat()] : '+OK 3 usable Sentinels.',
+    );
+    const status = await queryStatus('redis-sentinel', port);
+    assert.deepEqual(status.failover?.primaries, [
+      { group: 'main', id: master.runid, address: '192.0.2.1:6379', state },
+    ]);
+    assert.equal(status.refusal, refusal);
+  });
+}

@@ -1,0 +1,264 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { FINDING_CODES } from '../../src/model/findings.ts';
+import { OUTAGE_REASONS } from '../../src/model/outage-reasons.ts';
+import { createServerStatus, recordServerStatus } from '../../src/model/server-status.ts';
+import { SERVER_REFUSALS } from '../../src/model/write-effects.ts';
+import { etcd } from '../../src/profiles/etcd.ts';
+import { redisCluster } from '../../src/profiles/redis-cluster.ts';
+import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
+import { zookeeper } from '../../src/profiles/zookeeper.ts';
+import { markReportStale } from '../../src/report/failed-scan.ts';
+import { listens, member } from '../links/rows.ts';
+import { listByAddress, listCodes, scanOnce, startScans } from '../quorum/scans.ts';
+import { LEADER, LEARNER } from '../quorum/zookeeper-rows.ts';
+import {
+  ADDRESSES,
+  MASTER,
+  type Pods,
+  REPLICA,
+  serve,
+  serveSentinel,
+  startEnsemble,
+  UNSYNCED_REPLICA,
+  WATCHES_DEAD_MASTER,
+} from './running-ensemble.ts';
+
+const CUT_OFF = LEADER.filter(({ state }) => state === 'listen');
+const FULL = { warning: 'the database is full', refusal: 'database-full' } as const;
+const NO_PRIMARY = { warning: 'the master is down', refusal: 'primary-down' } as const;
+
+for (const [state, rows, fields, stalledMs, reason] of [
+  ['a full database', LEARNER, FULL, 0, 'database-full'],
+  ['a primary that is down', LEARNER, NO_PRIMARY, 0, 'no-primary'],
+  ['a stalled leader', LEADER, {}, 5_000, 'leader-stalled'],
+  ['a stalled follower', LEARNER, {}, 5_000, undefined],
+  ['a warning about one member', LEARNER, { warning: 'it is in TILT mode' }, 0, undefined],
+  ['the refusal of a member that is cut off', CUT_OFF, FULL, 5_000, undefined],
+] as const) {
+  test(`${state} ${reason ? 'blocks' : 'does not block'} the writes of the ensemble`, () => {
+    const commits = { position: '0x1', pending: 1 };
+    const status = createServerStatus('serving', { ...fields, commits });
+    const server = { ...recordServerStatus(null, status, 0), stalledMs };
+    const { quorum, ready } = scanOnce(rows, {}, { asked: { server } });
+    assert.deepEqual([quorum.writesBlocked, quorum.writesBlockedBy], [reason && true, reason]);
+    assert.equal(ready, stalledMs === 0);
+  });
+}
+
+test('every outage reason has a fault that can set it', () => {
+  const effects = [...FINDING_CODES.map(({ writes }) => writes), ...Object.values(SERVER_REFUSALS)];
+  const used = effects.flatMap((one) =>
+    typeof one === 'object' && 'reason' in one ? one.reason : [],
+  );
+  assert.deepEqual(new Set(used), new Set([...OUTAGE_REASONS, 'no-quorum']));
+});
+
+const OOM = { warning: 'it is full', refusal: 'memory-full' } as const;
+const LOCKED = { connectionRefusal: { code: 'member-refuses-connections', reason: 'no' } } as const;
+const AT_MAXCLIENTS = {
+  connectionRefusal: { code: 'primary-refuses-connections', reason: 'maxclients' },
+} as const;
+const UNREAD = { replication: { role: 'unknown', problem: 'cannot be read' } } as const;
+
+/** A node of a cluster whose list gives a vote to the first `voters` pods. */
+function serveShard(self: number, state: 'serving' | 'not-serving', voters = 3) {
+  const members = ADDRESSES.map((host, at) => ({
+    hosts: [host],
+    voter: at < voters,
+    self: at === self,
+  }));
+  return { status: createServerStatus(state, { members }) };
+}
+
+const STATES: readonly (readonly [string, typeof etcd, Pods, string | undefined])[] = [
+  [
+    'a full master',
+    redisSentinel,
+    [serveSentinel('primary', {}, OOM), REPLICA, REPLICA],
+    'memory-full',
+  ],
+  [
+    'a full replica',
+    redisSentinel,
+    [MASTER, serveSentinel('replica', {}, OOM), REPLICA],
+    undefined,
+  ],
+  [
+    'a master at maxclients',
+    redisSentinel,
+    [serveSentinel('primary', {}, AT_MAXCLIENTS), REPLICA, REPLICA],
+    'connections-refused',
+  ],
+  [
+    'a master that locks its new sidecar out',
+    redisSentinel,
+    [serveSentinel('primary', {}, { ...AT_MAXCLIENTS, ...UNREAD }), REPLICA, REPLICA],
+    'connections-refused',
+  ],
+  [
+    'a replica at maxclients',
+    redisSentinel,
+    [MASTER, serveSentinel('replica', {}, AT_MAXCLIENTS), REPLICA],
+    undefined,
+  ],
+  [
+    'one sentinel with a dead master',
+    redisSentinel,
+    [MASTER, REPLICA, WATCHES_DEAD_MASTER],
+    undefined,
+  ],
+  [
+    'surviving sentinels without a master',
+    redisSentinel,
+    [null, WATCHES_DEAD_MASTER, WATCHES_DEAD_MASTER],
+    'no-primary',
+  ],
+  [
+    'two sentinels without a master beside one without a sidecar',
+    redisSentinel,
+    [{ hasNoSidecar: true }, WATCHES_DEAD_MASTER, WATCHES_DEAD_MASTER],
+    undefined,
+  ],
+  ['two members that refuse connections', etcd, [serve(), serve(LOCKED), serve(LOCKED)], undefined],
+  [
+    'members that all refuse connections',
+    etcd,
+    [serve(LOCKED), serve(LOCKED), serve(LOCKED)],
+    'connections-refused',
+  ],
+  [
+    'survivors that refuse connections',
+    etcd,
+    [null, serve(LOCKED), serve(LOCKED)],
+    'connections-refused',
+  ],
+  [
+    'a busy master of a shard',
+    redisCluster,
+    [serveShard(0, 'serving'), serveShard(1, 'serving'), serveShard(2, 'not-serving')],
+    'shard-unavailable',
+  ],
+  [
+    'a busy replica of a shard',
+    redisCluster,
+    [serveShard(0, 'serving', 2), serveShard(1, 'serving', 2), serveShard(2, 'not-serving', 2)],
+    undefined,
+  ],
+];
+
+for (const [state, profile, pods, reason] of STATES) {
+  test(`${state} sets ${reason ?? 'no reason'} after a minute`, () => {
+    const ensemble = startEnsemble(profile);
+    const listReasons = (seconds: number) => [
+      ...new Set(ensemble.run(seconds, pods).flatMap(({ quorum }) => quorum.writesFailing ?? [])),
+    ];
+    assert.deepEqual(listReasons(59), []);
+    assert.deepEqual(listReasons(10), reason === undefined ? [] : [reason]);
+  });
+}
+
+test('refused connections do not affect readiness', () => {
+  const reports = startEnsemble(etcd).run(70, [serve(LOCKED), serve(LOCKED), serve(LOCKED)]);
+  assert.ok(reports.every(({ ready }) => ready));
+});
+
+test('a sentinel that names a dead master is unready, and does not count toward the margin', () => {
+  const ensemble = startEnsemble(redisSentinel);
+  const reports = ensemble.run(10, [MASTER, REPLICA, WATCHES_DEAD_MASTER]);
+  assert.deepEqual(
+    reports.map(({ ready }) => ready),
+    [true, true, false],
+  );
+  assert.deepEqual(
+    reports.map(({ quorum }) => quorum.margin),
+    [0, 0, 0],
+  );
+  assert.equal(listCodes(ensemble.getReport(2))[0], 'primary-lost');
+  assert.equal(ensemble.decideStop(1).kind, 'held');
+  assert.ok(
+    ensemble.run(10, [MASTER, REPLICA, REPLICA]).every(({ verdict }) => verdict === 'healthy'),
+  );
+  assert.equal(ensemble.decideStop(1).release, null);
+});
+
+test('the sentinels stay ready if none of them has a working master', () => {
+  const reports = startEnsemble(redisSentinel).run(70, Array(3).fill(WATCHES_DEAD_MASTER));
+  assert.ok(reports.every(({ ready, quorum }) => ready && quorum.writesFailing === 'no-primary'));
+});
+
+test('a sentinel that most peers contradict becomes unready only after a failover would have ended', () => {
+  const ensemble = startEnsemble(redisSentinel);
+  const pods = [MASTER, REPLICA, serveSentinel('replica', { id: 'b' })];
+  assert.ok(ensemble.run(12, pods).every(({ verdict }) => verdict === 'healthy'));
+  assert.deepEqual(
+    ensemble.run(10, pods).map(({ ready }) => ready),
+    [true, true, false],
+  );
+});
+
+test('a replica that cannot sync is no spare copy, but may itself stop', () => {
+  const ensemble = startEnsemble(redisSentinel);
+  ensemble.run(30, [MASTER, REPLICA, UNSYNCED_REPLICA]);
+  assert.deepEqual(
+    [1, 2].map((self) => ensemble.decideStop(self).kind),
+    ['held', 'allowed'],
+  );
+});
+
+test('two masters are a split brain only if they outlast a failover', () => {
+  const ensemble = startEnsemble(redisSentinel);
+  const pods = [MASTER, REPLICA, MASTER];
+  assert.ok(ensemble.run(25, pods).every(({ verdict }) => verdict === 'healthy'));
+  const reports = ensemble.run(10, pods);
+  assert.deepEqual(
+    reports.map(({ quorum }) => quorum.primary),
+    [true, undefined, true],
+  );
+  assert.ok(reports.every((report) => listCodes(report)[0] === 'multiple-writers'));
+});
+
+test('standalone servers of one ensemble get no advice to rejoin', () => {
+  const alone = { ...serve({ role: 'standalone' }), rows: [listens('*:2181')] };
+  for (const { findings, quorum } of startEnsemble(zookeeper).run(40, [alone, alone, alone])) {
+    const [first, ...others] = findings;
+    assert.deepEqual(
+      [first?.code, first?.certainty, quorum.primary],
+      ['multiple-writers', 'confirmed', true],
+    );
+    assert.ok(
+      others.length > 0 && others.every(({ remedy }) => remedy.includes('multiple-writers')),
+    );
+  }
+});
+
+test('only the leader is the primary, and no master of a shard is', () => {
+  const [leader, ...followers] = startEnsemble(zookeeper).run(2, [{}, {}, {}]);
+  assert.ok(leader?.quorum.primary && followers.every(({ quorum }) => !quorum.primary));
+  assert.equal(markReportStale(leader, 60_000).quorum.primary, undefined);
+  const shards = [0, 1, 2].map((self) => serveShard(self, 'serving'));
+  assert.ok(
+    startEnsemble(redisCluster)
+      .run(2, shards)
+      .every(({ quorum }) => !quorum.primary),
+  );
+});
+
+test('a member without a quorum declares it lost after a minute, and recovers at once', () => {
+  const ensemble = startEnsemble(zookeeper);
+  const alone = [{ rows: member(ADDRESSES[0], 'other') }, null, null];
+  assert.equal(ensemble.run(60, alone)[0]?.quorum.lost, undefined);
+  assert.equal(ensemble.run(1, alone)[0]?.quorum.lost, true);
+  assert.equal(ensemble.run(3, [{}, {}, {}])[0]?.quorum.lost, undefined);
+});
+
+test('a stopped server declares the quorum lost only if it is the only voter', () => {
+  for (const [voters, lost] of [
+    [ADDRESSES, undefined],
+    [[ADDRESSES[0]], true],
+  ] as const) {
+    const scans = startScans({ ensemble: listByAddress(...voters) });
+    scans.scan(0, [listens('*:4888')]);
+    assert.equal(scans.scan(70_000, [listens('*:4888')]).quorum.lost, lost);
+  }
+});
