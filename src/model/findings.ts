@@ -254,7 +254,13 @@ export const FINDING_CODES = [
   { code: 'client-port-loopback', severity: 'warning', writes: WRITES_CONTINUE, role: 'cause' },
   { code: 'mixed-owners', severity: 'warning', writes: WRITES_CONTINUE, role: 'cause' },
   { code: 'members-unmatched', severity: 'warning', writes: WRITES_CONTINUE, role: 'cause' },
-  { code: 'unlisted-followers', severity: 'warning', writes: WRITES_CONTINUE, role: 'cause' },
+  {
+    code: 'unlisted-followers',
+    severity: 'warning',
+    reducedSeverity: 'info',
+    writes: WRITES_CONTINUE,
+    role: 'cause',
+  },
   { code: 'member-list-mismatch', severity: 'warning', writes: WRITES_CONTINUE, role: 'cause' },
   { code: 'configured-voters-differ', severity: 'warning', writes: WRITES_CONTINUE, role: 'cause' },
   {

@@ -195,7 +195,7 @@ groups:
           description: The probe has reported {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} as not ready for 15 minutes. Findings:{{ range printf "quorum_probe_finding{cluster=%q,namespace=%q,pod=%q} == 1" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "code" }} {{ .Labels.code }}{{ else }} none{{ end }}.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummembernotready
       - alert: QuorumCriticalFinding
-        expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"ztunnel-down|client-port-closed|peer-port-closed|mesh-refuses-peers|loopback-only-listener|listener-address-mismatch|exhausted-passthrough-ports|isolated|server-unresponsive|server-not-serving|data-diverged"}) == 1
+        expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"members-file-missing|multiple-writers|ztunnel-down|client-port-closed|peer-port-closed|mesh-refuses-peers|loopback-only-listener|listener-address-mismatch|exhausted-passthrough-ports|isolated|server-unresponsive|primary-lost|server-not-serving|shard-without-primary|data-diverged"}) == 1
         for: 5m
         labels:
           severity: warning

@@ -14,18 +14,24 @@ const UNLISTED: TrackedConditionKey = 'finding unlisted-followers links';
 
 /**
  * NAT or a replaced pod can give a listed member an unknown address. The addresses therefore count only if
- * the leader has more followers than its list has other members.
+ * the leader has more followers than its list has other members. A real follower also connects for the
+ * election, which a port scanner does not do at the same time.
  */
 function listUnlistedLinks(evaluation: Evaluation): Link[] {
-  const { settings, quorumStatus, sockets, members } = evaluation;
+  const { settings, quorumStatus, sockets, members, voterSource } = evaluation;
   const { quorum } = settings.profile;
   if (quorum.kind !== 'hub' || quorumStatus.role !== 'leader') return [];
-  if (!members.some(({ self }) => self)) return [];
+  if (voterSource === 'server' || !members.some(({ self }) => self)) return [];
   const links = getConnectionsByPortName(sockets, quorum.port).filter(
     ({ direction, state, peer }) => direction === 'inbound' && state === 'up' && peer !== null,
   );
   if (new Set(links.map(({ peer }) => peer)).size < members.length) return [];
-  return links.filter(({ peer }) => findMemberByAddress(members, peer ?? '') === undefined);
+  const electing = new Set(
+    getConnectionsByPortName(sockets, quorum.election).map(({ peer }) => peer),
+  );
+  return links.filter(
+    ({ peer }) => electing.has(peer) && findMemberByAddress(members, peer ?? '') === undefined,
+  );
 }
 
 export function listUnlistedFollowerSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
@@ -36,13 +42,16 @@ export function detectUnlistedFollowers(evaluation: Evaluation): FindingWithoutS
   const links = listUnlistedLinks(evaluation);
   if (links.length === 0 || !hasConditionLasted(evaluation.history, UNLISTED, LASTING_MS))
     return null;
+  const addresses = [...new Set(links.flatMap(({ peer }) => peer ?? []))];
   return {
     code: 'unlisted-followers',
+    // A few unlisted servers are usually observers in another StatefulSet.
+    hasReducedSeverity: addresses.length < evaluation.members.length,
     certainty: 'suspected',
-    summary: `These servers replicate from this leader, but its member list omits them: ${formatNameList([...new Set(links.flatMap(({ peer }) => peer ?? []))])}.`,
+    summary: `These servers replicate from this leader, but its member list omits them: ${formatNameList(addresses)}.`,
     evidence: formatSocketEvidence(links),
     cause:
-      'The member list may be out of date, for example because the server writes newer versions to another file. The margin and the stop decisions are then wrong.',
+      'Unless they are observers, the member list is out of date, for example because the server writes newer versions to another file. The margin and the stop decisions are then wrong.',
     remedy: `Compare the list with the server's own (${evaluation.settings.profile.advice.memberList}), and correct --members-file, --members or --replicas. With --ask server, quorum-probe reads the list from the server.`,
   };
 }

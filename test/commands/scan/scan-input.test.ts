@@ -80,6 +80,7 @@ test('the repaired pod leads two followers behind a mesh proxy and is ready', as
     votes: 3,
     margin: 1,
     evidence: 'sockets',
+    primary: true,
   });
   assert.equal(report.mesh.inbound, 'passthrough');
   assert.deepEqual(

@@ -388,7 +388,14 @@ test('many clients on the capture port do not reduce the votes', () => {
 
 test('margin is the number of voters that may still be lost', () => {
   const all = scanOnce([...member(POD, 'leader'), FROM(PEER), FROM(OTHER)], { ensemble: THREE });
-  assert.deepEqual(all.quorum, { size: 3, majority: 2, votes: 3, margin: 1, evidence: 'sockets' });
+  assert.deepEqual(all.quorum, {
+    size: 3,
+    majority: 2,
+    votes: 3,
+    margin: 1,
+    evidence: 'sockets',
+    primary: true,
+  });
   const one = scanOnce(member(POD, 'leader'), { ensemble: createSizedEnsemble(5) });
   assert.deepEqual(one.quorum, { size: 5, majority: 3, votes: 1, margin: -2, evidence: 'none' });
   const learner = scanOnce([CLIENT, ELECTION, TO(PEER)], { ensemble: THREE });
