@@ -1,5 +1,26 @@
 # Runs `quorum-probe rollout` in the cluster after each change. Replace "zookeeper" with the name of
-# your StatefulSet, and set the image. ../OPERATIONS.md explains the use with Helm, Argo CD and Flux.
+# your StatefulSet, and set the image, which ../OPERATIONS.md says how to build. If the servers need
+# a login, add --pod-login and give the Role `get` on their Secret, or mount a Secret and add
+# --server-client-config. For Redis, also add --failover.
+#
+# With Helm or a Flux HelmRelease, put this file into the chart's templates, or into a value such as
+# Bitnami's extraDeploy. The Job runs after each upgrade and rollback.
+# - Set the timeout of Helm or of the HelmRelease as the comment on the Job's arguments says.
+# - Helm runs the hooks of the revision to which it rolls back. If that revision has no Job yet, run
+#   rollout yourself.
+# - --atomic, which Helm 4 calls --rollback-on-failure, replaces the failed Job and its log at once.
+#   With the Helm CLI 3.18 or newer, the annotation `helm.sh/hook-output-log-policy: hook-failed`
+#   prints the log first. Never add it for a Flux HelmRelease, because a failed Job then crashes
+#   helm-controller (fluxcd/helm-controller#1562).
+#
+# With Argo CD, put this file into the application's source. The Job runs after each sync.
+# - Argo CD retries a failed automated sync five times with the same revision, and starts no other
+#   sync meanwhile. If the broken pod is unready, the retry waits forever. Push the revert, and run
+#   `argocd app terminate-op APP`. Once the revert is applied, run rollout yourself, because the
+#   hook waits for all pods to be ready. `syncPolicy.retry.limit: 0` prevents the retries.
+#
+# With a Flux Kustomization, add this file to its resources, and keep ttlSecondsAfterFinished. The Job
+# runs at the first reconciliation after Kubernetes has deleted the previous one.
 #
 # The Job replaces only the pods whose template has changed. If a ConfigMap changes and keeps its
 # name, put a checksum of it into an annotation of the pod template.

@@ -1,5 +1,17 @@
 # Adds the probe to the overlay's StatefulSet. The probe only watches, so the pod's readiness does
 # not depend on the quorum.
+#
+# If you patch the sidecar:
+# - Use a merge patch that names the container, because its index has changed between releases. Such
+#   a patch moves the sidecar in front of the server. If the pod uses Vault's injector, move it back
+#   as ../gate does.
+# - This component adds `envoy` to your own `ask` list. The gate and hold components set
+#   QUORUM_PROBE_ASK, which overrides envFrom and a configuration file, so patch that variable
+#   there, and keep `envoy` in it.
+# - The components set no CPU limit. Add one in a Guaranteed pod, or under a quota on CPU limits.
+# - Write the namespace in QUORUM_PROBE_SERVICE literally. kustomize moves a patched variable in
+#   front of POD_NAMESPACE, so $(POD_NAMESPACE) would not be expanded.
+# - If you bind --listen to loopback, set startupProbe.tcpSocket.port to the --listen-health port.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
