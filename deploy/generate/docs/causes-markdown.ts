@@ -162,6 +162,7 @@ const ENTRIES: Readonly<Record<CauseCode, CauseEntry>> = {
   'pod-unschedulable': {
     meaning:
       "No node satisfies the pod's resource requests, placement rules and volumes, or the pod has a scheduling gate.",
+    more: 'If the sidecar is what does not fit, `diagnose` and `rollout` name it. If a policy adds it, [delete that policy](#changing-a-sidecar-that-a-policy-adds) before you delete the pod, because the next pod would get the same sidecar.',
   },
   'scheduler-missing': {
     meaning:
@@ -257,10 +258,12 @@ const ENTRIES: Readonly<Record<CauseCode, CauseEntry>> = {
   'policy-blocks-tunnel': {
     meaning:
       'NetworkPolicies isolate members in [ambient mode](RECIPES.md#in-istios-ambient-mode) without allowing port 15008, on which all their traffic arrives. Some network plugins enforce no policies.',
+    more: '`rollout` refuses with this code, unless a member has joined the quorum since the policies last changed. That shows that nothing enforces them, and the cause is then only a note. If you know that nothing does, add `--accept-risk policy-blocks-tunnel`.',
   },
   'policy-denies-peers': {
     meaning:
-      'AuthorizationPolicies deny a peer port in ambient mode. Open connections can keep working until the next restart or election.',
+      'AuthorizationPolicies deny a peer port or a replication port in ambient mode, for the running pods or for those of the current template. Open connections can keep working until the next restart or election.',
+    more: '`rollout` refuses with this code, which `--accept-risk` overrides. If a policy that cannot be read may allow the port, the cause is suspected, and `rollout` and `diagnose` only warn.',
   },
   'policies-not-checked': {
     meaning:

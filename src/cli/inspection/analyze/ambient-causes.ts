@@ -1,4 +1,5 @@
 /** The faults of Istio's ambient mode, which would otherwise look like faults of the network or the servers. */
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { formatNameList } from '../../../model/lists.ts';
 import { AMBIENT_TUNNEL_PORT } from '../../../model/mesh-advice.ts';
 import { ZTUNNEL_REMEDY } from '../../../report/findings/ztunnel.ts';
@@ -67,7 +68,7 @@ export function findDeniedPeerPorts({
       cause: isAfterUpdate
         ? 'The pod template has another service account or other labels than the running pods, and ztunnel judges new connections by those.'
         : 'ztunnel rejects new connections. Open connections can keep working until the next restart or election.',
-      remedy: `Allow ${ports} between all members${isAfterUpdate ? ', with both their old and their new identity,' : ''} before you restart one. Use a rule without HTTP fields, because ztunnel cannot evaluate them.`,
+      remedy: `${formatRemedy('policy-denies-peers', { PORTS: ports })}${isAfterUpdate ? ' The rule must cover both the old and the new pods.' : ''}`,
     }),
   ];
 }

@@ -1,3 +1,4 @@
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import type { PodFailureDetails } from '../collect/collection.ts';
 import { type EvaluatedMember, findServerContainerState, isMemberDown } from './evaluate-member.ts';
 import type { MemberFailureExplanation } from './explanations.ts';
@@ -17,9 +18,6 @@ interface EventRule extends Pick<MemberFailureExplanation, 'code' | 'title' | 'c
 function isBeingCreated({ phase, addresses }: EvaluatedMember): boolean {
   return phase === 'Pending' && addresses.length === 0;
 }
-
-export const RESTORE_NODE_ADVICE =
-  'Restore the node. Force-delete the pod only after the node is powered off, because otherwise two servers can run with one identity.';
 
 const UNBOUND_CLAIM = /^FailedScheduling:.* unbound .*PersistentVolumeClaims/;
 
@@ -41,8 +39,7 @@ const EVENT_RULES: readonly EventRule[] = [
     title: 'the pod cannot be created',
     cause:
       'The API server rejects the pod or its volume claim, for example because of an invalid field, a quota or an admission policy.',
-    remedy:
-      'Change the pod template, or the quota or policy that the FailedCreate event names. If a call to a webhook failed, restore the pods of that webhook. The StatefulSet controller retries automatically.',
+    remedy: formatRemedy('pod-creation-failed'),
   },
   {
     code: 'storage-class-missing',
@@ -50,8 +47,7 @@ const EVENT_RULES: readonly EventRule[] = [
     appliesTo: ({ node }) => node === null,
     title: "the storage class of the pod's volume does not exist",
     cause: 'A volume claim names a StorageClass that does not exist, so no volume is created.',
-    remedy:
-      'Create that StorageClass (kubectl get storageclass lists the existing ones). To use another class, recreate the StatefulSet with --cascade=orphan and a corrected volumeClaimTemplates, and delete only the claims that are Pending, with their pods.',
+    remedy: formatRemedy('storage-class-missing'),
   },
   {
     code: 'pod-unschedulable',
@@ -78,8 +74,7 @@ const EVENT_RULES: readonly EventRule[] = [
     appliesTo: ({ node }) => node === null,
     title: 'the pod cannot be scheduled',
     cause: "No node satisfies the pod's resource requests, placement rules and volumes.",
-    remedy:
-      'Fix the constraint that the scheduler names: add or uncordon a node, lower the requests, correct the affinity or tolerations, or provision the volume (kubectl describe pvc).',
+    remedy: formatRemedy('pod-unschedulable'),
   },
   {
     code: 'pod-evicted',
@@ -87,8 +82,7 @@ const EVENT_RULES: readonly EventRule[] = [
     appliesTo: isMemberDown,
     title: 'the kubelet evicted the pod',
     cause: 'The node ran short of a resource, or the pod exceeded its ephemeral storage limit.',
-    remedy:
-      "Free the resource that the eviction message names on the node, or raise the pod's request and limit for that resource.",
+    remedy: formatRemedy('pod-evicted'),
   },
   {
     code: 'volume-mount-failed',
@@ -106,8 +100,7 @@ const EVENT_RULES: readonly EventRule[] = [
     appliesTo: isBeingCreated,
     title: 'a volume cannot be mounted',
     cause: 'The kubelet or the storage driver cannot provide the volume that the event names.',
-    remedy:
-      'Resolve the error that the event gives. If a persistent volume does not attach, check with kubectl get volumeattachments whether it is still attached to another node.',
+    remedy: formatRemedy('volume-mount-failed'),
   },
   {
     code: 'pod-sandbox-failed',
@@ -116,8 +109,7 @@ const EVENT_RULES: readonly EventRule[] = [
     title: 'the pod sandbox cannot be created',
     cause:
       "The node's container runtime or network plugin fails, or it rejects a setting of the pod.",
-    remedy:
-      "If the event names a setting, such as a sysctl or a runtime class, correct it. If it names the network, check the node's CNI pods and its free IP addresses.",
+    remedy: formatRemedy('pod-sandbox-failed'),
   },
   {
     code: 'node-not-ready',
@@ -128,7 +120,7 @@ const EVENT_RULES: readonly EventRule[] = [
       member.ready === false && member.details.containers.every(({ isReady }) => isReady),
     title: "the pod's node is not ready",
     cause: 'The node is down, or its kubelet cannot reach the API server.',
-    remedy: RESTORE_NODE_ADVICE,
+    remedy: formatRemedy('node-not-ready'),
   },
   {
     code: 'liveness-probe-failed',
@@ -137,8 +129,7 @@ const EVENT_RULES: readonly EventRule[] = [
     title: 'the kubelet restarts the server because a liveness or startup probe fails',
     cause:
       'The liveness or startup probe is misconfigured, depends on the quorum, or gives the server too little time to load its data.',
-    remedy:
-      'Use a liveness probe that works without a quorum, and a startupProbe that allows for the slowest start.',
+    remedy: formatRemedy('liveness-probe-failed'),
   },
 ];
 

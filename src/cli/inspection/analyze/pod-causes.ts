@@ -14,7 +14,7 @@ import {
   isMemberDown,
   isMissedByLeader,
 } from './evaluate-member.ts';
-import { explainEvents, findReadinessFailure, RESTORE_NODE_ADVICE } from './event-causes.ts';
+import { explainEvents, findReadinessFailure } from './event-causes.ts';
 import { type MemberFailureExplanation, mergeFailureExplanationsByCode } from './explanations.ts';
 import { explainExit, explainLog, isQuotedError, mergeExplanationsByQuote } from './log-causes.ts';
 import type { DiagnosedProblem } from './schema.ts';
@@ -127,7 +127,7 @@ function explainSilentNode(
     title: `the pod's node ${node} does not answer`,
     summary: `Neither the leader nor kubectl gets an answer from ${name} on node ${node}.`,
     cause: 'The node is down or cut off. Kubernetes shows such a node as Ready for about 50 s.',
-    remedy: `${RESTORE_NODE_ADVICE} Do not drain another node meanwhile.`,
+    remedy: `${formatRemedy('node-not-ready')} Do not drain another node meanwhile.`,
     evidence: unread === null ? [] : [unread],
   };
 }

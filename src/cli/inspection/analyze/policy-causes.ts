@@ -1,4 +1,5 @@
 /** Finds the failures that the admission policy of `inject --policy` causes itself. */
+import { formatRemedy } from '../../../model/cause-remedies.ts';
 import {
   formatPolicyCommand,
   formatPolicyName,
@@ -116,8 +117,7 @@ export function findOutdatedPolicy({
         ),
         cause:
           'The policy adds the sidecar with the settings that the StatefulSet had when inject printed it. Each pod keeps them until it is replaced.',
-        remedy:
-          'If the change to the StatefulSet is intended, update the policy and restart the pods. OPTIONS are those of the installation. Otherwise undo that change.',
+        remedy: formatRemedy('policy-outdated'),
       }),
       commands: [
         formatPolicyCommand('OPTIONS', namespace, sidecar.statefulSet),

@@ -72,7 +72,7 @@ function describeRepair(
   return {
     origin: ` from ${isConfirmed ? '' : 'an earlier template or from '}the admission policy ${policy}`,
     remedy:
-      'Every new pod gets the same sidecar, so delete the policy with the first command before you delete the Pending pod with the second. When the pod is back, install the policy again with the third command, in which OPTIONS are those of the installation.',
+      'Every new pod gets the same sidecar, so delete the policy with the first command. Give the API server a few seconds to notice that, and delete the Pending pod with the second command. When the pod is back, install the policy again with the third command, in which OPTIONS are those of the installation.',
     commands: [
       `${formatPolicyRemoval(policy)} --ignore-not-found`,
       `kubectl delete pod ${pods}${flag}`,
