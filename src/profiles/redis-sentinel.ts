@@ -58,6 +58,7 @@ export const redisSentinelDetectionRules: DetectionRules = {
   containers: [
     { image: /^(?:redis|valkey)-sentinel$/ },
     { text: /\b(?:redis|valkey)-sentinel\b|(?:^|\s)--sentinel\b|\bsentinel\.conf\b/m },
+    { image: /^(?:redis|valkey)$/, text: /^(?:SERVER|SETUP)_MODE=sentinel$/m },
     { ports: [26379] },
   ],
   failoverTimeout: {

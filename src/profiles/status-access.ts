@@ -1,5 +1,5 @@
 import type { ContainerSummary } from './detect.ts';
-import type { ServerConfigSetting } from './from-settings.ts';
+import { listPeerListeners, type ServerConfigSetting } from './from-settings.ts';
 
 /** What the probe needs in order to read a server's status. */
 export type AccessRequirement = 'TLS settings' | 'credentials' | 'SASL';
@@ -7,6 +7,8 @@ export type AccessRequirement = 'TLS settings' | 'credentials' | 'SASL';
 interface SettingPattern {
   readonly key: RegExp;
   readonly value: RegExp;
+  /** The setting is a list of `LISTENER:VALUE`, in which only the listener between the members counts. */
+  readonly isPerListener?: true;
 }
 
 /** A rule applies if a setting matches, or if the image protects the status by default. */
@@ -138,12 +140,14 @@ const ACCESS_RULES: Readonly<Record<string, readonly AccessRule[]>> = {
     {
       needs: 'SASL',
       key: /(?:^|\.)listener\.security\.protocol\.map$/,
-      value: /(?:^|,)\s*CONTROLLER:SASL_/i,
+      value: /^SASL_/i,
+      isPerListener: true,
     },
     {
       needs: 'TLS settings',
       key: /(?:^|\.)listener\.security\.protocol\.map$/,
-      value: /(?:^|,)\s*CONTROLLER:SSL\b/,
+      value: /^SSL$/i,
+      isPerListener: true,
     },
   ],
   'redis-cluster': REDIS_RULES,
@@ -159,8 +163,19 @@ export function listAccessRequirements(
   settings: readonly ServerConfigSetting[],
   { image, ports }: Pick<ContainerSummary, 'image' | 'ports'>,
 ): ReadonlyMap<AccessRequirement, string> {
-  const find = ({ key, value }: SettingPattern) =>
-    settings.find((setting) => key.test(setting.key) && value.test(setting.value));
+  // The members use the first of several listeners, whose names ignore case.
+  const listener = listPeerListeners(profile, settings)[0]?.toUpperCase();
+  const selectEntry = (list: string): string =>
+    list
+      .split(',')
+      .map((entry) => entry.trim().split(':'))
+      .find(([name]) => name?.toUpperCase() === listener)?.[1] ?? '';
+  const find = ({ key, value, isPerListener }: SettingPattern) =>
+    settings.find(
+      (setting) =>
+        key.test(setting.key) &&
+        value.test(isPerListener ? selectEntry(setting.value) : setting.value),
+    );
   return new Map(
     (ACCESS_RULES[profile] ?? []).flatMap((rule): [AccessRequirement, string][] => {
       if ([rule.unless ?? []].flat().some(find)) return [];

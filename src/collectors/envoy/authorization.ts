@@ -1,9 +1,10 @@
 import type { IstioResourceName, OutboundTlsConfig, PolicyDenial } from '../../model/evidence.ts';
 import { MAX_NAMED_POLICIES } from '../../model/evidence-schema.ts';
 import { getField, getList, getString } from '../../model/json-fields.ts';
+import { matchAny, negate } from '../../model/match.ts';
 import type { EnvoyInfo } from './info.ts';
 import { type FilterChains, isHttpChain, listPeerChains } from './listeners.ts';
-import { type MemberConnection, matchAny, matchPolicy, negate } from './rbac-rules.ts';
+import { type MemberConnection, matchPolicy } from './rbac-rules.ts';
 
 type ChainDenial = Omit<PolicyDenial, 'sparesHttp'>;
 
