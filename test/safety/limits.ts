@@ -1,8 +1,12 @@
 /**
  * The faults that no evidence could show to the product. The oracle counts an unsafe step that one
- * of them explains under its name, and not as a violation. The manual must list every name.
+ * of them explains under its name, and not as a violation. "Limits" in OPERATIONS.md groups them
+ * by what a user can do.
  */
 export const LIMITS = {
+  // The hold can need 3 s to see a crash, or 15 s if the Cassandra node is in another StatefulSet. It
+  // can need 6 s for a blocked election port, 7 s for a network partition and 15 s for a hang.
+  // `rollout` can need 5 s more.
   'fault-just-before-stop':
     'A fault that begins or ends in the last seconds before a stop or an eviction is not visible yet.',
   'no-peer-reports':
