@@ -9,6 +9,7 @@ import { dispatchCommand } from '../../src/commands/dispatch.ts';
 import { readProfileFile } from '../../src/config/profile-file.ts';
 import { createRunbookRouter } from '../../src/http/runbook/router.ts';
 import { FINDING_CODES } from '../../src/model/findings.ts';
+import { OUTAGE_REASONS } from '../../src/model/outage-reasons.ts';
 import { ROLLOUT_RISKS } from '../../src/model/rollout-risks.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { STATES } from '../http/page/states.ts';
@@ -69,6 +70,7 @@ const rules = readFileSync(join(ROOT, 'deploy/prometheus/rules.yaml'), 'utf8');
 const CODES = new Set([
   ...listCodesInSource(),
   ...FINDING_CODES.map(({ code }) => code),
+  ...OUTAGE_REASONS,
   ...ROLLOUT_RISKS,
   ...(rules.match(/(?<=\balert: )\w+/g) ?? []),
   ...[...PROFILES.values()].flatMap(({ logs }) => logs?.signatures.map(({ code }) => code) ?? []),

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
 import { FINDING_CODES, PROBLEMS_BY_RUNBOOK_CHAPTER } from '../../src/model/findings.ts';
+import { OUTAGE_REASONS } from '../../src/model/outage-reasons.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { deployFolder } from './render.ts';
 import { readSections, type Section } from './runbook.ts';
@@ -88,6 +89,11 @@ test('the runbook has the expected chapters, and its findings and systems all ex
   for (const [chapter, problems] of Object.entries(PROBLEMS_BY_RUNBOOK_CHAPTER))
     assert.deepEqual(listEntries(chapter).toSorted(), problems.map(({ code }) => code).toSorted());
   assert.equal(new Set(sections.map(({ anchor }) => anchor)).size, sections.length);
+});
+
+test('the runbook has a remedy for every reason that a sidecar gives for failing writes', () => {
+  const entries = listEntries('Outage reasons');
+  assert.deepEqual(OUTAGE_REASONS.filter((reason) => !entries.includes(reason)), []);
 });
 
 test('the recovery from crashing probes starts at the lowest ordinal and waits for each pod', () => {

@@ -393,3 +393,27 @@
   do: Expect other figures for a period that began before the installation.
   gone: []
   after: 0.6.0
+- what: A Sentinel that names a dead or outvoted master no longer counts toward the margin, and is unready if another Sentinel has a working master.
+  wasWrong: It was healthy and ready while it sent clients to a dead address, and no failover could work.
+  why: A Sentinel is now judged by whether it would help with a failover.
+  do: Point such a Sentinel at the master, as the finding `primary-lost` says.
+  gone: []
+  after: 0.6.0
+- what: A lasting state that holds a stop makes the member `degraded`, and a Redis replica that is not in sync holds the stops of the other pods.
+  wasWrong: The sidecars were healthy although no replica could take over, and allowed the stop of the last synced one.
+  why: Each such state is now also a finding.
+  do: Expect new warnings, and follow their findings. If you copied the rules, copy them again.
+  gone: []
+  after: 0.6.0
+- what: A red Elasticsearch or OpenSearch cluster, a Redis shard without a serving master, and Redis or etcd servers that accept no connection now page.
+  wasWrong: Writes failed in these states without a page.
+  why: Each page has its own reason.
+  do: If you have unused red indices, or run Redis at `maxclients`, route the reasons `data-unavailable` and `connections-refused` to tickets.
+  gone: []
+  after: 0.6.0
+- what: "`diagnose` names a more specific first cause for some faults, such as `split-brain` for two Redis masters, or a log code instead of `sidecar-failing` for a Redis beside a Sentinel."
+  wasWrong: It advised protecting the wrong master, treated a Redis server as a sidecar, and gave no result for a ClickHouse Keeper whose peers do not answer.
+  why: The server's own status and last words now come first.
+  do: If a script matches codes, add the new ones. `--log` exits with 1 instead of 2 for a ClickHouse Keeper without a quorum.
+  gone: []
+  after: 0.6.0
