@@ -210,9 +210,12 @@ function quoteNotableMessage(servers: readonly ServerLog[]): string | null {
     servers.find(({ notable }) => reportsFailure(notable ?? [])) ??
     servers.find(({ notable }) => notable);
   if (server?.notable === undefined) return null;
-  const { name, notable, state } = server;
-  const reason = state === 'joined' ? ' because the member has joined the cluster' : '';
-  return `the log${name === '' ? '' : ` of ${name}`} shows "${summarizeMessage(notable)}", which may be harmless${reason}`;
+  const { name, notable, state, isUp } = server;
+  const quote = `the log${name === '' ? '' : ` of ${name}`} shows "${summarizeMessage(notable)}"`;
+  // The server may have exited with this message, unless the log shows that it works.
+  if (state === 'joined')
+    return `${quote}, which may be harmless because the member has joined the cluster`;
+  return isUp ? `${quote}, which may be harmless` : quote;
 }
 
 function describeNoCause(servers: readonly ServerLog[]): string {
