@@ -6,8 +6,8 @@
 # - The check of the cluster's DNS needs list on endpointslices in kube-system.
 # - Mesh-wide Istio resources are listed only if a ClusterRole grants the two Istio rules.
 # - The namespace's label for ambient mode needs get on namespaces.
-# - With get on mutatingadmissionpolicybindings, diagnose can tell whether quorum-probe's policy applies
-#   to a pod that cannot be created.
+# - With list on mutatingadmissionpolicies or get on their bindings, diagnose can tell whether
+#   quorum-probe's policy applies to a pod that cannot be created.
 #
 # --pod-login also needs get on the Secrets with the servers' login.
 apiVersion: rbac.authorization.k8s.io/v1

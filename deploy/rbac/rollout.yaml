@@ -1,7 +1,11 @@
 # Allows what `quorum-probe rollout` needs in a namespace, in addition to diagnose.yaml.
 #
-# With list on mutatingadmissionpolicies in a ClusterRole, the plan also checks quorum-probe's policy.
-# To install that policy, you need get, create and patch on mutatingadmissionpolicies and
+# These optional checks of the plan need a ClusterRole:
+# - The check of quorum-probe's policy needs list on mutatingadmissionpolicies.
+# - The check of the nodes' free room needs get on nodes, and list on pods in all namespaces.
+# - With list on validatingadmissionpolicies, the plan says if a rule depends on who creates the pod.
+#
+# To install quorum-probe's policy, you need get, create and patch on mutatingadmissionpolicies and
 # mutatingadmissionpolicybindings.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

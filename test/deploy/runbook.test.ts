@@ -93,7 +93,10 @@ test('the runbook has the expected chapters, and its findings and systems all ex
 
 test('the runbook has a remedy for every reason that a sidecar gives for failing writes', () => {
   const entries = listEntries('Outage reasons');
-  assert.deepEqual(OUTAGE_REASONS.filter((reason) => !entries.includes(reason)), []);
+  assert.deepEqual(
+    OUTAGE_REASONS.filter((reason) => !entries.includes(reason)),
+    [],
+  );
 });
 
 test('the recovery from crashing probes starts at the lowest ordinal and waits for each pod', () => {

@@ -304,7 +304,7 @@
   why: A template keeps both fields if its image's tag names an earlier release.
   do: >-
     Allow for requests of 200m and 128Mi in a Guaranteed pod. If you pin an earlier image only by its digest or by a tag of your
-    own, put the release into the tag, or the changed template starts a rolling update.
+    own, state its release with `--image-release`, or the changed template starts a rolling update. In a pod without a seccomp profile, the sidecar no longer has `RuntimeDefault`.
   gone: []
   after: 0.5.0
 - what: The components and values files that only monitor pass `envoy` in `SIDECAR_DEFAULT_ASK`, which earlier images ignore.
@@ -415,5 +415,35 @@
   wasWrong: It advised protecting the wrong master, treated a Redis server as a sidecar, and gave no result for a ClickHouse Keeper whose peers do not answer.
   why: The server's own status and last words now come first.
   do: If a script matches codes, add the new ones. `--log` exits with 1 instead of 2 for a ClickHouse Keeper without a quorum.
+  gone: []
+  after: 0.6.0
+- what: "`inject` takes only the tag of a real release for that release, and no longer a tag such as `0.1.37` or `v0.4`."
+  wasWrong: No release has such a tag, so `inject` refused options that the image supports, or wrote the variables of another release.
+  why: Any other tag is the user's own.
+  do: With a digest or a tag of your own, add `--image-release` with the image's release. Otherwise the template can change, which starts a rolling update.
+  gone: []
+  after: 0.6.0
+- what: In Istio's ambient mode, `diagnose` and `rollout` only warn about a policy whose effect is uncertain, but they now also check Redis's replication port and the pods of the current template.
+  wasWrong: Ensembles that could open new connections were refused, and others were approved although the first replaced member could not rejoin or sync.
+  why: Only an observed fault or a certain result may refuse.
+  do: Read the warnings. If `rollout` refuses, correct the policy that it names.
+  gone: []
+  after: 0.6.0
+- what: "`rollout --may-stop` exits with 1 if the API server would reject the pod's replacement, and only warns about faults that do not keep the member from returning."
+  wasWrong: The drained member could not return in the first case, and could in the others.
+  why: The command now makes the same dry run as a rollout.
+  do: If a script drains nodes, expect the new refusal `pod-rejected`.
+  gone: []
+  after: 0.6.0
+- what: "`inject --set members-file --native-sidecar` exits with 2 for an image before 0.7.0 if only the server writes that file into an `emptyDir`."
+  wasWrong: That pod could never start.
+  why: Only a sidecar of 0.7.0 waits for the file.
+  do: Use the current image.
+  gone: []
+  after: 0.6.0
+- what: "`inject` adds the sidecar to a Redis container with `SERVER_MODE=sentinel` or `SETUP_MODE=sentinel`, as Opstree's operator creates it."
+  wasWrong: It left these Sentinels unchanged as an unknown system.
+  why: The variables show the system.
+  do: If that StatefulSet must stay unchanged, select the others with `--statefulset`.
   gone: []
   after: 0.6.0
