@@ -26,7 +26,7 @@ export class RecordingLab implements Lab {
   readonly faultCount: number;
   members: readonly Member[] = [];
   readonly #build: ProbeBuild;
-  readonly #samplers: Sampler[] = [];
+  readonly samplers: Sampler[] = [];
   readonly #phases: Phase[] = [];
   readonly #stops: Promise<StopResult>[] = [];
   #ensemble: { readonly spec: EnsembleSpec; readonly fabric: Fabric } | null = null;
@@ -67,7 +67,7 @@ export class RecordingLab implements Lab {
     if (member.server.pid === null) await member.server.start();
     await member.agent.start();
     const sampler = startSampler(member, spec);
-    this.#samplers.push(sampler);
+    this.samplers.push(sampler);
     const hasReports = () => PROBES.every((probe) => sampler.reports[probe].length > 0);
     assert.ok(
       await waitUntil(hasReports, SERVING_TIMEOUT_MS),
@@ -78,7 +78,7 @@ export class RecordingLab implements Lab {
   async observe(options: PhaseOptions): Promise<void> {
     const startMs = Date.now();
     const durationMs = options.seconds * 1000;
-    if (options.idle) await Promise.all(this.#samplers.map((one) => one.pauseWrites(durationMs)));
+    if (options.idle) await Promise.all(this.samplers.map((one) => one.pauseWrites(durationMs)));
     else await sleep(durationMs);
     this.#phases.push({ ...options, startMs, endMs: Date.now(), load: loadavg()[0] ?? 0 });
   }
@@ -89,7 +89,7 @@ export class RecordingLab implements Lab {
 
   async stopFirstAllowed(candidates: readonly Member[]): Promise<void> {
     for (const candidate of candidates) {
-      const sampler = this.#samplers.find(({ member }) => member === candidate);
+      const sampler = this.samplers.find(({ member }) => member === candidate);
       if (sampler?.writes.at(-1)?.value && (await this.#stopIfAllowed(candidate))) break;
     }
     await Promise.all(this.#stops);
@@ -99,7 +99,7 @@ export class RecordingLab implements Lab {
     await Promise.all(this.#stops);
     if (repair) {
       await removePacketFilters(this.fabric);
-      for (const { member } of this.#samplers) {
+      for (const { member } of this.samplers) {
         if (member.server.pid === null) await member.server.start();
         else member.server.signal('SIGCONT');
       }
@@ -118,7 +118,7 @@ export class RecordingLab implements Lab {
 
   async score(): Promise<Pick<ScenarioResult, 'phases' | 'stops'>> {
     const stops = await Promise.all(this.#stops);
-    return { phases: this.#phases.map((phase) => scorePhase(phase, this.#samplers)), stops };
+    return { phases: this.#phases.map((phase) => scorePhase(phase, this.samplers)), stops };
   }
 
   /** Returns the scrapes and writes from the start of the first phase to the end of the last. */
@@ -129,7 +129,7 @@ export class RecordingLab implements Lab {
       profile: this.#ensemble.spec.profile,
       startMs: first.startMs,
       endMs: last.endMs,
-      members: this.#samplers.map(({ member, writes, scrapes }) => ({
+      members: this.samplers.map(({ member, writes, scrapes }) => ({
         pod: member.pod.name,
         writes,
         scrapes,
@@ -169,7 +169,7 @@ export class RecordingLab implements Lab {
   }
 
   #hasCommittedSince(sinceMs: number): boolean {
-    return this.#samplers.some(({ writes }) =>
+    return this.samplers.some(({ writes }) =>
       writes.some(({ atMs, value }) => atMs > sinceMs && value !== false),
     );
   }
@@ -192,7 +192,7 @@ export class RecordingLab implements Lab {
       const last = samples.at(-1);
       return last?.value === true && last.atMs > sinceMs;
     };
-    return waitUntil(() => this.#samplers.flatMap(select).every(isPositive), timeoutMs);
+    return waitUntil(() => this.samplers.flatMap(select).every(isPositive), timeoutMs);
   }
 }
 

@@ -7,6 +7,7 @@ import { RABBITMQ } from './others/rabbitmq.ts';
 import { REDIS_CLUSTER } from './others/redis-cluster.ts';
 import { REDIS_SENTINEL } from './others/redis-sentinel.ts';
 import { VAULT } from './others/vault.ts';
+import { FETCHED_OUTAGES, OUTAGES } from './outages/systems.ts';
 import type { AccuracySystem } from './types.ts';
 import { ZOOKEEPER } from './zookeeper/scenarios.ts';
 
@@ -22,4 +23,6 @@ export const SYSTEMS: readonly AccuracySystem[] = [
   RABBITMQ,
   CASSANDRA,
   ALERTS,
+  OUTAGES,
+  FETCHED_OUTAGES,
 ];

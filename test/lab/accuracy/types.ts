@@ -5,6 +5,7 @@ import type { Member } from '../harness/members.ts';
 import type { MeshOptions } from '../harness/mesh.ts';
 import type { Requirement } from '../harness/requirements.ts';
 import type { Place, System } from '../harness/system.ts';
+import type { Sampler } from './sampler.ts';
 
 /** Each member has two probes: one without `--ask`, and one with the gate's settings. */
 export const PROBES = ['passive', 'gated'] as const;
@@ -60,6 +61,8 @@ export interface Lab {
   readonly faultCount: number;
   /** The fabric exists once `start` has been called. */
   readonly fabric: Fabric;
+  /** The writes and reports of the started members. */
+  readonly samplers: readonly Sampler[];
   /** Starts servers, probes and sampling, and waits until every started member commits writes. */
   start(spec: EnsembleSpec): Promise<readonly Member[]>;
   /** Starts the server, probes and sampling of a member beyond `initialSize`. */

@@ -87,7 +87,7 @@ async function startZooKeeper(lab: Lab): Promise<Cluster> {
   return { lab, members, seconds: FAULT_SECONDS, isLeader };
 }
 
-function startShards(lab: Lab): Promise<Cluster> {
+export function startShards(lab: Lab): Promise<Cluster> {
   return startRedisCluster(lab, { createClient: createShardClient });
 }
 

@@ -12,7 +12,7 @@ import {
   waitForResponses,
 } from '../../systems/elasticsearch/client.ts';
 import { fetchElasticsearch, writeConfig } from '../../systems/elasticsearch/elasticsearch.ts';
-import type { AccuracySystem, Lab } from '../types.ts';
+import type { AccuracySystem, EnsembleSpec, Lab } from '../types.ts';
 import { breakFollower, type Cluster, defineScenario, observe, observeHealthy } from './faults.ts';
 
 /** Long enough for the probes to read the voting configuration again. */
@@ -36,7 +36,11 @@ export const ELASTICSEARCH: AccuracySystem = {
   },
 };
 
-async function start(lab: Lab, isBootstrapped = true): Promise<Cluster> {
+export async function start(
+  lab: Lab,
+  isBootstrapped = true,
+  overrides: Partial<EnsembleSpec> = {},
+): Promise<Cluster> {
   const system = await fetchElasticsearch();
   const members = await lab.start({
     ...system,
@@ -48,6 +52,7 @@ async function start(lab: Lab, isBootstrapped = true): Promise<Cluster> {
     },
     form: (all) => (isBootstrapped ? createIndices(all) : waitForResponses(all, '/_cat')),
     createClient,
+    ...overrides,
   });
   const isLeader = async (member: Place) =>
     (await request(member, '/_cat/master?local=true&h=node')).text.trim() === member.pod.name;

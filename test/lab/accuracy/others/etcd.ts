@@ -5,7 +5,7 @@ import { NEEDS } from '../../harness/requirements.ts';
 import { type Place, waitUntil } from '../../harness/system.ts';
 import { call, createClient, put, readStatus } from '../../systems/etcd/client.ts';
 import { etcd, startEtcd } from '../../systems/etcd/etcd.ts';
-import type { AccuracySystem, Lab } from '../types.ts';
+import type { AccuracySystem, EnsembleSpec, Lab } from '../types.ts';
 import {
   breakFollower,
   type Cluster,
@@ -51,6 +51,7 @@ export async function start(
   lab: Lab,
   size = INITIAL_SIZE,
   observers: readonly number[] = [],
+  overrides: Partial<EnsembleSpec> = {},
 ): Promise<EtcdCluster> {
   const flags = ['--pre-vote=true', '--quota-backend-bytes=8000000'];
   const members = await lab.start({
@@ -66,6 +67,7 @@ export async function start(
         initialCluster: member.fabric.pods.slice(0, Math.max(INITIAL_SIZE, member.pod.index + 1)),
       }),
     createClient: (member) => createClient(member, observers),
+    ...overrides,
   });
   const isLeader = (member: Place) =>
     readStatus(member).then(({ leader, header }) => leader === header.member_id);
@@ -92,11 +94,15 @@ async function addMembers(cluster: EtcdCluster, isLearner: boolean): Promise<voi
   }
 }
 
-export async function fillDatabase(cluster: Cluster): Promise<void> {
+export async function exceedQuota(cluster: Cluster): Promise<void> {
   const megabyte = Buffer.alloc(1_000_000).toString('base64');
   await waitUntil('the database is full', async () =>
     (await put(getMember(cluster, 0), megabyte)).text.includes('space exceeded'),
   );
+}
+
+export async function fillDatabase(cluster: Cluster): Promise<void> {
+  await exceedQuota(cluster);
   await cluster.lab.observe({
     label: 'alarm NOSPACE',
     seconds: cluster.seconds,

@@ -14,7 +14,7 @@ import {
   sendToSentinel,
   waitForDiscovery,
 } from '../../systems/redis/sentinel-client.ts';
-import type { AccuracySystem, Lab } from '../types.ts';
+import type { AccuracySystem, EnsembleSpec, Lab } from '../types.ts';
 import { type Cluster, defineScenario, observe, observeHealthy } from './faults.ts';
 
 const SIZE = 3;
@@ -33,7 +33,11 @@ export const REDIS_SENTINEL: AccuracySystem = {
   },
 };
 
-export async function start(lab: Lab, size = SIZE): Promise<Cluster> {
+export async function start(
+  lab: Lab,
+  size = SIZE,
+  overrides: Partial<EnsembleSpec> = {},
+): Promise<Cluster> {
   const members = await lab.start({
     ...redisSentinel,
     size,
@@ -41,6 +45,7 @@ export async function start(lab: Lab, size = SIZE): Promise<Cluster> {
     sampleIntervalMs: 1_000,
     form: waitForDiscovery,
     createClient,
+    ...overrides,
   });
   return {
     lab,

@@ -21,6 +21,8 @@ export interface ZooKeeperOptions
   /** Extra lines of zoo.cfg. */
   readonly configuration?: readonly string[];
   readonly jvm?: readonly string[];
+  /** The address of the client port. The default is the wildcard address. */
+  readonly clientAddress?: string;
   /** Omits the server list, so that every server runs alone. */
   readonly standalone?: boolean;
   /** Returns the hosts in a member's `server.N` line. The default is the pod's address. */
@@ -50,12 +52,16 @@ const JVM_OPTIONS = [
   '-Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.NIOServerCnxn=error',
 ];
 
-export function formatServerLine(pod: Pod, { getHosts, observers }: ZooKeeperOptions = {}): string {
+export function formatServerLine(
+  pod: Pod,
+  { getHosts, observers, clientAddress }: ZooKeeperOptions = {},
+): string {
   const addresses = (getHosts?.(pod) ?? [pod.address]).map(
     (host) => `${host}:${PORTS.quorum}:${PORTS.election}`,
   );
   const type = observers?.includes(pod.index) ? ':observer' : '';
-  return `server.${pod.index + 1}=${addresses.join('|')}${type};${PORTS.client}`;
+  const client = clientAddress === undefined ? PORTS.client : `${clientAddress}:${PORTS.client}`;
+  return `server.${pod.index + 1}=${addresses.join('|')}${type};${client}`;
 }
 
 /** Returns the probe arguments that read the member list from the server's zoo.cfg. */
@@ -87,7 +93,11 @@ export async function startMembers(
     server: {
       release,
       observers,
-      configuration: ['4lw.commands.whitelist=srvr,ruok', ...configuration],
+      configuration: [
+        '4lw.commands.whitelist=srvr,ruok',
+        ...(options.clientAddress ? [`clientPortAddress=${options.clientAddress}`] : []),
+        ...configuration,
+      ],
       within: (command) => [...wrapper, ...command],
     },
     serverOfPod: (pod, fabric) => ({

@@ -8,7 +8,7 @@ import { limitBandwidth } from '../../harness/network.ts';
 import { getWorkspace } from '../../harness/workspace.ts';
 import { storeData } from '../../systems/zookeeper/client.ts';
 import type { Lab, Scenario } from '../types.ts';
-import { type Roles, startZooKeeper } from './ensemble.ts';
+import { type Roles, startZooKeeper, type ZooKeeperMember } from './ensemble.ts';
 
 export const STORAGE_SCENARIOS: Readonly<Record<string, Scenario>> = {
   async 'fsync-leader'(lab) {
@@ -80,7 +80,7 @@ export const STORAGE_SCENARIOS: Readonly<Record<string, Scenario>> = {
   },
 };
 
-async function startWithStallableDisks(lab: Lab): Promise<Roles> {
+export async function startWithStallableDisks(lab: Lab): Promise<Roles> {
   const library = join(getWorkspace().directory, 'stall-fsync.so');
   await run('gcc', ['-shared', '-fPIC', join(import.meta.dirname, 'stall-fsync.c'), '-o', library]);
   return startZooKeeper(lab, {
@@ -89,24 +89,32 @@ async function startWithStallableDisks(lab: Lab): Promise<Roles> {
   });
 }
 
-function stallDisk({ directory }: Member): Promise<void> {
+export function stallDisk({ directory }: Member): Promise<void> {
   return writeFile(join(directory, 'stall'), '');
 }
 
-function resumeDisk({ directory }: Member): Promise<void> {
+export function resumeDisk({ directory }: Member): Promise<void> {
   return rm(join(directory, 'stall'));
 }
 
-async function fillDisk(lab: Lab, role: 'leader' | 'follower'): Promise<void> {
+export function startWithSmallDisks(lab: Lab): Promise<Roles> {
   // Each server mounts a small volume in its own mount namespace, so no mount outlives it.
   const mount = 'mkdir -p data/version-2 && mount -t tmpfs -o size=4m data data/version-2';
-  const roles = await startZooKeeper(lab, {
+  return startZooKeeper(lab, {
     wrapper: ['unshare', '--mount', 'sh', '-c', `${mount} && exec "$@"`, 'sh'],
   });
-  const victim = roles[role];
+}
+
+export async function useUpDisk(victim: ZooKeeperMember): Promise<void> {
   const filler = `/proc/${victim.server.pid}/cwd/data/version-2/filler`;
   await assert.rejects(writeFile(filler, Buffer.alloc(5_000_000)), { code: 'ENOSPC' });
   victim.writer.bytes = 4000;
+}
+
+async function fillDisk(lab: Lab, role: 'leader' | 'follower'): Promise<void> {
+  const roles = await startWithSmallDisks(lab);
+  const victim = roles[role];
+  await useUpDisk(victim);
   await lab.observe({ seconds: 30, victim, causes: ['cannot-join-leader'] });
   await lab.stopFirstAllowed(roles.members);
 }

@@ -4,7 +4,7 @@ import { type Place, waitUntil } from '../../harness/system.ts';
 
 // These constants come from version 4 of Cassandra's native protocol.
 const OPCODES = { startup: 1, query: 7, result: 8 };
-const CONSISTENCY = { one: 1, quorum: 4 };
+export const CONSISTENCY = { one: 1, quorum: 4 };
 export const HEADER_BYTES = 9;
 export const STARTUP_OPTIONS = Buffer.from('\0\x01\0\x0bCQL_VERSION\0\x053.0.0');
 
@@ -33,7 +33,7 @@ export async function createSchema(members: readonly Place[]): Promise<void> {
     await waitUntil(statement, () => execute(first, statement, CONSISTENCY.one, ADMIN_TIMEOUT_MS));
 }
 
-function execute(
+export function execute(
   member: Place,
   statement: string,
   consistency: number,

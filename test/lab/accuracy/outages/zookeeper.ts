@@ -1,0 +1,155 @@
+import { appendFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { run } from '../../../support/programs.ts';
+import { crash } from '../../harness/faults.ts';
+import { getMember, type Member } from '../../harness/members.ts';
+import { connectToMember } from '../../systems/zookeeper/client.ts';
+import type { Lab } from '../types.ts';
+import {
+  type Roles,
+  startMembers,
+  startZooKeeper,
+  type ZooKeeperMember,
+} from '../zookeeper/ensemble.ts';
+import {
+  resumeDisk,
+  stallDisk,
+  startWithSmallDisks,
+  startWithStallableDisks,
+  useUpDisk,
+} from '../zookeeper/storage.ts';
+import { removePods, restartInTurn } from './faults.ts';
+import { defineStates } from './states.ts';
+
+type Ensemble = Roles & { readonly lab: Lab };
+
+let slowDisks: NodeJS.Timeout | undefined;
+
+/** The writer opens a session for each write, so that it notices faults that affect only new clients. */
+async function start(lab: Lab): Promise<Ensemble> {
+  const roles = await startZooKeeper(lab, { jvm: ['-Dreadonlymode.enabled=true'] });
+  for (const { writer } of roles.members) writer.reconnects = true;
+  return { ...roles, lab };
+}
+
+async function reconfigure(members: readonly Member[], lines: string): Promise<void> {
+  await crash(members);
+  for (const { directory, server } of members) {
+    await appendFile(join(directory, 'zoo.cfg'), `${lines}\n`);
+    await server.start();
+  }
+}
+
+async function filterClients({ members }: Roles, action: '-A' | '-D'): Promise<void> {
+  const rule = `iptables -w ${action} INPUT ! -i lo -p tcp --dport 2181 -j REJECT`.split(' ');
+  for (const { pod } of members) await run('ip', ['netns', 'exec', pod.namespace, ...rule]);
+}
+
+export const ZOOKEEPER_STATES = {
+  zookeeper: defineStates<Ensemble>(
+    start,
+    {
+      name: 'a rolling restart',
+      writes: 'commit',
+      inject: ({ lab, members }) => restartInTurn(lab, members),
+    },
+    {
+      name: 'a firewall before the client port',
+      writes: 'fail',
+      inject: (ensemble) => filterClients(ensemble, '-A'),
+      repair: (ensemble) => filterClients(ensemble, '-D'),
+    },
+    {
+      name: 'the only pod with a sidecar starts its server late',
+      writes: 'some-fail',
+      async inject({ follower, leader, other }) {
+        await follower.server.stop();
+        await Promise.all([leader.agent.stop(), other.agent.stop()]);
+      },
+    },
+    {
+      name: 'two pods are gone, and the third is read-only',
+      writes: 'fail',
+      pages: ['quorum-lost'],
+      inject: ({ leader, other }) => removePods([leader, other]),
+    },
+  ),
+  'zookeeper-client-limit': defineStates<Ensemble>(start, {
+    name: "the writer's address is at maxClientCnxns",
+    writes: 'fail',
+    async inject({ lab, members }) {
+      await reconfigure(members, 'maxClientCnxns=5');
+      await lab.waitUntilServing();
+      // The sessions take each place that the writer frees, and replace those that expire.
+      setInterval(() => {
+        for (const member of members) connectToMember(member, 40_000).catch(() => null);
+      }, 200);
+    },
+  }),
+  'zookeeper-loopback': defineStates(
+    (lab) => startMembers(lab, { startsBroken: true, clientAddress: '127.0.0.1' }),
+    {
+      name: 'the client port is on loopback',
+      writes: 'fail',
+      finding: 'client-port-loopback',
+      inject: async () => {},
+    },
+  ),
+  'zookeeper-split-brain': defineStates(
+    (lab) => startMembers(lab, { standalone: true, startsBroken: true }),
+    {
+      name: 'three standalone servers',
+      writes: 'commit',
+      pages: ['split-brain'],
+      finding: 'multiple-writers',
+      inject: async () => {},
+    },
+  ),
+  'zookeeper-standalone': defineStates((lab) => startMembers(lab, { size: 1, standalone: true }), {
+    name: 'one standalone server',
+    writes: 'commit',
+    inject: async () => {},
+  }),
+  'zookeeper-observer': defineStates<ZooKeeperMember[]>(
+    (lab) => startMembers(lab, { size: 4, observers: [3] }),
+    {
+      name: 'the observer is down',
+      writes: 'commit',
+      inject: (members) => removePods([getMember({ members }, 3)]),
+    },
+  ),
+  'zookeeper-full-disks': defineStates<Roles>(startWithSmallDisks, {
+    name: 'two full disks',
+    writes: 'fail',
+    pages: ['quorum-lost', 'leader-stalled'],
+    inject: ({ follower, other }) => Promise.all([follower, other].map(useUpDisk)),
+  }),
+  'zookeeper-slow-disks': defineStates<Roles>(
+    startWithStallableDisks,
+    {
+      name: 'each fsync takes up to 4 s',
+      writes: 'commit',
+      async inject({ members }) {
+        const toggle = async (): Promise<void> => {
+          await Promise.all(members.map(resumeDisk));
+          await sleep(300);
+          if (slowDisks !== undefined) await Promise.all(members.map(stallDisk));
+        };
+        await Promise.all(members.map(stallDisk));
+        slowDisks = setInterval(() => toggle().catch(() => null), 4_000);
+      },
+      async repair({ members }) {
+        clearInterval(slowDisks);
+        slowDisks = undefined;
+        await Promise.allSettled(members.map(resumeDisk));
+      },
+    },
+    {
+      name: 'all disks stall under writes',
+      writes: 'fail',
+      pages: ['leader-stalled', 'quorum-lost'],
+      inject: ({ members }) => Promise.all(members.map(stallDisk)),
+    },
+  ),
+};
