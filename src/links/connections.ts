@@ -68,7 +68,7 @@ function createLink(
  * preserves the source address, each result also includes the proxy's socket with that member.
  */
 export function findInboundPeerConnections(
-  { rows, classifyRow, mesh }: ClassifiedSockets,
+  { rows, classifyRow, mesh, isOwn }: ClassifiedSockets,
   target: Port,
 ): Link[] {
   const onPort = rows.filter(
@@ -94,7 +94,7 @@ export function findInboundPeerConnections(
   const hidesPeer = (row: Socket): boolean => {
     const { address } = row.remote;
     if (mesh.kind === 'none') return false;
-    if (isMeshProxySourceAddress(address) || isLoopback(address)) return true;
+    if (isMeshProxySourceAddress(address) || (isLoopback(address) && isOwn(address))) return true;
     const dialler = address === row.local.address ? dialled.get(formatFourTuple(row)) : undefined;
     return dialler === 'proxy' || (dialler === 'unsure' && mesh.kind === 'linkerd');
   };

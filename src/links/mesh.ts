@@ -148,7 +148,7 @@ function detectInboundMode(
   { kind, proxyOwner }: Omit<Mesh, 'inbound'>,
   { envoy, wasPassthrough }: MeshHints,
 ): MeshInboundMode {
-  const { table, peerPorts, own } = context;
+  const { table, peerPorts, own, isOwn } = context;
   const toPeerPort = [...table.connections, ...table.timeWaits].filter(({ remote }) =>
     peerPorts.has(remote.port),
   );
@@ -156,8 +156,8 @@ function detectInboundMode(
   const isTransparent = toPeerPort.some((row) => isBoundToNonPodAddress(row, own));
   if (!isTransparent && isConfiguredForLoopback(envoy, peerPorts)) return 'loopback';
   if (hasPassthroughSocket(context, table.connections)) return 'passthrough';
-  const overLoopback = toPeerPort.filter(
-    ({ local, remote }) => isLoopback(local.address) && isLoopback(remote.address),
+  const overLoopback = toPeerPort.filter(({ local, remote }) =>
+    [local, remote].every(({ address }) => isLoopback(address) && isOwn(address)),
   );
   // A health check in the pod can connect over loopback too, so only the proxy's own sockets
   // outweigh earlier evidence.

@@ -45,6 +45,8 @@ export function createSocketProcessClassifier(
   const proxy = isShared ? null : holder;
   return (row) => {
     if (hasProxyAddressOrPort(row, own)) return 'proxy';
+    // Members on separate loopback addresses share one socket table, with or without a proxy.
+    if (isLoopback(row.local.address) && !isOwn(row.local.address)) return 'other-pod';
     const owner = formatOwner(row.owner);
     if (proxy === null || owner === null) {
       // The mesh proxy connects from 127.0.0.6, so a socket with this remote address is the

@@ -16,6 +16,8 @@ export type TrackedConditionKey =
   | 'server-running'
   /** The pod has had a data server beside its voter since the sidecar started. */
   | 'had-data-server'
+  /** The members file enables TLS between the members. */
+  | 'quorum-tls-in-file'
   /** A member of a gossip cluster has a working peer, or has lost the last one since it started. */
   | 'has-peer'
   | 'lost-peers'

@@ -77,8 +77,10 @@ export function evaluateEnsemble(
   // because those reports can be stale or wrong.
   const isDisputed = report.inQuorum === true && ensemble.verdict === 'broken';
   let { votes } = report.quorum;
+  // The model omits a member that has too few votes to serve, but that member still has its own.
+  const isWaitingVoter = status.inQuorumByLinks.kind === 'out' && !observers.has(podName);
   if (votes !== null && size !== null && !isDisputed)
-    votes = Math.min(votes, countReportedVoters(model));
+    votes = Math.min(votes, countReportedVoters(model) + Number(isWaitingVoter));
   // If a listing omits the client port, the member's verdict is unknown, and the model ignores its
   // connections. Those connections still prove the votes, so the margin must count them.
   const marginModel =

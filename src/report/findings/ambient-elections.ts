@@ -3,6 +3,9 @@ import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
 import { areAllPeersUnreachable, hasQuorumTls } from './peer-facts.ts';
 
+const ALREADY_ENABLED =
+  "If it is enabled already, set --members-file to the server's configuration. The finding then clears after the server's next start.";
+
 export function detectSlowAmbientElections(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { sockets, settings, size } = evaluation;
   const remedy = settings.profile.advice.ambientElections;
@@ -15,11 +18,11 @@ export function detectSlowAmbientElections(evaluation: Evaluation): FindingWitho
     summary:
       "A leader election can stop writes for 20 s or more in Istio's ambient mode, unless the members use quorum TLS.",
     evidence: [
-      'ztunnel listens in this pod, and no configuration that was read enables quorum TLS',
+      'ztunnel listens in this pod, and nothing that was read shows that the running server uses quorum TLS',
     ],
     cause:
       "In Istio's ambient mode, ztunnel accepts a follower's connection before the new leader listens, and then closes it. The follower gives up, and the leader waits for it until a timeout expires (slow-elections).",
-    remedy,
+    remedy: hasTls === false ? remedy : `${remedy} ${ALREADY_ENABLED}`,
   };
 }
 

@@ -29,6 +29,7 @@ import {
 } from './multiple-writers.ts';
 import { listMtuBlackHoleSymptoms, NETWORK_DETECTORS } from './network.ts';
 import { appendNodePressureNote } from './node-pressure.ts';
+import { listQuorumTlsConditions } from './peer-facts.ts';
 import { detectUnreachablePeerSidecars, listPeerSidecarSymptoms } from './peer-sidecars.ts';
 import { PRIMARY_DETECTORS } from './primaries.ts';
 import { QUORUM_DETECTORS } from './quorum.ts';
@@ -86,6 +87,7 @@ export function listSymptomsToTrack(evaluation: Evaluation): TrackedConditionKey
     listMeshFaultSymptoms,
     listZtunnelSymptoms,
     listPeerSidecarSymptoms,
+    listQuorumTlsConditions,
     listStopRiskSymptoms,
     listMultipleWriterSymptoms,
     listUnlistedFollowerSymptoms,

@@ -60,10 +60,23 @@ export const CONNECTION_PROBLEM_DETECTORS: readonly ProblemDetector[] = [
 export function listMissingPeerSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
   const { members, peers, quorumStatus } = evaluation;
   if (members.length > 0)
-    return peers
-      .filter(lacksWorkingLink)
-      .map(({ name }): TrackedConditionKey => `finding peer-missing ${name}`);
+    return [
+      ...peers
+        .filter(lacksWorkingLink)
+        .map(({ name }): TrackedConditionKey => `finding peer-missing ${name}`),
+      ...peers
+        .filter((peer) => wasSilent(evaluation, peer))
+        .map(({ name }): TrackedConditionKey => `finding silent-peer ${name}`),
+    ];
   return countMissingVoters(evaluation, quorumStatus) > 0 ? ['finding peer-missing by-count'] : [];
+}
+
+/** Returns true if the peer is silent, or has had no working connection since it was. */
+function wasSilent({ silences, history }: Evaluation, peer: ConfiguredPeer): boolean {
+  return (
+    silences.some(({ peers }) => peers.some((address) => peer.addresses.includes(address))) ||
+    (lacksWorkingLink(peer) && history.conditions.has(`finding silent-peer ${peer.name}`))
+  );
 }
 
 function detectStalledLink(evaluation: Evaluation): FindingWithoutSeverity | null {
@@ -218,8 +231,11 @@ function listMissingPeers(evaluation: Evaluation): ConfiguredPeer[] {
   // Skip peers whose DNS names have never resolved, because they are reported separately as
   // `members-unresolved`.
   const unresolved = new Set(listUnresolvedMembers(evaluation).map(({ name }) => name));
-  return peers.filter(lacksWorkingLink).filter(({ name, addresses, status }) => {
+  return peers.filter(lacksWorkingLink).filter((peer) => {
+    const { name, addresses, status } = peer;
     if (status === 'stalled' || status === 'syncing' || unresolved.has(name)) return false;
+    // The server closes a silent connection after its own timeout, and the fault has then lasted long enough.
+    if (wasSilent(evaluation, peer)) return true;
     return isOneShotScan(history)
       ? !addresses.some((address) => attempts.has(address))
       : hasConditionLasted(history, `finding peer-missing ${name}`, history.persistMs);

@@ -3,6 +3,7 @@ import type { Link } from '../../model/link.ts';
 import { formatNameList } from '../../model/lists.ts';
 import { getElectionPort, requiresConnectionInEachDirection } from '../../model/profile.ts';
 import type { Endpoint } from '../../model/socket.ts';
+import { getConditionAge, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import { getConnectionsByPortName } from '../../quorum/connections/peer-connections.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getPeerReport } from '../../quorum/local/peer-report.ts';
@@ -161,10 +162,24 @@ export function hasElectionMajority(evaluation: Evaluation): boolean {
   );
 }
 
-/** Returns undefined if no configuration that was read says whether the members use TLS between them. */
+const QUORUM_TLS_IN_FILE = 'quorum-tls-in-file';
+
+export function listQuorumTlsConditions({
+  configuredEnsemble: ensemble,
+}: Evaluation): TrackedConditionKey[] {
+  return ensemble.kind === 'members' && ensemble.hasQuorumTls ? [QUORUM_TLS_IN_FILE] : [];
+}
+
+/** Returns undefined if no configuration that was read says whether the running server uses TLS with its peers. */
 export function hasQuorumTls({
   settings,
   configuredEnsemble: ensemble,
+  history,
 }: Evaluation): boolean | undefined {
-  return settings.hasQuorumTls ?? (ensemble.kind === 'members' ? ensemble.hasQuorumTls : undefined);
+  const inFile = ensemble.kind === 'members' ? ensemble.hasQuorumTls : undefined;
+  // The server reads this setting only when it starts.
+  const isNewerThanServer =
+    getConditionAge(history, QUORUM_TLS_IN_FILE).sinceMs >
+    getConditionAge(history, 'server-running').sinceMs;
+  return settings.hasQuorumTls ?? (inFile && isNewerThanServer ? undefined : inFile);
 }

@@ -2,6 +2,7 @@ import { formatDuration } from '../../model/duration.ts';
 import { formatNameList } from '../../model/lists.ts';
 import { isPeerPort, type PortSpec } from '../../model/profile.ts';
 import { formatOwner, isLoopback, isWildcard } from '../../model/socket.ts';
+import { hasConditionLasted } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getListenerState } from '../../quorum/local/in-quorum.ts';
 import { listRequiredPorts } from '../../quorum/members/resolve-members.ts';
@@ -93,8 +94,11 @@ function detectClosedClientPort(evaluation: Evaluation): FindingWithoutSeverity 
   };
 }
 
+/** The server's first status shows within this time whether it runs alone on purpose. */
+const FIRST_STATUS_MS = 3_000;
+
 function detectClosedPeerPorts(evaluation: Evaluation): FindingWithoutSeverity[] {
-  const { quorumStatus, settings, sockets, size } = evaluation;
+  const { quorumStatus, settings, sockets, size, history } = evaluation;
   if (quorumStatus.role === 'absent' || size === 1) return [];
   const closed = listRequiredPorts(settings.profile, evaluation.members).filter(
     (spec) => isPeerPort(spec) && getListenerState(sockets, spec) === 'closed',
@@ -108,6 +112,8 @@ function detectClosedPeerPorts(evaluation: Evaluation): FindingWithoutSeverity[]
     const mayBeAlone = size === null && quorumStatus.role === 'unknown';
     const finding: FindingWithoutSeverity = {
       code: 'peer-port-closed',
+      hasReducedSeverity:
+        mayBeAlone && !hasConditionLasted(history, 'server-running', FIRST_STATUS_MS),
       certainty: mayBeAlone ? 'suspected' : getCertaintyThatSocketIsAbsent(evaluation),
       summary: `This server is not listening on its ${port}, so other members cannot connect to it.`,
       evidence: formatListeners(evaluation),

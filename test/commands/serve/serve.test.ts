@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { rmSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -10,6 +10,7 @@ import { createFakeProcDirectory, type FakeProcDirectory } from '../../agent/pod
 import { listens, member, PEERS, POD, row } from '../../links/rows.ts';
 import { type AgentLog, followLog } from '../../support/agent-log.ts';
 import { buildProgram, type Environment } from '../../support/built-program.ts';
+import { eventually } from '../../support/eventually.ts';
 
 const LEARNER = [...member(POD, 'other'), row(`${POD}:40000`, `${PEERS[0]}:2888`)];
 
@@ -206,13 +207,52 @@ test('prints one error line and exits with code 2 if the socket table is unreada
   assert.match(expectStartupError(buildServeArgs(pod)), /net\/tcp/);
 });
 
-test('prints one error line and exits with code 2 if the members file is missing or invalid', (t) => {
+test('stays alive but unready until the server has written the members file', async (t) => {
+  const pod = createFakeProcDirectory(t, [
+    listens('*:2182'),
+    listens('*:3890'),
+    row(`${POD}:40000`, `${PEERS[0]}:2890`),
+  ]);
+  const file = join(pod.root, 'zoo.cfg');
+  const options = ['--members-file', file, '--pod-ip', POD, '--settle', '0s'];
+  const agent = await startSidecar(t, [
+    'serve',
+    '--proc',
+    pod.root,
+    '--listen',
+    '127.0.0.1:0',
+    ...options,
+  ]);
+  const awaitResponse = (pattern: RegExp) =>
+    eventually({
+      what: `/readyz matches ${pattern}`,
+      withinMs: 120_000,
+      async check() {
+        const { status, body } = await agent.get('/readyz');
+        assert.match(`${status} ${body}`, pattern);
+        return true;
+      },
+    });
+  await awaitResponse(/^503 .*members-file-missing.*zoo\.cfg does not exist/s);
+  assert.equal((await agent.get('/livez')).status, 200);
+  writeFileSync(file, 'clientPort=2182\ndynamicConfigFile=/conf/zoo.cfg.dynamic\n');
+  await awaitResponse(/^503 .*dynamicConfigFile/s);
+  const lines = [POD, ...PEERS].map((host, at) => `server.${at + 1}=${host}:2890:3890\n`);
+  writeFileSync(`${file}.dynamic`, lines.join(''));
+  await awaitResponse(/^200 /);
+});
+
+test('exits with code 0 if it is stopped while it waits for the members file', async (t) => {
+  const { root } = createFakeProcDirectory(t, LEARNER);
+  const argv = ['serve', '--proc', root, '--listen', '127.0.0.1:0'];
+  const { child } = await startSidecar(t, [...argv, '--members-file', join(root, 'zoo.cfg')]);
+  child.kill('SIGTERM');
+  assert.deepEqual(await once(child, 'exit'), [0, null]);
+});
+
+test('prints one error line and exits with code 2 if the members file is invalid', (t) => {
   const pod = createFakeProcDirectory(t, LEARNER);
   const argv = ['serve', '--proc', pod.root, '--listen', '127.0.0.1:0'];
-  assert.match(
-    expectStartupError([...argv, '--members-file', join(pod.root, 'zoo.cfg')]),
-    /zoo\.cfg/,
-  );
   assert.match(
     expectStartupError([...argv, '--members-file', join(pod.root, 'net', 'tcp')]),
     /members file/,

@@ -212,6 +212,7 @@ test('the active controller is the member with the most inbound connections', ()
     votes: 3,
     margin: 1,
     evidence: 'sockets',
+    primary: true,
   });
   const follower = scanMember(kafkaKraft, [
     ...listening(kafkaKraft),
@@ -242,6 +243,7 @@ test('if the leader opens the connections, the member with the most outbound con
     votes: 3,
     margin: 1,
     evidence: 'sockets',
+    primary: true,
   });
   assert.equal(leader.ready, true);
   const follower = scanMember(consul, [

@@ -28,7 +28,14 @@ test('a leader that holds the majority of the weight needs no follower', () => {
   const report = scanOnce(ALONE, { ensemble: createWeightedEnsemble(3, 1, 1) });
   assert.deepEqual([report.role, report.inQuorum, report.ready], ['leader', true, true]);
   const { weights, ...quorum } = report.quorum;
-  assert.deepEqual(quorum, { size: 3, majority: null, votes: 1, margin: 0, evidence: 'sockets' });
+  assert.deepEqual(quorum, {
+    size: 3,
+    majority: null,
+    votes: 1,
+    margin: 0,
+    evidence: 'sockets',
+    primary: true,
+  });
   assert.deepEqual(weights, [
     { name: 'pod', group: 0, weight: 3, groupWeight: 5 },
     { name: PEER, group: 0, weight: 1, groupWeight: 5 },
