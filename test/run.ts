@@ -3,7 +3,8 @@
  * failures and totals. With --verbose it lists every test. runner/parts.ts defines the parts, and
  * runner/retries.ts decides which failures are retried. The parts start in the given order, so name
  * those with the longest files first. With --download-only it downloads kubectl and helm and runs
- * no test, so that the part `deploy` can run without a network afterwards.
+ * no test, so that the part `deploy` can run without a network afterwards. With --only-with-tools
+ * it runs only the files that may skip a test on a machine that has only Node.js.
  */
 import { availableParallelism } from 'node:os';
 import { relative } from 'node:path';
@@ -14,6 +15,7 @@ import { bundlePrograms, createBundleFolder, restoreSourcePositions } from './ru
 import { prepareEntryPoints } from './runner/entry-points.ts';
 import {
   DEFAULT_PARTS,
+  mayNeedTools,
   PARTS,
   resolveTestPath,
   SERIAL_TEST_FILES,
@@ -54,6 +56,7 @@ const BUNDLE_FOLDER = createBundleFolder();
 const { values, positionals } = parseArgs({
   options: {
     verbose: { type: 'boolean', default: false },
+    'only-with-tools': { type: 'boolean', default: false },
     'download-only': { type: 'boolean', default: false },
   },
   allowPositionals: true,
@@ -78,7 +81,11 @@ async function runParts(names: readonly string[]): Promise<number> {
   if (names.includes('deploy')) fetchIfPossible();
   const parts = names.map((name) => ({
     ...PARTS.get(name),
-    files: prepareEntryPoints(name, BUNDLE_FOLDER),
+    files: prepareEntryPoints(
+      name,
+      BUNDLE_FOLDER,
+      (file) => !values['only-with-tools'] || mayNeedTools(file),
+    ),
   }));
   const files = parts.flatMap((part) => part.files);
   if (files.length === 0) {

@@ -84,6 +84,7 @@ async function runFile(name: string): Promise<FileResult> {
     `--test-reporter-destination=${resultFile}`,
   ];
   const argv = ['--import', 'tsx', ...reporters, join(SCENARIOS, name)];
+  const startedMs = performance.now();
   const child = spawn(process.execPath, argv, {
     stdio: ['inherit', 'pipe', 'pipe'],
     env: { ...process.env, ...Object.fromEntries(passedOn), QUORUM_LAB_RESULTS: outcomes },
@@ -97,7 +98,8 @@ async function runFile(name: string): Promise<FileResult> {
   }
   const code = await waitForExit(child);
   children.delete(child);
-  console.log(`\n== ${name}\n${printed.trimEnd()}`);
+  const seconds = Math.round((performance.now() - startedMs) / 1000);
+  console.log(`\n== ${name} (${seconds} s)\n${printed.trimEnd()}`);
   // A process that crashed has written no result.
   const result = existsSync(resultFile) ? readFileSync(resultFile, 'utf8') : 'failed';
   if (result === 'skipped' && process.env['CI'] === 'true') {

@@ -6,8 +6,12 @@ import { groupFilesByPart, PARTS, resolveTestPath } from './parts.ts';
  * Returns the entry point of each process of a part. If the part's files share processes, this
  * writes a module to `folder` for each shard, because a bundler follows only literal imports.
  */
-export function prepareEntryPoints(part: string, folder: string): string[] {
-  const files = groupFilesByPart().get(part) ?? [];
+export function prepareEntryPoints(
+  part: string,
+  folder: string,
+  isWanted: (file: string) => boolean,
+): string[] {
+  const files = (groupFilesByPart().get(part) ?? []).filter(isWanted);
   const shardCount = PARTS.get(part)?.sharedBy;
   if (shardCount === undefined) return files.map(resolveTestPath);
   return Array.from({ length: shardCount }, (_, shard) => {

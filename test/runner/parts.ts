@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -69,6 +69,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'commands/rollout-program.test.ts',
         // This file starts many shells, which is slow from a large shared process.
         'commands/completion.test.ts',
+        'runner/ci.test.ts',
         'sockets/source-parity.test.ts',
         'sockets/live.test.ts',
         'sockets/serve-sources.test.ts',
@@ -114,7 +115,8 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'deploy/chart.test.ts',
         'deploy/keep-list-prometheus.test.ts',
         'deploy/keep-list.test.ts',
-        'deploy/outages.test.ts',
+        'deploy/dashboard-values.test.ts',
+        'deploy/paging/',
         'deploy/overlays.test.ts',
         'deploy/promtool-settings.test.ts',
         'deploy/promtool.test.ts',
@@ -183,6 +185,11 @@ function findPart(file: string): string {
 
 function containsFile(path: string, file: string): boolean {
   return path === '' || (path.endsWith('/') ? file.startsWith(path) : file === path);
+}
+
+/** Returns true if the file may skip or change a test because a tool is missing. */
+export function mayNeedTools(file: string): boolean {
+  return /\bskip\b|support\/tools\.ts/.test(readFileSync(resolveTestPath(file), 'utf8'));
 }
 
 /** Absolute path of a file below `test/`. */

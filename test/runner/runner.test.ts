@@ -3,7 +3,14 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import type { TestEvent } from 'node:test/reporters';
 import * as z from 'zod';
-import { DEFAULT_PARTS, groupFilesByPart, PARTS, PURE, resolveTestPath } from './parts.ts';
+import {
+  DEFAULT_PARTS,
+  groupFilesByPart,
+  mayNeedTools,
+  PARTS,
+  PURE,
+  resolveTestPath,
+} from './parts.ts';
 import { filterSkips, formatSkips, summarize } from './report.ts';
 
 test('a test file that no part lists belongs to the pure part', () => {
@@ -50,6 +57,12 @@ test('CI runs every part, and gives a network only to those that download', () =
     assert.ok(command !== undefined, part);
     assert.equal(command.startsWith('.ci/offline '), !['image', 'cluster'].includes(part), part);
   }
+});
+
+test('the second run of the default parts includes each file that can skip a test', () => {
+  for (const file of ['http/tls.test.ts', 'demo/demo.test.ts', 'sockets/live.test.ts'])
+    assert.ok(mayNeedTools(file), file);
+  assert.ok(!mayNeedTools('main.test.ts'));
 });
 
 test('no test of the pure part needs a tool, because CI runs that part only without tools', () => {
