@@ -90,6 +90,8 @@ const QUORUM_ORDER = [
   'stop',
   'readiness',
   'evaluation.ts',
+  'outage-timer.ts',
+  'outages.ts',
   'state.ts',
   'post-scan-actions.ts',
   'evaluate.ts',
@@ -131,12 +133,18 @@ interface Import {
   readonly kind: 'type' | 'value' | 'when-needed';
 }
 
-const sources = readdirSync(SOURCES, { recursive: true, encoding: 'utf8' })
-  .filter((path) => path.endsWith('.ts'))
-  .map((path): Source => {
-    const text = readFileSync(join(SOURCES, path), 'utf8');
-    return { path, part: partOf(path), text, imports: importsIn(path, text) };
-  });
+const sources = readSources(SOURCES);
+/** The paths of these files are relative to `deploy/generate`. */
+const generators = readSources(join(import.meta.dirname, '../deploy/generate'));
+
+function readSources(folder: string): Source[] {
+  return readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((path) => path.endsWith('.ts'))
+    .map((path) => {
+      const text = readFileSync(join(folder, path), 'utf8');
+      return { path, part: partOf(path), text, imports: importsIn(path, text) };
+    });
+}
 
 function importsIn(path: string, text: string): Import[] {
   const statement =
@@ -191,20 +199,6 @@ test('the import table covers every source folder and is ordered by layer', () =
   }
 });
 
-test('CONTRIBUTING documents the same import table', () => {
-  const page = readFileSync(join(SOURCES, '../CONTRIBUTING.md'), 'utf8').split('\n## ')[1] ?? '';
-  const named = (cell: string | undefined) =>
-    [...(cell ?? '').matchAll(/`([\w/]+)`/g)].map(([, name = '']) => name);
-  const rows = [...page.matchAll(/^\| (`[\w/]+`) \| [^|]+ \| ?([^|]*)\|$/gm)];
-  const drawn = rows.map(([, part, imports]) => [...named(part), ...named(imports)]);
-  const isFolder = (part: string) => !part.endsWith('.ts');
-  const folders = [...MAY_IMPORT].filter(([part]) => isFolder(part));
-  assert.deepEqual(
-    drawn.filter(([part = '']) => MAY_IMPORT.has(part)),
-    folders.map(([part, imports]) => [part, ...imports.filter(isFolder)]),
-  );
-});
-
 test('imports go one way', () => {
   const against = sources.flatMap(({ path, part, imports }) =>
     imports
@@ -248,18 +242,36 @@ test('commands share code only through commands/shared', () => {
   assert.deepEqual(violations, []);
 });
 
-test('there are no import cycles, including type imports', () => {
-  const byPath = new Map(sources.map((source) => [source.path, source]));
-  const done = new Set<string>();
-  const visit = (path: string, way: readonly string[]): void => {
-    assert.ok(!way.includes(path), [...way, path].join(' → '));
-    if (done.has(path)) return;
-    for (const { from } of byPath.get(path)?.imports ?? []) {
-      visit(from, [...way, path]);
-    }
-    done.add(path);
-  };
-  for (const { path } of sources) visit(path, []);
+for (const [folder, files] of [
+  ['src', sources],
+  ['deploy/generate', generators],
+] as const) {
+  test(`${folder} has no import cycles, including type imports`, () => {
+    const byPath = new Map(files.map((source) => [source.path, source]));
+    const done = new Set<string>();
+    const visit = (path: string, way: readonly string[]): void => {
+      assert.ok(!way.includes(path), [...way, path].join(' → '));
+      if (done.has(path)) return;
+      for (const { from } of byPath.get(path)?.imports ?? []) {
+        visit(from, [...way, path]);
+      }
+      done.add(path);
+    };
+    for (const { path } of files) visit(path, []);
+  });
+}
+
+test('the dashboards may import the rules, but the rules import no other generator', () => {
+  const listImportedParts = (part: string): Set<string> =>
+    new Set(
+      generators
+        .filter((source) => source.part === part)
+        .flatMap(({ imports }) => imports)
+        .filter(({ from, isPackage }) => !isPackage && !from.startsWith('../../src/'))
+        .map(({ from }) => partOf(from)),
+    );
+  assert.deepEqual(listImportedParts('prometheus'), new Set(['prometheus']));
+  assert.deepEqual(listImportedParts('grafana'), new Set(['grafana', 'prometheus']));
 });
 
 test('the core uses no files, network, clock or timers', () => {

@@ -103,9 +103,9 @@ test('only profiles and protocol adapters name a system', () => {
   assert.deepEqual(named, []);
 });
 
-test('alerts name a system only in text generated from its profile', () => {
+test('the alerts name no system', () => {
   const rules = readFileSync(join(SOURCES, '../deploy/prometheus/rules.yaml'), 'utf8');
-  const own = rules.split('\n').filter((line) => !/ if eq \$system "/.test(line));
+  const own = rules.split('\n');
   assert.deepEqual(
     own.filter((line) => line.replaceAll('srvr', '').search(TERMS) >= 0),
     [],

@@ -18,8 +18,12 @@ rules:
   kind: PrometheusRule
   # Labels that your Prometheus selects rules by.
   labels: {}
-  # The URL of your copy of deploy/RUNBOOK.md. Alerts and dashboards link to it.
-  runbookUrl: https://quorum-probe.example.com/RUNBOOK.md
+  # The URL of your copy of deploy/RUNBOOK.md. Alerts and dashboards link to it. Without one, they have no
+  # link, and each alert gives the `quorum-probe explain` command that prints its remedy.
+  runbookUrl: ""
+  # A page lasts for three minutes after its cause has ended. Set this to false if your ruler refuses the field
+  # keep_firing_for, as Prometheus does before 2.42. A short recovery then resolves the page.
+  keepFiringFor: true
 
 # A ConfigMap with the ensemble and fleet dashboards. The sidecar of the Grafana chart discovers it
 # by its label.

@@ -18,9 +18,18 @@ receivers:
   - name: tickets
 inhibit_rules:
   - source_matchers:
+      - alertname="QuorumTwoLeaders"
+    target_matchers:
+      - alertname=~"QuorumSplitBrainRisk|QuorumMembersMissing|QuorumPartialPartition|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumWarningFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady"
+    equal:
+      - cluster
+      - namespace
+      - ensemble
+      - statefulset
+  - source_matchers:
       - alertname="QuorumLost"
     target_matchers:
-      - alertname=~"QuorumNoLeader|QuorumTwoLeaders|QuorumMarginZero|QuorumMembersMissing|QuorumAtRisk|QuorumPartialPartition|QuorumLeaderFlapping|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady|QuorumProbeDown|QuorumProbeRemoved"
+      - alertname=~"QuorumNoLeader|QuorumMembersMissing|QuorumAtRisk|QuorumPartialPartition|QuorumLeaderFlapping|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumWarningFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady|QuorumProbeDown|QuorumProbeRemoved"
     equal:
       - cluster
       - namespace
@@ -29,7 +38,7 @@ inhibit_rules:
   - source_matchers:
       - alertname="QuorumWritesFailing"
     target_matchers:
-      - alertname=~"QuorumLost|QuorumNoLeader|QuorumMarginZero|QuorumMembersMissing|QuorumAtRisk|QuorumPartialPartition|QuorumLeaderFlapping|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady|QuorumProbeDown|QuorumProbeRemoved"
+      - alertname=~"QuorumMembersMissing|QuorumAtRisk|QuorumPartialPartition|QuorumLeaderFlapping|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumWarningFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady|QuorumProbeDown|QuorumProbeRemoved"
     equal:
       - cluster
       - namespace
@@ -38,16 +47,7 @@ inhibit_rules:
   - source_matchers:
       - alertname="QuorumNoLeader"
     target_matchers:
-      - alertname=~"QuorumMarginZero|QuorumMembersMissing|QuorumAtRisk|QuorumPartialPartition|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady"
-    equal:
-      - cluster
-      - namespace
-      - ensemble
-      - statefulset
-  - source_matchers:
-      - alertname="QuorumTwoLeaders"
-    target_matchers:
-      - alertname=~"QuorumSplitBrainRisk|QuorumMarginZero|QuorumMembersMissing|QuorumPartialPartition|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady"
+      - alertname=~"QuorumMembersMissing|QuorumAtRisk|QuorumPartialPartition|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumWarningFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady"
     equal:
       - cluster
       - namespace
@@ -56,7 +56,7 @@ inhibit_rules:
   - source_matchers:
       - alertname="QuorumSplitBrainRisk"
     target_matchers:
-      - alertname=~"QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady"
+      - alertname=~"QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumWarningFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady"
     equal:
       - cluster
       - namespace
@@ -65,7 +65,7 @@ inhibit_rules:
   - source_matchers:
       - alertname="QuorumMarginZero"
     target_matchers:
-      - alertname=~"QuorumMembersMissing|QuorumPartialPartition|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady|QuorumProbeDown"
+      - alertname=~"QuorumMembersMissing|QuorumPartialPartition|QuorumMemberOut|QuorumMemberUnknown|QuorumMemberNotReady|QuorumCriticalFinding|QuorumWarningFinding|QuorumStalledLink|QuorumMeshLoopbackDelivery|QuorumProcessHung|QuorumCommitsStalled|QuorumServerRejectsWork|QuorumBootstrapReady|QuorumProbeDown"
     equal:
       - cluster
       - namespace

@@ -7,10 +7,246 @@ metadata:
     app.kubernetes.io/name: quorum-probe
 spec:
   groups:
+    - name: quorum-probe.replicas
+      interval: 30s
+      rules:
+        # The pods' names identify the ensemble's StatefulSets, because an ensemble can have another name and can span
+        # several. The second line remembers them during a total outage.
+        - record: cluster_namespace_ensemble_owner:quorum_probe_in_quorum:count
+          expr: |-
+            count by (cluster, namespace, ensemble, statefulset, owner_name) (label_replace((quorum_probe_in_quorum or quorum_probe_ready), "owner_name", "$1", "pod", "(.+)-[0-9]+"))
+            or on (cluster, namespace, ensemble, statefulset, owner_name) (last_over_time(cluster_namespace_ensemble_owner:quorum_probe_in_quorum:count[1h]) and on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble:lost_replicas:sum)
+        # The replicas that these StatefulSets want, according to kube-state-metrics. Azure's managed Prometheus keeps
+        # only the status metric by default. A scrape job without honor_labels moves the namespace to
+        # exported_namespace.
+        - record: cluster_namespace_ensemble:desired_replicas:sum
+          expr: |-
+            sum by (cluster, namespace, ensemble, statefulset) (
+              group by (cluster, namespace, ensemble, statefulset, owner_name) (last_over_time(cluster_namespace_ensemble_owner:quorum_probe_in_quorum:count[1h]))
+              * on (cluster, namespace, owner_name) group_left () max by (cluster, namespace, owner_name) (
+                label_replace(label_replace(kube_statefulset_replicas or kube_statefulset_status_replicas,
+                  "namespace", "$1", "exported_namespace", "(.+)"), "owner_name", "$1", "statefulset", "(.+)")
+              )
+            )
+        # The ready pods of these StatefulSets, with or without a sidecar.
+        - record: cluster_namespace_ensemble:ready_replicas:sum
+          expr: |-
+            sum by (cluster, namespace, ensemble, statefulset) (
+              group by (cluster, namespace, ensemble, statefulset, owner_name) (last_over_time(cluster_namespace_ensemble_owner:quorum_probe_in_quorum:count[1h]))
+              * on (cluster, namespace, owner_name) group_left () max by (cluster, namespace, owner_name) (
+                label_replace(label_replace(kube_statefulset_status_replicas_ready,
+                  "namespace", "$1", "exported_namespace", "(.+)"), "owner_name", "$1", "statefulset", "(.+)")
+              )
+            )
+        # The desired replicas of an ensemble that has neither a ready pod nor a scraped sidecar.
+        - record: cluster_namespace_ensemble:lost_replicas:sum
+          expr: |-
+            cluster_namespace_ensemble:desired_replicas:sum > 0
+            and cluster_namespace_ensemble:ready_replicas:sum == 0
+            unless on (cluster, namespace, ensemble, statefulset) (quorum_probe_in_quorum or quorum_probe_ready)
+    - name: quorum-probe.outage
+      interval: 30s
+      rules:
+        # A target has departed if it has no sample in a period in which another member has two. The periods suit
+        # scrapes every 15 and 30 seconds. Its series would otherwise count for five more minutes if the store has no
+        # staleness markers, or if the pod left while Prometheus restarted.
+        - record: cluster_namespace_ensemble_instance:departed:count
+          expr: |-
+            count by (cluster, namespace, ensemble, statefulset, pod, instance) (
+              up{job="quorum-probe"} unless count_over_time(up{job="quorum-probe"}[35s])
+                and on (cluster, namespace, ensemble, statefulset) count_over_time(up{job="quorum-probe"}[35s]) > 1
+              or up{job="quorum-probe"} unless count_over_time(up{job="quorum-probe"}[1m])
+                and on (cluster, namespace, ensemble, statefulset) count_over_time(up{job="quorum-probe"}[1m]) > 1
+            )
+        - record: cluster_namespace_ensemble:up:sum
+          expr: sum by (cluster, namespace, ensemble, statefulset) ((up{job="quorum-probe"} and on (cluster, namespace, pod, instance) (quorum_probe_in_quorum or quorum_probe_ready)) or 0 * up{job="quorum-probe"})
+        # This record exists if the scraped members cannot speak for the ensemble:
+        # - It is being scaled to zero.
+        # - Only one pod has a sidecar, and other pods are ready.
+        # - Only one pod has had a sidecar for a day, and it reports no lost quorum, as when only its own server is
+        #   stopped. That does not apply if kube-state-metrics shows no ready pod.
+        - record: cluster_namespace_ensemble:in_maintenance:count
+          expr: |-
+            count by (cluster, namespace, ensemble, statefulset) (
+              cluster_namespace_ensemble:desired_replicas:sum == 0
+              or cluster_namespace_ensemble:ready_replicas:sum > 1 and on (cluster, namespace, ensemble, statefulset) count by (cluster, namespace, ensemble, statefulset) (up{job="quorum-probe"}) == 1
+              or max_over_time(cluster_namespace_ensemble:up:sum[1d]) == 1 and on (cluster, namespace, ensemble, statefulset) quorum_probe_quorum_lost == 0
+                unless cluster_namespace_ensemble:ready_replicas:sum == 0
+            )
+        # Whether the first rule of QuorumLost applies, which explains this expression. The record is absent without
+        # evidence, so its last value lets that alert outlast the sidecars.
+        - record: cluster_namespace_ensemble:quorum_probe_quorum_lost:max
+          expr: |-
+            0 * max by (cluster, namespace, ensemble, statefulset) (
+              (max_over_time(quorum_probe_in_quorum[75s]) or quorum_probe_in_quorum) == 1 unless quorum_probe_quorum_lost == 1
+              unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
+              or cluster_namespace_ensemble:in_maintenance:count
+            )
+            or max by (cluster, namespace, ensemble, statefulset) (quorum_probe_quorum_lost == 1)
+        # 1 for each reason for which a member reports failing writes.
+        - record: cluster_namespace_ensemble_reason:quorum_probe_writes_failing:max
+          expr: max by (cluster, namespace, ensemble, statefulset, reason) (quorum_probe_writes_failing)
+        # The number of members that accept writes as the only writer. A member still counts after one failed scrape,
+        # but not for long enough to overlap with its successor for a minute.
+        - record: cluster_namespace_ensemble:quorum_probe_primary:count
+          expr: |-
+            count by (cluster, namespace, ensemble, statefulset) (group by (cluster, namespace, ensemble, statefulset, pod, instance) (
+              (quorum_probe_primary or last_over_time(quorum_probe_primary[40s])) == 1
+              unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
+            ))
+        # The number of leaders. A hung former leader keeps its role, so leaders that are known to be out of the quorum
+        # do not count.
+        - record: cluster_namespace_ensemble:active_leaders:count
+          expr: |-
+            count by (cluster, namespace, ensemble, statefulset) (group by (cluster, namespace, ensemble, statefulset, pod, instance) (
+              quorum_probe_member_role{role="leader"} == 1 unless ignoring (role) quorum_probe_in_quorum == 0
+              unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
+            ))
+        # 1 if any member is in a quorum. The timestamps exclude a value from an earlier scrape, which VictoriaMetrics
+        # returns in place of NaN.
+        - record: cluster_namespace_ensemble:quorum_probe_in_quorum:max
+          expr: |-
+            max by (cluster, namespace, ensemble, statefulset) (
+              quorum_probe_in_quorum
+              unless timestamp(quorum_probe_in_quorum) < timestamp(quorum_probe_ready)
+              unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
+            )
+        # Whether the ensemble has a quorum now. If no member knows its state, the value is 0 if all pods are down, or
+        # if the ensemble had a quorum within six hours and has lost members. Otherwise the record is absent.
+        - record: cluster_namespace_ensemble:has_quorum:max
+          expr: |-
+            cluster_namespace_ensemble:quorum_probe_in_quorum:max >= 0
+            or 0 * cluster_namespace_ensemble:lost_replicas:sum
+            or 0 * (max_over_time(cluster_namespace_ensemble:quorum_probe_in_quorum:max[6h]) == 1) and on (cluster, namespace, ensemble, statefulset)
+              (quorum_probe_peer_linked == 0 or quorum_probe_finding{code=~"peer-missing|mtu-black-hole|stalled-link|silent-peer|peer-connecting"} == 1)
+        # 1 if a sidecar before 0.7.0 shows blocked writes. Before 0.6.0, findings stand in for the gauge: a refusal by
+        # a member that is not out of the quorum, or stalled commits on a leader that has no successor.
+        - record: cluster_namespace_ensemble:older_sidecars_writes_blocked:max
+          expr: |-
+            max by (cluster, namespace, ensemble, statefulset) (
+              quorum_probe_writes_blocked == 1 unless quorum_probe_quorum_lost
+              or quorum_probe_finding{code="server-rejects-work"} == 1 unless ignoring (code, severity) (quorum_probe_writes_blocked or quorum_probe_in_quorum == 0)
+              or quorum_probe_finding{code="commits-stalled"} == 1 and ignoring (code, severity, role) quorum_probe_member_role{role="leader"} == 1
+                unless ignoring (code, severity) quorum_probe_writes_blocked unless on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble:active_leaders:count
+            )
+        # 1 if the ensemble has a quorum and no member reports blocked writes. The sidecars send no write, so this does
+        # not prove that a write would commit.
+        - record: cluster_namespace_ensemble:writable:max
+          expr: |-
+            0 * max by (cluster, namespace, ensemble, statefulset) (quorum_probe_writes_blocked == 1 or cluster_namespace_ensemble:older_sidecars_writes_blocked:max)
+            or on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble:has_quorum:max
+        # For a minute, several members have acted as the only writer: leaders, standalone servers or primaries. A
+        # partitioned leader steps down in less time. Sidecars before 0.7.0 report only leaders.
+        - alert: QuorumTwoLeaders
+          expr: |-
+            cluster_namespace_ensemble:quorum_probe_primary:count > 1
+            or cluster_namespace_ensemble:active_leaders:count > 1
+          for: 1m
+          keep_firing_for: 3m
+          labels:
+            severity: critical
+            reason: two-primaries
+          annotations:
+            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has a split brain.'
+            description: '{{ $value }} members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} accept writes independently. Do not restart or reconnect any member before you have backed up each side, because the writes of one side would be discarded. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain QuorumTwoLeaders" for the remedy.'
+            details: Primaries:{{ range $index, $_ := printf "quorum_probe_primary{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Leaders:{{ range $index, $_ := printf "quorum_probe_member_role{role=\"leader\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}.
+        # A sidecar has seen no quorum for a minute, or repeatedly, and no member contradicts it. A member does so if
+        # it was in a quorum within 75 seconds and does not keep losing it. The last line continues the alert for ten
+        # minutes if the sidecars then give no evidence. That line alone would be one evaluation late on vmalert.
+        - alert: QuorumLost
+          expr: |-
+            max by (cluster, namespace, ensemble, statefulset) (quorum_probe_quorum_lost) == 1
+            unless on (cluster, namespace, ensemble, statefulset) (
+              (max_over_time(quorum_probe_in_quorum[75s]) or quorum_probe_in_quorum) == 1 unless quorum_probe_quorum_lost == 1
+              unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
+              or cluster_namespace_ensemble:in_maintenance:count
+            )
+            or on (cluster, namespace, ensemble, statefulset) last_over_time(cluster_namespace_ensemble:quorum_probe_quorum_lost:max[10m]) == 1
+          keep_firing_for: 3m
+          labels:
+            severity: critical
+            reason: no-majority
+          annotations:
+            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has no quorum.'
+            description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} have been unable to form a majority for a minute, or they keep losing it. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain no-majority" for the remedy.
+            details: Out of the quorum:{{ range $index, $_ := printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Recent findings:{{ range $index, $_ := printf "max_over_time(quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q}[5m]) == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
+        # No member has confirmed a quorum for a minute, but no sidecar reports the loss: the servers are stopped, or
+        # the sidecars have restarted or are older than 0.7.0. The other lines leave the outage to the rules above and
+        # below, and excuse an installation or a removal.
+        - alert: QuorumLost
+          expr: |-
+            cluster_namespace_ensemble:has_quorum:max == 0
+            unless on (cluster, namespace, ensemble, statefulset) quorum_probe_quorum_lost == 1
+            unless last_over_time(cluster_namespace_ensemble:quorum_probe_quorum_lost:max[10m]) == 1
+            unless (cluster_namespace_ensemble:lost_replicas:sum and cluster_namespace_ensemble:lost_replicas:sum offset 1m)
+            unless cluster_namespace_ensemble:in_maintenance:count
+          for: 1m
+          keep_firing_for: 3m
+          labels:
+            severity: critical
+            reason: all-members-out
+          annotations:
+            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has no quorum.'
+            description: No scraped member of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain all-members-out" for the remedy.
+            details: Out of the quorum:{{ range $index, $_ := printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Recent findings:{{ range $index, $_ := printf "max_over_time(quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q}[5m]) == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
+        # For a minute, the StatefulSets have wanted replicas but had no ready pod, and no sidecar has answered. This
+        # rule needs kube-state-metrics, and a sidecar that was scraped in the hour before the outage.
+        - alert: QuorumLost
+          expr: cluster_namespace_ensemble:lost_replicas:sum > 0
+          for: 1m
+          keep_firing_for: 3m
+          labels:
+            severity: critical
+            reason: no-pods
+          annotations:
+            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has no quorum.'
+            description: None of the {{ $value }} desired pods of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} is ready, and Prometheus reaches none of its sidecars. The pods cannot be created, scheduled or started. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain no-pods" for the remedy.
+        # A sidecar has seen blocked writes for a minute, or repeatedly, and has named the reason. The second line
+        # continues the alert for ten minutes if all scrapes then fail.
+        - alert: QuorumWritesFailing
+          expr: |-
+            max by (cluster, namespace, ensemble, statefulset, reason) (quorum_probe_writes_failing) == 1
+            or on (cluster, namespace, ensemble, statefulset, reason) last_over_time(cluster_namespace_ensemble_reason:quorum_probe_writes_failing:max[10m]) == 1
+          keep_firing_for: 3m
+          labels:
+            severity: critical
+          annotations:
+            summary: 'Writes to {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} are failing: {{ $labels.reason }}.'
+            description: Writes to {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }}, or to a part of its data, have failed for a minute or keep failing. The reason is {{ $labels.reason }}. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain {{ $labels.reason }}" for the remedy.
+            details: Members that report blocked writes:{{ range $index, $_ := printf "quorum_probe_writes_blocked{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Recent findings:{{ range $index, $_ := printf "max_over_time(quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q}[5m]) == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
+        # A sidecar before 0.7.0, which names no reason, has shown blocked writes for a minute, and no newer one
+        # reports them.
+        - alert: QuorumWritesFailing
+          expr: |-
+            cluster_namespace_ensemble:older_sidecars_writes_blocked:max == 1
+            unless on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble_reason:quorum_probe_writes_failing:max == 1
+          for: 1m
+          keep_firing_for: 3m
+          labels:
+            severity: critical
+            reason: writes-blocked
+          annotations:
+            summary: Writes to {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} are failing.
+            description: A server of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has rejected writes for a minute, or its commits have stalled. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain writes-blocked" for the remedy.
+            details: Members that report blocked writes:{{ range $index, $_ := printf "quorum_probe_writes_blocked{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Recent findings:{{ range $index, $_ := printf "max_over_time(quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q}[5m]) == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
+        # Sidecars before 0.7.0 keep no time. If the ensemble has one, this rule fires when writes fail for the third
+        # time in five minutes, and have failed for over a third of that time. The elections of a rollout take less.
+        - alert: QuorumWritesFailing
+          expr: |-
+            cluster_namespace_ensemble:writable:max == 0
+            and changes(cluster_namespace_ensemble:writable:max[5m]) >= 5
+            and avg_over_time(cluster_namespace_ensemble:writable:max[5m]) < 0.65
+            and on (cluster, namespace, ensemble, statefulset) (quorum_probe_in_quorum unless quorum_probe_quorum_lost)
+          keep_firing_for: 3m
+          labels:
+            severity: critical
+            reason: repeated-failures
+          annotations:
+            summary: Writes to {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} keep failing.
+            description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has lost its quorum or rejected writes at least three times in five minutes. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain repeated-failures" for the remedy.'
+            details: Members that report blocked writes:{{ range $index, $_ := printf "quorum_probe_writes_blocked{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Recent findings:{{ range $index, $_ := printf "max_over_time(quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q}[5m]) == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
     - name: quorum-probe.ensemble
       rules:
-        - record: cluster_namespace_ensemble:quorum_probe_in_quorum:max
-          expr: max by (cluster, namespace, ensemble, statefulset) (quorum_probe_in_quorum)
         - record: cluster_namespace_ensemble:quorum_probe_in_quorum:sum
           expr: sum by (cluster, namespace, ensemble, statefulset) (quorum_probe_in_quorum == bool 1)
         - record: cluster_namespace_ensemble_role:quorum_probe_member_role:sum
@@ -25,85 +261,35 @@ spec:
           expr: sum by (cluster, namespace, ensemble, statefulset) (quorum_probe_ready)
         - record: cluster_namespace_ensemble:quorum_probe_ready:count
           expr: count by (cluster, namespace, ensemble, statefulset) (quorum_probe_ready)
-        - record: cluster_namespace_ensemble:up:sum
-          expr: sum by (cluster, namespace, ensemble, statefulset) ((up{job="quorum-probe"} and on (cluster, namespace, pod, instance) quorum_probe_in_quorum) or 0 * up{job="quorum-probe"})
-        - record: cluster_namespace_ensemble_owner:quorum_probe_in_quorum:count
-          expr: |-
-            count by (cluster, namespace, ensemble, statefulset, owner_name) (label_replace(quorum_probe_in_quorum, "owner_name", "$1", "pod", "(.+)-[0-9]+"))
-            or (last_over_time(cluster_namespace_ensemble_owner:quorum_probe_in_quorum:count[1h]) and on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble:lost_replicas:sum)
-        - record: cluster_namespace_ensemble:lost_replicas:sum
-          expr: |-
-            sum by (cluster, namespace, ensemble, statefulset) ((last_over_time(cluster_namespace_ensemble_owner:quorum_probe_in_quorum:count[1h]) > bool 0) * on (cluster, namespace, owner_name) group_left () (max by (cluster, namespace, owner_name) (label_replace(label_replace(kube_statefulset_replicas, "namespace", "$1", "exported_namespace", "(.+)"), "owner_name", "$1", "statefulset", "(.+)")) or max by (cluster, namespace, owner_name) (label_replace(label_replace(kube_statefulset_status_replicas, "namespace", "$1", "exported_namespace", "(.+)"), "owner_name", "$1", "statefulset", "(.+)")))) > 0
-            and sum by (cluster, namespace, ensemble, statefulset) ((last_over_time(cluster_namespace_ensemble_owner:quorum_probe_in_quorum:count[1h]) > bool 0) * on (cluster, namespace, owner_name) group_left () (max by (cluster, namespace, owner_name) (label_replace(label_replace(kube_statefulset_status_replicas_ready, "namespace", "$1", "exported_namespace", "(.+)"), "owner_name", "$1", "statefulset", "(.+)")))) == 0
-            unless on (cluster, namespace, ensemble, statefulset) quorum_probe_in_quorum
-        - record: cluster_namespace_ensemble:active_leaders:count
-          expr: count by (cluster, namespace, ensemble, statefulset) (quorum_probe_member_role{role="leader"} == 1 unless ignoring (role) quorum_probe_in_quorum == 0)
-        - record: cluster_namespace_ensemble:has_quorum:max
-          expr: |-
-            cluster_namespace_ensemble:quorum_probe_in_quorum:max >= 0
-            or 0 * cluster_namespace_ensemble:lost_replicas:sum
-            or 0 * (max by (cluster, namespace, ensemble, statefulset) (quorum_probe_peer_linked == 0 or quorum_probe_finding{code=~"peer-missing|mtu-black-hole|stalled-link|silent-peer|peer-connecting"} == 1) and (max_over_time(cluster_namespace_ensemble:has_quorum:max[1h]) == 1 or max by (cluster, namespace, ensemble, statefulset) (ALERTS{alertname=~"QuorumLost",alertstate="firing"})))
-        - record: cluster_namespace_ensemble:writable:max
-          expr: |-
-            0 * max by (cluster, namespace, ensemble, statefulset) ((quorum_probe_writes_blocked or (max without (code, severity) (quorum_probe_finding{code="server-rejects-work"}) unless quorum_probe_in_quorum == 0)) == 1)
-            or 0 * (max by (cluster, namespace, ensemble, statefulset) (quorum_probe_member_role{role="leader"} == 1 and ignoring (role, code, severity) quorum_probe_finding{code="commits-stalled"} == 1 unless ignoring (role) quorum_probe_writes_blocked) unless cluster_namespace_ensemble:active_leaders:count)
-            or cluster_namespace_ensemble:has_quorum:max
-        - alert: QuorumLost
-          expr: |-
-            cluster_namespace_ensemble:quorum_probe_in_quorum:max == 0 or cluster_namespace_ensemble:lost_replicas:sum
-            or -1 + (cluster_namespace_ensemble:has_quorum:max == 0)
-            or -2 * (max by (cluster, namespace, ensemble, statefulset) (ALERTS{alertname=~"QuorumLost",alertstate="firing"}) and (min_over_time(cluster_namespace_ensemble:has_quorum:max[90s]) == 0 or ((count_over_time(cluster_namespace_ensemble:has_quorum:max[5m]) or cluster_namespace_ensemble:up:sum == 0) unless cluster_namespace_ensemble:has_quorum:max)))
-          for: 1m
-          labels:
-            severity: critical
-          annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has no quorum.'
-            description: '{{ if gt $value 0.0 }}None of the {{ $value }} desired pods of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} is ready, and Prometheus reaches none of its sidecars. Check whether the pods can be created, scheduled and started.{{ else if eq $value -1.0 }}{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has lost members, and none of the remaining members can confirm a quorum. Without a working link:{{ range printf "quorum_probe_peer_linked{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }} to {{ .Labels.peer }}{{ else }} none seen{{ end }}.{{ else if eq $value -2.0 }}{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} lost its quorum. The alert lasts until Prometheus has seen a quorum for 90s. Recent findings:{{ range printf "max_over_time(quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q}[5m]) == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }} {{ .Labels.code }}{{ else }} none{{ end }}.{{ else }}None of the scraped members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} is in a quorum:{{ range printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. {{ $system := "" }}{{ range printf "quorum_probe_profile_info{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q}" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "profile" }}{{ $system = .Labels.profile }}{{ end }}{{ if eq $system "zookeeper" }}ZooKeeper serves no clients until a majority is back.{{ else if eq $system "cassandra" }}The Cassandra nodes do not reach one another: queries that need more than one replica fail.{{ else if eq $system "clickhouse-keeper" }}Keeper has no leader: it serves no client, and replicated tables of ClickHouse turn read-only.{{ else if eq $system "consul" }}Consul has no leader: it refuses writes and consistent reads; stale reads and DNS keep working.{{ else if eq $system "elasticsearch" }}Elasticsearch has no elected master: it refuses writes and changes to indices.{{ else if eq $system "etcd" }}etcd refuses writes and linearizable reads.{{ else if eq $system "galera" }}Every Galera node becomes non-primary and refuses queries with "WSREP has not yet prepared node for application use".{{ else if eq $system "hazelcast" }}The Hazelcast members cannot reach one another, so each serves only its local data, and the data may diverge.{{ else if eq $system "kafka-kraft" }}Kafka elects no partition leaders and accepts no new topics or brokers; existing leaders keep serving.{{ else if eq $system "nats" }}JetStream cannot create streams or store messages; core NATS keeps working between connected servers.{{ else if eq $system "nifi" }}No NiFi node has its web and cluster ports open.{{ else if eq $system "opensearch" }}OpenSearch has no elected cluster manager: it refuses writes and changes to indices.{{ else if eq $system "rabbitmq" }}Quorum queues are unavailable, and clients cannot declare queues or exchanges. Before RabbitMQ 4.3, every node pauses if pause_minority is set.{{ else if eq $system "redis-cluster" }}Redis Cluster answers CLUSTERDOWN to every query.{{ else if eq $system "redis-sentinel" }}No sentinel can start a failover; the Redis servers keep running.{{ else if eq $system "vault" }}Vault has no active node: every request that needs storage fails.{{ else }}Writes and consistent reads fail.{{ end }} Critical findings:{{ range printf "quorum_probe_finding{severity=\"critical\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }} {{ .Labels.code }}{{ else }} none{{ end }}.{{ end }}'
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
-        - alert: QuorumWritesFailing
-          expr: |-
-            cluster_namespace_ensemble:writable:max == 0
-            and (5 * count_over_time((cluster_namespace_ensemble:writable:max == 0)[1m:5s]) >= 60
-              or 5 * count_over_time((cluster_namespace_ensemble:writable:max == 0 unless max by (cluster, namespace, ensemble, statefulset) (ALERTS{alertname=~"QuorumLost|QuorumWritesFailing",alertstate="firing"}))[5m:5s]) >= 90)
-            unless max by (cluster, namespace, ensemble, statefulset) (ALERTS{alertname=~"QuorumLost",alertstate="firing"})
-            unless max_over_time(cluster_namespace_ensemble:has_quorum:max[2m]) == 0
-            or (max by (cluster, namespace, ensemble, statefulset) (ALERTS{alertname=~"QuorumWritesFailing",alertstate="firing"}) and (min_over_time(cluster_namespace_ensemble:writable:max[90s]) == 0 or ((count_over_time(cluster_namespace_ensemble:writable:max[5m]) or cluster_namespace_ensemble:up:sum == 0) unless cluster_namespace_ensemble:writable:max)))
-          labels:
-            severity: critical
-          annotations:
-            summary: Writes to {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} are failing.
-            description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has been unable to commit writes, either continuously or repeatedly. Members that reported blocked writes:{{ range printf "max_over_time(quorum_probe_writes_blocked{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q}[5m]) == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}. Recent findings:{{ range printf "max_over_time(quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q}[5m]) == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }} {{ .Labels.code }}{{ else }} none{{ end }}.'
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumwritesfailing
+        # For two minutes, every voter has been scraped and none has been the leader. A sidecar that is not scraped
+        # could be the leader's. The delay lets QuorumLost fire first, which inhibits this alert.
         - alert: QuorumNoLeader
           expr: |-
             sum by (cluster, namespace, ensemble, statefulset) (cluster_namespace_ensemble_role:quorum_probe_member_role:sum{role="leader"}) == 0
-            and sum by (cluster, namespace, ensemble, statefulset) (cluster_namespace_ensemble_role:quorum_probe_member_role:sum{role=~"learner|looking|absent"}) >= cluster_namespace_ensemble:quorum_probe_voters:max
+            and sum by (cluster, namespace, ensemble, statefulset) (cluster_namespace_ensemble_role:quorum_probe_member_role:sum{role=~"learner|looking|absent"}) >= max by (cluster, namespace, ensemble, statefulset) (cluster_namespace_ensemble:quorum_probe_voters:max)
             unless max by (cluster, namespace, ensemble, statefulset) (up{job="quorum-probe"} == 0)
-          for: 1m
+          for: 2m
           labels:
             severity: critical
+            reason: no-leader
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has no leader.'
-            description: All members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} were scraped and none is the leader. Members in a leader election:{{ range printf "quorum_probe_member_role{role=\"looking\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumnoleader
-        - alert: QuorumTwoLeaders
-          expr: cluster_namespace_ensemble:active_leaders:count > 1
-          for: 1m
-          labels:
-            severity: critical
-          annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has {{ $value }} leaders.'
-            description: Several members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} act as the leader:{{ range printf "quorum_probe_member_role{role=\"leader\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Either a network partition separates them, or they have different voter lists and this is a split brain.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumtwoleaders
+            description: All members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} were scraped and none is the leader. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain QuorumNoLeader" for the remedy.
+            details: Members in a leader election:{{ range $index, $_ := printf "quorum_probe_member_role{role=\"looking\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}.
+        # For 30 seconds, a member has reported voter lists that allow two separate majorities. After a
+        # reconfiguration, the sidecars learn the new list in less time.
         - alert: QuorumSplitBrainRisk
           expr: max by (cluster, namespace, ensemble, statefulset) (quorum_probe_finding{code="split-brain-risk"}) == 1
           for: 30s
           labels:
             severity: critical
+            reason: split-brain-risk
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} is at risk of a split brain.'
-            description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} have voter lists that allow two separate majorities, so the next election can lose acknowledged writes. Do not restart the leader. Revert the resize.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumsplitbrainrisk
+            description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} have voter lists that allow two separate majorities, so the next election can lose acknowledged writes. Do not restart the leader. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain split-brain-risk" for the remedy.
+        # For 15 minutes, an ensemble of at least three voters has had a bare majority. Kubernetes recovers from a node
+        # failure in less time: five minutes to evict the pod, six minutes to detach its volume, and then the server's
+        # startup.
         - alert: QuorumMarginZero
           expr: |-
             cluster_namespace_ensemble:quorum_probe_quorum_margin:max == 0
@@ -111,10 +297,12 @@ spec:
           for: 15m
           labels:
             severity: critical
+            reason: no-margin
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} loses its quorum with one more failure.'
-            description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has had only a bare majority of its voters for 15 minutes. Out of quorum:{{ range printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}; critical findings:{{ range printf "quorum_probe_finding{severity=\"critical\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }} {{ .Labels.code }}{{ else }} none{{ end }}. Do not restart any other member until they are back.'
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummarginzero
+            description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has had only a bare majority of its voters for 15 minutes. Do not restart any member that still works. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain QuorumMarginZero" for the remedy.'
+            details: Out of the quorum:{{ range $index, $_ := printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Critical findings:{{ range $index, $_ := printf "quorum_probe_finding{severity=\"critical\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
+        # For five minutes, an ensemble of at least three voters has had a smaller margin than it has with all of them.
         - alert: QuorumMembersMissing
           expr: |-
             cluster_namespace_ensemble:quorum_probe_quorum_margin:max < cluster_namespace_ensemble:quorum_probe_voters:max - cluster_namespace_ensemble:quorum_probe_majority:max
@@ -124,24 +312,29 @@ spec:
             severity: warning
           annotations:
             summary: Members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} are missing from its quorum.
-            description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} can lose {{ $value }} more voters. Without a working link:{{ range printf "quorum_probe_peer_linked{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }} to {{ .Labels.peer }}{{ else }} none seen{{ end }}; out of quorum:{{ range printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}.'
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummembersmissing
+            description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} can lose {{ $value }} more voters. Run "quorum-probe explain QuorumMembersMissing" for the remedy.'
+            details: Without a working link:{{ range $index, $_ := printf "quorum_probe_peer_linked{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }} to {{ .Labels.peer }}{{ else }} none seen{{ end }}. Out of the quorum:{{ range $index, $_ := printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}.
+        # A member reports that new connections between the members would fail. The alert has no delay, because mesh
+        # proxies can close the existing connections within a minute.
         - alert: QuorumAtRisk
           expr: max by (cluster, namespace, ensemble, statefulset) (quorum_probe_finding{code="quorum-at-risk"}) == 1
           labels:
             severity: warning
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} works now but is about to lose its quorum.'
-            description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} are connected but cannot open new connections to each other. The quorum can be lost at the next election or restart, or within a minute if the mesh drains the connections. Reported by:{{ range printf "quorum_probe_finding{code=\"quorum-at-risk\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }}{{ else }} none now{{ end }}. Their reports give the cause and the remedy.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumatrisk
+            description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} are connected but cannot open new connections to each other. The quorum can be lost at the next election or restart, or within a minute if the mesh drains the connections. Run "quorum-probe explain QuorumAtRisk" for the remedy.
+            details: Reported by:{{ range $index, $_ := printf "quorum_probe_finding{code=\"quorum-at-risk\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Their reports give the cause.
+        # A member reports that the members held different numbers of entries after the same transaction.
         - alert: QuorumDataDiverged
           expr: max by (cluster, namespace, ensemble, statefulset) (quorum_probe_finding{code="data-diverged"}) == 1
           labels:
             severity: critical
+            reason: data-diverged
           annotations:
             summary: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} hold different data.
-            description: Members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} held different numbers of entries after the same transaction, so the result of a read depends on the member. Restart no member. Run diagnose, which names the member in the minority.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumdatadiverged
+            description: Members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} held different numbers of entries after the same transaction, so the result of a read depends on the member. Restart no member. The diagnosis names the member in the minority. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain data-diverged" for the remedy.
+        # For a minute, some members have been unable to reach each other while another reaches both. If that breaks
+        # the quorum, QuorumLost sends the page.
         - alert: QuorumPartialPartition
           expr: max by (cluster, namespace, ensemble, statefulset) (quorum_probe_finding{code="partial-partition"}) == 1
           for: 1m
@@ -149,16 +342,19 @@ spec:
             severity: warning
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has a partial network partition.'
-            description: Some members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} have been unable to reach each other for a minute, while other members reach all of them. Reported by:{{ range printf "quorum_probe_finding{code=\"partial-partition\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Their reports list the affected pairs.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumpartialpartition
+            description: Some members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} have been unable to reach each other for a minute, while other members reach all of them. Run "quorum-probe explain QuorumPartialPartition" for the remedy.
+            details: Reported by:{{ range $index, $_ := printf "quorum_probe_finding{code=\"partial-partition\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Their reports list the affected pairs.
+        # The leader has changed at least four times in 15 minutes. Each change counts twice, for the old and the new
+        # leader. A rolling restart causes two or three changes.
         - alert: QuorumLeaderFlapping
           expr: sum by (cluster, namespace, ensemble, statefulset) (changes(quorum_probe_member_role{role="leader"}[15m])) >= 8
           labels:
             severity: warning
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} keeps changing leaders.'
-            description: Leadership in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} was taken or lost {{ $value }} times in 15 minutes. Each change stops writes for the duration of an election.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumleaderflapping
+            description: Leadership in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} was taken or lost {{ $value }} times in 15 minutes. Each change stops writes for the duration of an election. Run "quorum-probe explain QuorumLeaderFlapping" for the remedy.
+        # For an hour, a StatefulSet with a scraped pod has had pods without its current template. This rule needs
+        # kube-state-metrics.
         - alert: QuorumPodsOutdated
           expr: max by (cluster, namespace, statefulset) (kube_statefulset_status_replicas) - max by (cluster, namespace, statefulset) (kube_statefulset_status_replicas_updated) > 0 and on (cluster, namespace, statefulset) label_replace(kube_pod_owner{owner_kind="StatefulSet"} and on (cluster, namespace, pod) up{job="quorum-probe"}, "statefulset", "$1", "owner_name", "(.+)")
           for: 1h
@@ -166,10 +362,10 @@ spec:
             severity: warning
           annotations:
             summary: Pods of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.statefulset }} still run an old template.
-            description: For an hour, the latest change of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.statefulset }} has not reached {{ $value }} of its pods. With updateStrategy OnDelete, only quorum-probe rollout or its Job replaces them.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumpodsoutdated
+            description: For an hour, the latest change of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.statefulset }} has not reached {{ $value }} of its pods. With updateStrategy OnDelete, only quorum-probe rollout or its Job replaces them. Run "quorum-probe explain QuorumPodsOutdated" for the remedy.
     - name: quorum-probe.member
       rules:
+        # For five minutes, this member has been out of the quorum while another member has been in it.
         - alert: QuorumMemberOut
           expr: |-
             quorum_probe_in_quorum == 0
@@ -179,8 +375,9 @@ spec:
             severity: warning
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} is out of its quorum.'
-            description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has been out of the quorum for 5 minutes while the other members have one. Findings:{{ range printf "quorum_probe_finding{cluster=%q,namespace=%q,pod=%q} == 1" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "code" }} {{ .Labels.code }}{{ else }} none{{ end }}.'
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummemberout
+            description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has been out of the quorum for 5 minutes while the other members have one. Run "quorum-probe explain QuorumMemberOut" for the remedy.'
+            details: Findings:{{ range $index, $_ := printf "quorum_probe_finding{cluster=%q,namespace=%q,pod=%q} == 1" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "code" }}{{ if $index }},{{ end }} {{ .Labels.code }}{{ else }} none{{ end }}.
+        # For ten minutes, the sidecar's verdict has been unknown.
         - alert: QuorumMemberUnknown
           expr: max by (cluster, namespace, ensemble, statefulset, pod) (quorum_probe_verdict{verdict="unknown"}) == 1
           for: 10m
@@ -188,19 +385,22 @@ spec:
             severity: warning
           annotations:
             summary: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} does not know the state of its member.
-            description: The verdict for {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has been unknown for 10 minutes because the probe lacks configuration or cannot read all sockets. Findings:{{ range printf "quorum_probe_finding{cluster=%q,namespace=%q,pod=%q} == 1" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "code" }} {{ .Labels.code }}{{ else }} none{{ end }}.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummemberunknown
+            description: The verdict for {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has been unknown for 10 minutes because the probe lacks configuration or cannot read all sockets. Run "quorum-probe explain QuorumMemberUnknown" for the remedy.
+            details: Findings:{{ range $index, $_ := printf "quorum_probe_finding{cluster=%q,namespace=%q,pod=%q} == 1" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "code" }}{{ if $index }},{{ end }} {{ .Labels.code }}{{ else }} none{{ end }}.
+        # For 15 minutes, /readyz has failed. The rule leaves an ensemble without a quorum to QuorumLost, because
+        # listing the findings of all its members at every evaluation is expensive.
         - alert: QuorumMemberNotReady
           expr: |-
             max by (cluster, namespace, ensemble, statefulset, pod) (quorum_probe_ready) == 0
-            unless on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble:quorum_probe_in_quorum:max == 0
+            unless on (cluster, namespace, ensemble, statefulset) (cluster_namespace_ensemble:quorum_probe_in_quorum:max == 0 unless cluster_namespace_ensemble:in_maintenance:count)
           for: 15m
           labels:
             severity: warning
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has not been ready for 15 minutes.'
-            description: The probe has reported {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} as not ready for 15 minutes. Findings:{{ range printf "quorum_probe_finding{cluster=%q,namespace=%q,pod=%q} == 1" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "code" }} {{ .Labels.code }}{{ else }} none{{ end }}.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummembernotready
+            description: The probe has reported {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} as not ready for 15 minutes. Run "quorum-probe explain QuorumMemberNotReady" for the remedy.
+            details: Findings:{{ range $index, $_ := printf "quorum_probe_finding{cluster=%q,namespace=%q,pod=%q} == 1" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "code" }}{{ if $index }},{{ end }} {{ .Labels.code }}{{ else }} none{{ end }}.
+        # A critical finding without an alert of its own has lasted for five minutes.
         - alert: QuorumCriticalFinding
           expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"members-file-missing|multiple-writers|ztunnel-down|client-port-closed|peer-port-closed|mesh-refuses-peers|loopback-only-listener|listener-address-mismatch|exhausted-passthrough-ports|isolated|server-unresponsive|primary-lost|server-not-serving|shard-without-primary|data-diverged"}) == 1
           for: 5m
@@ -208,8 +408,18 @@ spec:
             severity: warning
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has the critical finding {{ $labels.code }}.'
-            description: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has reported {{ $labels.code }} for 5 minutes. See the runbook section with that name.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumcriticalfinding
+            description: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has reported {{ $labels.code }} for 5 minutes. Run "quorum-probe explain {{ $labels.code }}" for the remedy.
+        # One of the listed findings has lasted for ten minutes, which is longer than a restart or a usual
+        # resynchronization.
+        - alert: QuorumWarningFinding
+          expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"replication-broken|members-down|server-rejects-connections|server-status-incomplete|election-port-blocked|unlisted-followers|client-port-loopback",severity="warning"}) == 1
+          for: 10m
+          labels:
+            severity: warning
+          annotations:
+            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has the finding {{ $labels.code }}.'
+            description: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has reported {{ $labels.code }} for 10 minutes. Run "quorum-probe explain {{ $labels.code }}" for the remedy.
+        # For 30 seconds, a connection to a peer has been established although the peer does not respond.
         - alert: QuorumStalledLink
           expr: max by (cluster, namespace, ensemble, statefulset, pod, port_role) (quorum_probe_stalled_links) > 0
           for: 30s
@@ -217,8 +427,9 @@ spec:
             severity: warning
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has a stalled {{ $labels.port_role }} link.'
-            description: '{{ $value }} {{ $labels.port_role }} links of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} are established, but the peer does not respond. Peers without a working link:{{ range printf "quorum_probe_peer_linked{cluster=%q,namespace=%q,pod=%q} == 0" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "peer" }} {{ .Labels.peer }}{{ else }} none known{{ end }}.'
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumstalledlink
+            description: '{{ $value }} {{ $labels.port_role }} links of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} are established, but the peer does not respond. Run "quorum-probe explain QuorumStalledLink" for the remedy.'
+            details: Peers without a working link:{{ range $index, $_ := printf "quorum_probe_peer_linked{cluster=%q,namespace=%q,pod=%q} == 0" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "peer" }}{{ if $index }},{{ end }} {{ .Labels.peer }}{{ else }} none known{{ end }}.
+        # For a minute, the mesh proxy has delivered the peers' connections to 127.0.0.1, where nothing listens.
         - alert: QuorumMeshLoopbackDelivery
           expr: max by (cluster, namespace, ensemble, statefulset, pod) (quorum_probe_finding{code="mesh-loopback-delivery"}) == 1
           for: 1m
@@ -226,8 +437,8 @@ spec:
             severity: warning
           annotations:
             summary: The service mesh forwards peer traffic for {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} to loopback.
-            description: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance \"a pod of job quorum-probe\" }} listens for its peers on the pod's address, and the mesh proxy delivers their connections to 127.0.0.1, so it can never join the quorum."
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummeshloopbackdelivery
+            description: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance \"a pod of job quorum-probe\" }} listens for its peers on the pod's address, and the mesh proxy delivers their connections to 127.0.0.1, so it can never join the quorum. Run \"quorum-probe explain QuorumMeshLoopbackDelivery\" for the remedy."
+        # For a minute, the server has left connections unaccepted or data unread.
         - alert: QuorumProcessHung
           expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"accept-queue-backlog|unread-bytes"}) == 1
           for: 1m
@@ -235,8 +446,8 @@ spec:
             severity: warning
           annotations:
             summary: The server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} appears to be hung.
-            description: The process in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has left connections unaccepted or bytes unread for more than a minute ({{ $labels.code }}).
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprocesshung
+            description: The process in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has left connections unaccepted or bytes unread for more than a minute ({{ $labels.code }}). Run "quorum-probe explain QuorumProcessHung" for the remedy.
+        # For two minutes, the server's own status has contradicted its connections.
         - alert: QuorumServerDisagrees
           expr: max by (cluster, namespace, ensemble, statefulset, pod) (quorum_probe_finding{code="srvr-disagrees"}) == 1
           for: 2m
@@ -244,8 +455,9 @@ spec:
             severity: warning
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} reports a role that its connections contradict.'
-            description: The srvr response of the server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has contradicted its connections for two minutes.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumserverdisagrees
+            description: The srvr response of the server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has contradicted its connections for two minutes. Run "quorum-probe explain QuorumServerDisagrees" for the remedy.
+        # For 30 seconds, requests have waited in this member without a commit. If commits stall on the leader or on
+        # every member, an outage alert sends the page.
         - alert: QuorumCommitsStalled
           expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"commits-stalled"}) == 1
           for: 30s
@@ -253,8 +465,8 @@ spec:
             severity: warning
           annotations:
             summary: Writes through {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} do not commit.
-            description: Requests are waiting in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }}, but nothing commits. Check for a stalled disk or a hung thread on this member and on the leader.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumcommitsstalled
+            description: Requests are waiting in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }}, but nothing commits. Check for a stalled disk or a hung thread on this member and on the leader. Run "quorum-probe explain QuorumCommitsStalled" for the remedy.
+        # For two minutes, the server has rejected requests or connections because it has reached a limit.
         - alert: QuorumServerRejectsWork
           expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"server-rejects-work|client-connection-limit"}) == 1
           for: 2m
@@ -262,17 +474,18 @@ spec:
             severity: warning
           annotations:
             summary: The server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} rejects some requests.
-            description: The server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has reached a limit and has rejected requests or connections for two minutes ({{ $labels.code }}). The pod stays ready.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumserverrejectswork
+            description: The server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has reached a limit and has rejected requests or connections for two minutes ({{ $labels.code }}). The pod stays ready. Run "quorum-probe explain {{ $labels.code }}" for the remedy.
+        # For ten minutes, the server has rejected the credentials with which the sidecar reads its status.
         - alert: QuorumServerLoginRejected
-          expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"server-login-rejected"}) == 1
+          expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"server-login-rejected",severity="warning"}) == 1
           for: 10m
           labels:
             severity: warning
           annotations:
             summary: The server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} rejects the probe's credentials.
-            description: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} cannot read the server's status, so it cannot detect a server that is connected but not serving.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumserverloginrejected
+            description: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} cannot read the server's status, so it cannot detect a server that is connected but not serving. Run "quorum-probe explain QuorumServerLoginRejected" for the remedy.
+        # For five minutes, the sidecar has reported the member as ready without a quorum, so that the other pods can
+        # be created or resolved.
         - alert: QuorumBootstrapReady
           expr: max by (cluster, namespace, ensemble, statefulset, pod) (quorum_probe_bootstrap) == 1
           for: 5m
@@ -280,8 +493,8 @@ spec:
             severity: warning
           annotations:
             summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} is ready without a quorum.'
-            description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has no stable quorum, but the probe reports it as ready so that the ensemble can start. Either a pod of its StatefulSet does not exist, or the headless Service does not publish unready pods. GET /readyz gives the reason.'
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumbootstrapready
+            description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has no stable quorum, but the probe reports it as ready so that the ensemble can start. Either a pod of its StatefulSet does not exist, or the headless Service does not publish unready pods. GET /readyz gives the reason. Run "quorum-probe explain QuorumBootstrapReady" for the remedy.'
+        # For a minute, the sidecar's member list has differed from DNS, from its server or from the other sidecars.
         - alert: QuorumMembersMisnamed
           expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"service-mismatch|not-a-member|members-unresolved|member-list-mismatch|configured-voters-differ"}) == 1
           for: 1m
@@ -289,8 +502,9 @@ spec:
             severity: warning
           annotations:
             summary: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has an incorrect member list.
-            description: The member list of the probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} does not match the real ensemble ({{ $labels.code }}). Its reports about missing members and the majority may be wrong.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummembersmisnamed
+            description: The member list of the probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} does not match the real ensemble ({{ $labels.code }}). Its reports about missing members and the majority may be wrong. Run "quorum-probe explain {{ $labels.code }}" for the remedy.
+        # For ten minutes, the sidecar has reported that the certificate in --certificate expires soon or has expired.
+        # The value is the remaining time.
         - alert: QuorumCertificateExpiring
           expr: |-
             max by (cluster, namespace, ensemble, statefulset, pod) (quorum_probe_certificate_not_after_timestamp_seconds) - time()
@@ -300,19 +514,20 @@ spec:
             severity: warning
           annotations:
             summary: The certificate in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} expires soon, or has expired.
-            description: The certificate in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} expires in {{ $value | humanizeDuration }} (a negative time means that it has expired). After it expires, existing connections keep working but new connections fail.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumcertificateexpiring
+            description: The certificate in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} expires in {{ $value | humanizeDuration }} (a negative time means that it has expired). After it expires, existing connections keep working but new connections fail. Run "quorum-probe explain QuorumCertificateExpiring" for the remedy.
     - name: quorum-probe.probe
       rules:
+        # For five minutes, the sidecar has not answered the scrapes. A scrape without its series counts as failed,
+        # because Istio's agent answers even if the sidecar is down.
         - alert: QuorumProbeDown
-          expr: ((up{job="quorum-probe"} and on (cluster, namespace, pod, instance) quorum_probe_in_quorum) or 0 * up{job="quorum-probe"}) == 0
+          expr: ((up{job="quorum-probe"} and on (cluster, namespace, pod, instance) (quorum_probe_in_quorum or quorum_probe_ready)) or 0 * up{job="quorum-probe"}) == 0
           for: 5m
           labels:
             severity: warning
           annotations:
             summary: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} cannot be scraped.
-            description: Prometheus has not reached the probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} for 5 minutes. The state of this member is unknown.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobedown
+            description: Prometheus has not reached the probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} for 5 minutes. The state of this member is unknown. Run "quorum-probe explain QuorumProbeDown" for the remedy.
+        # For ten minutes, the scrape job has had no target.
         - alert: QuorumProbeAbsent
           expr: absent(up{job="quorum-probe"})
           for: 10m
@@ -320,17 +535,8 @@ spec:
             severity: warning
           annotations:
             summary: Prometheus has no target for any probe.
-            description: Prometheus has discovered no target for the job quorum-probe for 10 minutes, so the state of all members is unknown.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobeabsent
-        - alert: QuorumProbeRemoved
-          expr: max by (cluster, namespace, ensemble, statefulset) (max_over_time(up{job="quorum-probe"}[1d])) unless on (cluster, namespace, ensemble, statefulset) up{job="quorum-probe"}
-          for: 15m
-          labels:
-            severity: warning
-          annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has lost all its sidecars.'
-            description: Prometheus had targets for {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} within the last day, but has had none for 15 minutes, so the state of its members is unknown. Either all its pods are gone, which is a total outage, or the sidecar or the ensemble was removed.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumproberemoved
+            description: Prometheus has discovered no target for the job quorum-probe for 10 minutes, so the state of all members is unknown. Run "quorum-probe explain QuorumProbeAbsent" for the remedy.
+        # For ten minutes, a target has had no label that names its ensemble.
         - alert: QuorumProbeUnlabelled
           expr: up{job="quorum-probe",ensemble="",statefulset=""}
           for: 10m
@@ -338,17 +544,19 @@ spec:
             severity: warning
           annotations:
             summary: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has no label that names its ensemble.
-            description: The series of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} have no "ensemble" label. All such pods in a namespace count as one ensemble, so a healthy ensemble can hide the outage of another.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobeunlabelled
+            description: The series of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} have no "ensemble" label. All such pods in a namespace count as one ensemble, so a healthy ensemble can hide the outage of another. Run "quorum-probe explain QuorumProbeUnlabelled" for the remedy.
+        # For a minute, the sidecar's last scan has been over a minute old when Prometheus scraped it. The age of the
+        # sample itself does not count.
         - alert: QuorumProbeStale
-          expr: time() - quorum_probe_last_scan_timestamp_seconds > 60
+          expr: timestamp(quorum_probe_last_scan_timestamp_seconds) - quorum_probe_last_scan_timestamp_seconds > 60
           for: 1m
           labels:
             severity: warning
           annotations:
             summary: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} no longer reads the socket table.
-            description: The last successful scan in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} was {{ $value | humanizeDuration }} ago, so its metrics are out of date.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobestale
+            description: The last successful scan in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} was {{ $value | humanizeDuration }} ago, so its metrics are out of date. Run "quorum-probe explain QuorumProbeStale" for the remedy.
+        # The sidecar has kept counting errors of one kind for 15 minutes. A single error keeps the expression true for
+        # only ten.
         - alert: QuorumProbeScanErrors
           expr: max by (cluster, namespace, ensemble, statefulset, pod, reason) (increase(quorum_probe_scan_errors_total[10m])) > 0
           for: 15m
@@ -356,16 +564,30 @@ spec:
             severity: warning
           annotations:
             summary: 'The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} keeps reporting errors: {{ $labels.reason }}.'
-            description: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has counted {{ $labels.reason }} errors for 15 minutes. Its reports may be incomplete.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobescanerrors
+            description: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has counted {{ $labels.reason }} errors for 15 minutes. Its reports may be incomplete. Run "quorum-probe explain QuorumProbeScanErrors" for the remedy.
+        # The sidecar has dropped log lines within the last 15 minutes.
         - alert: QuorumProbeLogDropped
           expr: max by (cluster, namespace, ensemble, statefulset, pod) (increase(quorum_probe_log_lines_dropped_total[15m])) > 0
           labels:
             severity: warning
           annotations:
             summary: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} drops log lines.
-            description: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} dropped {{ $value | humanize }} log lines in 15 minutes because nothing reads its standard output or the disk is full.
-            runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobelogdropped
+            description: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} dropped {{ $value | humanize }} log lines in 15 minutes because nothing reads its standard output or the disk is full. Run "quorum-probe explain QuorumProbeLogDropped" for the remedy.
+    - name: quorum-probe.removal
+      interval: 2m
+      rules:
+        # The ensemble had targets within the last day, but has had none for 15 minutes. The alert ends one day after
+        # the last scrape.
+        - alert: QuorumProbeRemoved
+          expr: |-
+            max by (cluster, namespace, ensemble, statefulset) (max_over_time(cluster_namespace_ensemble:up:sum[1d]))
+            unless on (cluster, namespace, ensemble, statefulset) up{job="quorum-probe"}
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has lost all its sidecars.'
+            description: Prometheus had targets for {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} within the last day, but has had none for 15 minutes, so the state of its members is unknown. Either all its pods are gone, which is a total outage, or the sidecar or the ensemble was removed. Run "quorum-probe explain QuorumProbeRemoved" for the remedy.
     - name: quorum-probe.deprecated
       rules:
         - record: statefulset:quorum_probe_in_quorum:max

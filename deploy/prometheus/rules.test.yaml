@@ -188,6 +188,8 @@ tests:
         alertname: QuorumPodsOutdated
       - eval_time: 20m
         alertname: QuorumProbeUnlabelled
+      - eval_time: 20m
+        alertname: QuorumWarningFinding
 
   - name: A rolling restart, gated and with minReadySeconds, raises nothing.
     interval: 15s
@@ -522,15 +524,14 @@ tests:
         alertname: QuorumProbeDown
         exp_alerts:
           - exp_labels:
+              ensemble: zk
               job: quorum-probe
               namespace: data
               pod: zk-2
               severity: warning
-              ensemble: zk
             exp_annotations:
-              description: "Prometheus has not reached the probe in data/zk-2 for 5 minutes. The state of this member is unknown."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobedown
               summary: The probe in data/zk-2 cannot be scraped.
+              description: Prometheus has not reached the probe in data/zk-2 for 5 minutes. The state of this member is unknown. Run "quorum-probe explain QuorumProbeDown" for the remedy.
 
   - name: QuorumLost fires if two of three members are down together with their probes.
     interval: 15s
@@ -564,13 +565,14 @@ tests:
         alertname: QuorumLost
         exp_alerts:
           - exp_labels:
-              namespace: data
-              severity: critical
               ensemble: zk
+              namespace: data
+              reason: all-members-out
+              severity: critical
             exp_annotations:
-              description: "None of the scraped members of data/zk is in a quorum: zk-1. Writes and consistent reads fail. Critical findings: none."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
               summary: data/zk has no quorum.
+              description: No scraped member of data/zk has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain all-members-out" for the remedy.
+              details: "Out of the quorum: zk-1. Recent findings: none."
 
   - name: Observers do not stand in for a leader whose probe cannot be scraped.
     interval: 15s
@@ -719,160 +721,182 @@ tests:
         alertname: QuorumLost
         exp_alerts:
           - exp_labels:
-              namespace: data
-              severity: critical
               ensemble: zk
+              namespace: data
+              reason: all-members-out
+              severity: critical
             exp_annotations:
-              description: "None of the scraped members of data/zk is in a quorum: zk-0 zk-1 zk-2. Writes and consistent reads fail. Critical findings: none."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
               summary: data/zk has no quorum.
-      - eval_time: 4m
+              description: No scraped member of data/zk has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain all-members-out" for the remedy.
+              details: "Out of the quorum: zk-0, zk-1, zk-2. Recent findings: none."
+      - eval_time: 5m
         alertname: QuorumNoLeader
         exp_alerts:
           - exp_labels:
-              namespace: data
-              severity: critical
               ensemble: zk
+              namespace: data
+              reason: no-leader
+              severity: critical
             exp_annotations:
-              description: "All members of data/zk were scraped and none is the leader. Members in a leader election: zk-0 zk-1 zk-2."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumnoleader
               summary: data/zk has no leader.
+              description: All members of data/zk were scraped and none is the leader. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain QuorumNoLeader" for the remedy.
+              details: "Members in a leader election: zk-0, zk-1, zk-2."
       - eval_time: 4m
         alertname: QuorumMemberOut
-      - eval_time: 9m15s
+      - eval_time: 11m
         alertname: QuorumLost
       - eval_time: 9m
         alertname: QuorumNoLeader
 
-  - name: QuorumLost describes the impact for each system.
+  - name: The sidecars report a lost quorum, and the page lists their findings.
     interval: 15s
     input_series:
-      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="cassandra",pod="cassandra-0"}'
-        values: '0x20'
-      - series: 'quorum_probe_profile_info{namespace="data",ensemble="cassandra",pod="cassandra-0",profile="cassandra"}'
-        values: '1x20'
-      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="elasticsearch",pod="elasticsearch-0"}'
-        values: '0x20'
-      - series: 'quorum_probe_profile_info{namespace="data",ensemble="elasticsearch",pod="elasticsearch-0",profile="elasticsearch"}'
-        values: '1x20'
-      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="etcd",pod="etcd-0"}'
-        values: '0x20'
-      - series: 'quorum_probe_profile_info{namespace="data",ensemble="etcd",pod="etcd-0",profile="etcd"}'
-        values: '1x20'
-      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="kafka-kraft",pod="kafka-kraft-0"}'
-        values: '0x20'
-      - series: 'quorum_probe_profile_info{namespace="data",ensemble="kafka-kraft",pod="kafka-kraft-0",profile="kafka-kraft"}'
-        values: '1x20'
-      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="nifi",pod="nifi-0"}'
-        values: '0x20'
-      - series: 'quorum_probe_profile_info{namespace="data",ensemble="nifi",pod="nifi-0",profile="nifi"}'
-        values: '1x20'
-      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="one-of-my-own",pod="one-of-my-own-0"}'
-        values: '0x20'
-      - series: 'quorum_probe_profile_info{namespace="data",ensemble="one-of-my-own",pod="one-of-my-own-0",profile="one-of-my-own"}'
-        values: '1x20'
-      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="rabbitmq",pod="rabbitmq-0"}'
-        values: '0x20'
-      - series: 'quorum_probe_profile_info{namespace="data",ensemble="rabbitmq",pod="rabbitmq-0",profile="rabbitmq"}'
-        values: '1x20'
-      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="redis-cluster",pod="redis-cluster-0"}'
-        values: '0x20'
-      - series: 'quorum_probe_profile_info{namespace="data",ensemble="redis-cluster",pod="redis-cluster-0",profile="redis-cluster"}'
-        values: '1x20'
-      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="redis-sentinel",pod="redis-sentinel-0"}'
-        values: '0x20'
-      - series: 'quorum_probe_profile_info{namespace="data",ensemble="redis-sentinel",pod="redis-sentinel-0",profile="redis-sentinel"}'
-        values: '1x20'
-      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="zookeeper",pod="zookeeper-0"}'
-        values: '0x20'
-      - series: 'quorum_probe_profile_info{namespace="data",ensemble="zookeeper",pod="zookeeper-0",profile="zookeeper"}'
-        values: '1x20'
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="nifi/zookeeper",pod="nifi-0"}'
+        values: '1x7 0x19 1x20'
+      - series: 'quorum_probe_quorum_lost{namespace="data",ensemble="nifi/zookeeper",pod="nifi-0"}'
+        values: '0x11 1x15 0x20'
+      - series: 'quorum_probe_finding{namespace="data",ensemble="nifi/zookeeper",pod="nifi-0",code="mesh-loopback-delivery",severity="critical"}'
+        values: '0x7 1x19 0x20'
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="nifi/zookeeper",pod="nifi-1"}'
+        values: '1x7 0x19 1x20'
+      - series: 'quorum_probe_quorum_lost{namespace="data",ensemble="nifi/zookeeper",pod="nifi-1"}'
+        values: '0x11 1x15 0x20'
+      - series: 'quorum_probe_finding{namespace="data",ensemble="nifi/zookeeper",pod="nifi-1",code="mesh-loopback-delivery",severity="critical"}'
+        values: '0x7 1x19 0x20'
     alert_rule_test:
-      - eval_time: 30s
+      - eval_time: 2m45s
         alertname: QuorumLost
-      - eval_time: 2m
+      - eval_time: 3m
         alertname: QuorumLost
         exp_alerts:
           - exp_labels:
+              ensemble: nifi/zookeeper
               namespace: data
+              reason: no-majority
               severity: critical
-              ensemble: cassandra
             exp_annotations:
-              description: "None of the scraped members of data/cassandra is in a quorum: cassandra-0. The Cassandra nodes do not reach one another: queries that need more than one replica fail. Critical findings: none."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
-              summary: data/cassandra has no quorum.
+              summary: data/nifi/zookeeper has no quorum.
+              description: The members of data/nifi/zookeeper have been unable to form a majority for a minute, or they keep losing it. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/nifi -n data" first, and "quorum-probe explain no-majority" for the remedy.
+              details: "Out of the quorum: nifi-0, nifi-1. Recent findings: mesh-loopback-delivery on nifi-0, mesh-loopback-delivery on nifi-1."
+      - eval_time: 10m30s
+        alertname: QuorumLost
+
+  - name: A sidecar names the reason for which writes fail.
+    interval: 15s
+    input_series:
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="redis",pod="redis-0"}'
+        values: '1x40'
+      - series: 'quorum_probe_quorum_lost{namespace="data",ensemble="redis",pod="redis-0"}'
+        values: '0x40'
+      - series: 'quorum_probe_writes_blocked{namespace="data",ensemble="redis",pod="redis-0"}'
+        values: '0x3 1x11 0x24'
+      - series: 'quorum_probe_writes_failing{namespace="data",ensemble="redis",pod="redis-0",reason="memory-full"}'
+        values: '0x7 1x7 0x24'
+      - series: 'quorum_probe_writes_failing{namespace="data",ensemble="redis",pod="redis-0",reason="save-failed"}'
+        values: '0x40'
+    alert_rule_test:
+      - eval_time: 1m45s
+        alertname: QuorumWritesFailing
+      - eval_time: 2m
+        alertname: QuorumWritesFailing
+        exp_alerts:
           - exp_labels:
+              ensemble: redis
               namespace: data
+              reason: memory-full
               severity: critical
-              ensemble: elasticsearch
             exp_annotations:
-              description: "None of the scraped members of data/elasticsearch is in a quorum: elasticsearch-0. Elasticsearch has no elected master: it refuses writes and changes to indices. Critical findings: none."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
-              summary: data/elasticsearch has no quorum.
+              summary: "Writes to data/redis are failing: memory-full."
+              description: Writes to data/redis, or to a part of its data, have failed for a minute or keep failing. The reason is memory-full. Run "quorum-probe diagnose statefulset/redis -n data" first, and "quorum-probe explain memory-full" for the remedy.
+              details: "Members that report blocked writes: redis-0. Recent findings: none."
+      - eval_time: 7m15s
+        alertname: QuorumWritesFailing
+
+  - name: Two standalone servers are a split brain, but one that two Prometheus replicas scrape is not.
+    interval: 15s
+    input_series:
+      - series: 'quorum_probe_primary{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '1x8'
+      - series: 'quorum_probe_primary{namespace="data",ensemble="zk",pod="zk-1"}'
+        values: '1x8'
+      - series: 'quorum_probe_primary{namespace="data",ensemble="single",pod="single-0",replica="a"}'
+        values: '1x8'
+      - series: 'quorum_probe_primary{namespace="data",ensemble="single",pod="single-0",replica="b"}'
+        values: '1x8'
+    alert_rule_test:
+      - eval_time: 45s
+        alertname: QuorumTwoLeaders
+      - eval_time: 1m
+        alertname: QuorumTwoLeaders
+        exp_alerts:
           - exp_labels:
+              ensemble: zk
               namespace: data
+              reason: two-primaries
               severity: critical
-              ensemble: etcd
             exp_annotations:
-              description: "None of the scraped members of data/etcd is in a quorum: etcd-0. etcd refuses writes and linearizable reads. Critical findings: none."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
-              summary: data/etcd has no quorum.
+              summary: data/zk has a split brain.
+              description: 2 members of data/zk accept writes independently. Do not restart or reconnect any member before you have backed up each side, because the writes of one side would be discarded. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain QuorumTwoLeaders" for the remedy.
+              details: "Primaries: zk-0, zk-1. Leaders: none seen."
+
+  - name: A replica that cannot sync warns, but a long sync and informational findings do not.
+    interval: 1m
+    input_series:
+      - series: 'quorum_probe_finding{namespace="data",ensemble="redis",pod="redis-0",code="replication-broken",severity="warning"}'
+        values: '1x15'
+      - series: 'quorum_probe_finding{namespace="data",ensemble="redis",pod="redis-1",code="replication-broken",severity="warning"}'
+        values: '1x8 0x6'
+      - series: 'quorum_probe_finding{namespace="data",ensemble="redis",pod="redis-2",code="server-status-incomplete",severity="info"}'
+        values: '1x15'
+      - series: 'quorum_probe_finding{namespace="data",ensemble="redis",pod="redis-2",code="server-login-rejected",severity="info"}'
+        values: '1x15'
+    alert_rule_test:
+      - eval_time: 11m
+        alertname: QuorumServerLoginRejected
+      - eval_time: 11m
+        alertname: QuorumWarningFinding
+        exp_alerts:
           - exp_labels:
+              code: replication-broken
+              ensemble: redis
               namespace: data
-              severity: critical
-              ensemble: kafka-kraft
+              pod: redis-0
+              severity: warning
             exp_annotations:
-              description: "None of the scraped members of data/kafka-kraft is in a quorum: kafka-kraft-0. Kafka elects no partition leaders and accepts no new topics or brokers; existing leaders keep serving. Critical findings: none."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
-              summary: data/kafka-kraft has no quorum.
+              summary: data/redis-0 has the finding replication-broken.
+              description: The probe in data/redis-0 has reported replication-broken for 10 minutes. Run "quorum-probe explain replication-broken" for the remedy.
+
+  - name: Older sidecars keep losing the quorum.
+    interval: 15s
+    input_series:
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '1x3 0x2 1 0x2 1 0x2 1'
+    alert_rule_test:
+      - eval_time: 2m45s
+        alertname: QuorumWritesFailing
+      - eval_time: 3m
+        alertname: QuorumWritesFailing
+        exp_alerts:
           - exp_labels:
+              ensemble: zk
               namespace: data
+              reason: repeated-failures
               severity: critical
-              ensemble: nifi
             exp_annotations:
-              description: "None of the scraped members of data/nifi is in a quorum: nifi-0. No NiFi node has its web and cluster ports open. Critical findings: none."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
-              summary: data/nifi has no quorum.
-          - exp_labels:
-              namespace: data
-              severity: critical
-              ensemble: one-of-my-own
-            exp_annotations:
-              description: "None of the scraped members of data/one-of-my-own is in a quorum: one-of-my-own-0. Writes and consistent reads fail. Critical findings: none."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
-              summary: data/one-of-my-own has no quorum.
-          - exp_labels:
-              namespace: data
-              severity: critical
-              ensemble: rabbitmq
-            exp_annotations:
-              description: "None of the scraped members of data/rabbitmq is in a quorum: rabbitmq-0. Quorum queues are unavailable, and clients cannot declare queues or exchanges. Before RabbitMQ 4.3, every node pauses if pause_minority is set. Critical findings: none."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
-              summary: data/rabbitmq has no quorum.
-          - exp_labels:
-              namespace: data
-              severity: critical
-              ensemble: redis-cluster
-            exp_annotations:
-              description: "None of the scraped members of data/redis-cluster is in a quorum: redis-cluster-0. Redis Cluster answers CLUSTERDOWN to every query. Critical findings: none."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
-              summary: data/redis-cluster has no quorum.
-          - exp_labels:
-              namespace: data
-              severity: critical
-              ensemble: redis-sentinel
-            exp_annotations:
-              description: "None of the scraped members of data/redis-sentinel is in a quorum: redis-sentinel-0. No sentinel can start a failover; the Redis servers keep running. Critical findings: none."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
-              summary: data/redis-sentinel has no quorum.
-          - exp_labels:
-              namespace: data
-              severity: critical
-              ensemble: zookeeper
-            exp_annotations:
-              description: "None of the scraped members of data/zookeeper is in a quorum: zookeeper-0. ZooKeeper serves no clients until a majority is back. Critical findings: none."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
-              summary: data/zookeeper has no quorum.
+              summary: Writes to data/zk keep failing.
+              description: data/zk has lost its quorum or rejected writes at least three times in five minutes. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain repeated-failures" for the remedy.
+              details: "Members that report blocked writes: none seen. Recent findings: none."
+      - eval_time: 3m
+        alertname: QuorumLost
+
+  - name: A scan is not stale merely because its scrape was long ago.
+    interval: 2m
+    input_series:
+      - series: 'quorum_probe_last_scan_timestamp_seconds{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '0 _ 240'
+    alert_rule_test:
+      - eval_time: 3m45s
+        alertname: QuorumProbeStale
 
   - name: Two leaders are each in a quorum.
     interval: 15s
@@ -938,14 +962,15 @@ tests:
         alertname: QuorumTwoLeaders
         exp_alerts:
           - exp_labels:
-              namespace: data
-              severity: critical
               ensemble: zk
+              namespace: data
+              reason: two-primaries
+              severity: critical
             exp_annotations:
-              description: "Several members of data/zk act as the leader: zk-0 zk-2. Either a network partition separates them, or they have different voter lists and this is a split brain."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumtwoleaders
-              summary: data/zk has 2 leaders.
-      - eval_time: 4m
+              summary: data/zk has a split brain.
+              description: 2 members of data/zk accept writes independently. Do not restart or reconnect any member before you have backed up each side, because the writes of one side would be discarded. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain QuorumTwoLeaders" for the remedy.
+              details: "Primaries: none seen. Leaders: zk-0, zk-2."
+      - eval_time: 7m
         alertname: QuorumTwoLeaders
 
   - name: One of three members is missing.
@@ -1024,13 +1049,13 @@ tests:
         alertname: QuorumMembersMissing
         exp_alerts:
           - exp_labels:
+              ensemble: zk
               namespace: data
               severity: warning
-              ensemble: zk
             exp_annotations:
-              description: "data/zk can lose 0 more voters. Without a working link: zk-2 to zk-0.zk; out of quorum: zk-0."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummembersmissing
               summary: Members of data/zk are missing from its quorum.
+              description: data/zk can lose 0 more voters. Run "quorum-probe explain QuorumMembersMissing" for the remedy.
+              details: "Without a working link: zk-2 to zk-0.zk. Out of the quorum: zk-0."
       - eval_time: 4m
         alertname: QuorumMarginZero
       - eval_time: 14m
@@ -1039,25 +1064,26 @@ tests:
         alertname: QuorumMarginZero
         exp_alerts:
           - exp_labels:
-              namespace: data
-              severity: critical
               ensemble: zk
+              namespace: data
+              reason: no-margin
+              severity: critical
             exp_annotations:
-              description: "data/zk has had only a bare majority of its voters for 15 minutes. Out of quorum: zk-0; critical findings: zk-0 no-quorum. Do not restart any other member until they are back."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummarginzero
               summary: data/zk loses its quorum with one more failure.
+              description: data/zk has had only a bare majority of its voters for 15 minutes. Do not restart any member that still works. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain QuorumMarginZero" for the remedy.
+              details: "Out of the quorum: zk-0. Critical findings: no-quorum on zk-0."
       - eval_time: 6m
         alertname: QuorumMemberOut
         exp_alerts:
           - exp_labels:
+              ensemble: zk
               namespace: data
               pod: zk-0
               severity: warning
-              ensemble: zk
             exp_annotations:
-              description: "data/zk-0 has been out of the quorum for 5 minutes while the other members have one. Findings: no-quorum peer-connecting."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummemberout
               summary: data/zk-0 is out of its quorum.
+              description: data/zk-0 has been out of the quorum for 5 minutes while the other members have one. Run "quorum-probe explain QuorumMemberOut" for the remedy.
+              details: "Findings: no-quorum, peer-connecting."
       - eval_time: 6m
         alertname: QuorumLost
 
@@ -1105,13 +1131,13 @@ tests:
         alertname: QuorumMembersMissing
         exp_alerts:
           - exp_labels:
+              ensemble: zk
               namespace: data
               severity: warning
-              ensemble: zk
             exp_annotations:
-              description: "data/zk can lose 1 more voters. Without a working link: none seen; out of quorum: none seen."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummembersmissing
               summary: Members of data/zk are missing from its quorum.
+              description: data/zk can lose 1 more voters. Run "quorum-probe explain QuorumMembersMissing" for the remedy.
+              details: "Without a working link: none seen. Out of the quorum: none seen."
       - eval_time: 6m
         alertname: QuorumMarginZero
 
@@ -1188,13 +1214,12 @@ tests:
         alertname: QuorumLeaderFlapping
         exp_alerts:
           - exp_labels:
+              ensemble: zk
               namespace: data
               severity: warning
-              ensemble: zk
             exp_annotations:
-              description: "Leadership in data/zk was taken or lost 12 times in 15 minutes. Each change stops writes for the duration of an election."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumleaderflapping
               summary: data/zk keeps changing leaders.
+              description: Leadership in data/zk was taken or lost 12 times in 15 minutes. Each change stops writes for the duration of an election. Run "quorum-probe explain QuorumLeaderFlapping" for the remedy.
 
   - name: Links stall, and one of them only for a moment.
     interval: 15s
@@ -1214,15 +1239,15 @@ tests:
         alertname: QuorumStalledLink
         exp_alerts:
           - exp_labels:
+              ensemble: zk
               namespace: data
               pod: zk-2
               port_role: quorum
               severity: warning
-              ensemble: zk
             exp_annotations:
-              description: "2 quorum links of data/zk-2 are established, but the peer does not respond. Peers without a working link: zk-0.zk."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumstalledlink
               summary: data/zk-2 has a stalled quorum link.
+              description: 2 quorum links of data/zk-2 are established, but the peer does not respond. Run "quorum-probe explain QuorumStalledLink" for the remedy.
+              details: "Peers without a working link: zk-0.zk."
       - eval_time: 5m
         alertname: QuorumStalledLink
 
@@ -1240,14 +1265,13 @@ tests:
         alertname: QuorumMeshLoopbackDelivery
         exp_alerts:
           - exp_labels:
+              ensemble: zk
               namespace: data
               pod: zk-1
               severity: warning
-              ensemble: zk
             exp_annotations:
-              description: "data/zk-1 listens for its peers on the pod's address, and the mesh proxy delivers their connections to 127.0.0.1, so it can never join the quorum."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummeshloopbackdelivery
-              summary: "The service mesh forwards peer traffic for data/zk-1 to loopback."
+              summary: The service mesh forwards peer traffic for data/zk-1 to loopback.
+              description: data/zk-1 listens for its peers on the pod's address, and the mesh proxy delivers their connections to 127.0.0.1, so it can never join the quorum. Run "quorum-probe explain QuorumMeshLoopbackDelivery" for the remedy.
 
   - name: A process is stopped.
     interval: 15s
@@ -1268,14 +1292,13 @@ tests:
         exp_alerts:
           - exp_labels:
               code: accept-queue-backlog
+              ensemble: zk
               namespace: data
               pod: zk-1
               severity: warning
-              ensemble: zk
             exp_annotations:
-              description: "The process in data/zk-1 has left connections unaccepted or bytes unread for more than a minute (accept-queue-backlog)."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprocesshung
-              summary: "The server in data/zk-1 appears to be hung."
+              summary: The server in data/zk-1 appears to be hung.
+              description: The process in data/zk-1 has left connections unaccepted or bytes unread for more than a minute (accept-queue-backlog). Run "quorum-probe explain QuorumProcessHung" for the remedy.
 
   - name: The server reports a role that its connections contradict.
     interval: 15s
@@ -1291,14 +1314,13 @@ tests:
         alertname: QuorumServerDisagrees
         exp_alerts:
           - exp_labels:
+              ensemble: zk
               namespace: data
               pod: zk-1
               severity: warning
-              ensemble: zk
             exp_annotations:
-              description: "The srvr response of the server in data/zk-1 has contradicted its connections for two minutes."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumserverdisagrees
               summary: data/zk-1 reports a role that its connections contradict.
+              description: The srvr response of the server in data/zk-1 has contradicted its connections for two minutes. Run "quorum-probe explain QuorumServerDisagrees" for the remedy.
 
   - name: 'A probe is configured with members that do not exist.'
     interval: 15s
@@ -1317,14 +1339,13 @@ tests:
         exp_alerts:
           - exp_labels:
               code: members-unresolved
+              ensemble: zk
               namespace: data
               pod: zk-0
               severity: warning
-              ensemble: zk
             exp_annotations:
-              description: "The member list of the probe in data/zk-0 does not match the real ensemble (members-unresolved). Its reports about missing members and the majority may be wrong."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummembersmisnamed
-              summary: "The probe in data/zk-0 has an incorrect member list."
+              summary: The probe in data/zk-0 has an incorrect member list.
+              description: The member list of the probe in data/zk-0 does not match the real ensemble (members-unresolved). Its reports about missing members and the majority may be wrong. Run "quorum-probe explain members-unresolved" for the remedy.
 
   - name: 'Two members cannot reach each other, and the third, which reaches both, says so.'
     interval: 15s
@@ -1342,13 +1363,13 @@ tests:
         alertname: QuorumPartialPartition
         exp_alerts:
           - exp_labels:
+              ensemble: zk
               namespace: data
               severity: warning
-              ensemble: zk
             exp_annotations:
-              summary: "data/zk has a partial network partition."
-              description: "Some members of data/zk have been unable to reach each other for a minute, while other members reach all of them. Reported by: zk-0. Their reports list the affected pairs."
-              runbook_url: 'https://quorum-probe.example.com/RUNBOOK.md#quorumpartialpartition'
+              summary: data/zk has a partial network partition.
+              description: Some members of data/zk have been unable to reach each other for a minute, while other members reach all of them. Run "quorum-probe explain QuorumPartialPartition" for the remedy.
+              details: "Reported by: zk-0. Their reports list the affected pairs."
       - eval_time: 5m
         alertname: QuorumCriticalFinding
 
@@ -1366,13 +1387,13 @@ tests:
         alertname: QuorumAtRisk
         exp_alerts:
           - exp_labels:
+              ensemble: zk
               namespace: data
               severity: warning
-              ensemble: zk
             exp_annotations:
-              summary: "data/zk works now but is about to lose its quorum."
-              description: "The members of data/zk are connected but cannot open new connections to each other. The quorum can be lost at the next election or restart, or within a minute if the mesh drains the connections. Reported by: zk-0. Their reports give the cause and the remedy."
-              runbook_url: 'https://quorum-probe.example.com/RUNBOOK.md#quorumatrisk'
+              summary: data/zk works now but is about to lose its quorum.
+              description: The members of data/zk are connected but cannot open new connections to each other. The quorum can be lost at the next election or restart, or within a minute if the mesh drains the connections. Run "quorum-probe explain QuorumAtRisk" for the remedy.
+              details: "Reported by: zk-0. Their reports give the cause."
 
   - name: Diverged data raises one critical alert for the ensemble.
     interval: 15s
@@ -1388,13 +1409,13 @@ tests:
         alertname: QuorumDataDiverged
         exp_alerts:
           - exp_labels:
-              namespace: data
-              severity: critical
               ensemble: zk
+              namespace: data
+              reason: data-diverged
+              severity: critical
             exp_annotations:
-              summary: "The members of data/zk hold different data."
-              description: "Members of data/zk held different numbers of entries after the same transaction, so the result of a read depends on the member. Restart no member. Run diagnose, which names the member in the minority."
-              runbook_url: 'https://quorum-probe.example.com/RUNBOOK.md#quorumdatadiverged'
+              summary: The members of data/zk hold different data.
+              description: Members of data/zk held different numbers of entries after the same transaction, so the result of a read depends on the member. Restart no member. The diagnosis names the member in the minority. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain data-diverged" for the remedy.
 
   - name: 'A certificate that expires in three hours, one that has expired, and one that is good for long.'
     interval: 15s
@@ -1418,23 +1439,21 @@ tests:
         alertname: QuorumCertificateExpiring
         exp_alerts:
           - exp_labels:
+              ensemble: zk
               namespace: data
               pod: zk-0
               severity: warning
-              ensemble: zk
             exp_annotations:
-              description: "The certificate in data/zk-0 expires in 3h 0m 0s (a negative time means that it has expired). After it expires, existing connections keep working but new connections fail."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumcertificateexpiring
               summary: The certificate in data/zk-0 expires soon, or has expired.
+              description: The certificate in data/zk-0 expires in 3h 0m 0s (a negative time means that it has expired). After it expires, existing connections keep working but new connections fail. Run "quorum-probe explain QuorumCertificateExpiring" for the remedy.
           - exp_labels:
+              ensemble: zk
               namespace: data
               pod: zk-1
               severity: warning
-              ensemble: zk
             exp_annotations:
-              description: "The certificate in data/zk-1 expires in -10m 0s (a negative time means that it has expired). After it expires, existing connections keep working but new connections fail."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumcertificateexpiring
               summary: The certificate in data/zk-1 expires soon, or has expired.
+              description: The certificate in data/zk-1 expires in -10m 0s (a negative time means that it has expired). After it expires, existing connections keep working but new connections fail. Run "quorum-probe explain QuorumCertificateExpiring" for the remedy.
 
   - name: A member stays ready by the bootstrap rule.
     interval: 15s
@@ -1450,14 +1469,13 @@ tests:
         alertname: QuorumBootstrapReady
         exp_alerts:
           - exp_labels:
+              ensemble: zk
               namespace: data
               pod: zk-0
               severity: warning
-              ensemble: zk
             exp_annotations:
-              description: "data/zk-0 has no stable quorum, but the probe reports it as ready so that the ensemble can start. Either a pod of its StatefulSet does not exist, or the headless Service does not publish unready pods. GET /readyz gives the reason."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumbootstrapready
               summary: data/zk-0 is ready without a quorum.
+              description: data/zk-0 has no stable quorum, but the probe reports it as ready so that the ensemble can start. Either a pod of its StatefulSet does not exist, or the headless Service does not publish unready pods. GET /readyz gives the reason. Run "quorum-probe explain QuorumBootstrapReady" for the remedy.
 
   - name: One ensemble loses all its sidecars, while another shrinks and restarts.
     interval: 1m
@@ -1475,19 +1493,18 @@ tests:
         alertname: QuorumProbeRemoved
         exp_alerts:
           - exp_labels:
-              namespace: data
               ensemble: zk
+              namespace: data
               severity: warning
             exp_annotations:
-              description: "Prometheus had targets for data/zk within the last day, but has had none for 15 minutes, so the state of its members is unknown. Either all its pods are gone, which is a total outage, or the sidecar or the ensemble was removed."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumproberemoved
               summary: data/zk has lost all its sidecars.
+              description: Prometheus had targets for data/zk within the last day, but has had none for 15 minutes, so the state of its members is unknown. Either all its pods are gone, which is a total outage, or the sidecar or the ensemble was removed. Run "quorum-probe explain QuorumProbeRemoved" for the remedy.
 
   - name: The page continues without a gap when the last pod disappears, until the ensemble is back.
     interval: 1m
     input_series:
       - series: 'quorum_probe_in_quorum{namespace="data",ensemble="zk",pod="zk-0"}'
-        values: '1x4 0x4 stale _x69 1x2'
+        values: '1x4 0x4 stale _x69 1x4'
       - series: 'quorum_probe_in_quorum{namespace="data",ensemble="etcd",pod="etcd-0"}'
         values: '1x82'
       - series: 'kube_statefulset_replicas{namespace="data",statefulset="zk"}'
@@ -1499,25 +1516,26 @@ tests:
         alertname: QuorumLost
         exp_alerts:
           - exp_labels:
-              namespace: data
               ensemble: zk
+              namespace: data
+              reason: all-members-out
               severity: critical
             exp_annotations:
-              description: "None of the 3 desired pods of data/zk is ready, and Prometheus reaches none of its sidecars. Check whether the pods can be created, scheduled and started."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
               summary: data/zk has no quorum.
+              description: No scraped member of data/zk has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain all-members-out" for the remedy.
+              details: "Out of the quorum: none seen. Recent findings: none."
       - eval_time: 79m
         alertname: QuorumLost
         exp_alerts:
           - exp_labels:
-              namespace: data
               ensemble: zk
+              namespace: data
+              reason: no-pods
               severity: critical
             exp_annotations:
-              description: "None of the 3 desired pods of data/zk is ready, and Prometheus reaches none of its sidecars. Check whether the pods can be created, scheduled and started."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
               summary: data/zk has no quorum.
-      - eval_time: 81m30s
+              description: None of the 3 desired pods of data/zk is ready, and Prometheus reaches none of its sidecars. The pods cannot be created, scheduled or started. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain no-pods" for the remedy.
+      - eval_time: 83m30s
         alertname: QuorumLost
 
   - name: A healthy ensemble of two StatefulSets disappears, and pages once neither has a ready pod.
@@ -1544,13 +1562,13 @@ tests:
         alertname: QuorumLost
         exp_alerts:
           - exp_labels:
-              namespace: data
               ensemble: ring
+              namespace: data
+              reason: no-pods
               severity: critical
             exp_annotations:
-              description: "None of the 5 desired pods of data/ring is ready, and Prometheus reaches none of its sidecars. Check whether the pods can be created, scheduled and started."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
               summary: data/ring has no quorum.
+              description: None of the 5 desired pods of data/ring is ready, and Prometheus reaches none of its sidecars. The pods cannot be created, scheduled or started. Run "quorum-probe diagnose statefulset/ring -n data" first, and "quorum-probe explain no-pods" for the remedy.
 
   - name: Removing the sidecar, deleting an ensemble or scaling it to zero does not page.
     interval: 1m
@@ -1626,15 +1644,14 @@ tests:
         alertname: QuorumProbeDown
         exp_alerts:
           - exp_labels:
-              namespace: data
               ensemble: zk
-              pod: zk-0
               job: quorum-probe
+              namespace: data
+              pod: zk-0
               severity: warning
             exp_annotations:
-              description: "Prometheus has not reached the probe in data/zk-0 for 5 minutes. The state of this member is unknown."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobedown
               summary: The probe in data/zk-0 cannot be scraped.
+              description: Prometheus has not reached the probe in data/zk-0 for 5 minutes. The state of this member is unknown. Run "quorum-probe explain QuorumProbeDown" for the remedy.
 
   - name: Prometheus has no probe to scrape.
     interval: 15s
@@ -1651,9 +1668,8 @@ tests:
               job: quorum-probe
               severity: warning
             exp_annotations:
-              description: "Prometheus has discovered no target for the job quorum-probe for 10 minutes, so the state of all members is unknown."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobeabsent
               summary: Prometheus has no target for any probe.
+              description: Prometheus has discovered no target for the job quorum-probe for 10 minutes, so the state of all members is unknown. Run "quorum-probe explain QuorumProbeAbsent" for the remedy.
 
   - name: A probe still responds but can no longer read the socket table.
     interval: 15s
@@ -1669,14 +1685,13 @@ tests:
         alertname: QuorumProbeStale
         exp_alerts:
           - exp_labels:
+              ensemble: zk
               namespace: data
               pod: zk-1
               severity: warning
-              ensemble: zk
             exp_annotations:
-              description: "The last successful scan in data/zk-1 was 3m 0s ago, so its metrics are out of date."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobestale
               summary: The probe in data/zk-1 no longer reads the socket table.
+              description: The last successful scan in data/zk-1 was 3m 0s ago, so its metrics are out of date. Run "quorum-probe explain QuorumProbeStale" for the remedy.
 
   - name: 'A healthy cluster does not hide a failed one, and their leaders are counted separately.'
     interval: 15s
@@ -1795,25 +1810,27 @@ tests:
         exp_alerts:
           - exp_labels:
               cluster: a
-              namespace: data
               ensemble: zk
+              namespace: data
+              reason: all-members-out
               severity: critical
             exp_annotations:
-              summary: "a/data/zk has no quorum."
-              description: "None of the scraped members of a/data/zk is in a quorum: zk-0 zk-1 zk-2. Writes and consistent reads fail. Critical findings: none."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
+              summary: a/data/zk has no quorum.
+              description: No scraped member of a/data/zk has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain all-members-out" for the remedy.
+              details: "Out of the quorum: zk-0, zk-1, zk-2. Recent findings: none."
       - eval_time: 4m
         alertname: QuorumNoLeader
         exp_alerts:
           - exp_labels:
               cluster: a
-              namespace: data
               ensemble: zk
+              namespace: data
+              reason: no-leader
               severity: critical
             exp_annotations:
-              summary: "a/data/zk has no leader."
-              description: "All members of a/data/zk were scraped and none is the leader. Members in a leader election: zk-0 zk-1 zk-2."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumnoleader
+              summary: a/data/zk has no leader.
+              description: All members of a/data/zk were scraped and none is the leader. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain QuorumNoLeader" for the remedy.
+              details: "Members in a leader election: zk-0, zk-1, zk-2."
       - eval_time: 10m
         alertname: QuorumTwoLeaders
       - eval_time: 10m
@@ -2056,13 +2073,14 @@ tests:
         alertname: QuorumLost
         exp_alerts:
           - exp_labels:
-              namespace: data
               ensemble: one-controllers
+              namespace: data
+              reason: all-members-out
               severity: critical
             exp_annotations:
-              summary: "data/one-controllers has no quorum."
-              description: "None of the scraped members of data/one-controllers is in a quorum: one-controllers-0 one-controllers-1 one-controllers-2. Writes and consistent reads fail. Critical findings: none."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
+              summary: data/one-controllers has no quorum.
+              description: No scraped member of data/one-controllers has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/one-controllers -n data" first, and "quorum-probe explain all-members-out" for the remedy.
+              details: "Out of the quorum: one-controllers-0, one-controllers-1, one-controllers-2. Recent findings: none."
       - eval_time: 10m
         alertname: QuorumTwoLeaders
       - eval_time: 10m
@@ -2082,14 +2100,13 @@ tests:
         alertname: QuorumProbeUnlabelled
         exp_alerts:
           - exp_labels:
+              job: quorum-probe
               namespace: data
               pod: p-0
-              job: quorum-probe
               severity: warning
             exp_annotations:
-              summary: "The probe in data/p-0 has no label that names its ensemble."
-              description: "The series of data/p-0 have no \"ensemble\" label. All such pods in a namespace count as one ensemble, so a healthy ensemble can hide the outage of another."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobeunlabelled
+              summary: The probe in data/p-0 has no label that names its ensemble.
+              description: The series of data/p-0 have no "ensemble" label. All such pods in a namespace count as one ensemble, so a healthy ensemble can hide the outage of another. Run "quorum-probe explain QuorumProbeUnlabelled" for the remedy.
 
   - name: "A leader whose ensemble has no known size: the verdict stays unknown, and the member is not ready."
     interval: 15s
@@ -2109,28 +2126,28 @@ tests:
         alertname: QuorumMemberUnknown
         exp_alerts:
           - exp_labels:
-              namespace: data
               ensemble: zk
+              namespace: data
               pod: zk-0
               severity: warning
             exp_annotations:
-              summary: "The probe in data/zk-0 does not know the state of its member."
-              description: "The verdict for data/zk-0 has been unknown for 10 minutes because the probe lacks configuration or cannot read all sockets. Findings: none."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummemberunknown
+              summary: The probe in data/zk-0 does not know the state of its member.
+              description: The verdict for data/zk-0 has been unknown for 10 minutes because the probe lacks configuration or cannot read all sockets. Run "quorum-probe explain QuorumMemberUnknown" for the remedy.
+              details: "Findings: none."
       - eval_time: 14m
         alertname: QuorumMemberNotReady
       - eval_time: 16m
         alertname: QuorumMemberNotReady
         exp_alerts:
           - exp_labels:
-              namespace: data
               ensemble: zk
+              namespace: data
               pod: zk-0
               severity: warning
             exp_annotations:
-              summary: "data/zk-0 has not been ready for 15 minutes."
-              description: "The probe has reported data/zk-0 as not ready for 15 minutes. Findings: none."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummembernotready
+              summary: data/zk-0 has not been ready for 15 minutes.
+              description: The probe has reported data/zk-0 as not ready for 15 minutes. Run "quorum-probe explain QuorumMemberNotReady" for the remedy.
+              details: "Findings: none."
 
   - name: 'A critical finding has no dedicated alert.'
     interval: 15s
@@ -2148,15 +2165,14 @@ tests:
         alertname: QuorumCriticalFinding
         exp_alerts:
           - exp_labels:
-              namespace: data
-              ensemble: zk
-              pod: zk-0
               code: exhausted-passthrough-ports
+              ensemble: zk
+              namespace: data
+              pod: zk-0
               severity: warning
             exp_annotations:
-              summary: "data/zk-0 has the critical finding exhausted-passthrough-ports."
-              description: "The probe in data/zk-0 has reported exhausted-passthrough-ports for 5 minutes. See the runbook section with that name."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumcriticalfinding
+              summary: data/zk-0 has the critical finding exhausted-passthrough-ports.
+              description: The probe in data/zk-0 has reported exhausted-passthrough-ports for 5 minutes. Run "quorum-probe explain exhausted-passthrough-ports" for the remedy.
 
   - name: "Members' probes that do not agree on who the members are."
     interval: 15s
@@ -2172,15 +2188,14 @@ tests:
         alertname: QuorumMembersMisnamed
         exp_alerts:
           - exp_labels:
-              namespace: data
-              ensemble: zk
-              pod: zk-0
               code: member-list-mismatch
+              ensemble: zk
+              namespace: data
+              pod: zk-0
               severity: warning
             exp_annotations:
-              summary: "The probe in data/zk-0 has an incorrect member list."
-              description: "The member list of the probe in data/zk-0 does not match the real ensemble (member-list-mismatch). Its reports about missing members and the majority may be wrong."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummembersmisnamed
+              summary: The probe in data/zk-0 has an incorrect member list.
+              description: The member list of the probe in data/zk-0 does not match the real ensemble (member-list-mismatch). Its reports about missing members and the majority may be wrong. Run "quorum-probe explain member-list-mismatch" for the remedy.
 
   - name: 'Repeated scan errors fire an alert, but a single error does not.'
     interval: 15s
@@ -2196,15 +2211,14 @@ tests:
         alertname: QuorumProbeScanErrors
         exp_alerts:
           - exp_labels:
-              namespace: data
               ensemble: zk
+              namespace: data
               pod: zk-0
               reason: names-failed
               severity: warning
             exp_annotations:
               summary: "The probe in data/zk-0 keeps reporting errors: names-failed."
-              description: "The probe in data/zk-0 has counted names-failed errors for 15 minutes. Its reports may be incomplete."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobescanerrors
+              description: The probe in data/zk-0 has counted names-failed errors for 15 minutes. Its reports may be incomplete. Run "quorum-probe explain QuorumProbeScanErrors" for the remedy.
 
   - name: "Lines of the log that are dropped."
     interval: 15s
@@ -2220,14 +2234,13 @@ tests:
         alertname: QuorumProbeLogDropped
         exp_alerts:
           - exp_labels:
-              namespace: data
               ensemble: zk
+              namespace: data
               pod: zk-0
               severity: warning
             exp_annotations:
-              summary: "The probe in data/zk-0 drops log lines."
-              description: "The probe in data/zk-0 dropped 15 log lines in 15 minutes because nothing reads its standard output or the disk is full."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobelogdropped
+              summary: The probe in data/zk-0 drops log lines.
+              description: The probe in data/zk-0 dropped 15 log lines in 15 minutes because nothing reads its standard output or the disk is full. Run "quorum-probe explain QuorumProbeLogDropped" for the remedy.
 
   - name: 'A node drain that removes one of three members for twelve minutes does not page.'
     interval: 15s
@@ -2291,13 +2304,13 @@ tests:
         alertname: QuorumSplitBrainRisk
         exp_alerts:
           - exp_labels:
-              severity: critical
-              namespace: data
               ensemble: zk
+              namespace: data
+              reason: split-brain-risk
+              severity: critical
             exp_annotations:
-              summary: "data/zk is at risk of a split brain."
-              description: "The members of data/zk have voter lists that allow two separate majorities, so the next election can lose acknowledged writes. Do not restart the leader. Revert the resize."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumsplitbrainrisk
+              summary: data/zk is at risk of a split brain.
+              description: The members of data/zk have voter lists that allow two separate majorities, so the next election can lose acknowledged writes. Do not restart the leader. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain split-brain-risk" for the remedy.
   - name: QuorumCommitsStalled fires if commits-stalled persists, but not if it is brief.
     interval: 15s
     input_series:
@@ -2312,15 +2325,14 @@ tests:
         alertname: QuorumCommitsStalled
         exp_alerts:
           - exp_labels:
-              severity: warning
-              namespace: data
-              ensemble: zk
-              pod: zk-0
               code: commits-stalled
+              ensemble: zk
+              namespace: data
+              pod: zk-0
+              severity: warning
             exp_annotations:
-              summary: "Writes through data/zk-0 do not commit."
-              description: "Requests are waiting in data/zk-0, but nothing commits. Check for a stalled disk or a hung thread on this member and on the leader."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumcommitsstalled
+              summary: Writes through data/zk-0 do not commit.
+              description: Requests are waiting in data/zk-0, but nothing commits. Check for a stalled disk or a hung thread on this member and on the leader. Run "quorum-probe explain QuorumCommitsStalled" for the remedy.
   - name: QuorumServerRejectsWork fires if client-connection-limit persists, but not if it is brief.
     interval: 15s
     input_series:
@@ -2335,15 +2347,14 @@ tests:
         alertname: QuorumServerRejectsWork
         exp_alerts:
           - exp_labels:
-              severity: warning
-              namespace: data
-              ensemble: zk
-              pod: zk-0
               code: client-connection-limit
+              ensemble: zk
+              namespace: data
+              pod: zk-0
+              severity: warning
             exp_annotations:
-              summary: "The server in data/zk-0 rejects some requests."
-              description: "The server in data/zk-0 has reached a limit and has rejected requests or connections for two minutes (client-connection-limit). The pod stays ready."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumserverrejectswork
+              summary: The server in data/zk-0 rejects some requests.
+              description: The server in data/zk-0 has reached a limit and has rejected requests or connections for two minutes (client-connection-limit). The pod stays ready. Run "quorum-probe explain client-connection-limit" for the remedy.
   - name: QuorumServerLoginRejected fires if server-login-rejected persists, but not if it is brief.
     interval: 15s
     input_series:
@@ -2358,15 +2369,14 @@ tests:
         alertname: QuorumServerLoginRejected
         exp_alerts:
           - exp_labels:
-              severity: warning
-              namespace: data
-              ensemble: zk
-              pod: zk-0
               code: server-login-rejected
+              ensemble: zk
+              namespace: data
+              pod: zk-0
+              severity: warning
             exp_annotations:
-              summary: "The server in data/zk-0 rejects the probe's credentials."
-              description: "The probe in data/zk-0 cannot read the server's status, so it cannot detect a server that is connected but not serving."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumserverloginrejected
+              summary: The server in data/zk-0 rejects the probe's credentials.
+              description: The probe in data/zk-0 cannot read the server's status, so it cannot detect a server that is connected but not serving. Run "quorum-probe explain QuorumServerLoginRejected" for the remedy.
 
   - name: QuorumPodsOutdated fires only for a monitored StatefulSet whose pods stay outdated.
     interval: 1m
@@ -2400,13 +2410,12 @@ tests:
         alertname: QuorumPodsOutdated
         exp_alerts:
           - exp_labels:
-              severity: warning
               namespace: data
+              severity: warning
               statefulset: zk
             exp_annotations:
               summary: Pods of data/zk still run an old template.
-              description: For an hour, the latest change of data/zk has not reached 2 of its pods. With updateStrategy OnDelete, only quorum-probe rollout or its Job replaces them.
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumpodsoutdated
+              description: For an hour, the latest change of data/zk has not reached 2 of its pods. With updateStrategy OnDelete, only quorum-probe rollout or its Job replaces them. Run "quorum-probe explain QuorumPodsOutdated" for the remedy.
 
   - name: The alerts read correctly with only the labels of scrape-config-static.yaml.
     interval: 15s
@@ -2422,12 +2431,13 @@ tests:
         alertname: QuorumLost
         exp_alerts:
           - exp_labels:
-              severity: critical
               ensemble: zookeeper
+              reason: all-members-out
+              severity: critical
             exp_annotations:
               summary: zookeeper has no quorum.
-              description: "None of the scraped members of zookeeper is in a quorum: zookeeper-1. Writes and consistent reads fail. Critical findings: none."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
+              description: No scraped member of zookeeper has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe scan --ensemble" first, and "quorum-probe explain all-members-out" for the remedy.
+              details: "Out of the quorum: zookeeper-1. Recent findings: none."
 
   - name: The alerts name the job or the instance if the scrape job sets no labels.
     interval: 15s
@@ -2443,22 +2453,22 @@ tests:
         alertname: QuorumLost
         exp_alerts:
           - exp_labels:
+              reason: all-members-out
               severity: critical
             exp_annotations:
               summary: quorum-probe has no quorum.
-              description: "None of the scraped members of quorum-probe is in a quorum: 10.0.0.1:4888. Writes and consistent reads fail. Critical findings: none."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
+              description: No scraped member of quorum-probe has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe scan --ensemble" first, and "quorum-probe explain all-members-out" for the remedy.
+              details: "Out of the quorum: 10.0.0.1:4888. Recent findings: none."
       - eval_time: 12m
         alertname: QuorumProbeUnlabelled
         exp_alerts:
           - exp_labels:
-              severity: warning
-              job: quorum-probe
               instance: 10.0.0.1:4888
+              job: quorum-probe
+              severity: warning
             exp_annotations:
               summary: The probe in 10.0.0.1:4888 has no label that names its ensemble.
-              description: The series of 10.0.0.1:4888 have no "ensemble" label. All such pods in a namespace count as one ensemble, so a healthy ensemble can hide the outage of another.
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobeunlabelled
+              description: The series of 10.0.0.1:4888 have no "ensemble" label. All such pods in a namespace count as one ensemble, so a healthy ensemble can hide the outage of another. Run "quorum-probe explain QuorumProbeUnlabelled" for the remedy.
       - eval_time: 15m
         alertname: QuorumProbeLogDropped
         exp_alerts:
@@ -2466,8 +2476,7 @@ tests:
               severity: warning
             exp_annotations:
               summary: The probe in a pod of job quorum-probe drops log lines.
-              description: The probe in a pod of job quorum-probe dropped 5 log lines in 15 minutes because nothing reads its standard output or the disk is full.
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumprobelogdropped
+              description: The probe in a pod of job quorum-probe dropped 5 log lines in 15 minutes because nothing reads its standard output or the disk is full. Run "quorum-probe explain QuorumProbeLogDropped" for the remedy.
 
   - name: A full database pages although the ensemble has a quorum.
     interval: 1m
@@ -2485,23 +2494,25 @@ tests:
         alertname: QuorumWritesFailing
         exp_alerts:
           - exp_labels:
-              namespace: data
               ensemble: etcd
+              namespace: data
+              reason: writes-blocked
               severity: critical
             exp_annotations:
-              description: "data/etcd has been unable to commit writes, either continuously or repeatedly. Members that reported blocked writes: etcd-0. Recent findings: etcd-0 server-rejects-work."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumwritesfailing
               summary: Writes to data/etcd are failing.
+              description: A server of data/etcd has rejected writes for a minute, or its commits have stalled. Run "quorum-probe diagnose statefulset/etcd -n data" first, and "quorum-probe explain writes-blocked" for the remedy.
+              details: "Members that report blocked writes: etcd-0. Recent findings: server-rejects-work on etcd-0."
       - eval_time: 6m
         alertname: QuorumWritesFailing
         exp_alerts:
           - exp_labels:
-              namespace: data
               ensemble: etcd
+              namespace: data
+              reason: writes-blocked
               severity: critical
             exp_annotations:
-              description: "data/etcd has been unable to commit writes, either continuously or repeatedly. Members that reported blocked writes: etcd-0. Recent findings: etcd-0 server-rejects-work."
-              runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumwritesfailing
               summary: Writes to data/etcd are failing.
-      - eval_time: 6m30s
+              description: A server of data/etcd has rejected writes for a minute, or its commits have stalled. Run "quorum-probe diagnose statefulset/etcd -n data" first, and "quorum-probe explain writes-blocked" for the remedy.
+              details: "Members that report blocked writes: etcd-0. Recent findings: server-rejects-work on etcd-0."
+      - eval_time: 8m30s
         alertname: QuorumWritesFailing

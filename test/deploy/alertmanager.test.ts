@@ -19,10 +19,17 @@ import { skipWithout, toolPath } from '../support/tools.ts';
 const skip = skipWithout('prometheus-alertmanager');
 const TIMEOUT_MS = 60_000;
 
-/**
- * For each fault, the firing alerts (`Alert` or `Alert pod`) and the one that must be delivered.
- */
-const SCENARIOS = {
+interface Scenario {
+  /** The firing alerts, as `Alert` or `Alert pod`. */
+  readonly fires: readonly string[];
+  readonly silenced?: string;
+  /** The alerts of the only notification, in alphabetical order and separated by spaces. */
+  readonly sent: string;
+}
+
+const OUTAGE_PAGES = ['QuorumLost', 'QuorumTwoLeaders', 'QuorumWritesFailing'];
+
+const SCENARIOS: Readonly<Record<string, Scenario>> = {
   mesh: {
     fires: [
       'QuorumLost',
@@ -57,7 +64,7 @@ const SCENARIOS = {
       'QuorumCommitsStalled zk-0',
       'QuorumLeaderFlapping',
     ],
-    sent: 'QuorumWritesFailing',
+    sent: 'QuorumLost QuorumWritesFailing',
   },
   'cut-off': {
     fires: [
@@ -78,7 +85,31 @@ const SCENARIOS = {
   },
   'probe-killed': { fires: ['QuorumProbeDown zk-0'], sent: 'QuorumProbeDown' },
   flapping: { fires: ['QuorumLeaderFlapping'], sent: 'QuorumLeaderFlapping' },
-} as const;
+  'split-brain': {
+    fires: [
+      'QuorumTwoLeaders',
+      'QuorumSplitBrainRisk',
+      'QuorumMembersMissing',
+      'QuorumMemberOut zk-0',
+    ],
+    sent: 'QuorumTwoLeaders',
+  },
+  'silenced-writes-without-margin': {
+    fires: ['QuorumWritesFailing', 'QuorumMarginZero'],
+    silenced: 'QuorumWritesFailing',
+    sent: 'QuorumMarginZero',
+  },
+  ...Object.fromEntries(
+    OUTAGE_PAGES.map((silenced) => [
+      `silenced-${silenced}`,
+      {
+        fires: OUTAGE_PAGES,
+        silenced,
+        sent: OUTAGE_PAGES.filter((name) => name !== silenced).join(' '),
+      },
+    ]),
+  ),
+};
 
 const notification = z.looseObject({
   alerts: z.array(z.looseObject({ labels: z.record(z.string(), z.string()) })),
@@ -145,7 +176,25 @@ async function post(port: number, fires: readonly string[], ensemble: string): P
     const [alertname = '', pod] = fired.split(' ');
     return { labels: { alertname, namespace: 'data', ensemble, ...(pod ? { pod } : {}) } };
   });
-  const { ok } = await fetch(`http://127.0.0.1:${port}/api/v2/alerts`, {
+  await postJson(port, 'alerts', body);
+}
+
+function silence(port: number, alertname: string, ensemble: string): Promise<void> {
+  return postJson(port, 'silences', {
+    matchers: Object.entries({ alertname, ensemble }).map(([name, value]) => ({
+      name,
+      value,
+      isRegex: false,
+    })),
+    startsAt: new Date(),
+    endsAt: new Date(Date.now() + 3_600_000),
+    createdBy: 'test',
+    comment: 'test',
+  });
+}
+
+async function postJson(port: number, path: string, body: unknown): Promise<void> {
+  const { ok } = await fetch(`http://127.0.0.1:${port}/api/v2/${path}`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify(body),
@@ -153,7 +202,13 @@ async function post(port: number, fires: readonly string[], ensemble: string): P
   assert.ok(ok);
 }
 
-test('Alertmanager delivers exactly one alert for each fault', {
+test('no alert inhibits a page for an outage', () => {
+  const targets = buildInhibitRules(DEFAULT_SETTINGS).flatMap((rule) => rule.target_matchers);
+  assert.match(targets.join(), /QuorumMemberOut/);
+  assert.doesNotMatch(targets.join(), new RegExp(OUTAGE_PAGES.join('|')));
+});
+
+test('Alertmanager sends one notification for each fault, and no silence hides another page', {
   skip,
 }, async () => {
   const known = new Set<string>(buildAlerts(DEFAULT_SETTINGS).map(({ name }) => name));
@@ -170,8 +225,9 @@ test('Alertmanager delivers exactly one alert for each fault', {
         () => false,
       ),
     );
-    for (const [ensemble, { fires }] of Object.entries(SCENARIOS)) {
+    for (const [ensemble, { fires, silenced }] of Object.entries(SCENARIOS)) {
       for (const fired of fires) assert.ok(known.has(fired.split(' ')[0] ?? ''), fired);
+      if (silenced !== undefined) await silence(port, silenced, ensemble);
       await post(port, fires, ensemble);
     }
     await until('each fault is sent', () => came.length >= Object.keys(SCENARIOS).length);
@@ -180,7 +236,13 @@ test('Alertmanager delivers exactly one alert for each fault', {
     await until('the last is sent', () => came.flat().some(({ ensemble }) => ensemble === 'last'));
     for (const [ensemble, { sent }] of Object.entries(SCENARIOS)) {
       const ofFault = came.filter((alerts) => alerts.some((each) => each.ensemble === ensemble));
-      assert.deepEqual(ofFault, [[{ ensemble, alert: sent }]]);
+      const names = ofFault.map((alerts) =>
+        alerts
+          .map(({ alert }) => alert)
+          .sort()
+          .join(' '),
+      );
+      assert.deepEqual(names, [sent], ensemble);
     }
   } finally {
     server.kill();

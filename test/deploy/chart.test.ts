@@ -9,6 +9,8 @@ import { NetworkPolicy } from 'kubernetes-models/networking.k8s.io/v1/NetworkPol
 import { ConfigMap } from 'kubernetes-models/v1/ConfigMap';
 import { parse } from 'yaml';
 import * as z from 'zod';
+import { buildRuleFile } from '../../deploy/generate/prometheus/rules.ts';
+import { DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
 import { skipWithout, toolPath } from '../support/tools.ts';
 import type { Manifest } from './manifest.ts';
 import { deployFolder, parseManifestText } from './render.ts';
@@ -45,6 +47,12 @@ function held(manifests: readonly Manifest[], key: string): string {
   return text;
 }
 
+/** If the chart removes a column's link to the runbook, it leaves an override without an effect. */
+function dropEmptyOverrides(key: string, value: unknown): unknown {
+  if (key !== 'overrides' || !Array.isArray(value)) return value;
+  return value.filter((override) => !JSON.stringify(override).includes('"value":[]'));
+}
+
 test('the chart passes helm lint', needsHelm, () => {
   run(toolPath('helm'), ['lint', '--strict', chart]);
 });
@@ -69,7 +77,7 @@ test('the chart renders the same objects as the plain files in deploy/', needsHe
     ['quorum-probe.json', 'dashboard'],
     ['quorum-probe-fleet.json', 'fleet'],
   ] as const) {
-    const dashboard: unknown = JSON.parse(held(manifests, key));
+    const dashboard: unknown = JSON.parse(held(manifests, key), dropEmptyOverrides);
     assert.deepEqual(dashboard, checkedIn(`grafana/${file}.json`));
   }
   const map = dataOf.parse(manifests.find(({ kind }) => kind === 'ConfigMap'));
@@ -111,6 +119,20 @@ test('the chart uses the runbook URL and the scrape interval from its values', n
   assert.ok(!text.includes('quorum-probe.example.com'));
   assert.ok(text.includes('"interval":"30s"'));
   assert.ok(!text.includes('"interval":"15s"'));
+});
+
+test('the placeholder of earlier values files counts as no runbook URL', needsHelm, () => {
+  const placeholder = 'rules.runbookUrl=https://quorum-probe.example.com/RUNBOOK.md';
+  assert.deepEqual(rendered(placeholder), rendered());
+  assert.doesNotMatch(JSON.stringify(rendered()), /example\.com/);
+});
+
+test('rules.keepFiringFor=false omits keep_firing_for', needsHelm, () => {
+  const manifests = rendered('rules.keepFiringFor=false', ...WITHOUT_OPERATOR);
+  assert.deepEqual(
+    parse(held(manifests, 'quorum-probe.rules.yaml')),
+    buildRuleFile({ ...DEFAULT_SETTINGS, supportsKeepFiringFor: false }),
+  );
 });
 
 test('the chart renders a NetworkPolicy for each listed namespace', needsHelm, () => {

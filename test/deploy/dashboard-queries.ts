@@ -9,6 +9,14 @@ export function listDashboardQueries(): readonly DashboardQuery[] {
   );
 }
 
+/** The values that Grafana gives its own variables for a period of one hour. */
+export const ONE_HOUR = {
+  __range: '1h',
+  __range_ms: '3600000',
+  __interval: '2s',
+  __interval_ms: '2000',
+};
+
 /** A query as Grafana sends it to Prometheus, when the variables have these values. */
 export function expandVariables(
   { of, expr }: DashboardQuery,

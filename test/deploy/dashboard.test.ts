@@ -94,12 +94,16 @@ test('the dashboards link to each other and have distinct names', () => {
 
 test('findings and alerts link to the runbook', () => {
   const anchors = readSections('RUNBOOK.md').map(({ anchor }) => anchor);
-  const [ensemble = { text: '' }, fleet] = dashboards;
-  const { runbookUrl } = DEFAULT_SETTINGS;
-  assert.ok(ensemble.text.includes(`${runbookUrl}#\${__data.fields.Finding}`));
+  const runbookUrl = 'https://wiki.example.org/quorum';
+  const [ensemble, fleet] = generateDashboardFiles({ ...DEFAULT_SETTINGS, runbookUrl }).values();
+  assert.ok(ensemble?.includes(`${runbookUrl}#\${__data.fields.Finding}`));
   for (const { code } of FINDING_CODES) assert.ok(anchors.includes(code), code);
-  assert.ok(fleet?.text.includes(`"${runbookUrl}#alerts"`));
+  assert.ok(fleet?.includes(`"${runbookUrl}#alerts"`));
   assert.ok(anchors.includes('alerts'));
+});
+
+test('without a runbook URL, the dashboards have no link to it', () => {
+  for (const { text } of dashboards) assert.doesNotMatch(text, /runbook"|example\.com/i);
 });
 
 test('dashboards can be generated with custom labels, job and URLs', () => {

@@ -1,16 +1,8 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RECOVERY_WINDOW } from '../../deploy/generate/prometheus/outage-alerts.ts';
-import {
-  buildRecordingRules,
-  type RecordingRule,
-} from '../../deploy/generate/prometheus/records.ts';
-import {
-  buildAlerts,
-  buildRuleFile,
-  type RuleFile,
-} from '../../deploy/generate/prometheus/rules.ts';
+import { buildRecordingRules } from '../../deploy/generate/prometheus/records.ts';
+import { buildAlerts, buildRuleFile } from '../../deploy/generate/prometheus/rules.ts';
 import { DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
 import { buildDefaultKeepList } from '../../deploy/generate/scraping.ts';
 import {
@@ -21,8 +13,9 @@ import {
 } from '../fleet/pods.ts';
 import { serveTargets } from '../fleet/targets.ts';
 import { type Prometheus, type Series, startPrometheus } from '../support/prometheus.ts';
+import { speedUpRules } from '../support/quick-rules.ts';
 import { skipWithout } from '../support/tools.ts';
-import { expandVariables, listDashboardQueries } from './dashboard-queries.ts';
+import { expandVariables, listDashboardQueries, ONE_HOUR } from './dashboard-queries.ts';
 
 const skip = skipWithout('prometheus');
 const TIMEOUT_MS = 60_000;
@@ -60,6 +53,7 @@ const ENSEMBLES: Readonly<Record<string, readonly Shown[]>> = {
         'commits-stalled',
         'server-rejects-work',
         'server-login-rejected',
+        'replication-broken',
       ],
     },
     { role: 'unknown', inQuorum: null, verdict: 'unknown', findings: ['service-mismatch'] },
@@ -150,28 +144,10 @@ function scrapeConfigs(port: number): unknown[] {
   }));
 }
 
-/** Returns the rules without their delays, so that alerts fire and resolve immediately. */
-function buildImmediateRules(): RuleFile {
-  return {
-    groups: buildRuleFile(DEFAULT_SETTINGS).groups.map(({ name, rules }) => ({
-      name,
-      rules: rules.map((rule) => {
-        if (!('alert' in rule)) return rule;
-        const { for: _, ...rest } = rule;
-        // A subquery followed by a threshold is the time for which writes must have failed.
-        const expr = rest.expr
-          .replaceAll(/(?<=:\d+s\]\)) >= \d+/g, ' > 0')
-          .replaceAll(`[${RECOVERY_WINDOW}]`, '[1s]');
-        return { ...rest, expr };
-      }),
-    })),
-  };
-}
-
 /** Sorts a query result and removes the label that distinguishes the two scrape jobs. */
 function comparable(answer: readonly Series[], expression: string): string[] {
   // The jobs scrape at different moments, so their rates differ slightly.
-  const isRate = /rate|increase|changes|offset|sum_over_time/.test(expression);
+  const isRate = /rate|increase|changes|offset|_over_time/.test(expression);
   return answer
     .map(({ labels: { cluster: _, ...labels }, value }) => {
       const shown = isRate ? 'a rate' : value;
@@ -208,7 +184,7 @@ test('alerts, recording rules and dashboards show the same with the keep-list as
   t.after(() => targets.close());
   const prometheus = await startPrometheus({
     global: { scrape_interval: '1s', scrape_timeout: '1s', evaluation_interval: '1s' },
-    rules: buildImmediateRules(),
+    rules: speedUpRules(buildRuleFile(DEFAULT_SETTINGS), Number.POSITIVE_INFINITY),
     scrape_configs: scrapeConfigs(targets.port),
   });
   t.after(() => prometheus.stop());
@@ -241,9 +217,17 @@ test('alerts, recording rules and dashboards show the same with the keep-list as
   });
 
   const atSeconds = Date.now() / 1000;
-  // `lostReplicas` has a value only if an ensemble's targets are missing.
-  const { lostReplicas: _, ...records } = buildRecordingRules(DEFAULT_SETTINGS);
-  for (const { record } of Object.values<RecordingRule>(records)) {
+  // These records have a value only with missing targets, kube-state-metrics or older sidecars.
+  const {
+    departed,
+    desiredReplicas,
+    readyReplicas,
+    lostReplicas,
+    inMaintenance,
+    olderWritesBlocked,
+    ...records
+  } = buildRecordingRules(DEFAULT_SETTINGS);
+  for (const { record } of Object.values(records)) {
     await t.test(`${record} is recorded alike`, async () => {
       const [whole = [], kept = []] = await Promise.all(
         SCRAPES.map((cluster) => prometheus.query(`${record}{cluster="${cluster}"}`, atSeconds)),
@@ -261,8 +245,7 @@ test('alerts, recording rules and dashboards show the same with the keep-list as
           namespace: 'data',
           ensemble,
           __rate_interval: '5s',
-          __range: '1h',
-          __range_s: '3600',
+          ...ONE_HOUR,
         };
         const [whole = [], kept = []] = await Promise.all(
           SCRAPES.map((cluster) => {

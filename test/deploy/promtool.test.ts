@@ -28,10 +28,7 @@ test('the rules pass their unit tests', { skip }, () => {
 test('the unit tests fail if a rule is broken', { skip }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-rules-'));
   try {
-    const broken = readFileSync(rulesFile, 'utf8').replace(
-      'quorum_probe_in_quorum:max == 0',
-      '$& + 1',
-    );
+    const broken = readFileSync(rulesFile, 'utf8').replace('has_quorum:max == 0', '$& + 1');
     writeFileSync(join(folder, 'rules.yaml'), broken);
     writeFileSync(join(folder, 'rules.test.yaml'), readFileSync(unitTestsFile, 'utf8'));
     assert.throws(() => promtool('test', 'rules', join(folder, 'rules.test.yaml')), /QuorumLost/);

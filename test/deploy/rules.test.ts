@@ -1,14 +1,17 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import test from 'node:test';
 import { parse } from 'yaml';
 import * as z from 'zod';
 import { generateRuleFiles } from '../../deploy/generate/prometheus/generate.ts';
 import { OTHER_CRITICAL_FINDINGS } from '../../deploy/generate/prometheus/member-alerts.ts';
+import { buildRecordingRules } from '../../deploy/generate/prometheus/records.ts';
 import { DEFAULT_SETTINGS, parseGeneratorArgs } from '../../deploy/generate/prometheus/settings.ts';
-import { CHART_FILES } from '../../deploy/generate/scraping.ts';
+import { generateChartFiles } from '../../deploy/generate/scraping.ts';
+import { loadRunbook } from '../../src/http/runbook/lookup.ts';
 import { FINDING_CODES } from '../../src/model/findings.ts';
+import { OUTAGE_REASONS } from '../../src/model/outage-reasons.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { findUnknownNames } from './queries.ts';
 import { deployFolder } from './render.ts';
@@ -21,23 +24,33 @@ const alertSchema = z.strictObject({
   alert: z.string(),
   expr: z.string(),
   for: z.string().optional(),
-  labels: z.strictObject({ severity: z.enum(['critical', 'warning']) }),
+  keep_firing_for: z.string().optional(),
+  labels: z.strictObject({
+    severity: z.enum(['critical', 'warning']),
+    reason: z.string().optional(),
+  }),
   annotations: z.strictObject({
     summary: z.string(),
     description: z.string(),
-    runbook_url: z.url(),
+    details: z.string().optional(),
   }),
 });
 const recordSchema = z.strictObject({ record: z.string(), expr: z.string() });
-const rules = z
+const rulesText = readFileSync(rulesFile, 'utf8');
+const { groups } = z
   .strictObject({
     groups: z.array(
-      z.strictObject({ name: z.string(), rules: z.array(z.union([alertSchema, recordSchema])) }),
+      z.strictObject({
+        name: z.string(),
+        interval: z.string().optional(),
+        rules: z.array(z.union([alertSchema, recordSchema])),
+      }),
     ),
   })
-  .parse(parse(readFileSync(rulesFile, 'utf8')))
-  .groups.flatMap((group) => group.rules);
+  .parse(parse(rulesText));
+const rules = groups.flatMap((group) => group.rules);
 const alerts = rules.filter((rule) => 'alert' in rule);
+const pages = alerts.filter(({ labels }) => labels.severity === 'critical');
 
 const unitTests = z
   .looseObject({
@@ -80,11 +93,66 @@ test('no alert fires for a healthy ensemble behind a mesh that closes idle conne
   assert.deepEqual(expected('fires', /idle election links/), new Set());
 });
 
-test('QuorumLost describes the impact for each system', () => {
-  const lost = alerts.find(({ alert }) => alert === 'QuorumLost')?.annotations.description ?? '';
-  const told = [...lost.matchAll(/eq \$system "([^"]+)"/g)].map(([, name]) => name);
-  assert.deepEqual(new Set(told), new Set(PROFILES.keys()));
-  for (const { advice } of PROFILES.values()) assert.ok(lost.includes(advice.withoutQuorum));
+test('each page is short, and reads no other alert', () => {
+  for (const { alert, expr, annotations } of pages) {
+    assert.ok(expr.length < 650, `${alert} has an expression of ${expr.length} characters`);
+    assert.ok(annotations.description.length < 700, alert);
+  }
+  assert.doesNotMatch(rulesText, /ALERTS/);
+});
+
+test('each page has a reason, and names the ensemble and the first command', () => {
+  for (const { alert, expr, labels, annotations } of pages) {
+    assert.ok(labels.reason !== undefined || expr.includes('_reason:'), alert);
+    assert.match(annotations.summary, /\$labels\.ensemble/);
+    assert.match(annotations.description, /"quorum-probe .*diagnose statefulset\//);
+  }
+});
+
+test('a comment stands above each alert', () => {
+  assert.equal(rulesText.match(/^ *# .+\n *- alert: /gm)?.length, alerts.length);
+});
+
+test("no summary or description uses query, which Grafana's ruler lacks", () => {
+  for (const { alert, annotations } of alerts)
+    assert.doesNotMatch(annotations.summary + annotations.description, /\| query/, alert);
+});
+
+test('no group has more than the 20 rules that Mimir accepts by default', () => {
+  for (const { name, rules: own } of groups) assert.ok(own.length <= 20, name);
+});
+
+test('the rule file has every recording rule', () => {
+  const recorded = rules.flatMap((rule) => ('record' in rule ? [rule.record] : []));
+  for (const { record } of Object.values(buildRecordingRules(DEFAULT_SETTINGS)))
+    assert.ok(recorded.includes(record), record);
+});
+
+test('explain answers for every code and reason that an alert can give', async () => {
+  const runbook = await loadRunbook(PROFILES.values());
+  const codes = [
+    ...(rulesText.match(/(?<=quorum-probe explain )[\w-]+/g) ?? []),
+    ...pages.flatMap(({ labels }) => labels.reason ?? []),
+    ...OUTAGE_REASONS,
+  ];
+  assert.ok(codes.length > alerts.length);
+  assert.deepEqual(
+    codes.filter((code) => !runbook?.find(code)),
+    [],
+  );
+});
+
+test('without a runbook URL, each alert gives a command and no link', () => {
+  for (const { annotations } of alerts)
+    assert.match(annotations.description, /"quorum-probe explain \S/);
+  assert.doesNotMatch(rulesText, /https?:/);
+});
+
+test('--no-keep-firing-for omits only that field', () => {
+  const { settings } = parseGeneratorArgs(['--no-keep-firing-for']);
+  const field = /^ *keep_firing_for: .*\n/gm;
+  assert.match(rulesText, field);
+  assert.equal(generateRuleFiles(settings).get('rules.yaml'), rulesText.replace(field, ''));
 });
 
 test('a rolling restart is among the unit tests, and fires nothing', () => {
@@ -92,19 +160,15 @@ test('a rolling restart is among the unit tests, and fires nothing', () => {
   assert.deepEqual(expected('fires', /rolling restart/), new Set());
 });
 
-for (const { alert, annotations, expr } of alerts) {
-  test(`${alert} links to its runbook section`, () => {
-    const anchors = readSections('RUNBOOK.md').map(({ anchor }) => anchor);
-    const { hash, pathname } = new URL(annotations.runbook_url);
-    assert.match(pathname, /\/RUNBOOK\.md$/);
-    assert.equal(hash, `#${alert.toLowerCase()}`);
-    assert.ok(anchors.includes(hash.slice(1)), hash);
-  });
+test('the runbook has the anchor of each alert, to which a runbook URL links', () => {
+  const anchors = readSections('RUNBOOK.md').map(({ anchor }) => anchor);
+  for (const { alert } of alerts) assert.ok(anchors.includes(alert.toLowerCase()), alert);
+});
 
-  test(`${alert} queries only exported metrics`, () => {
-    assert.deepEqual(findUnknownNames(`${expr} ${annotations.description}`), []);
-  });
-}
+test('the alerts query only exported metrics', () => {
+  for (const { alert, annotations, expr } of alerts)
+    assert.deepEqual(findUnknownNames(`${expr} ${annotations.details}`), [], alert);
+});
 
 test('the recording rules query only exported metrics', () => {
   const records = rules.filter((rule) => 'record' in rule);
@@ -115,7 +179,7 @@ test('the recording rules query only exported metrics', () => {
   for (const { record } of records)
     assert.match(
       record,
-      /^(cluster_namespace_ensemble(_role|_owner)?|statefulset):\w+:(max|sum|count)$/,
+      /^(cluster_namespace_ensemble(_role|_owner|_reason|_instance)?|statefulset):\w+:(max|sum|count)$/,
     );
 });
 
@@ -148,12 +212,12 @@ test('every critical finding is covered by an alert', () => {
 
 test('only ensemble-wide failures and risks have critical severity', () => {
   assert.deepEqual(
-    alerts.filter(({ labels }) => labels.severity === 'critical').map(({ alert }) => alert),
+    [...new Set(pages.map(({ alert }) => alert))],
     [
+      'QuorumTwoLeaders',
       'QuorumLost',
       'QuorumWritesFailing',
       'QuorumNoLeader',
-      'QuorumTwoLeaders',
       'QuorumSplitBrainRisk',
       'QuorumMarginZero',
       'QuorumDataDiverged',
@@ -197,12 +261,8 @@ for (const [option, says] of [
 }
 
 test('the chart has up-to-date copies of the monitoring files', () => {
-  for (const path of CHART_FILES) {
-    const copy = join(deployFolder, 'chart/files', basename(path));
-    assert.equal(
-      readFileSync(copy, 'utf8'),
-      readFileSync(join(deployFolder, path), 'utf8'),
-      `run \`npm run scraping\` for ${copy}`,
-    );
+  for (const [name, text] of generateChartFiles()) {
+    const copy = join(deployFolder, 'chart/files', name);
+    assert.equal(readFileSync(copy, 'utf8'), text, `run \`npm run scraping\` for ${copy}`);
   }
 });

@@ -95,7 +95,9 @@ function buildReport(state: PodState, { nowSeconds }: IncreasingMetricValues): R
     quorum: {
       size: 3,
       majority: 2,
-      ...(state.writesBlocked && { writesBlocked: true }),
+      ...(state.writesBlocked && { writesBlocked: true, writesFailing: 'memory-full' }),
+      ...(inQuorum === false && { lost: true }),
+      ...(isLeader && { primary: true }),
       votes: isLeader ? 3 : null,
       margin: isLeader ? (margin ?? 1) : null,
     },

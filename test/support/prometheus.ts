@@ -44,8 +44,8 @@ const vector = z.object({
 const alert = z.object({ state: z.string(), labels: texts, annotations: texts });
 const ruleGroup = z.object({
   name: z.string(),
-  /** Seconds that the last evaluation took. */
-  evaluationTime: z.number(),
+  /** Seconds that the last evaluation took. vmalert omits them. */
+  evaluationTime: z.number().default(0),
   rules: z.array(z.object({ name: z.string(), health: z.string() })),
 });
 const status = z.object({ headStats: z.object({ numSeries: z.number() }) });
@@ -86,11 +86,14 @@ export function createPrometheusClient(get: (path: string) => Promise<string>): 
   };
 }
 
-/** The rules and the remaining contents of prometheus.yml. */
+/** The program, the rules and the remaining contents of prometheus.yml. */
 export interface Configuration {
   readonly rules: RuleFile;
   readonly global: Readonly<Record<string, string>>;
   readonly scrape_configs: readonly unknown[];
+  readonly alerting?: unknown;
+  /** The default is Debian's Prometheus. */
+  readonly program?: string;
 }
 
 /** The location of a local Prometheus. */
@@ -111,9 +114,9 @@ export interface LocalPrometheus extends Prometheus {
 
 const READY_MS = 60_000;
 
-/** Starts Debian's Prometheus, by default on loopback, and waits until it responds. */
+/** Starts Prometheus, by default on loopback, and waits until it responds. */
 export async function startPrometheus(
-  { rules, ...rest }: Configuration,
+  { rules, program: path = toolPath('prometheus'), ...rest }: Configuration,
   place?: PrometheusLocation,
 ): Promise<LocalPrometheus> {
   const { folder, listen, inside, get } = place ?? (await onLoopback());
@@ -125,7 +128,7 @@ export async function startPrometheus(
   const rule_files = [write('rules.yml', rules)];
   const program = startProgram(
     inside([
-      toolPath('prometheus'),
+      path,
       `--config.file=${write('prometheus.yml', { ...rest, rule_files })}`,
       `--storage.tsdb.path=${join(folder, 'data')}`,
       `--web.listen-address=${listen}`,

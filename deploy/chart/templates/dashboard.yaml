@@ -1,6 +1,5 @@
 {{- with .Values.dashboard }}
 {{- if .enabled }}
-{{- $runbook := $.Values.rules.runbookUrl }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -17,7 +16,7 @@ metadata:
 data:
   {{- range $key, $file := dict "quorum-probe.json" "dashboard" "quorum-probe-fleet.json" "fleet" }}
   {{ $key }}: |
-    {{- $.Files.Get (printf "files/%s.json" $file) | replace "https://quorum-probe.example.com/RUNBOOK.md" $runbook | nindent 4 }}
+    {{- include "quorum-probe.withRunbook" (dict "root" $ "file" (printf "files/%s.json" $file)) | nindent 4 }}
   {{- end }}
 {{- end }}
 {{- end }}

@@ -1,6 +1,10 @@
 {{- with .Values.rules }}
 {{- if .enabled }}
-{{- $text := $.Files.Get "files/rules.yaml" | replace "https://quorum-probe.example.com/RUNBOOK.md" .runbookUrl }}
+{{- $text := include "quorum-probe.withRunbook" (dict "root" $ "file" "files/rules.yaml") }}
+{{- /* With --reuse-values, an upgrade from an earlier release has no such value. */}}
+{{- if eq (toString .keepFiringFor) "false" }}
+{{- $text = regexReplaceAll `\n *keep_firing_for: .*` $text "" }}
+{{- end }}
 {{- if eq .kind "PrometheusRule" }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule

@@ -21,7 +21,7 @@ export function buildEnsembleDashboard(settings: RuleSettings): string {
     builder.withVariable(buildLabelVariable(label, `quorum_probe_ready{${before.join(',')}}`));
   }
   for (const annotation of buildEnsembleAnnotations(scope)) builder.annotation(annotation);
-  builder.link(buildFleetLink()).link(buildRunbookLink(settings));
+  builder.links([buildFleetLink(), ...buildRunbookLinks(settings)]);
   return serializeDashboard(builder, {
     Ensemble: buildSummaryRow(scope),
     Links: buildLinkRow(scope),
@@ -50,7 +50,7 @@ export function buildFleetDashboard(settings: RuleSettings): string {
     );
   }
   for (const annotation of buildFleetAnnotations(scope)) builder.annotation(annotation);
-  builder.link(buildRunbookLink(settings));
+  builder.links(buildRunbookLinks(settings));
   return serializeDashboard(builder, {
     'All ensembles': buildOverviewRow(scope),
     'All probes': buildFleetProbeRow(scope),
@@ -65,10 +65,13 @@ function buildFleetLink(): DashboardLinkBuilder {
     .keepTime(true);
 }
 
-function buildRunbookLink({ runbookUrl }: RuleSettings): DashboardLinkBuilder {
-  return new DashboardLinkBuilder('Runbook')
-    .type(DashboardLinkType.Link)
-    .url(runbookUrl)
-    .icon('doc')
-    .targetBlank(true);
+function buildRunbookLinks({ runbookUrl }: RuleSettings): DashboardLinkBuilder[] {
+  if (runbookUrl === null) return [];
+  return [
+    new DashboardLinkBuilder('Runbook')
+      .type(DashboardLinkType.Link)
+      .url(runbookUrl)
+      .icon('doc')
+      .targetBlank(true),
+  ];
 }

@@ -1,5 +1,5 @@
-import { buildAvailabilityQuery } from './availability.ts';
-import { buildChart, buildStat, buildTable, type Column } from './panels.ts';
+import { buildAvailabilityQuery, buildCoverageQuery } from './availability.ts';
+import { buildChart, buildStat, buildTable, type Column, linkToRunbook } from './panels.ts';
 import type { Panels } from './rows.ts';
 import type { QueryScope } from './scope.ts';
 
@@ -22,13 +22,13 @@ function buildStats({ selectRecorded, records, selectTarget, settings }: QuerySc
     description: string,
     expr: string,
   ): ReturnType<typeof buildStat> =>
-    buildStat({ title, description, columns: 4, queries: [{ expr, legend: '' }] }, { upTo: 0 });
+    buildStat({ title, description, columns: 3, queries: [{ expr, legend: '' }] }, { upTo: 0 });
   return [
     buildStat(
       {
         title: 'Ensembles',
         description: 'Ensembles that have at least one probe.',
-        columns: 4,
+        columns: 6,
         queries: [{ expr: `count(${selectRecorded(inQuorumMax)})`, legend: '' }],
       },
       { from: 1 },
@@ -37,6 +37,11 @@ function buildStats({ selectRecorded, records, selectTarget, settings }: QuerySc
       'Without a quorum',
       'Ensembles in which no scraped member is in a quorum, or whose pods are all down.',
       `count(${selectRecorded(records.hasQuorum)} == 0) or ${zero}`,
+    ),
+    buildCount(
+      'Writes failing',
+      'Ensembles that have no quorum, or in which a server reports blocked writes.',
+      `count(${selectRecorded(records.writable)} == 0) or ${zero}`,
     ),
     buildCount(
       'Without a leader',
@@ -75,7 +80,7 @@ function buildTables(scope: QueryScope): Panels {
       {
         title: 'Each ensemble',
         description:
-          'The current state of each ensemble, and the share of the selected period in which it is known to have accepted writes. Click a name to open its dashboard.',
+          'The current state of each ensemble, the share of the observed time in which it had a quorum and no server reported blocked writes, and the share of the selected period that was observed. Click a name to open its dashboard.',
         columns: 14,
         queries: [
           each(
@@ -86,6 +91,7 @@ function buildTables(scope: QueryScope): Panels {
           each(selectRecorded(records.readySum)),
           each(selectRecorded(records.up)),
           each(buildAvailabilityQuery(scope)),
+          each(buildCoverageQuery(scope)),
         ],
       },
       [
@@ -96,12 +102,14 @@ function buildTables(scope: QueryScope): Panels {
         { field: 'Value #D', heading: 'Ready' },
         { field: 'Value #E', heading: 'Probes' },
         { field: 'Value #F', heading: 'Availability', unit: 'percentunit' },
+        { field: 'Value #G', heading: 'Observed', unit: 'percentunit' },
       ],
     ),
     buildTable(
       {
         title: 'Firing alerts',
-        description: 'The quorum-probe alerts that are firing. The runbook has a section for each.',
+        description:
+          'The quorum-probe alerts that are firing. "quorum-probe explain ALERT" prints the remedy.',
         columns: 10,
         queries: [{ expr: `ALERTS{${firing}}`, legend: '' }],
       },
@@ -109,9 +117,10 @@ function buildTables(scope: QueryScope): Panels {
         {
           field: 'alertname',
           heading: 'Alert',
-          link: { title: 'Open the runbook', url: `${runbookUrl}#alerts` },
+          ...linkToRunbook(runbookUrl, 'alerts'),
         },
         { field: 'severity', heading: 'Severity' },
+        { field: 'reason', heading: 'Reason' },
         ...by.map((label): Column => ({ field: label, heading: formatHeading(label) })),
         { field: 'pod', heading: 'Member' },
       ],

@@ -134,6 +134,13 @@ export interface Column {
   readonly states?: readonly State[];
 }
 
+/** Returns a column's link to an anchor of the runbook, or no field if the runbook has no URL. */
+export function linkToRunbook(runbookUrl: string | null, anchor: string): Pick<Column, 'link'> {
+  return runbookUrl === null
+    ? {}
+    : { link: { title: 'Open the runbook', url: `${runbookUrl}#${anchor}` } };
+}
+
 /** Builds a table of instant queries. Series with the same labels are merged into one row. */
 export function buildTable(spec: PanelSpec, columns: readonly Column[]): TableBuilder {
   const panel = new TableBuilder()

@@ -1,5 +1,5 @@
-import type { RecordingRule, RecordingRules } from '../prometheus/records.ts';
-import { buildRecordingRules } from '../prometheus/records.ts';
+import type { RecordingRule } from '../prometheus/promql.ts';
+import { buildRecordingRules, type RecordingRules } from '../prometheus/records.ts';
 import type { RuleSettings } from '../prometheus/settings.ts';
 
 /** Builds PromQL selectors that are filtered by the dashboard's variables. */

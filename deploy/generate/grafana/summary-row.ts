@@ -1,6 +1,6 @@
-import { buildSidecarUpQuery } from '../prometheus/sidecar-up.ts';
-import { buildAvailabilityQuery } from './availability.ts';
-import { buildStat, buildTable, buildTimeline } from './panels.ts';
+import { buildSidecarUpQuery } from '../prometheus/promql.ts';
+import { buildAvailabilityQuery, buildCoverageQuery } from './availability.ts';
+import { buildStat, buildTable, buildTimeline, linkToRunbook } from './panels.ts';
 import type { Panels } from './rows.ts';
 import type { QueryScope } from './scope.ts';
 import { READY, ROLES, WRITABLE } from './states.ts';
@@ -83,7 +83,7 @@ function buildAvailabilityPanels(scope: QueryScope): Panels {
       {
         title: 'Availability',
         description:
-          'The share of the selected period in which the ensemble could commit writes. Time without evidence does not count as available.',
+          'The share of the observed time in which the ensemble had a quorum and no server reported blocked writes. Time without evidence, such as the time before the installation, does not count.',
         columns: 4,
         unit: 'percentunit',
         queries: [{ expr: buildAvailabilityQuery(scope), legend: '' }],
@@ -92,11 +92,22 @@ function buildAvailabilityPanels(scope: QueryScope): Panels {
     )
       .decimals(2)
       .height(rows),
+    buildStat(
+      {
+        title: 'Observed',
+        description: 'The share of the selected period for which the sidecars gave evidence.',
+        columns: 4,
+        unit: 'percentunit',
+        queries: [{ expr: buildCoverageQuery(scope), legend: '' }],
+      },
+      { from: 0 },
+    ).height(rows),
     buildTimeline(
       {
         title: 'Writes',
-        description: 'Whether the ensemble could commit writes. A gap is time without evidence.',
-        columns: 20,
+        description:
+          'Whether the ensemble had a quorum and no server reported blocked writes. The sidecars send no write. A gap is time without evidence.',
+        columns: 16,
         queries: [{ expr: scope.selectRecorded(scope.records.writable), legend: 'writes' }],
       },
       WRITABLE,
@@ -138,7 +149,7 @@ function buildTables({ select, selectTarget, settings }: QueryScope): Panels {
       {
         title: 'Findings',
         description:
-          'Active critical and warning findings. Click a finding to open its runbook section.',
+          'Active critical and warning findings. "quorum-probe explain CODE" prints the remedy.',
         columns: 8,
         queries: [{ expr: `${select('finding', 'severity!="info"')} == 1`, legend: '' }],
       },
@@ -148,10 +159,7 @@ function buildTables({ select, selectTarget, settings }: QueryScope): Panels {
         {
           field: 'code',
           heading: 'Finding',
-          link: {
-            title: 'Open the runbook',
-            url: `${settings.runbookUrl}#\${__data.fields.Finding}`,
-          },
+          ...linkToRunbook(settings.runbookUrl, `\${__data.fields.Finding}`),
         },
       ],
     ),

@@ -1,5 +1,5 @@
 import type { RecordingRules } from './records.ts';
-import { getGroupingLabels, type RuleSettings } from './settings.ts';
+import type { RuleSettings } from './settings.ts';
 import type { AnnotationTemplates } from './templates.ts';
 
 /** The names of all alerts. */
@@ -20,6 +20,7 @@ export type AlertName =
   | 'QuorumMemberUnknown'
   | 'QuorumMemberNotReady'
   | 'QuorumCriticalFinding'
+  | 'QuorumWarningFinding'
   | 'QuorumStalledLink'
   | 'QuorumMeshLoopbackDelivery'
   | 'QuorumProcessHung'
@@ -38,21 +39,49 @@ export type AlertName =
   | 'QuorumProbeLogDropped'
   | 'QuorumProbeUnlabelled';
 
-/** The alerts that page for an outage. Each inhibits the alerts about its symptoms. */
+/** The alerts that page for an outage. Each inhibits the warnings about its symptoms. */
 export const OUTAGE_ALERTS: readonly AlertName[] = ['QuorumLost', 'QuorumWritesFailing'];
 
-/**
- * An alerting rule. Only alerts about an ensemble that fails, or is about to fail, are `critical`
- * and page someone.
- */
-export interface Alert {
+/** A split brain can cause other pages too, and their remedies would discard the writes of one side. */
+export const SPLIT_BRAIN_CAUTION = 'If QuorumTwoLeaders fires too, follow only that alert.';
+
+/** An alerting rule. Several rules can share a name if their reasons differ. */
+export type Alert = Page | Warning;
+
+interface AlertFields {
   readonly name: AlertName;
+  /** The firing conditions. This text stands above the rule in the generated file. */
+  readonly comment: string;
   readonly expr: string;
   /** How long the expression must be true before the alert fires, as a Prometheus duration. */
   readonly for?: string;
-  readonly severity: 'critical' | 'warning';
+  /** How long the alert continues after the expression has become false. */
+  readonly keepFiringFor?: string;
   readonly summary: string;
   readonly description: string;
+  /**
+   * Lists the affected members. Only this annotation may use the template function `query`, which
+   * Grafana's ruler lacks.
+   */
+  readonly details?: string;
+  /** The argument of `quorum-probe explain`, if it is not the alert's name. */
+  readonly explainedBy?: string;
+}
+
+/** Only alerts about an ensemble that fails, or is about to fail, page someone. */
+export interface Page extends AlertFields {
+  readonly severity: 'critical';
+  /** The value of the label `reason`. It is `null` if the expression's result has that label. */
+  readonly reason: string | null;
+  /**
+   * Alertmanager inhibits even if the source is silenced, so a silence could hide this page. Only a page
+   * that reports the same fault more precisely may therefore inhibit it.
+   */
+  readonly supersededBy?: AlertName;
+}
+
+export interface Warning extends AlertFields {
+  readonly severity: 'warning';
   /** Alerts that inhibit this alert while they fire for the same ensemble. */
   readonly inhibitedByEnsemble?: readonly AlertName[];
   /** Alerts that inhibit this alert while they fire for the same pod. */
@@ -64,18 +93,4 @@ export interface AlertContext {
   readonly settings: RuleSettings;
   readonly templates: AnnotationTemplates;
   readonly records: RecordingRules;
-}
-
-/** Wraps `expr` in `max by (…)` over the ensemble's labels and any extra labels. */
-export function maxBy(
-  settings: RuleSettings,
-  extraLabels: readonly string[],
-  expr: string,
-): string {
-  return `max by (${[...getGroupingLabels(settings), ...extraLabels].join(', ')}) (${expr})`;
-}
-
-/** Builds a query that is 1 for each ensemble for which one of the alerts fires. */
-export function selectFiring(settings: RuleSettings, ...names: readonly AlertName[]): string {
-  return maxBy(settings, [], `ALERTS{alertname=~"${names.join('|')}",alertstate="firing"}`);
 }

@@ -1,4 +1,5 @@
-import { type Alert, type AlertContext, maxBy } from './alert.ts';
+import type { Alert, AlertContext } from './alert.ts';
+import { maxBy } from './promql.ts';
 
 /** Builds the alert that fires before the certificate in `--certificate` expires. */
 export function buildCertificateAlert({ settings, templates }: AlertContext): Alert {
@@ -6,6 +7,8 @@ export function buildCertificateAlert({ settings, templates }: AlertContext): Al
   const isNear = maxBy(settings, ['pod'], 'quorum_probe_finding{code="certificate-expiring"}');
   return {
     name: 'QuorumCertificateExpiring',
+    comment:
+      'For ten minutes, the sidecar has reported that the certificate in --certificate expires soon or has expired. The value is the remaining time.',
     expr: `${expiry} - time()\nand ${isNear} == 1`,
     for: '10m',
     severity: 'warning',

@@ -1,13 +1,13 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildAlertmanagerConfig } from './inhibition.ts';
-import { buildPrometheusRule, buildRuleFile, formatGeneratedYaml } from './rules.ts';
+import { buildCommentedRuleFile, buildPrometheusRule, formatGeneratedYaml } from './rules.ts';
 import { formatUsage, parseGeneratorArgs, type RuleSettings } from './settings.ts';
 
 /** Returns the contents of the rule files and the Alertmanager configuration, by file name. */
 export function generateRuleFiles(settings: RuleSettings): ReadonlyMap<string, string> {
   return new Map([
-    ['rules.yaml', formatGeneratedYaml(buildRuleFile(settings))],
+    ['rules.yaml', formatGeneratedYaml(buildCommentedRuleFile(settings))],
     ['prometheusrule.yaml', formatGeneratedYaml(buildPrometheusRule(settings))],
     ['alertmanager.yaml', formatGeneratedYaml(buildAlertmanagerConfig(settings))],
   ]);

@@ -14,18 +14,27 @@ export function buildInhibitRules(settings: RuleSettings): readonly InhibitRule[
   const alerts = buildAlerts(settings);
   const by = getGroupingLabels(settings);
   return [
-    ...buildRules(alerts, by, ({ inhibitedByEnsemble }) => inhibitedByEnsemble ?? []),
-    ...buildRules(alerts, [...by, 'pod'], ({ inhibitedByPod }) => inhibitedByPod ?? []),
+    ...buildRules(alerts, by, listEnsembleSources),
+    ...buildRules(alerts, [...by, 'pod'], listPodSources),
   ];
+}
+
+function listEnsembleSources(alert: Alert): readonly AlertName[] {
+  if (alert.severity === 'warning') return alert.inhibitedByEnsemble ?? [];
+  return alert.supersededBy === undefined ? [] : [alert.supersededBy];
+}
+
+function listPodSources(alert: Alert): readonly AlertName[] {
+  return alert.severity === 'warning' ? (alert.inhibitedByPod ?? []) : [];
 }
 
 function buildRules(
   alerts: readonly Alert[],
   equal: readonly string[],
-  getSources: (alert: Alert) => readonly AlertName[],
+  listSources: (alert: Alert) => readonly AlertName[],
 ): InhibitRule[] {
-  return alerts.flatMap(({ name: source }) => {
-    const targets = alerts.filter((alert) => getSources(alert).includes(source));
+  return [...new Set(alerts.map(({ name }) => name))].flatMap((source) => {
+    const targets = alerts.filter((alert) => listSources(alert).includes(source));
     if (targets.length === 0) return [];
     return [
       {
@@ -38,7 +47,8 @@ function buildRules(
 }
 
 /**
- * Builds an Alertmanager configuration that sends one page per cause. Users fill in the receivers.
+ * Builds an Alertmanager configuration that sends the alerts of one ensemble as one notification group.
+ * Users fill in the receivers.
  */
 export function buildAlertmanagerConfig(settings: RuleSettings): unknown {
   return {

@@ -1,8 +1,8 @@
 import { FINDING_CODES, type FindingCode } from '../../../src/model/findings.ts';
-import { type Alert, type AlertContext, type AlertName, maxBy, OUTAGE_ALERTS } from './alert.ts';
+import { type Alert, type AlertContext, type AlertName, OUTAGE_ALERTS } from './alert.ts';
 import { buildCertificateAlert } from './certificate-alert.ts';
+import { formatLabels, maxBy } from './promql.ts';
 import type { RuleSettings } from './settings.ts';
-import { getGroupingLabels } from './settings.ts';
 
 /** Critical findings that have a dedicated alert. */
 const DEDICATED_ALERTS: Readonly<Partial<Record<FindingCode, AlertName>>> = {
@@ -20,6 +20,20 @@ const DEDICATED_ALERTS: Readonly<Partial<Record<FindingCode, AlertName>>> = {
 export const OTHER_CRITICAL_FINDINGS: readonly FindingCode[] = FINDING_CODES.filter(
   ({ code, severity }) => severity === 'critical' && DEDICATED_ALERTS[code] === undefined,
 ).map(({ code }) => code);
+
+/** These warnings need a person, because they last until someone repairs the fault. */
+const LASTING_WARNINGS: readonly FindingCode[] = [
+  'replication-broken',
+  'members-down',
+  'server-rejects-connections',
+  'server-status-incomplete',
+  'election-port-blocked',
+  'unlisted-followers',
+  'client-port-loopback',
+];
+
+/** Expands to the code of the finding for which an alert fires. */
+const FINDING_LABEL = '{{ $labels.code }}';
 
 const ENSEMBLE_PAGES: readonly AlertName[] = [
   ...OUTAGE_ALERTS,
@@ -54,37 +68,44 @@ function buildSymptomAlerts({ settings, templates, records }: AlertContext): rea
     shown: '{{ .Labels.code }}',
     none: 'none',
   });
+  const details = `Findings:${findings}.`;
   const inhibitedByEnsemble = [...ENSEMBLE_PAGES, 'QuorumMembersMissing'] as const;
   return [
     {
       name: 'QuorumMemberOut',
-      expr: `quorum_probe_in_quorum == 0\nand on (${getGroupingLabels(settings).join(', ')}) ${records.inQuorumMax.record} == 1`,
+      comment:
+        'For five minutes, this member has been out of the quorum while another member has been in it.',
+      expr: `quorum_probe_in_quorum == 0\nand on ${formatLabels(settings)} ${records.inQuorumMax.record} == 1`,
       for: '5m',
       severity: 'warning',
       summary: `${templates.pod} is out of its quorum.`,
-      description: `${templates.pod} has been out of the quorum for 5 minutes while the other members have one. Findings:${findings}.`,
+      description: `${templates.pod} has been out of the quorum for 5 minutes while the other members have one.`,
+      details,
       inhibitedByEnsemble,
       inhibitedByPod: CAUSES,
     },
     {
       name: 'QuorumMemberUnknown',
+      comment: "For ten minutes, the sidecar's verdict has been unknown.",
       expr: `${maxBy(settings, ['pod'], 'quorum_probe_verdict{verdict="unknown"}')} == 1`,
       for: '10m',
       severity: 'warning',
       summary: `The probe in ${templates.pod} does not know the state of its member.`,
-      description: `The verdict for ${templates.pod} has been unknown for 10 minutes because the probe lacks configuration or cannot read all sockets. Findings:${findings}.`,
+      description: `The verdict for ${templates.pod} has been unknown for 10 minutes because the probe lacks configuration or cannot read all sockets.`,
+      details,
       inhibitedByEnsemble: ENSEMBLE_PAGES,
       inhibitedByPod: [...CAUSES, 'QuorumMembersMisnamed', 'QuorumProbeStale'],
     },
     {
       name: 'QuorumMemberNotReady',
-      // Ensembles without a quorum are excluded. QuorumLost covers them, and expanding the
-      // description for each of their members at every evaluation is expensive.
-      expr: `${maxBy(settings, ['pod'], 'quorum_probe_ready')} == 0\nunless on (${getGroupingLabels(settings).join(', ')}) ${records.inQuorumMax.record} == 0`,
+      comment:
+        'For 15 minutes, /readyz has failed. The rule leaves an ensemble without a quorum to QuorumLost, because listing the findings of all its members at every evaluation is expensive.',
+      expr: `${maxBy(settings, ['pod'], 'quorum_probe_ready')} == 0\nunless on ${formatLabels(settings)} (${records.inQuorumMax.record} == 0 unless ${records.inMaintenance.record})`,
       for: '15m',
       severity: 'warning',
       summary: `${templates.pod} has not been ready for 15 minutes.`,
-      description: `The probe has reported ${templates.pod} as not ready for 15 minutes. Findings:${findings}.`,
+      description: `The probe has reported ${templates.pod} as not ready for 15 minutes.`,
+      details,
       inhibitedByEnsemble,
       inhibitedByPod: [
         ...CAUSES,
@@ -109,21 +130,38 @@ function buildCauseAlerts({ settings, templates }: AlertContext): readonly Alert
   return [
     {
       name: 'QuorumCriticalFinding',
+      comment: 'A critical finding without an alert of its own has lasted for five minutes.',
       expr: selectFindings(settings, OTHER_CRITICAL_FINDINGS.join('|')),
       for: '5m',
       severity: 'warning',
       summary: `${templates.pod} has the critical finding {{ $labels.code }}.`,
-      description: `The probe in ${templates.pod} has reported {{ $labels.code }} for 5 minutes. See the runbook section with that name.`,
+      description: `The probe in ${templates.pod} has reported {{ $labels.code }} for 5 minutes.`,
+      explainedBy: FINDING_LABEL,
       inhibitedByEnsemble: ENSEMBLE_PAGES,
       inhibitedByPod: ['QuorumMeshLoopbackDelivery', 'QuorumProcessHung'],
     },
     {
+      name: 'QuorumWarningFinding',
+      comment:
+        'One of the listed findings has lasted for ten minutes, which is longer than a restart or a usual resynchronization.',
+      expr: selectFindings(settings, LASTING_WARNINGS.join('|'), 'warning'),
+      for: '10m',
+      severity: 'warning',
+      summary: `${templates.pod} has the finding ${FINDING_LABEL}.`,
+      description: `The probe in ${templates.pod} has reported ${FINDING_LABEL} for 10 minutes.`,
+      explainedBy: FINDING_LABEL,
+      inhibitedByEnsemble: ENSEMBLE_PAGES,
+    },
+    {
       name: 'QuorumStalledLink',
+      comment:
+        'For 30 seconds, a connection to a peer has been established although the peer does not respond.',
       expr: `${maxBy(settings, ['pod', 'port_role'], 'quorum_probe_stalled_links')} > 0`,
       for: '30s',
       severity: 'warning',
       summary: `${templates.pod} has a stalled {{ $labels.port_role }} link.`,
-      description: `{{ $value }} {{ $labels.port_role }} links of ${templates.pod} are established, but the peer does not respond. Peers without a working link:${unlinked}.`,
+      description: `{{ $value }} {{ $labels.port_role }} links of ${templates.pod} are established, but the peer does not respond.`,
+      details: `Peers without a working link:${unlinked}.`,
       inhibitedByEnsemble: [
         ...ENSEMBLE_PAGES,
         'QuorumMembersMissing',
@@ -133,6 +171,8 @@ function buildCauseAlerts({ settings, templates }: AlertContext): readonly Alert
     },
     {
       name: 'QuorumMeshLoopbackDelivery',
+      comment:
+        "For a minute, the mesh proxy has delivered the peers' connections to 127.0.0.1, where nothing listens.",
       expr: `${maxBy(settings, ['pod'], 'quorum_probe_finding{code="mesh-loopback-delivery"}')} == 1`,
       for: '1m',
       severity: 'warning',
@@ -142,6 +182,7 @@ function buildCauseAlerts({ settings, templates }: AlertContext): readonly Alert
     },
     {
       name: 'QuorumProcessHung',
+      comment: 'For a minute, the server has left connections unaccepted or data unread.',
       expr: selectFindings(settings, 'accept-queue-backlog|unread-bytes'),
       for: '1m',
       severity: 'warning',
@@ -151,6 +192,7 @@ function buildCauseAlerts({ settings, templates }: AlertContext): readonly Alert
     },
     {
       name: 'QuorumServerDisagrees',
+      comment: "For two minutes, the server's own status has contradicted its connections.",
       expr: `${maxBy(settings, ['pod'], 'quorum_probe_finding{code="srvr-disagrees"}')} == 1`,
       for: '2m',
       severity: 'warning',
@@ -165,9 +207,10 @@ function buildServerAlerts({ settings, templates }: AlertContext): readonly Aler
   return [
     {
       name: 'QuorumCommitsStalled',
+      comment:
+        'For 30 seconds, requests have waited in this member without a commit. If commits stall on the leader or on every member, an outage alert sends the page.',
       expr: selectFindings(settings, 'commits-stalled'),
       for: '30s',
-      // If commits stall on the leader or on every member, an outage alert sends the page.
       severity: 'warning',
       summary: `Writes through ${templates.pod} do not commit.`,
       description: `Requests are waiting in ${templates.pod}, but nothing commits. Check for a stalled disk or a hung thread on this member and on the leader.`,
@@ -175,16 +218,21 @@ function buildServerAlerts({ settings, templates }: AlertContext): readonly Aler
     },
     {
       name: 'QuorumServerRejectsWork',
+      comment:
+        'For two minutes, the server has rejected requests or connections because it has reached a limit.',
       expr: selectFindings(settings, 'server-rejects-work|client-connection-limit'),
       for: '2m',
       severity: 'warning',
       summary: `The server in ${templates.pod} rejects some requests.`,
       description: `The server in ${templates.pod} has reached a limit and has rejected requests or connections for two minutes ({{ $labels.code }}). The pod stays ready.`,
+      explainedBy: FINDING_LABEL,
       inhibitedByEnsemble: ENSEMBLE_PAGES,
     },
     {
       name: 'QuorumServerLoginRejected',
-      expr: selectFindings(settings, 'server-login-rejected'),
+      comment:
+        'For ten minutes, the server has rejected the credentials with which the sidecar reads its status.',
+      expr: selectFindings(settings, 'server-login-rejected', 'warning'),
       for: '10m',
       severity: 'warning',
       summary: `The server in ${templates.pod} rejects the probe's credentials.`,
@@ -199,6 +247,8 @@ function buildConfigurationAlerts({ settings, templates }: AlertContext): readon
   return [
     {
       name: 'QuorumBootstrapReady',
+      comment:
+        'For five minutes, the sidecar has reported the member as ready without a quorum, so that the other pods can be created or resolved.',
       expr: `${maxBy(settings, ['pod'], 'quorum_probe_bootstrap')} == 1`,
       for: '5m',
       severity: 'warning',
@@ -208,16 +258,23 @@ function buildConfigurationAlerts({ settings, templates }: AlertContext): readon
     },
     {
       name: 'QuorumMembersMisnamed',
+      comment:
+        "For a minute, the sidecar's member list has differed from DNS, from its server or from the other sidecars.",
       expr: selectFindings(settings, codes),
       for: '1m',
       severity: 'warning',
       summary: `The probe in ${templates.pod} has an incorrect member list.`,
       description: `The member list of the probe in ${templates.pod} does not match the real ensemble ({{ $labels.code }}). Its reports about missing members and the majority may be wrong.`,
+      explainedBy: FINDING_LABEL,
     },
   ];
 }
 
-/** Selects the active findings whose code matches the regular expression, by pod and code. */
-function selectFindings(settings: RuleSettings, codes: string): string {
-  return `${maxBy(settings, ['pod', 'code'], `quorum_probe_finding{code=~"${codes}"}`)} == 1`;
+/**
+ * Selects the active findings whose code matches the regular expression, by pod and code. Some findings
+ * are only informational in harmless circumstances, and `severity` excludes those.
+ */
+function selectFindings(settings: RuleSettings, codes: string, severity?: 'warning'): string {
+  const matchers = `code=~"${codes}"${severity === undefined ? '' : `,severity="${severity}"`}`;
+  return `${maxBy(settings, ['pod', 'code'], `quorum_probe_finding{${matchers}}`)} == 1`;
 }

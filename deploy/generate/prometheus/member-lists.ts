@@ -1,4 +1,4 @@
-/** Templates that list members in the descriptions of several ensemble alerts. */
+/** Templates that list members in the details of several ensemble alerts. */
 import type { AlertContext } from './alert.ts';
 import { LISTED_POD } from './templates.ts';
 
@@ -12,14 +12,14 @@ export function listPodsOutOfQuorum({ templates }: AlertContext): string {
   });
 }
 
-/** Ensemble alerts inhibit the member alerts, so their descriptions list the members' findings. */
+/** Ensemble alerts inhibit the member alerts, so their details list the members' findings. */
 export function listCriticalFindings({ templates }: AlertContext): string {
   return templates.listInEnsemble({
     metric: 'quorum_probe_finding',
     matchers: 'severity="critical"',
     where: ' == 1',
     sortBy: 'pod',
-    shown: `${LISTED_POD} {{ .Labels.code }}`,
+    shown: `{{ .Labels.code }} on ${LISTED_POD}`,
     none: 'none',
   });
 }
@@ -30,6 +30,31 @@ export function listUnlinkedPeers({ templates }: AlertContext): string {
     where: ' == 0',
     sortBy: 'pod',
     shown: `${LISTED_POD} to {{ .Labels.peer }}`,
+    none: 'none seen',
+  });
+}
+
+/** The notification may be sent during a short recovery, when no finding is active. */
+export function listRecentFindings({ templates }: AlertContext): string {
+  return templates.listInEnsemble({
+    metric: 'quorum_probe_finding',
+    matchers: 'severity!="info"',
+    window: '5m',
+    where: ' == 1',
+    sortBy: 'pod',
+    shown: `{{ .Labels.code }} on ${LISTED_POD}`,
+    none: 'none',
+  });
+}
+
+/** Lists the pods for which the selected gauge is 1. */
+export function listPodsWith({ templates }: AlertContext, metric: string, matchers = ''): string {
+  return templates.listInEnsemble({
+    metric,
+    matchers,
+    where: ' == 1',
+    sortBy: 'pod',
+    shown: LISTED_POD,
     none: 'none seen',
   });
 }

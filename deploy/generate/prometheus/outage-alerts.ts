@@ -1,113 +1,149 @@
 /**
- * The alert that fires first reports the whole outage, so that one outage is one page:
- * QuorumWritesFailing does not start while QuorumLost fires, and it inhibits a later QuorumLost.
+ * The pages for an outage or a split brain. None inhibits another, because a silence for one would then
+ * hide the other. Alertmanager's route puts them into one notification group instead.
  */
-import { type Alert, type AlertContext, type AlertName, selectFiring } from './alert.ts';
-import { listCriticalFindings, listPodsOutOfQuorum, listUnlinkedPeers } from './member-lists.ts';
-import type { RecordingRule } from './records.ts';
-import { buildImpactTemplate } from './systems.ts';
-import { LISTED_POD } from './templates.ts';
+import { type AlertContext, type Page, SPLIT_BRAIN_CAUTION } from './alert.ts';
+import { listPodsOutOfQuorum, listPodsWith, listRecentFindings } from './member-lists.ts';
+import { QUORUM_LOST, selectContradiction } from './outage-records.ts';
+import { formatLabels, maxBy } from './promql.ts';
 
-/** An outage has ended once the ensemble has worked for this long. */
-export const RECOVERY_WINDOW = '90s';
-/** An alert outlives its last evidence by this time, which covers a restart of kube-state-metrics. */
-const EVIDENCE_WINDOW = '5m';
-/** An unbroken outage pages after this time, which is longer than an election or a failover. */
-const UNBROKEN_MINUTES = 1;
-/** Repeated failures page if they add up to more than the two or three elections of a rollout. */
-const REPEATED_SECONDS = 90;
-const REPEATED_WINDOW = '5m';
-/** A fixed subquery step makes the durations independent of the evaluation interval. */
-const STEP_SECONDS = 5;
+/** An election or a failover takes less than this time. The sidecars' own timers use the same limit. */
+const UNBROKEN = '1m';
+/** A page outlasts short recoveries, restarts of the sidecars, and a change from one reason to another. */
+const KEEP_FIRING_FOR = '3m';
+/** If no sidecar gives evidence any more, the last evidence counts for this long. */
+const EVIDENCE_WINDOW = '10m';
 
-/** The values by which QuorumLost selects its description. A positive value is a number of lost pods. */
-const LOST_VALUES = { unconfirmed: -1, unrecovered: -2 } as const;
+type OutagePage = Omit<Page, 'severity' | 'keepFiringFor'>;
 
-/** Builds the alerts for an outage. QuorumLost comes first, because the other alert reads its state. */
-export function buildOutageAlerts(context: AlertContext): readonly Alert[] {
-  return [buildLostAlert(context), buildWritesFailingAlert(context)];
+export function buildOutageAlerts(context: AlertContext): readonly Page[] {
+  return [
+    buildTwoLeadersAlert(context),
+    ...buildLostAlerts(context),
+    ...buildWritesFailingAlerts(context),
+  ].map((page) => ({ ...page, severity: 'critical', keepFiringFor: KEEP_FIRING_FOR }));
 }
 
-/**
- * Selects the ensembles for which the alert fires and `signal` shows no lasting recovery. This replaces
- * `keep_firing_for`, which needs Prometheus 2.42 and cannot tell a recovery from missing evidence.
- */
-function selectUnrecovered(
-  { settings, records }: AlertContext,
-  name: AlertName,
-  { record: signal }: RecordingRule,
-): string {
-  const failedRecently = `min_over_time(${signal}[${RECOVERY_WINDOW}]) == 0`;
-  const lacksEvidence = `(count_over_time(${signal}[${EVIDENCE_WINDOW}]) or ${records.up.record} == 0) unless ${signal}`;
-  return `(${selectFiring(settings, name)} and (${failedRecently} or (${lacksEvidence})))`;
+function buildTwoLeadersAlert(context: AlertContext): OutagePage {
+  const { templates, records } = context;
+  return {
+    name: 'QuorumTwoLeaders',
+    reason: 'two-primaries',
+    comment:
+      'For a minute, several members have acted as the only writer: leaders, standalone servers or primaries. A partitioned leader steps down in less time. Sidecars before 0.7.0 report only leaders.',
+    expr: `${records.primaries.record} > 1\nor ${records.activeLeaders.record} > 1`,
+    for: UNBROKEN,
+    summary: `${templates.ensemble} has a split brain.`,
+    description: `{{ $value }} members of ${templates.ensemble} accept writes independently. Do not restart or reconnect any member before you have backed up each side, because the writes of one side would be discarded.`,
+    details: `Primaries:${listPodsWith(context, 'quorum_probe_primary')}. Leaders:${listPodsWith(context, 'quorum_probe_member_role', 'role="leader"')}.`,
+  };
 }
 
-function buildLostAlert(context: AlertContext): Alert {
+function buildLostAlerts(context: AlertContext): readonly OutagePage[] {
   const { settings, templates, records } = context;
   const { ensemble } = templates;
-  const { unconfirmed, unrecovered } = LOST_VALUES;
-  return {
-    name: 'QuorumLost',
-    // All operands have the same labels, so the alert continues if one takes over from another.
-    expr: [
-      `${records.inQuorumMax.record} == 0 or ${records.lostReplicas.record}`,
-      `or ${unconfirmed} + (${records.hasQuorum.record} == 0)`,
-      `or ${unrecovered} * ${selectUnrecovered(context, 'QuorumLost', records.hasQuorum)}`,
-    ].join('\n'),
-    for: `${UNBROKEN_MINUTES}m`,
-    severity: 'critical',
-    summary: `${ensemble} has no quorum.`,
-    description: [
-      `{{ if gt $value 0.0 }}None of the {{ $value }} desired pods of ${ensemble} is ready, and Prometheus reaches none of its sidecars. Check whether the pods can be created, scheduled and started.`,
-      `{{ else if eq $value ${unconfirmed.toFixed(1)} }}${ensemble} has lost members, and none of the remaining members can confirm a quorum. Without a working link:${listUnlinkedPeers(context)}.`,
-      `{{ else if eq $value ${unrecovered.toFixed(1)} }}${ensemble} lost its quorum. The alert lasts until Prometheus has seen a quorum for ${RECOVERY_WINDOW}. Recent findings:${listRecentFindings(context)}.`,
-      `{{ else }}None of the scraped members of ${ensemble} is in a quorum:${listPodsOutOfQuorum(context)}. ${buildImpactTemplate(settings)} Critical findings:${listCriticalFindings(context)}.{{ end }}`,
-    ].join(''),
-    inhibitedByEnsemble: ['QuorumWritesFailing'],
-  };
+  const { hasQuorum, inMaintenance, lostReplicas, quorumLost } = records;
+  const on = `on ${formatLabels(settings)}`;
+  const isReported = `last_over_time(${quorumLost.record}[${EVIDENCE_WINDOW}]) == 1`;
+  const summary = `${ensemble} has no quorum.`;
+  const details = `Out of the quorum:${listPodsOutOfQuorum(context)}. Recent findings:${listRecentFindings(context)}.`;
+  return [
+    {
+      name: 'QuorumLost',
+      reason: 'no-majority',
+      explainedBy: 'no-majority',
+      comment:
+        'A sidecar has seen no quorum for a minute, or repeatedly, and no member contradicts it. A member does so if it was in a quorum within 75 seconds and does not keep losing it. The last line continues the alert for ten minutes if the sidecars then give no evidence. That line alone would be one evaluation late on vmalert.',
+      expr: [
+        `${maxBy(settings, [], QUORUM_LOST)} == 1`,
+        `unless ${on} ${selectContradiction(settings, records)}`,
+        `or ${on} ${isReported}`,
+      ].join('\n'),
+      summary,
+      description: `The members of ${ensemble} have been unable to form a majority for a minute, or they keep losing it. ${SPLIT_BRAIN_CAUTION}`,
+      details,
+    },
+    {
+      name: 'QuorumLost',
+      reason: 'all-members-out',
+      explainedBy: 'all-members-out',
+      comment:
+        'No member has confirmed a quorum for a minute, but no sidecar reports the loss: the servers are stopped, or the sidecars have restarted or are older than 0.7.0. The other lines leave the outage to the rules above and below, and excuse an installation or a removal.',
+      expr: [
+        `${hasQuorum.record} == 0`,
+        `unless ${on} ${QUORUM_LOST} == 1`,
+        `unless ${isReported}`,
+        `unless (${lostReplicas.record} and ${lostReplicas.record} offset ${UNBROKEN})`,
+        `unless ${inMaintenance.record}`,
+      ].join('\n'),
+      for: UNBROKEN,
+      summary,
+      description: `No scraped member of ${ensemble} has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. ${SPLIT_BRAIN_CAUTION}`,
+      details,
+    },
+    {
+      name: 'QuorumLost',
+      reason: 'no-pods',
+      explainedBy: 'no-pods',
+      comment:
+        'For a minute, the StatefulSets have wanted replicas but had no ready pod, and no sidecar has answered. This rule needs kube-state-metrics, and a sidecar that was scraped in the hour before the outage.',
+      expr: `${lostReplicas.record} > 0`,
+      for: UNBROKEN,
+      summary,
+      description: `None of the {{ $value }} desired pods of ${ensemble} is ready, and Prometheus reaches none of its sidecars. The pods cannot be created, scheduled or started.`,
+    },
+  ];
 }
 
-function buildWritesFailingAlert(context: AlertContext): Alert {
+function buildWritesFailingAlerts(context: AlertContext): readonly OutagePage[] {
   const { settings, templates, records } = context;
-  const failing = `${records.writable.record} == 0`;
-  // Time that has already paged does not count again, so an election after an outage does not page.
-  const unreported = `${failing} unless ${selectFiring(settings, 'QuorumLost', 'QuorumWritesFailing')}`;
-  const countSeconds = (expr: string, window: string): string =>
-    `${STEP_SECONDS} * count_over_time((${expr})[${window}:${STEP_SECONDS}s])`;
-  const blocked = templates.listInEnsemble({
-    metric: 'quorum_probe_writes_blocked',
-    window: REPEATED_WINDOW,
-    where: ' == 1',
-    sortBy: 'pod',
-    shown: LISTED_POD,
-    none: 'none',
-  });
-  return {
-    name: 'QuorumWritesFailing',
-    expr: [
-      failing,
-      `and (${countSeconds(failing, `${UNBROKEN_MINUTES}m`)} >= ${UNBROKEN_MINUTES * 60}`,
-      `  or ${countSeconds(unreported, REPEATED_WINDOW)} >= ${REPEATED_SECONDS})`,
-      `unless ${selectFiring(settings, 'QuorumLost')}`,
-      // After a restart of Prometheus, QuorumLost is pending again although it has already paged.
-      `unless max_over_time(${records.hasQuorum.record}[2m]) == 0`,
-      `or ${selectUnrecovered(context, 'QuorumWritesFailing', records.writable)}`,
-    ].join('\n'),
-    severity: 'critical',
-    summary: `Writes to ${templates.ensemble} are failing.`,
-    description: `${templates.ensemble} has been unable to commit writes, either continuously or repeatedly. Members that reported blocked writes:${blocked}. Recent findings:${listRecentFindings(context)}.`,
-  };
-}
-
-/** The notification may be sent during a short recovery, when no finding is active. */
-function listRecentFindings({ templates }: AlertContext): string {
-  return templates.listInEnsemble({
-    metric: 'quorum_probe_finding',
-    matchers: 'severity!="info"',
-    window: REPEATED_WINDOW,
-    where: ' == 1',
-    sortBy: 'pod',
-    shown: `${LISTED_POD} {{ .Labels.code }}`,
-    none: 'none',
-  });
+  const { ensemble } = templates;
+  const { olderWritesBlocked, writable, writesFailing } = records;
+  const on = `on ${formatLabels(settings)}`;
+  const summary = `Writes to ${ensemble} are failing: {{ $labels.reason }}.`;
+  const details = `Members that report blocked writes:${listPodsWith(context, 'quorum_probe_writes_blocked')}. Recent findings:${listRecentFindings(context)}.`;
+  return [
+    {
+      name: 'QuorumWritesFailing',
+      reason: null,
+      explainedBy: '{{ $labels.reason }}',
+      comment:
+        'A sidecar has seen blocked writes for a minute, or repeatedly, and has named the reason. The second line continues the alert for ten minutes if all scrapes then fail.',
+      expr: [
+        `${writesFailing.expr} == 1`,
+        `or on ${formatLabels(settings, 'reason')} last_over_time(${writesFailing.record}[${EVIDENCE_WINDOW}]) == 1`,
+      ].join('\n'),
+      summary,
+      description: `Writes to ${ensemble}, or to a part of its data, have failed for a minute or keep failing. The reason is {{ $labels.reason }}.`,
+      details,
+    },
+    {
+      name: 'QuorumWritesFailing',
+      reason: 'writes-blocked',
+      explainedBy: 'writes-blocked',
+      comment:
+        'A sidecar before 0.7.0, which names no reason, has shown blocked writes for a minute, and no newer one reports them.',
+      expr: `${olderWritesBlocked.record} == 1\nunless ${on} ${writesFailing.record} == 1`,
+      for: UNBROKEN,
+      summary: `Writes to ${ensemble} are failing.`,
+      description: `A server of ${ensemble} has rejected writes for a minute, or its commits have stalled.`,
+      details,
+    },
+    {
+      name: 'QuorumWritesFailing',
+      reason: 'repeated-failures',
+      explainedBy: 'repeated-failures',
+      comment:
+        'Sidecars before 0.7.0 keep no time. If the ensemble has one, this rule fires when writes fail for the third time in five minutes, and have failed for over a third of that time. The elections of a rollout take less.',
+      expr: [
+        `${writable.record} == 0`,
+        `and changes(${writable.record}[5m]) >= 5`,
+        `and avg_over_time(${writable.record}[5m]) < 0.65`,
+        `and ${on} (quorum_probe_in_quorum unless ${QUORUM_LOST})`,
+      ].join('\n'),
+      summary: `Writes to ${ensemble} keep failing.`,
+      description: `${ensemble} has lost its quorum or rejected writes at least three times in five minutes.`,
+      details,
+    },
+  ];
 }

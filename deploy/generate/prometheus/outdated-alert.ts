@@ -13,6 +13,8 @@ export function buildOutdatedPodsAlert({ settings }: AlertContext): Alert {
   const name = buildPathTemplate(scope, '$labels.statefulset');
   return {
     name: 'QuorumPodsOutdated',
+    comment:
+      'For an hour, a StatefulSet with a scraped pod has had pods without its current template. This rule needs kube-state-metrics.',
     expr: `${count('replicas')} - ${count('replicas_updated')} > 0 and on (${set}) label_replace(${owners}, "statefulset", "$1", "owner_name", "(.+)")`,
     for: '1h',
     severity: 'warning',

@@ -1,6 +1,8 @@
-import { type Alert, type AlertContext, maxBy, OUTAGE_ALERTS } from './alert.ts';
+import { type Alert, type AlertContext, OUTAGE_ALERTS } from './alert.ts';
+import { buildSidecarUpQuery, formatLabels, maxBy } from './promql.ts';
 import { getGroupingLabels } from './settings.ts';
-import { buildSidecarUpQuery } from './sidecar-up.ts';
+
+const LAST_SCAN = 'quorum_probe_last_scan_timestamp_seconds';
 
 /** Builds the alerts about the probes themselves, on which all other alerts depend. */
 export function buildProbeAlerts(context: AlertContext): readonly Alert[] {
@@ -11,10 +13,11 @@ function buildScrapeAlerts({ settings, templates }: AlertContext): readonly Aler
   const ensemble = settings.by.at(-1) ?? '';
   const names = getGroupingLabels(settings).slice(settings.by.length - 1);
   const up = `up{job="${settings.job}"}`;
-  const grouping = getGroupingLabels(settings).join(', ');
   return [
     {
       name: 'QuorumProbeDown',
+      comment:
+        "For five minutes, the sidecar has not answered the scrapes. A scrape without its series counts as failed, because Istio's agent answers even if the sidecar is down.",
       expr: `(${buildSidecarUpQuery(settings, up)}) == 0`,
       for: '5m',
       severity: 'warning',
@@ -24,6 +27,7 @@ function buildScrapeAlerts({ settings, templates }: AlertContext): readonly Aler
     },
     {
       name: 'QuorumProbeAbsent',
+      comment: 'For ten minutes, the scrape job has had no target.',
       expr: `absent(${up})`,
       for: '10m',
       severity: 'warning',
@@ -31,16 +35,8 @@ function buildScrapeAlerts({ settings, templates }: AlertContext): readonly Aler
       description: `Prometheus has discovered no target for the job ${settings.job} for 10 minutes, so the state of all members is unknown.`,
     },
     {
-      name: 'QuorumProbeRemoved',
-      expr: `${maxBy(settings, [], `max_over_time(${up}[1d])`)} unless on (${grouping}) ${up}`,
-      for: '15m',
-      severity: 'warning',
-      summary: `${templates.ensemble} has lost all its sidecars.`,
-      description: `Prometheus had targets for ${templates.ensemble} within the last day, but has had none for 15 minutes, so the state of its members is unknown. Either all its pods are gone, which is a total outage, or the sidecar or the ensemble was removed.`,
-      inhibitedByEnsemble: OUTAGE_ALERTS,
-    },
-    {
       name: 'QuorumProbeUnlabelled',
+      comment: 'For ten minutes, a target has had no label that names its ensemble.',
       expr: `up{${[`job="${settings.job}"`, ...names.map((label) => `${label}=""`)].join(',')}}`,
       for: '10m',
       severity: 'warning',
@@ -50,11 +46,28 @@ function buildScrapeAlerts({ settings, templates }: AlertContext): readonly Aler
   ];
 }
 
+/** Builds the alert that reads a whole day of samples, and therefore belongs in a slow group. */
+export function buildRemovedAlert({ settings, templates, records }: AlertContext): Alert {
+  return {
+    name: 'QuorumProbeRemoved',
+    comment:
+      'The ensemble had targets within the last day, but has had none for 15 minutes. The alert ends one day after the last scrape.',
+    expr: `${maxBy(settings, [], `max_over_time(${records.up.record}[1d])`)}\nunless on ${formatLabels(settings)} up{job="${settings.job}"}`,
+    for: '15m',
+    severity: 'warning',
+    summary: `${templates.ensemble} has lost all its sidecars.`,
+    description: `Prometheus had targets for ${templates.ensemble} within the last day, but has had none for 15 minutes, so the state of its members is unknown. Either all its pods are gone, which is a total outage, or the sidecar or the ensemble was removed.`,
+    inhibitedByEnsemble: OUTAGE_ALERTS,
+  };
+}
+
 function buildErrorAlerts({ settings, templates }: AlertContext): readonly Alert[] {
   return [
     {
       name: 'QuorumProbeStale',
-      expr: 'time() - quorum_probe_last_scan_timestamp_seconds > 60',
+      comment:
+        "For a minute, the sidecar's last scan has been over a minute old when Prometheus scraped it. The age of the sample itself does not count.",
+      expr: `timestamp(${LAST_SCAN}) - ${LAST_SCAN} > 60`,
       for: '1m',
       severity: 'warning',
       summary: `The probe in ${templates.pod} no longer reads the socket table.`,
@@ -62,8 +75,9 @@ function buildErrorAlerts({ settings, templates }: AlertContext): readonly Alert
     },
     {
       name: 'QuorumProbeScanErrors',
+      comment:
+        'The sidecar has kept counting errors of one kind for 15 minutes. A single error keeps the expression true for only ten.',
       expr: `${maxBy(settings, ['pod', 'reason'], 'increase(quorum_probe_scan_errors_total[10m])')} > 0`,
-      // A single error keeps the expression true for ten minutes, so only repeated errors fire.
       for: '15m',
       severity: 'warning',
       summary: `The probe in ${templates.pod} keeps reporting errors: {{ $labels.reason }}.`,
@@ -72,6 +86,7 @@ function buildErrorAlerts({ settings, templates }: AlertContext): readonly Alert
     },
     {
       name: 'QuorumProbeLogDropped',
+      comment: 'The sidecar has dropped log lines within the last 15 minutes.',
       expr: `${maxBy(settings, ['pod'], 'increase(quorum_probe_log_lines_dropped_total[15m])')} > 0`,
       severity: 'warning',
       summary: `The probe in ${templates.pod} drops log lines.`,

@@ -6,8 +6,10 @@ export interface RuleSettings {
   readonly by: readonly string[];
   /** The value of `job` that the probes are scraped under. */
   readonly job: string;
-  /** The URL of RUNBOOK.md, without an anchor. */
-  readonly runbookUrl: string;
+  /** The URL of RUNBOOK.md, without an anchor. If it is `null`, nothing links to the runbook. */
+  readonly runbookUrl: string | null;
+  /** Whether the rules may use `keep_firing_for`, which older rulers refuse. */
+  readonly supportsKeepFiringFor: boolean;
   /**
    * The URL of a probe's status page. It may contain `{pod}`, `{instance}` or a label in braces.
    */
@@ -24,7 +26,8 @@ export const LEGACY_ENSEMBLE_LABEL = 'statefulset';
 export const DEFAULT_SETTINGS: RuleSettings = {
   by: [CLUSTER_LABEL, 'namespace', 'ensemble'],
   job: 'quorum-probe',
-  runbookUrl: 'https://quorum-probe.example.com/RUNBOOK.md',
+  runbookUrl: null,
+  supportsKeepFiringFor: true,
   pageUrl: 'http://{instance}/',
 };
 
@@ -44,10 +47,11 @@ export function supportsLegacyLabel({ by }: Pick<RuleSettings, 'by'>): boolean {
 /** Returns the usage text that is printed after an invalid option. */
 export function formatUsage(script: 'rules' | 'dashboard'): string {
   return `npm run ${script} -- [--by=namespace,ensemble] [--cluster-label=cluster] [--job=quorum-probe]
-  [--runbook-url=https://…/RUNBOOK.md] [--page-url=http://{instance}/] [--out=FOLDER]
-  --by             labels that identify an ensemble within a cluster; the last is its name
-  --cluster-label  the label that names the cluster; leave it empty if there is only one cluster
-  --page-url       the URL of a status page; may contain {pod}, {instance} or a --by label in braces`;
+  [--runbook-url=https://…/RUNBOOK.md] [--page-url=http://{instance}/] [--no-keep-firing-for] [--out=FOLDER]
+  --by                  labels that identify an ensemble within a cluster; the last is its name
+  --cluster-label       the label that names the cluster; leave it empty if there is only one cluster
+  --page-url            the URL of a status page; may contain {pod}, {instance} or a --by label in braces
+  --no-keep-firing-for  omit keep_firing_for, which Prometheus refuses before 2.42`;
 }
 
 /** The parsed command line. `out` is the output folder, or `null` for the default. */
@@ -64,7 +68,8 @@ export function parseGeneratorArgs(args: readonly string[]): GeneratorArgs {
       by: { type: 'string', default: 'namespace,ensemble' },
       'cluster-label': { type: 'string', default: CLUSTER_LABEL },
       job: { type: 'string', default: DEFAULT_SETTINGS.job },
-      'runbook-url': { type: 'string', default: DEFAULT_SETTINGS.runbookUrl },
+      'runbook-url': { type: 'string' },
+      'no-keep-firing-for': { type: 'boolean', default: false },
       'page-url': { type: 'string', default: DEFAULT_SETTINGS.pageUrl },
       out: { type: 'string' },
     },
@@ -72,8 +77,8 @@ export function parseGeneratorArgs(args: readonly string[]): GeneratorArgs {
   const cluster = values['cluster-label'];
   const by = [...(cluster === '' ? [] : [cluster]), ...values.by.split(',')];
   for (const label of by) checkLabel(label);
-  const runbookUrl = values['runbook-url'].replace(/#.*$/, '');
-  if (!/^https?:$/.test(parseProtocol(runbookUrl))) {
+  const runbookUrl = values['runbook-url']?.replace(/#.*$/, '') ?? null;
+  if (runbookUrl !== null && !/^https?:$/.test(parseProtocol(runbookUrl))) {
     throw new Error(
       `--runbook-url ${runbookUrl} is not an HTTP URL. It must begin with https:// or http://`,
     );
@@ -86,7 +91,13 @@ export function parseGeneratorArgs(args: readonly string[]): GeneratorArgs {
     );
   }
   return {
-    settings: { by: [...new Set(by)], job: values.job, runbookUrl, pageUrl },
+    settings: {
+      by: [...new Set(by)],
+      job: values.job,
+      runbookUrl,
+      supportsKeepFiringFor: !values['no-keep-firing-for'],
+      pageUrl,
+    },
     out: values.out ?? null,
   };
 }

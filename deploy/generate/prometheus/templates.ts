@@ -6,6 +6,8 @@ export interface AnnotationTemplates {
   readonly ensemble: string;
   /** Expands to `cluster/namespace/pod`. The instance or else the job replaces a missing pod. */
   readonly pod: string;
+  /** Expands to the command that examines the alert's ensemble. */
+  readonly firstCommand: string;
   /** Returns a template that lists the matching series of the alert's ensemble. */
   listInEnsemble(list: SeriesList): string;
   /** Returns a template that lists the matching series of the alert's pod. */
@@ -38,8 +40,13 @@ export function buildAnnotationTemplates(settings: RuleSettings): AnnotationTemp
     .map((label) => `$labels.${label}`);
   // Aggregation removes the label `job`, so the templates contain its configured value.
   const { job } = settings;
+  const name = `or ${names.join(' ')} "${job}"`;
+  // The ensemble of a pod's second sidecar is named `STATEFULSET/SYSTEM`.
+  const diagnose = `diagnose statefulset/{{ ${name} | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}`;
   return {
-    ensemble: buildPathTemplate(by.slice(0, -1), `or ${names.join(' ')} "${job}"`),
+    ensemble: buildPathTemplate(by.slice(0, -1), name),
+    // A scrape job outside Kubernetes sets no namespace.
+    firstCommand: `quorum-probe {{ if $labels.namespace }}${diagnose}{{ else }}scan --ensemble{{ end }}`,
     pod: buildPathTemplate(
       by.slice(0, -1),
       `or $labels.pod $labels.instance "a pod of job ${job}"`,
@@ -56,7 +63,7 @@ export function buildPathTemplate(labels: readonly string[], last: string): stri
 }
 
 /** Builds a template pipeline that queries a metric with the alert's own values for `labels`. */
-export function buildQueryTemplate(
+function buildQueryTemplate(
   { metric, matchers, window, where }: Pick<SeriesList, 'metric' | 'matchers' | 'window' | 'where'>,
   labels: readonly string[],
 ): string {
@@ -69,5 +76,6 @@ export function buildQueryTemplate(
 
 function buildListTemplate(list: SeriesList, labels: readonly string[]): string {
   const { sortBy, shown, none } = list;
-  return `{{ range ${buildQueryTemplate(list, labels)} | sortByLabel "${sortBy}" }} ${shown}{{ else }} ${none}{{ end }}`;
+  const series = `${buildQueryTemplate(list, labels)} | sortByLabel "${sortBy}"`;
+  return `{{ range $index, $_ := ${series} }}{{ if $index }},{{ end }} ${shown}{{ else }} ${none}{{ end }}`;
 }

@@ -1,10 +1,10 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { RECOVERY_WINDOW } from '../../../deploy/generate/prometheus/outage-alerts.ts';
-import { buildRuleFile, type RuleFile } from '../../../deploy/generate/prometheus/rules.ts';
+import { buildRuleFile } from '../../../deploy/generate/prometheus/rules.ts';
 import { DEFAULT_SETTINGS } from '../../../deploy/generate/prometheus/settings.ts';
 import { run } from '../../support/programs.ts';
 import { type Prometheus, startPrometheus as start } from '../../support/prometheus.ts';
+import { speedUpRules } from '../../support/quick-rules.ts';
 import { AGENT_PORT } from './agent.ts';
 import type { Fabric } from './fabric.ts';
 import { getWorkspace } from './workspace.ts';
@@ -28,7 +28,7 @@ export function startPrometheus({ namespace, nodeAddress, pods }: Fabric): Promi
   const enter = ['netns', 'exec', namespace];
   return start(
     {
-      rules: shortenDurations(buildRuleFile(DEFAULT_SETTINGS)),
+      rules: speedUpRules(buildRuleFile(DEFAULT_SETTINGS), SPEEDUP),
       global: { scrape_interval: '1s', scrape_timeout: '1s', evaluation_interval: '1s' },
       scrape_configs: [
         {
@@ -49,28 +49,4 @@ export function startPrometheus({ namespace, nodeAddress, pods }: Fabric): Promi
       get: (url) => run('ip', [...enter, 'curl', '--silent', '--show-error', url]),
     },
   );
-}
-
-/** Shortens every `for`, and the time for which an outage alert outlasts the recovery. */
-function shortenDurations({ groups }: RuleFile): RuleFile {
-  const shorten = (duration: string): string => `${parseSeconds(duration) / SPEEDUP}s`;
-  return {
-    groups: groups.map(({ name, rules }) => ({
-      name,
-      rules: rules.map((rule) => ({
-        ...rule,
-        expr: rule.expr.replaceAll(`[${RECOVERY_WINDOW}]`, `[${shorten(RECOVERY_WINDOW)}]`),
-        ...('for' in rule && { for: shorten(rule.for) }),
-      })),
-    })),
-  };
-}
-
-const SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
-
-function parseSeconds(duration: string): number {
-  const [, count, unit = ''] = /^(\d+)([smh])$/.exec(duration) ?? [];
-  const seconds = Number(count) * (SECONDS[unit] ?? Number.NaN);
-  if (Number.isInteger(seconds / SPEEDUP)) return seconds;
-  throw new Error(`for: ${duration} has no whole ${SPEEDUP}th of seconds`);
 }

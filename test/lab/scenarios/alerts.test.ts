@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { expandVariables, listDashboardQueries } from '../../deploy/dashboard-queries.ts';
+import { expandVariables, listDashboardQueries, ONE_HOUR } from '../../deploy/dashboard-queries.ts';
 import type { Prometheus, Series } from '../../support/prometheus.ts';
 import { queryAlerts, runAlertScenario } from '../harness/alerts.ts';
 import { createEnsemble, type Ensemble, startTogether } from '../harness/ensemble.ts';
@@ -23,8 +23,7 @@ const VARIABLES = {
   cluster: '',
   ...ENSEMBLE_LABELS,
   __rate_interval: '4s',
-  __range: '1h',
-  __range_s: '3600',
+  ...ONE_HOUR,
 };
 
 const skip = await checkRequirements(NEEDS.prometheus);

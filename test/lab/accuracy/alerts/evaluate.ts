@@ -11,45 +11,66 @@ import type { Evaluation } from './score.ts';
 import {
   buildInputSeries,
   INTERVAL_SECONDS,
+  type InputSeries,
   listEvaluationSeconds,
   type Target,
 } from './series.ts';
 
 const ruleFileSchema = z.object({ groups: z.array(z.object({ name: z.string() })) });
 
-/**
- * promtool prints a result only if it differs from the expectation. Each test therefore expects
- * nothing, and `vector(0)` makes it fail even if no alert fires. A missing result is then an error
- * rather than a quiet evaluation.
- */
-const PAGES_QUERY =
-  'count by (alertname) (ALERTS{alertstate="firing",severity="critical"}) or vector(0)';
-
 export function evaluateRules(
   rulesFile: string,
   recording: Recording,
   target: Target,
 ): Evaluation[] {
-  const rules = readFileSync(rulesFile, 'utf8');
-  const times = listEvaluationSeconds(recording);
-  const output = runUnitTest(rules, {
-    interval: `${INTERVAL_SECONDS}s`,
-    input_series: buildInputSeries(recording, target),
-    promql_expr_test: times.map((seconds) => ({ expr: PAGES_QUERY, eval_time: `${seconds}s` })),
+  const results = queryAtEachEvaluation({
+    rules: readFileSync(rulesFile, 'utf8'),
+    query: 'count by (alertname) (ALERTS{alertstate="firing",severity="critical"})',
+    series: buildInputSeries(recording, target),
+    stepSeconds: INTERVAL_SECONDS,
+    evaluationSeconds: INTERVAL_SECONDS,
+    evaluations: listEvaluationSeconds(recording).length,
   });
-  const results = output.match(/^\s*got:.*$/gm) ?? [];
-  if (results.length !== times.length)
-    throw new Error(`promtool could not evaluate ${rulesFile}:\n${output}`);
   return results.map((result, step) => ({
     atSeconds: step * INTERVAL_SECONDS,
     pages: result.match(/(?<=alertname=")[^"]+/g) ?? [],
   }));
 }
 
-function runUnitTest(rules: string, test: object): string {
+interface Simulation {
+  /** The text of a rule file. */
+  readonly rules: string;
+  readonly query: string;
+  readonly series: readonly InputSeries[];
+  /** The time between two values of a series. */
+  readonly stepSeconds: number;
+  readonly evaluationSeconds: number;
+  readonly evaluations: number;
+}
+
+/** Returns the query's result after each evaluation of the rules, as promtool prints it. */
+export function queryAtEachEvaluation(simulation: Simulation): string[] {
+  const { rules, query, series, stepSeconds, evaluationSeconds, evaluations } = simulation;
+  const output = runUnitTest(rules, evaluationSeconds, {
+    interval: `${stepSeconds}s`,
+    input_series: series,
+    // promtool prints a result only if it differs from the expectation. Each check therefore expects
+    // nothing, and `vector(0)` makes it fail even if the query has no result.
+    promql_expr_test: Array.from({ length: evaluations }, (_, step) => ({
+      expr: `${query} or vector(0)`,
+      eval_time: `${step * evaluationSeconds}s`,
+    })),
+  });
+  const results = output.match(/^\s*got:.*$/gm) ?? [];
+  if (results.length !== evaluations)
+    throw new Error(`promtool could not evaluate the rules:\n${output}`);
+  return results;
+}
+
+function runUnitTest(rules: string, evaluationSeconds: number, test: object): string {
   const tests = {
     rule_files: ['rules.yaml'],
-    evaluation_interval: `${INTERVAL_SECONDS}s`,
+    evaluation_interval: `${evaluationSeconds}s`,
     group_eval_order: ruleFileSchema.parse(parse(rules)).groups.map(({ name }) => name),
     tests: [test],
   };
@@ -60,7 +81,8 @@ function runUnitTest(rules: string, test: object): string {
     const { error, stdout, stderr } = spawnSync(
       toolPath('promtool'),
       ['test', 'rules', 'tests.json'],
-      { cwd: folder, encoding: 'utf8' },
+      // promtool spends much of its time on garbage collection.
+      { cwd: folder, encoding: 'utf8', maxBuffer: 2 ** 28, env: { ...process.env, GOGC: '800' } },
     );
     if (error) throw error;
     return stdout + stderr;

@@ -1,0 +1,176 @@
+/**
+ * The sidecars keep the time and name the reason, and these rules only combine the members. Every join of
+ * scraped and recorded series has `on (…)`, because vmalert and Thanos can add labels to their results.
+ */
+import { listFindingCodes } from '../../../src/model/findings.ts';
+import { excludeDeparted, type MemberRecords } from './member-records.ts';
+import { formatLabels, maxBy, type RecordingRule } from './promql.ts';
+import type { ReplicaRecords } from './replica-records.ts';
+import type { RuleSettings } from './settings.ts';
+
+export type OutageRecords = Readonly<
+  Record<
+    | 'inMaintenance'
+    | 'quorumLost'
+    | 'writesFailing'
+    | 'primaries'
+    | 'activeLeaders'
+    | 'hasQuorum'
+    | 'olderWritesBlocked'
+    | 'writable',
+    RecordingRule
+  >
+>;
+
+type Inputs = MemberRecords & ReplicaRecords;
+
+/** Every sidecar since 0.7.0 exports this gauge, so its absence identifies an older one. */
+export const QUORUM_LOST = 'quorum_probe_quorum_lost';
+const WRITES_BLOCKED = 'quorum_probe_writes_blocked';
+const LEADERS = 'quorum_probe_member_role{role="leader"} == 1';
+const OUT_OF_QUORUM = 'quorum_probe_in_quorum == 0';
+
+/** Builds the rules in the order in which Prometheus must evaluate them. */
+export function buildOutageRecords(settings: RuleSettings, inputs: Inputs): OutageRecords {
+  const level = settings.by.join('_');
+  const ensemble = formatLabels(settings);
+  const inMaintenance = buildMaintenanceRecord(settings, inputs);
+  const writers = buildWriterRecords(settings, inputs);
+  const hasQuorum = buildHasQuorumRecord(settings, inputs);
+  const olderWritesBlocked = buildOlderWritesBlockedRecord(settings, writers.activeLeaders);
+  return {
+    inMaintenance,
+    quorumLost: {
+      comment:
+        'Whether the first rule of QuorumLost applies, which explains this expression. The record is absent without evidence, so its last value lets that alert outlast the sidecars.',
+      record: `${level}:quorum_probe_quorum_lost:max`,
+      expr: `0 * max by ${ensemble} ${selectContradiction(settings, { ...inputs, inMaintenance })}\nor ${maxBy(settings, [], `${QUORUM_LOST} == 1`)}`,
+    },
+    writesFailing: {
+      comment: '1 for each reason for which a member reports failing writes.',
+      record: `${level}_reason:quorum_probe_writes_failing:max`,
+      expr: maxBy(settings, ['reason'], 'quorum_probe_writes_failing'),
+    },
+    ...writers,
+    hasQuorum,
+    olderWritesBlocked,
+    writable: {
+      comment:
+        '1 if the ensemble has a quorum and no member reports blocked writes. The sidecars send no write, so this does not prove that a write would commit.',
+      record: `${level}:writable:max`,
+      expr: [
+        `0 * ${maxBy(settings, [], `${WRITES_BLOCKED} == 1 or ${olderWritesBlocked.record}`)}`,
+        `or on ${ensemble} ${hasQuorum.record}`,
+      ].join('\n'),
+    },
+  };
+}
+
+/** Selects the evidence against a member's report of a lost quorum. The result is in parentheses. */
+export function selectContradiction(
+  settings: RuleSettings,
+  { departed, inMaintenance }: Pick<MemberRecords & OutageRecords, 'departed' | 'inMaintenance'>,
+): string {
+  return [
+    '(',
+    // The range bridges an election or a failed scrape, and is empty if scrapes are further apart.
+    `  (max_over_time(quorum_probe_in_quorum[75s]) or quorum_probe_in_quorum) == 1 unless ${QUORUM_LOST} == 1`,
+    `  ${excludeDeparted(settings, departed)}`,
+    `  or ${inMaintenance.record}`,
+    ')',
+  ].join('\n');
+}
+
+function buildMaintenanceRecord(
+  settings: RuleSettings,
+  { desiredReplicas, readyReplicas, up }: Inputs,
+): RecordingRule {
+  const ensemble = formatLabels(settings);
+  return {
+    comment: [
+      'This record exists if the scraped members cannot speak for the ensemble:',
+      '- It is being scaled to zero.',
+      '- Only one pod has a sidecar, and other pods are ready.',
+      '- Only one pod has had a sidecar for a day, and it reports no lost quorum, as when only its own server is stopped. That does not apply if kube-state-metrics shows no ready pod.',
+    ].join('\n'),
+    record: `${settings.by.join('_')}:in_maintenance:count`,
+    expr: [
+      `count by ${ensemble} (`,
+      `  ${desiredReplicas.record} == 0`,
+      `  or ${readyReplicas.record} > 1 and on ${ensemble} count by ${ensemble} (up{job="${settings.job}"}) == 1`,
+      `  or max_over_time(${up.record}[1d]) == 1 and on ${ensemble} ${QUORUM_LOST} == 0`,
+      `    unless ${readyReplicas.record} == 0`,
+      ')',
+    ].join('\n'),
+  };
+}
+
+function buildWriterRecords(
+  settings: RuleSettings,
+  { departed }: Inputs,
+): Pick<OutageRecords, 'primaries' | 'activeLeaders'> {
+  const level = settings.by.join('_');
+  // The inner aggregation counts a member once if two Prometheus replicas or two jobs scrape it.
+  const countMembers = (members: string): string =>
+    [
+      `count by ${formatLabels(settings)} (group by ${formatLabels(settings, 'pod', 'instance')} (`,
+      `  ${members}`,
+      `  ${excludeDeparted(settings, departed)}`,
+      '))',
+    ].join('\n');
+  return {
+    primaries: {
+      comment:
+        'The number of members that accept writes as the only writer. A member still counts after one failed scrape, but not for long enough to overlap with its successor for a minute.',
+      record: `${level}:quorum_probe_primary:count`,
+      expr: countMembers(
+        '(quorum_probe_primary or last_over_time(quorum_probe_primary[40s])) == 1',
+      ),
+    },
+    activeLeaders: {
+      comment:
+        'The number of leaders. A hung former leader keeps its role, so leaders that are known to be out of the quorum do not count.',
+      record: `${level}:active_leaders:count`,
+      expr: countMembers(`${LEADERS} unless ignoring (role) ${OUT_OF_QUORUM}`),
+    },
+  };
+}
+
+function buildHasQuorumRecord(
+  settings: RuleSettings,
+  { inQuorumMax, lostReplicas }: Inputs,
+): RecordingRule {
+  const codes = ['peer-missing', ...listFindingCodes('network-fault')].join('|');
+  return {
+    comment:
+      'Whether the ensemble has a quorum now. If no member knows its state, the value is 0 if all pods are down, or if the ensemble had a quorum within six hours and has lost members. Otherwise the record is absent.',
+    record: `${settings.by.join('_')}:has_quorum:max`,
+    expr: [
+      // The comparison drops NaN, which is the maximum only if no member knows its state.
+      `${inQuorumMax.record} >= 0`,
+      `or 0 * ${lostReplicas.record}`,
+      `or 0 * (max_over_time(${inQuorumMax.record}[6h]) == 1) and on ${formatLabels(settings)}`,
+      `  (quorum_probe_peer_linked == 0 or quorum_probe_finding{code=~"${codes}"} == 1)`,
+    ].join('\n'),
+  };
+}
+
+function buildOlderWritesBlockedRecord(
+  settings: RuleSettings,
+  activeLeaders: RecordingRule,
+): RecordingRule {
+  const selectFinding = (code: string): string => `quorum_probe_finding{code="${code}"} == 1`;
+  return {
+    comment:
+      '1 if a sidecar before 0.7.0 shows blocked writes. Before 0.6.0, findings stand in for the gauge: a refusal by a member that is not out of the quorum, or stalled commits on a leader that has no successor.',
+    record: `${settings.by.join('_')}:older_sidecars_writes_blocked:max`,
+    expr: [
+      `max by ${formatLabels(settings)} (`,
+      `  ${WRITES_BLOCKED} == 1 unless ${QUORUM_LOST}`,
+      `  or ${selectFinding('server-rejects-work')} unless ignoring (code, severity) (${WRITES_BLOCKED} or ${OUT_OF_QUORUM})`,
+      `  or ${selectFinding('commits-stalled')} and ignoring (code, severity, role) ${LEADERS}`,
+      `    unless ignoring (code, severity) ${WRITES_BLOCKED} unless on ${formatLabels(settings)} ${activeLeaders.record}`,
+      ')',
+    ].join('\n'),
+  };
+}

@@ -1,0 +1,78 @@
+/** Scrapes a history as a stack would, and formats the samples for `promtool test rules`. */
+import type { InputSeries } from '../../lab/accuracy/alerts/series.ts';
+import type { History } from './history.ts';
+import { type Samples, simulatePod } from './sidecar-model.ts';
+import type { Stack } from './stacks.ts';
+
+export const STEP_SECONDS = 5;
+
+/** An alignment shifts a history against the evaluations, and gives each pod its own scrape offset. */
+export interface Alignment {
+  readonly shiftSeconds: number;
+  readonly offsetSeconds: readonly number[];
+}
+
+export const ALIGNMENTS: readonly Alignment[] = [
+  { shiftSeconds: 0, offsetSeconds: [0, 0, 0] },
+  { shiftSeconds: 17, offsetSeconds: [5, 25, 45] },
+  { shiftSeconds: 34, offsetSeconds: [50, 10, 35] },
+  { shiftSeconds: 52, offsetSeconds: [40, 55, 20] },
+];
+
+export interface Run {
+  readonly history: History;
+  readonly alignment: Alignment;
+}
+
+/** The first and the last state last for as long as `totalSeconds` needs. */
+export function buildInputSeries(
+  { history, alignment }: Run,
+  stack: Stack,
+  namespace: string,
+  totalSeconds: number,
+): InputSeries[] {
+  const scrape = (offset: number, read: (second: number, count: number) => Samples) => {
+    const offsetSeconds = offset % stack.scrapeSeconds;
+    const scrapes = Array.from({ length: totalSeconds / stack.scrapeSeconds }, (_, count) => {
+      const second = offsetSeconds + count * stack.scrapeSeconds - alignment.shiftSeconds;
+      return read(Math.min(Math.max(second, 0), history.states.length - 1), count);
+    });
+    return formatSeries(scrapes, offsetSeconds, stack);
+  };
+  const sidecars = alignment.offsetSeconds.flatMap((offset, index) => {
+    const targets = simulatePod(history, index, stack.releases?.[index] ?? 'current');
+    return scrape(offset, (second, count) => {
+      const target = targets[second];
+      if (!target) return {};
+      const isFailed = !target.samples || (stack.failsEveryFourthScrape && count % 4 === 3);
+      const labels = `job="quorum-probe",namespace="${namespace}",ensemble="db",statefulset="db",pod="db-${index}",instance="${index}.${target.address}"`;
+      const samples = isFailed ? { up: 0 } : { up: 1, ...target.samples };
+      return mapKeys(samples, (key) => `${key.replace(/^\w+/, `$&{${labels}`)}}`);
+    });
+  });
+  const kube = scrape(0, (second) =>
+    mapKeys(history.states[second]?.kube ?? {}, (key) => key.replace('NAMESPACE', namespace)),
+  );
+  return [...sidecars, ...kube];
+}
+
+function mapKeys(samples: Samples, change: (key: string) => string): Samples {
+  return Object.fromEntries(Object.entries(samples).map(([key, value]) => [change(key), value]));
+}
+
+function formatSeries(
+  scrapes: readonly Samples[],
+  offsetSeconds: number,
+  stack: Stack,
+): InputSeries[] {
+  const skip = (seconds: number): string => '_ '.repeat(seconds / STEP_SECONDS);
+  return [...new Set(scrapes.flatMap(Object.keys))].map((series) => {
+    const values = scrapes.map(({ [series]: value }, count) => {
+      if (value !== undefined) return stack.dropsNaN && Number.isNaN(value) ? '_' : value;
+      const hasEnded = scrapes[count - 1]?.[series] !== undefined;
+      return hasEnded && !stack.lacksStalenessMarkers ? 'stale' : '_';
+    });
+    const separator = ` ${skip(stack.scrapeSeconds - STEP_SECONDS)}`;
+    return { series, values: skip(offsetSeconds) + values.join(separator) };
+  });
+}

@@ -1,0 +1,119 @@
+/**
+ * Scores the shipped rules on each modelled stack. To stay quick, each history runs in only one alignment,
+ * and only the first stack gets all histories. compare.ts runs every combination.
+ */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import test from 'node:test';
+import { skipWithout } from '../../support/tools.ts';
+import { deployFolder } from '../render.ts';
+import { listHistories } from './all-histories.ts';
+import { UNBROKEN_OUTAGES } from './histories.ts';
+import type { History } from './history.ts';
+import { ALIGNMENTS } from './input-series.ts';
+import { type Result, readPagingRules, scoreRuns } from './score.ts';
+import { STACKS } from './stacks.ts';
+
+type StackName = keyof typeof STACKS;
+
+const skip = skipWithout('promtool');
+const DEFAULT_STACK: StackName = 'Scrapes every 15 s, evaluations every 30 s';
+const RULES = readPagingRules(join(deployFolder, 'prometheus/rules.yaml'));
+const HISTORIES = listHistories(10);
+
+function score(stack: StackName, histories: readonly History[]): Result[] {
+  const runs = histories.flatMap((history, index) => {
+    const alignment = ALIGNMENTS[index % ALIGNMENTS.length];
+    return alignment === undefined ? [] : [{ history, alignment }];
+  });
+  return scoreRuns(RULES, STACKS[stack], runs);
+}
+
+function listFaults(results: readonly Result[]): string[] {
+  return results.flatMap(({ history, faults }) =>
+    faults.map((fault) => `${fault}: ${history.name}`),
+  );
+}
+
+function findHistory(name: string): History {
+  return HISTORIES.find((history) => history.name === name) ?? assert.fail(name);
+}
+
+test('every outage pages until it ends, and nothing else pages', { skip }, () => {
+  assert.deepEqual(listFaults(score(DEFAULT_STACK, HISTORIES)), []);
+});
+
+test('an unbroken outage sends one page with its reason within two minutes', { skip }, () => {
+  const expected: Readonly<Record<string, string>> = {
+    'a lost quorum': 'QuorumLost no-majority',
+    'two pods are gone': 'QuorumLost no-majority',
+    'two servers are stopped': 'QuorumLost no-majority',
+    'the server of a single voter stops': 'QuorumLost no-majority',
+    'all servers are stopped': 'QuorumLost all-members-out',
+    'a total outage shows only in the status metrics, in exported_namespace': 'QuorumLost no-pods',
+    'a primary is full': 'QuorumWritesFailing memory-full',
+    'two primaries': 'QuorumTwoLeaders two-primaries',
+  };
+  const runs = Object.keys(expected).flatMap((name) =>
+    ALIGNMENTS.map((alignment) => ({ history: findHistory(name), alignment })),
+  );
+  for (const { history, pages, delaySeconds } of scoreRuns(RULES, STACKS[DEFAULT_STACK], runs)) {
+    assert.deepEqual(pages, [expected[history.name]], history.name);
+    assert.ok(
+      delaySeconds !== undefined && delaySeconds <= 120,
+      `${history.name}: ${delaySeconds} s`,
+    );
+  }
+});
+
+/** Every stack must get these histories right. */
+const BASICS = ['a lost quorum', 'a primary is full', 'two leaders', 'a slow election'];
+
+/** Each of these histories defeated earlier rules on that stack. */
+const PITFALLS: readonly (readonly [StackName, ...string[]])[] = [
+  ['Both every 30 s', 'short pauses'],
+  [
+    'Both every 60 s',
+    'pauses while one server is stopped',
+    'an election while one member is partitioned',
+  ],
+  [
+    'The ruler adds a label',
+    'a lost quorum becomes a total outage',
+    'the only sidecar has a stopped server',
+  ],
+  ['Results arrive one evaluation late', 'a rollout with three elections', 'random outage 2'],
+  ['No keep_firing_for', 'scrapes fail during a lost quorum'],
+  [
+    'No staleness markers',
+    'two pods are gone',
+    'a primary fails over',
+    'zookeeper-rolling-restart',
+  ],
+  ['The store drops NaN', 'sidecars never could judge', 'unsure survivors restart'],
+  ['Every fourth scrape fails', 'two pods are gone'],
+];
+
+for (const [stack, ...names] of PITFALLS) {
+  test(`the rules page correctly on this stack: ${stack}`, { skip }, () => {
+    assert.deepEqual(listFaults(score(stack, [...BASICS, ...names].map(findHistory))), []);
+  });
+}
+
+/** These outages need a gauge that older sidecars lack, so their own rules missed them too. */
+const NEED_CURRENT_SIDECARS = ['three standalone servers', 'two primaries'];
+const NEED_RELEASE_060 = ['a member that is out of the quorum reports blocked writes'];
+
+for (const [stack, excluded] of [
+  ['Two of three sidecars are 0.6.0', NEED_CURRENT_SIDECARS],
+  ['All sidecars are 0.6.0', NEED_CURRENT_SIDECARS],
+  ['All sidecars are 0.5.0', [...NEED_CURRENT_SIDECARS, ...NEED_RELEASE_060]],
+] as const) {
+  test(`unbroken outages and long pauses page, but a rollout does not: ${stack}`, { skip }, () => {
+    const histories = [
+      ...UNBROKEN_OUTAGES.filter(({ name }) => !excluded.includes(name)),
+      ...['zookeeper-repeated-pauses', 'a rollout with three elections'].map(findHistory),
+    ];
+    assert.deepEqual(listFaults(score(stack, histories)), []);
+  });
+}

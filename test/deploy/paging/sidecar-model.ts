@@ -1,0 +1,93 @@
+/** Turns what a sidecar sees into its series. The timers are the product's own. */
+import { listFindingCodes } from '../../../src/model/findings.ts';
+import {
+  IDLE_OUTAGE_TIMER,
+  isOutage,
+  updateOutageTimer,
+} from '../../../src/quorum/outage-timer.ts';
+import type { History, Member } from './history.ts';
+
+export type Release = 'current' | '0.6.0' | '0.5.0';
+
+/** The keys have the form `metric` or `metric,label="value"`. */
+export type Samples = Readonly<Record<string, number>>;
+
+/** A pod's target in one second. The address changes when the pod is replaced. */
+export interface Target {
+  readonly address: number;
+  /** This is null if the scrape fails. */
+  readonly samples: Samples | null;
+}
+
+const LOST_PEERS: readonly string[] = ['peer-missing', ...listFindingCodes('network-fault')];
+
+/** Returns the pod's target for each second, or null while the pod is gone. */
+export function simulatePod(
+  { states }: History,
+  index: number,
+  release: Release,
+): (Target | null)[] {
+  const timeline = states.map(({ pods }) => pods[index] ?? 'gone');
+  const members = [...new Set(timeline)].filter((pod) => typeof pod !== 'string');
+  let address = 0;
+  let scan = createSidecar(members, release);
+  let seen: Member | null = null;
+  return timeline.map((pod, second) => {
+    if (pod === 'gone') return null;
+    if (timeline[second - 1] === 'gone') {
+      address += 1;
+      scan = createSidecar(members, release);
+      seen = null;
+    }
+    // While its scrapes fail, a sidecar goes on seeing the last state.
+    if (pod !== 'unreached') seen = pod;
+    const samples = seen && scan(seen, second * 1000);
+    return { address, samples: pod === 'unreached' ? null : samples };
+  });
+}
+
+/** A label value that applies to none of the `members` would always be 0, and is left out to save time. */
+function createSidecar(
+  members: readonly Member[],
+  release: Release,
+): (member: Member, nowMs: number) => Samples {
+  const codes = [...new Set(members.flatMap(({ findings = [] }) => findings))];
+  const reasons = [...new Set(members.flatMap(({ blockedBy }) => blockedBy ?? []))];
+  let quorumTimer = IDLE_OUTAGE_TIMER;
+  let writesTimer = IDLE_OUTAGE_TIMER;
+  let hasHadQuorum = false;
+  let latestReason: string | undefined;
+  return (member, nowMs) => {
+    const { inQuorum, role, findings = [], blockedBy, isPrimary = false } = member;
+    const samples: Record<string, number> = {
+      quorum_probe_in_quorum: inQuorum === null ? Number.NaN : Number(inQuorum),
+      quorum_probe_ready: Number(inQuorum === true),
+      'quorum_probe_member_role,role="leader"': Number(role === 'leader'),
+    };
+    for (const code of codes)
+      samples[`quorum_probe_finding,code="${code}"`] = Number(findings.includes(code));
+    if (release === '0.5.0') return samples;
+    samples['quorum_probe_writes_blocked'] = Number(blockedBy !== undefined);
+    if (release === '0.6.0') return samples;
+
+    hasHadQuorum ||= inQuorum === true;
+    latestReason = blockedBy ?? latestReason;
+    quorumTimer = updateOutageTimer(quorumTimer, nowMs, seesNoQuorum(member, hasHadQuorum));
+    writesTimer = updateOutageTimer(writesTimer, nowMs, blockedBy !== undefined);
+    samples['quorum_probe_quorum_lost'] = Number(isOutage(quorumTimer));
+    samples['quorum_probe_primary'] = Number(isPrimary);
+    for (const reason of reasons) {
+      const isFailing = isOutage(writesTimer) && reason === latestReason;
+      samples[`quorum_probe_writes_failing,reason="${reason}"`] = Number(isFailing);
+    }
+    return samples;
+  };
+}
+
+function seesNoQuorum(member: Member, hasHadQuorum: boolean): boolean {
+  const { inQuorum, role, findings = [], isOnlyVoter = false } = member;
+  // A stopped server says nothing about the other members.
+  if (role === 'absent' && !isOnlyVoter) return false;
+  if (inQuorum !== null) return !inQuorum;
+  return hasHadQuorum && findings.some((code) => LOST_PEERS.includes(code));
+}

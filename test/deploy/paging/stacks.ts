@@ -1,0 +1,55 @@
+/** Models of monitoring stacks, for promtool. Each differs from plain Prometheus in one respect. */
+import type { Release } from './sidecar-model.ts';
+
+export interface Rule {
+  readonly alert?: string | undefined;
+  readonly record?: string | undefined;
+  readonly expr: string;
+  readonly for?: string | undefined;
+  readonly keep_firing_for?: string | undefined;
+  readonly labels?: Readonly<Record<string, string>> | undefined;
+}
+
+export interface Stack {
+  readonly scrapeSeconds: number;
+  readonly evaluationSeconds: number;
+  readonly changeRules?: (rules: readonly Rule[]) => Rule[];
+  readonly lacksStalenessMarkers?: true;
+  readonly dropsNaN?: true;
+  readonly failsEveryFourthScrape?: true;
+  /** The release of each pod's sidecar. The default is the current one. */
+  readonly releases?: readonly Release[];
+}
+
+const DEFAULT: Stack = { scrapeSeconds: 15, evaluationSeconds: 30 };
+
+export const STACKS = {
+  'Scrapes every 15 s, evaluations every 30 s': DEFAULT,
+  'Both every 30 s': { scrapeSeconds: 30, evaluationSeconds: 30 },
+  'Both every 60 s': { scrapeSeconds: 60, evaluationSeconds: 60 },
+  'The ruler adds a label': {
+    ...DEFAULT,
+    changeRules: (rules) =>
+      rules.map((rule) => ({ ...rule, labels: { ...rule.labels, ruler: 'a' } })),
+  },
+  'Results arrive one evaluation late': { ...DEFAULT, changeRules: (rules) => rules.toReversed() },
+  'No ALERTS series': {
+    ...DEFAULT,
+    changeRules: (rules) =>
+      rules.map((rule) => ({ ...rule, expr: rule.expr.replaceAll('ALERTS', 'missing') })),
+  },
+  'No keep_firing_for': {
+    ...DEFAULT,
+    changeRules: (rules) => rules.map(({ keep_firing_for: _, ...rule }) => rule),
+  },
+  'No staleness markers': { ...DEFAULT, lacksStalenessMarkers: true },
+  'The store drops NaN': { ...DEFAULT, dropsNaN: true },
+  'Every fourth scrape fails': {
+    scrapeSeconds: 15,
+    evaluationSeconds: 15,
+    failsEveryFourthScrape: true,
+  },
+  'Two of three sidecars are 0.6.0': { ...DEFAULT, releases: ['current', '0.6.0', '0.6.0'] },
+  'All sidecars are 0.6.0': { ...DEFAULT, releases: ['0.6.0', '0.6.0', '0.6.0'] },
+  'All sidecars are 0.5.0': { ...DEFAULT, releases: ['0.5.0', '0.5.0', '0.5.0'] },
+} as const satisfies Readonly<Record<string, Stack>>;
