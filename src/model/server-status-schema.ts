@@ -28,7 +28,6 @@ export const serverStatusSchema = z.strictObject({
   state: z.enum(SERVER_STATES),
   reason: printableTextSchema.nullable(),
   warning: printableTextSchema.nullable(),
-  // Only the folders that release 0.6.0 saved have this field.
   blocksWrites: z.boolean().optional(),
   refusal: z.enum(REFUSAL_CODES).optional(),
   unreadRefusal: printableTextSchema.optional(),

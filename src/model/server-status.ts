@@ -133,6 +133,8 @@ export interface ServerStatus {
   readonly warning: string | null;
   /** The fixed code of `warning`, which decides whether writes fail. */
   readonly refusal?: RefusalCode | undefined;
+  /** Stands for the `refusal` in the folders that release 0.6.0 saved. */
+  readonly blocksWrites?: boolean | undefined;
   /** Present if the server answered, but withheld what would show a `refusal`. The clause says what is missing. */
   readonly unreadRefusal?: string | undefined;
   /** Present if the server repeatedly fails to serve a new connection. `reason` is a clause. */
@@ -310,6 +312,23 @@ export function readDataReading({ commits, role }: ServerStatus): DataReading | 
   return commits?.entries === undefined || role === 'standalone'
     ? null
     : { position: commits.position, entries: commits.entries };
+}
+
+/** Returns why the server rejects requests, as a clause and with its code if it has one. */
+export function findRefusal({
+  warning,
+  refusal,
+  blocksWrites,
+  failover,
+}: ServerStatus): { readonly reason: string; readonly code: RefusalCode | undefined } | null {
+  if (failover?.isPrimaryDown && refusal === undefined)
+    return {
+      reason: `no server accepts writes, because ${failover.activity}`,
+      code: 'primary-down',
+    };
+  const code = refusal ?? (blocksWrites ? 'writes-refused' : undefined);
+  if (warning === null && code === undefined) return null;
+  return { reason: warning ?? 'the server reports that it rejects writes', code };
 }
 
 /** Returns true if the server has answered and its answer was understood. */

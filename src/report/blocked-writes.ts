@@ -2,6 +2,7 @@
 import { FINDING_CODES } from '../model/findings.ts';
 import type { OutageReason } from '../model/outage-reasons.ts';
 import type { Finding } from '../model/report.ts';
+import { findRefusal } from '../model/server-status.ts';
 import { SERVER_REFUSALS, type WriteEffect } from '../model/write-effects.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../quorum/local/server-faults.ts';
@@ -40,9 +41,10 @@ function listWriteEffects(
   { observation }: Evaluation,
   findings: readonly Finding[],
 ): WriteEffect[] {
-  const { refusal, connectionRefusal } = getFreshServerStatus(observation)?.status ?? {};
+  const status = getFreshServerStatus(observation)?.status;
+  const refusals = [status && findRefusal(status), status?.connectionRefusal];
   return [
-    ...[refusal, connectionRefusal?.code].flatMap((code) => (code ? SERVER_REFUSALS[code] : [])),
+    ...refusals.flatMap((refusal) => (refusal?.code ? SERVER_REFUSALS[refusal.code] : [])),
     ...findings.flatMap((finding) => {
       const writes = FINDING_CODES.find(({ code }) => code === finding.code)?.writes;
       return writes === undefined || writes === 'by-refusal' ? [] : writes;

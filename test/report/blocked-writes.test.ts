@@ -26,11 +26,18 @@ import {
 
 const CUT_OFF = LEADER.filter(({ state }) => state === 'listen');
 const FULL = { warning: 'the database is full', refusal: 'database-full' } as const;
-const NO_PRIMARY = { warning: 'the master is down', refusal: 'primary-down' } as const;
+const NO_PRIMARY = { failover: { activity: 'the master is down', isPrimaryDown: true, ports: [] } };
 
 for (const [state, rows, fields, stalledMs, reason] of [
   ['a full database', LEARNER, FULL, 0, 'database-full'],
   ['a primary that is down', LEARNER, NO_PRIMARY, 0, 'no-primary'],
+  [
+    'a refusal that 0.6.0 saved',
+    LEARNER,
+    { warning: 'it is full', blocksWrites: true },
+    0,
+    'writes-refused',
+  ],
   ['a stalled leader', LEADER, {}, 5_000, 'leader-stalled'],
   ['a stalled follower', LEARNER, {}, 5_000, undefined],
   ['a warning about one member', LEARNER, { warning: 'it is in TILT mode' }, 0, undefined],

@@ -54,12 +54,11 @@ export function createSentinelAdapter(
         queryMonitoredServer(send, replicas, hasNewErrors),
       );
       const replication = { ...(data.replication ?? describeUnreadReplication(data)), ...group };
-      const { warning, refusal } = data.refusal || !status.refusal ? data : status;
       return {
         status: {
           ...status,
-          warning: warning ?? status.warning,
-          ...(refusal && { refusal }),
+          warning: data.warning ?? status.warning,
+          ...(data.refusal && { refusal: data.refusal }),
           replication,
         },
         srvr: null,
@@ -124,10 +123,6 @@ async function queryQuorum(
         : `${describeRequirement(atRisk)}, and only that many are reachable`,
     failover,
     ...readTiltMode(info),
-    ...(failover.isPrimaryDown && {
-      warning: `no server accepts writes, because ${failover.activity}`,
-      refusal: 'primary-down',
-    }),
   });
 }
 

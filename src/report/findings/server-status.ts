@@ -1,7 +1,7 @@
 import type { ServerMode } from '../../model/evidence.ts';
 import type { FindingCode } from '../../model/findings.ts';
 import type { Observation } from '../../model/observation.ts';
-import type { ServerStatus } from '../../model/server-status.ts';
+import { findRefusal, type ServerStatus } from '../../model/server-status.ts';
 import { formatRole, type MemberRole } from '../../model/vocabulary.ts';
 import type { RefusalCode } from '../../model/write-effects.ts';
 import {
@@ -151,18 +151,19 @@ const LOST_DATA: CauseAndRemedy = {
 
 function detectRejectedWork({ observation, settings }: Evaluation): FindingWithoutSeverity | null {
   const status = getFreshServerStatus(observation)?.status;
-  if (status === undefined || status.warning === null) return null;
+  const refusal = status && findRefusal(status);
+  if (status === undefined || !refusal) return null;
   return {
     code: 'server-rejects-work',
     certainty: 'confirmed',
-    summary: formatSentence(status.warning),
+    summary: formatSentence(refusal.reason),
     evidence: [formatStatus(status)],
     cause:
       'The server deliberately rejects requests to protect itself, typically after it reaches a storage or memory limit. This does not affect its vote or its readiness.',
     remedy:
       settings.profile.advice.acceptWorkAgain ??
       "Resolve the reported condition, and then clear any alarm with the system's own tools. A restart usually does not help.",
-    ...(status.refusal && EXPLANATION_BY_REFUSAL[status.refusal]),
+    ...(refusal.code && EXPLANATION_BY_REFUSAL[refusal.code]),
   };
 }
 

@@ -5,6 +5,7 @@ import { type TestContext, test } from 'node:test';
 import { SERVER_REQUEST_LIMITS } from '../../../src/collectors/bounded.ts';
 import { loadStatusAdapter } from '../../../src/collectors/server/query.ts';
 import type { Profile } from '../../../src/model/profile.ts';
+import { findRefusal } from '../../../src/model/server-status.ts';
 import { etcd } from '../../../src/profiles/etcd.ts';
 import { redisCluster } from '../../../src/profiles/redis-cluster.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -121,6 +122,6 @@ for (const [situation, fields, state, refusal] of [
     assert.deepEqual(status.failover?.primaries, [
       { group: 'main', id: master.runid, address: '192.0.2.1:6379', state },
     ]);
-    assert.equal(status.refusal, refusal);
+    assert.equal(findRefusal(status)?.code, refusal);
   });
 }

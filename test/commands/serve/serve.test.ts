@@ -233,7 +233,7 @@ test('stays alive but unready until the server has written the members file', as
         return true;
       },
     });
-  await awaitResponse(/^503 .*members-file-missing.*zoo\.cfg does not exist/s);
+  await awaitResponse(/^503 .*members file.*zoo\.cfg does not exist/s);
   assert.equal((await agent.get('/livez')).status, 200);
   writeFileSync(file, 'clientPort=2182\ndynamicConfigFile=/conf/zoo.cfg.dynamic\n');
   await awaitResponse(/^503 .*dynamicConfigFile/s);
