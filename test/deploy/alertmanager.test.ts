@@ -1,20 +1,11 @@
 import assert from 'node:assert/strict';
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, type Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import test from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { stringify } from 'yaml';
-import * as z from 'zod';
 import { buildInhibitRules } from '../../deploy/generate/prometheus/inhibition.ts';
 import { buildAlerts } from '../../deploy/generate/prometheus/rules.ts';
 import { DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
-import { freePort } from '../support/free-port.ts';
-import { skipWithout, toolPath } from '../support/tools.ts';
+import { startAlertmanager } from '../support/alertmanager.ts';
+import { eventually } from '../support/eventually.ts';
+import { skipWithout } from '../support/tools.ts';
 
 const skip = skipWithout('prometheus-alertmanager');
 const TIMEOUT_MS = 60_000;
@@ -111,76 +102,16 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   ),
 };
 
-const notification = z.looseObject({
-  alerts: z.array(z.looseObject({ labels: z.record(z.string(), z.string()) })),
-});
-
-/** A received notification. */
-type Sent = readonly { readonly ensemble: string; readonly alert: string }[];
-
-function receiver(came: Sent[]): Server {
-  return createServer((request, response) => {
-    let body = '';
-    request.on('data', (part: Buffer) => {
-      body += part.toString();
-    });
-    request.on('end', () => {
-      const { alerts } = notification.parse(JSON.parse(body));
-      came.push(
-        alerts.map(({ labels }) => ({
-          ensemble: labels['ensemble'] ?? '',
-          alert: labels['alertname'] ?? '',
-        })),
-      );
-      response.end();
-    });
-  });
-}
-
-const addressSchema = z.object({ port: z.int() });
-
-function portOf(address: AddressInfo | string | null): number {
-  return addressSchema.parse(address).port;
-}
-
-async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  const deadline = Date.now() + TIMEOUT_MS;
-  while (!(await holds())) {
-    if (Date.now() > deadline) throw new Error(`not within ${TIMEOUT_MS} ms: ${what}`);
-    await sleep(100);
-  }
-}
-
-function alertmanager(folder: string, port: number, webhookPort: number): ChildProcess {
-  const url = `http://127.0.0.1:${webhookPort}/`;
-  const config = {
-    route: { receiver: 'all', group_by: DEFAULT_SETTINGS.by, group_wait: '2s' },
-    receivers: [{ name: 'all', webhook_configs: [{ url }] }],
-    inhibit_rules: buildInhibitRules(DEFAULT_SETTINGS),
-  };
-  writeFileSync(join(folder, 'alertmanager.yml'), stringify(config));
-  return spawn(
-    toolPath('prometheus-alertmanager'),
-    [
-      `--config.file=${join(folder, 'alertmanager.yml')}`,
-      `--storage.path=${join(folder, 'data')}`,
-      `--web.listen-address=127.0.0.1:${port}`,
-      '--cluster.listen-address=',
-    ],
-    { stdio: 'ignore' },
-  );
-}
-
-async function post(port: number, fires: readonly string[], ensemble: string): Promise<void> {
+async function post(address: string, fires: readonly string[], ensemble: string): Promise<void> {
   const body = fires.map((fired) => {
     const [alertname = '', pod] = fired.split(' ');
     return { labels: { alertname, namespace: 'data', ensemble, ...(pod ? { pod } : {}) } };
   });
-  await postJson(port, 'alerts', body);
+  await postJson(address, 'alerts', body);
 }
 
-function silence(port: number, alertname: string, ensemble: string): Promise<void> {
-  return postJson(port, 'silences', {
+function silence(address: string, alertname: string, ensemble: string): Promise<void> {
+  return postJson(address, 'silences', {
     matchers: Object.entries({ alertname, ensemble }).map(([name, value]) => ({
       name,
       value,
@@ -193,8 +124,8 @@ function silence(port: number, alertname: string, ensemble: string): Promise<voi
   });
 }
 
-async function postJson(port: number, path: string, body: unknown): Promise<void> {
-  const { ok } = await fetch(`http://127.0.0.1:${port}/api/v2/${path}`, {
+async function postJson(address: string, path: string, body: unknown): Promise<void> {
+  const { ok } = await fetch(`http://${address}/api/v2/${path}`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify(body),
@@ -210,44 +141,34 @@ test('no alert inhibits a page for an outage', () => {
 
 test('Alertmanager sends one notification for each fault, and no silence hides another page', {
   skip,
-}, async () => {
+}, async (t) => {
   const known = new Set<string>(buildAlerts(DEFAULT_SETTINGS).map(({ name }) => name));
-  const came: Sent[] = [];
-  const webhook = receiver(came).listen(0, '127.0.0.1');
-  await once(webhook, 'listening');
-  const port = await freePort();
-  const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-alertmanager-'));
-  const server = alertmanager(folder, port, portOf(webhook.address()));
-  try {
-    await until('Alertmanager is ready', () =>
-      fetch(`http://127.0.0.1:${port}/-/ready`).then(
-        ({ ok }) => ok,
-        () => false,
-      ),
-    );
-    for (const [ensemble, { fires, silenced }] of Object.entries(SCENARIOS)) {
-      for (const fired of fires) assert.ok(known.has(fired.split(' ')[0] ?? ''), fired);
-      if (silenced !== undefined) await silence(port, silenced, ensemble);
-      await post(port, fires, ensemble);
-    }
-    await until('each fault is sent', () => came.length >= Object.keys(SCENARIOS).length);
-    // Any extra notification has the same group_wait, so it would arrive before this one.
-    await post(port, ['QuorumLost'], 'last');
-    await until('the last is sent', () => came.flat().some(({ ensemble }) => ensemble === 'last'));
-    for (const [ensemble, { sent }] of Object.entries(SCENARIOS)) {
-      const ofFault = came.filter((alerts) => alerts.some((each) => each.ensemble === ensemble));
-      const names = ofFault.map((alerts) =>
+  const { address, notifications, stop } = await startAlertmanager('2s');
+  t.after(stop);
+  const listSent = (ensemble: string): string[] =>
+    notifications
+      .filter(({ alerts }) => alerts.some(({ labels }) => labels['ensemble'] === ensemble))
+      .map(({ alerts }) =>
         alerts
-          .map(({ alert }) => alert)
+          .map(({ labels }) => labels['alertname'])
           .sort()
           .join(' '),
       );
-      assert.deepEqual(names, [sent], ensemble);
-    }
-  } finally {
-    server.kill();
-    if (server.exitCode === null && server.signalCode === null) await once(server, 'exit');
-    webhook.close();
-    rmSync(folder, { recursive: true });
+  const waitUntilSent = (ensemble: string) =>
+    eventually({
+      what: `a notification for ${ensemble}`,
+      withinMs: TIMEOUT_MS,
+      check: () => listSent(ensemble)[0] ?? null,
+    });
+  for (const [ensemble, { fires, silenced }] of Object.entries(SCENARIOS)) {
+    for (const fired of fires) assert.ok(known.has(fired.split(' ')[0] ?? ''), fired);
+    if (silenced !== undefined) await silence(address, silenced, ensemble);
+    await post(address, fires, ensemble);
   }
+  for (const ensemble of Object.keys(SCENARIOS)) await waitUntilSent(ensemble);
+  // Any extra notification has the same group_wait, so it would arrive before this one.
+  await post(address, ['QuorumLost'], 'last');
+  await waitUntilSent('last');
+  for (const [ensemble, { sent }] of Object.entries(SCENARIOS))
+    assert.deepEqual(listSent(ensemble), [sent], ensemble);
 });

@@ -50,7 +50,7 @@ function buildRules(
  * Builds an Alertmanager configuration that sends the alerts of one ensemble as one notification group.
  * Users fill in the receivers.
  */
-export function buildAlertmanagerConfig(settings: RuleSettings): unknown {
+export function buildAlertmanagerConfig(settings: RuleSettings) {
   return {
     route: {
       receiver: 'tickets',

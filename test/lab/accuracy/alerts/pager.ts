@@ -1,0 +1,100 @@
+/** Watches a lab's real sidecars with Prometheus and Alertmanager, which run the shipped files unchanged. */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { buildRuleFile } from '../../../../deploy/generate/prometheus/rules.ts';
+import { DEFAULT_SETTINGS } from '../../../../deploy/generate/prometheus/settings.ts';
+import { type Notification, startAlertmanager } from '../../../support/alertmanager.ts';
+import { startPrometheus } from '../../../support/prometheus.ts';
+import { maintainTargetFile } from '../../../support/target-file.ts';
+import { assertWithin } from '../../../support/timing.ts';
+import { getWorkspace } from '../../harness/workspace.ts';
+import { PROBE_PORTS } from '../sampler.ts';
+import type { Lab } from '../types.ts';
+
+/** A page must arrive within two minutes plus Alertmanager's `group_wait`. */
+const PAGE_LIMIT_MS = 150_000;
+/** The test waits longer than the limit, so that it can tell a late page from a missing one. */
+const PAGE_TIMEOUT_MS = 240_000;
+const SCRAPE_TIMEOUT_MS = 60_000;
+
+/** All other outages are reasons of QuorumWritesFailing. */
+const ALERT_BY_OUTAGE: Readonly<Record<string, string>> = {
+  'quorum-lost': 'QuorumLost no-majority',
+  'split-brain': 'QuorumTwoLeaders two-primaries',
+};
+
+export interface Pager {
+  /**
+   * Asserts that one page reports one of the `outages`, or that nothing pages if there are none. Call it
+   * right after injecting the fault. Returns a summary, and stops both programs.
+   */
+  expect(outages: readonly string[]): Promise<string>;
+}
+
+export async function startPager({ samplers }: Lab): Promise<Pager> {
+  const targetsFile = join(getWorkspace().directory, 'targets.json');
+  const listTargets = () =>
+    samplers
+      .filter(({ member }) => member.agent.pid !== null)
+      .map(({ member: { pod } }) => ({
+        targets: [`${pod.address}:${PROBE_PORTS.gated}`],
+        labels: { namespace: 'lab', ensemble: 'db', pod: pod.name },
+      }));
+  const stopDiscovery = maintainTargetFile(targetsFile, listTargets);
+  const alertmanager = await startAlertmanager();
+  const prometheus = await startPrometheus({
+    rules: buildRuleFile(DEFAULT_SETTINGS),
+    global: { scrape_interval: '15s', evaluation_interval: '30s' },
+    scrape_configs: [
+      { job_name: DEFAULT_SETTINGS.job, file_sd_configs: [{ files: [targetsFile] }] },
+    ],
+    alerting: { alertmanagers: [{ static_configs: [{ targets: [alertmanager.address] }] }] },
+  });
+  await prometheus.until(
+    'up == 1',
+    SCRAPE_TIMEOUT_MS,
+    ({ length }) => length === listTargets().length,
+  );
+  const listPages = () => alertmanager.notifications.filter(({ receiver }) => receiver === 'pages');
+  return {
+    async expect(outages) {
+      const startMs = Date.now();
+      try {
+        const timeoutMs = outages.length > 0 ? PAGE_TIMEOUT_MS : PAGE_LIMIT_MS;
+        while (listPages().length === 0 && Date.now() - startMs < timeoutMs) await sleep(500);
+        if (outages.length > 0) return assertOnePage(listPages(), outages, startMs);
+        // An alert that fires now would reach the pager after `group_wait`.
+        const firing = await prometheus.query(
+          'count_over_time(ALERTS{severity="critical",alertstate="firing"}[1h])',
+        );
+        assert.deepEqual(firing, []);
+        return 'no page';
+      } finally {
+        stopDiscovery();
+        await prometheus.stop();
+        await alertmanager.stop();
+      }
+    },
+  };
+}
+
+function assertOnePage(
+  pages: readonly Notification[],
+  outages: readonly string[],
+  startMs: number,
+): string {
+  const [page] = pages;
+  assert.ok(page && pages.length === 1, `there were ${pages.length} pages`);
+  const sent = page.alerts.map(({ labels }) => `${labels['alertname']} ${labels['reason']}`);
+  const expected = outages.map((name) => ALERT_BY_OUTAGE[name] ?? `QuorumWritesFailing ${name}`);
+  assert.ok(
+    sent.some((alert) => expected.includes(alert)),
+    `the page has only ${sent.join(', ')}`,
+  );
+  for (const { annotations } of page.alerts)
+    assert.match(annotations['description'] ?? '', /lab\/db.*diagnose statefulset\/db -n lab/);
+  const delayMs = page.atMs - startMs;
+  assertWithin(delayMs, PAGE_LIMIT_MS, `the page with ${sent.join(', ')}`);
+  return `one page with ${sent.join(', ')} after ${Math.round(delayMs / 1000)} s`;
+}
