@@ -255,12 +255,18 @@ function checkPeerPorts(
 
 /** A member without a vote may still be replaced, because its new labels or identity may be the repair. */
 function checkMeshPolicies(
-  { rejoinRisks }: RolloutState,
+  { rejoinRisks, pods, record, revision }: RolloutState,
   selection: RolloutPodSelection,
   [next]: readonly RolloutPod[],
 ): Refusal | null {
+  // The evicted member may have been the only one to show that nothing enforces a NetworkPolicy.
+  const awaitsReplacement =
+    record?.revision === revision && pods.some((pod) => !pod.serving && !isLeftOut(pod, selection));
   const found = rejoinRisks
-    .filter(({ risk }) => risk === 'policy-denies-peers' || risk === 'policy-blocks-tunnel')
+    .filter(
+      ({ risk }) =>
+        risk === 'policy-denies-peers' || (risk === 'policy-blocks-tunnel' && !awaitsReplacement),
+    )
     .find(({ risk, isCertain }) => isCertain && !isAccepted(selection, risk));
   return found === undefined || next === undefined || (next.vote === 'none' && !next.serving)
     ? null

@@ -912,3 +912,28 @@ test('open ports do not prove a revision of servers without permanent connection
   );
   assert.equal((await simulate({ facts, pods: [{}, {}, {}] })).code, 0);
 });
+
+test('a NetworkPolicy does not end the rollout while the member that has joined under it is being replaced', async () => {
+  const cause = createDiagnosedProblem({
+    code: 'policy-blocks-tunnel',
+    members: [],
+    headline: '',
+    summary: '',
+    cause: '',
+    remedy: '',
+    evidence: [],
+  });
+  const isCertainDuring = (fromMs: number, toMs: number) =>
+    simulate({
+      pods: HEALTHY,
+      disturbSet: (nowMs) => ({
+        rejoinRisks: [
+          { cause, risk: 'policy-blocks-tunnel', isCertain: fromMs <= nowMs && nowMs < toMs },
+        ],
+      }),
+    });
+  assert.equal((await isCertainDuring(6_000, 16_000)).code, 0);
+  const { order, message } = await isCertainDuring(6_000, Number.POSITIVE_INFINITY);
+  assert.deepEqual(order, [0]);
+  assert.match(message, /--accept-risk=policy-blocks-tunnel/);
+});
