@@ -40,7 +40,7 @@ export function formatTypoSuggestion(
   candidates: readonly string[],
   otherwise: string,
 ): string {
-  // A word such as `redis` begins several names, and the shortest of them is no better a guess.
+  // If the word is the first part of several names, the shortest of them is no better a guess.
   const completions = candidates.filter((candidate) =>
     stripDashes(candidate).startsWith(`${stripDashes(word)}-`),
   );

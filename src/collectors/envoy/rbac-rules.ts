@@ -7,8 +7,6 @@ import {
 } from '../../model/json-fields.ts';
 import { type Match, matchAll, matchAny, negate } from '../../model/match.ts';
 
-export { matchAny, negate };
-
 /** The parts of a workload's SPIFFE identity. A part is null if it is unknown. */
 interface WorkloadIdentity {
   readonly trustDomain: string | null;

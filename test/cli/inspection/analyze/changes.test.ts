@@ -272,5 +272,6 @@ test('a pod that was edited in place is compared with the others', async () => {
 test('a healthy diagnosis requests no history', async () => {
   const { health, calls } = await diagnoseAsJson(createCluster({ failing: [] }));
   assert.equal(health, 'healthy');
-  assert.doesNotMatch(calls.join(), /controllerrevisions|managed-fields/);
+  assert.doesNotMatch(calls.join(), /controllerrevisions/);
+  assert.equal(calls.filter((call) => call.startsWith('get configmaps')).length, 1);
 });

@@ -4,7 +4,7 @@ import {
   isUnknownCommand,
   type RedisCommand,
 } from '../../../../collectors/redis/resp.ts';
-import { findWriteRejection } from '../../../../collectors/redis/writes.ts';
+import { findWriteRefusal } from '../../../../collectors/redis/writes.ts';
 import { isAccepted } from '../../risks.ts';
 import {
   type HandoverObstacle,
@@ -127,7 +127,7 @@ export async function checkWritability(
 }
 
 async function predictWriteRejection(link: Link): Promise<string | null> {
-  const rejection = await findWriteRejection(
+  const rejection = await findWriteRefusal(
     async (commands) => {
       const replies = [];
       for (const command of commands) replies.push((await link.send(...command)) ?? null);
@@ -136,5 +136,5 @@ async function predictWriteRejection(link: Link): Promise<string | null> {
     'role:master',
     await link.send('INFO', 'persistence'),
   );
-  return rejection?.blocksWrites ? rejection.warning : null;
+  return rejection?.refusal ? rejection.warning : null;
 }
