@@ -2,13 +2,15 @@
  * Stages states of a real ensemble, and compares the sidecars' gauges with the writes of a client.
  *
  * With `QUORUM_LAB_OUTAGES=quick`, an outage is judged by the fault that starts the sidecar's timer, and a
- * harmless state lasts only 20 s. Otherwise each state outlasts the timer.
+ * harmless state lasts only 20 s. Otherwise each state outlasts the timer. With `paging`, a real
+ * Prometheus and Alertmanager also watch each state.
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FindingCode } from '../../../../src/model/findings.ts';
 import type { OutageReason } from '../../../../src/model/outage-reasons.ts';
 import type { Report } from '../../../../src/model/report.ts';
+import { startPager } from '../alerts/pager.ts';
 import type { Lab, Scenario } from '../types.ts';
 
 type Page = OutageReason | 'quorum-lost' | 'split-brain';
@@ -20,12 +22,15 @@ export interface State<Ensemble> {
   /** The sidecars must report one of these. An outage without any is on the manual's list of limits. */
   readonly pages?: readonly Page[];
   readonly finding?: FindingCode;
+  /** Prometheus has never seen the sidecars that `inject` removes. */
+  readonly isInstallation?: true;
   /** Injects the fault. The last state of an ensemble needs no repair. */
   inject(ensemble: Ensemble): Promise<unknown>;
   repair?(ensemble: Ensemble): Promise<unknown>;
 }
 
 const IS_QUICK = process.env['QUORUM_LAB_OUTAGES'] === 'quick';
+const IS_PAGING = process.env['QUORUM_LAB_OUTAGES'] === 'paging';
 const QUIET_SECONDS = IS_QUICK ? 20 : 80;
 const DETECTION_TIMEOUT_MS = IS_QUICK ? 90_000 : 150_000;
 /** A write can take 5 s to fail, so each member has attempted one within this time. */
@@ -40,13 +45,19 @@ export function defineStates<Ensemble>(
     const ensemble = await start(lab);
     const failures: string[] = [];
     for (const state of states) {
+      let pager = IS_PAGING && !state.isInstallation ? await startPager(lab) : null;
       const startMs = Date.now();
       await state.inject(ensemble);
-      const result = await judgeState(lab, state, startMs).catch((error: unknown) => {
+      if (IS_PAGING) pager ??= await startPager(lab);
+      const noteFailure = (error: unknown): string => {
         failures.push(`${state.name}: ${error}`);
         return `FAILED: ${error}`;
-      });
-      console.log(`${state.name}: ${result}`);
+      };
+      const results = await Promise.all([
+        judgeState(lab, state, startMs).catch(noteFailure),
+        ...(pager === null ? [] : [pager.expect(state.pages ?? []).catch(noteFailure)]),
+      ]);
+      console.log(`${state.name}: ${results.join('; ')}`);
       if (state === states.at(-1)) break;
       await state.repair?.(ensemble);
       // New sidecars have empty timers, so that two states do not count as repeated failures.

@@ -62,6 +62,7 @@ export const ZOOKEEPER_STATES = {
     },
     {
       name: 'the only pod with a sidecar starts its server late',
+      isInstallation: true,
       writes: 'some-fail',
       async inject({ follower, leader, other }) {
         await follower.server.stop();
