@@ -163,10 +163,3 @@ export async function queryDataFolder(
   const dataFolder = await querySetting(send, 'dir');
   return dataFolder !== undefined && /^\/[ -~]{0,255}$/.test(dataFolder) ? { dataFolder } : {};
 }
-
-export async function findWriteRejection(
-  ...args: Parameters<typeof findWriteRefusal>
-): Promise<{ warning: string | null; blocksWrites: boolean } | null> {
-  const found = await findWriteRefusal(...args);
-  return found && { warning: found.warning, blocksWrites: found.refusal !== undefined };
-}
