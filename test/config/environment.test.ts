@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { buildDefaultSourceVariables } from '../../src/config/default-sources.ts';
 import { readEnvironment } from '../../src/config/sources.ts';
+import { invoke } from './invocation.ts';
 
 test('ignores the service link variables of a Service named quorum-probe', () => {
   const settings = readEnvironment({
@@ -60,4 +62,17 @@ test('ignores empty variables and variables without the prefix', () => {
     readEnvironment({ QUORUM_PROBE_MEMBERS: ' ', QUORUM_PROBE: 'x', PATH: '/' }).size,
     0,
   );
+});
+
+test("only a manifest's default without a login makes the status request optional", async () => {
+  const defaults = buildDefaultSourceVariables('server,envoy');
+  for (const [changes, expected] of [
+    [{}, true],
+    [{ QUORUM_PROBE_ASK: 'server' }, undefined],
+    [{ QUORUM_PROBE_SERVER_CLIENT_CONFIG: '/login.yaml' }, undefined],
+  ] as const) {
+    const command = await invoke({ environment: { ...defaults, ...changes } });
+    assert.ok(command.kind === 'serve');
+    assert.equal(command.settings.evaluation.isStatusOptional, expected);
+  }
 });

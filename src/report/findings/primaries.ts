@@ -49,7 +49,8 @@ function detectLostPrimary(evaluation: Evaluation): FindingWithoutSeverity | nul
 
 /**
  * Detects a primary that keeps its shard although it serves no clients, for example because a script
- * blocks it. Its peers still hear from it, so no failover follows.
+ * blocks it. Its peers still hear from it, so no failover follows. The servers themselves report a
+ * primary that has stopped or hangs.
  */
 function detectShardWithoutPrimary(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { settings, observation, quorumStatus, voterSource, model, view } = evaluation;
@@ -62,7 +63,7 @@ function detectShardWithoutPrimary(evaluation: Evaluation): FindingWithoutSeveri
     .filter(({ name, isVoter }) =>
       name === settings.podName
         ? isLocal
-        : knowsVoters && isVoter && view.reports.get(name)?.fault !== undefined,
+        : knowsVoters && isVoter && view.reports.get(name)?.fault === 'not-serving',
     )
     .map(({ name }) => name);
   if (names.length === 0 || quorumStatus.inQuorumByLinks.kind === 'out') return null;
@@ -70,9 +71,9 @@ function detectShardWithoutPrimary(evaluation: Evaluation): FindingWithoutSeveri
     code: 'shard-without-primary',
     certainty: 'confirmed',
     summary: `These primaries serve no clients, and no replica has taken over their shards: ${formatNameList(names.map(createNameShortener(model.members)))}.`,
-    evidence: names.map((name) => `${name}: ${view.reports.get(name)?.fault}`),
+    evidence: names.map((name) => `${name}: its server reports that it is not serving`),
     cause:
-      'A script blocks the primary, it is loading its data, it has no replica that can take over, or it rejects all queries because another shard is down.',
+      'A script blocks the primary, it is loading its data, or it rejects all queries because another shard is down.',
     remedy:
       "Read the reason in that member's own report, and resolve it there. Do not restart a primary whose data is only in memory.",
   };
