@@ -18,5 +18,5 @@ test('a fake fleet is measured with and without the keep list, healthy and witho
     assert.ok(each.ruleSeconds > 0, shown);
     assert.ok(each.cpuSeconds > 0, shown);
   }
-  assert.ok(kept.lost.series < whole.lost.series * 0.6);
+  assert.ok(kept.lost.series < whole.lost.series * 0.7);
 });

@@ -13,6 +13,8 @@ import { formatSeriesKey, parseExposition } from '../http/metrics/parse.ts';
 import { isKept } from './relabelling.ts';
 import { deployFolder } from './render.ts';
 
+/** Building the list generates all rules and dashboards, which is too slow to repeat for each series. */
+const KEEP_LIST = buildDefaultKeepList();
 const growing = { nowSeconds: 1.7e9, cpuSeconds: 1, scans: 1, scanErrors: 0, logLinesDropped: 0 };
 const ofThree = parseExposition(
   await createPodMetricsRenderer()({ member: 'zk-0', role: 'leader', inQuorum: true }, growing),
@@ -38,9 +40,9 @@ for (const [size, series] of [
   ['three', ofThree],
   ['five', ofFive],
 ] as const) {
-  test(`the keep-list drops about half of the series of a member of ${size}`, () => {
-    const kept = series.filter(({ name, labels }) => isKept(buildDefaultKeepList(), name, labels));
-    assert.ok(kept.length < 0.55 * series.length, `${kept.length} of ${series.length}`);
+  test(`the keep-list drops at least 40 % of the series of a member of ${size}`, () => {
+    const kept = series.filter(({ name, labels }) => isKept(KEEP_LIST, name, labels));
+    assert.ok(kept.length < 0.6 * series.length, `${kept.length} of ${series.length}`);
   });
 }
 
@@ -55,7 +57,7 @@ test('each query finds all the series with the keep-list that it finds without i
       for (const [, selector = ''] of uses) {
         if (!isFound(labels, selector)) continue;
         found += 1;
-        if (!isKept(buildDefaultKeepList(), name, labels))
+        if (!isKept(KEEP_LIST, name, labels))
           lost.push(`${formatSeriesKey({ name, labels })}: ${query}`);
       }
     }

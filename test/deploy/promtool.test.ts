@@ -30,7 +30,12 @@ test('the unit tests fail if a rule is broken', { skip }, () => {
   try {
     const broken = readFileSync(rulesFile, 'utf8').replace('has_quorum:max == 0', '$& + 1');
     writeFileSync(join(folder, 'rules.yaml'), broken);
-    writeFileSync(join(folder, 'rules.test.yaml'), readFileSync(unitTestsFile, 'utf8'));
+    // One of the tests is enough to show that, and takes a fraction of the time.
+    const suite = z
+      .looseObject({ tests: z.array(z.looseObject({ name: z.string() })) })
+      .parse(parse(readFileSync(unitTestsFile, 'utf8')));
+    const tests = suite.tests.filter(({ name }) => name === 'No member in a quorum.');
+    writeFileSync(join(folder, 'rules.test.yaml'), stringify({ ...suite, tests }));
     assert.throws(() => promtool('test', 'rules', join(folder, 'rules.test.yaml')), /QuorumLost/);
   } finally {
     rmSync(folder, { recursive: true });
