@@ -55,13 +55,13 @@ for (const [what, rules, formatLabels, named] of [
     const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-mixture-'));
     try {
       copyFileSync(rules, join(folder, 'rules.yaml'));
-      const lost = `ALERTS{alertname="QuorumLost",alertstate="firing",severity="critical",namespace="data",${named}}`;
+      const lost = `{alertname="QuorumLost",alertstate="firing",severity="critical",namespace="data",${named}}`;
       const unitTest = {
         interval: '15s',
         input_series: buildSeries(formatLabels),
         promql_expr_test: [
           {
-            expr: 'ALERTS{alertname="QuorumLost"}',
+            expr: 'max without (reason) (ALERTS{alertname="QuorumLost"})',
             eval_time: '5m',
             exp_samples: [{ labels: lost, value: 1 }],
           },
