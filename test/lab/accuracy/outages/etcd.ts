@@ -4,7 +4,7 @@ import type { Place } from '../../harness/system.ts';
 import { call, readStatus } from '../../systems/etcd/client.ts';
 import { exceedQuota, start as startEtcd } from '../others/etcd.ts';
 import type { Cluster } from '../others/faults.ts';
-import { exhaustFiles, restartInTurn, restoreFiles } from './faults.ts';
+import { filterInput, restartInTurn } from './faults.ts';
 import { defineStates } from './states.ts';
 
 const request = createHttpClient(2379);
@@ -15,8 +15,9 @@ function createClient(member: Place) {
   return { write: async () => (await request(member, '/v3/kv/put', options)).ok, checks: {} };
 }
 
-function forEachServer(members: readonly Member[], act: (pid: number) => Promise<void>) {
-  return Promise.all(members.flatMap(({ server }) => (server.pid === null ? [] : act(server.pid))));
+/** etcd exits if it runs out of file descriptors, so a filter in the pod stands in for a full accept queue. */
+function dropNewConnections(members: readonly Member[], action: '-A' | '-D'): Promise<void> {
+  return filterInput(members, `${action} INPUT -p tcp --dport 2379 --syn -j DROP`);
 }
 
 async function setCorruptAlarm(cluster: Cluster, action: 'ACTIVATE' | 'DEACTIVATE'): Promise<void> {
@@ -29,18 +30,18 @@ export const ETCD_STATES = {
   etcd: defineStates<Cluster>(
     (lab) => startEtcd(lab, 3, [], { createClient }),
     {
-      name: 'one member has no file descriptors',
+      name: 'one member accepts no connections',
       writes: 'some-fail',
       finding: 'server-rejects-connections',
-      inject: ({ members }) => forEachServer(members.slice(2), exhaustFiles),
-      repair: ({ members }) => forEachServer(members, restoreFiles),
+      inject: ({ members }) => dropNewConnections(members.slice(2), '-A'),
+      repair: ({ members }) => dropNewConnections(members.slice(2), '-D'),
     },
     {
-      name: 'no member has file descriptors',
+      name: 'no member accepts connections',
       writes: 'fail',
       pages: ['connections-refused'],
-      inject: ({ members }) => forEachServer(members, exhaustFiles),
-      repair: ({ members }) => forEachServer(members, restoreFiles),
+      inject: ({ members }) => dropNewConnections(members, '-A'),
+      repair: ({ members }) => dropNewConnections(members, '-D'),
     },
     {
       name: 'a rolling restart',

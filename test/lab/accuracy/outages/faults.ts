@@ -34,3 +34,9 @@ export async function removePods(members: readonly Member[]): Promise<void> {
   for (const { server, agent } of members)
     await Promise.all([server.stop('SIGKILL'), agent.stop('SIGKILL')]);
 }
+
+/** Runs iptables with these arguments in each pod. */
+export async function filterInput(members: readonly Member[], rule: string): Promise<void> {
+  for (const { pod } of members)
+    await run('ip', ['netns', 'exec', pod.namespace, 'iptables', '-w', ...rule.split(' ')]);
+}

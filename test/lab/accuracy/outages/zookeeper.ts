@@ -1,7 +1,6 @@
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { run } from '../../../support/programs.ts';
 import { crash } from '../../harness/faults.ts';
 import { getMember, type Member } from '../../harness/members.ts';
 import { connectToMember } from '../../systems/zookeeper/client.ts';
@@ -19,7 +18,7 @@ import {
   startWithStallableDisks,
   useUpDisk,
 } from '../zookeeper/storage.ts';
-import { removePods, restartInTurn } from './faults.ts';
+import { filterInput, removePods, restartInTurn } from './faults.ts';
 import { defineStates } from './states.ts';
 
 type Ensemble = Roles & { readonly lab: Lab };
@@ -41,9 +40,8 @@ async function reconfigure(members: readonly Member[], lines: string): Promise<v
   }
 }
 
-async function filterClients({ members }: Roles, action: '-A' | '-D'): Promise<void> {
-  const rule = `iptables -w ${action} INPUT ! -i lo -p tcp --dport 2181 -j REJECT`.split(' ');
-  for (const { pod } of members) await run('ip', ['netns', 'exec', pod.namespace, ...rule]);
+function filterClients({ members }: Roles, action: '-A' | '-D'): Promise<void> {
+  return filterInput(members, `${action} INPUT ! -i lo -p tcp --dport 2181 -j REJECT`);
 }
 
 export const ZOOKEEPER_STATES = {
