@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -112,7 +112,7 @@ export async function runRollout(
     input = '',
     killAt,
     onLine,
-  }: { input?: string; killAt?: RegExp; onLine?: (line: string) => void } = {},
+  }: { input?: string; killAt?: RegExp; onLine?: (line: string, child: ChildProcess) => void } = {},
 ): Promise<CommandResult> {
   const child = spawn('kubectl', ['quorum', 'rollout', '-n', namespace, ...args], {
     env: pluginEnvironment,
@@ -123,7 +123,7 @@ export async function runRollout(
     createInterface(stream).on('line', (line) => {
       console.log(`    ${line}`);
       lines.push(line);
-      onLine?.(line);
+      onLine?.(line, child);
       if (killAt?.test(line) === true) child.kill('SIGKILL');
     });
   }
