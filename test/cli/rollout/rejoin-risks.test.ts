@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { POD_NAME_LABEL } from '../../../src/cli/kubernetes/stateful-set.ts';
-import { createService } from '../inspection/fake-cluster.ts';
+import { createService, diagnoseAsJson } from '../inspection/fake-cluster.ts';
 import { admit, listPlainMembers, PLAIN, run } from './fake-admission.ts';
-import type { RolloutScenario } from './fake-rollout.ts';
+import { buildCluster, type RolloutScenario } from './fake-rollout.ts';
 
 const MAY_STOP = '--may-stop=zookeeper-1';
 const STARTED = '2026-06-01T00:00:00Z';
@@ -108,4 +108,21 @@ test('a budget blocks only the pods that it selects', async () => {
     (await run(admit(PLAIN), { budgets }, `--only=${name}`)).outcome;
   assert.equal(await replace('zookeeper-0'), 'budget-blocks-eviction');
   assert.equal(await replace('zookeeper-1'), 'complete');
+});
+
+test('a Parallel StatefulSet is unhealthy only if the probe of its sidecar can depend on the quorum', async () => {
+  for (const [readinessProbe, expected] of [
+    [{ httpGet: { path: '/readyz' } }, 1],
+    [{ httpGet: { path: '/livez' } }, 0],
+    [{ tcpSocket: { port: 4888 } }, 0],
+  ] as const) {
+    const containers = [...SPEC.containers, { name: 'quorum-probe', readinessProbe }];
+    const cluster = buildCluster({
+      listMembers: () => listPlainMembers().map((member) => ({ ...member, spec: { containers } })),
+      setSpec: { podManagementPolicy: 'Parallel' },
+      rollingUpdate: { getUpdateRevision: () => 'old', annotations: {} },
+    });
+    const raw = { '/version': '{"minor": "37"}' };
+    assert.equal((await diagnoseAsJson({ ...cluster, raw })).exitCode, expected);
+  }
 });

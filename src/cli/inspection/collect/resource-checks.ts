@@ -10,6 +10,7 @@ import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../kubernet
 import { matchesSelector } from '../../kubernetes/label-selector.ts';
 import { isAmbientPod } from '../../kubernetes/mesh-redirection.ts';
 import {
+  type ContainerObject,
   type PodObject,
   parseDisruptionBudgets,
   parseEndpointSlices,
@@ -147,6 +148,11 @@ async function getKubernetesMinorVersion(kubectl: Kubectl): Promise<number | nul
  */
 const FIRST_MINOR_THAT_DELETES_ALL = 37;
 
+/** A probe of the port or of `/livez` passes without a quorum. */
+function mayDependOnQuorum(probe: ContainerObject['readinessProbe']): boolean {
+  return Boolean(probe && !probe['tcpSocket'] && !probe.httpGet?.path?.startsWith('/livez'));
+}
+
 function checkParallelPodManagement({
   set,
   pods,
@@ -155,7 +161,7 @@ function checkParallelPodManagement({
   // Native sidecars are listed among the init containers.
   const isGated = pods.some(({ spec: { containers, initContainers } }) =>
     [...(initContainers ?? []), ...containers].some(
-      (one) => isQuorumProbeContainer(one) && Boolean(one.readinessProbe),
+      (one) => isQuorumProbeContainer(one) && mayDependOnQuorum(one.readinessProbe),
     ),
   );
   if (
