@@ -79,14 +79,6 @@ groups:
       # 1 for each reason for which a member reports failing writes.
       - record: cluster_namespace_ensemble_reason:quorum_probe_writes_failing:max
         expr: max by (cluster, namespace, ensemble, statefulset, reason) (quorum_probe_writes_failing)
-      # The number of members that accept writes as the only writer. A member still counts after one failed scrape,
-      # but not for long enough to overlap with its successor for a minute.
-      - record: cluster_namespace_ensemble:quorum_probe_primary:count
-        expr: |-
-          count by (cluster, namespace, ensemble, statefulset) (group by (cluster, namespace, ensemble, statefulset, pod, instance) (
-            (quorum_probe_primary or last_over_time(quorum_probe_primary[40s])) == 1
-            unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
-          ))
       # The number of leaders. A hung former leader keeps its role, so leaders that are known to be out of the quorum
       # do not count.
       - record: cluster_namespace_ensemble:active_leaders:count
@@ -129,11 +121,16 @@ groups:
           0 * max by (cluster, namespace, ensemble, statefulset) (quorum_probe_writes_blocked == 1 or cluster_namespace_ensemble:older_sidecars_writes_blocked:max)
           or on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble:has_quorum:max
       # For a minute, several members have acted as the only writer: leaders, standalone servers or primaries. A
-      # partitioned leader steps down in less time. Sidecars before 0.7.0 report only leaders.
+      # partitioned leader steps down in less time. The range bridges a failed scrape, but is too short to let a
+      # former primary overlap with its successor for a minute. The last line serves sidecars before 0.7.0, which
+      # report only leaders.
       - alert: QuorumTwoLeaders
         expr: |-
-          cluster_namespace_ensemble:quorum_probe_primary:count > 1
-          or cluster_namespace_ensemble:active_leaders:count > 1
+          count by (cluster, namespace, ensemble, statefulset) (group by (cluster, namespace, ensemble, statefulset, pod, instance) (
+            (quorum_probe_primary or last_over_time(quorum_probe_primary[40s])) == 1
+            unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
+          )) > 1
+          or on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble:active_leaders:count > 1
         for: 1m
         keep_firing_for: 3m
         labels:

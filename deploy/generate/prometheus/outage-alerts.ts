@@ -4,7 +4,7 @@
  */
 import { type AlertContext, type Page, SPLIT_BRAIN_CAUTION } from './alert.ts';
 import { listPodsOutOfQuorum, listPodsWith, listRecentFindings } from './member-lists.ts';
-import { QUORUM_LOST, selectContradiction } from './outage-records.ts';
+import { countMembers, QUORUM_LOST, selectContradiction } from './outage-records.ts';
 import { formatLabels, maxBy } from './promql.ts';
 
 /** An election or a failover takes less than this time. The sidecars' own timers use the same limit. */
@@ -25,13 +25,18 @@ export function buildOutageAlerts(context: AlertContext): readonly Page[] {
 }
 
 function buildTwoLeadersAlert(context: AlertContext): OutagePage {
-  const { templates, records } = context;
+  const { settings, templates, records } = context;
+  // A record would delay this page on vmalert, and QuorumLost would then be sent without it.
+  const primaries = '(quorum_probe_primary or last_over_time(quorum_probe_primary[40s])) == 1';
   return {
     name: 'QuorumTwoLeaders',
     reason: 'two-primaries',
     comment:
-      'For a minute, several members have acted as the only writer: leaders, standalone servers or primaries. A partitioned leader steps down in less time. Sidecars before 0.7.0 report only leaders.',
-    expr: `${records.primaries.record} > 1\nor ${records.activeLeaders.record} > 1`,
+      'For a minute, several members have acted as the only writer: leaders, standalone servers or primaries. A partitioned leader steps down in less time. The range bridges a failed scrape, but is too short to let a former primary overlap with its successor for a minute. The last line serves sidecars before 0.7.0, which report only leaders.',
+    expr: [
+      `${countMembers(settings, records, primaries)} > 1`,
+      `or on ${formatLabels(settings)} ${records.activeLeaders.record} > 1`,
+    ].join('\n'),
     for: UNBROKEN,
     summary: `${templates.ensemble} has a split brain.`,
     description: `{{ $value }} members of ${templates.ensemble} accept writes independently. Do not restart or reconnect any member before you have backed up each side, because the writes of one side would be discarded.`,

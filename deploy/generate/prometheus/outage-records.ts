@@ -13,7 +13,6 @@ export type OutageRecords = Readonly<
     | 'inMaintenance'
     | 'quorumLost'
     | 'writesFailing'
-    | 'primaries'
     | 'activeLeaders'
     | 'hasQuorum'
     | 'olderWritesBlocked'
@@ -35,9 +34,9 @@ export function buildOutageRecords(settings: RuleSettings, inputs: Inputs): Outa
   const level = settings.by.join('_');
   const ensemble = formatLabels(settings);
   const inMaintenance = buildMaintenanceRecord(settings, inputs);
-  const writers = buildWriterRecords(settings, inputs);
+  const activeLeaders = buildActiveLeadersRecord(settings, inputs);
   const hasQuorum = buildHasQuorumRecord(settings, inputs);
-  const olderWritesBlocked = buildOlderWritesBlockedRecord(settings, writers.activeLeaders);
+  const olderWritesBlocked = buildOlderWritesBlockedRecord(settings, activeLeaders);
   return {
     inMaintenance,
     quorumLost: {
@@ -51,7 +50,7 @@ export function buildOutageRecords(settings: RuleSettings, inputs: Inputs): Outa
       record: `${level}_reason:quorum_probe_writes_failing:max`,
       expr: maxBy(settings, ['reason'], 'quorum_probe_writes_failing'),
     },
-    ...writers,
+    activeLeaders,
     hasQuorum,
     olderWritesBlocked,
     writable: {
@@ -105,34 +104,26 @@ function buildMaintenanceRecord(
   };
 }
 
-function buildWriterRecords(
+/** Counts the selected members. Each counts once, even if two Prometheus replicas or two jobs scrape it. */
+export function countMembers(
   settings: RuleSettings,
-  { departed }: Inputs,
-): Pick<OutageRecords, 'primaries' | 'activeLeaders'> {
-  const level = settings.by.join('_');
-  // The inner aggregation counts a member once if two Prometheus replicas or two jobs scrape it.
-  const countMembers = (members: string): string =>
-    [
-      `count by ${formatLabels(settings)} (group by ${formatLabels(settings, 'pod', 'instance')} (`,
-      `  ${members}`,
-      `  ${excludeDeparted(settings, departed)}`,
-      '))',
-    ].join('\n');
+  { departed }: Pick<MemberRecords, 'departed'>,
+  members: string,
+): string {
+  return [
+    `count by ${formatLabels(settings)} (group by ${formatLabels(settings, 'pod', 'instance')} (`,
+    `  ${members}`,
+    `  ${excludeDeparted(settings, departed)}`,
+    '))',
+  ].join('\n');
+}
+
+function buildActiveLeadersRecord(settings: RuleSettings, inputs: Inputs): RecordingRule {
   return {
-    primaries: {
-      comment:
-        'The number of members that accept writes as the only writer. A member still counts after one failed scrape, but not for long enough to overlap with its successor for a minute.',
-      record: `${level}:quorum_probe_primary:count`,
-      expr: countMembers(
-        '(quorum_probe_primary or last_over_time(quorum_probe_primary[40s])) == 1',
-      ),
-    },
-    activeLeaders: {
-      comment:
-        'The number of leaders. A hung former leader keeps its role, so leaders that are known to be out of the quorum do not count.',
-      record: `${level}:active_leaders:count`,
-      expr: countMembers(`${LEADERS} unless ignoring (role) ${OUT_OF_QUORUM}`),
-    },
+    comment:
+      'The number of leaders. A hung former leader keeps its role, so leaders that are known to be out of the quorum do not count.',
+    record: `${settings.by.join('_')}:active_leaders:count`,
+    expr: countMembers(settings, inputs, `${LEADERS} unless ignoring (role) ${OUT_OF_QUORUM}`),
   };
 }
 

@@ -65,7 +65,6 @@ function listGroups(settings: RuleSettings): readonly Group<RecordingRule | Aler
         records.inMaintenance,
         records.quorumLost,
         records.writesFailing,
-        records.primaries,
         records.activeLeaders,
         records.inQuorumMax,
         records.hasQuorum,

@@ -1,21 +1,22 @@
 /**
  * Scores the shipped rules beside those of an earlier release on every modelled stack, and prints the table
  * of MEASURED.md. It exits with 1 if the shipped rules miss more outages or page falsely more often beside
- * current sidecars. This takes about ten minutes.
+ * current sidecars. This takes about 20 minutes.
  *
  *   git show c5311477:deploy/prometheus/rules.yaml >earlier.yaml
  *   node --import tsx test/deploy/paging/compare.ts earlier.yaml
  *
- *   --stack=TEXT  score only the stacks whose names contain this text
- *   --seed=N      generate the random histories from this seed on
- *   --details     list the histories that have a fault
+ *   --alignments=N  run each history in only N of the four alignments of scrapes and evaluations
+ *   --stack=TEXT    score only the stacks whose names contain this text
+ *   --seed=N        generate the random histories from this seed on
+ *   --details       list the histories that have a fault
  */
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { markdown } from '../../bench/table.ts';
 import { deployFolder } from '../render.ts';
 import { listHistories } from './all-histories.ts';
-import { ALIGNMENTS } from './input-series.ts';
+import { listRuns } from './input-series.ts';
 import { type Fault, type Result, readPagingRules, scoreRuns } from './score.ts';
 import { STACKS, type Stack } from './stacks.ts';
 
@@ -24,6 +25,7 @@ const GENERATED_HISTORIES = 40;
 const { values: options, positionals } = parseArgs({
   options: {
     stack: { type: 'string', default: '' },
+    alignments: { type: 'string', default: '4' },
     seed: { type: 'string', default: '0' },
     details: { type: 'boolean', default: false },
   },
@@ -31,9 +33,7 @@ const { values: options, positionals } = parseArgs({
 });
 const files = [join(deployFolder, 'prometheus/rules.yaml'), ...positionals];
 const histories = listHistories(GENERATED_HISTORIES, Number(options.seed));
-const runs = histories.flatMap((history) =>
-  ALIGNMENTS.map((alignment) => ({ history, alignment })),
-);
+const runs = listRuns(histories, Number(options.alignments));
 
 function count(results: readonly Result[], ...kinds: Fault[]): number {
   return results.filter(({ faults }) => faults.some((fault) => kinds.includes(fault))).length;

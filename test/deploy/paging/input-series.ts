@@ -12,7 +12,7 @@ export interface Alignment {
   readonly offsetSeconds: readonly number[];
 }
 
-export const ALIGNMENTS: readonly Alignment[] = [
+const ALIGNMENTS: readonly Alignment[] = [
   { shiftSeconds: 0, offsetSeconds: [0, 0, 0] },
   { shiftSeconds: 17, offsetSeconds: [5, 25, 45] },
   { shiftSeconds: 34, offsetSeconds: [50, 10, 35] },
@@ -22,6 +22,16 @@ export const ALIGNMENTS: readonly Alignment[] = [
 export interface Run {
   readonly history: History;
   readonly alignment: Alignment;
+}
+
+/** Lists the runs of each history in `count` of the alignments, which the histories take in turn. */
+export function listRuns(histories: readonly History[], count = ALIGNMENTS.length): Run[] {
+  return histories.flatMap((history, index) =>
+    ALIGNMENTS.filter((_, at) => (at + index) % ALIGNMENTS.length < count).map((alignment) => ({
+      history,
+      alignment,
+    })),
+  );
 }
 
 /** The first and the last state last for as long as `totalSeconds` needs. */

@@ -10,7 +10,7 @@ import { deployFolder } from '../render.ts';
 import { listHistories } from './all-histories.ts';
 import { UNBROKEN_OUTAGES } from './histories.ts';
 import type { History } from './history.ts';
-import { ALIGNMENTS } from './input-series.ts';
+import { listRuns } from './input-series.ts';
 import { type Result, readPagingRules, scoreRuns } from './score.ts';
 import { STACKS } from './stacks.ts';
 
@@ -22,11 +22,7 @@ const RULES = readPagingRules(join(deployFolder, 'prometheus/rules.yaml'));
 const HISTORIES = listHistories(10);
 
 function score(stack: StackName, histories: readonly History[]): Result[] {
-  const runs = histories.flatMap((history, index) => {
-    const alignment = ALIGNMENTS[index % ALIGNMENTS.length];
-    return alignment === undefined ? [] : [{ history, alignment }];
-  });
-  return scoreRuns(RULES, STACKS[stack], runs);
+  return scoreRuns(RULES, STACKS[stack], listRuns(histories, 1));
 }
 
 function listFaults(results: readonly Result[]): string[] {
@@ -54,9 +50,7 @@ test('an unbroken outage sends one page with its reason within two minutes', { s
     'a primary is full': 'QuorumWritesFailing memory-full',
     'two primaries': 'QuorumTwoLeaders two-primaries',
   };
-  const runs = Object.keys(expected).flatMap((name) =>
-    ALIGNMENTS.map((alignment) => ({ history: findHistory(name), alignment })),
-  );
+  const runs = listRuns(Object.keys(expected).map(findHistory));
   for (const { history, pages, delaySeconds } of scoreRuns(RULES, STACKS[DEFAULT_STACK], runs)) {
     assert.deepEqual(pages, [expected[history.name]], history.name);
     assert.ok(
@@ -82,7 +76,7 @@ const PITFALLS: readonly (readonly [StackName, ...string[]])[] = [
     'a lost quorum becomes a total outage',
     'the only sidecar has a stopped server',
   ],
-  ['Results arrive one evaluation late', 'a rollout with three elections', 'random outage 2'],
+  ['Results arrive one evaluation late', 'a rollout with three elections', 'random outage 2', 'three standalone servers'],
   ['No keep_firing_for', 'scrapes fail during a lost quorum'],
   [
     'No staleness markers',
