@@ -10,7 +10,8 @@ permissions:
 jobs:
   lab:
     runs-on: ubuntu-latest
-    timeout-minutes: 180
+    # The outage states run twice, once with Prometheus and Alertmanager, and one shard can get both files.
+    timeout-minutes: 350
     strategy:
       fail-fast: false
       matrix:
@@ -35,6 +36,20 @@ jobs:
         env:
           DEBIAN_FRONTEND: noninteractive
       - run: .ci/run npm run test:lab -- --all --releases=all --shard=${{ matrix.shard }}
+  # Compares the paging rules with those of 0.6.0 on every modelled monitoring stack.
+  paging:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    container:
+      image: docker.io/library/node:20-bookworm
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: git show c5311477:deploy/prometheus/rules.yaml >"$RUNNER_TEMP/0.6.0.yaml"
+      - run: .ci/run node --import tsx test/deploy/paging/compare.ts --details "$RUNNER_TEMP/0.6.0.yaml"
   kind:
     runs-on: ubuntu-latest
     timeout-minutes: 180

@@ -16,8 +16,9 @@ export interface AlertScenario {
   readonly repair: () => Promise<unknown>;
 }
 
-const FIRES_MS = 60_000;
-const RESOLVES_MS = 60_000;
+/** After repeated failures, the sidecars' timers can delay QuorumLost and its end by over a minute. */
+const FIRES_MS = 100_000;
+const RESOLVES_MS = 100_000;
 const POLL_MS = 500;
 const FIRING = 'ALERTS{alertstate="firing"}';
 

@@ -1,0 +1,20 @@
+import { join } from 'node:path';
+import { resolveTestPath } from '../../../runner/parts.ts';
+import { run } from '../../../support/programs.ts';
+
+/** The cluster tests pin the release of Prometheus 3 in this module. */
+const MODULE_FOLDER = resolveTestPath('cluster/node/build/prometheus');
+
+/** Builds Prometheus 3 into `folder`, without the cloud providers' service discovery. */
+export async function buildPrometheus3(folder: string): Promise<string> {
+  const program = join(folder, 'prometheus');
+  const flags = ['-o', program, '-trimpath', '-buildvcs=false', '-tags=remove_all_sd'];
+  await run('go', [
+    'build',
+    '-C',
+    MODULE_FOLDER,
+    ...flags,
+    'github.com/prometheus/prometheus/cmd/prometheus',
+  ]);
+  return program;
+}
