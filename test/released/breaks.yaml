@@ -447,3 +447,9 @@
   do: If that StatefulSet must stay unchanged, select the others with `--statefulset`.
   gone: []
   after: 0.6.0
+- what: "`diagnose` no longer reports `parallel-gated-set` if the sidecar's readiness probe is a TCP probe or requests `/livez`."
+  wasWrong: Such a probe passes without a quorum, so it is no gate.
+  why: Only a probe that follows the quorum counts as the gate.
+  do: Expect the exit code 0 for such a StatefulSet if it is healthy.
+  gone: []
+  after: 0.6.0
