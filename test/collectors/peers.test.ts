@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
-import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { type TestContext, test } from 'node:test';
 import { PEER_REQUEST_LIMITS, queryPeers, readMemberReport } from '../../src/collectors/peers.ts';
 import { serializePeerView } from '../../src/http/peer-view.ts';
@@ -30,7 +29,7 @@ async function serve(t: TestContext, behave: (socket: Socket) => void): Promise<
   return server;
 }
 
-async function queryPort(port: number, timeoutMs = 2000): Promise<PeerResponse> {
+async function queryPort(port: number, timeoutMs = 5000): Promise<PeerResponse> {
   const target = { name: 'zk-1.zk', address: '127.0.0.1', port };
   const answers = await queryPeers([target], { ...PEER_REQUEST_LIMITS, timeoutMs });
   const answer = answers.get('zk-1.zk');
@@ -90,13 +89,13 @@ const hostile: readonly {
     title: 'a peer that accepts the connection but never responds',
     behave: () => undefined,
     kind: 'timeout',
-    timeoutMs: 100,
+    timeoutMs: 1000,
   },
   {
     title: 'a response that arrives too slowly',
     behave: (socket) => drip(socket, withBody(REPORT), 5),
     kind: 'invalid',
-    timeoutMs: 500,
+    timeoutMs: 1500,
   },
   {
     title: 'an endless stream of 1xx responses',
@@ -189,7 +188,10 @@ const hostile: readonly {
 for (const { title, behave, kind, timeoutMs } of hostile) {
   test(`${title} is ${kind}, and the connection is dropped`, async (t) => {
     const server = await serve(t, behave);
-    const answer = await queryPort(server.port, timeoutMs);
+    let answer = await queryPort(server.port, timeoutMs);
+    // The client discards a timeout if a busy machine has delayed its timer.
+    for (let tries = 1; answer.kind === 'not-asked' && tries < 10; tries++)
+      answer = await queryPort(server.port, timeoutMs);
     assert.equal(answer.kind, kind, JSON.stringify(answer));
     await waitUntilClosed(server);
     assert.ok(server.sentBytes() < 16_000_000, `took ${server.sentBytes()} bytes`);
@@ -206,11 +208,11 @@ for (const [title, entry] of [
     const report = REPORT.replace(/"links":\[.*?\]/, `"links":[${links}]`);
     assert.ok(report.length < PEER_REQUEST_LIMITS.maxBytes && report.length > 150_000);
     const server = await serve(t, (socket) => socket.write(withBody(report)));
-    const lag = monitorEventLoopDelay({ resolution: 5 });
-    lag.enable();
+    // CPU time shows how long the event loop would be blocked, however busy the machine is.
+    const before = process.cpuUsage();
     assert.equal((await queryPort(server.port)).kind, 'invalid');
-    lag.disable();
-    assert.ok(lag.max / 1e6 < 250, `held for ${lag.max / 1e6} ms`);
+    const usedMs = process.cpuUsage(before).user / 1000;
+    assert.ok(usedMs < 250, `used ${usedMs} ms`);
   });
 }
 

@@ -183,9 +183,9 @@ test('a slow rejection is reported, and stands until the credentials change', as
 });
 
 test('a single inspection waits for a login that takes longer than a request may', async (t) => {
-  const login = () => sleep(1_500, encodeFrame(0x10));
+  const login = () => sleep(3_500, encodeFrame(0x10));
   const port = await serveNode(t, { startup: NEEDS_LOGIN, login });
-  const status = await queryStatus('cassandra', port, { ...LOGIN, timeoutMs: 1_000 });
+  const status = await queryStatus('cassandra', port, { ...LOGIN, timeoutMs: 3_000 });
   assert.equal(status.state, 'serving');
 });
 

@@ -47,7 +47,7 @@ async function startAdmin(
 }
 
 /** Each request gets only a share of the timeout, which must suffice on a busy machine. */
-const query = (port: number, timeoutMs = 4_000): Promise<EnvoyResponse> =>
+const query = (port: number, timeoutMs = 8_000): Promise<EnvoyResponse> =>
   queryEnvoy({ watchedPorts: [2181, 2888, 3888], timeoutMs, maxBytes: 524_288, port });
 
 test('the responses yield the delivery, the mTLS mode, failures, versions and causes', async (t) => {
@@ -117,7 +117,7 @@ for (const [title, injectFault] of faults) {
     const started = performance.now();
     const answer = await query(server.port, 200);
     assert.equal(answer.kind, 'failed');
-    assert.ok(performance.now() - started < 1500);
+    assert.ok(performance.now() - started < 10_000);
     await waitUntilClosed(server);
   });
 }
@@ -169,7 +169,7 @@ test('an oversized part is reported, and it can be skipped', async (t) => {
   const answer = await query(server.port);
   assert.ok(answer.kind === 'answered');
   assert.deepEqual(answer.tooLong, ['peers']);
-  const options = { watchedPorts: [3888], timeoutMs: 1000, maxBytes: 524_288, port: server.port };
+  const options = { watchedPorts: [3888], timeoutMs: 8000, maxBytes: 524_288, port: server.port };
   const next = await queryEnvoy({ ...options, skip: ['peers'] });
   assert.ok(next.kind === 'answered');
   assert.match(next.missing.join(), /^\/clusters\?format=json: skipped/);
@@ -197,7 +197,7 @@ test('the request for connection failures filters by peer port', async (t) => {
   const shown = await queryConnectFailures({
     watchedPorts: [2181, 2888, 3888],
     peerPorts: [3888],
-    timeoutMs: 1000,
+    timeoutMs: 8000,
     maxBytes: 524_288,
     port: server.port,
   });

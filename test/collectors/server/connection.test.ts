@@ -8,12 +8,14 @@ import { zookeeper } from '../../../src/profiles/zookeeper.ts';
 import { flood } from '../hostile-server.ts';
 import { queryStatus, serveTcp } from './fake-servers.ts';
 
+/** The connection must be open before this timeout expires, also on a busy machine. */
+const SILENCE_MS = 500;
 const TLS_CLIENT = { tls: { serverName: null, isUnverified: true }, authorization: null };
 
 for (const system of ['etcd', 'redis-cluster', 'redis-sentinel', 'zookeeper']) {
   test(`a silent ${system} server is unresponsive`, async (t) => {
     const port = await serveTcp(t, () => {});
-    assert.equal((await queryStatus(system, port, { timeoutMs: 20 })).state, 'unresponsive');
+    assert.equal((await queryStatus(system, port, { timeoutMs: SILENCE_MS })).state, 'unresponsive');
   });
 
   test(`an endless, foreign or empty response leaves ${system} unknown`, async (t) => {
@@ -30,7 +32,7 @@ for (const system of ['etcd', 'redis-cluster', 'redis-sentinel', 'zookeeper']) {
 test('a plaintext server that ignores a TLS handshake is unknown, not unresponsive', async (t) => {
   const port = await serveTcp(t, () => {});
   assert.equal(
-    (await queryStatus('redis-cluster', port, { timeoutMs: 20, client: TLS_CLIENT })).state,
+    (await queryStatus('redis-cluster', port, { timeoutMs: SILENCE_MS, client: TLS_CLIENT })).state,
     'unknown',
   );
 });

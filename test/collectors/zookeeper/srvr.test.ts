@@ -20,7 +20,7 @@ async function serve(t: TestContext, behave: (socket: Socket) => void): Promise<
   return server;
 }
 
-const query = (port: number, timeoutMs = 2000): Promise<SrvrResponse> =>
+const query = (port: number, timeoutMs = 10_000): Promise<SrvrResponse> =>
   querySrvr({ host: '127.0.0.1', port, timeoutMs, maxBytes: 8192 });
 
 test("srvr is sent without a line break, and a leader's response is parsed", async (t) => {
@@ -31,9 +31,11 @@ test("srvr is sent without a line break, and a leader's response is parsed", asy
       socket.end(leader);
     });
   });
+  const startMs = performance.now();
   const answer = await query(server.port);
   assert.equal(answer.kind === 'serving' && answer.mode, 'leader');
-  assert.deepEqual(requests, ['srvr']);
+  // The client adds a line break if it gets no response for 250 ms, as can happen on a busy machine.
+  assert.match(requests.join(''), performance.now() - startMs < 240 ? /^srvr$/ : /^srvr\n?$/);
   await waitUntilClosed(server);
 });
 

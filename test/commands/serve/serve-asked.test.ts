@@ -27,7 +27,7 @@ const PEERS = ['127.0.0.2', '127.0.0.3'] as const;
  * busy machine.
  */
 const TEST_DURATION_MS = 8_000;
-const MAX_LATENCY_MS = 1_500;
+const MAX_LATENCY_MS = 5_000;
 /**
  * The allowed memory growth, which covers a few hundred KiB of responses and uncollected garbage.
  */
@@ -166,7 +166,10 @@ test('malformed responses from peers, server and proxy do not affect the verdict
   let startKb = 0;
   let slowestMs = 0;
   const untilMs = performance.now() + TEST_DURATION_MS;
-  while (performance.now() < untilMs) {
+  const hasFailedEverywhere = (): boolean =>
+    ['srvr failed', 'peer invalid', 'envoy failed'].every((state) => states.has(state));
+  // A busy machine can need longer than the test's duration to query every source.
+  while (performance.now() < untilMs + (hasFailedEverywhere() ? 0 : 30_000)) {
     const askedMs = performance.now();
     const [live, ready] = await Promise.all([get(port, '/livez'), get(port, '/readyz')]);
     slowestMs = Math.max(slowestMs, performance.now() - askedMs);

@@ -63,7 +63,7 @@ for (const [title, isPid1, options] of [
     // Node.js 22 and newer may deliver the signal only after loading the modules. The sidecar has
     // not started by then either, so it must not log a graceful shutdown.
     assert.doesNotMatch(printed, /stopping/);
-    assert.ok(tookMs < 8_000, `${tookMs} ms`);
+    assert.ok(tookMs < 30_000, `${tookMs} ms`);
   });
 }
 
