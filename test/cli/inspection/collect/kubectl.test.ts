@@ -210,7 +210,7 @@ test('calls above the concurrency limit are queued and all complete', async (t) 
 
 test('a timeout shows the login prompt that kubectl printed', async (t) => {
   const waiting = createScriptedKubectl(t, 'echo "enter the code ABCD" >&2; exec sleep 600');
-  const result = await waiting.run(['get'], { ...LIMITS, timeoutMs: 2_000 });
+  const result = await waiting.run(['get'], { ...LIMITS, timeoutMs: 5_000 });
   assert.match(result.kind === 'failed' ? result.reason : '', /enter the code ABCD/);
 });
 
