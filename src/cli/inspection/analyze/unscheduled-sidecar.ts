@@ -67,7 +67,6 @@ function describeRepair(
     };
   const { statefulSet, isConfirmed } = admittedSidecar;
   const policy = sidecarPolicy?.name ?? formatPolicyName(namespace, statefulSet);
-  const pods = affected.map(({ name }) => quoteShellArgument(name)).join(' ');
   const flag = namespace === null ? '' : ` -n ${quoteShellArgument(namespace)}`;
   return {
     origin: ` from ${isConfirmed ? '' : 'an earlier template or from '}the admission policy ${policy}`,
@@ -75,7 +74,9 @@ function describeRepair(
       'Every new pod gets the same sidecar, so delete the policy with the first command. Give the API server a few seconds to notice that, and delete the Pending pod with the second command. When the pod is back, install the policy again with the third command, in which OPTIONS are those of the installation.',
     commands: [
       `${formatPolicyRemoval(policy)} --ignore-not-found`,
-      `kubectl delete pod ${pods}${flag}`,
+      affected
+        .map(({ name }) => `kubectl delete pod ${quoteShellArgument(name)}${flag}`)
+        .join('; '),
       formatPolicyCommand(`OPTIONS ${SMALLER_REQUESTS}`, namespace, statefulSet),
     ],
   };
