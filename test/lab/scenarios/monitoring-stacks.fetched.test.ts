@@ -64,15 +64,14 @@ test('the shipped rules and dashboards work on other stacks', { skip }, async (t
     global: { scrape_interval: '15s' },
     scrape_configs: replay.scrapeConfigs,
   };
-  const stacks = Object.entries({
-    'Prometheus 3': await startPrometheus({ ...configuration, program }),
-    vmalert: await startVictoriaMetrics(configuration, folder),
-  });
+  const stacks: [string, Prometheus & { stop(): Promise<void> }][] = [];
   t.after(async () => {
     await Promise.all(stacks.map(([, stack]) => stack.stop()));
     replay.stop();
     rmSync(folder, { recursive: true });
   });
+  stacks.push(['Prometheus 3', await startPrometheus({ ...configuration, program })]);
+  stacks.push(['vmalert', await startVictoriaMetrics(configuration, folder)]);
   replay.start();
   const polls = await Promise.all(stacks.map(([, stack]) => pollAlerts(stack, replay)));
 
