@@ -76,7 +76,12 @@ const PITFALLS: readonly (readonly [StackName, ...string[]])[] = [
     'a lost quorum becomes a total outage',
     'the only sidecar has a stopped server',
   ],
-  ['Results arrive one evaluation late', 'a rollout with three elections', 'random outage 2', 'three standalone servers'],
+  [
+    'Results arrive one evaluation late',
+    'a rollout with three elections',
+    'random outage 2',
+    'three standalone servers',
+  ],
   ['No keep_firing_for', 'scrapes fail during a lost quorum'],
   [
     'No staleness markers',
