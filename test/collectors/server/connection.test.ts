@@ -15,7 +15,10 @@ const TLS_CLIENT = { tls: { serverName: null, isUnverified: true }, authorizatio
 for (const system of ['etcd', 'redis-cluster', 'redis-sentinel', 'zookeeper']) {
   test(`a silent ${system} server is unresponsive`, async (t) => {
     const port = await serveTcp(t, () => {});
-    assert.equal((await queryStatus(system, port, { timeoutMs: SILENCE_MS })).state, 'unresponsive');
+    assert.equal(
+      (await queryStatus(system, port, { timeoutMs: SILENCE_MS })).state,
+      'unresponsive',
+    );
   });
 
   test(`an endless, foreign or empty response leaves ${system} unknown`, async (t) => {

@@ -134,7 +134,7 @@ function listPages(reports: readonly Report[], skipsTimers: boolean): Page[] {
 /** Ignores the pods that are gone, because clients would not use them. */
 function describeWrites({ samplers }: Lab, sinceMs: number): State<unknown>['writes'] {
   const commits = samplers
-    .filter(({ member }) => member.agent.pid !== null)
+    .filter(({ member }) => member.server.pid !== null || member.agent.pid !== null)
     .map(({ writes }) => writes.some(({ atMs, value }) => atMs >= sinceMs && value !== false));
   if (!commits.includes(true)) return 'fail';
   return commits.includes(false) ? 'some-fail' : 'commit';
