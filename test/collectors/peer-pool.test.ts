@@ -9,6 +9,7 @@ import { createPeerReportPollingRouter } from '../../src/http/report-channel.ts'
 import { startHttpServer } from '../../src/http/server.ts';
 import { PEER_REPORT_POLLING_ENDPOINT } from '../../src/model/report-channel.ts';
 import { createLeaderReport, createLookingReport } from '../http/sample-report.ts';
+import { waitForClose } from '../support/closed.ts';
 
 const LIMITS = { ...PEER_REQUEST_LIMITS, timeoutMs: 10_000 };
 const UPGRADE = `Connection: Upgrade\r\nUpgrade: ${PEER_REPORT_POLLING_ENDPOINT.protocol}\r\n\r\n`;
@@ -174,6 +175,6 @@ test('the server disconnects a client that pipelines channel requests', async (t
   const [head] = await once(socket, 'data');
   assert.match(String(head), /^HTTP\/1.1 101/);
   socket.write('\n'.repeat(100));
-  await once(socket, 'close');
+  await waitForClose(socket);
   assert.equal(socket.bytesRead, head.length);
 });

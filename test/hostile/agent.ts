@@ -1,5 +1,4 @@
 import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import type { TestContext } from 'node:test';
@@ -8,6 +7,7 @@ import { createFakeProcDirectory } from '../agent/pod.ts';
 import { member, PEERS, POD, row } from '../links/rows.ts';
 import { followLog } from '../support/agent-log.ts';
 import type { BuiltProgram } from '../support/built-program.ts';
+import { waitForClose } from '../support/closed.ts';
 import { IMAGE_FLAGS } from '../support/image-flags.ts';
 
 const LEARNER = [...member(POD, 'other'), row(`${POD}:40000`, `${PEERS[0]}:2888`)];
@@ -78,12 +78,11 @@ async function probe(port: number, path: string): Promise<Probe> {
   const socket = connect(port, '127.0.0.1');
   let text = '';
   socket.setEncoding('latin1').setTimeout(15_000, () => socket.destroy());
-  socket.on('error', () => {});
   socket.on('data', (chunk: string) => {
     text += chunk;
   });
   socket.write(`GET ${path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n`);
-  await once(socket, 'close');
+  await waitForClose(socket);
   const status = Number(/^HTTP\/1\.1 (\d{3})/.exec(text)?.[1] ?? 0);
   return { status, tookMs: performance.now() - beganMs };
 }

@@ -4,6 +4,7 @@ import { request } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { DEFAULT_CONNECTION_LIMITS, startHttpServer } from '../../src/http/server.ts';
+import { waitForClose } from '../support/closed.ts';
 import { createFakeView } from './sample-report.ts';
 import { serve, waitUntil } from './test-server.ts';
 
@@ -28,7 +29,7 @@ test('clients that send nothing or never finish their headers are disconnected',
   slow.write('GET /livez HTTP/1.1\r\nHost: x\r\nX-Slow: ');
   const dripping = setInterval(() => slow.write('a'), 20);
   t.after(() => clearInterval(dripping));
-  await Promise.all([once(silent, 'close'), once(slow, 'close')]);
+  await Promise.all([waitForClose(silent), waitForClose(slow)]);
 });
 
 test('a client that sends an endless body gets a response and is disconnected', async (t) => {
@@ -39,7 +40,7 @@ test('a client that sends an endless body gets a response and is disconnected', 
   t.after(() => clearInterval(dripping));
   const [answer] = await once(socket, 'data');
   assert.match(String(answer), /^HTTP\/1\.1 405 /);
-  await once(socket, 'close');
+  await waitForClose(socket);
 });
 
 test('accepted and open connections are counted', async (t) => {
@@ -92,7 +93,7 @@ test('stopping closes idle connections, and unfinished responses after the grace
   endless.write('GET / HTTP/1.1\r\nHost: x\r\n\r\n');
   await once(endless, 'data');
   const silent = await open(t, server.port);
-  await Promise.all([server.stop(50), once(endless, 'close'), once(silent, 'close')]);
+  await Promise.all([server.stop(50), waitForClose(endless), waitForClose(silent)]);
 });
 
 test('a port in use produces a one-line error with the remedy', async (t) => {
