@@ -63,6 +63,7 @@ describe('the status page in a real browser', () => {
       '✓ healthy · zk-0',
       ['Following in the quorum', 'leader · connected', 'no connection needed'],
     ],
+    ['writesBlocked', '⚠ degraded · zk-0', ['Writes are failing', 'memory-full']],
     ['looking', '✗ broken · zk-0', ['looking for a leader', 'connecting', 'missing', 'no-quorum']],
     ['stalled', '⚠ degraded · zk-0', ['stalled 12 s · 468 B', 'Cause', 'Remedy', 'stalled-link']],
     ['mesh', '✓ healthy · zk-0', ['istio-sidecar proxy', 'connected via the proxy', 'mTLS']],

@@ -45,6 +45,17 @@ test('every page is one self-contained document under 80 KiB', () => {
   }
 });
 
+test("failing writes replace the ensemble's verdict, and link to the remedy", () => {
+  assert.match(renderPage(STATES.leader), /Ensemble healthy/);
+  const blocked = renderSection(STATES.writesBlocked, 'verdict');
+  assert.match(blocked, /Writes are failing<\/strong> because .*#memory-full"/);
+  assert.doesNotMatch(blocked, /Ensemble healthy/);
+
+  const quorum = { ...STATES.leader.report.quorum, writesFailing: 'save-failed' } as const;
+  const intermittent = renderSection(createPageState({ quorum }), 'verdict');
+  assert.match(intermittent, /Writes keep failing<\/strong> because .*#save-failed"/);
+});
+
 test('hundreds of findings and connections still produce a page under 80 KiB', () => {
   const nine = createLeaderState(9).report;
   const crowded = createPageState({

@@ -542,6 +542,10 @@ function createHungFollowerState(): PageState {
 
 export const STATES = {
   leader: createPageState({}, { timeline: recovered }),
+  writesBlocked: createPageState({
+    verdict: 'degraded',
+    quorum: { ...leader.quorum, writesBlocked: true, writesBlockedBy: 'memory-full' },
+  }),
   learner: createPageState(
     { ...learnerReport, asked: createQueryResults({ mode: 'follower', version: '3.8.4' }) },
     {

@@ -69,6 +69,7 @@ test('every state has a headline and a reason', () => {
   ]);
   assert.deepEqual(text, [
     ['leader', 'Leading the quorum', 'Other members connected: 2.'],
+    ['writesBlocked', 'Leading the quorum', 'Other members connected: 2.'],
     ['learner', 'Following in the quorum', 'Connection to 10.96.8.12:2888 is up.'],
     [
       'looking',
