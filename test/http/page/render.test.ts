@@ -8,7 +8,7 @@ import {
   MEMBER_STATUSES,
 } from '../../../src/http/page/timeline.ts';
 import type { PageState } from '../../../src/http/page/view.ts';
-import { FINDING_CODES } from '../../../src/model/findings.ts';
+import { FINDING_CODES, type FindingCode } from '../../../src/model/findings.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
 import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
 import { answered } from '../../report/captured-ensemble.ts';
@@ -54,6 +54,17 @@ test("failing writes replace the ensemble's verdict, and link to the remedy", ()
   const quorum = { ...STATES.leader.report.quorum, writesFailing: 'save-failed' } as const;
   const intermittent = renderSection(createPageState({ quorum }), 'verdict');
   assert.match(intermittent, /Writes keep failing<\/strong> because .*#save-failed"/);
+});
+
+test('only a finding that an election explains is called expected', () => {
+  const isCalledExpected = (code: FindingCode) =>
+    renderPage(createPageState({ findings: [createFinding(code, 'info')] })).includes(
+      'expected during a start or an election',
+    );
+  assert.equal(isCalledExpected('no-quorum'), true);
+  assert.equal(isCalledExpected('server-login-rejected'), false);
+  assert.equal(isCalledExpected('server-status-incomplete'), false);
+  assert.equal(isCalledExpected('unlisted-followers'), false);
 });
 
 test('hundreds of findings and connections still produce a page under 80 KiB', () => {

@@ -1,5 +1,5 @@
 import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../../model/finding-groups.ts';
-import { REDUCED_SEVERITY_BY_FINDING_CODE } from '../../../model/findings.ts';
+import { hasTrait } from '../../../model/findings.ts';
 import type { Finding } from '../../../model/report.ts';
 import { canReadSockets } from '../../health.ts';
 import { renderOmittedItemsNote, renderTextWithInlineCode } from '../components.ts';
@@ -64,7 +64,7 @@ function renderDetails(
   { report, runbookUrl }: PageState,
 ): Markup {
   // The severity of an outage is reduced only to delay alerts, so `info` would contradict the verdict.
-  const isReduced = severity === 'info' && code in REDUCED_SEVERITY_BY_FINDING_CODE;
+  const isReduced = severity === 'info' && hasTrait(code, 'normal-in-election');
   const rating = isReduced
     ? markup`<span class="muted">expected during a start or an election</span>`
     : markup`<span class="badge ${severity}">${severity}</span> <span class="muted">${certainty}</span>`;
